@@ -4,17 +4,17 @@
  */
 
 import type { Settings } from './base/settings.ts';
-import { outwardDevice, ownAddress } from './base/system/address.ts';
-import { textOf } from './base/system/error-text.ts';
+import { defaultRouteDevice, ownAddress } from './base/system/address.ts';
+import { errorText } from './base/system/error-text.ts';
 import { createLog, type Log } from './base/system/log.ts';
-import { spareAgent } from './base/system/oom.ts';
-import { isAddressKept } from './features/joining/advertised.ts';
+import { protectFromOomKiller } from './base/system/oom.ts';
+import { isAddressStored } from './features/joining/advertised.ts';
 import { startApi } from './serve/api/server.ts';
-import { serveServices } from './serve/http/for-services.ts';
-import { startHttp } from './serve/http/server.ts';
-import { checkWritable, claimDataDir, makePrivate } from './startup/data-dir.ts';
-import { createHost } from './startup/host.ts';
-import { helpText, readSettings, SettingsError } from './startup/settings.ts';
+import { serveMetricsToTasks } from './serve/http/for-services.ts';
+import { startMetricsServer } from './serve/http/server.ts';
+import { checkWritable, lockDataDir, makeFolderPrivate } from './startup/data-dir.ts';
+import { startHostAgent } from './startup/host.ts';
+import { helpText, readAgentSettings, SettingsError } from './startup/settings.ts';
 
 const MIN_NODE_MAJOR = 24;
 
@@ -24,7 +24,7 @@ async function main(): Promise<void> {
       `Node.js ${process.versions.node} is too old: shoal needs ${MIN_NODE_MAJOR} or later`,
     );
   }
-  const settings = readSettings(process.argv.slice(2), process.env);
+  const settings = readAgentSettings(process.argv.slice(2), process.env);
   if (!settings) {
     printHelp();
     return;
@@ -43,21 +43,21 @@ function printHelp(): void {
 }
 
 async function run(settings: Settings): Promise<void> {
-  spareAgent();
+  protectFromOomKiller();
   checkWritable('data-dir', settings.dataDir, 0o700);
   checkWritable('run-dir', settings.runDir, 0o755);
-  await claimDataDir(settings.dataDir);
+  await lockDataDir(settings.dataDir);
   const log = createLog(settings.logLevel, settings.name);
-  const exposed = makePrivate(settings.dataDir);
+  const exposed = makeFolderPrivate(settings.dataDir);
   if (exposed) log('warn', exposed);
   // Log a forgotten promise and go on: the bug should not take the host out of the mesh.
   process.on('unhandledRejection', (reason) =>
     log('error', 'an internal error was not handled: the agent keeps running', { reason: String(reason) }),
   );
-  const host = await createHost(settings, log);
+  const host = await startHostAgent(settings, log);
   const api = await startApi(settings, host, log);
-  const http = settings.http ? startHttp(settings.http, host, log) : null;
-  const stopServing = serveServices(host, log);
+  const http = settings.http ? startMetricsServer(settings.http, host, log) : null;
+  const stopServing = serveMetricsToTasks(host, log);
   const mesh = host.member?.identity.mesh ?? null;
   const next =
     mesh === null && settings.inviteFile === null
@@ -84,10 +84,10 @@ const LOOK_EVERY_MS = 5_000;
  */
 function awaitAddress({ listen, advertise, dataDir }: Settings, log: Log, restart: () => void): void {
   const timer = setInterval(() => {
-    if (outwardDevice() === undefined) return;
+    if (defaultRouteDevice() === undefined) return;
     clearInterval(timer);
     const address = ownAddress(listen.address);
-    if (address === advertise || isAddressKept(dataDir)) return;
+    if (address === advertise || isAddressStored(dataDir)) return;
     log(
       'warn',
       `this host got the address ${address} after its agent had started: the agent must restart to use it`,
@@ -101,7 +101,7 @@ const isKeptRunning = (): boolean =>
   process.pid === 1 || (process.ppid === 1 && process.env['INVOCATION_ID'] !== undefined);
 
 main().catch((error: unknown) => {
-  process.stderr.write(`shoal agent: ${textOf(error)}\n`);
+  process.stderr.write(`shoal agent: ${errorText(error)}\n`);
   process.exitCode = error instanceof SettingsError ? 2 : 1;
   setTimeout(() => process.exit(), 200).unref();
 });

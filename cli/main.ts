@@ -2,18 +2,18 @@
 
 import { debuglog } from 'node:util';
 import { Command, CommanderError, Help } from 'commander';
-import { wordHint } from '../protocol/base/text/nearest.ts';
+import { didYouMeanCommand } from '../protocol/base/text/nearest.ts';
 import { agentTooOld, CommandError, EXIT, isUnknownRoute, messageOf, UsageError } from './base/failure.ts';
 import type { Io } from './base/io.ts';
 import { escaped } from './base/output/harmless.ts';
 import { watchSilence } from './base/output/silence.ts';
 import { endNow } from './base/process/ending.ts';
 import { warnOnInterrupt } from './base/process/interrupt.ts';
-import { OWN, versionText } from './base/process/own-version.ts';
+import { OWN_VERSION, versionText } from './base/process/own-version.ts';
 import { writeWhole } from './base/process/whole-writes.ts';
-import { firstHelp, fullHelp } from './commands/arguments/first-help.ts';
-import { addSynonyms, OTHER_WORDS, withGuess } from './commands/arguments/other-words.ts';
-import { settleNames } from './commands/arguments/service-names.ts';
+import { shortHelp, fullHelp } from './commands/arguments/first-help.ts';
+import { addSynonyms, COMMAND_HINTS, expandAlias } from './commands/arguments/other-words.ts';
+import { resolveShortNames } from './commands/arguments/service-names.ts';
 import { acceptSwitchValues } from './commands/arguments/switches.ts';
 import { usageText } from './commands/arguments/usage.ts';
 import { type CommandEntry, exampleText, type Job } from './commands/command.ts';
@@ -61,7 +61,7 @@ const createProgram = (
   act: (job: Job, reach: Reach) => Promise<void>,
 ): Command => {
   const program = new Command('shoal').enablePositionalOptions();
-  program.helpInformation = firstHelp;
+  program.helpInformation = shortHelp;
   const usual = new Help();
   program.configureHelp({
     commandUsage: (command) => withoutAlias(usual.commandUsage(command), command),
@@ -74,7 +74,7 @@ const createProgram = (
   });
   explainInOneLine(program);
   acceptSwitchValues(program);
-  program.version(`shoal ${versionText(OWN)}`, '-v, --version', 'print the version of this program');
+  program.version(`shoal ${versionText(OWN_VERSION)}`, '-v, --version', 'print the version of this program');
   addGlobals(program, globals);
   const entries: Record<string, CommandEntry> = COMMANDS;
   for (const [name, { summary }] of Object.entries(entries)) program.command(name).description(summary);
@@ -119,15 +119,15 @@ const hasJsonFlag = (args: readonly string[]): boolean =>
 
 const unknownCommand = (name: string): UsageError => {
   const known = Object.keys(COMMANDS).filter((command) => !command.startsWith('_'));
-  const here = Object.hasOwn(OTHER_WORDS, name)
-    ? `; in shoal, use \`${OTHER_WORDS[name]}\``
-    : wordHint(name, known);
+  const here = Object.hasOwn(COMMAND_HINTS, name)
+    ? `; in shoal, use \`${COMMAND_HINTS[name]}\``
+    : didYouMeanCommand(name, known);
   return new UsageError(`no such command: ${name}${here || '; `shoal --help` lists them'}`);
 };
 
 /** Runs one command line (without node and script) and returns its exit code. Throws only on a bug of this program. */
 export const run = async (given: readonly string[], io: Io): Promise<number> => {
-  const args = withGuess(given);
+  const args = expandAlias(given);
   if (args[0] === 'help' && args[1] === '--all') {
     io.stdout.write(fullHelp());
     return EXIT.done;
@@ -142,7 +142,7 @@ export const run = async (given: readonly string[], io: Io): Promise<number> => 
   const program = createProgram(io, globals, async (job, reach) => {
     code = (await job(open(reach))) ?? EXIT.done;
   });
-  program.hook('preAction', (_, command) => settleNames(command, () => open('mesh')));
+  program.hook('preAction', (_, command) => resolveShortNames(command, () => open('mesh')));
   program.on('command:*', ([name = '']: string[]) => {
     throw unknownCommand(name);
   });

@@ -7,10 +7,10 @@ import type { Effect } from './base/effect.ts';
 import type { HostId } from './base/identity.ts';
 import type { Input } from './base/input.ts';
 import { type State, startTimer } from './base/state.ts';
-import { untilRoundMs } from './base/time.ts';
-import { isInBurst } from './gossip/burst.ts';
+import { msUntilAlignedTick } from './base/time.ts';
+import { isInGossipBurst } from './gossip/burst.ts';
 import { isFloodTimer } from './gossip/spread.ts';
-import { isUnsettled } from './membership/verdict/doubtful.ts';
+import { mayVerdictsTimeOut } from './membership/verdict/doubtful.ts';
 import { isServiceRow } from './model/services/rows.ts';
 
 /**
@@ -21,37 +21,37 @@ const QUIET_MS = 3_000;
 const BURST_REVIEW_MS = 5_000;
 
 /** Marks all services for evaluation while a timeout alone may change a claim. In a burst, this happens less often (rule R22). */
-export function reviewWhileUnsettled(state: State): void {
-  const waitMs = isInBurst(state) ? BURST_REVIEW_MS : 0;
-  if (isUnsettled(state)) state.fullReviewAt = Math.min(state.fullReviewAt, state.now + waitMs);
+export function reviewIfUnsettled(state: State): void {
+  const waitMs = isInGossipBurst(state) ? BURST_REVIEW_MS : 0;
+  if (mayVerdictsTimeOut(state)) state.fullReviewAt = Math.min(state.fullReviewAt, state.now + waitMs);
   if (state.now < state.fullReviewAt) return;
   state.fullReviewAt = Number.POSITIVE_INFINITY;
   state.dirty.all = true;
 }
 
 /** Sets the timer for the next tick. Called on each tick. */
-export function planTick(state: State): void {
+export function scheduleNextTick(state: State): void {
   const { pace, local, membership, config } = state;
   const isQuiet = state.now - pace.newsAt >= QUIET_MS;
-  pace.isResting = isQuiet && local.isReady && membership.doubted.length === 0 && !isUnsettled(state);
+  pace.isResting = isQuiet && local.isReady && membership.doubted.length === 0 && !mayVerdictsTimeOut(state);
   const { tickMs, restTickMs } = config.tunables;
-  startTimer(state, 'tick', pace.isResting ? untilRoundMs(state.wall, restTickMs) : tickMs);
+  startTimer(state, 'tick', pace.isResting ? msUntilAlignedTick(state.wall, restTickMs) : tickMs);
 }
 
 /**
  * Leaves the idle state if this step had an input or an effect that may need ticks. Called after each step.
  */
-export function noteNews(state: State, input: Input): void {
+export function noteActivity(state: State, input: Input): void {
   if (isOfTasks(input)) return;
   const hasActed = state.out.effects.some(
     (effect) => effect.kind !== 'timer' && effect.kind !== 'heartbeat' && !isOfLease(effect),
   );
-  if (hasActed || !isRoutine(state, input)) endRest(state);
+  if (hasActed || !isRoutine(state, input)) leaveIdleState(state);
 }
 
-export function endRest(state: State): void {
+export function leaveIdleState(state: State): void {
   state.pace.newsAt = state.now;
-  if (state.pace.isResting) planTick(state);
+  if (state.pace.isResting) scheduleNextTick(state);
 }
 
 /**

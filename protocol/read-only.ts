@@ -5,23 +5,23 @@
  * services. Once the store works, the loop starts the core again.
  */
 
-import { keepFences } from './auction/standby/fence.ts';
+import { enforceFences } from './auction/standby/fence.ts';
 import type { Input } from './base/input.ts';
 import { emit, type State, startTimer } from './base/state.ts';
 import { readOnlyRefusal } from './control/commands/state.ts';
-import { learnStoredMembers, releaseAside, retryOrphans } from './gossip/apply.ts';
+import { learnStoredMembers, mergeDueFutureRows, retryOrphans } from './gossip/apply.ts';
 import { startDueRepairs } from './gossip/repair.ts';
-import { flood, isFloodTimer } from './gossip/spread.ts';
-import { hear } from './hear.ts';
+import { floodOutbox, isFloodTimer } from './gossip/spread.ts';
+import { handleObservation } from './hear.ts';
 import { pingUnknownHosts } from './membership/verdict/accuse.ts';
 import { nextIncarnation } from './membership/verdict/self.ts';
-import { nonceOf } from './membership/verdict/twin.ts';
+import { ownStartNonce } from './membership/verdict/duplicate-key.ts';
 import { hostBody } from './membership/verdict/view.ts';
-import { noteReady } from './reconcile/containers/adopt.ts';
-import { watchContainers } from './reconcile/containers/engine-events.ts';
-import { removeEnded } from './reconcile/containers/sweep.ts';
-import { idsOf } from './rows/records/table.ts';
-import { noteOwnLoad, settleViews } from './settle.ts';
+import { updateHostReadiness } from './reconcile/containers/adopt.ts';
+import { onReadOnlyEngineEvent } from './reconcile/containers/engine-events.ts';
+import { sweepWhileReadOnly } from './reconcile/containers/sweep.ts';
+import { rowIds } from './rows/records/table.ts';
+import { updateOwnLoad, settleReadOnly } from './settle.ts';
 
 export function stepReadOnly(state: State, input: Input): void {
   switch (input.kind) {
@@ -32,7 +32,7 @@ export function stepReadOnly(state: State, input: Input): void {
       onTimer(state, input.timer, input.token);
       break;
     case 'engine':
-      watchContainers(state, input.event);
+      onReadOnlyEngineEvent(state, input.event);
       break;
     case 'command':
       emit(state, {
@@ -47,9 +47,9 @@ export function stepReadOnly(state: State, input: Input): void {
       state.commands.readOnly = input.reason;
       break;
     default:
-      hear(state, input);
+      handleObservation(state, input);
   }
-  settleViews(state);
+  settleReadOnly(state);
 }
 
 /**
@@ -59,29 +59,29 @@ export function stepReadOnly(state: State, input: Input): void {
  */
 function start(state: State): void {
   const record = hostBody(state, state.self);
-  const isSameAgent = record?.nonce === nonceOf(state);
+  const isSameAgent = record?.nonce === ownStartNonce(state);
   state.membership.startedAt = state.now;
   state.membership.incarnation = isSameAgent ? record.incarnation : nextIncarnation(state);
-  learnStoredMembers(state, idsOf(state.table, 'member'));
+  learnStoredMembers(state, rowIds(state.table, 'member'));
   startTimer(state, 'tick', state.config.tunables.tickMs);
 }
 
 function onTimer(state: State, timer: string, token: number): void {
   if (state.timers.get(timer) !== token) return;
   state.timers.delete(timer);
-  if (isFloodTimer(timer)) flood(state);
+  if (isFloodTimer(timer)) floodOutbox(state);
   if (timer !== 'tick') return;
   startTimer(state, 'tick', state.config.tunables.tickMs);
   // The loop buffers the rows of other hosts and stores them once it can, since those hosts may be gone by
   // then.
   state.out.mustPersist = true;
   state.dirty.view = true;
-  releaseAside(state);
+  mergeDueFutureRows(state);
   retryOrphans(state);
   startDueRepairs(state);
   pingUnknownHosts(state);
-  noteReady(state);
-  noteOwnLoad(state);
-  removeEnded(state);
-  keepFences(state);
+  updateHostReadiness(state);
+  updateOwnLoad(state);
+  sweepWhileReadOnly(state);
+  enforceFences(state);
 }

@@ -12,4 +12,4 @@ export class ApiError extends Error {
 }
 
 /** Contact with another host was lost in the middle of a change, so it is unknown whether that host has made the change. */
-export class Unsure extends ApiError {}
+export class OutcomeUnknown extends ApiError {}

@@ -1,6 +1,6 @@
 /** The agent's settings. `startup/settings.ts` reads them. */
-import type { Range } from '../../protocol/base/addresses/range.ts';
-import type { Address } from '../../protocol/base/identity.ts';
+import type { AddressRange } from '../../protocol/base/addresses/range.ts';
+import type { SocketAddress } from '../../protocol/base/identity.ts';
 
 export interface Settings {
   dataDir: string;
@@ -10,25 +10,25 @@ export interface Settings {
   usersDir: string | null;
   name: string;
   labels: Record<string, string>;
-  listen: Address;
+  listen: SocketAddress;
   advertise: string;
   /** false: the agent chooses its address */
   isAddressGiven: boolean;
   /** true if no address was given, and this host has no default route yet from which to choose an address */
   isAddressAwaited: boolean;
   /** names or addresses of members, to find the mesh again after all hosts have changed their addresses */
-  seeds: Address[];
+  seeds: SocketAddress[];
   /** file with an invite that this host joins with by itself */
   inviteFile: string | null;
   engine: string;
   socket: string;
-  http: Address | null;
-  dns: Address[];
+  http: SocketAddress | null;
+  dns: SocketAddress[];
   domain: string;
   /** auto: vxlan where this host supports it */
   network: 'auto' | 'vxlan' | 'host-gw' | 'none';
   /** null: choose a range that overlaps no route of this host */
-  networkRange: Range | null;
+  networkRange: AddressRange | null;
   /** MTU of the network between the hosts; null: that of the advertised address's device */
   mtu: number | null;
   rebalances: boolean;

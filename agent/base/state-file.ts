@@ -17,7 +17,7 @@ export function writeStateFile(path: string, text: string, { mode = 0o666, sync 
 }
 
 /** Like `writeStateFile` with `sync` and mode 0600, but a busy disk does not block the process. */
-export async function saveStateFile(path: string, text: string): Promise<void> {
+export async function writeStateFileAsync(path: string, text: string): Promise<void> {
   await writeFile(`${path}.new`, text, { mode: 0o600, flush: true });
   await rename(`${path}.new`, path);
   await syncFolder(dirname(path));

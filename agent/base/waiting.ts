@@ -20,14 +20,14 @@ export function delay(ms: number, signal?: AbortSignal, ref = true): Promise<voi
 }
 
 /** The pause after `doublings` failures in a row: it doubles from the first to the longest. */
-export const doubled = (firstMs: number, ceilingMs: number, doublings: number): number =>
+export const backoffMs = (firstMs: number, ceilingMs: number, doublings: number): number =>
   Math.min(ceilingMs, firstMs * 2 ** doublings);
 
 /** Delays that double from the first to the longest. Up to a quarter is random, so that hosts do not reconnect all at once. */
 export function backOff(firstMs: number, ceilingMs: number): { next(): number; reset(): void } {
   let failures = 0;
   return {
-    next: () => doubled(firstMs, ceilingMs, failures++) * (1 - Math.random() / 4),
+    next: () => backoffMs(firstMs, ceilingMs, failures++) * (1 - Math.random() / 4),
     reset() {
       failures = 0;
     },
@@ -54,7 +54,7 @@ export async function settledWithin(
  * Settles as `promise` does, or rejects once `limit` milliseconds have passed or the signal `limit` has aborted. The
  * work behind the promise goes on. The default error is "no answer within 2 s", or the reason of the signal.
  */
-export function within<T>(
+export function withTimeout<T>(
   promise: Promise<T>,
   limit: number | AbortSignal,
   error?: () => unknown,
@@ -62,7 +62,7 @@ export function within<T>(
   const late = Promise.withResolvers<never>();
   const first = Promise.race([promise, late.promise]);
   if (typeof limit === 'number') {
-    const giveUp = () => late.reject(error?.() ?? noAnswer(limit));
+    const giveUp = () => late.reject(error?.() ?? timeoutError(limit));
     const timer = setTimeout(giveUp, Math.min(limit, MAX_TIMER_MS));
     return first.finally(() => clearTimeout(timer));
   }
@@ -72,7 +72,7 @@ export function within<T>(
   return first.finally(() => limit.removeEventListener('abort', giveUp));
 }
 
-export const noAnswer = (ms: number): Error => new Error(`no answer within ${ms / 1000} s`);
+export const timeoutError = (ms: number): Error => new Error(`no answer within ${ms / 1000} s`);
 
 interface Pace {
   /** the pause between two tries */

@@ -1,12 +1,12 @@
 /** Deletes the volumes of a stack that has expired (rule A9). The duty tries again until none is left. */
-import type { Outcome } from '../../protocol/control/duties/duty.ts';
+import type { ActionOutcome } from '../../protocol/control/duties/duty.ts';
 import { volumeInfo } from '../../protocol/views/queries/volumes.ts';
-import { removeVolumes } from './clone/remove.ts';
-import type { Cloning } from './clone/steps.ts';
-import type { Keeping } from './standby/open.ts';
+import { removeUnusedVolumes } from './clone/remove.ts';
+import type { CloneStepContext } from './clone/steps.ts';
+import type { StandbyContext } from './standby/open.ts';
 import { removeStandbys } from './standby/remove.ts';
 
-export async function deleteExpired(member: Cloning & Keeping, names: readonly string[]): Promise<Outcome> {
+export async function deleteExpired(member: CloneStepContext & StandbyContext, names: readonly string[]): Promise<ActionOutcome> {
   const faults: string[] = [];
   for (const name of names) {
     const volume = member.loop.read((state) => volumeInfo(state, name));
@@ -15,7 +15,7 @@ export async function deleteExpired(member: Cloning & Keeping, names: readonly s
     if (away) return { ok: false, error: `${away.host}, which has ${name}, is ${away.state}` };
     // A standby that outlives its volume is kept as a volume of its own.
     if (volume.services.length === 0) await removeStandbys(member, volume, volume.standby?.copies ?? [], []);
-    faults.push(...(await removeVolumes(member, [name])));
+    faults.push(...(await removeUnusedVolumes(member, [name])));
   }
   return faults[0] === undefined ? { ok: true } : { ok: false, error: faults[0] };
 }

@@ -6,10 +6,10 @@ import type { Engine } from '../drivers/engine/engine.ts';
 import { removeMirror } from './mirror/copies.ts';
 import { removeLeftSnapshots } from './mirror/snapshot.ts';
 import { openPartialMoves } from './move/partial-moves.ts';
-import { openJournal, type Replacing } from './replace-compose/journal.ts';
+import { openJournal, type ReplaceContext } from './replace-compose/journal.ts';
 import { resumeReplacements } from './replace-compose/replace.ts';
-import { openStandby } from './standby/open.ts';
-import { createLocks } from './volumes/locks.ts';
+import { openStandbyState } from './standby/open.ts';
+import { createDataLocks } from './volumes/locks.ts';
 
 interface Opening {
   engine: Engine;
@@ -19,19 +19,19 @@ interface Opening {
   closing: AbortSignal;
 }
 
-export function openData(parts: Opening, dataDir: string) {
+export function openDataState(parts: Opening, dataDir: string) {
   const { identity, log, closing } = parts;
   const remove = (volume: string): Promise<void> => removeMirror(parts, volume, 'move');
   const partialMoves = openPartialMoves(join(dataDir, 'moves.json'), identity.host, remove);
   closing.addEventListener('abort', partialMoves.close);
   const journal = openJournal(join(dataDir, 'compose'), log, closing);
-  return { partialMoves, journal, standby: openStandby(dataDir), locks: createLocks() };
+  return { partialMoves, journal, standby: openStandbyState(dataDir), locks: createDataLocks() };
 }
 
-export type Data = ReturnType<typeof openData>;
+export type DataState = ReturnType<typeof openDataState>;
 
 /** Call this once the engine is started. */
-export function resumeData(member: Replacing): void {
+export function resumeDataWork(member: ReplaceContext): void {
   resumeReplacements(member);
   void removeLeftSnapshots(member.engine);
 }

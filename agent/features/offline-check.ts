@@ -4,7 +4,7 @@
  */
 
 import { createAgent, step } from '../../protocol/agent.ts';
-import { freeRange } from '../../protocol/base/addresses/range.ts';
+import { findFreeRange } from '../../protocol/base/addresses/range.ts';
 import { defaultConfig } from '../../protocol/base/config.ts';
 import type { Failure } from '../../protocol/base/contract/errors.ts';
 import type { FileInput } from '../../protocol/base/contract/files.ts';
@@ -12,26 +12,26 @@ import type { FindingKind } from '../../protocol/base/contract/findings.ts';
 import type { DeployResult } from '../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { accessRuleOf } from '../../protocol/base/formats/access.ts';
-import { ENCRYPTED_LABEL, STACK_SITE_LABEL } from '../../protocol/base/formats/labels.ts';
+import { ENCRYPTED_NETWORKS_LABEL, STACK_SITE_LABEL } from '../../protocol/base/formats/labels.ts';
 import type { Deploy } from '../../protocol/base/input.ts';
 import type { State } from '../../protocol/base/state.ts';
-import { copyOf } from '../../protocol/control/commands/copy-state.ts';
-import { carryOut } from '../../protocol/control/commands/execute.ts';
-import { keyOf } from '../../protocol/control/commands/objects/new-files.ts';
-import { nonceAt } from '../../protocol/membership/verdict/twin.ts';
-import { usesOf } from '../../protocol/model/files/uses.ts';
+import { copyState } from '../../protocol/control/commands/copy-state.ts';
+import { executeCommand } from '../../protocol/control/commands/execute.ts';
+import { fileKey } from '../../protocol/control/commands/objects/new-files.ts';
+import { createStartNonce } from '../../protocol/membership/verdict/duplicate-key.ts';
+import { fileUses } from '../../protocol/model/files/uses.ts';
 import { backupSecretsOf } from '../../protocol/model/services/backups.ts';
 import { routesOf } from '../../protocol/model/services/routes.ts';
-import { externalToFind } from '../../protocol/model/volumes/search.ts';
-import { encryptedOf } from '../../protocol/network/overlay/needs-encryption.ts';
+import { externalVolumesToFind } from '../../protocol/model/volumes/search.ts';
+import { encryptedNetworks } from '../../protocol/network/overlay/needs-encryption.ts';
 import { encodeChain } from '../../protocol/rows/trust/certificate.ts';
-import { tagsToRead } from '../../protocol/views/queries/tags.ts';
+import { tagsToResolve } from '../../protocol/views/queries/tags.ts';
 import { ApiError } from '../base/api-error.ts';
-import { firstIdentity } from '../base/keys/membership-files.ts';
+import { createFounderIdentity } from '../base/keys/membership-files.ts';
 import { createNodeCrypto } from '../base/keys/node-crypto.ts';
 import { createSealing } from '../base/keys/sealing.ts';
 import { calendar } from '../base/system/calendar.ts';
-import { contentOf } from './inputs/file-input.ts';
+import { decodeFileInput } from './inputs/file-input.ts';
 import { orFail } from './inputs/or-fail.ts';
 
 interface Checked {
@@ -46,11 +46,11 @@ const ANY_RULE = { allow: ['192.0.2.1'], users: [], ask: null, headers: [] };
 
 function emptyMesh(): State {
   const wall = Date.now();
-  const { host, mesh, chain, signing, sealing } = firstIdentity(wall);
+  const { host, mesh, chain, signing, sealing } = createFounderIdentity(wall);
   const identity = { self: host, mesh, role: 'operator' as const, chain: encodeChain(chain) };
-  const nonce = nonceAt(wall, 1);
+  const nonce = createStartNonce(wall, 1);
   const facts = { name: 'host', address: '192.0.2.1', port: 1, labels: {}, boot: '1', version: '0', nonce };
-  const network = { path: 'vxlan' as const, range: freeRange([])!, taken: [], mtu: 1450 };
+  const network = { path: 'vxlan' as const, range: findFreeRange([])!, taken: [], mtu: 1450 };
   const restored = { identity, facts, rows: [], meta: { epoch: 1, seq: 0, hlc: 0 }, seed: 1 };
   const crypto = { ...createNodeCrypto(signing.seed), ...createSealing(sealing.seed) };
   const state = createAgent({ ...defaultConfig(), network }, restored, crypto, calendar);
@@ -61,21 +61,21 @@ function emptyMesh(): State {
 /** Stores the external secrets, configs and access rules of a deploy, and names them. */
 function storeStandIns(state: State, { services, files = [] }: Deploy): string[] {
   const ofBackups = services.flatMap(backupSecretsOf).map((name) => ({ kind: 'secret' as const, name }));
-  const own = new Set(files.map(keyOf));
-  const external = [...services.flatMap(usesOf), ...ofBackups].filter((use) => !own.has(keyOf(use)));
+  const own = new Set(files.map(fileKey));
+  const external = [...services.flatMap(fileUses), ...ofBackups].filter((use) => !own.has(fileKey(use)));
   for (const { kind, name } of external) {
     const file = { kind, name, bytes: Uint8Array.of(1), isFolder: false };
-    orFail(carryOut(state, { command: 'setFile', file, stack: null }));
+    orFail(executeCommand(state, { command: 'setFile', file, stack: null }));
   }
   const rules = services.flatMap((spec) => accessRuleOf(spec)?.rule ?? []);
   for (const name of rules)
-    orFail(carryOut(state, { command: 'putObject', type: 'access-rule', name, value: ANY_RULE }));
-  return [...external.map((use) => `external ${keyOf(use)}`), ...rules.map((name) => `access rule ${name}`)];
+    orFail(executeCommand(state, { command: 'putObject', type: 'access-rule', name, value: ANY_RULE }));
+  return [...external.map((use) => `external ${fileKey(use)}`), ...rules.map((name) => `access rule ${name}`)];
 }
 
 /** The mesh in memory has neither encryption nor sites. */
 function forOneHost(spec: ServiceSpec): ServiceSpec {
-  const { [ENCRYPTED_LABEL]: _encrypted, [STACK_SITE_LABEL]: _site, ...Labels } = spec.Labels ?? {};
+  const { [ENCRYPTED_NETWORKS_LABEL]: _encrypted, [STACK_SITE_LABEL]: _site, ...Labels } = spec.Labels ?? {};
   return { ...spec, Labels };
 }
 
@@ -92,15 +92,15 @@ const OF_EVERY_MESH: FindingKind[] = [
 function tryDeploy(state: State, deploy: Deploy): Checked {
   const { services } = deploy;
   const stored = storeStandIns(state, deploy);
-  const tags = Object.fromEntries(tagsToRead(state, deploy).map(({ image }) => [image, IN_REGISTRY]));
-  const tried = carryOut(copyOf(state), { ...deploy, services: services.map(forOneHost), tags });
+  const tags = Object.fromEntries(tagsToResolve(state, deploy).map(({ image }) => [image, IN_REGISTRY]));
+  const tried = executeCommand(copyState(state), { ...deploy, services: services.map(forOneHost), tags });
   const findings = (orFail(tried) as DeployResult[]).flatMap((result) => result.findings ?? []);
   const notes = findings.filter(({ kind }) => OF_EVERY_MESH.includes(kind)).map(({ text }) => text);
   const assumed = [
     ...services.flatMap(routesOf).map(({ name }) => `domain ${name}`),
     ...stored,
-    ...externalToFind(state, deploy).map((name) => `external volume ${name}`),
-    ...services.flatMap(encryptedOf).map((name) => `encryption of ${name}`),
+    ...externalVolumesToFind(state, deploy).map((name) => `external volume ${name}`),
+    ...services.flatMap(encryptedNetworks).map((name) => `encryption of ${name}`),
     ...services.flatMap(({ Labels }) => Labels?.[STACK_SITE_LABEL] ?? []).map((name) => `site ${name}`),
   ];
   return { notes, assumed: [...new Set(assumed)] };
@@ -108,7 +108,7 @@ function tryDeploy(state: State, deploy: Deploy): Checked {
 
 export function checkOffline(stack: string, services: ServiceSpec[], files: FileInput[]): Checked | Failure {
   try {
-    return tryDeploy(emptyMesh(), { command: 'deploy', stack, services, files: files.map(contentOf) });
+    return tryDeploy(emptyMesh(), { command: 'deploy', stack, services, files: files.map(decodeFileInput) });
   } catch (error) {
     if (error instanceof ApiError) return error.failure;
     throw error;

@@ -1,58 +1,58 @@
 /** Wraps an engine so that a container gets its stop signal only once no host's kernel leads new connections to it (rule C13). */
-import type { Block } from '../../protocol/base/addresses/range.ts';
+import type { IpBlock } from '../../protocol/base/addresses/range.ts';
 import { integer, list, object, text } from '../../protocol/base/wire/shape.ts';
-import { type Stop, stopAfterWait, withdrawalOf } from '../../protocol/reconcile/containers/withdrawal.ts';
+import { type StopContainerOp, recheckDelayedStop, routeWithdrawalFor } from '../../protocol/reconcile/containers/withdrawal.ts';
 import { settledWithin, until } from '../base/waiting.ts';
-import type { Asked, Asking } from '../between/calls/ask-hosts.ts';
-import { question } from '../between/calls/question.ts';
+import type { HostAnswer, AskContext } from '../between/calls/ask-hosts.ts';
+import { queryCall } from '../between/calls/question.ts';
 import type { Engine } from '../drivers/engine/engine.ts';
-import type { Network } from '../drivers/network/network.ts';
+import type { OverlayDriver } from '../drivers/network/network.ts';
 
 const ANSWER_MS = 2_000;
 const AGAIN_MS = 250;
 const BLOCK_SIZE = 256;
 
 interface Leading {
-  network: Pick<Network, 'inService'> | null;
+  network: Pick<OverlayDriver, 'inService'> | null;
 }
 
-export const inServiceCall = question({
+export const addressesInServiceCall = queryCall({
   call: 'inService',
   wanted: object({ block: integer() }),
   key: 'addresses',
   answer: list(text(15), BLOCK_SIZE),
-  here: async ({ network }: Leading, { block }: { block: Block }) => network?.inService(block) ?? [],
+  here: async ({ network }: Leading, { block }: { block: IpBlock }) => network?.inService(block) ?? [],
 });
 
 /** `started` returns undefined until all parts of the agent run. */
-export function withWithdrawal<E extends Pick<Engine, 'perform'>>(
+export function withTrafficWithdrawal<E extends Pick<Engine, 'perform'>>(
   engine: E,
-  started: () => (Asking & Leading) | undefined,
+  started: () => (AskContext & Leading) | undefined,
 ): E {
   /** Containers that stop together share one question to each host. */
-  let asking: Promise<Asked<string[]>[]> | null = null;
+  let asking: Promise<HostAnswer<string[]>[]> | null = null;
 
-  async function isWithdrawn(member: Asking & Leading, stop: Stop): Promise<boolean> {
-    const withdrawal = member.loop.read((state) => withdrawalOf(state, stop));
+  async function isWithdrawn(member: AskContext & Leading, stop: StopContainerOp): Promise<boolean> {
+    const withdrawal = member.loop.read((state) => routeWithdrawalFor(state, stop));
     if (!withdrawal) return true;
     const { address, block, hosts } = withdrawal;
-    asking ??= inServiceCall.ask(member, hosts, ANSWER_MS, { block }).finally(() => {
+    asking ??= addressesInServiceCall.ask(member, hosts, ANSWER_MS, { block }).finally(() => {
       asking = null;
     });
     return (await asking).every((one) => 'answer' in one && !one.answer.includes(address));
   }
 
-  async function stopOnceWithdrawn(member: Asking & Leading, stop: Stop): Promise<void> {
+  async function stopOnceWithdrawn(member: AskContext & Leading, stop: StopContainerOp): Promise<void> {
     const forMs = member.loop.read(({ config }) => config.tunables.slowHostMs);
     const withdrawn = until(() => isWithdrawn(member, stop), { everyMs: AGAIN_MS, forMs, ref: false });
     await settledWithin(withdrawn, forMs, { ref: false });
-    const due = member.loop.read((state) => stopAfterWait(state, stop));
+    const due = member.loop.read((state) => recheckDelayedStop(state, stop));
     if (due) engine.perform(due);
   }
 
   const perform: Engine['perform'] = (op) => {
     const member = started();
-    if (op.op === 'stop' && member?.loop.read((state) => withdrawalOf(state, op)))
+    if (op.op === 'stop' && member?.loop.read((state) => routeWithdrawalFor(state, op)))
       void stopOnceWithdrawn(member, op);
     else engine.perform(op);
   };

@@ -1,16 +1,16 @@
 /** The changes that a read-only host stores once its disk works again (rule R8). */
 import { type Row, type RowKey, rowKey } from '../../protocol/rows/records/row.ts';
-import type { Batch } from './loop.ts';
+import type { StoreBatch } from './loop.ts';
 
-export interface Backlog {
+export interface WriteBacklog {
   put: Map<RowKey, Row>;
   remove: Set<RowKey>;
 }
 
-export const createBacklog = (): Backlog => ({ put: new Map(), remove: new Set() });
+export const createWriteBacklog = (): WriteBacklog => ({ put: new Map(), remove: new Set() });
 
 /** Keeps rows in memory until the store works again. They are never confirmed to other hosts. */
-export function keepForLater(backlog: Backlog, batch: Batch): void {
+export function addToBacklog(backlog: WriteBacklog, batch: StoreBatch): void {
   for (const row of batch.put) {
     backlog.put.set(rowKey(row), row);
     backlog.remove.delete(rowKey(row));
@@ -22,7 +22,7 @@ export function keepForLater(backlog: Backlog, batch: Batch): void {
 }
 
 /** Queues the writes that undo a hung write, which may reach the disk after the core was reloaded from the rows `held`. No other host knows of that write, and its decisions may be hours old by then. If it ended before the reload, `held` has its rows, and they stay. */
-export function undoLater(backlog: Backlog, hung: Batch, held: readonly Row[]): void {
+export function queueWriteUndo(backlog: WriteBacklog, hung: StoreBatch, held: readonly Row[]): void {
   const before = new Map(held.map((row) => [rowKey(row), row]));
   for (const key of [...hung.put.map(rowKey), ...hung.remove]) {
     const row = before.get(key);

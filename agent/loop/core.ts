@@ -1,12 +1,12 @@
 /** Lets the rest of the agent read the core's state and give it commands. */
-import type { Kept } from '../../protocol/base/effect.ts';
+import type { WriteAcks } from '../../protocol/base/effect.ts';
 import type { Command } from '../../protocol/base/input.ts';
 import { ApiError } from '../base/api-error.ts';
 import type { Loop } from './loop.ts';
 
-export interface Answer<T> {
+export interface ApiAnswer<T> {
   data: T;
-  kept?: Kept;
+  kept?: WriteAcks;
   notInFile?: string[];
   plannedAt?: number;
   /** warnings of this route, beside those that every answer has */
@@ -18,7 +18,7 @@ export interface Core {
 }
 
 /** Runs a command in the core, and waits until it is acknowledged. Throws ApiError if the core refuses. */
-export function commandAt<T>({ loop }: Core, wanted: Command): Promise<Answer<T>> {
+export function submit<T>({ loop }: Core, wanted: Command): Promise<ApiAnswer<T>> {
   return new Promise((resolve, reject) => {
     loop.command(wanted, (result) => {
       if (result.ok) resolve({ data: result.data as T, kept: result.kept });

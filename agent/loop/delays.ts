@@ -3,7 +3,7 @@ import type { Millis } from '../../protocol/base/time.ts';
 import type { Drivers } from './loop.ts';
 
 /** Medians of the last minute. They are 0 if nothing was measured. */
-export interface Delays {
+export interface LoopDelays {
   /** how long a synced write took */
   syncMs: Millis;
   /** how long a turn or a timer that was due had to wait for the processor */
@@ -34,7 +34,7 @@ function createSamples(now: () => Millis) {
 }
 
 /** Returns drivers that do the same as the given ones, and a function that reads their delays. */
-export function measureDelays(plain: Drivers): { drivers: Drivers; delays(): Delays } {
+export function measureDelays(plain: Drivers): { drivers: Drivers; delays(): LoopDelays } {
   const syncs = createSamples(plain.now);
   const turns = createSamples(plain.now);
   const timers = createSamples(plain.now);

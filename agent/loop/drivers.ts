@@ -1,20 +1,20 @@
-import type { Effect, LinkTarget, Meta } from '../../protocol/base/effect.ts';
+import type { Effect, LinkTarget, StoreMeta } from '../../protocol/base/effect.ts';
 import type { EngineOp } from '../../protocol/base/engine.ts';
-import type { Address, HostId } from '../../protocol/base/identity.ts';
+import type { SocketAddress, HostId } from '../../protocol/base/identity.ts';
 import type { ProbeOutcome } from '../../protocol/base/input.ts';
 import type { Message } from '../../protocol/base/message.ts';
 import type { Millis } from '../../protocol/base/time.ts';
-import type { Outcome } from '../../protocol/control/duties/duty.ts';
+import type { ActionOutcome } from '../../protocol/control/duties/duty.ts';
 import type { HeartbeatFeed } from '../../protocol/membership/heartbeat/types.ts';
-import type { MeshEvent } from '../../protocol/membership/verdict/happened.ts';
+import type { MeshEvent } from '../../protocol/membership/verdict/mesh-event.ts';
 import type { ZoneDelta } from '../../protocol/network/dns/zone-view.ts';
 import type { NetworkPlan } from '../../protocol/network/overlay/plan.ts';
 import type { Row, RowKey } from '../../protocol/rows/records/row.ts';
 
-export interface Batch {
+export interface StoreBatch {
   put: Row[];
   remove: RowKey[];
-  meta: Meta;
+  meta: StoreMeta;
   /** the batch has no rows, and only shows whether the disk works */
   isProbe?: true;
 }
@@ -26,21 +26,21 @@ export interface Drivers {
   after(ms: Millis, run: () => void): void;
   /** runs a turn soon, once everything that arrives at this moment is queued */
   soon(run: () => void): void;
-  persist(batch: Batch, done: (error: string | null) => void): void;
+  persist(batch: StoreBatch, done: (error: string | null) => void): void;
   /** reads what the store holds, after a failed persist */
-  reload(done: (held: { rows: Row[]; meta: Meta }) => void): void;
+  reload(done: (held: { rows: Row[]; meta: StoreMeta }) => void): void;
   send(to: HostId, message: Message): void;
   broadcast(message: Message): void;
   links(ring: readonly LinkTarget[], known: readonly LinkTarget[]): void;
   drop(host: HostId): void;
-  seek(announcement: Uint8Array, linked: Address[]): void;
-  dial(at: Address): void;
+  seek(announcement: Uint8Array, linked: SocketAddress[]): void;
+  dial(at: SocketAddress): void;
   heartbeat(feed: HeartbeatFeed): void;
   engine(op: EngineOp): void;
   probe(address: string, port: number, timeoutMs: Millis, done: (outcome: ProbeOutcome) => void): void;
   zone(delta: ZoneDelta): void;
   network(plan: NetworkPlan): void;
-  duty(call: Extract<Effect, { kind: 'duty' }>, done: (outcome: Outcome) => void): void;
+  duty(call: Extract<Effect, { kind: 'duty' }>, done: (outcome: ActionOutcome) => void): void;
   /** ends this host's membership of the mesh */
   quit(why: string, keepsContainers: boolean): void;
   event(event: MeshEvent): void;

@@ -8,7 +8,7 @@ import { dirname, join } from 'node:path';
 import { tryOr } from '../../protocol/base/failures/try-or.ts';
 import { hlcWall } from '../../protocol/base/time.ts';
 import { integer, nullable, object, text } from '../../protocol/base/wire/shape.ts';
-import type { MeshEvent } from '../../protocol/membership/verdict/happened.ts';
+import type { MeshEvent } from '../../protocol/membership/verdict/mesh-event.ts';
 import { writeInBackground } from '../base/background-writes.ts';
 import type { Log } from '../base/system/log.ts';
 
@@ -22,14 +22,14 @@ export interface EventRing {
   close(): Promise<void>;
 }
 
-export interface RingBounds {
+export interface EventRingLimits {
   /** events kept in memory and read back at the start */
   events: number;
   /** the file is rotated above this size; one older file is kept */
   fileBytes: number;
 }
 
-const BOUNDS: RingBounds = { events: 5_000, fileBytes: 2 * 1024 * 1024 };
+const BOUNDS: EventRingLimits = { events: 5_000, fileBytes: 2 * 1024 * 1024 };
 const MAX_CHARACTERS = 2_000;
 
 const name = nullable(text(500));
@@ -55,16 +55,16 @@ const shape = object({
 /** Checks one event from a file or from another host, which may be of a later version. Throws ShapeError. */
 export const readEvent = (value: unknown): MeshEvent => shape(value, 'event');
 
-export const order = (a: MeshEvent, b: MeshEvent): number => a.stamp - b.stamp || (a.id < b.id ? -1 : 1);
+export const compareEvents = (a: MeshEvent, b: MeshEvent): number => a.stamp - b.stamp || (a.id < b.id ? -1 : 1);
 
-export const eventFiles = (dataDir: string): string => join(dataDir, 'events');
+export const eventsFolder = (dataDir: string): string => join(dataDir, 'events');
 
-export const forgetEvents = (dataDir: string): void =>
-  rmSync(eventFiles(dataDir), { recursive: true, force: true });
+export const deleteEventFiles = (dataDir: string): void =>
+  rmSync(eventsFolder(dataDir), { recursive: true, force: true });
 
 /** Opens the ring; without a readable file it begins empty. Never throws. */
-export function openEventRing(dataDir: string, log: Log, bounds: RingBounds = BOUNDS): EventRing {
-  const file = join(eventFiles(dataDir), 'events.jsonl');
+export function openEventRing(dataDir: string, log: Log, bounds: EventRingLimits = BOUNDS): EventRing {
+  const file = join(eventsFolder(dataDir), 'events.jsonl');
   const older = `${file}.1`;
   const listeners = new Set<(event: MeshEvent) => void>();
   const held = new Map([older, file].flatMap(readEvents).map((event) => [event.id, event]));
@@ -108,7 +108,7 @@ export function openEventRing(dataDir: string, log: Log, bounds: RingBounds = BO
       writing ??= Promise.resolve().then(writeOut);
       for (const listener of listeners) listener(event);
     },
-    since: (sinceMs) => [...held.values()].filter(({ stamp }) => hlcWall(stamp) >= sinceMs).sort(order),
+    since: (sinceMs) => [...held.values()].filter(({ stamp }) => hlcWall(stamp) >= sinceMs).sort(compareEvents),
     onAdded(listener) {
       listeners.add(listener);
       return () => void listeners.delete(listener);

@@ -6,13 +6,13 @@ const CHECK = 'check the result before you repeat the command';
 
 const firstLine = (text: string) => text.split('\n')[0];
 
-export const stepFailed = (error: string) =>
+export const coreCrashFailure = (error: string) =>
   failure('INTERNAL', `nothing was done: this is a bug in shoal (${firstLine(error)})`);
 
-export const writeFailed = ({ reason, isHung }: WriteFailure) =>
+export const storeWriteFailure = ({ reason, isHung }: WriteFailure) =>
   isHung
     ? failure('TIMED_OUT', `this host may still save the change, but ${reason}: ${CHECK}`)
     : failure('READ_ONLY', `nothing was done: this host could not save the change (${firstLine(reason)})`);
 
-export const unconfirmed = () =>
+export const unconfirmedFailure = () =>
   failure('TIMED_OUT', `the change was saved, but this host had to reload its state: ${CHECK}`);

@@ -1,6 +1,6 @@
 /** Watches whether the store makes progress, and stops waiting for a write that hangs (rules R8, V19). */
 import type { Millis } from '../../protocol/base/time.ts';
-import type { Batch, Drivers } from './loop.ts';
+import type { StoreBatch, Drivers } from './loop.ts';
 
 const MAX_WRITE_SECONDS = 10;
 /** An idle host writes this often, or it would not notice that its disk hangs. */
@@ -17,9 +17,9 @@ const HUNG: WriteFailure = {
   isHung: true,
 };
 
-export interface WatchedStore {
+export interface HangWatchedStore {
   /** Calls `done` once: when the write ends, or when it counts as hung. */
-  write(batch: Batch, done: (failed: WriteFailure | null) => void): void;
+  write(batch: StoreBatch, done: (failed: WriteFailure | null) => void): void;
   reload: Drivers['reload'];
   /** True until the last write has really ended. Start no other before that, since it could overtake. */
   isWriting(): boolean;
@@ -29,13 +29,13 @@ export interface WatchedStore {
 }
 
 /** Calls `onWait` after each second that the loop waits for a write or a read. */
-export function watchStore(drivers: Drivers, onWait: () => void): WatchedStore {
+export function watchStoreForHangs(drivers: Drivers, onWait: () => void): HangWatchedStore {
   let isWriting = false;
   let wroteAt = drivers.now();
   let unwrittenSince: Millis | null = null;
   let readingSince: Millis | null = null;
 
-  function write(batch: Batch, done: (failed: WriteFailure | null) => void): void {
+  function write(batch: StoreBatch, done: (failed: WriteFailure | null) => void): void {
     let isAnswered = false;
     // Count single seconds, so that a pause of the whole machine is not taken for a hung disk.
     const countDown = (seconds: number): void => {

@@ -11,7 +11,7 @@ import type { Log } from '../base/system/log.ts';
 import type { Engine } from '../drivers/engine/engine.ts';
 import type { Loop } from './loop.ts';
 
-export interface RetirableEngine extends Engine {
+export interface EngineWithStopMode extends Engine {
   /**
    * From now on containers are only stopped and removed. Returns the claims of the started containers by name, until each is gone.
    * The core does not know them all: a removal ends its claims, also those whose starts are in progress.
@@ -19,7 +19,7 @@ export interface RetirableEngine extends Engine {
   retire(): ReadonlyMap<string, ClaimId>;
 }
 
-export function retirable(engine: Engine): RetirableEngine {
+export function withStopOnlyMode(engine: Engine): EngineWithStopMode {
   let retired = false;
   const started = new Map<string, ClaimId>();
   const hear = (event: EngineEvent): void => {
@@ -58,7 +58,7 @@ const AWAY_MS = 30_000;
 const MAX_GRACE_MS = 100_000;
 
 interface Leaving {
-  engine: Pick<RetirableEngine, 'retire' | 'perform'>;
+  engine: Pick<EngineWithStopMode, 'retire' | 'perform'>;
   loop: Pick<Loop, 'read'>;
 }
 

@@ -5,14 +5,14 @@
 import { existsSync, readdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { Level } from 'level';
-import type { Meta } from '../../protocol/base/effect.ts';
+import type { StoreMeta } from '../../protocol/base/effect.ts';
 import { tryOr } from '../../protocol/base/failures/try-or.ts';
 import { decode, encode } from '../../protocol/base/wire/codec.ts';
 import { dictionary, integer, object, optional, text } from '../../protocol/base/wire/shape.ts';
 import { decodeRow, encodeRow } from '../../protocol/gossip/validate.ts';
 import { type Row, rowKey } from '../../protocol/rows/records/row.ts';
 import type { Log } from '../base/system/log.ts';
-import type { Batch } from './loop.ts';
+import type { StoreBatch } from './loop.ts';
 
 const ROW = 'row!';
 const META = 'meta';
@@ -24,14 +24,14 @@ const MAX_BODY_BYTES = 1024 * 1024;
 /** The core holds all rows itself, so LevelDB needs little of the 16 MB that it would take for writes and its cache. */
 const BUFFERS = { writeBufferSize: 512 * 1024, cacheSize: 64 * 1024 };
 
-export interface Held {
+export interface StoredRows {
   rows: Row[];
-  meta: Meta;
+  meta: StoreMeta;
 }
 
-export interface Store {
-  held(): Promise<Held>;
-  persist(batch: Batch): Promise<void>;
+export interface RowStore {
+  held(): Promise<StoredRows>;
+  persist(batch: StoreBatch): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -41,7 +41,7 @@ type Database = Level<string, Uint8Array>;
  * Opens the store, and repairs it if it is damaged. A store that cannot be repaired is set aside, and other hosts
  * refill a new, empty store.
  */
-export async function openStore(dataDir: string, log: Log): Promise<Store> {
+export async function openRowStore(dataDir: string, log: Log): Promise<RowStore> {
   const path = join(dataDir, 'store');
   const level = await openOrRepair(path, log);
   return createStore(level, log);
@@ -111,7 +111,7 @@ const hasLostItsIndex = (path: string): boolean =>
   !existsSync(join(path, 'CURRENT')) &&
   readdirSync(path).some((f) => /\.(ldb|log)$/.test(f));
 
-function createStore(level: Database, log: Log): Store {
+function createStore(level: Database, log: Log): RowStore {
   return {
     held: () => readHeld(level, log),
     persist: async (batch) => {
@@ -132,7 +132,7 @@ function createStore(level: Database, log: Log): Store {
   };
 }
 
-async function readHeld(level: Database, log: Log): Promise<Held> {
+async function readHeld(level: Database, log: Log): Promise<StoredRows> {
   const rows: Row[] = [];
   for await (const [key, value] of level.iterator({ gte: ROW, lt: `${ROW}\uffff` })) {
     try {
@@ -158,9 +158,9 @@ const metaShape = object({
   addresses: optional(dictionary(integer())),
   lastSlots: optional(dictionary(text(256))),
 });
-const FIRST: Meta = { epoch: 1, seq: 0, hlc: 0 };
+const FIRST: StoreMeta = { epoch: 1, seq: 0, hlc: 0 };
 
-function readMeta(value: Uint8Array | undefined): Meta {
+function readMeta(value: Uint8Array | undefined): StoreMeta {
   if (!value) return { ...FIRST };
   return tryOr({ ...FIRST }, () => metaShape(decode(value), 'meta'));
 }

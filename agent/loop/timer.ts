@@ -5,7 +5,7 @@
 import { MAX_TIMER_MS } from '../base/waiting.ts';
 
 /** Runs the function once `performance.now` has advanced by `ms`. Node's own timers may fire a millisecond before that. */
-export function notBefore(ms: number, run: () => void): void {
+export function setTimeoutAtLeast(ms: number, run: () => void): void {
   const at = performance.now() + ms;
   const wait = (leftMs: number): void => void setTimeout(look, Math.min(Math.ceil(leftMs) + 1, MAX_TIMER_MS));
   function look(): void {

@@ -8,7 +8,7 @@ import type { Row } from '../../protocol/rows/records/row.ts';
 import type { Log } from '../base/system/log.ts';
 import type { Drivers } from './loop.ts';
 
-export function traced(drivers: Drivers, log: Log): Drivers {
+export function withTracing(drivers: Drivers, log: Log): Drivers {
   const trace = (text: string, data: object): void => {
     const { user, system } = process.cpuUsage();
     log('debug', text, { ...data, cpuMs: Math.round((user + system) / 100) / 10 });

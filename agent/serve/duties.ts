@@ -2,67 +2,67 @@
 
 import type { StandbyAction } from '../../protocol/base/contract/standby.ts';
 import type { HostId } from '../../protocol/base/identity.ts';
-import type { Outcome } from '../../protocol/control/duties/duty.ts';
+import type { ActionOutcome } from '../../protocol/control/duties/duty.ts';
 import type { BackupAction } from '../../protocol/control/duties/types/backup.ts';
-import type { Parcel } from '../../protocol/control/duties/types/delivery.ts';
+import type { DeliveryAction } from '../../protocol/control/duties/types/delivery.ts';
 import type { DrillAction } from '../../protocol/control/duties/types/drill.ts';
-import type { CheckAction } from '../../protocol/control/duties/types/image-check.ts';
-import type { ZoneAction } from '../../protocol/control/duties/types/public-dns.ts';
-import type { TrialAction } from '../../protocol/control/duties/types/repository.ts';
-import type { VisitAction } from '../../protocol/control/duties/types/visit.ts';
-import type { Question } from '../../protocol/control/whatif/trial.ts';
-import { withLinks } from '../../protocol/network/domains/access/console.ts';
+import type { ImageCheckAction } from '../../protocol/control/duties/types/image-check.ts';
+import type { PublicDnsAction } from '../../protocol/control/duties/types/public-dns.ts';
+import type { RepoTestAction } from '../../protocol/control/duties/types/repository.ts';
+import type { DomainVisitAction } from '../../protocol/control/duties/types/visit.ts';
+import type { WhatIfScenario } from '../../protocol/control/whatif/scenario.ts';
+import { withConsoleLinks } from '../../protocol/network/domains/access/console.ts';
 import { oneLineOf } from '../base/system/error-text.ts';
-import { noAnswer, within } from '../base/waiting.ts';
+import { timeoutError, withTimeout } from '../base/waiting.ts';
 import { askLoads } from '../between/calls/load.ts';
-import type { BackingUp } from '../data/backups/request.ts';
-import type { Cloning } from '../data/clone/steps.ts';
-import type { Keeping } from '../data/standby/open.ts';
-import { askWhatIf, type Supposing } from '../data/standby/whatif.ts';
+import type { BackupContext } from '../data/backups/request.ts';
+import type { CloneStepContext } from '../data/clone/steps.ts';
+import type { StandbyContext } from '../data/standby/open.ts';
+import { askWhatIf, type WhatIfContext } from '../data/standby/whatif.ts';
 import { actOnVisit } from '../features/domains/visit.ts';
 import { checkTag } from '../features/images/check-tag.ts';
 import type { Drivers } from '../loop/loop.ts';
 
-type Parts = BackingUp & Cloning & Keeping & Supposing;
+type Parts = BackupContext & CloneStepContext & StandbyContext & WhatIfContext;
 
 /** `action` has the type that the duty declares. `signal` tells that its time is up. */
-type Act = (member: Parts, action: never, signal: AbortSignal) => Promise<Outcome>;
+type Act = (member: Parts, action: never, signal: AbortSignal) => Promise<ActionOutcome>;
 
 /** Libraries are imported on demand, so that an agent without the duty does not load them. */
 const ACTS: Record<string, Act> = {
   autoscale: async (member, hosts: HostId[]) => ({ ok: true, result: await askLoads(member, hosts) }),
   backup: async (member, action: BackupAction, signal) =>
     (await import('../data/backups/act.ts')).actOnBackup(member, action, signal),
-  delivery: async ({ loop }, { target, message }: Parcel, signal) =>
-    (await import('../drivers/notify/deliver.ts')).deliver(
+  delivery: async ({ loop }, { target, message }: DeliveryAction, signal) =>
+    (await import('../drivers/notify/deliver.ts')).deliverAlert(
       target,
-      loop.read((state) => withLinks(state, message)),
+      loop.read((state) => withConsoleLinks(state, message)),
       signal,
     ),
   drill: async (member, action: DrillAction, signal) =>
     (await import('../data/clone/drill.ts')).actOnDrill(member, action, signal),
   'drill-remains': async (member, action: DrillAction) =>
-    (await import('../data/clone/drill.ts')).removeRemains(member, action),
+    (await import('../data/clone/drill.ts')).removeDrillLeftovers(member, action),
   expiry: async (member, names: string[]) =>
     (await import('../data/expired.ts')).deleteExpired(member, names),
-  'image-check': ({ engine }, action: CheckAction) => checkTag(engine, action),
-  'public-dns': async (member, action: ZoneAction) =>
+  'image-check': ({ engine }, action: ImageCheckAction) => checkTag(engine, action),
+  'public-dns': async (member, action: PublicDnsAction) =>
     (await import('../features/domains/zones/act.ts')).actOnZone(member, action),
-  repository: async (member, action: TrialAction, signal) =>
-    (await import('../data/backups/trial.ts')).actOnTrial(member, action, signal),
-  room: async (member, questions: Question[]) => ({
+  repository: async (member, action: RepoTestAction, signal) =>
+    (await import('../data/backups/trial.ts')).actOnRepositoryTrial(member, action, signal),
+  room: async (member, questions: WhatIfScenario[]) => ({
     ok: true,
     result: await askWhatIf(member, questions, { isForAlert: true }),
   }),
-  visit: async (_, action: VisitAction) => ({ ok: true, result: await actOnVisit(action) }),
+  visit: async (_, action: DomainVisitAction) => ({ ok: true, result: await actOnVisit(action) }),
   standby: async (member, action: StandbyAction) => ({
     ok: true,
-    result: await (await import('../data/standby/act.ts')).act(member, action),
+    result: await (await import('../data/standby/act.ts')).actOnStandby(member, action),
   }),
 };
 
 /** Makes the loop's driver. Each action is answered once: by its outcome, by its error, or when its time is up. */
-export const actFor =
+export const createDutyDriver =
   (memberNow: () => Parts | undefined): Drivers['duty'] =>
   ({ type, action, timeoutMs }, done) => {
     const [act, member] = [ACTS[type], memberNow()];
@@ -70,9 +70,9 @@ export const actFor =
     const late = new AbortController();
     const giveUp = (): Error => {
       late.abort();
-      return noAnswer(timeoutMs);
+      return timeoutError(timeoutMs);
     };
-    void within(act(member, action as never, late.signal), timeoutMs, giveUp)
-      .catch((error): Outcome => ({ ok: false, error: oneLineOf(error) }))
+    void withTimeout(act(member, action as never, late.signal), timeoutMs, giveUp)
+      .catch((error): ActionOutcome => ({ ok: false, error: oneLineOf(error) }))
       .then(done);
   };

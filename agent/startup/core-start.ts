@@ -1,22 +1,22 @@
 /** Collects what the core starts with: its configuration, the facts about this host, and the stored rows. */
 
 import { randomInt } from 'node:crypto';
-import type { Restored } from '../../protocol/agent.ts';
-import { type Config, DEFAULTS, defaultConfig } from '../../protocol/base/config.ts';
-import { nonceAt } from '../../protocol/membership/verdict/twin.ts';
+import type { AgentStartValues } from '../../protocol/agent.ts';
+import { type Config, DEFAULT_TUNABLES, defaultConfig } from '../../protocol/base/config.ts';
+import { createStartNonce } from '../../protocol/membership/verdict/duplicate-key.ts';
 import { encodeChain, verifyChain } from '../../protocol/rows/trust/certificate.ts';
 import type { HostCrypto } from '../../protocol/rows/trust/sealing.ts';
 import type { Identity } from '../base/keys/keys.ts';
 import type { Settings } from '../base/settings.ts';
 import { readBootId } from '../base/system/boot.ts';
-import { BUILD, VERSION } from '../base/system/version.ts';
-import { resolverOfContainers } from '../drivers/dns/local.ts';
+import { BUILD_COMMIT, VERSION } from '../base/system/version.ts';
+import { containerDnsAddress } from '../drivers/dns/local.ts';
 import type { Dns } from '../drivers/dns/server.ts';
-import { keptPublicAddress } from '../features/joining/advertised.ts';
-import { ownLabels } from '../features/joining/site.ts';
-import type { Held } from '../loop/store.ts';
+import { storedPublicAddress } from '../features/joining/advertised.ts';
+import { ownHostLabels } from '../features/joining/site.ts';
+import type { StoredRows } from '../loop/store.ts';
 
-export function restoredOf(settings: Settings, identity: Identity, crypto: HostCrypto, held: Held): Restored {
+export function coreStartState(settings: Settings, identity: Identity, crypto: HostCrypto, held: StoredRows): AgentStartValues {
   return {
     identity: {
       self: identity.host,
@@ -28,11 +28,11 @@ export function restoredOf(settings: Settings, identity: Identity, crypto: HostC
       name: settings.name,
       address: settings.advertise,
       port: settings.listen.port,
-      publicAddress: keptPublicAddress(settings.dataDir),
-      labels: ownLabels(settings),
+      publicAddress: storedPublicAddress(settings.dataDir),
+      labels: ownHostLabels(settings),
       boot: readBootId(settings.runDir),
-      version: BUILD === undefined ? VERSION : `${VERSION}+${BUILD}`,
-      nonce: nonceAt(Date.now(), randomInt(2 ** 32 - 1)),
+      version: BUILD_COMMIT === undefined ? VERSION : `${VERSION}+${BUILD_COMMIT}`,
+      nonce: createStartNonce(Date.now(), randomInt(2 ** 32 - 1)),
     },
     ...held,
     seed: randomInt(2 ** 32 - 1),
@@ -48,13 +48,13 @@ function roleOf(identity: Identity, crypto: Parameters<typeof verifyChain>[2]): 
   return verdict.role;
 }
 
-export function configOf(settings: Settings, dns: Dns): Config {
-  const resolver = resolverOfContainers(dns);
+export function coreConfigOf(settings: Settings, dns: Dns): Config {
+  const resolver = containerDnsAddress(dns);
   const containerDns = resolver !== undefined && settings.engine.startsWith('unix:') ? [resolver] : [];
   const { domain, seeds, rebalances, monitorMs } = settings;
   const watches = monitorMs === null ? {} : { firstTaskMs: monitorMs, laterTaskMs: monitorMs };
-  const trialMs = settings.trialMs ?? DEFAULTS.trialMs;
-  const autoscaleCalmMs = settings.autoscaleWaitMs ?? DEFAULTS.autoscaleCalmMs;
+  const trialMs = settings.trialMs ?? DEFAULT_TUNABLES.trialMs;
+  const autoscaleCalmMs = settings.autoscaleWaitMs ?? DEFAULT_TUNABLES.autoscaleCalmMs;
   return {
     ...defaultConfig({ ...watches, trialMs, autoscaleCalmMs, autoscaleWarmUpMs: autoscaleCalmMs / 2 }),
     domain,

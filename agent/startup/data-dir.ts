@@ -11,7 +11,7 @@ import {
   statSync,
 } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { claim } from '../base/system/claim.ts';
+import { acquireProcessLock } from '../base/system/process-lock.ts';
 import { SettingsError } from './settings.ts';
 
 const REASONS: Readonly<Record<string, string>> = {
@@ -49,7 +49,7 @@ const STICKY = 0o1000;
  * Closes the data folder to other users, since it holds the host's key and the services' environment variables. Returns a
  * warning if the folder stays open.
  */
-export function makePrivate(dir: string): string | null {
+export function makeFolderPrivate(dir: string): string | null {
   const { mode } = statSync(dir);
   if ((mode & 0o777) === 0o700) return null;
   const open = `other users can access --data-dir ${dir}`;
@@ -67,12 +67,12 @@ export function makePrivate(dir: string): string | null {
  * Locks a folder until this process ends. The store has its own lock, but a host that is in no mesh yet has no
  * store.
  */
-export async function claimDataDir(dir: string): Promise<void> {
+export async function lockDataDir(dir: string): Promise<void> {
   if (process.platform !== 'linux') return;
   // Name the lock by the inode: containers may see one folder under several paths, or several folders under one
   // path. The folder stays open, or after its deletion the kernel could give its inode, and this lock, to another one.
   const { dev, ino } = fstatSync(openSync(dir, 'r'));
-  const { holder } = await claim(`shoal-data-${dev}-${ino}`);
+  const { holder } = await acquireProcessLock(`shoal-data-${dev}-${ino}`);
   if (holder !== null)
     throw new Error(
       `another agent${holder} is running on --data-dir ${dir}: stop it first, or give this one a folder of its own`,

@@ -2,7 +2,7 @@
 import { performance } from 'node:perf_hooks';
 import type { Message } from '../../protocol/base/message.ts';
 import { encodeMessage } from '../../protocol/gossip/validate.ts';
-import { raiseStarts } from '../base/system/boot.ts';
+import { raiseStoredStartCount } from '../base/system/boot.ts';
 import type { Log } from '../base/system/log.ts';
 import type { Dns } from '../drivers/dns/server.ts';
 import type { Engine } from '../drivers/engine/engine.ts';
@@ -11,14 +11,14 @@ import type { Mesh } from '../drivers/mesh/mesh.ts';
 import type { Multicast } from '../drivers/mesh/multicast.ts';
 import { probeTcp } from '../drivers/mesh/probe.ts';
 import type { Seeds } from '../drivers/mesh/seeds.ts';
-import type { Network } from '../drivers/network/network.ts';
+import type { OverlayDriver } from '../drivers/network/network.ts';
 import type { EventRing } from '../loop/events.ts';
 import type { Drivers } from '../loop/loop.ts';
-import type { Store } from '../loop/store.ts';
-import { notBefore } from '../loop/timer.ts';
+import type { RowStore } from '../loop/store.ts';
+import { setTimeoutAtLeast } from '../loop/timer.ts';
 
 export function createDrivers(parts: {
-  store: Store;
+  store: RowStore;
   mesh: Mesh;
   multicast: Multicast;
   seeds: Seeds;
@@ -26,7 +26,7 @@ export function createDrivers(parts: {
   dns: Dns;
   beats: Heartbeat;
   events: EventRing;
-  network: Network | null;
+  network: OverlayDriver | null;
   log: Log;
   duty: Drivers['duty'];
   quit: Drivers['quit'];
@@ -41,7 +41,7 @@ export function createDrivers(parts: {
   return {
     now: () => performance.now(),
     wall: () => Date.now(),
-    after: notBefore,
+    after: setTimeoutAtLeast,
     soon: (run) =>
       void setImmediate(() => {
         beats.alive();
@@ -88,7 +88,7 @@ export function createDrivers(parts: {
     },
     heartbeat: (feed) => {
       const { starts } = feed;
-      if (starts !== undefined && starts !== startsTold && raiseStarts(dataDir, starts)) startsTold = starts;
+      if (starts !== undefined && starts !== startsTold && raiseStoredStartCount(dataDir, starts)) startsTold = starts;
       beats.feed(feed);
     },
     engine: (op) => engine.perform(op),

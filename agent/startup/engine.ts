@@ -2,28 +2,28 @@
 
 import { everySeconds } from '../base/system/periodic.ts';
 import { withArrivals } from '../data/volumes/arrivals.ts';
-import { noteArrival } from '../data/volumes/decide.ts';
-import { subnetFollower } from '../drivers/dns/local.ts';
+import { recordVolumeArrival } from '../data/volumes/decide.ts';
+import { createSubnetUpdater } from '../drivers/dns/local.ts';
 import type { Dns } from '../drivers/dns/server.ts';
-import { type Connection, connectDocker } from '../drivers/engine/docker/connection.ts';
+import { type DockerApi, connectDocker } from '../drivers/engine/docker/connection.ts';
 import { type Engine, localDocker, openEngine } from '../drivers/engine/engine.ts';
 import { queuedUntilStart } from '../drivers/engine/queued.ts';
-import { loginsFrom, placesOf } from '../drivers/files/from-core.ts';
-import { withFiles } from '../drivers/files/with-files.ts';
-import type { Network } from '../drivers/network/network.ts';
-import { withChecks } from '../features/checks/with-checks.ts';
-import { withDrain } from '../features/domains/drain.ts';
-import { type Images, openImages } from '../features/images/open.ts';
-import { withTransfers } from '../features/images/transfers.ts';
-import { withMesh } from '../features/images/with-mesh.ts';
-import { withWithdrawal } from '../features/withdrawal.ts';
+import { loginReader, configFileStorage } from '../drivers/files/from-core.ts';
+import { withConfigsAndSecrets } from '../drivers/files/with-files.ts';
+import type { OverlayDriver } from '../drivers/network/network.ts';
+import { withHealthChecks } from '../features/checks/with-checks.ts';
+import { withConnectionDrain } from '../features/domains/drain.ts';
+import { type ImageManager, openImages } from '../features/images/open.ts';
+import { withImageTransfers } from '../features/images/transfers.ts';
+import { withMeshImages } from '../features/images/with-mesh.ts';
+import { withTrafficWithdrawal } from '../features/withdrawal.ts';
 import type { Loop } from '../loop/loop.ts';
-import { retirable } from '../loop/retire.ts';
-import type { Member, Parts } from './parts.ts';
+import { withStopOnlyMode } from '../loop/retire.ts';
+import type { RunningMember, StartupContext } from './parts.ts';
 
 const SUBNETS_EVERY_S = 10;
 /** Null if the engine is no Docker on this machine. */
-export function connectOwnDocker({ settings, closers }: Parts): Connection | null {
+export function connectOwnDocker({ settings, closers }: StartupContext): DockerApi | null {
   const target = localDocker(settings.engine);
   const docker = target && connectDocker(target);
   closers.push(async () => docker?.close());
@@ -31,37 +31,37 @@ export function connectOwnDocker({ settings, closers }: Parts): Connection | nul
 }
 
 export function openEngineAndImages(
-  parts: Parts,
-  docker: Connection | null,
-): Pick<Member, 'engine' | 'images'> {
+  parts: StartupContext,
+  docker: DockerApi | null,
+): Pick<RunningMember, 'engine' | 'images'> {
   const { settings, identity, inbox, log, closers } = parts;
-  const images = withTransfers(openImages(settings, inbox, log));
+  const images = withImageTransfers(openImages(settings, inbox, log));
   closers.push(async () => images.close());
-  const draining = withDrain(withChecks(openOwnEngine(parts, images), inbox), docker, inbox);
-  const withImages = withMesh(
-    withWithdrawal(draining, () => parts.member),
+  const draining = withConnectionDrain(withHealthChecks(openOwnEngine(parts, images), inbox), docker, inbox);
+  const withImages = withMeshImages(
+    withTrafficWithdrawal(draining, () => parts.member),
     images,
     async (image, count) => {
       if (!inbox.fetchImage) throw new Error('the agent is still starting');
       await inbox.fetchImage(image, count);
     },
   );
-  const inner = retirable(withFiles(withImages, placesOf(settings, identity.host, inbox)));
+  const inner = withStopOnlyMode(withConfigsAndSecrets(withImages, configFileStorage(settings, identity.host, inbox)));
   const engine = withArrivals(inner, `${settings.dataDir}/arrivals.json`, (volume) =>
-    noteArrival(inbox, volume),
+    recordVolumeArrival(inbox, volume),
   );
   closers.push(() => engine.close());
   return { engine: queuedUntilStart(engine), images };
 }
 
-function openOwnEngine({ settings, identity, inbox, log }: Parts, images: Images): Engine {
+function openOwnEngine({ settings, identity, inbox, log }: StartupContext, images: ImageManager): Engine {
   const owner = { mesh: () => identity.mesh, host: identity.host };
   const options = {
     processDir: `${settings.dataDir}/containers`,
     pausedFile: `${settings.dataDir}/paused.json`,
     foldersFile: `${settings.dataDir}/folders.json`,
     agentSocket: settings.socket,
-    logins: loginsFrom(inbox),
+    logins: loginReader(inbox),
     watchArrival: images.watch,
     log: (line: string) => log('info', line),
   };
@@ -69,8 +69,8 @@ function openOwnEngine({ settings, identity, inbox, log }: Parts, images: Images
 }
 
 /** Passes the engine's events to the loop, until the returned function is called. */
-export function runEngine(engine: Engine, loop: Loop, dns: Dns, network: Network | null): () => void {
-  const followSubnets = subnetFollower(dns);
+export function forwardEvents(engine: Engine, loop: Loop, dns: Dns, network: OverlayDriver | null): () => void {
+  const followSubnets = createSubnetUpdater(dns);
   engine.start((event) => {
     // The first container creates its bridge and may ask for names at once.
     if (event.event === 'started') followSubnets(event.container.address);

@@ -4,39 +4,39 @@ import { existsSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Membership } from '../../protocol/base/contract/api.ts';
 import { failure } from '../../protocol/base/failures/errors.ts';
-import { noteOf } from '../../protocol/control/invites/uses.ts';
+import { inviteFromCertificate } from '../../protocol/control/invites/uses.ts';
 import { isBehindNat } from '../../protocol/membership/verdict/behind-nat.ts';
 import { meshLevel } from '../../protocol/membership/verdict/level.ts';
 import { hostState, knownHosts } from '../../protocol/membership/verdict/view.ts';
 import { decodeInvite } from '../../protocol/rows/trust/invite.ts';
-import { rotationOf } from '../../protocol/views/swarm/rotation.ts';
+import { lastInviteRotation } from '../../protocol/views/swarm/rotation.ts';
 import { ApiError } from '../base/api-error.ts';
 import { hasIdentity, type Identity, identityPath, loadIdentity, readKeyFiles } from '../base/keys/keys.ts';
 import { initMesh, joinMesh, makeInvite } from '../base/keys/membership-files.ts';
 import { createNodeCrypto, sha256 } from '../base/keys/node-crypto.ts';
 import type { Settings } from '../base/settings.ts';
-import { forgetLastRun } from '../base/system/last-run.ts';
-import { checkListen } from '../base/system/listen.ts';
+import { deleteRunRecord } from '../base/system/last-run.ts';
+import { assertCanListen } from '../base/system/listen.ts';
 import type { Log } from '../base/system/log.ts';
-import { BUILD, VERSION } from '../base/system/version.ts';
-import { LINK_LOCAL, removeLinkLocal } from '../drivers/dns/link-local.ts';
-import { socketPaths } from '../drivers/engine/docker/mesh-socket/paths.ts';
-import { takeLeftoversAway } from '../drivers/network/open.ts';
-import { forgetHistory } from '../features/history/open.ts';
+import { BUILD_COMMIT, VERSION } from '../base/system/version.ts';
+import { LINK_LOCAL_DNS, removeLinkLocal } from '../drivers/dns/link-local.ts';
+import { relaySocketPaths } from '../drivers/engine/docker/mesh-socket/paths.ts';
+import { removeOverlayLeftovers } from '../drivers/network/open.ts';
+import { deleteUsageHistory } from '../features/history/open.ts';
 import { resetAddress } from '../features/joining/advertised.ts';
-import { beginEncrypted, tunnelNotes } from '../features/joining/encryption.ts';
-import { getIn, withdraw } from '../features/joining/get-in.ts';
-import { pendingIdentity } from '../features/joining/invite-file.ts';
-import { memberAddresses } from '../features/joining/invited.ts';
+import { encryptNewMesh, waitForSiteTunnels } from '../features/joining/encryption.ts';
+import { performJoin, withdrawJoin } from '../features/joining/join.ts';
+import { keepPendingIdentity } from '../features/joining/invite-file.ts';
+import { addressesForInvite } from '../features/joining/invited.ts';
 import { forgetAdmissions } from '../features/joining/let-in.ts';
 import { InviteRefused } from '../features/joining/meet.ts';
 import { resetSite } from '../features/joining/site.ts';
 import { UnattendedJoin } from '../features/joining/unattended.ts';
-import { forgetEvents } from '../loop/events.ts';
+import { deleteEventFiles } from '../loop/events.ts';
 import { stopOwnContainers } from '../loop/retire.ts';
-import type { EntryOptions, Host } from '../serve/requests/host.ts';
+import type { InitOrJoinOptions, AgentHost } from '../serve/requests/host.ts';
 import { startMember } from './member.ts';
-import type { Member } from './parts.ts';
+import type { RunningMember } from './parts.ts';
 
 const INVITE_MS = 24 * 60 * 60_000;
 const BUSY = 'this host is joining or leaving a mesh: try again in a few seconds';
@@ -48,8 +48,8 @@ const FAREWELL_MS = 500;
  */
 const GOODBYE_MS = 1_000;
 
-export async function createHost(settings: Settings, log: Log): Promise<Host<Member>> {
-  let member: Member | null = null;
+export async function startHostAgent(settings: Settings, log: Log): Promise<AgentHost<RunningMember>> {
+  let member: RunningMember | null = null;
   /** true while the host joins or leaves: no other change of membership may begin then */
   let changing = true;
   /** why this host is no longer a member, for the API */
@@ -91,14 +91,14 @@ export async function createHost(settings: Settings, log: Log): Promise<Host<Mem
   if (hasIdentity(settings.dataDir))
     member = await startMember(settings, loadIdentity(settings.dataDir), log, quit);
   // Check the ports now, so that the operator learns of a conflict at the start and not at `join`.
-  else await checkListen(settings.listen);
+  else await assertCanListen(settings.listen);
   member?.work();
   changing = false;
 
   /** Makes this host a member. Refuses while another change of membership is under way. */
   async function become(
     make: () => { identity: Identity; addresses: string[] },
-    options: EntryOptions,
+    options: InitOrJoinOptions,
   ): Promise<Membership> {
     if (changing) throw new ApiError('ALREADY_A_MEMBER', BUSY);
     if (member) {
@@ -110,7 +110,7 @@ export async function createHost(settings: Settings, log: Log): Promise<Host<Mem
     changing = true;
     try {
       setStoreAside(settings.dataDir, log);
-      forgetLastRun(settings.dataDir);
+      deleteRunRecord(settings.dataDir);
       const { identity, addresses } = make();
       const entered = await enter(identity, addresses, options);
       return { mesh: identity.mesh, host: settings.name, id: identity.host, ...entered };
@@ -123,9 +123,9 @@ export async function createHost(settings: Settings, log: Log): Promise<Host<Mem
   async function enter(
     identity: Identity,
     addresses: string[],
-    { publicAddress, force = false, encrypt = false, range, site }: EntryOptions,
+    { publicAddress, force = false, encrypt = false, range, site }: InitOrJoinOptions,
   ): Promise<Pick<Membership, 'address' | 'notes' | 'isBehindNat'>> {
-    let started: Member | undefined;
+    let started: RunningMember | undefined;
     let notes: string[] = [];
     try {
       resetAddress(settings.dataDir, publicAddress);
@@ -137,11 +137,11 @@ export async function createHost(settings: Settings, log: Log): Promise<Host<Mem
         quit,
       );
       notice = null;
-      if (addresses.length > 0) notes = await getIn(started, addresses, settings, force);
-      else await beginEncrypted(started, encrypt);
+      if (addresses.length > 0) notes = await performJoin(started, addresses, settings, force);
+      else await encryptNewMesh(started, encrypt);
       started.work();
     } catch (error) {
-      if (started) await withdraw(started, addresses);
+      if (started) await withdrawJoin(started, addresses);
       if (started) await takeNetworkAway(started, log);
       await started?.close();
       await takeNamesAway(settings);
@@ -153,7 +153,7 @@ export async function createHost(settings: Settings, log: Log): Promise<Host<Mem
     }
     member = started;
     await firstLook(started, addresses.length > 0);
-    notes.push(...(await tunnelNotes(started)));
+    notes.push(...(await waitForSiteTunnels(started)));
     return {
       address: started.address.now(),
       notes,
@@ -161,11 +161,11 @@ export async function createHost(settings: Settings, log: Log): Promise<Host<Mem
     };
   }
 
-  async function end(leaving: Member, keep: boolean): Promise<void> {
+  async function end(leaving: RunningMember, keep: boolean): Promise<void> {
     if (!keep) await stopOwnContainers(leaving, log);
     // Deleting the socket that containers mount ends the process that keeps it open.
     for (const isReadOnly of keep ? [] : [false, true])
-      rmSync(socketPaths(settings.socket, isReadOnly).mounted, { force: true });
+      rmSync(relaySocketPaths(settings.socket, isReadOnly).mounted, { force: true });
     await new Promise((resolve) => setTimeout(resolve, FAREWELL_MS));
     member = null;
     await takeNetworkAway(leaving, log);
@@ -179,7 +179,7 @@ export async function createHost(settings: Settings, log: Log): Promise<Host<Mem
       notice = null;
       return become(() => {
         const { identity, addresses } = joinMesh(settings.dataDir, invite, Date.now());
-        return { identity: pendingIdentity(settings.dataDir, identity), addresses };
+        return { identity: keepPendingIdentity(settings.dataDir, identity), addresses };
       }, {});
     },
   });
@@ -195,7 +195,7 @@ export async function createHost(settings: Settings, log: Log): Promise<Host<Mem
     },
     ping: () => ({
       version: VERSION,
-      build: BUILD,
+      build: BUILD_COMMIT,
       host: settings.name,
       id: member?.identity.host ?? '',
       mesh: member?.identity.mesh ?? null,
@@ -220,11 +220,11 @@ export async function createHost(settings: Settings, log: Log): Promise<Host<Mem
     invite: ({ role = 'operator', expiresMs = INVITE_MS, uses }) => {
       if (!member) throw new ApiError('NOT_A_MEMBER', 'this host is not a member of a mesh');
       const { identity, address } = member;
-      const addresses = member.loop.read((state) => memberAddresses(state, address.all()));
+      const addresses = member.loop.read((state) => addressesForInvite(state, address.all()));
       const options = {
         role,
         lifetimeMs: expiresMs,
-        rotation: member.loop.read((state) => rotationOf(state, role)),
+        rotation: member.loop.read((state) => lastInviteRotation(state, role)),
         addresses,
         wall: Date.now(),
         ...(uses === undefined ? {} : { uses }),
@@ -232,7 +232,7 @@ export async function createHost(settings: Settings, log: Log): Promise<Host<Mem
       const { text, certificate } = refusing(() =>
         makeInvite(identity, createNodeCrypto(identity.signing.seed), options),
       );
-      return { text, note: noteOf(certificate, sha256) };
+      return { text, note: inviteFromCertificate(certificate, sha256) };
     },
     keyFiles: () => {
       if (!member) throw new ApiError('NOT_A_MEMBER', 'this host is not a member of a mesh');
@@ -248,7 +248,7 @@ export async function createHost(settings: Settings, log: Log): Promise<Host<Mem
         const answer = isOut ? null : await farewell();
         unattended?.stayOut(leaving?.identity);
         if (leaving) await end(leaving, keep);
-        else await takeLeftoversAway(settings, log);
+        else await removeOverlayLeftovers(settings, log);
         await takeNamesAway(settings);
         return answer;
       } finally {
@@ -267,7 +267,7 @@ export async function createHost(settings: Settings, log: Log): Promise<Host<Mem
  * Writes a last record which says that the agent stops. Other hosts then keep its containers in DNS, and do not
  * suspect the host first.
  */
-const sayGoodbye = ({ loop }: Member): Promise<void> =>
+const sayGoodbye = ({ loop }: RunningMember): Promise<void> =>
   new Promise((resolve) => {
     setTimeout(resolve, GOODBYE_MS);
     loop.command({ command: 'goodbye' }, () => resolve());
@@ -301,7 +301,7 @@ const FIRST_LOOK_MS = 3_000;
  * Waits until the other hosts were heard and the engine has answered or failed, so that the next command gets a
  * complete answer.
  */
-async function firstLook({ loop }: Member, hasJoined: boolean): Promise<void> {
+async function firstLook({ loop }: RunningMember, hasJoined: boolean): Promise<void> {
   const until = Date.now() + FIRST_LOOK_MS;
   const isOver = (): boolean =>
     loop.read((state) => {
@@ -315,7 +315,7 @@ async function firstLook({ loop }: Member, hasJoined: boolean): Promise<void> {
 }
 
 /** Removes the overlay network from this machine. A failure is only logged, as the host has left the mesh in any case. */
-async function takeNetworkAway(member: Member, log: Log): Promise<void> {
+async function takeNetworkAway(member: RunningMember, log: Log): Promise<void> {
   await member.domains.remove();
   await member.network?.remove().catch((error: Error) => {
     log('error', `the overlay network could not be removed from this host: ${error.message}`);
@@ -324,7 +324,7 @@ async function takeNetworkAway(member: Member, log: Log): Promise<void> {
 
 /** Removes the resolver's link-local address if this agent has added it. */
 const takeNamesAway = async ({ dns }: Settings): Promise<void> => {
-  if (dns.some(({ address }) => address === LINK_LOCAL)) await removeLinkLocal();
+  if (dns.some(({ address }) => address === LINK_LOCAL_DNS)) await removeLinkLocal();
 };
 
 /**
@@ -345,9 +345,9 @@ const setIdentityAside = (dataDir: string): void =>
 function forget(dataDir: string): void {
   rmSync(identityPath(dataDir), { force: true });
   rmSync(join(dataDir, 'store'), { recursive: true, force: true });
-  forgetEvents(dataDir);
-  forgetLastRun(dataDir);
-  forgetHistory(dataDir);
+  deleteEventFiles(dataDir);
+  deleteRunRecord(dataDir);
+  deleteUsageHistory(dataDir);
   forgetAdmissions(dataDir);
   resetAddress(dataDir);
   resetSite(dataDir);

@@ -1,11 +1,11 @@
-import { isFolder } from '../../protocol/base/formats/folder.ts';
+import { isBindPath } from '../../protocol/base/formats/folder.ts';
 import type { DataDisk } from '../../protocol/base/load.ts';
-import { dataOnHost } from '../../protocol/model/volumes/folders.ts';
+import { dataNamesOnThisHost } from '../../protocol/model/volumes/folders.ts';
 import type { Settings } from '../base/settings.ts';
-import { type DataPlace, dataDisks, diskSpaces } from '../base/system/disks.ts';
+import { type DataFolder, dataDisks, diskSpaces } from '../base/system/disks.ts';
 import { everySeconds } from '../base/system/periodic.ts';
 import type { Engine } from '../drivers/engine/engine.ts';
-import { oomKills } from '../drivers/engine/host-usage.ts';
+import { oomKillCount } from '../drivers/engine/host-usage.ts';
 import type { Loop } from '../loop/loop.ts';
 
 const LOAD_EVERY_S = 5;
@@ -23,7 +23,7 @@ function oneAtATime(work: () => Promise<void>): () => void {
 }
 
 /** Passes this host's load to the loop every few seconds, until the returned function is called. */
-export function measureLoad(engine: Engine, loop: Loop, { dataDir, engine: url }: Settings): () => void {
+export function startLoadReports(engine: Engine, loop: Loop, { dataDir, engine: url }: Settings): () => void {
   function places(): { own: string[]; volumes: string | null } {
     const { root, imagesRoot } = loop.read((state) => state.local.engine) ?? {};
     // An engine behind a TCP address may run on another machine.
@@ -36,15 +36,15 @@ export function measureLoad(engine: Engine, loop: Loop, { dataDir, engine: url }
     const { own, volumes } = places();
     if (volumes === null) return;
     const data = loop
-      .read(dataOnHost)
-      .map((name): DataPlace => ({ name, folder: isFolder(name) ? name : `${volumes}/${name}/_data` }));
+      .read(dataNamesOnThisHost)
+      .map((name): DataFolder => ({ name, folder: isBindPath(name) ? name : `${volumes}/${name}/_data` }));
     withData = await dataDisks([{ name: volumes, folder: volumes, isOfVolumes: true }, ...data], own);
   });
   const measure = oneAtATime(async () => {
     measureData();
     const { own, volumes } = places();
     const [usage, disks] = await Promise.all([engine.usage(), diskSpaces([own, volumes ?? []].flat())]);
-    loop.post({ kind: 'load', ...usage, ...loop.delays(), disks, dataDisks: withData, oomKills: oomKills() });
+    loop.post({ kind: 'load', ...usage, ...loop.delays(), disks, dataDisks: withData, oomKills: oomKillCount() });
   });
   measure();
   return everySeconds(LOAD_EVERY_S, measure);

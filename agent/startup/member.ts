@@ -1,6 +1,6 @@
 /** Starts the agent as a member of a mesh: the loop with all its drivers. The core decides. */
 
-import type { Restored } from '../../protocol/agent.ts';
+import type { AgentStartValues } from '../../protocol/agent.ts';
 import { addressIn } from '../../protocol/base/addresses/range.ts';
 import { defaultConfig } from '../../protocol/base/config.ts';
 import { decodeMessage } from '../../protocol/gossip/validate.ts';
@@ -9,50 +9,50 @@ import type { Identity } from '../base/keys/keys.ts';
 import { createNodeCrypto } from '../base/keys/node-crypto.ts';
 import { createSealing } from '../base/keys/sealing.ts';
 import type { Settings } from '../base/settings.ts';
-import { countStart } from '../base/system/boot.ts';
-import { beginRun } from '../base/system/last-run.ts';
-import { checkListen } from '../base/system/listen.ts';
+import { incrementStartCount } from '../base/system/boot.ts';
+import { openRunRecord } from '../base/system/last-run.ts';
+import { assertCanListen } from '../base/system/listen.ts';
 import type { Log } from '../base/system/log.ts';
-import { keepMemorySmall } from '../base/system/memory.ts';
-import { ownEnded } from '../between/calls/ended.ts';
-import { openOperations } from '../between/operations/registry.ts';
-import { openData, resumeData } from '../data/open.ts';
-import { watchStopped } from '../data/volumes/watch-stopped.ts';
-import { keepNamesOpen, openDns, resolverOfContainers } from '../drivers/dns/local.ts';
+import { startMemoryTrimming } from '../base/system/memory.ts';
+import { ownEndedContainers } from '../between/calls/ended.ts';
+import { openOperationRegistry } from '../between/operations/registry.ts';
+import { openDataState, resumeDataWork } from '../data/open.ts';
+import { watchStoppedVolumes } from '../data/volumes/watch-stopped.ts';
+import { keepDnsFirewallOpen, openDns, containerDnsAddress } from '../drivers/dns/local.ts';
 import type { Dns } from '../drivers/dns/server.ts';
 import { connectDocker } from '../drivers/engine/docker/connection.ts';
 import { readEngineUrl } from '../drivers/engine/url.ts';
-import { watchPaths } from '../drivers/files/watch-paths.ts';
+import { watchProjectPaths } from '../drivers/files/watch-paths.ts';
 import { type Heartbeat, startHeartbeat } from '../drivers/heartbeat/index.ts';
 import { createMesh, type Mesh } from '../drivers/mesh/mesh.ts';
 import { type Multicast, openMulticast } from '../drivers/mesh/multicast.ts';
 import { createSeeds } from '../drivers/mesh/seeds.ts';
-import { keepVisitingRemoved, livesAt, standingOf } from '../drivers/mesh/standing.ts';
-import { targetOf } from '../drivers/network/checkup.ts';
+import { keepDiallingRemovedHosts, isMemberAliveAt, membershipOfChain } from '../drivers/mesh/standing.ts';
+import { checkupTargetOf } from '../drivers/network/checkup.ts';
 import { openFirewallCheck } from '../drivers/network/firewall-check.ts';
-import { openFlatNetwork } from '../drivers/network/open.ts';
-import { watchRuleChanges } from '../drivers/network/rule-changes.ts';
-import { type Domains, openDomains } from '../features/domains/open.ts';
-import { measurer } from '../features/history/measure.ts';
-import { openHistory } from '../features/history/open.ts';
-import { fetchImage } from '../features/images/fetch.ts';
-import { openAdvertised } from '../features/joining/advertised.ts';
-import { followCallBacks } from '../features/joining/call-back.ts';
+import { openOverlayNetwork } from '../drivers/network/open.ts';
+import { monitorFirewall } from '../drivers/network/rule-changes.ts';
+import { type DomainsRuntime, openDomains } from '../features/domains/open.ts';
+import { createUsageMeter } from '../features/history/measure.ts';
+import { openUsageHistory } from '../features/history/open.ts';
+import { fetchImageFromMesh } from '../features/images/fetch.ts';
+import { openAdvertisedAddress } from '../features/joining/advertised.ts';
+import { watchReachability } from '../features/joining/call-back.ts';
 import { openAdmitter } from '../features/joining/let-in.ts';
-import { openAccount } from '../features/users/account.ts';
+import { openSshAccount } from '../features/users/account.ts';
 import { auditUsers } from '../features/users/audit.ts';
 import { openEventRing } from '../loop/events.ts';
 import { createInbox } from '../loop/inbox.ts';
 import { createLoop, type Drivers } from '../loop/loop.ts';
-import { type Held, openStore } from '../loop/store.ts';
-import { traced } from '../loop/trace.ts';
+import { type StoredRows, openRowStore } from '../loop/store.ts';
+import { withTracing } from '../loop/trace.ts';
 import { type CallContext, serveCall } from '../serve/api/calls.ts';
-import { actFor } from '../serve/duties.ts';
-import { configOf, restoredOf } from './core-start.ts';
+import { createDutyDriver } from '../serve/duties.ts';
+import { coreConfigOf, coreStartState } from './core-start.ts';
 import { createDrivers } from './drivers.ts';
-import { connectOwnDocker, openEngineAndImages, runEngine } from './engine.ts';
-import { measureLoad } from './measure-load.ts';
-import type { Member, Parts } from './parts.ts';
+import { connectOwnDocker, openEngineAndImages, forwardEvents } from './engine.ts';
+import { startLoadReports } from './measure-load.ts';
+import type { RunningMember, StartupContext } from './parts.ts';
 
 /**
  * All heartbeats carry this epoch, and only the count of starts orders them: the store's epoch may fall back when the
@@ -66,17 +66,17 @@ export async function startMember(
   identity: Identity,
   log: Log,
   quit: Drivers['quit'],
-): Promise<Member> {
+): Promise<RunningMember> {
   const crypto = { ...createNodeCrypto(identity.signing.seed), ...createSealing(identity.sealing.seed) };
-  const inbox: Parts['inbox'] = {
+  const inbox: StartupContext['inbox'] = {
     post: () => undefined,
     read: null,
     command: null,
     turned: () => undefined,
     fetchImage: null,
   };
-  const address = openAdvertised(settings, log, (news) => inbox.post(news));
-  const parts: Parts = {
+  const address = openAdvertisedAddress(settings, log, (news) => inbox.post(news));
+  const parts: StartupContext = {
     settings: {
       ...settings,
       get advertise() {
@@ -101,10 +101,10 @@ export async function startMember(
   }
 }
 
-async function assemble(parts: Parts): Promise<Member> {
+async function assemble(parts: StartupContext): Promise<RunningMember> {
   const { settings, identity, crypto, log, quit, closers } = parts;
-  await checkListen(settings.listen);
-  const store = await openStore(settings.dataDir, log);
+  await assertCanListen(settings.listen);
+  const store = await openRowStore(settings.dataDir, log);
   closers.push(() => store.close());
   const held = await store.held();
   const dns = await openDns(settings, identity, log);
@@ -135,26 +135,26 @@ async function assemble(parts: Parts): Promise<Member> {
     events,
     network,
     log,
-    duty: actFor(() => parts.member),
+    duty: createDutyDriver(() => parts.member),
     quit,
     turned: () => parts.inbox.turned(),
     dataDir: settings.dataDir,
   });
-  const restored = restoredOf(settings, identity, crypto, held);
+  const restored = coreStartState(settings, identity, crypto, held);
   const loop = createLoop(
-    { ...configOf(settings, dns), network: config },
+    { ...coreConfigOf(settings, dns), network: config },
     { ...restored, usage: { ...(await engine.usage()), disks: [] } },
     crypto,
-    settings.logLevel === 'debug' ? traced(drivers, log) : drivers,
+    settings.logLevel === 'debug' ? withTracing(drivers, log) : drivers,
   );
   parts.inbox.post = loop.post;
   parts.inbox.read = loop.read;
   parts.inbox.command = loop.command;
-  parts.inbox.fetchImage = (image, count) => fetchImage({ mesh, loop, engine, images }, image, count);
+  parts.inbox.fetchImage = (image, count) => fetchImageFromMesh({ mesh, loop, engine, images }, image, count);
   closers.push(() => mesh.close());
-  const domains: Domains = openDomains({ loop, mesh, identity, images }, docker, settings, log);
+  const domains: DomainsRuntime = openDomains({ loop, mesh, identity, images }, docker, settings, log);
   closers.push(async () => domains.close());
-  const stopTrimming = await keepMemorySmall();
+  const stopTrimming = await startMemoryTrimming();
   closers.push(async () => stopTrimming());
   await mesh.start();
   loop.post({ kind: 'start', why: whyStarted(parts, restored) });
@@ -162,20 +162,20 @@ async function assemble(parts: Parts): Promise<Member> {
 }
 
 function whyStarted(
-  { settings, closers }: Parts,
-  { facts: { boot, version }, rows }: Restored,
+  { settings, closers }: StartupContext,
+  { facts: { boot, version }, rows }: AgentStartValues,
 ): AgentStart | undefined {
-  const run = beginRun(settings.dataDir, { boot, version });
+  const run = openRunRecord(settings.dataDir, { boot, version });
   closers.push(async () => run.end());
   // Versions before 0.4 keep no note of their runs.
   return rows.length === 0 ? run.start : (run.start ?? { cause: 'upgrade' });
 }
 
 /** Opens the overlay network, and the check whether the host's firewall lets containers use it. */
-async function openNetworks({ settings, identity, log, inbox, closers }: Parts, dns: Dns, held: Held) {
-  const changes = watchRuleChanges();
+async function openNetworks({ settings, identity, log, inbox, closers }: StartupContext, dns: Dns, held: StoredRows) {
+  const changes = monitorFirewall();
   closers.push(async () => changes.close());
-  const flat = await openFlatNetwork({
+  const flat = await openOverlayNetwork({
     sealingSeed: identity.sealing.seed,
     settings,
     changes,
@@ -190,11 +190,11 @@ async function openNetworks({ settings, identity, log, inbox, closers }: Parts, 
     },
   });
   if (flat) closers.push(() => flat.network.close());
-  if (!flat?.config) closers.push(keepNamesOpen(dns));
+  if (!flat?.config) closers.push(keepDnsFirewallOpen(dns));
   const network = flat?.network ?? null;
   const firewall = openFirewallCheck({
     settings,
-    resolver: resolverOfContainers(dns),
+    resolver: containerDnsAddress(dns),
     network,
     changes,
     log,
@@ -204,44 +204,44 @@ async function openNetworks({ settings, identity, log, inbox, closers }: Parts, 
 }
 
 function memberOf(
-  parts: Parts,
+  parts: StartupContext,
   running: Pick<
-    Member,
+    RunningMember,
     'loop' | 'mesh' | 'engine' | 'images' | 'dns' | 'events' | 'network' | 'firewall' | 'domains' | 'identity'
   >,
-): Member {
+): RunningMember {
   const { settings, address, closers, log } = parts;
   const { loop, engine, dns, network, events } = running;
   const url = readEngineUrl(settings.engine);
   const docker = url.kind === 'docker' ? connectDocker(url.target) : null;
   const closing = new AbortController();
   const shared = { ...running, address, docker, log, closing: closing.signal };
-  const history = openHistory({
+  const history = openUsageHistory({
     dataDir: settings.dataDir,
-    measure: measurer(engine, loop, running.domains.requests),
+    measure: createUsageMeter(engine, loop, running.domains.requests),
     events,
     log,
   });
-  const account = openAccount(running, settings.usersDir);
+  const account = openSshAccount(running, settings.usersDir);
   const stops = [
     account.close,
     auditUsers(running, log),
-    measureLoad(engine, loop, settings),
+    startLoadReports(engine, loop, settings),
     history.close,
-    watchStopped(engine, loop),
-    watchPaths(loop),
-    keepVisitingRemoved(running.mesh, loop.read),
+    watchStoppedVolumes(engine, loop),
+    watchProjectPaths(loop),
+    keepDiallingRemovedHosts(running.mesh, loop.read),
   ];
-  const member: Member = {
+  const member: RunningMember = {
     ...shared,
-    ...openData(shared, settings.dataDir),
+    ...openDataState(shared, settings.dataDir),
     history,
     account,
-    operations: openOperations(log),
+    operations: openOperationRegistry(log),
     work: () => {
       parts.isWorking = true;
-      stops.push(runEngine(engine, loop, dns, network), address.follow(loop), followCallBacks(member));
-      resumeData(member);
+      stops.push(forwardEvents(engine, loop, dns, network), address.follow(loop), watchReachability(member));
+      resumeDataWork(member);
     },
     close: async () => {
       member.operations.close();
@@ -258,7 +258,7 @@ function memberOf(
 }
 
 function openMesh(
-  parts: Parts,
+  parts: StartupContext,
   sources: Pick<CallContext, 'engine' | 'images' | 'events' | 'network' | 'firewall' | 'domains'>,
 ): Mesh {
   const { settings, identity, crypto, log, inbox } = parts;
@@ -269,8 +269,8 @@ function openMesh(
     isOperator,
     member: () => parts.member,
     endedOf: async (service, signal) =>
-      parts.isWorking && inbox.read ? ownEnded(inbox.read, service, signal) : [],
-    targetOf: (host, echoPort) => inbox.read?.((state) => targetOf(state, host, echoPort)) ?? null,
+      parts.isWorking && inbox.read ? ownEndedContainers(inbox.read, service, signal) : [],
+    targetOf: (host, echoPort) => inbox.read?.((state) => checkupTargetOf(state, host, echoPort)) ?? null,
     log,
   };
   const limits = defaultConfig().tunables;
@@ -288,8 +288,8 @@ function openMesh(
     crypto,
     listen: settings.listen,
     admitter: openAdmitter(settings.dataDir, identity.host, inbox, log),
-    standing: (chain) => inbox.read?.((state) => standingOf(state, chain)) ?? 'void',
-    lives: (address) => inbox.read?.((state) => livesAt(state, address)) ?? false,
+    standing: (chain) => inbox.read?.((state) => membershipOfChain(state, chain)) ?? 'void',
+    lives: (address) => inbox.read?.((state) => isMemberAliveAt(state, address)) ?? false,
     events: {
       peerUp: (host, { address, port, inbound }) => {
         inbox.post({ kind: 'peerUp', host, address, ...(!inbound && { port }) });
@@ -305,16 +305,16 @@ function openMesh(
 }
 
 /** A joining host ignores announcements. Otherwise hosts that join at once would all dial each other. */
-const openOwnMulticast = (parts: Parts): Multicast =>
+const openOwnMulticast = (parts: StartupContext): Multicast =>
   openMulticast(
     parts.address.forMulticast,
     (said, address) => parts.isWorking && parts.inbox.post({ kind: 'announced', said, address }),
     (line) => parts.log('info', line),
   );
 
-function openHeartbeat(parts: Parts): Promise<Heartbeat> {
+function openHeartbeat(parts: StartupContext): Promise<Heartbeat> {
   const { settings, identity, log, inbox } = parts;
-  const starts = countStart(settings.dataDir, Date.now());
+  const starts = incrementStartCount(settings.dataDir, Date.now());
   return startHeartbeat({
     listen: settings.listen,
     identity: { mesh: identity.mesh, self: identity.host, epoch: HEARTBEAT_EPOCH, starts },

@@ -9,23 +9,23 @@ import { hostname } from 'node:os';
 import { parseArgs } from 'node:util';
 import { parse as parseYaml } from 'yaml';
 import { z } from 'zod';
-import { isPrivate, parseRange, RANGE_BITS, type Range } from '../../protocol/base/addresses/range.ts';
-import type { Address } from '../../protocol/base/identity.ts';
-import { hint } from '../../protocol/base/text/nearest.ts';
+import { isPrivateRange, parseRange, RANGE_PREFIX_LIMITS, type AddressRange } from '../../protocol/base/addresses/range.ts';
+import type { SocketAddress } from '../../protocol/base/identity.ts';
+import { didYouMean } from '../../protocol/base/text/nearest.ts';
 import type { Settings } from '../base/settings.ts';
-import { outwardDevice, ownAddress } from '../base/system/address.ts';
-import { TUNNEL_PORT } from '../base/system/link-names.ts';
-import { HOST_ONLY, LINK_LOCAL } from '../drivers/dns/link-local.ts';
+import { defaultRouteDevice, ownAddress } from '../base/system/address.ts';
+import { VXLAN_PORT } from '../base/system/link-names.ts';
+import { LOOPBACK_DNS, LINK_LOCAL_DNS } from '../drivers/dns/link-local.ts';
 import { readEngineUrl } from '../drivers/engine/url.ts';
-import { GROUP } from '../drivers/mesh/multicast.ts';
-import { MTU } from '../drivers/network/underlay.ts';
+import { MULTICAST_GROUP } from '../drivers/mesh/multicast.ts';
+import { MTU_LIMITS } from '../drivers/network/underlay.ts';
 
 export class SettingsError extends Error {}
 
 const USERS_DIR = '/var/lib/shoal-users';
 
 /** Run `npm run docs` after a change. */
-export const FLAGS = {
+export const AGENT_FLAGS = {
   config: { type: 'string', help: 'YAML file with these settings', value: 'FILE' },
   'data-dir': { type: 'string', help: 'folder for the keys and state of this host', value: 'DIR' },
   'run-dir': { type: 'string', help: 'folder for run-time files; a reboot empties it', value: 'DIR' },
@@ -63,7 +63,7 @@ export const FLAGS = {
   dns: {
     type: 'string',
     multiple: true,
-    help: `extra address to serve DNS on, besides ${LINK_LOCAL}:53 and ${HOST_ONLY}:53, repeatable; \`none\` disables those two`,
+    help: `extra address to serve DNS on, besides ${LINK_LOCAL_DNS}:53 and ${LOOPBACK_DNS}:53, repeatable; \`none\` disables those two`,
     value: 'HOST:PORT',
   },
   domain: { type: 'string', help: 'DNS domain of services and hosts', value: 'NAME' },
@@ -103,7 +103,7 @@ export const FLAGS = {
   help: { type: 'boolean', help: 'show this help', value: '' },
 } as const;
 
-export const DEFAULTS = {
+export const AGENT_DEFAULTS = {
   'data-dir': '/var/lib/shoal',
   'run-dir': '/run/shoal',
   listen: '0.0.0.0:7946',
@@ -121,8 +121,8 @@ export const DEFAULTS = {
 type Raw = Record<string, string | string[] | undefined>;
 
 export function helpText(): string {
-  const lines = Object.entries(FLAGS).map(([name, { help, value }]) => {
-    const fallback = name in DEFAULTS ? ` (${String(DEFAULTS[name as keyof typeof DEFAULTS])})` : '';
+  const lines = Object.entries(AGENT_FLAGS).map(([name, { help, value }]) => {
+    const fallback = name in AGENT_DEFAULTS ? ` (${String(AGENT_DEFAULTS[name as keyof typeof AGENT_DEFAULTS])})` : '';
     return `  --${`${name} ${value}`.padEnd(23)} ${help}${fallback}`;
   });
   return [
@@ -135,13 +135,13 @@ export function helpText(): string {
 }
 
 /** Reads and checks all settings. Null: --help was asked for. Throws SettingsError with one line. */
-export function readSettings(args: string[], env: NodeJS.ProcessEnv): Settings | null {
+export function readAgentSettings(args: string[], env: NodeJS.ProcessEnv): Settings | null {
   const flags = parseFlags(args);
   if (flags['help']) return null;
   const variables = fromEnv(env);
   const file = flags['config'] ?? variables['config'];
   const raw: Raw = {
-    ...DEFAULTS,
+    ...AGENT_DEFAULTS,
     ...(typeof file === 'string' ? fromFile(file) : {}),
     ...variables,
     ...flags,
@@ -151,24 +151,24 @@ export function readSettings(args: string[], env: NodeJS.ProcessEnv): Settings |
 
 function parseFlags(args: string[]): Raw {
   try {
-    return parseArgs({ args, options: FLAGS, strict: true, allowPositionals: false }).values as Raw;
+    return parseArgs({ args, options: AGENT_FLAGS, strict: true, allowPositionals: false }).values as Raw;
   } catch (error) {
     const why = error instanceof Error ? (error.message.split('. ')[0] ?? '') : String(error);
     const flag = /^Unknown option '(.+)'/.exec(why)?.[1];
-    const known = Object.keys(FLAGS).map((name) => `--${name}`);
-    const meant = flag === undefined ? '' : hint(flag, known);
+    const known = Object.keys(AGENT_FLAGS).map((name) => `--${name}`);
+    const meant = flag === undefined ? '' : didYouMean(flag, known);
     const what = flag === undefined ? why : `there is no flag ${flag}`;
     throw new SettingsError(`${what}${meant || '; `shoal agent --help` lists the flags'}`);
   }
 }
 
 /** `data-dir` -> `SHOAL_DATA_DIR` */
-export const variableOf = (flag: string): string => `SHOAL_${flag.toUpperCase().replaceAll('-', '_')}`;
+export const envVariableOf = (flag: string): string => `SHOAL_${flag.toUpperCase().replaceAll('-', '_')}`;
 
 function fromEnv(env: NodeJS.ProcessEnv): Raw {
   const found: Raw = {};
-  for (const [name, flag] of Object.entries(FLAGS)) {
-    const value = env[variableOf(name)];
+  for (const [name, flag] of Object.entries(AGENT_FLAGS)) {
+    const value = env[envVariableOf(name)];
     if (value === undefined || value === '' || name === 'help') continue;
     found[name] = 'multiple' in flag ? value.split(',') : value;
   }
@@ -177,7 +177,7 @@ function fromEnv(env: NodeJS.ProcessEnv): Raw {
 
 const fileShape = z.strictObject(
   Object.fromEntries(
-    Object.keys(FLAGS)
+    Object.keys(AGENT_FLAGS)
       .filter((n) => !['help', 'config'].includes(n))
       .map((name) => [
         name,
@@ -194,7 +194,7 @@ function fromFile(path: string): Raw {
     const issue = error instanceof z.ZodError ? error.issues[0] : undefined;
     if (issue?.code === 'unrecognized_keys') {
       const [key = ''] = issue.keys;
-      throw new SettingsError(`--config ${path}: there is no key ${key}${hint(key, Object.keys(FLAGS))}`);
+      throw new SettingsError(`--config ${path}: there is no key ${key}${didYouMean(key, Object.keys(AGENT_FLAGS))}`);
     }
     const where = issue ? `${issue.path.join('.')} ${issue.message}` : String(error).split('\n')[0];
     throw new SettingsError(`--config ${path}: ${where}`);
@@ -203,7 +203,7 @@ function fromFile(path: string): Raw {
 
 /** Chooses the users' home folder. A second agent on a machine has its own run folder, and gets none by default: it must not change the SSH keys of the installed agent. */
 function usersDir(given: string, runDir: string): string | null {
-  if (given === '') return runDir === DEFAULTS['run-dir'] ? USERS_DIR : null;
+  if (given === '') return runDir === AGENT_DEFAULTS['run-dir'] ? USERS_DIR : null;
   if (/^\/[\w./-]+$/.test(given)) return given;
   throw new SettingsError(
     `--users-dir ${given}: use a path that starts with / and has only letters, digits and . _ -`,
@@ -221,12 +221,12 @@ function check(raw: Raw): Settings {
     dataDir: one('data-dir'),
     runDir: one('run-dir'),
     usersDir: usersDir(one('users-dir'), one('run-dir')),
-    name: one('name') === '' ? nameOfMachine() : checkName(one('name')),
+    name: one('name') === '' ? defaultHostName() : checkName(one('name')),
     labels: Object.fromEntries(many('label').map(label)),
     listen,
     advertise: checkAdvertised(one('advertise') || ownAddress(listen.address)),
     isAddressGiven: one('advertise') !== '',
-    isAddressAwaited: one('advertise') === '' && outwardDevice() === undefined,
+    isAddressAwaited: one('advertise') === '' && defaultRouteDevice() === undefined,
     seeds: many('seed').map((text) => seed(text, listen.port)),
     inviteFile: inviteFile(one('invite-file')),
     engine: checkEngine(one('engine')),
@@ -254,8 +254,8 @@ function inviteFile(path: string): string | null {
 
 function checkMtu(text: string): number {
   const mtu = /^\d+$/.test(text) ? Number(text) : 0;
-  if (mtu >= MTU.min && mtu <= MTU.max) return mtu;
-  throw new SettingsError(`--mtu ${text}: use a number of bytes from ${MTU.min} to ${MTU.max}, such as 1400`);
+  if (mtu >= MTU_LIMITS.min && mtu <= MTU_LIMITS.max) return mtu;
+  throw new SettingsError(`--mtu ${text}: use a number of bytes from ${MTU_LIMITS.min} to ${MTU_LIMITS.max}, such as 1400`);
 }
 
 function seconds(flag: string, text: string): number {
@@ -264,7 +264,7 @@ function seconds(flag: string, text: string): number {
   throw new SettingsError(`${flag} ${text}: use a number of seconds, such as 30`);
 }
 
-function seed(text: string, port: number): Address {
+function seed(text: string, port: number): SocketAddress {
   const [, host = '', own] = (isIP(text) === 0 && /^(.+):(\d+)$/.exec(text)) || [text, text];
   const at = { address: host.replace(/^\[(.*)\]$/, '$1'), port: own === undefined ? port : Number(own) };
   const isName = isIP(at.address) !== 0 || /^[a-z0-9_.-]{1,253}$/i.test(at.address);
@@ -272,7 +272,7 @@ function seed(text: string, port: number): Address {
   throw new SettingsError(`--seed ${text}: write NAME or NAME:PORT, such as shoal.example.org`);
 }
 
-function address(flag: string, text: string, example = '0.0.0.0:7946'): Address {
+function address(flag: string, text: string, example = '0.0.0.0:7946'): SocketAddress {
   const match = /^(.+):(\d{1,5})$/.exec(text);
   const port = Number(match?.[2]);
   if (!match?.[1] || port > 65_535)
@@ -284,13 +284,13 @@ function address(flag: string, text: string, example = '0.0.0.0:7946'): Address 
  * Adds the two constant addresses, one for containers and one for programs of this host, unless `none` was given.
  * Agents that share a machine or run without root give `none`.
  */
-function dnsAddresses(texts: string[]): Address[] {
-  const constant = texts.includes('none') ? [] : [`${LINK_LOCAL}:53`, `${HOST_ONLY}:53`];
+function dnsAddresses(texts: string[]): SocketAddress[] {
+  const constant = texts.includes('none') ? [] : [`${LINK_LOCAL_DNS}:53`, `${LOOPBACK_DNS}:53`];
   const wanted = new Set([...constant, ...texts.filter((text) => text !== 'none')]);
   return [...wanted].map(dnsAddress);
 }
 
-function dnsAddress(text: string): Address {
+function dnsAddress(text: string): SocketAddress {
   const at = address('--dns', text, '10.0.0.5:53');
   const isOne = isIP(at.address) !== 0 && !/^[0:.]+$/.test(at.address);
   if (isOne) return at;
@@ -298,10 +298,10 @@ function dnsAddress(text: string): Address {
 }
 
 /** UDP ports that heartbeats cannot use: the multicast port and the overlay network's VXLAN port. */
-const OTHER_PORTS: readonly number[] = [GROUP.port, TUNNEL_PORT];
+const OTHER_PORTS: readonly number[] = [MULTICAST_GROUP.port, VXLAN_PORT];
 
 /** Requires a numeric address and a real port: heartbeats never ask DNS, and other hosts dial this port. */
-function listenAddress(text: string): Address {
+function listenAddress(text: string): SocketAddress {
   const listen = address('--listen', text);
   if (OTHER_PORTS.includes(listen.port))
     throw new SettingsError(
@@ -334,7 +334,7 @@ function checkName(name: string): string {
 }
 
 /** Makes a valid host name from the machine's hostname, which may be anything, such as `web1.example.com`. */
-export const nameOfMachine = (called = hostname()): string =>
+export const defaultHostName = (called = hostname()): string =>
   called
     .split('.')[0]!
     .replace(/[^a-zA-Z0-9]+/g, '-')
@@ -359,11 +359,11 @@ function checkDomain(domain: string): string {
   throw new SettingsError(`--domain ${domain}: use a domain of at least two labels, such as shoal.internal`);
 }
 
-function checkRange(text: string): Range {
+function checkRange(text: string): AddressRange {
   const range = parseRange(text);
-  if (range && isPrivate(range)) return range;
+  if (range && isPrivateRange(range)) return range;
   throw new SettingsError(
-    `--network-range ${text}: use a private IPv4 range of /${RANGE_BITS.min} to /${RANGE_BITS.max}, such as 10.208.0.0/12`,
+    `--network-range ${text}: use a private IPv4 range of /${RANGE_PREFIX_LIMITS.min} to /${RANGE_PREFIX_LIMITS.max}, such as 10.208.0.0/12`,
   );
 }
 

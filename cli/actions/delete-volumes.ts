@@ -1,5 +1,5 @@
-import type { Envelope } from '../../protocol/base/contract/api.ts';
-import { isFolder } from '../../protocol/base/formats/folder.ts';
+import type { ApiEnvelope } from '../../protocol/base/contract/api.ts';
+import { isBindPath } from '../../protocol/base/formats/folder.ts';
 import { type Context, show } from '../connection/context.ts';
 import { tellResults } from '../follow/results.ts';
 
@@ -16,14 +16,14 @@ export const deletedText = (removed: readonly { removed: string; hosts: string[]
   removed
     .map(({ removed: name, hosts }) => {
       const where = `${name} on ${hosts.join(', ')}`;
-      return isFolder(name) ? `stopped tracking ${where}: the files stay there` : `deleted ${where}`;
+      return isBindPath(name) ? `stopped tracking ${where}: the files stay there` : `deleted ${where}`;
     })
     .join('\n');
 
 /** Prints what was deleted, unless the output is JSON. Returns null if there are no volumes. */
 export const deleteVolumes = async (context: Context, volumes: readonly string[], host?: string) => {
   const removed: { removed: string; hosts: string[] }[] = [];
-  let last: Envelope<unknown> | undefined;
+  let last: ApiEnvelope<unknown> | undefined;
   try {
     for (const volume of volumes) {
       const envelope = await deleteVolume(context, volume, host);

@@ -1,6 +1,6 @@
 /** `shoal access [ls|set|rm]`: the rules for who may visit a domain. */
 import type { AccessInfo, AccessRuleInfo } from '../../protocol/base/contract/access.ts';
-import { unconfirmedText } from '../../protocol/base/formats/domains.ts';
+import { unconfirmedRuleMessage } from '../../protocol/base/formats/domains.ts';
 import { askHidden, readContent } from '../actions/files/read.ts';
 import { badRequest, UsageError } from '../base/failure.ts';
 import { oneLine, type Style } from '../base/output/output.ts';
@@ -31,7 +31,7 @@ function ruleTable({ rules, locks }: AccessInfo, style: Style): string {
     accessRule.fault
       ? `${accessRule.name}: ${accessRule.fault}`
       : accessRule.unconfirmed.length > 0
-        ? unconfirmedText(accessRule)
+        ? unconfirmedRuleMessage(accessRule)
         : [],
   );
   const head =

@@ -1,9 +1,9 @@
 /** `shoal alerts`: shows the current problems, whether or not an alert was sent, and mutes known ones. */
 
-import { MAX_PAUSE_MS } from '../../protocol/base/contract/notify.ts';
-import { withShownFixes } from '../../protocol/base/formats/problem-groups.ts';
-import { withoutFixesInDone } from '../../protocol/base/words/fixes.ts';
-import { span } from '../base/output/output.ts';
+import { MAX_ALERT_PAUSE_MS } from '../../protocol/base/contract/notify.ts';
+import { withoutRedundantFixes } from '../../protocol/base/formats/problem-groups.ts';
+import { withoutFixAdvice } from '../../protocol/base/words/fixes.ts';
+import { durationText } from '../base/output/output.ts';
 import { type Context, show } from '../connection/context.ts';
 import { describeProblem } from '../follow/problem-text.ts';
 import { duration } from './arguments/duration.ts';
@@ -13,7 +13,7 @@ const MUTE_MS = 86_400_000;
 
 async function mute(context: Context, name: string, forMs: number): Promise<void> {
   show(context, await context.call('POST /alerts/mute', { body: { name, forMs } }), ({ names }) =>
-    forMs > 0 ? `muted ${names.join(', ')} for ${span(forMs)}` : `unmuted ${names.join(', ')}`,
+    forMs > 0 ? `muted ${names.join(', ')} for ${durationText(forMs)}` : `unmuted ${names.join(', ')}`,
   );
 }
 
@@ -29,7 +29,7 @@ export const define: CommandModule['define'] = (command, act) => {
       .description(description)
       .argument('<name>', 'the host, service, domain or kind of a problem');
   named('mute', 'stop sending alerts about a known problem for a while')
-    .option('--for <duration>', 'how long; by default 1d', duration(MAX_PAUSE_MS, '30d'))
+    .option('--for <duration>', 'how long; by default 1d', duration(MAX_ALERT_PAUSE_MS, '30d'))
     .action((name: string, options: { for?: number }) =>
       act((context) => mute(context, name, options.for ?? MUTE_MS)),
     );
@@ -41,7 +41,7 @@ export const define: CommandModule['define'] = (command, act) => {
       show(context, await context.call('GET /alerts', {}), (all) =>
         all.length === 0
           ? 'nothing is wrong'
-          : withShownFixes(all.map(withoutFixesInDone))
+          : withoutRedundantFixes(all.map(withoutFixAdvice))
               .map((one, at, shown) => describeProblem(one, context.style, shown.slice(0, at)))
               .join('\n'),
       ),

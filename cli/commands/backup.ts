@@ -2,9 +2,9 @@
 
 import { resolve } from 'node:path';
 import type { Backup } from '../../protocol/base/contract/api.ts';
-import { titleOf } from '../../protocol/base/formats/files.ts';
+import { storedFileTitle } from '../../protocol/base/formats/files.ts';
 import { STACK_LABEL } from '../../protocol/base/formats/spec.ts';
-import { bytes } from '../../protocol/base/text/bytes.ts';
+import { formatBytes } from '../../protocol/base/text/bytes.ts';
 import { UsageError } from '../base/failure.ts';
 import { escaped } from '../base/output/harmless.ts';
 import { count } from '../base/output/output.ts';
@@ -49,7 +49,7 @@ const backup = async (context: Context, [file, ...more]: readonly string[], keys
   const path = resolve(context.io.cwd, file ?? defaultName(data));
   writeBackup(path, data);
   const { services, hosts, rows } = data;
-  const size = bytes(Buffer.byteLength(backupText(data)));
+  const size = formatBytes(Buffer.byteLength(backupText(data)));
   if (context.json)
     return sayJson(context, { data: { file: path, services: services.length, rows: rows.length } });
   context.say(
@@ -62,7 +62,7 @@ const backup = async (context: Context, [file, ...more]: readonly string[], keys
     );
   }
   const missing = [
-    ...(data.files ?? []).filter(({ content }) => content === null).map(titleOf),
+    ...(data.files ?? []).filter(({ content }) => content === null).map(storedFileTitle),
     ...(data.objects ?? []).flatMap(({ type, name, content }) =>
       content === null ? `the ${type} ${name}` : [],
     ),

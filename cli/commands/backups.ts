@@ -2,8 +2,8 @@
 
 import { calendar } from '../../agent/base/system/calendar.ts';
 import type { BackupInfo } from '../../protocol/base/contract/backups.ts';
-import { deletedText, keepText, scheduleText, secondOf } from '../../protocol/base/formats/backups.ts';
-import { bytes } from '../../protocol/base/text/bytes.ts';
+import { describeBackups, describeRetention, describeBackupSchedule, truncateToSeconds } from '../../protocol/base/formats/backups.ts';
+import { formatBytes } from '../../protocol/base/text/bytes.ts';
 import { backupFigures } from '../actions/backup/before-release.ts';
 import { type SetOptions, setBackups, unsetBackups, withSetOptions } from '../actions/backup/set.ts';
 import { type ChoiceOptions, readChoice, withRepositoryOptions } from '../actions/recover/choice.ts';
@@ -25,7 +25,7 @@ const remarksOf = ({ name, error, last, leftOut, isHeld }: BackupInfo): string[]
   [
     ...(error === null ? [] : [isHeld ? error : `the last attempt failed: ${error}`]),
     ...(last?.warning ? [`old backups were not deleted: ${last.warning}`] : []),
-    ...(last?.deleted?.length ? [`the last backup deleted ${deletedText(last.deleted)}`] : []),
+    ...(last?.deleted?.length ? [`the last backup deleted ${describeBackups(last.deleted)}`] : []),
     ...leftOut.map((one) => `${one.name} is not included, since ${one.why}`),
   ].map((line) => oneLine(`${name}: ${line}`));
 
@@ -35,7 +35,7 @@ function overview(all: readonly BackupInfo[], style: Style): string {
     one.kind,
     stateCell(one, style),
     one.last ? `${since(one.last.at)} ago` : 'never',
-    one.last && one.kind !== 'mesh' ? bytes(one.last.bytes) : '',
+    one.last && one.kind !== 'mesh' ? formatBytes(one.last.bytes) : '',
     String(one.count),
     one.next === null ? '' : `${calendar.localTime(one.next, one.timezone)} ${one.timezone}`,
     one.to,
@@ -51,8 +51,8 @@ function details(info: BackupInfo, style: Style): string {
   const { volumes, keep, backups } = info;
   const rows = backups.map(({ id, at, dataAt, isSuperseded, supersededFor, isBeforeRelease }) => [
     id.slice(0, 8),
-    secondOf(at),
-    dataAt ? secondOf(dataAt) : '',
+    truncateToSeconds(at),
+    dataAt ? truncateToSeconds(dataAt) : '',
     `${since(dataAt ?? at)}${isBeforeRelease ? ' (before a release)' : ''}${isSuperseded ? supersededText(supersededFor) : ''}`,
   ]);
   const more = info.count - backups.length;
@@ -60,8 +60,8 @@ function details(info: BackupInfo, style: Style): string {
     overview([info], style),
     '',
     `volumes:  ${volumes.join(', ') || 'none'}`,
-    `schedule: ${scheduleText(info)}`,
-    `keep:     ${keepText(keep)}`,
+    `schedule: ${describeBackupSchedule(info)}`,
+    `keep:     ${describeRetention(keep)}`,
     '',
     rows.length === 0
       ? 'this mesh has made no backups yet'

@@ -1,6 +1,6 @@
 /** `shoal clone STACK NAME`: starts an isolated copy of a stack with its data, and waits until it runs. */
 import { Option } from 'commander';
-import { type CloneChoice, DATA_SOURCES } from '../../protocol/base/contract/clones.ts';
+import { type CloneOptions, CLONE_SOURCES } from '../../protocol/base/contract/clones.ts';
 import { EXIT } from '../base/failure.ts';
 import { type Context, sayJson, tellFreshness } from '../connection/context.ts';
 import { tellClone } from '../follow/clone.ts';
@@ -9,7 +9,7 @@ import { type ReleaseOptions, settle, withScaleOptions } from '../follow/wait/se
 import { withCloneOptions } from './arguments/clone-options.ts';
 import type { CommandModule } from './command.ts';
 
-type Options = CloneChoice & ReleaseOptions;
+type Options = CloneOptions & ReleaseOptions;
 
 async function clone(context: Context, stack: string, as: string, options: Options): Promise<number> {
   const { from, without, empty, detach } = options;
@@ -40,7 +40,7 @@ export const define: CommandModule['define'] = (command, act) => {
   command
     .argument('<stack>', 'the stack to copy')
     .argument('<name>', 'name of the new stack')
-    .addOption(new Option('--from <source>', 'source of the data (default: live)').choices(DATA_SOURCES));
+    .addOption(new Option('--from <source>', 'source of the data (default: live)').choices(CLONE_SOURCES));
   withScaleOptions(withCloneOptions(command)).action((stack: string, as: string, options: Options) =>
     act((context) => clone(context, stack, as, options)),
   );

@@ -38,11 +38,11 @@ export interface CommandEntry {
 }
 
 /** Help for arguments that take several kinds of names. The agent looks for a name in this order. */
-export const NAMES =
+export const NAMES_HELP =
   'SERVICE, SERVICE.REPLICA, STACK or HOST; write stack:NAME or host:NAME if a service has the same name';
 
 /** Help for arguments that take a service or a stack. */
-export const STACKS = 'SERVICE or STACK; write stack:NAME if a service has the same name';
+export const STACKS_HELP = 'SERVICE or STACK; write stack:NAME if a service has the same name';
 
 const SAME_AS = 'the same as ';
 
@@ -50,7 +50,7 @@ const SAME_AS = 'the same as ';
 export const sameAs = (taught: string): string => `${SAME_AS}\`${taught}\``;
 
 /** Returns the command that a description from `sameAs` refers to, or undefined for any other description. */
-export const taughtIn = (description: string): string | undefined =>
+export const aliasTarget = (description: string): string | undefined =>
   description.startsWith(SAME_AS) ? description.slice(SAME_AS.length).replaceAll('`', '') : undefined;
 
 /** Adds a subcommand that has a module of its own. */
@@ -67,7 +67,7 @@ export function subcommand(
 }
 
 /** Adds a hidden subcommand that is an alias of the command `of`. `prefix` is put before each name in its arguments. */
-export function spelling(
+export function addAliasCommand(
   parent: Command,
   name: string,
   of: string,

@@ -1,6 +1,6 @@
 /** `shoal compose`: Docker Compose's syntax on top of the functions of the other commands. The subcommands are in `compose/`. */
 import { type Command, Option } from 'commander';
-import { type Refusals, refuse } from './arguments/refusals.ts';
+import { type Refusals, markUnsupported } from './arguments/refusals.ts';
 import { type CommandModule, collect } from './command.ts';
 import { REFUSED_COMMANDS, SUBCOMMANDS } from './compose/index.ts';
 import { openProject } from './compose/project.ts';
@@ -41,11 +41,11 @@ export const define: CommandModule['define'] = (command, act) => {
     .option('--project-directory <dir>', 'where relative paths begin (default: the folder of the first file)')
     .helpCommand('help [command]', 'show the help of a command');
   ignore(command, IGNORED);
-  refuse(command, { ...REFUSED, ...REFUSED_COMMANDS });
+  markUnsupported(command, { ...REFUSED, ...REFUSED_COMMANDS });
   for (const [name, { summary, refused, ignored, define }] of Object.entries(SUBCOMMANDS)) {
     const subcommand = command.command(name).description(summary);
     define(subcommand, (job) => act((context) => job(context, openProject(context, command.opts()))), act);
     ignore(subcommand, ignored);
-    refuse(subcommand, { ...DRY_RUN, ...refused });
+    markUnsupported(subcommand, { ...DRY_RUN, ...refused });
   }
 };

@@ -6,7 +6,7 @@ import { pipeline } from 'node:stream/promises';
 import { badRequest, unreachable } from '../base/failure.ts';
 import { connectionFault } from '../connection/client/client.ts';
 import type { Context } from '../connection/context.ts';
-import { CONNECT, JOINED, MULTIPLEXES } from '../connection/ssh/connection.ts';
+import { CONNECT_COMMAND, CONNECTED_BANNER, HTTP2_BANNER } from '../connection/ssh/connection.ts';
 import type { CommandModule } from './command.ts';
 
 /** Tells the agent which key sshd has checked, before any byte of the client. */
@@ -40,8 +40,8 @@ async function speaksHttp2(socket: Socket): Promise<boolean> {
 
 /** `key`: set by `authorized_keys` of the account for users, whose clients cannot choose the command. */
 const join = async ({ socket: path, io }: Context, key: string | undefined): Promise<number | undefined> => {
-  const asked = key === undefined ? CONNECT : io.env['SSH_ORIGINAL_COMMAND'];
-  if (asked !== CONNECT && asked !== 'docker system dial-stdio')
+  const asked = key === undefined ? CONNECT_COMMAND : io.env['SSH_ORIGINAL_COMMAND'];
+  if (asked !== CONNECT_COMMAND && asked !== 'docker system dial-stdio')
     throw badRequest(
       'this account has no shell and does not run commands: use it with `shoal -H ssh://shoal@HOST`',
     );
@@ -52,8 +52,8 @@ const join = async ({ socket: path, io }: Context, key: string | undefined): Pro
     if (Object(error).code === 'NOT_ALLOWED' && key === undefined && hasSudo()) return bySudo(path);
     throw error;
   }
-  if (asked === CONNECT) process.stdout.write(MULTIPLEXES + JOINED);
-  if (asked === CONNECT && (await speaksHttp2(socket))) {
+  if (asked === CONNECT_COMMAND) process.stdout.write(HTTP2_BANNER + CONNECTED_BANNER);
+  if (asked === CONNECT_COMMAND && (await speaksHttp2(socket))) {
     socket.destroy();
     const { serveStreams } = await import('../connection/ssh/multiplex.ts');
     await serveStreams(() => openAgent(path, key));

@@ -1,10 +1,10 @@
 /** `shoal console`: serves the web console on this machine until Ctrl-C, or publishes it under a domain. */
 
 import { InvalidArgumentError } from 'commander';
-import { limited } from '../../protocol/base/formats/rights.ts';
+import { restrictedUser } from '../../protocol/base/formats/rights.ts';
 import { type Context, sayJson, show, userOf } from '../connection/context.ts';
-import { checkOthers, chooseAgents, type Named } from '../console/server/choose.ts';
-import { serveConsole, USUAL_PORT } from '../console/server/serve.ts';
+import { checkOthers, chooseAgents, type AgentFlags } from '../console/server/choose.ts';
+import { serveConsole, DEFAULT_CONSOLE_PORT } from '../console/server/serve.ts';
 import { untilProtected } from '../follow/domains/access-rules.ts';
 import { untilServed } from '../follow/domains/wait.ts';
 import { type WaitOptions, withWaitOptions } from '../follow/wait/settle.ts';
@@ -20,7 +20,7 @@ function parsePort(text: string): number {
   throw new InvalidArgumentError('use a number from 1 to 65535, or 0 for any free port');
 }
 
-async function serve(context: Context, named: Named, { port, readOnly = false }: Options): Promise<void> {
+async function serve(context: Context, named: AgentFlags, { port, readOnly = false }: Options): Promise<void> {
   const { tell, io } = context;
   const stop = new AbortController();
   const caller = { name: userOf(io.env), right: readOnly ? 'read' : 'admin' } as const;
@@ -31,7 +31,7 @@ async function serve(context: Context, named: Named, { port, readOnly = false }:
   });
   if (context.json) sayJson(context, { url, host: choice.host, readOnly });
   else context.say(url);
-  const user = limited(choice.user);
+  const user = restrictedUser(choice.user);
   const mighty = user ? `has the rights of the user ${user.name}` : 'has the rights of root on every host';
   const rights = readOnly ? 'can view the mesh and its logs' : mighty;
   tell(`Open this link in a browser on this machine. Anyone on this machine who has the link ${rights}.`);
@@ -74,13 +74,13 @@ export const examples: CommandModule['examples'] = [
 export const define: CommandModule['define'] = (command, act) => {
   // Other commands take one agent. Here -H and --socket may be repeated, also after one before the command.
   const { H, socket } = command.parent?.opts() ?? {};
-  const named: Named = { addresses: H ? [H] : [], sockets: socket ? [socket] : [] };
+  const named: AgentFlags = { addresses: H ? [H] : [], sockets: socket ? [socket] : [] };
   command.on('option:H', (address: string) => named.addresses.push(address));
   command.on('option:socket', (path: string) => named.sockets.push(path));
   command
     .option(
       '--port <port>',
-      `port on 127.0.0.1 (default: ${USUAL_PORT}, or any free port if that one is in use)`,
+      `port on 127.0.0.1 (default: ${DEFAULT_CONSOLE_PORT}, or any free port if that one is in use)`,
       parsePort,
     )
     .option('--read-only', 'refuse changes and shells, and hide the values of all environment variables')

@@ -4,18 +4,18 @@ import { existsSync } from 'node:fs';
 import { badRequest, CommandError } from '../base/failure.ts';
 import { table } from '../base/output/table.ts';
 import { createClient } from '../connection/client/client.ts';
-import type { Way } from '../connection/client/way.ts';
+import type { AgentTransport } from '../connection/client/transport.ts';
 import { type Context, sayJson } from '../connection/context.ts';
 import { learnOperators } from '../connection/contexts/operators.ts';
 import {
   type Contexts,
   changeContexts,
-  type Remembered,
+  type SavedContext,
   readContexts,
   rememberHost,
 } from '../connection/contexts/store.ts';
 import { readSshAddress } from '../connection/ssh/address.ts';
-import { bySsh } from '../connection/ssh/way.ts';
+import { sshTransport } from '../connection/ssh/transport.ts';
 import type { CommandModule } from './command.ts';
 
 const NONE = 'there are no contexts yet: `shoal host add USER@HOST` creates one';
@@ -41,7 +41,7 @@ const tellOverruled = ({ io, socket, tell }: Context): void => {
     tell('note: commands ignore contexts, since this machine has an agent of its own');
 };
 
-const named = ({ contexts }: Contexts, name: string): Remembered => {
+const named = ({ contexts }: Contexts, name: string): SavedContext => {
   const found = contexts.find((one) => one.name === name);
   if (found) return found;
   const known = contexts.length > 0 ? `there are ${contexts.map((one) => one.name).join(', ')}` : NONE;
@@ -49,7 +49,7 @@ const named = ({ contexts }: Contexts, name: string): Remembered => {
 };
 
 /** Returns the mesh of a host, or why the host cannot be asked. */
-async function meshAt(way: Way): Promise<string | null | CommandError> {
+async function meshAt(way: AgentTransport): Promise<string | null | CommandError> {
   try {
     return (await createClient(way).call('GET /ping', {})).data.mesh;
   } catch (error) {
@@ -62,7 +62,7 @@ async function meshAt(way: Way): Promise<string | null | CommandError> {
  * Asks each host for its mesh, since a context must lead to one mesh only. One answer is enough, so that a dead host stops no
  * CI job. Later commands check the mesh of each host that they use.
  */
-async function remember(context: Context, addresses: string[], ways: Way[]): Promise<void> {
+async function remember(context: Context, addresses: string[], ways: AgentTransport[]): Promise<void> {
   const { env } = context.io;
   const answers = await Promise.all(ways.map(meshAt));
   const failures = answers.filter((answer) => answer instanceof CommandError);
@@ -80,7 +80,7 @@ async function remember(context: Context, addresses: string[], ways: Way[]): Pro
 }
 
 async function add(context: Context, addresses: string[]): Promise<void> {
-  const ways = addresses.map((address) => bySsh(readSshAddress(address, 'the address'), context.io.env));
+  const ways = addresses.map((address) => sshTransport(readSshAddress(address, 'the address'), context.io.env));
   try {
     await remember(context, addresses, ways);
   } finally {

@@ -1,4 +1,4 @@
-import { copy, inTask } from '../actions/copy/files.ts';
+import { copy, parseTaskPath } from '../actions/copy/files.ts';
 import { stoppedError } from '../actions/copy/stopped.ts';
 import { isOfKind } from '../base/failure.ts';
 import type { Context } from '../connection/context.ts';
@@ -10,8 +10,8 @@ const copyFiles = async (context: Context, from: string, to: string): Promise<vo
     await copy(context, from, to);
   } catch (error) {
     if (!isOfKind(error, 'service-stopped')) throw error;
-    const name = (inTask(to) ?? inTask(from))?.target.replace(/\.\d+$/, '') ?? '';
-    const isWritten = inTask(to) !== null;
+    const name = (parseTaskPath(to) ?? parseTaskPath(from))?.target.replace(/\.\d+$/, '') ?? '';
+    const isWritten = parseTaskPath(to) !== null;
     const run = isWritten ? 'shoal run -i' : 'shoal run';
     throw stoppedError(name, `${run} --entrypoint sh ${name} --`, isWritten);
   }

@@ -1,7 +1,7 @@
 /** `shoal deploy [-f FILE]... [STACK]`: translates compose files, deploys their services, and waits until they run. */
 
 import { Option } from 'commander';
-import { stackFault } from '../../protocol/base/formats/stack-name.ts';
+import { stackNameFault } from '../../protocol/base/formats/stack-name.ts';
 import { noBackupOption } from '../actions/backup/before-release.ts';
 import { defaultsOf } from '../actions/defaults.ts';
 import { checkMayShowValues } from '../actions/deploy/dry-run.ts';
@@ -69,7 +69,7 @@ async function deploy(context: Context, options: Options): Promise<number> {
   if (stack !== undefined) {
     if (/\.ya?ml$/i.test(stack))
       throw new UsageError(`${stack} is a file, not the name of a stack: write -f ${stack}`);
-    const fault = stackFault(stack);
+    const fault = stackNameFault(stack);
     if (fault !== undefined) throw new UsageError(fault);
     if (!options.check) await refuseServiceName(context, stack, options);
   }

@@ -1,6 +1,6 @@
 /** `shoal dns NAME [--type TYPE]` asks the mesh's DNS and fails if the name does not exist. Also `shoal dns setup`. */
 import type { DnsAnswer, ServiceAddresses } from '../../protocol/base/contract/names.ts';
-import { hint } from '../../protocol/base/text/nearest.ts';
+import { didYouMean } from '../../protocol/base/text/nearest.ts';
 import { EXIT } from '../base/failure.ts';
 import { table } from '../base/output/table.ts';
 import { type Context, show } from '../connection/context.ts';
@@ -19,7 +19,7 @@ const meant = async (context: Context, name: string): Promise<string> => {
   const services = await context.call('GET /services', {}).catch(() => null);
   const [label = ''] = name.split('.').filter((part) => part !== 'tasks' && !/^(_.*|\d+)$/.test(part));
   const names = services?.data.map((service) => service.name.replace(`${service.stack}_`, ''));
-  return hint(label, names ?? []);
+  return didYouMean(label, names ?? []);
 };
 
 /** Says what tasks of other services get for the name, which differs from what this host gets. */

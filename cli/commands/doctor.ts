@@ -1,7 +1,7 @@
 /** `shoal doctor [--network]`: checks that hosts and containers reach each other and that ports and domains answer. */
 
-import type { Envelope, Freshness, NetworkInfo } from '../../protocol/base/contract/api.ts';
-import type { EntryInfo } from '../../protocol/base/contract/domains.ts';
+import type { ApiEnvelope, AnswerFreshness, NetworkCheckInfo } from '../../protocol/base/contract/api.ts';
+import type { EntryCheckInfo } from '../../protocol/base/contract/domains.ts';
 import { EXIT } from '../base/failure.ts';
 import { count, oneLine } from '../base/output/output.ts';
 import { encryptionLines } from '../base/output/pairs.ts';
@@ -14,7 +14,7 @@ const DEADLINE_MS = 15_000;
 
 const HEAD = ['host', 'state', 'network', 'addresses', 'result'];
 
-const hostRow = (host: NetworkInfo['hosts'][number], { style }: Context): Cell[] => [
+const hostRow = (host: NetworkCheckInfo['hosts'][number], { style }: Context): Cell[] => [
   host.host,
   host.state,
   host.path ?? 'none',
@@ -25,7 +25,7 @@ const hostRow = (host: NetworkInfo['hosts'][number], { style }: Context): Cell[]
 ];
 
 /** Hosts that did not answer and so were not checked. Without these lines, a mesh with a failed host would look complete. */
-const silentRows = ({ hosts }: NetworkInfo, freshness: Freshness, { style }: Context): Cell[][] =>
+const silentRows = ({ hosts }: NetworkCheckInfo, freshness: AnswerFreshness, { style }: Context): Cell[][] =>
   freshness.hosts
     .filter(({ name, id }) => freshness.silent.includes(name) && hosts.every(({ hostId }) => hostId !== id))
     .map(({ name, state }) => [name, state, '', '', { text: 'no answer, not checked', paint: style.bad }]);
@@ -36,7 +36,7 @@ const slowest = (times: (number | null)[]): string =>
 /**
  * Lists hosts and faults. Pairs without a fault are only counted, since their number grows with the square of the hosts.
  */
-const describe = (info: NetworkInfo, freshness: Freshness, context: Context): string => {
+const describe = (info: NetworkCheckInfo, freshness: AnswerFreshness, context: Context): string => {
   const { range, hosts, pairs, advice } = info;
   const { style } = context;
   const faults = pairs.filter(({ fault }) => fault !== null);
@@ -67,17 +67,17 @@ const describe = (info: NetworkInfo, freshness: Freshness, context: Context): st
 };
 
 /** Drops warnings that the table shows already: the answering host adds its own faults to every answer. */
-const withoutRepeats = (envelope: Envelope<NetworkInfo>): Envelope<NetworkInfo> => {
+const withoutRepeats = (envelope: ApiEnvelope<NetworkCheckInfo>): ApiEnvelope<NetworkCheckInfo> => {
   const faults = new Set(envelope.data.hosts.flatMap((host) => host.faults));
   const warnings = envelope.freshness.warnings.filter((warning) => !faults.has(warning));
   return { ...envelope, freshness: { ...envelope.freshness, warnings } };
 };
 
-const isOk = ({ hosts, pairs }: NetworkInfo): boolean =>
+const isOk = ({ hosts, pairs }: NetworkCheckInfo): boolean =>
   hosts.every(({ faults }) => faults.length === 0) && pairs.every(({ fault }) => fault === null);
 
 const entryLines = (
-  { names, ports, addresses = 0, hosts, faults }: EntryInfo,
+  { names, ports, addresses = 0, hosts, faults }: EntryCheckInfo,
   { style }: Context,
 ): string[] => {
   if (names + ports + addresses === 0) return [];

@@ -2,9 +2,9 @@
 
 import { resolve } from 'node:path';
 import type { DomainSettings } from '../../protocol/base/contract/domains.ts';
-import { AUTHORITIES, DEFAULT_PROXY_IMAGE } from '../../protocol/base/formats/domains.ts';
+import { ACME_DIRECTORIES, DEFAULT_PROXY_IMAGE } from '../../protocol/base/formats/domains.ts';
 import { familiarImage } from '../../protocol/base/formats/image-name.ts';
-import { cleanName } from '../../protocol/base/formats/route.ts';
+import { normalizeDomain } from '../../protocol/base/formats/route.ts';
 import { badRequest, UsageError } from '../base/failure.ts';
 import { tree } from '../base/output/output.ts';
 import { readTextFile, TextFileError } from '../base/text/text-file.ts';
@@ -37,7 +37,7 @@ const readPem = ({ io }: Context, file: string): string => {
 };
 
 const directoryOf = (written: string): string => {
-  const url = Object.entries(AUTHORITIES).find(([name]) => name === written)?.[1] ?? written;
+  const url = Object.entries(ACME_DIRECTORIES).find(([name]) => name === written)?.[1] ?? written;
   if (URL.parse(url)?.protocol === 'https:') return url;
   throw new UsageError(
     `--authority ${written}: use letsencrypt, staging, or the https:// address of an ACME directory`,
@@ -160,12 +160,12 @@ export const define: CommandModule['define'] = (command, act) => {
     .option('--rm', 'remove the certificate; shoal then orders a new one')
     .action(
       (name: string, chain: string | undefined, key: string | undefined, { rm = false }: { rm?: boolean }) =>
-        act((context) => cert(context, cleanName(name), [chain, key], rm)),
+        act((context) => cert(context, normalizeDomain(name), [chain, key], rm)),
     );
   defineZone(command.command('zone'), act);
   withWaitOptions(command.command('retry').description('order or renew a certificate now'))
     .argument('<domain>', "a domain; Let's Encrypt issues at most five certificates a week for it")
     .action((name: string, waitOptions: WaitOptions) =>
-      act((context) => retry(context, cleanName(name), waitOptions)),
+      act((context) => retry(context, normalizeDomain(name), waitOptions)),
     );
 };

@@ -1,8 +1,8 @@
 /** `shoal drill [STACK]`: proves that a stack recovers from its backups or standbys, or lists the last drills. */
 import { InvalidArgumentError, Option } from 'commander';
 import { calendar } from '../../agent/base/system/calendar.ts';
-import { type DrillChoice, type DrillInfo, SAVED_SOURCES } from '../../protocol/base/contract/clones.ts';
-import { figuresText } from '../../protocol/base/words/clones.ts';
+import { type DrillOptions, type DrillInfo, SAVED_SOURCES } from '../../protocol/base/contract/clones.ts';
+import { describeDrill } from '../../protocol/base/words/clones.ts';
 import { UsageError } from '../base/failure.ts';
 import { oneLine, type Style, since } from '../base/output/output.ts';
 import { type Cell, table } from '../base/output/table.ts';
@@ -13,11 +13,11 @@ import { parseTimeout } from '../follow/wait/settle.ts';
 import { withCloneOptions } from './arguments/clone-options.ts';
 import type { CommandModule } from './command.ts';
 
-type Options = Omit<DrillChoice, 'timeoutMs'> & { timeout?: number };
+type Options = Omit<DrillOptions, 'timeoutMs'> & { timeout?: number };
 
 function resultCell({ last }: DrillInfo, { bad }: Style): Cell {
   if (!last) return '';
-  return last.figures ? figuresText(last.figures) : { text: oneLine(`failed: ${last.error}`), paint: bad };
+  return last.figures ? describeDrill(last.figures) : { text: oneLine(`failed: ${last.error}`), paint: bad };
 }
 
 function listText(all: readonly DrillInfo[], style: Style): string {
@@ -42,7 +42,7 @@ async function drill(context: Context, stack: string | undefined, options: Optio
   const lines = context.operation('POST /stacks/:stack/drill', { params: { stack }, body });
   const answer = await showOperation(context, lines, { cancels: () => true });
   if (!context.json) tellClone(context, answer.data);
-  show(context, answer, (data) => context.style.good(`${stack} ${figuresText(data)}`));
+  show(context, answer, (data) => context.style.good(`${stack} ${describeDrill(data)}`));
 }
 
 function addCheck(text: string, earlier: Record<string, string> = {}): Record<string, string> {

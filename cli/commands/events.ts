@@ -10,7 +10,7 @@ import { endOnInterrupt } from '../base/process/interrupt.ts';
 import { parseMoment } from '../base/text/moment.ts';
 import { toneOfEvent } from '../base/words/event-tone.ts';
 import type { Context } from '../connection/context.ts';
-import { type CommandModule, STACKS } from './command.ts';
+import { type CommandModule, STACKS_HELP } from './command.ts';
 
 interface Options {
   follow?: boolean;
@@ -77,7 +77,7 @@ export const examples: CommandModule['examples'] = [
 export const define: CommandModule['define'] = (command, act) => {
   const moment = (text: string): number => parseMoment(text);
   command
-    .argument('[service|stack]', STACKS)
+    .argument('[service|stack]', STACKS_HELP)
     .option('-f, --follow', 'keep printing new events')
     .option(
       '--since <when>',

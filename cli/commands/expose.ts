@@ -1,7 +1,7 @@
 /** `shoal expose SERVICE NAME...`: gives a service domains, and waits until they are served. */
 
 import { PROXY_OPTIONS, readAccessRule } from '../../protocol/base/formats/access.ts';
-import { isWildcard, type Route, readRoutes, routeText } from '../../protocol/base/formats/route.ts';
+import { isWildcard, type DomainRoute, readRoutes, routeText } from '../../protocol/base/formats/route.ts';
 import { UsageError } from '../base/failure.ts';
 import { type Context, show } from '../connection/context.ts';
 import { untilServicesProtected } from '../follow/domains/access-rules.ts';
@@ -14,14 +14,14 @@ type Options = { port?: string; path?: string; access?: string; except?: string[
 > &
   WaitOptions;
 
-const routesIn = (words: readonly string[]): Route[] => {
+const routesIn = (words: readonly string[]): DomainRoute[] => {
   const routes = readRoutes(words.join(' '));
   if ('why' in routes) throw new UsageError(routes.why);
   return routes;
 };
 
 /** Applies the flags to a route. A port or path in the route itself wins. */
-const withFlags = (route: Route, { port, path = '', http = false, www }: Options): Route[] => {
+const withFlags = (route: DomainRoute, { port, path = '', http = false, www }: Options): DomainRoute[] => {
   const isPlain = route.isPlain || http;
   if (route.redirect !== null) return [{ ...route, isPlain }];
   const [flags, ...more] = routesIn([

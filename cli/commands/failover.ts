@@ -1,14 +1,14 @@
 /** `shoal failover STACK`: starts a stack on its standby copies, and then keeps or undoes that. */
 import { Option } from 'commander';
-import type { Envelope } from '../../protocol/base/contract/api.ts';
+import type { ApiEnvelope } from '../../protocol/base/contract/api.ts';
 import type { FailoverPlan } from '../../protocol/base/contract/failovers.ts';
-import { shellWord } from '../../protocol/base/text/shell-word.ts';
+import { shellQuote } from '../../protocol/base/text/shell-word.ts';
 import { deleteVolumes } from '../actions/delete-volumes.ts';
 import { CommandError, EXIT, UsageError } from '../base/failure.ts';
 import { ask, confirm } from '../connection/confirm.ts';
 import { type Context, sayJson, show } from '../connection/context.ts';
 import { detachable } from '../follow/wait/detachable.ts';
-import { lookUntil } from '../follow/wait/look.ts';
+import { pollAgentUntil } from '../follow/wait/look.ts';
 import { parseTimeout } from '../follow/wait/settle.ts';
 import type { CommandModule } from './command.ts';
 
@@ -56,7 +56,7 @@ async function keep(context: Context, stack: string, options: Options): Promise<
   tellNotes(context, answer.data.notes);
   if (plan.setAside.length > doomed.length)
     tellNotes(context, [
-      `the old data stays in ${plan.setAside.join(', ')} until \`shoal failover ${shellWord(stack)} --keep --delete\` deletes it`,
+      `the old data stays in ${plan.setAside.join(', ')} until \`shoal failover ${shellQuote(stack)} --keep --delete\` deletes it`,
     ]);
   return EXIT.done;
 }
@@ -64,13 +64,13 @@ async function keep(context: Context, stack: string, options: Options): Promise<
 async function waitForStack(
   context: Context,
   stack: string,
-  answer: Envelope<FailoverPlan>,
+  answer: ApiEnvelope<FailoverPlan>,
   timeoutMs: number,
 ): Promise<number> {
   if (!context.json) context.tell(`waiting for the tasks of ${stack}`);
   const look = async () => (await context.call('GET /failovers/:stack', { params: { stack } })).data;
   const { waitsFor, notes } = await detachable(context, () =>
-    lookUntil(look, (now) => now.waitsFor === null || now.hasFailed, { timeoutMs, everyMs: 500 }),
+    pollAgentUntil(look, (now) => now.waitsFor === null || now.hasFailed, { timeoutMs, everyMs: 500 }),
   );
   const hosts = [...new Set(answer.data.volumes.map(({ host }) => host))].join(' and ');
   const data = { ...answer.data, notes: [...answer.data.notes, ...notes] };

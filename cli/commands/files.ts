@@ -1,14 +1,14 @@
 /** `shoal config` and `shoal secret` have the same subcommands: set, ls, inspect, rm. Only a config can be printed. */
 
 import type { StoredFile } from '../../protocol/base/contract/files.ts';
-import { bytes } from '../../protocol/base/text/bytes.ts';
-import { watchTrials } from '../actions/backup/trials.ts';
+import { formatBytes } from '../../protocol/base/text/bytes.ts';
+import { watchBackupTests } from '../actions/backup/trials.ts';
 import { tellIfExposed } from '../actions/files/exposed.ts';
 import { readContent } from '../actions/files/read.ts';
-import { meantName, tellIfDeclared } from '../actions/files/short-name.ts';
+import { resolveFileName, tellIfDeclared } from '../actions/files/short-name.ts';
 import { badRequest, EXIT } from '../base/failure.ts';
 import { writeTo } from '../base/io.ts';
-import { harmless } from '../base/output/harmless.ts';
+import { sanitizeLine } from '../base/output/harmless.ts';
 import { since } from '../base/output/output.ts';
 import { type Cell, table } from '../base/output/table.ts';
 import { type Context, sayJson, show } from '../connection/context.ts';
@@ -46,9 +46,9 @@ const set = async (
 ): Promise<number> => {
   const content = Buffer.from(await readContent(context, { kind, name: given, file }));
   if (content.length === 0) throw badRequest(`the content of ${kind} ${given} is empty: ${EMPTY}`);
-  const name = standalone ? given : await meantName(context, kind, given);
+  const name = standalone ? given : await resolveFileName(context, kind, given);
   const body = { kind, name, content: content.toString('base64') };
-  const untilTried = kind === 'secret' && !waitOptions.detach ? await watchTrials(context) : () => EXIT.done;
+  const untilTried = kind === 'secret' && !waitOptions.detach ? await watchBackupTests(context) : () => EXIT.done;
   const envelope = await context.call('POST /files', { body, query: releaseQuery(waitOptions) });
   const isRaw = kind === 'secret' && !envelope.data.isBackupPassword;
   const extra = isRaw ? unseenBytes(content, (file ?? '-') === '-') : undefined;
@@ -80,7 +80,7 @@ const listFiles = async (context: Context, kind: StoredFile['kind'], none: strin
   const hasExposed = envelope.data.some(({ exposedTo }) => exposedTo);
   const head = [kind, 'size', 'changed', 'services', ...(hasExposed ? ['exposed to'] : [])];
   const row = (file: StoredFile): Cell[] => [
-    ...[file.name, bytes(file.bytes), since(file.at), file.services.join(', ')],
+    ...[file.name, formatBytes(file.bytes), since(file.at), file.services.join(', ')],
     ...(hasExposed ? [{ text: file.exposedTo?.join(', ') ?? '', paint: context.style.bad }] : []),
   ];
   show(context, envelope, (files) =>
@@ -104,7 +104,7 @@ async function get(context: Context, name: string): Promise<void> {
     if (file.content === undefined) continue;
     if (file.path !== undefined) context.say(`==> ${file.path} <==`);
     const bytes = Buffer.from(file.content, 'base64');
-    await writeTo(stdout, stdout.isTTY ? bytes.toString().split('\n').map(harmless).join('\n') : bytes, true);
+    await writeTo(stdout, stdout.isTTY ? bytes.toString().split('\n').map(sanitizeLine).join('\n') : bytes, true);
   }
 }
 

@@ -1,14 +1,14 @@
 /** `shoal history NAME`: lists the deploys of a stack, or the versions of a service that `shoal rollback --to` can go back to. */
 
-import type { StackDeploy } from '../../protocol/base/contract/stacks.ts';
-import { pinnedText } from '../../protocol/base/formats/image-name.ts';
+import type { StackDeployInfo } from '../../protocol/base/contract/stacks.ts';
+import { imageWithShortDigest } from '../../protocol/base/formats/image-name.ts';
 import { fixText } from '../../protocol/base/words/fixes.ts';
 import { type Version, withGoneImages } from '../actions/services/gone-images.ts';
 import { stackNamed } from '../actions/services/stack-named.ts';
 import { since } from '../base/output/output.ts';
 import { table } from '../base/output/table.ts';
 import { type Context, show } from '../connection/context.ts';
-import { type CommandModule, STACKS } from './command.ts';
+import { type CommandModule, STACKS_HELP } from './command.ts';
 
 function row(version: Version): string[] {
   const { number, at, by, image, changes, current, returnsTo, isImageGone } = version;
@@ -20,19 +20,19 @@ function row(version: Version): string[] {
     current ? `${number} (now)` : String(number),
     at === null ? '' : `${since(at)} ago`,
     by ?? '',
-    pinnedText(image) + (isImageGone ? ' (no longer on any host)' : ''),
+    imageWithShortDigest(image) + (isImageGone ? ' (no longer on any host)' : ''),
     remarks.join('; '),
   ];
 }
 
-const deployRows = ({ number, at, by, caller, services }: StackDeploy): string[][] =>
+const deployRows = ({ number, at, by, caller, services }: StackDeployInfo): string[][] =>
   services.map(({ service, result, changes }, line) => [
     ...(line === 0 ? [String(number), `${since(at)} ago`, caller ? `${caller} on ${by}` : by] : ['', '', '']),
     service,
     changes.join('; ') || result,
   ]);
 
-const restoreLines = (noun: string, all: readonly (StackDeploy | Version)[]): string =>
+const restoreLines = (noun: string, all: readonly (StackDeployInfo | Version)[]): string =>
   all.map(({ number, restore }) => (restore ? `\n${noun} ${number}: ${fixText(restore)}` : '')).join('');
 
 async function stackHistory(context: Context, stack: string): Promise<void> {
@@ -65,6 +65,6 @@ export const examples: CommandModule['examples'] = [
 
 export const define: CommandModule['define'] = (command, act) => {
   command
-    .argument('<service|stack>', STACKS)
+    .argument('<service|stack>', STACKS_HELP)
     .action((service: string) => act((context) => history(context, service)));
 };

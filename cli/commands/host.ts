@@ -16,7 +16,7 @@ import type { UpgradeOptions } from '../setup/provision/upgrade.ts';
 import type { VolumesOptions } from '../setup/provision/volumes.ts';
 import { withLogOptions } from './arguments/log-options.ts';
 import { siteOption } from './arguments/site.ts';
-import { type Act, type CommandModule, collect, spelling, subcommand } from './command.ts';
+import { type Act, type CommandModule, collect, addAliasCommand, subcommand } from './command.ts';
 import * as hosts from './hosts.ts';
 import * as ps from './ps.ts';
 
@@ -226,7 +226,7 @@ export const examples: CommandModule['examples'] = [
 export const define: CommandModule['define'] = (command, act) => {
   command.helpCommand('help [command]', 'show the help of a command');
   subcommand(command, 'ls', 'list the hosts of the mesh', hosts, act);
-  spelling(command, 'ps', 'ps HOST', ps, act, 'host:');
+  addAliasCommand(command, 'ps', 'ps HOST', ps, act, 'host:');
   defineAdd(command, act);
   defineUpgrade(command, act);
   defineVolumes(command, act);

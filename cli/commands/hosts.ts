@@ -1,11 +1,11 @@
 /** `shoal hosts`: lists hosts with the columns that show problems at a glance. `shoal host inspect` has the rest. */
 
 import type { HostInfo } from '../../protocol/base/contract/api.ts';
-import { bytes } from '../../protocol/base/text/bytes.ts';
-import { SHUTDOWN_WORDS } from '../../protocol/base/words/shutdown.ts';
-import { reachedText } from '../../protocol/base/words/sites.ts';
+import { formatBytes } from '../../protocol/base/text/bytes.ts';
+import { SHUTDOWN_STATE_WORDS } from '../../protocol/base/words/shutdown.ts';
+import { describeReachability } from '../../protocol/base/words/sites.ts';
 import { strainText } from '../../protocol/base/words/strain.ts';
-import { mille, span } from '../base/output/output.ts';
+import { wholePercent, durationText } from '../base/output/output.ts';
 import { type Cell, table } from '../base/output/table.ts';
 import { type Context, show } from '../connection/context.ts';
 import type { CommandModule } from './command.ts';
@@ -37,7 +37,7 @@ const clockOf = (host: HostInfo, all: readonly HostInfo[]): string => {
   const median = Math.abs(lower) <= Math.abs(upper) ? lower : upper;
   const aheadMs = (offsetOf(host) ?? median) - median;
   if (Math.abs(aheadMs) < WRONG_CLOCK_MS) return '';
-  return `clock ${span(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead' : 'behind'}`;
+  return `clock ${durationText(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead' : 'behind'}`;
 };
 
 const stateOf = (
@@ -45,7 +45,7 @@ const stateOf = (
   clock: string,
 ): string => {
   const parts = [
-    shutdown ? SHUTDOWN_WORDS[shutdown] : state,
+    shutdown ? SHUTDOWN_STATE_WORDS[shutdown] : state,
     condition === 'stalled' && state !== 'stalled' ? 'stalled' : '',
     strainText(strain?.filter((name) => name !== 'disk' || !load?.disk?.isFull)),
     availability === 'drain' ? 'drained' : '',
@@ -59,7 +59,7 @@ const stateOf = (
 };
 
 const heard = ({ self, heardMsAgo }: HostInfo): string =>
-  self ? 'here' : heardMsAgo === null ? 'never' : span(heardMsAgo);
+  self ? 'here' : heardMsAgo === null ? 'never' : durationText(heardMsAgo);
 
 const row = (host: HostInfo, all: readonly HostInfo[], { style }: Context): Cell[] => {
   const { load, nanoCpus, memoryBytes, address, port } = host;
@@ -75,9 +75,9 @@ const row = (host: HostInfo, all: readonly HostInfo[], { style }: Context): Cell
     nameOf(host, all),
     { text: stateOf(host, clock), paint: isWell ? style.good : style.bad },
     String(host.tasks),
-    load ? `${mille(load.cpuMille)} of ${nanoCpus / 1e9}` : '',
-    load ? `${mille(load.memoryMille)} of ${bytes(memoryBytes)}` : '',
-    load?.disk ? mille(load.disk.usedMille) : '',
+    load ? `${wholePercent(load.cpuMille)} of ${nanoCpus / 1e9}` : '',
+    load ? `${wholePercent(load.memoryMille)} of ${formatBytes(memoryBytes)}` : '',
+    load?.disk ? wholePercent(load.disk.usedMille) : '',
     port === USUAL_PORT ? address : `${address}:${port}`,
     heard(host),
   ];
@@ -95,7 +95,7 @@ export const define: CommandModule['define'] = (command, act) => {
       show(context, envelope, (known) => {
         const hosts = known.filter(({ state }) => all || state !== 'left');
         const hasSites = hosts.some(({ site }) => site !== undefined);
-        const siteCells = (host: HostInfo): Cell[] => (hasSites ? [host.site ?? '', reachedText(host)] : []);
+        const siteCells = (host: HostInfo): Cell[] => (hasSites ? [host.site ?? '', describeReachability(host)] : []);
         const rows = hosts.map((host) => [...row(host, hosts, context), ...siteCells(host)]);
         return table(hasSites ? [...HEAD, 'site', 'reached'] : HEAD, rows, context.style);
       });

@@ -3,8 +3,8 @@
 import { Option } from 'commander';
 import type { AutoUpdateInfo } from '../../protocol/base/contract/auto-update.ts';
 import type { ImageInfo, ImageList } from '../../protocol/base/contract/images.ts';
-import { timeWord } from '../../protocol/base/formats/auto-update.ts';
-import { bytes } from '../../protocol/base/text/bytes.ts';
+import { formatInterval } from '../../protocol/base/formats/auto-update.ts';
+import { formatBytes } from '../../protocol/base/text/bytes.ts';
 import { EXIT } from '../base/failure.ts';
 import { oneLine, since } from '../base/output/output.ts';
 import { table } from '../base/output/table.ts';
@@ -32,7 +32,7 @@ const row = (image: ImageInfo): string[] => [
   nameOf(image),
   image.host,
   short(image.id),
-  bytes(image.bytes),
+  formatBytes(image.bytes),
   image.origin ?? 'user',
   USES[image.use],
   image.services.join(', '),
@@ -56,7 +56,7 @@ const list = async (context: Context): Promise<void> => {
 const prune = async (context: Context): Promise<number> => {
   const envelope = await context.call('POST /images/prune', { deadlineMs: PRUNE_MS });
   const line = (image: ImageInfo): string =>
-    `removed ${nameOf(image)} on ${image.host} (${bytes(image.bytes)})`;
+    `removed ${nameOf(image)} on ${image.host} (${formatBytes(image.bytes)})`;
   show(context, envelope, ({ images }) => images.map(line).join('\n') || 'nothing was removed');
   const { data } = envelope;
   tellGaps(context, data);
@@ -66,7 +66,7 @@ const prune = async (context: Context): Promise<number> => {
 const updateRow = (one: AutoUpdateInfo): string[] => [
   one.image,
   one.services.join(', '),
-  timeWord(one.everyMs),
+  formatInterval(one.everyMs),
   one.checkedAt === null ? 'never' : `${since(one.checkedAt)} ago by ${one.checkedBy}`,
   short(one.digest ?? ''),
   one.message === null ? one.state : `${one.state}: ${oneLine(one.message)}`,

@@ -1,5 +1,5 @@
 /** All commands, in the order in which the help and the manual list them. */
-import { type CommandEntry, sameAs, taughtIn } from './command.ts';
+import { type CommandEntry, sameAs, aliasTarget } from './command.ts';
 
 export const COMMANDS = {
   init: {
@@ -266,6 +266,6 @@ export const COMMANDS = {
 } satisfies Record<string, CommandEntry>;
 
 /** The commands that the help and the manual list: all except hidden ones and aliases. */
-export const TAUGHT = Object.entries<CommandEntry>(COMMANDS).filter(
-  ([, { isHidden, summary }]) => !isHidden && taughtIn(summary) === undefined,
+export const LISTED_COMMANDS = Object.entries<CommandEntry>(COMMANDS).filter(
+  ([, { isHidden, summary }]) => !isHidden && aliasTarget(summary) === undefined,
 );

@@ -1,6 +1,6 @@
 /** `shoal init`: makes this host the first of a new mesh. */
 
-import { DEFAULT_TIMEOUT_MS } from '../../protocol/base/wait/waiting.ts';
+import { DEFAULT_WAIT_TIMEOUT_MS } from '../../protocol/base/wait/waiting.ts';
 import { EXIT } from '../base/failure.ts';
 import { awaitAgent } from '../connection/client/await-agent.ts';
 import { type Context, show } from '../connection/context.ts';
@@ -23,7 +23,7 @@ interface Options {
 async function init(context: Context, { publicAddress, encrypt, site }: Options): Promise<number> {
   await awaitAgent(context);
   const envelope = await context.call('POST /init', { body: { publicAddress, encrypt, site } });
-  const later = encrypt || site ? await awaitChangeover(context, DEFAULT_TIMEOUT_MS) : null;
+  const later = encrypt || site ? await awaitChangeover(context, DEFAULT_WAIT_TIMEOUT_MS) : null;
   const info = later?.data;
   const network = info?.traffic === 'encrypted' ? ', whose network is encrypted' : '';
   const { freshness } = later ?? envelope;

@@ -4,7 +4,7 @@ import { text as readText } from 'node:stream/consumers';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { InviteInfo } from '../../protocol/base/contract/invites.ts';
 import { UsageError } from '../base/failure.ts';
-import { oneLine, span } from '../base/output/output.ts';
+import { oneLine, durationText } from '../base/output/output.ts';
 import { table } from '../base/output/table.ts';
 import { type Context, sayJson, show, tellFreshness } from '../connection/context.ts';
 import type { InviteOptions } from '../setup/provision/cloud-init.ts';
@@ -70,7 +70,7 @@ const rowOf = ({ id, role, by, expiresAt, uses, hosts, isToken }: InviteInfo): s
   id,
   isToken ? `${role} (join token)` : role,
   by,
-  `in ${span(Math.max(0, expiresAt - Date.now()))}`,
+  `in ${durationText(Math.max(0, expiresAt - Date.now()))}`,
   uses === null ? `${hosts.length}` : `${hosts.length} of ${uses}`,
   hosts.join(', '),
 ];

@@ -2,9 +2,9 @@
 
 import { calendar } from '../../agent/base/system/calendar.ts';
 import type { JobInfo, JobRun } from '../../protocol/base/contract/jobs.ts';
-import { isFailed, jobFault, lastEnded, resultText } from '../../protocol/base/words/job-words.ts';
+import { isFailedResult, jobFault, lastEndedRun, describeJobRun } from '../../protocol/base/words/job-words.ts';
 import { EXIT } from '../base/failure.ts';
-import { type Style, span } from '../base/output/output.ts';
+import { type Style, durationText } from '../base/output/output.ts';
 import { type Cell, table } from '../base/output/table.ts';
 import { type Context, show } from '../connection/context.ts';
 import { followRun } from '../follow/wait/job-run.ts';
@@ -14,19 +14,19 @@ import type { CommandModule } from './command.ts';
 const { localTime } = calendar;
 
 const resultCell = (run: JobRun, { good, bad }: Style): Cell =>
-  run.result === 'running' ? run.result : { text: resultText(run), paint: isFailed(run.result) ? bad : good };
+  run.result === 'running' ? run.result : { text: describeJobRun(run), paint: isFailedResult(run.result) ? bad : good };
 
 function remarkOf(job: JobInfo): string {
   if (job.waiting) return (job.waiting.why && jobFault(job)) || 'a run is starting';
   if (job.isRunning) return 'running now';
-  const last = lastEnded(job);
-  return last && isFailed(last.result) ? (last.message ?? '') : '';
+  const last = lastEndedRun(job);
+  return last && isFailedResult(last.result) ? (last.message ?? '') : '';
 }
 
 function jobTable(jobs: readonly JobInfo[], style: Style): string {
   const rows = jobs.map((job) => {
     const { name, schedule, timezone, next } = job;
-    const last = lastEnded(job);
+    const last = lastEndedRun(job);
     const ended = last ? [localTime(last.scheduledAt, timezone), resultCell(last, style)] : ['', ''];
     return [
       name,
@@ -45,7 +45,7 @@ function runTable({ runs, timezone }: JobInfo, style: Style): string {
     `${localTime(run.scheduledAt, timezone)}${run.isManual ? ' (manual)' : ''}`,
     run.task,
     run.host,
-    run.startedAt && run.endedAt ? span(Date.parse(run.endedAt) - Date.parse(run.startedAt)) : '',
+    run.startedAt && run.endedAt ? durationText(Date.parse(run.endedAt) - Date.parse(run.startedAt)) : '',
     resultCell(run, style),
     run.message ?? '',
   ]);

@@ -2,7 +2,7 @@
 import { buffer } from 'node:stream/consumers';
 import { tellIfExposed } from '../actions/files/exposed.ts';
 import { expiryWarning } from '../actions/files/login-expiry.ts';
-import { ask, askHidden } from '../actions/files/read.ts';
+import { askText, askHidden } from '../actions/files/read.ts';
 import { UsageError } from '../base/failure.ts';
 import { type Context, show } from '../connection/context.ts';
 import { DEFAULT_REGISTRY, registryName } from './arguments/registry.ts';
@@ -23,7 +23,7 @@ const passwordOf = async (context: Context, { passwordStdin }: Options): Promise
 const login = async (context: Context, registry: string, options: Options): Promise<void> => {
   if (options.passwordStdin && options.username === undefined)
     throw new UsageError('--password-stdin needs --username');
-  const username = options.username ?? (await ask(context, `User name for ${registry}`));
+  const username = options.username ?? (await askText(context, `User name for ${registry}`));
   const password = await passwordOf(context, options);
   if (username === '' || password === '') throw new UsageError('a login needs a user name and a password');
   const body = { registry, username, password };

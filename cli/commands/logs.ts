@@ -8,7 +8,7 @@ import { type LogOptions, showLogs } from '../actions/tasks/logs.ts';
 import type { Context } from '../connection/context.ts';
 import { withLogOptions } from './arguments/log-options.ts';
 import { projectHere } from './arguments/service-names.ts';
-import { type CommandModule, NAMES } from './command.ts';
+import { type CommandModule, NAMES_HELP } from './command.ts';
 
 async function print(context: Context, names: string[], options: LogOptions): Promise<number> {
   const project = names.length === 0 && options.host === undefined ? await projectHere(context.io) : null;
@@ -29,7 +29,7 @@ export const examples: CommandModule['examples'] = [
 
 export const define: CommandModule['define'] = (command, act) => {
   command
-    .argument('[names...]', NAMES)
+    .argument('[names...]', NAMES_HELP)
     .option('--host <host>', 'only tasks on this host')
     .option('-f, --follow', 'keep printing new lines, including those of new tasks')
     .option('-p, --previous', 'only exited tasks: the last one of each replica on each host');

@@ -1,8 +1,8 @@
 /** `shoal network ls|encrypt`: lists the networks, and turns encryption between hosts on or off. */
 
 import { Argument } from 'commander';
-import type { ListedNetwork, Traffic } from '../../protocol/base/contract/encryption.ts';
-import { mixedText } from '../../protocol/base/words/encryption.ts';
+import type { ListedNetwork, TrafficEncryption } from '../../protocol/base/contract/encryption.ts';
+import { describeMixedEncryption } from '../../protocol/base/words/encryption.ts';
 import { EXIT } from '../base/failure.ts';
 import { oneLine } from '../base/output/output.ts';
 import { table } from '../base/output/table.ts';
@@ -15,7 +15,7 @@ import type { CommandModule } from './command.ts';
 /** longer than usual: the agent waits for hosts on which WireGuard was just installed */
 const DEADLINE_MS = 20_000;
 
-const ENCRYPTED: Record<Traffic, string> = { encrypted: 'yes', plain: 'no', mixed: 'partly' };
+const ENCRYPTED: Record<TrafficEncryption, string> = { encrypted: 'yes', plain: 'no', mixed: 'partly' };
 
 const row = ({
   name,
@@ -42,7 +42,7 @@ async function list(context: Context): Promise<void> {
       networks.length === 0
         ? 'no networks: each stack gets one when it is deployed'
         : table(['name', 'encrypted', 'options', 'services'], networks.map(row), context.style),
-      info.traffic === 'mixed' ? `${trafficText(info)}: ${oneLine(mixedText(info))}` : trafficText(info),
+      info.traffic === 'mixed' ? `${trafficText(info)}: ${oneLine(describeMixedEncryption(info))}` : trafficText(info),
     ].join('\n'),
   );
 }

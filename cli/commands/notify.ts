@@ -2,15 +2,15 @@
 import { text as readText } from 'node:stream/consumers';
 import { type Command, Option } from 'commander';
 import {
-  type ListedTarget,
-  MAX_PAUSE_MS,
-  TARGET_KINDS,
-  type TargetKind,
+  type ListedAlertTarget,
+  MAX_ALERT_PAUSE_MS,
+  ALERT_TARGET_KINDS,
+  type AlertTargetKind,
 } from '../../protocol/base/contract/notify.ts';
-import { FILE_NAME } from '../../protocol/base/formats/files.ts';
+import { FILE_NAME_PATTERN } from '../../protocol/base/formats/files.ts';
 import { askHidden } from '../actions/files/read.ts';
 import { EXIT, UsageError } from '../base/failure.ts';
-import { oneLine, type Style, span } from '../base/output/output.ts';
+import { oneLine, type Style, durationText } from '../base/output/output.ts';
 import { type Cell, table } from '../base/output/table.ts';
 import { type Context, show } from '../connection/context.ts';
 import { duration } from './arguments/duration.ts';
@@ -22,7 +22,7 @@ const TEST_MS = 100_000;
 
 interface AddOptions {
   name?: string;
-  kind?: TargetKind;
+  kind?: AlertTargetKind;
   to?: string[];
   from?: string;
   every?: number;
@@ -30,7 +30,7 @@ interface AddOptions {
 
 /** People write the address in place of the name, and errors end up in logs. So this error does not repeat its input. */
 function checked(names: string[]): string[] | undefined {
-  if (!names.every((name) => FILE_NAME.test(name)))
+  if (!names.every((name) => FILE_NAME_PATTERN.test(name)))
     throw new UsageError(
       "use a target's name from `shoal notify ls`: it has only letters, digits, '_', '.' and '-'",
     );
@@ -60,7 +60,7 @@ async function add(context: Context, given: string[], { every, ...options }: Add
   for (const note of envelope.data.notes) context.tell(`note: ${oneLine(note)}`);
 }
 
-function rowOf(target: ListedTarget, style: Style): Cell[] {
+function rowOf(target: ListedAlertTarget, style: Style): Cell[] {
   const { name, kind, everyMs, pausedUntil, lastSentAt, error, waiting, exposedTo } = target;
   const active = error === null ? 'active' : { text: 'failing', paint: style.bad };
   const notes = [
@@ -71,9 +71,9 @@ function rowOf(target: ListedTarget, style: Style): Cell[] {
   ];
   return [
     name,
-    everyMs === null ? (kind ?? '') : `${kind}, every ${span(everyMs)}`,
-    pausedUntil === null ? active : `paused for ${span(pausedUntil - Date.now())}`,
-    lastSentAt === null ? '' : `${span(Date.now() - lastSentAt)} ago`,
+    everyMs === null ? (kind ?? '') : `${kind}, every ${durationText(everyMs)}`,
+    pausedUntil === null ? active : `paused for ${durationText(pausedUntil - Date.now())}`,
+    lastSentAt === null ? '' : `${durationText(Date.now() - lastSentAt)} ago`,
     notes.filter(Boolean).join('; '),
   ];
 }
@@ -116,7 +116,7 @@ async function pause(context: Context, names: string[], forMs: number): Promise<
     const all = data.names.join(', ');
     if (forMs === 0) return all ? `resumed ${all}` : 'nothing was paused';
     return all
-      ? `paused ${all} for ${span(forMs)}; run \`shoal notify resume\` to resume sooner`
+      ? `paused ${all} for ${durationText(forMs)}; run \`shoal notify resume\` to resume sooner`
       : 'nothing to pause: targets of the kind `watcher` are never paused';
   });
 }
@@ -145,7 +145,7 @@ function defineAdd(command: Command, act: Act): void {
     )
     .addOption(
       new Option('--kind <kind>', 'the format of its messages; by default detected from the address').choices(
-        TARGET_KINDS,
+        ALERT_TARGET_KINDS,
       ),
     )
     .option('--to <address>', 'a recipient of mail; may be repeated', collect)
@@ -180,7 +180,7 @@ export const define: CommandModule['define'] = (command, act) => {
     act((context) => test(context, names)),
   );
   ofSome('pause', 'send no alerts for a while')
-    .option('--for <duration>', 'how long; by default 1h', duration(MAX_PAUSE_MS, '30d'))
+    .option('--for <duration>', 'how long; by default 1h', duration(MAX_ALERT_PAUSE_MS, '30d'))
     .action((names: string[], options: { for?: number }) =>
       act((context) => pause(context, names, options.for ?? PAUSE_MS)),
     );

@@ -5,7 +5,7 @@ import { autoscaleText } from '../../protocol/base/words/autoscale.ts';
 import { type Context, show } from '../connection/context.ts';
 import { tellIfScheduled } from '../follow/schedule-hint.ts';
 import { taskTable } from '../follow/task-table.ts';
-import { type CommandModule, NAMES } from './command.ts';
+import { type CommandModule, NAMES_HELP } from './command.ts';
 
 interface Options {
   all?: boolean;
@@ -36,7 +36,7 @@ export const examples: CommandModule['examples'] = [
 
 export const define: CommandModule['define'] = (command, act) => {
   command
-    .argument('[names...]', NAMES)
+    .argument('[names...]', NAMES_HELP)
     .option('--host <host>', 'only tasks on this host')
     .option('-a, --all', 'include tasks that have exited')
     .action((names: string[], options: Options) => act((context) => list(context, names, options)));

@@ -8,7 +8,7 @@ import { restartAll } from '../actions/services/restart.ts';
 import { checkoutHere } from '../actions/services/restart-checks.ts';
 import type { Context } from '../connection/context.ts';
 import { downtimeOption, type WaitOptions, withWaitOptions } from '../follow/wait/settle.ts';
-import { type CommandModule, NAMES } from './command.ts';
+import { type CommandModule, NAMES_HELP } from './command.ts';
 
 async function restart(context: Context, names: string[], options: WaitOptions): Promise<number> {
   const { data: scope } = await context.call('GET /services', {});
@@ -25,7 +25,7 @@ export const examples: CommandModule['examples'] = [
 export const define: CommandModule['define'] = (command, act) => {
   withWaitOptions(command)
     .addOption(downtimeOption())
-    .argument('<names...>', NAMES)
+    .argument('<names...>', NAMES_HELP)
     .action((names: string[], waitOptions: WaitOptions) =>
       act((context) => restart(context, names, waitOptions)),
     );

@@ -9,7 +9,7 @@ import { ask } from '../connection/confirm.ts';
 import type { Context } from '../connection/context.ts';
 import { follow, followAll, withEarlierProblems } from '../follow/wait/changes.ts';
 import { type ReleaseOptions, releaseQuery, withReleaseOptions } from '../follow/wait/settle.ts';
-import { type CommandModule, STACKS } from './command.ts';
+import { type CommandModule, STACKS_HELP } from './command.ts';
 
 const parseNumber = (text: string): number => {
   if (!/^[1-9]\d{0,8}$/.test(text))
@@ -67,7 +67,7 @@ export const examples: CommandModule['examples'] = [
 
 export const define: CommandModule['define'] = (command, act) => {
   withReleaseOptions(command)
-    .argument('<service|stack>', STACKS)
+    .argument('<service|stack>', STACKS_HELP)
     .option(
       '--to <number>',
       'for a service: version number from `shoal history` (default: the version before the last change, skipping failed updates)',

@@ -1,8 +1,8 @@
 /** `shoal scale SERVICE=N ...`: sets the number of tasks and waits until they run. */
 
-import type { Envelope, Routes, ServiceInfo } from '../../protocol/base/contract/api.ts';
-import type { Wanted } from '../../protocol/base/contract/results.ts';
-import { boundsSuffix } from '../../protocol/base/words/autoscale.ts';
+import type { ApiEnvelope, ApiRoutes, ServiceInfo } from '../../protocol/base/contract/api.ts';
+import type { DeployedService } from '../../protocol/base/contract/results.ts';
+import { autoscaleSuffix } from '../../protocol/base/words/autoscale.ts';
 import { EXIT } from '../base/failure.ts';
 import { type Context, show } from '../connection/context.ts';
 import { tellResults } from '../follow/results.ts';
@@ -10,13 +10,13 @@ import { downtimeOption, type ReleaseOptions, settle, withScaleOptions } from '.
 import { parseTarget, type Target } from './arguments/scale-target.ts';
 import type { CommandModule } from './command.ts';
 
-type Scaled = Routes['POST /services/:service/scale']['out'];
+type Scaled = ApiRoutes['POST /services/:service/scale']['out'];
 
 const text = (services: readonly ServiceInfo[]): string =>
   services
     .map(({ name, desired, nextRun, autoscale }) => {
       if (nextRun === undefined)
-        return `${name}: ${desired} replica${desired === 1 ? '' : 's'} wanted${boundsSuffix(autoscale)}`;
+        return `${name}: ${desired} replica${desired === 1 ? '' : 's'} wanted${autoscaleSuffix(autoscale)}`;
       return `${name}: ${nextRun === null ? 'its schedule is paused' : 'the new replica count applies from its next run'}`;
     })
     .join('\n');
@@ -26,9 +26,9 @@ const order = async (
   context: Context,
   targets: readonly Target[],
   { allowDowntime }: ReleaseOptions,
-): Promise<Envelope<Scaled[]>> => {
+): Promise<ApiEnvelope<Scaled[]>> => {
   const data: Scaled[] = [];
-  let last: Envelope<Scaled> | undefined;
+  let last: ApiEnvelope<Scaled> | undefined;
   try {
     for (const { service, replicas } of targets) {
       const body = { replicas };
@@ -55,7 +55,7 @@ const scale = async (
   const envelope = await order(context, targets, waitOptions);
   if (!context.json || waitOptions.detach) show(context, envelope, text);
   if (waitOptions.detach) return EXIT.done;
-  const wanted = envelope.data.map(async ({ id, name }): Promise<Wanted> => {
+  const wanted = envelope.data.map(async ({ id, name }): Promise<DeployedService> => {
     const { data } = await context.call('GET /services/:service', { params: { service: id } });
     return { result: { id, service: name, result: 'updated', changed: ['Mode'] }, spec: data.spec };
   });

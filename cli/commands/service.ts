@@ -1,5 +1,5 @@
 /** `shoal service`: lists and removes services, and accepts the other spellings of `docker service`. */
-import { type CommandModule, spelling, subcommand } from './command.ts';
+import { type CommandModule, addAliasCommand, subcommand } from './command.ts';
 import * as history from './history.ts';
 import * as inspect from './inspect.ts';
 import * as logs from './logs.ts';
@@ -25,5 +25,5 @@ export const define: CommandModule['define'] = (command, act) => {
   subcommand(command, 'ls', 'list the services', services, act);
   subcommand(command, 'rm', 'remove services, and keep the data in their volumes', rm, act);
   const others = { ps, logs, inspect, scale, update, restart, stop, start, history, rollback };
-  for (const [name, module] of Object.entries(others)) spelling(command, name, name, module, act);
+  for (const [name, module] of Object.entries(others)) addAliasCommand(command, name, name, module, act);
 };

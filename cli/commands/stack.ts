@@ -8,7 +8,7 @@ import { removeStack } from '../actions/services/remove.ts';
 import { CommandError, UsageError } from '../base/failure.ts';
 import { type Context, sayJson, tellFreshness } from '../connection/context.ts';
 import { withScaleOptions } from '../follow/wait/settle.ts';
-import { type CommandModule, collect, sameAs, spelling, subcommand } from './command.ts';
+import { type CommandModule, collect, sameAs, addAliasCommand, subcommand } from './command.ts';
 import * as deploy from './deploy.ts';
 import * as history from './history.ts';
 import * as inspect from './inspect.ts';
@@ -53,9 +53,9 @@ export const define: CommandModule['define'] = (command, act) => {
   command.helpCommand('help [command]', 'show the help of a command');
   command.addHelpText('after', OTHER_TASKS);
   subcommand(command, 'ls', 'list the stacks', stacks, act);
-  spelling(command, 'deploy', 'deploy', deploy, act);
+  addAliasCommand(command, 'deploy', 'deploy', deploy, act);
   for (const [name, module] of Object.entries({ ps, logs, inspect, history, rollback, stop, start }))
-    spelling(command, name, `${name} STACK`, module, act, 'stack:');
+    addAliasCommand(command, name, `${name} STACK`, module, act, 'stack:');
   command
     .command('services', { hidden: true })
     .description(sameAs('shoal service ls --stack STACK'))

@@ -3,9 +3,9 @@
 import { Option } from 'commander';
 import type { Risk, StatusInfo } from '../../protocol/base/contract/status.ts';
 import { groupProblems } from '../../protocol/base/formats/problem-groups.ts';
-import { fewOf } from '../../protocol/base/text/few-of.ts';
+import { shortList } from '../../protocol/base/text/few-of.ts';
 import { outageLines } from '../../protocol/base/words/address-health.ts';
-import { keptLine } from '../../protocol/base/words/kept.ts';
+import { deferredRemovalMessage } from '../../protocol/base/words/kept.ts';
 import { EXIT } from '../base/failure.ts';
 import { count, oneLine, type Style } from '../base/output/output.ts';
 import { type Context, show } from '../connection/context.ts';
@@ -29,7 +29,7 @@ function verdictOf(
   style: Style,
 ): string {
   const runs = `${tasks.running} of ${count(tasks.desired, 'task')} of ${count(services, 'service')} running`;
-  const facts = `${runs}; ${hosts.alive} of ${count(hosts.all, 'host')} alive${stopped.length > 0 ? `; stopped: ${fewOf(stopped, 5)}` : ''}`;
+  const facts = `${runs}; ${hosts.alive} of ${count(hosts.all, 'host')} alive${stopped.length > 0 ? `; stopped: ${shortList(stopped, 5)}` : ''}`;
   if (causes > 0) return style.bad(`${causes === 1 ? '1 thing is' : `${causes} things are`} wrong: ${facts}`);
   if (services > 0 && stopped.length === services)
     return `nothing is wrong, and nothing is running: ${facts}`;
@@ -59,7 +59,7 @@ export function drawStatus(status: StatusInfo, isAll: boolean, style: Style): st
     [verdictOf(status, groups.length, style)],
     problems.map((one, at) => describeGroup(one, isAll, style, problems.slice(0, at))),
     (status.differences ?? []).map(({ text }) => `warning: ${oneLine(text)}`),
-    (status.kept ?? []).map(({ service, parts }) => `note: ${oneLine(keptLine(service, parts))}`),
+    (status.kept ?? []).map(({ service, parts }) => `note: ${oneLine(deferredRemovalMessage(service, parts))}`),
     risks.map(riskLines),
     rest.length > 0 ? [style.dim(`--all also shows ${rest.join(' and ')}`)] : [],
   ];

@@ -5,16 +5,16 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Option } from 'commander';
-import type { Envelope, UsageInfo } from '../../protocol/base/contract/api.ts';
+import type { ApiEnvelope, UsageInfo } from '../../protocol/base/contract/api.ts';
 import type { HistoryInfo } from '../../protocol/base/contract/history.ts';
-import { bytes } from '../../protocol/base/text/bytes.ts';
+import { formatBytes } from '../../protocol/base/text/bytes.ts';
 import { drawHistory } from '../base/output/history.ts';
-import { freshnessLine, mille, oneLine } from '../base/output/output.ts';
+import { freshnessLine, wholePercent, oneLine } from '../base/output/output.ts';
 import { type Cell, table } from '../base/output/table.ts';
 import { enterRawMode } from '../base/process/raw-mode.ts';
 import { parseMoment } from '../base/text/moment.ts';
 import { type Context, show } from '../connection/context.ts';
-import { type CommandModule, NAMES, sameAs } from './command.ts';
+import { type CommandModule, NAMES_HELP, sameAs } from './command.ts';
 
 const EVERY_MS = 2_000;
 /** moves the cursor to the top left and clears the screen below. Clearing the whole screen first would flicker. */
@@ -41,9 +41,9 @@ const domainRow = ({
 const hostRow = (host: UsageInfo['hosts'][number], { style }: Context): Cell[] => [
   host.host,
   { text: host.state, paint: host.state === 'alive' ? style.good : style.bad },
-  host.cpuMille === null ? '' : mille(host.cpuMille),
-  host.memoryMille === null ? '' : mille(host.memoryMille),
-  `${host.nanoCpus / 1e9} cores, ${bytes(host.memoryBytes)}`,
+  host.cpuMille === null ? '' : wholePercent(host.cpuMille),
+  host.memoryMille === null ? '' : wholePercent(host.memoryMille),
+  `${host.nanoCpus / 1e9} cores, ${formatBytes(host.memoryBytes)}`,
   String(host.tasks),
 ];
 
@@ -51,9 +51,9 @@ const hostRow = (host: UsageInfo['hosts'][number], { style }: Context): Cell[] =
 const taskRow = (task: UsageInfo['tasks'][number]): Cell[] => [
   task.task,
   task.host,
-  mille(task.cpuMille),
-  bytes(task.memoryBytes),
-  task.limitBytes === null ? '' : bytes(task.limitBytes),
+  wholePercent(task.cpuMille),
+  formatBytes(task.memoryBytes),
+  task.limitBytes === null ? '' : formatBytes(task.limitBytes),
 ];
 
 const draw = ({ hosts, tasks, domains = [], silent }: UsageInfo, context: Context): string => {
@@ -79,7 +79,7 @@ const draw = ({ hosts, tasks, domains = [], silent }: UsageInfo, context: Contex
 };
 
 /** Cuts the text to the height of the terminal. Lines that scroll away could not be redrawn. */
-const screen = (context: Context, { data, freshness }: Envelope<UsageInfo>): string => {
+const screen = (context: Context, { data, freshness }: ApiEnvelope<UsageInfo>): string => {
   const lines = `${draw(data, context)}\n\n${context.style.dim(freshnessLine(freshness) ?? '')}`.split('\n');
   return lines.slice(0, Math.max(3, (context.io.stdout.rows ?? 25) - 1)).join('\n');
 };
@@ -106,7 +106,7 @@ async function chooser(context: Context, names: readonly string[]) {
   );
   const isMeant = ({ service = '', host = '', domain = '' }): boolean =>
     services.includes(service) || hosts.includes(host) || served.includes(domain);
-  return <T extends Envelope<UsageInfo | HistoryInfo>>(envelope: T): T => {
+  return <T extends ApiEnvelope<UsageInfo | HistoryInfo>>(envelope: T): T => {
     const lists = Object.entries(envelope.data).filter(([key]) =>
       ['hosts', 'tasks', 'services', 'domains'].includes(key),
     );
@@ -144,7 +144,7 @@ export const examples: CommandModule['examples'] = [
 
 export const define: CommandModule['define'] = (command, act) => {
   command
-    .argument('[names...]', NAMES)
+    .argument('[names...]', NAMES_HELP)
     .addOption(new Option('--no-stream', sameAs('shoal top --once')).hideHelp())
     .option('--once', 'print once and exit (the default without a terminal)')
     .option(

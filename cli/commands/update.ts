@@ -4,7 +4,7 @@
  */
 
 import { InvalidArgumentError, Option } from 'commander';
-import type { DeployResult, Envelope } from '../../protocol/base/contract/api.ts';
+import type { DeployResult, ApiEnvelope } from '../../protocol/base/contract/api.ts';
 import type { PullChoice, ServiceChange } from '../../protocol/base/contract/spec.ts';
 import {
   type BackupOptions,
@@ -67,7 +67,7 @@ const updateAll = async (
   waitOptions: Options,
 ) => {
   const results: DeployResult[] = [];
-  let last: Envelope<DeployResult> | undefined;
+  let last: ApiEnvelope<DeployResult> | undefined;
   try {
     for (const service of services) {
       last = await sendUpdate(context, service, { force }, waitOptions);

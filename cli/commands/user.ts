@@ -2,8 +2,8 @@
 import { resolve } from 'node:path';
 import { Option } from 'commander';
 import { RIGHTS, type Right } from '../../protocol/base/contract/rights.ts';
-import type { UserChange, UserInfo } from '../../protocol/base/contract/users.ts';
-import { readKeys } from '../../protocol/base/formats/ssh-keys.ts';
+import type { UserChangeResult, UserInfo } from '../../protocol/base/contract/users.ts';
+import { readSshKeys } from '../../protocol/base/formats/ssh-keys.ts';
 import { badRequest, EXIT, UsageError } from '../base/failure.ts';
 import { oneLine } from '../base/output/output.ts';
 import { table } from '../base/output/table.ts';
@@ -65,7 +65,7 @@ function keysIn(context: Context, file: string): string[] {
     throw badRequest('specify the key file, or "-" to read the key from standard input');
   try {
     const text = readTextFile(file === '-' ? STDIN : resolve(context.io.cwd, file), MAX_BYTES);
-    const keys = readKeys(text);
+    const keys = readSshKeys(text);
     if ('why' in keys) throw badRequest(`${name}: ${keys.why}`);
     if (/^[^#\n]*\b(?:from|expiry-time)=|^[^#\n]*\b(?:cert-authority|verify-required)\b/im.test(text))
       context.tell(
@@ -78,7 +78,7 @@ function keysIn(context: Context, file: string): string[] {
 }
 
 /** Returns the exit code. */
-function confirmed(context: Context, { name, unconfirmed }: UserChange): number {
+function confirmed(context: Context, { name, unconfirmed }: UserChangeResult): number {
   if (unconfirmed.length === 0) return EXIT.done;
   context.tell(
     `shoal: ${name} may keep their previous access on ${unconfirmed.join(', ')} until the change arrives there: \`shoal user ls\` shows which hosts are responding`,

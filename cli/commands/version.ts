@@ -2,15 +2,15 @@
  * `shoal version`: prints the versions and commits of this program and the agent, and names hosts with another build.
  * Works without an agent.
  */
-import type { HostInfo, Ping } from '../../protocol/base/contract/api.ts';
+import type { HostInfo, PingInfo } from '../../protocol/base/contract/api.ts';
 import { CommandError } from '../base/failure.ts';
-import { OWN, type Versioned, versionText } from '../base/process/own-version.ts';
+import { OWN_VERSION, type Versioned, versionText } from '../base/process/own-version.ts';
 import { type Context, sayJson } from '../connection/context.ts';
 import type { CommandModule } from './command.ts';
 
 const DEADLINE_MS = 1_000;
 
-const askAgent = async (context: Context): Promise<Ping | CommandError> => {
+const askAgent = async (context: Context): Promise<PingInfo | CommandError> => {
   try {
     return (await context.call('GET /ping', { deadlineMs: DEADLINE_MS })).data;
   } catch (error) {
@@ -25,7 +25,7 @@ interface HostVersion extends Versioned {
 }
 
 /** Versions of all hosts of the mesh; null without an agent or a mesh. */
-const hostVersions = async (context: Context, agent: Ping | CommandError): Promise<HostVersion[] | null> => {
+const hostVersions = async (context: Context, agent: PingInfo | CommandError): Promise<HostVersion[] | null> => {
   if (agent instanceof CommandError || agent.mesh === null) return null;
   const answer = await context.call('GET /hosts', { deadlineMs: DEADLINE_MS }).catch(() => null);
   const present = ({ state }: HostInfo): boolean => state !== 'left';
@@ -49,7 +49,7 @@ const meshLine = (hosts: readonly HostVersion[], { style }: Context): string => 
   );
 };
 
-const agentLine = (agent: Ping | CommandError): string => {
+const agentLine = (agent: PingInfo | CommandError): string => {
   if (agent instanceof CommandError) return `agent: ${agent.message}`;
   const level = agent.meshLevel === undefined ? '' : ` at protocol level ${agent.meshLevel}`;
   return `agent ${versionText(agent)} on ${agent.host}, ${agent.mesh === null ? 'in no mesh yet' : `mesh ${agent.mesh}${level}`}`;
@@ -65,11 +65,11 @@ export const define: CommandModule['define'] = (command, act) => {
       const agent = await askAgent(context);
       const hosts = await hostVersions(context, agent);
       if (context.json) {
-        const data = { ...OWN, agent: agent instanceof CommandError ? null : agent, hosts };
+        const data = { ...OWN_VERSION, agent: agent instanceof CommandError ? null : agent, hosts };
         sayJson(context, { data });
         return;
       }
-      context.say(`shoal ${versionText(OWN)}`);
+      context.say(`shoal ${versionText(OWN_VERSION)}`);
       context.say(context.style.dim(agentLine(agent)));
       if (hosts) context.say(meshLine(hosts, context));
     }),

@@ -2,17 +2,17 @@
 
 import type { Command } from 'commander';
 import type { VolumeInfo } from '../../protocol/base/contract/api.ts';
-import { isFolder } from '../../protocol/base/formats/folder.ts';
-import { isSetAside } from '../../protocol/base/formats/standby.ts';
-import { bytes } from '../../protocol/base/text/bytes.ts';
-import { fewOf } from '../../protocol/base/text/few-of.ts';
-import { copyText, pauseWarning, secondText, standbyLines } from '../../protocol/base/words/volume-info.ts';
+import { isBindPath } from '../../protocol/base/formats/folder.ts';
+import { isSetAsideName } from '../../protocol/base/formats/standby.ts';
+import { formatBytes } from '../../protocol/base/text/bytes.ts';
+import { shortList } from '../../protocol/base/text/few-of.ts';
+import { describeVolumeCopy, longPauseWarning, formatUtc, standbyLines } from '../../protocol/base/words/volume-info.ts';
 import { untilTasksRun, withRestartOptions } from '../actions/copy/restored.ts';
 import { backupVolume, type MoveOptions, moveVolume } from '../actions/copy/volume.ts';
 import { deletedText, deleteVolume, deleteVolumes } from '../actions/delete-volumes.ts';
 import { type RestoreOptions, restoreAnyVolume, withBackupOptions } from '../actions/recover/volume.ts';
 import { CommandError, EXIT } from '../base/failure.ts';
-import { since, span, tree } from '../base/output/output.ts';
+import { since, durationText, tree } from '../base/output/output.ts';
 import { type Cell, table } from '../base/output/table.ts';
 import { ask, confirm } from '../connection/confirm.ts';
 import { type Context, sayJson, show } from '../connection/context.ts';
@@ -23,7 +23,7 @@ import type { Act, CommandModule } from './command.ts';
 
 /** An engine reads all files of its volumes to measure them, and deletes a large volume file by file. */
 const MEASURE_MS = 120_000;
-const sizeText = (size?: number | null): string => (typeof size === 'number' ? bytes(size) : '');
+const sizeText = (size?: number | null): string => (typeof size === 'number' ? formatBytes(size) : '');
 
 const copyRows = (volume: VolumeInfo, isMeasured: boolean, { style }: Context): Cell[][] => {
   const service = volume.services.join(', ');
@@ -33,7 +33,7 @@ const copyRows = (volume: VolumeInfo, isMeasured: boolean, { style }: Context): 
     return [[volume.name, volume.host ?? '', service, '', ...(isMeasured ? [''] : []), 'not created yet']];
   return volume.copies.map((copy) => {
     const size = sizeText(copy.bytes);
-    const text = copyText(volume, copy);
+    const text = describeVolumeCopy(volume, copy);
     const state = copy.state === 'alive' && !copy.isMissing ? text : { text, paint: style.bad };
     return [volume.name, copy.host, service, since(copy.since), ...(isMeasured ? [size] : []), state];
   });
@@ -51,14 +51,14 @@ const standbyRows = (volume: VolumeInfo, isMeasured: boolean, { style }: Context
 
 const partialRows = ({ name, services, partialMoves = [] }: VolumeInfo, isMeasured: boolean): Cell[][] =>
   partialMoves.map(({ host, until }) => {
-    const state = `partial copy from an unfinished move, kept for ${span(Date.parse(until) - Date.now())}`;
+    const state = `partial copy from an unfinished move, kept for ${durationText(Date.parse(until) - Date.now())}`;
     return [name, host, services.join(', '), '', ...(isMeasured ? [''] : []), state];
   });
 
 /** True for a path that nothing mounts any more, as after `compose run -v`. Its record stays, so that the next task finds its files. */
 const isIdlePath = ({ name, services, copies, standby, partialMoves = [] }: VolumeInfo): boolean =>
-  isFolder(name) &&
-  !isSetAside(name) &&
+  isBindPath(name) &&
+  !isSetAsideName(name) &&
   !standby &&
   services.length + partialMoves.length === 0 &&
   copies.length === 1 &&
@@ -87,10 +87,10 @@ const list = async (context: Context, isMeasured: boolean): Promise<void> => {
   if (context.json) return;
   const paths = idle.map(({ name }) => name);
   if (paths.length > 0)
-    context.tell(`note: no service mounts ${fewOf(paths, 2)} any more: --size lists such paths too`);
+    context.tell(`note: no service mounts ${shortList(paths, 2)} any more: --size lists such paths too`);
   for (const volume of envelope.data) {
     const { name, standby } = volume;
-    const warning = pauseWarning(volume);
+    const warning = longPauseWarning(volume);
     if (standby?.isLate && standby.why !== null)
       context.tell(`note: the standby of ${name} is behind: ${standby.why}`);
     if (warning !== null) context.tell(`warning: ${warning}`);
@@ -117,10 +117,10 @@ const prune = async (context: Context, isSure: boolean): Promise<number> => {
   // A removed host's copy stays listed after its volume is deleted, and nothing can delete it.
   const hasData = ({ copies }: VolumeInfo) => copies.some(({ state, isUsed }) => state !== 'left' || isUsed);
   const free = data.filter(
-    (volume) => volume.services.length === 0 && hasData(volume) && !isFolder(volume.name),
+    (volume) => volume.services.length === 0 && hasData(volume) && !isBindPath(volume.name),
   );
-  const names = free.map(({ name }) => name).filter((name) => !isSetAside(name));
-  for (const { name } of context.json ? [] : free.filter((one) => isSetAside(one.name)))
+  const names = free.map(({ name }) => name).filter((name) => !isSetAsideName(name));
+  for (const { name } of context.json ? [] : free.filter((one) => isSetAsideName(one.name)))
     context.tell(
       `note: ${name} may have writes that no other copy has, so only \`shoal volume rm ${name}\` deletes it`,
     );
@@ -184,7 +184,7 @@ const accept = async (context: Context, volume: string, host?: string): Promise<
     query: host === undefined ? {} : { host },
   });
   show(context, answer, ({ isLoss }) =>
-    isFolder(volume) && !isLoss
+    isBindPath(volume) && !isLoss
       ? `tasks may now use the folder that is currently at ${volume}`
       : `${volume} is no longer reported as a problem`,
   );
@@ -196,7 +196,7 @@ const agreesToRevert = async (context: Context, volume: string): Promise<boolean
   // The agent explains why any other volume cannot be reverted to.
   if (!aside) return true;
   const volumes = revert?.volumes.join(', ') ?? `${aside.of} and the volumes of the same failover`;
-  const what = [`takes ${volumes} back to ${secondText(aside.at)}`, ...(revert?.warnings ?? [])].join('; ');
+  const what = [`takes ${volumes} back to ${formatUtc(aside.at)}`, ...(revert?.warnings ?? [])].join('; ');
   return ask(context, what, `This ${what}. The later writes are set aside. Continue?`);
 };
 

@@ -1,10 +1,10 @@
 /** `shoal why SERVICE[.SLOT]`: explains where each task runs, and which hosts were compared or ruled out. */
 
-import type { WhyInfo } from '../../protocol/base/contract/why.ts';
+import type { PlacementInfo } from '../../protocol/base/contract/why.ts';
 import { autoscaleText } from '../../protocol/base/words/autoscale.ts';
 import { strainText } from '../../protocol/base/words/strain.ts';
-import { comparedHosts, whySentences } from '../../protocol/base/words/why.ts';
-import { mille, oneLine, type Style, span } from '../base/output/output.ts';
+import { candidateHostsOf, explainPlacement } from '../../protocol/base/words/why.ts';
+import { wholePercent, oneLine, type Style, durationText } from '../base/output/output.ts';
 import { type Cell, table } from '../base/output/table.ts';
 import { type Context, show } from '../connection/context.ts';
 import { fixLines } from '../follow/problem-text.ts';
@@ -21,19 +21,19 @@ const narrower = (style: Style): Style => ({
 const section = (context: Context, head: readonly string[], rows: readonly (readonly Cell[])[]): string[] =>
   rows.length === 0 ? [] : [indent(table(head, rows, narrower(context.style)))];
 
-const hostRows = (info: WhyInfo, context: Context): Cell[][] =>
-  comparedHosts(info).map(({ host, isChosen, load, ageMs, tasks, strain }) => [
+const hostRows = (info: PlacementInfo, context: Context): Cell[][] =>
+  candidateHostsOf(info).map(({ host, isChosen, load, ageMs, tasks, strain }) => [
     host,
     isChosen ? { text: 'chosen', paint: context.style.good } : 'not chosen',
     String(tasks ?? ''),
-    load ? mille(load.cpuMille) : '',
-    load ? mille(load.memoryMille) : '',
-    typeof ageMs === 'number' ? `${span(ageMs)} before the choice` : '',
+    load ? wholePercent(load.cpuMille) : '',
+    load ? wholePercent(load.memoryMille) : '',
+    typeof ageMs === 'number' ? `${durationText(ageMs)} before the choice` : '',
     strainText(strain),
   ]);
 
-function explain(info: WhyInfo, context: Context): string {
-  const [lead = '', ...more] = whySentences(info).map((sentence) => oneLine(sentence));
+function explain(info: PlacementInfo, context: Context): string {
+  const [lead = '', ...more] = explainPlacement(info).map((sentence) => oneLine(sentence));
   const refusals = info.refused.map(({ host, reason }) => [host, reason]);
   return [
     ...(info.autoscale ? [`${info.task.replace(/\.\d+$/, '')} ${autoscaleText(info.autoscale)}\n`] : []),
@@ -48,7 +48,7 @@ function explain(info: WhyInfo, context: Context): string {
   ].join('\n');
 }
 
-function explainAll(infos: readonly WhyInfo[], context: Context): string {
+function explainAll(infos: readonly PlacementInfo[], context: Context): string {
   const fixes = fixLines(infos.map((info) => info.fixes ?? [])).join('\n');
   return [...infos.map((info) => explain(info, context)), fixes].filter(Boolean).join('\n\n');
 }

@@ -1,7 +1,7 @@
 /** `shoal domains zone`: the DNS zones in which shoal keeps the records of domains. */
 import type { Command } from 'commander';
 import type { NewZone, ZoneInfo } from '../../protocol/base/contract/zones.ts';
-import { cleanName } from '../../protocol/base/formats/route.ts';
+import { normalizeDomain } from '../../protocol/base/formats/route.ts';
 import { readContent } from '../actions/files/read.ts';
 import { badRequest, EXIT, UsageError } from '../base/failure.ts';
 import { oneLine, type Style } from '../base/output/output.ts';
@@ -128,14 +128,14 @@ export function defineZone(zone: Command, act: Parameters<CommandModule['define'
     .option('--certificates-only', 'write only the DNS challenge records for certificates')
     .option('--private', 'do not check that public name servers have the zone')
     .option('--api-url <url>', "alternative URL of Cloudflare's API")
-    .action((name: string, flags: Flags) => act((context) => add(context, cleanName(name), flags)));
+    .action((name: string, flags: Flags) => act((context) => add(context, normalizeDomain(name), flags)));
   zone
     .command('take')
     .description("replace a domain's existing DNS records with records that shoal manages")
     .argument('<domain>', 'a domain that is assigned to a service')
     .option('-y, --yes', 'do not ask for confirmation')
     .action((name: string, { yes = false }: { yes?: boolean }) =>
-      act((context) => take(context, cleanName(name), yes)),
+      act((context) => take(context, normalizeDomain(name), yes)),
     );
   zone
     .command('rm')

@@ -1,9 +1,9 @@
 /** The keys of a compose file as typed values, before they become Docker's ServiceSpec. Keys that are not written are absent. */
 
-import type { BackupSettings, Keep } from '../../protocol/base/contract/backups.ts';
+import type { BackupSettings, Retention } from '../../protocol/base/contract/backups.ts';
 import type { DrillSettings } from '../../protocol/base/contract/clones.ts';
 import type { FileInput } from '../../protocol/base/contract/files.ts';
-import type { Condition } from '../../protocol/base/contract/services.ts';
+import type { DependsOnCondition } from '../../protocol/base/contract/services.ts';
 import type {
   Healthcheck,
   PortConfig,
@@ -12,7 +12,7 @@ import type {
   UpdateConfig,
 } from '../../protocol/base/contract/spec.ts';
 import type { StandbySettings } from '../../protocol/base/contract/standby.ts';
-import type { Relabel } from '../../protocol/base/formats/selinux.ts';
+import type { SelinuxRelabel } from '../../protocol/base/formats/selinux.ts';
 import type { Lookup } from './read/interpolate.ts';
 import type { Position } from './read/position.ts';
 
@@ -44,7 +44,7 @@ export interface BackupDraft {
   to?: string;
   schedule?: string;
   timezone?: string;
-  keep?: Keep;
+  keep?: Retention;
   beforeRelease?: boolean;
   password?: string;
   credentials?: string;
@@ -120,7 +120,7 @@ export interface MountDraft {
   target: string;
   readOnly: boolean;
   /** the SELinux label that a bind mount asks for */
-  relabel?: Relabel | undefined;
+  relabel?: SelinuxRelabel | undefined;
   /** `x-shoal: {shared: true}` of a bind mount */
   isShared?: boolean | undefined;
   /** `x-shoal: {data: true}` of a bind mount */
@@ -213,7 +213,7 @@ export interface CountDraft {
 /** An entry of `depends_on`: a service that this service waits for. */
 export interface DependencyDraft {
   at: Position;
-  condition?: Condition;
+  condition?: DependsOnCondition;
   required?: boolean;
   restart?: boolean;
 }

@@ -3,10 +3,10 @@
 import { relative, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { FileInput } from '../../protocol/base/contract/files.ts';
-import type { ProjectFacts } from '../../protocol/base/contract/partial-deploy.ts';
+import type { ComposeProjectFacts } from '../../protocol/base/contract/partial-deploy.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { tryOr } from '../../protocol/base/failures/try-or.ts';
-import { stackFault } from '../../protocol/base/formats/stack-name.ts';
+import { stackNameFault } from '../../protocol/base/formats/stack-name.ts';
 import { convertService } from './convert/service.ts';
 import type { ProjectDraft, ServiceDraft } from './draft.ts';
 import { readKeys } from './keys/key.ts';
@@ -17,14 +17,14 @@ import { mergeProjects } from './merge/projects.ts';
 import { folderStack, type LoadOptions, originOf, stackOf } from './names.ts';
 import { mergedFile } from './print/file.ts';
 import { composeJson } from './print/json.ts';
-import { type Choice, chooseProject } from './read/choice.ts';
+import { type ProjectChoice, chooseProject } from './read/choice.ts';
 import { readTree } from './read/files.ts';
 import type { Position } from './read/position.ts';
 import { parseTree, type Value } from './read/tree.ts';
-import { ComposeError, createReport, type FileNote, joined, problem, type Report } from './report.ts';
+import { ComposeError, createReport, type FileNote, mergeRemarks, problem, type Report } from './report.ts';
 import { addMounts } from './resolve/added-mounts.ts';
 import { resolveBackups } from './resolve/backups.ts';
-import { takeFilesAlong } from './resolve/beside.ts';
+import { packProjectFiles } from './resolve/beside.ts';
 import type { ImageBuild } from './resolve/builds.ts';
 import { checkService } from './resolve/check.ts';
 import { applyContainerNames, applyLinks } from './resolve/container-names.ts';
@@ -41,7 +41,7 @@ import {
   buildsFor,
   notesFor,
   otherNames,
-  partOf,
+  projectSubset,
   profilesOfNamed,
   type Selection,
   selectServices,
@@ -80,7 +80,7 @@ export interface Loaded {
   relativeMounts: RelativeMount[];
   /** Maps the local path of a relative bind mount to its path on the hosts. */
   onHost(path: string): string;
-  project: Required<ProjectFacts>;
+  project: Required<ComposeProjectFacts>;
   /** names of the `external` networks */
   externalNetworks: string[];
   /** the services that were left out for their profiles, by full name, each with one of its profiles */
@@ -122,7 +122,7 @@ const convertAll = (
 /** Merges the files into one project, with the services that the chosen profiles have. */
 const readProject = (
   trees: readonly Value[],
-  choice: Choice,
+  choice: ProjectChoice,
   stack: string,
   options: Options,
   report: Report,
@@ -159,7 +159,7 @@ const asBuilt = (services: readonly ServiceSpec[], deployed: readonly ServiceSpe
     return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ContainerSpec } };
   });
 
-const loadTrees = (trees: readonly Value[], choice: Choice, options: Options, report: Report): Loaded => {
+const loadTrees = (trees: readonly Value[], choice: ProjectChoice, options: Options, report: Report): Loaded => {
   // The reader of the key `name` reports a mistake in it.
   const ownStack = tryOr(folderStack(choice.folder), () => stackOf(trees, choice));
   const stack = options.stack ?? ownStack;
@@ -172,7 +172,7 @@ const loadTrees = (trees: readonly Value[], choice: Choice, options: Options, re
   const relativeMounts = findRelativeMounts(project, stack);
   resolveVolumes(project, report);
   const writers = findWriters(project, home);
-  const leftBehind = takeFilesAlong(project, writers, options, report);
+  const leftBehind = packProjectFiles(project, writers, options, report);
   const mounted = resolveFolders(project, home, (path) => writersOf(path, writers).length > 0, report);
   followWriters(project, writers, home, report);
   const { folder } = choice;
@@ -193,12 +193,12 @@ const loadTrees = (trees: readonly Value[], choice: Choice, options: Options, re
   const withoutDeploy = [...chosen].flatMap(([name, { deploy }]) => (deploy ? [] : `${stack}_${name}`));
   resolveBackups(project, stack, report);
   resolveDrill(project, stack, report);
-  const part = partOf(project, chosen, stack);
+  const part = projectSubset(project, chosen, stack);
   const contents = options.withoutFiles ? [] : readFiles(part, stack, { cwd: options.cwd, home, report });
   const services = convertAll(stack, [...chosen], project, report);
   const builds = buildsFor(chosen, { project, stack, home, report });
   if (isRead && project.services.size === 0) problem(report, first, 'services', noServices(project));
-  const fault = stackFault(stack);
+  const fault = stackNameFault(stack);
   if (fault !== undefined) problem(report, first, 'name', fault);
   if (report.problems.length > 0) throw new ComposeError(report);
   return {
@@ -223,7 +223,7 @@ const loadTrees = (trees: readonly Value[], choice: Choice, options: Options, re
     inactive: new Map(
       [...(project.unchosen ?? [])].map(([name, [profile = '']]) => [`${stack}_${name}`, profile]),
     ),
-    notes: joined(report, notesFor(project, chosen, report.notes)),
+    notes: mergeRemarks(report, notesFor(project, chosen, report.notes)),
     reload: (more) =>
       loadTrees(trees, choice, { ...options, ...more }, { ...createReport(), refusesPipes: true }),
     json: () => composeJson({ stack, home, layers, chosen, written: mergedDraft(layers) }),

@@ -1,16 +1,16 @@
 /** Reads only the names of a project: its stack and its services. That needs no secret files, `env_file` or variables. */
 import { basename } from 'node:path';
 import { tryOr } from '../../protocol/base/failures/try-or.ts';
-import { stackFault } from '../../protocol/base/formats/stack-name.ts';
+import { stackNameFault } from '../../protocol/base/formats/stack-name.ts';
 import { type Layer, mapAt, type Origin } from './merge/layer.ts';
 import { readLayers } from './merge/layers.ts';
-import { type Choice, chooseProject, type Given } from './read/choice.ts';
+import { type ProjectChoice, chooseProject, type ProjectArgs } from './read/choice.ts';
 import { readTree } from './read/files.ts';
 import { interpolate, type Lookup } from './read/interpolate.ts';
 import type { Value } from './read/tree.ts';
 import { ComposeError, createReport, problem, type Report } from './report.ts';
 
-export interface LoadOptions extends Given {
+export interface LoadOptions extends ProjectArgs {
   /** name of the stack; wins over `name:` in the files */
   stack?: string | undefined;
   /** the deploy mounts read-only project paths where it can, so dumps need no exception */
@@ -52,11 +52,11 @@ export const folderStack = (folder: string): string =>
     .replace(/^[_-]+/, '');
 
 /** Throws InterpolationError if `name:` has a mistake, or needs a variable that is not set. */
-export const stackOf = (trees: readonly Value[], { lookup, folder }: Choice): string =>
+export const stackOf = (trees: readonly Value[], { lookup, folder }: ProjectChoice): string =>
   lookup('COMPOSE_PROJECT_NAME') || writtenName(trees, lookup) || folderStack(folder);
 
 /** The origin of the values in the project's own files. */
-export const originOf = (choice: Choice, stack: string, cwd: string, report: Report): Origin => {
+export const originOf = (choice: ProjectChoice, stack: string, cwd: string, report: Report): Origin => {
   const lookup: Lookup = (name) => (name === 'COMPOSE_PROJECT_NAME' ? stack : choice.lookup(name));
   return { report, folder: choice.folder, lookup, cwd, path: [] };
 };
@@ -83,7 +83,7 @@ const readAsFarAsPossible = (options: LoadOptions, report: Report): Outline => {
   // A problem without a key concerns a file, which may be the one that names the stack.
   if (report.problems.some(({ key }) => key === '')) throw new ComposeError(report);
   const stack = options.stack ?? tryOr(null, () => stackOf(trees, choice));
-  const fault = stack === null ? 'a variable in it is not set, or has a mistake' : stackFault(stack);
+  const fault = stack === null ? 'a variable in it is not set, or has a mistake' : stackNameFault(stack);
   const start = { file: choice.files[0]!.name, line: 1, column: 1 };
   if (fault !== undefined) problem(report, start, 'name', fault);
   if (stack === null || fault !== undefined) throw new ComposeError(report);

@@ -105,7 +105,7 @@ const split = (key: string, definitions: ReadonlySet<string>): { definition: str
 };
 
 /** Joins remarks that say the same about several services, networks or volumes into one that names them all. */
-export const joined = <One extends Remark>({ definitions }: Report, remarks: readonly One[]): One[] => {
+export const mergeRemarks = <One extends Remark>({ definitions }: Report, remarks: readonly One[]): One[] => {
   const groups = Map.groupBy(remarks, ({ at, key, message }) => {
     const { definition, below } = split(key, definitions);
     return JSON.stringify(
@@ -155,7 +155,7 @@ export class ComposeError extends Error {
   constructor(report: Report) {
     // YAML aliases repeat their text, so the same mistake may be found twice.
     const byLine = new Map(
-      joined(report, inOrder(report.problems)).map((remark) => [lineOf(remark), remark]),
+      mergeRemarks(report, inOrder(report.problems)).map((remark) => [lineOf(remark), remark]),
     );
     const lines = [...byLine.keys()];
     const rest = lines.length - MAX_SHOWN;

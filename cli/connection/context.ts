@@ -1,19 +1,19 @@
 /** The context of a command: the agent, the caller's environment, and the output streams. */
 
 import { existsSync } from 'node:fs';
-import type { Envelope, Freshness } from '../../protocol/base/contract/api.ts';
-import { CALLER_NAME } from '../../protocol/base/contract/rights.ts';
+import type { ApiEnvelope, AnswerFreshness } from '../../protocol/base/contract/api.ts';
+import { CALLER_NAME_PATTERN } from '../../protocol/base/contract/rights.ts';
 import { UsageError } from '../base/failure.ts';
 import type { Io } from '../base/io.ts';
 import { createStyle, freshnessLine, oneLine, type Style } from '../base/output/output.ts';
 import { savedLine } from '../base/words/saved-line.ts';
 import { type Client, createClient } from './client/client.ts';
 import { DEFAULT_SOCKET } from './client/no-agent.ts';
-import { asCaller, bySocket, type Way } from './client/way.ts';
-import { currentOf, type Remembered, readContexts } from './contexts/store.ts';
-import { byContext } from './contexts/way.ts';
+import { asCaller, socketTransport, type AgentTransport } from './client/transport.ts';
+import { currentOf, type SavedContext, readContexts } from './contexts/store.ts';
+import { contextTransport } from './contexts/transport.ts';
 import { readSshAddress } from './ssh/address.ts';
-import { bySsh } from './ssh/way.ts';
+import { sshTransport } from './ssh/transport.ts';
 
 export interface GlobalOptions {
   json?: boolean;
@@ -43,22 +43,22 @@ export interface Context extends Client {
  * Chooses the agent; flags override variables. Two flags or two variables at once are refused, since the wrong mesh might
  * be changed.
  */
-const wayOf = ({ env }: Io, { host, socket }: GlobalOptions): Way => {
+const transportOf = ({ env }: Io, { host, socket }: GlobalOptions): AgentTransport => {
   if (host !== undefined && socket !== undefined)
     throw new UsageError('-H and --socket both select an agent: use only one of them');
-  if (host !== undefined) return bySsh(readSshAddress(host, '-H'), env);
-  if (socket !== undefined || !env.SHOAL_HOST) return bySocket(socket ?? socketOf(env));
+  if (host !== undefined) return sshTransport(readSshAddress(host, '-H'), env);
+  if (socket !== undefined || !env.SHOAL_HOST) return socketTransport(socket ?? socketOf(env));
   if (env.SHOAL_SOCKET)
     throw new UsageError(
       'SHOAL_HOST and SHOAL_SOCKET both select an agent: unset one, or use -H or --socket',
     );
-  return bySsh(readSshAddress(env.SHOAL_HOST, 'SHOAL_HOST'), env);
+  return sshTransport(readSshAddress(env.SHOAL_HOST, 'SHOAL_HOST'), env);
 };
 
 /** Returns the name that events give to this command. A name that no header can carry is left out. */
 export const userOf = (env: Io['env']): string | null => {
   const name = env.SUDO_USER || env.USER || env.LOGNAME || '';
-  return CALLER_NAME.test(name) ? name : null;
+  return CALLER_NAME_PATTERN.test(name) ? name : null;
 };
 
 const socketOf = (env: Io['env']): string => env.SHOAL_SOCKET || DEFAULT_SOCKET;
@@ -74,7 +74,7 @@ const rememberedFor = (
   { env }: Io,
   { host, socket }: GlobalOptions,
   reach: Reach,
-): Remembered | undefined => {
+): SavedContext | undefined => {
   const isNamed = [host, socket, env.SHOAL_HOST || undefined, env.SHOAL_SOCKET || undefined].some(
     (one) => one !== undefined,
   );
@@ -97,10 +97,10 @@ export const createContext = (io: Io, options: GlobalOptions, reach: Reach = 'me
   const tell = (text: string): void => void io.stderr.write(`${tellStyle.safe(text)}\n`);
   const [style, tellStyle] = [createStyle(io.stdout, io.env), createStyle(io.stderr, io.env)];
   const way = isHere
-    ? bySocket(socket)
+    ? socketTransport(socket)
     : remembered
-      ? byContext(remembered, io.env, tell)
-      : wayOf(io, options);
+      ? contextTransport(remembered, io.env, tell)
+      : transportOf(io, options);
   return {
     io,
     socket,
@@ -118,19 +118,19 @@ export const createContext = (io: Io, options: GlobalOptions, reach: Reach = 'me
 export const sayJson = (context: Context, value: unknown): void => context.say(JSON.stringify(value));
 
 /** Prints the agent's warnings about itself on standard error. */
-const tellWarnings = (context: Context, { warnings }: Freshness): void => {
+const tellWarnings = (context: Context, { warnings }: AnswerFreshness): void => {
   for (const warning of warnings) context.tell(`warning: ${oneLine(warning)}`);
 };
 
 /** Prints on standard error how fresh an answer is, for commands whose standard output contains the answer alone. */
-export const tellFreshness = (context: Context, freshness: Freshness): void => {
+export const tellFreshness = (context: Context, freshness: AnswerFreshness): void => {
   const line = freshnessLine(freshness);
   if (line !== null) context.tell(context.tellStyle.dim(line));
   tellWarnings(context, freshness);
 };
 
 /** Prints an answer: with --json the whole envelope, else `text`, where a change was saved, and what is stale or missing. */
-export const show = <T>(context: Context, envelope: Envelope<T>, text: (data: T) => string): void => {
+export const show = <T>(context: Context, envelope: ApiEnvelope<T>, text: (data: T) => string): void => {
   if (context.json) {
     sayJson(context, envelope);
     return;

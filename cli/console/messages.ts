@@ -3,8 +3,8 @@
 import type { ExecRequest } from '../../protocol/base/contract/api.ts';
 import type { Failure } from '../../protocol/base/contract/errors.ts';
 import type { User } from '../../protocol/base/contract/rights.ts';
-import type { RouteWith } from '../../protocol/base/contract/routes.ts';
-import type { StateLine } from '../../protocol/base/contract/state.ts';
+import type { ApiRouteWith } from '../../protocol/base/contract/routes.ts';
+import type { StateStreamLine } from '../../protocol/base/contract/state.ts';
 
 export const SOCKET_PATH = '/socket';
 /** The path of the printed link, whose fragment is the token. */
@@ -15,11 +15,11 @@ export const SUBPROTOCOL = 'shoal-console';
 export const WRONG_TOKEN = 4401;
 
 /** This sentence follows the reason when the answer to a change is lost. */
-export const IN_DOUBT = 'The change may or may not have been made: check before you try again.';
+export const UNKNOWN_OUTCOME_TEXT = 'The change may or may not have been made: check before you try again.';
 
-export type CallRoute = RouteWith<{ inConsole: true; kind: 'json' }>;
+export type CallRoute = ApiRouteWith<{ inConsole: true; kind: 'json' }>;
 /** Routes that answer in lines. Those that change something are operations, which end with a `result`. */
-export type StreamRoute = RouteWith<{ inConsole: true; kind: 'stream' | 'operation' }>;
+export type StreamRoute = ApiRouteWith<{ inConsole: true; kind: 'stream' | 'operation' }>;
 
 export interface Input {
   params?: Record<string, string> | undefined;
@@ -35,14 +35,14 @@ export type Request =
   | { type: 'power'; host: string; isOn: boolean };
 
 /** A message about a request that runs. The bytes of a shell are base64, in both directions. */
-export type Steering =
+export type RequestControl =
   { type: 'write'; bytes: string } | { type: 'resize'; columns: number; rows: number } | { type: 'close' };
 
-export type ToServer = { id: number } & (Request | Steering);
+export type ToServer = { id: number } & (Request | RequestControl);
 
 export type ToPage =
   | { type: 'link'; link: Link }
-  | { type: 'state'; line: StateLine }
+  | { type: 'state'; line: StateStreamLine }
   | { type: 'line'; id: number; value: unknown }
   | { type: 'end'; id: number; value?: unknown }
   | { type: 'error'; id: number; error: Failure };

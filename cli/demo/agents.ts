@@ -6,7 +6,7 @@ import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createClient } from '../connection/client/client.ts';
 import { freePorts } from './ports.ts';
-import { type Host, NAMES, noteRun, type Run } from './run.ts';
+import { type Host, HOST_NAMES, saveRun, type Run } from './run.ts';
 import { releasePort } from './silence.ts';
 import { until } from './wait.ts';
 
@@ -26,13 +26,13 @@ export const startAgents = async (run: Run, signal: AbortSignal, onEnd: OnEnd): 
     signal,
   });
   await once(build, 'exit');
-  const ports = await freePorts(2 * NAMES.length);
-  run.hosts = NAMES.map((name, index) => ({
+  const ports = await freePorts(2 * HOST_NAMES.length);
+  run.hosts = HOST_NAMES.map((name, index) => ({
     name,
     dir: join(run.dir, name),
     socket: join(run.dir, `${name}.sock`),
     dnsPort: ports[index]!,
-    meshPort: ports[NAMES.length + index]!,
+    meshPort: ports[HOST_NAMES.length + index]!,
     agentPid: null,
     powered: true,
     id: null,
@@ -76,7 +76,7 @@ const startAgent = (run: Run, host: Host, onEnd: OnEnd): void => {
   child.once('exit', (_code, signal) => host.agentPid === child.pid && onEnd(host, signal));
   child.once('error', () => onEnd(host, null));
   host.agentPid = child.pid ?? null;
-  noteRun(run);
+  saveRun(run);
 };
 
 /** Drops the caller's SHOAL_ variables, and puts this Node first in PATH, where the process engine looks for `node`. */
@@ -97,14 +97,14 @@ export const formMesh = async (run: Run, signal: AbortSignal): Promise<void> => 
   const made = await createClient(first.socket).call('POST /init', { body: {} });
   first.id = made.data.id;
   run.mesh = made.data.mesh;
-  noteRun(run);
+  saveRun(run);
   const { data } = await createClient(first.socket).call('POST /invite', { body: {} });
   for (const host of others) {
     signal.throwIfAborted();
     const joined = await createClient(host.socket).call('POST /join', { body: data });
     host.id = joined.data.id;
   }
-  noteRun(run);
+  saveRun(run);
   await Promise.all(
     run.hosts.map((host) =>
       until(`${host.name} sees ${run.hosts.length} hosts alive`, VIEW_MS, signal, async () => {

@@ -5,10 +5,10 @@ import { COUNTER, fetchTask, type Reply, resolveTasks } from './service.ts';
 import { until } from './wait.ts';
 
 const VISITS = 3;
-const SERVE_MS = 30_000;
+const COUNTER_SERVE_MS = 30_000;
 
 /** Visits the counter, gives its task a new container, and visits it again. Throws if the count has not gone on. */
-export const keepCount = async (run: Run, signal: AbortSignal): Promise<string> => {
+export const checkCountPersists = async (run: Run, signal: AbortSignal): Promise<string> => {
   let before = 0;
   for (let visit = 0; visit < VISITS; visit++) before = (await visitCounter(run, signal)).visit;
   await shoalOn(run, ['restart', 'demo_counter']);
@@ -19,7 +19,7 @@ export const keepCount = async (run: Run, signal: AbortSignal): Promise<string> 
 };
 
 const visitCounter = (run: Run, signal: AbortSignal): Promise<Required<Reply>> =>
-  until('the counter answers over HTTP', SERVE_MS, signal, async () => {
+  until('the counter answers over HTTP', COUNTER_SERVE_MS, signal, async () => {
     const [endpoint] = await resolveTasks(run.hosts[0]?.dnsPort ?? 0, COUNTER);
     const reply = endpoint && (await fetchTask(endpoint));
     return reply?.visit === undefined ? undefined : { ...reply, visit: reply.visit };

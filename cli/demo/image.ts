@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { DEMO_LABEL } from '../../protocol/base/formats/labels.ts';
+import { DEMO_IMAGE_LABEL } from '../../protocol/base/formats/labels.ts';
 import { archive, type Packed } from './archive.ts';
 import { callDocker, type Docker } from './docker.ts';
 
@@ -17,7 +17,7 @@ export const ensureImage = async (docker: Docker): Promise<'found' | 'made'> => 
   const recipe = recipeOf();
   const held = await callDocker(docker, 'GET', `/images/${IMAGE}/json`);
   if (held.status === 200 && labelOf(held.text) === recipe) return 'found';
-  const changes = [`LABEL ${DEMO_LABEL}=${recipe}`, 'ENV PATH=/bin', 'WORKDIR /demo'];
+  const changes = [`LABEL ${DEMO_IMAGE_LABEL}=${recipe}`, 'ENV PATH=/bin', 'WORKDIR /demo'];
   const query = new URLSearchParams({ fromSrc: '-', repo: IMAGE.split(':')[0]!, tag: IMAGE.split(':')[1]! });
   for (const change of changes) query.append('changes', change);
   const { status, text } = await callDocker(docker, 'POST', `/images/create?${query}`, {
@@ -37,7 +37,7 @@ const recipeOf = (): string =>
 
 const labelOf = (image: string): string | undefined => {
   const { Config }: { Config?: { Labels?: Record<string, string> | null } | null } = JSON.parse(image);
-  return Config?.Labels?.[DEMO_LABEL];
+  return Config?.Labels?.[DEMO_IMAGE_LABEL];
 };
 
 const contents = (): Packed[] => {

@@ -1,7 +1,7 @@
 /** The demo: starts three agents, deploys, runs the scripted steps or waits for Ctrl-C, and removes everything. */
 import { join } from 'node:path';
 import { EXIT, messageOf } from '../base/failure.ts';
-import { span } from '../base/output/output.ts';
+import { durationText } from '../base/output/output.ts';
 import { formMesh, lastWarnings, ROOT, startAgents } from './agents.ts';
 import { shoalOn } from './command.ts';
 import { serveDemoConsole } from './console.ts';
@@ -10,10 +10,10 @@ import { type Flags, HELP, readFlags } from './flags.mjs';
 import { ensureImage, IMAGE } from './image.ts';
 import { freePorts } from './ports.ts';
 import { clearRun } from './power.ts';
-import { COMPOSE, createRun, type Host, NAMES, type Run, staleRuns } from './run.ts';
-import { stay } from './stay.ts';
+import { COMPOSE_FILE, createRun, type Host, HOST_NAMES, type Run, staleRuns } from './run.ts';
+import { runInteractive } from './stay.ts';
 import { createStep, type Step } from './steps.ts';
-import { tellStory } from './story.ts';
+import { runScripted } from './story.ts';
 
 const WARNINGS = 5;
 
@@ -38,7 +38,7 @@ const untilAborted = (signal: AbortSignal): Promise<never> =>
 const demo = async (flags: Flags, signal: AbortSignal): Promise<number> => {
   await sweep();
   const engine = await chooseEngine(flags.engine, process.env);
-  say(`three agents on this machine, each a host: ${NAMES.join(', ')}; engine: ${engine.note}`);
+  say(`three agents on this machine, each a host: ${HOST_NAMES.join(', ')}; engine: ${engine.note}`);
   const started = performance.now();
   const run = createRun(engine.url);
   const step = createStep(process.stdout, signal);
@@ -56,7 +56,7 @@ const demo = async (flags: Flags, signal: AbortSignal): Promise<number> => {
     );
   }
   if (flags.once)
-    say(code === EXIT.done ? `every step passed, ${span(performance.now() - started)}` : 'the demo failed');
+    say(code === EXIT.done ? `every step passed, ${durationText(performance.now() - started)}` : 'the demo failed');
   return code;
 };
 
@@ -73,7 +73,7 @@ const play = async (
   });
   await step('mesh', async () => {
     await formMesh(run, signal);
-    return `${NAMES[0]} created it, the others joined with its invite, and all see each other`;
+    return `${HOST_NAMES[0]} created it, the others joined with its invite, and all see each other`;
   });
   const { docker } = engine;
   if (docker) await step('image', async () => `${IMAGE} ${await ensureImage(docker)}`);
@@ -81,10 +81,10 @@ const play = async (
   const variables: Record<string, string> = { SHOAL_DEMO_PORT: String(counterPort) };
   // The process engine runs the server from the repository. In the image it lies where the compose file says.
   if (!docker) variables.SHOAL_DEMO_DIR = join(ROOT, 'cli', 'demo');
-  await step('deploy', () => shoalOn(run, ['deploy', '-f', COMPOSE], variables));
-  if (flags.once) return tellStory(run, step, signal);
+  await step('deploy', () => shoalOn(run, ['deploy', '-f', COMPOSE_FILE], variables));
+  if (flags.once) return runScripted(run, step, signal);
   const { url, close } = await serveDemoConsole(run, signal, tellEnd);
-  await stay(run, variables, url, process.stdout, signal).finally(close);
+  await runInteractive(run, variables, url, process.stdout, signal).finally(close);
 };
 
 /** Removes what crashed runs have left. */

@@ -1,9 +1,9 @@
 /** Simulates the power loss of a host and cleans up a run, by killing agents and everything they run. */
 
 import { rmSync } from 'node:fs';
-import { HOST_LABEL, MESH_LABEL } from '../../protocol/base/formats/labels.ts';
+import { HOST_ID_LABEL, MESH_ID_LABEL } from '../../protocol/base/formats/labels.ts';
 import { callDocker, containersWith, type Docker, dockerAt, volumesWith } from './docker.ts';
-import { commandLine, containedIn, killHard } from './processes.ts';
+import { commandLine, processContainers, killHard } from './processes.ts';
 import type { Host, Run } from './run.ts';
 import { releasePort, silencePort } from './silence.ts';
 import { until } from './wait.ts';
@@ -23,7 +23,7 @@ const killHost = async (run: Run, host: Host): Promise<number> => {
   const docker = dockerOf(run);
   // List the containers before the agent dies, so that all end at nearly the same moment.
   const doomed =
-    docker && host.id !== null ? await containersWith(docker, `${HOST_LABEL}=${host.id}`, false) : [];
+    docker && host.id !== null ? await containersWith(docker, `${HOST_ID_LABEL}=${host.id}`, false) : [];
   killAgent(host);
   if (docker) {
     await Promise.all(doomed.map((id) => callDocker(docker, 'POST', `/containers/${id}/kill?signal=KILL`)));
@@ -38,9 +38,9 @@ export const clearRun = async (run: Run): Promise<void> => {
   await Promise.all(run.hosts.map(endContained));
   const docker = dockerOf(run);
   if (docker && run.mesh !== null) {
-    const left = await containersWith(docker, `${MESH_LABEL}=${run.mesh}`, true);
+    const left = await containersWith(docker, `${MESH_ID_LABEL}=${run.mesh}`, true);
     await Promise.all(left.map((id) => callDocker(docker, 'DELETE', `/containers/${id}?force=true&v=true`)));
-    const volumes = await volumesWith(docker, `${MESH_LABEL}=${run.mesh}`);
+    const volumes = await volumesWith(docker, `${MESH_ID_LABEL}=${run.mesh}`);
     await Promise.all(volumes.map((name) => callDocker(docker, 'DELETE', `/volumes/${name}`)));
   }
   await Promise.all(run.hosts.map(agentEnds));
@@ -63,10 +63,10 @@ const agentEnds = (host: Host): Promise<unknown> =>
 
 /** Kills the process engine's containers of a host and returns their number. */
 const endContained = async (host: Host): Promise<number> => {
-  const doomed = containedIn(host.dir);
+  const doomed = processContainers(host.dir);
   for (const pid of doomed) killHard(-pid);
   await until(`the tasks of ${host.name} stop`, END_MS, never, () => {
-    const left = containedIn(host.dir);
+    const left = processContainers(host.dir);
     for (const pid of left) killHard(-pid);
     return left.length === 0 ? true : undefined;
   });

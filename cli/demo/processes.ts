@@ -28,7 +28,7 @@ export const killHard = (target: number): void => {
  * Lists the process groups of the running containers below an agent's data folder, from the process engine's own files
  * (agent/drivers/engine/README.md).
  */
-export const containedIn = (dataDir: string): number[] => {
+export const processContainers = (dataDir: string): number[] => {
   const root = join(dataDir, 'containers');
   return foldersOf(root).flatMap((name) => {
     const folder = join(root, name);

@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { tryOr } from '../../protocol/base/failures/try-or.ts';
 import { commandLine } from './processes.ts';
 
-export const NAMES = ['ant', 'bee', 'cat'] as const;
+export const HOST_NAMES = ['ant', 'bee', 'cat'] as const;
 
 /** Compose file of the sample service, relative to the root of the repository. */
-export const COMPOSE = 'cli/demo/compose.yml';
+export const COMPOSE_FILE = 'cli/demo/compose.yml';
 
 export interface Host {
   name: string;
@@ -43,7 +43,7 @@ export const createRun = (engine: string): Run => {
 };
 
 /** Saves the run's record. Call this before starting anything that the saved record does not name yet. */
-export const noteRun = (run: Run): void => writeFileSync(join(run.dir, NOTE), JSON.stringify(run));
+export const saveRun = (run: Run): void => writeFileSync(join(run.dir, NOTE), JSON.stringify(run));
 
 /** Finds this user's crashed runs. A folder without a record has started nothing. */
 export const staleRuns = (): Run[] =>

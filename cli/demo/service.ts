@@ -6,7 +6,7 @@ import { text as readText } from 'node:stream/consumers';
 export const SERVICE = 'web.demo.shoal.internal';
 /** DNS name of the service that counts its visits in a volume */
 export const COUNTER = 'counter.demo.shoal.internal';
-export const portOf = (service: string): string => `_http._tcp.${service}`;
+export const srvNameOf = (service: string): string => `_http._tcp.${service}`;
 const DNS_MS = 1_000;
 const HTTP_MS = 2_000;
 
@@ -27,7 +27,7 @@ export const urlOf = ({ address, port }: Endpoint): string => `http://${address}
 /** Asks the DNS server on that port of 127.0.0.1 for the service's tasks: SRV records, then the address of each target. */
 export const resolveTasks = async (dnsPort: number, service = SERVICE): Promise<Endpoint[]> => {
   const resolver = resolverAt(dnsPort);
-  const targets = await orNone(resolver.resolveSrv(portOf(service)));
+  const targets = await orNone(resolver.resolveSrv(srvNameOf(service)));
   const found = targets.map(async ({ name, port }) => {
     const addresses = await orNone(resolver.resolve4(name));
     return addresses.map((address) => ({ address, port }));

@@ -1,14 +1,14 @@
 /** `npm start`: shows what runs and how to try it out, and stays until Ctrl-C. */
 import { once } from 'node:events';
 import { run as shoal } from '../main.ts';
-import { COMPOSE, type Host, type Run } from './run.ts';
-import { COUNTER, fetchTask, portOf, resolveTasks, SERVICE, urlOf } from './service.ts';
+import { COMPOSE_FILE, type Host, type Run } from './run.ts';
+import { COUNTER, fetchTask, srvNameOf, resolveTasks, SERVICE, urlOf } from './service.ts';
 import type { Out } from './steps.ts';
 import { until } from './wait.ts';
 
 const SERVE_MS = 30_000;
 
-export const stay = async (
+export const runInteractive = async (
   run: Run,
   variables: Record<string, string>,
   link: string,
@@ -47,10 +47,10 @@ const playground = (run: Run, host: Host, url: string, variables: Record<string,
     ['A task', `curl ${url}`],
     ['A count', `curl ${counter}   (kept in a volume: it survives npx shoal restart demo_counter)`],
     ['Names', `${dig} ${SERVICE}`],
-    ['', `${dig} SRV ${portOf(SERVICE)}`],
+    ['', `${dig} SRV ${srvNameOf(SERVICE)}`],
     ['The CLI', `export ${given.join(' ')}`],
     ['', 'npx shoal ps; npx shoal scale web=5; npx shoal why web.1'],
-    ['', `npx shoal deploy -f ${COMPOSE}`],
+    ['', `npx shoal deploy -f ${COMPOSE_FILE}`],
     ['Sockets', run.hosts.map(({ socket }) => socket).join(' ')],
     ['An agent', `kill -9 ${last?.agentPid}   (the agent of ${last?.name}; its tasks keep serving)`],
   ];

@@ -1,5 +1,5 @@
 /** Prints one line for each step with its time. On a terminal the time runs while the step does. */
-import { span } from '../base/output/output.ts';
+import { durationText } from '../base/output/output.ts';
 
 export interface Out {
   write(text: string): boolean;
@@ -16,7 +16,7 @@ export const createStep =
   (out: Out, signal?: AbortSignal): Step =>
   async (name, job) => {
     const started = performance.now();
-    const passed = (): string => span(performance.now() - started).padStart(7);
+    const passed = (): string => durationText(performance.now() - started).padStart(7);
     const head = (): string => `${name.padEnd(8)} ${passed()}`;
     const say = (line: string): void => {
       clearInterval(timer);

@@ -1,8 +1,8 @@
 /** `npm start -- --once`: runs the scripted steps: resolve, fetch, restart, lose a host, heal. */
 
-import { span } from '../base/output/output.ts';
+import { durationText } from '../base/output/output.ts';
 import { createClient } from '../connection/client/client.ts';
-import { keepCount } from './count.ts';
+import { checkCountPersists } from './count.ts';
 import { cutPower } from './power.ts';
 import type { Host, Run } from './run.ts';
 import {
@@ -23,7 +23,7 @@ const HEAL_MS = 60_000;
 
 interface Served extends Endpoint, Reply {}
 
-export const tellStory = async (run: Run, step: Step, signal: AbortSignal): Promise<void> => {
+export const runScripted = async (run: Run, step: Step, signal: AbortSignal): Promise<void> => {
   let served: Served[] = [];
   let lost: Host | undefined;
   let lostAt = 0;
@@ -35,7 +35,7 @@ export const tellStory = async (run: Run, step: Step, signal: AbortSignal): Prom
     served = await until('every task answers over HTTP', SERVE_MS, signal, () => fetchAll(run.hosts[0]));
     return served.map((one) => `${one.task} on ${one.host} (${urlOf(one)})`).join(', ');
   });
-  await step('restart', () => keepCount(run, signal));
+  await step('restart', () => checkCountPersists(run, signal));
   await step('lose', async () => {
     // Prefer the host that created the mesh, to show that it is not a master.
     lost = run.hosts.find(({ name }) => served.some(({ host }) => host === name));
@@ -51,11 +51,11 @@ export const tellStory = async (run: Run, step: Step, signal: AbortSignal): Prom
       if (await anyNamesDead(left)) cleanAt = performance.now();
       return isHealed(left);
     });
-    return `${REPLICAS} of ${REPLICAS} tasks are serving again on ${left.map(({ name }) => name).join(' and ')}, ${span(performance.now() - lostAt)} after the loss`;
+    return `${REPLICAS} of ${REPLICAS} tasks are serving again on ${left.map(({ name }) => name).join(' and ')}, ${durationText(performance.now() - lostAt)} after the loss`;
   });
   await step('names', async () => {
     const told = await Promise.all(left.map((host) => checkNames(host, left)));
-    return `DNS of ${left.map(({ name }) => name).join(' and ')} has dropped the lost tasks (after ${span(cleanAt - lostAt)}); all ${told.reduce((sum, count) => sum + count, 0)} endpoints that it lists answer`;
+    return `DNS of ${left.map(({ name }) => name).join(' and ')} has dropped the lost tasks (after ${durationText(cleanAt - lostAt)}); all ${told.reduce((sum, count) => sum + count, 0)} endpoints that it lists answer`;
   });
 };
 

@@ -1,10 +1,10 @@
 /** Shows where the data of a clone or drill has come from. */
-import type { Clone } from '../../protocol/base/contract/clones.ts';
+import type { CloneResult } from '../../protocol/base/contract/clones.ts';
 import { oneLine } from '../base/output/output.ts';
 import { table } from '../base/output/table.ts';
 import type { Context } from '../connection/context.ts';
 
-export function tellClone(context: Context, { volumes, notes }: Pick<Clone, 'volumes' | 'notes'>): void {
+export function tellClone(context: Context, { volumes, notes }: Pick<CloneResult, 'volumes' | 'notes'>): void {
   const rows = volumes.map(({ of, name, from, host, takenAt }) => [
     of,
     name,

@@ -18,29 +18,29 @@ type ClientKind =
   | 'untyped';
 
 /** A finding of the agent or of the client. */
-export interface Told extends Pick<Finding, 'level' | 'text'> {
+export interface AnyFinding extends Pick<Finding, 'level' | 'text'> {
   kind: FindingKind | ClientKind;
   subject?: { name?: string };
 }
 
-export const notesOf = (kind: Told['kind'], texts: readonly string[], level: FindingLevel = 'note'): Told[] =>
+export const notesOf = (kind: AnyFinding['kind'], texts: readonly string[], level: FindingLevel = 'note'): AnyFinding[] =>
   texts.map((text) => ({ kind, level, text }));
 
-export type Noted = Partial<Pick<DeployResult, 'service' | 'notes' | 'infoNotes' | 'findings'>>;
+export type WithFindings = Partial<Pick<DeployResult, 'service' | 'notes' | 'infoNotes' | 'findings'>>;
 
-const untypedOf = ({ service, notes = [], infoNotes = [] }: Noted): Told[] =>
+const untypedOf = ({ service, notes = [], infoNotes = [] }: WithFindings): AnyFinding[] =>
   notes.map((text) => {
     const level = infoNotes.includes(text) ? 'info' : 'note';
     return { kind: 'untyped', subject: { name: service }, level, text };
   });
 
-export const findingsOf = (results: readonly Noted[]): Told[] =>
-  results.flatMap((result): Told[] => result.findings ?? untypedOf(result));
+export const findingsOf = (results: readonly WithFindings[]): AnyFinding[] =>
+  results.flatMap((result): AnyFinding[] => result.findings ?? untypedOf(result));
 
 /** Prints one line for findings that differ only in the subject at their start: `shop_a, shop_b: ...`. */
 export function tellFindings(
   context: Pick<Context, 'tell'>,
-  findings: readonly Told[],
+  findings: readonly AnyFinding[],
   isVerbose = false,
 ): void {
   const parts = findings

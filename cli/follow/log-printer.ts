@@ -1,7 +1,7 @@
 /** Prints the log lines of tasks: unchanged into a pipe or file, and without escape sequences on a terminal. */
 import type { LogLine } from '../../protocol/base/contract/api.ts';
 import { type Sink, writeTo } from '../base/io.ts';
-import { escaped, harmless } from '../base/output/harmless.ts';
+import { escaped, sanitizeLine } from '../base/output/harmless.ts';
 import type { Context } from '../connection/context.ts';
 
 /** `headOf` returns the text before a line. The pieces of a very long line become one line, unless another task writes between them. */
@@ -16,7 +16,7 @@ export function logPrinter({ io, json }: Context, headOf: (line: LogLine) => str
     const head = open === source ? '' : `${open === undefined ? '' : '\n'}${headOf(given)}`;
     if (isPartial) unfinished.set(sink, source);
     else unfinished.delete(sink);
-    const text = sink.isTTY || stream === 'shoal' ? harmless(line) : line;
+    const text = sink.isTTY || stream === 'shoal' ? sanitizeLine(line) : line;
     return writeTo(sink, `${head}${text}${isPartial ? '' : '\n'}`, true);
   };
 }

@@ -1,14 +1,14 @@
 /** The parts that `volume move` and `host drain --with-data` share. */
 import { InvalidArgumentError, Option } from 'commander';
-import type { Copied } from '../../protocol/base/contract/moves.ts';
-import { keptText, MIN_BYTES_PER_SECOND } from '../../protocol/base/words/moves.ts';
+import type { MoveProgressLine } from '../../protocol/base/contract/moves.ts';
+import { partialMoveMessage, MIN_MOVE_BYTES_PER_SECOND } from '../../protocol/base/words/moves.ts';
 import { parseBytes } from '../compose/read/amount.ts';
 import type { Context } from '../connection/context.ts';
 
 /** A number without a unit is refused, since rsync would read it as KiB and Docker as bytes. */
 function parseRate(text: string): number {
   const rate = /[kmg]/i.test(text) ? parseBytes(text.replace(/\/s$/, '')) : undefined;
-  if (rate === undefined || rate < MIN_BYTES_PER_SECOND)
+  if (rate === undefined || rate < MIN_MOVE_BYTES_PER_SECOND)
     throw new InvalidArgumentError(
       'Expected bytes per second with a unit, such as 500k or 20M; at least 64k.',
     );
@@ -22,13 +22,13 @@ export const bandwidthOption = (): Option =>
 
 /** Follows the lines of an operation, to report at Ctrl-C what stays on the target host. */
 export function watchMoves(context: Context): { onLine(line: object): void; onCancel(): void } {
-  let last: Copied['copied'] | undefined;
+  let last: MoveProgressLine['copied'] | undefined;
   return {
     onLine(line) {
-      if ('copied' in line) last = (line as Copied).copied;
+      if ('copied' in line) last = (line as MoveProgressLine).copied;
     },
     onCancel() {
-      const kept = keptText(last);
+      const kept = partialMoveMessage(last);
       if (kept !== null) context.tell(kept);
     },
   };

@@ -1,10 +1,10 @@
 /** Shows an operation of the agent: its steps and notes on standard error, with its progress and the output of its jobs. */
 
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
-import type { Envelope } from '../../protocol/base/contract/api.ts';
+import type { ApiEnvelope } from '../../protocol/base/contract/api.ts';
 import type { OperationLine } from '../../protocol/base/contract/operations.ts';
 import { agentTooOld, CommandError, ConnectionFault, isUnknownRoute, unreachable } from '../base/failure.ts';
-import { harmless } from '../base/output/harmless.ts';
+import { sanitizeLine } from '../base/output/harmless.ts';
 import { oneLine } from '../base/output/output.ts';
 import { createProgress, type Progress } from '../base/output/progress.ts';
 import { endOnInterrupt, MAY_HAVE_ACTED } from '../base/process/interrupt.ts';
@@ -12,7 +12,7 @@ import type { Context } from '../connection/context.ts';
 import { tellDetached } from './wait/detachable.ts';
 import { createWaitDisplay, type WaitDisplay } from './wait/wait-display.ts';
 
-export interface Showing<Line> {
+export interface OperationHooks<Line> {
   /** true: Ctrl-C cancels the operation now. By default Ctrl-C only ends the wait. */
   cancels?(): boolean;
   /** runs when Ctrl-C has cancelled the operation */
@@ -29,13 +29,13 @@ const PAUSE_MS = 500;
 export function showOperation<T, Own extends object = never>(
   context: Context,
   lines: AsyncIterable<OperationLine<T> | Own>,
-  showing: Showing<OperationLine<T> | Own> & { isDetached: boolean },
-): Promise<Envelope<T> | null>;
+  showing: OperationHooks<OperationLine<T> | Own> & { isDetached: boolean },
+): Promise<ApiEnvelope<T> | null>;
 export function showOperation<T, Own extends object = never>(
   context: Context,
   lines: AsyncIterable<OperationLine<T> | Own>,
-  showing?: Showing<OperationLine<T> | Own>,
-): Promise<Envelope<T>>;
+  showing?: OperationHooks<OperationLine<T> | Own>,
+): Promise<ApiEnvelope<T>>;
 export async function showOperation<T, Own extends object = never>(
   context: Context,
   lines: AsyncIterable<OperationLine<T> | Own>,
@@ -44,8 +44,8 @@ export async function showOperation<T, Own extends object = never>(
     cancels,
     onCancel,
     onLine,
-  }: Showing<OperationLine<T> | Own> & { isDetached?: boolean } = {},
-): Promise<Envelope<T> | null> {
+  }: OperationHooks<OperationLine<T> | Own> & { isDetached?: boolean } = {},
+): Promise<ApiEnvelope<T> | null> {
   const progress = createProgress(context.io);
   const display = createWaitDisplay(context, progress);
   const begun = Promise.withResolvers<string | null>();
@@ -75,7 +75,7 @@ export async function showOperation<T, Own extends object = never>(
     }
     throw new ConnectionFault({ code: 'UNREACHABLE', message: 'the agent has closed the connection' });
   } catch (error) {
-    throw error instanceof CommandError ? explained(error, id) : error;
+    throw error instanceof CommandError ? explainOperationError(error, id) : error;
   } finally {
     // Ctrl-C ends ssh too, and the end of the connection may be seen before the signal.
     await setImmediate();
@@ -89,28 +89,28 @@ export async function showOperation<T, Own extends object = never>(
 
 function showLine(line: OperationLine<unknown>, display: WaitDisplay, progress: Progress): void {
   if ('progress' in line && line.rows) display.show(line.rows);
-  else if ('progress' in line) display.showLines(line.progress.map(harmless));
+  else if ('progress' in line) display.showLines(line.progress.map(sanitizeLine));
   else progress.clear();
-  if ('output' in line) display.print(harmless(line.output));
+  if ('output' in line) display.print(sanitizeLine(line.output));
   if ('note' in line) display.print(`note: ${oneLine(line.note)}`);
   if ('message' in line) display.print(oneLine(line.message));
   if ('step' in line) display.print(oneLine(line.step));
 }
 
 /** Sends a request that ends something which may be gone already. Retries if the agent is unreachable, since Ctrl-C also ends the ssh connection to it. */
-export async function insist(ask: () => Promise<unknown>, tries = CANCEL_TRIES): Promise<void> {
+export async function retryCleanup(ask: () => Promise<unknown>, tries = CANCEL_TRIES): Promise<void> {
   try {
     await ask();
   } catch (error) {
     if (error instanceof CommandError && error.code === 'NOT_FOUND') return;
     if (!(error instanceof CommandError) || error.code !== 'UNREACHABLE' || tries === 1) throw error;
     await sleep(PAUSE_MS);
-    await insist(ask, tries - 1);
+    await retryCleanup(ask, tries - 1);
   }
 }
 
 export const cancelOperation = (context: Context, operation: string): Promise<void> =>
-  insist(() =>
+  retryCleanup(() =>
     context.call('POST /operations/:operation/cancel', { params: { operation }, deadlineMs: CANCEL_MS }),
   );
 
@@ -126,7 +126,7 @@ async function cancel(context: Context, operation: string): Promise<void> {
 }
 
 /** Rewrites the error for an agent that lacks the route and, once the operation has an `id`, for a broken connection. */
-export function explained(error: CommandError, id: string | null): CommandError {
+export function explainOperationError(error: CommandError, id: string | null): CommandError {
   if (id === null && isUnknownRoute(error)) return agentTooOld();
   if (id === null || !(error instanceof ConnectionFault)) return error;
   return unreachable(

@@ -1,13 +1,13 @@
 import type { Fix, Problem } from '../../protocol/base/contract/problems.ts';
 import {
-  furtherCommand,
+  detailsCommand,
   type ProblemGroup,
   problemsToFix,
 } from '../../protocol/base/formats/problem-groups.ts';
-import { roleOf } from '../../protocol/base/formats/problem-kinds.ts';
-import { outagesOfProblems } from '../../protocol/base/words/address-health.ts';
-import { effectText, labelFixes, manualFix, withoutFixesInDone } from '../../protocol/base/words/fixes.ts';
-import { oneLine, type Style, span } from '../base/output/output.ts';
+import { causalRoleOf } from '../../protocol/base/formats/problem-kinds.ts';
+import { problemOutageLines } from '../../protocol/base/words/address-health.ts';
+import { describeFixEffect, mergeFixLists, manualFix, withoutFixAdvice } from '../../protocol/base/words/fixes.ts';
+import { oneLine, type Style, durationText } from '../base/output/output.ts';
 
 const MAX_EFFECTS = 5;
 
@@ -15,8 +15,8 @@ const LABEL_WIDTH = 7;
 
 /** Each command has a line of its own, and the next line says what it does and loses. */
 export const fixLines = (lists: readonly (readonly Fix[])[]): string[] =>
-  labelFixes(lists).flatMap(({ label, fix }) =>
-    [fix.command ?? [], effectText(fix)]
+  mergeFixLists(lists).flatMap(({ label, fix }) =>
+    [fix.command ?? [], describeFixEffect(fix)]
       .flat()
       .map((line, index) => (index === 0 ? `${label}:` : '').padEnd(LABEL_WIDTH) + oneLine(line)),
   );
@@ -26,7 +26,7 @@ const alone = (cause: Problem): ProblemGroup => ({ cause, effects: [], severity:
 export const describeProblem = (problem: Problem, style: Style, above: readonly Problem[] = []): string =>
   [
     describeGroup(alone(problem), false, style, above.map(alone)),
-    ...outagesOfProblems([problem]).map((line) => `  ${oneLine(line)}`),
+    ...problemOutageLines([problem]).map((line) => `  ${oneLine(line)}`),
   ].join('\n');
 
 /** Returns a group's fixes. A command that a group `above` has already shown is replaced by a reference to it. */
@@ -44,16 +44,16 @@ export function describeGroup(
   style: Style,
   above: readonly ProblemGroup[] = [],
 ): string {
-  const { text, cause, done, mutedUntil } = withoutFixesInDone(group.cause);
+  const { text, cause, done, mutedUntil } = withoutFixAdvice(group.cause);
   const ofServices = group.effects.filter(({ subject }) => subject.type === 'service');
   // List the effects on data first, so that they are not overlooked.
   const ofData = ofServices.filter(({ kind }) => kind === 'waits-for-data');
   const effects = [...new Set([ofData, ofServices, group.effects].flat())];
   const isCut = !isAll && effects.length > MAX_EFFECTS + 1;
   const lines = effects.map((one) => {
-    const needsCause = isAll || roleOf(one) === 'update';
+    const needsCause = isAll || causalRoleOf(one) === 'update';
     const needsDone = isAll || ofData.includes(one);
-    const details = [needsCause && one.cause, needsDone && withoutFixesInDone(one).done].filter(Boolean);
+    const details = [needsCause && one.cause, needsDone && withoutFixAdvice(one).done].filter(Boolean);
     return details.length > 0 ? `${one.text}: ${details.join('; ')}` : one.text;
   });
   const details = {
@@ -62,7 +62,7 @@ export function describeGroup(
     also: isCut
       ? [...lines.slice(0, MAX_EFFECTS), `and ${lines.length - MAX_EFFECTS} more, which --all shows`]
       : lines,
-    muted: [mutedUntil ? `for ${span(mutedUntil - Date.now())}` : null],
+    muted: [mutedUntil ? `for ${durationText(mutedUntil - Date.now())}` : null],
   };
   const rows = Object.entries(details).flatMap(([word, texts]) =>
     texts.flatMap((line, index) =>
@@ -70,7 +70,7 @@ export function describeGroup(
     ),
   );
   const fixes = fixesBelow(above, group);
-  const further = furtherCommand(group);
+  const further = detailsCommand(group);
   const see = further ? ['see:'.padEnd(LABEL_WIDTH) + oneLine(further)] : [];
   rows.push(...[...fixLines(fixes), ...see].map((line) => `  ${line}`));
   const paint = group.severity === 'critical' ? style.bad : style.bold;

@@ -2,10 +2,10 @@
 import type { DeployResult } from '../../protocol/base/contract/api.ts';
 import { table } from '../base/output/table.ts';
 import type { Context } from '../connection/context.ts';
-import { findingsOf, type Noted, tellFindings } from './findings.ts';
+import { findingsOf, type WithFindings, tellFindings } from './findings.ts';
 
 /** Prints all of the agent's notes on its results. With `--json` they are in the document. */
-export const tellResults = (context: Context, results: readonly Noted[]): void =>
+export const tellResults = (context: Context, results: readonly WithFindings[]): void =>
   tellFindings(context, findingsOf(results), true);
 
 export const resultTable = (context: Context, results: readonly DeployResult[]): string => {

@@ -1,6 +1,6 @@
 /** Explains an empty list of tasks, which would otherwise look like a fault of a scheduled job or a stopped service. */
 import type { StackDetail } from '../../protocol/base/contract/stacks.ts';
-import { stoppedText } from '../../protocol/base/words/stopped.ts';
+import { stoppedMessage } from '../../protocol/base/words/stopped.ts';
 import type { Context } from '../connection/context.ts';
 
 export async function tellIfScheduled(context: Context, service: string): Promise<void> {
@@ -8,7 +8,7 @@ export async function tellIfScheduled(context: Context, service: string): Promis
   const meant = await context.call('GET /inspect/:name', { params: { name: service } }).catch(() => null);
   const { type, object = {} } = meant?.data ?? {};
   const services = type === 'stack' ? (object as StackDetail).services : [object];
-  if (services.every((one) => 'stopped' in one)) return context.tell(`note: ${stoppedText(service)}`);
+  if (services.every((one) => 'stopped' in one)) return context.tell(`note: ${stoppedMessage(service)}`);
   const job = await context.call('GET /jobs/:service', { params: { service } }).catch(() => null);
   if (job) context.tell(`note: ${service} runs on a schedule: \`shoal job ls ${service}\` shows its runs`);
 }

@@ -1,9 +1,9 @@
 /** The table of tasks, for `ps` and for waits that have failed. */
 import type { TaskInfo, TaskState } from '../../protocol/base/contract/api.ts';
-import { imageText } from '../../protocol/base/formats/image-name.ts';
+import { shortImageName } from '../../protocol/base/formats/image-name.ts';
 import { type Style, since } from '../base/output/output.ts';
 import { type Cell, table } from '../base/output/table.ts';
-import { pastOf } from '../base/words/restarts.ts';
+import { restartHistory } from '../base/words/restarts.ts';
 import type { Context } from '../connection/context.ts';
 
 const HEAD = ['task', 'host', 'state', 'since', 'image', 'ports', 'message'];
@@ -21,9 +21,9 @@ const row = (task: TaskInfo, context: Context): Cell[] => [
   task.host ?? '',
   { text: task.state, paint: paintOf(task.state, context.style) },
   since(task.since),
-  imageText(task.image),
+  shortImageName(task.image),
   task.ports.join(', '),
-  [task.message ?? [], pastOf(task, since)].flat().join('; '),
+  [task.message ?? [], restartHistory(task, since)].flat().join('; '),
 ];
 
 export const taskTable = (tasks: readonly TaskInfo[], context: Context): string =>

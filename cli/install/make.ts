@@ -35,7 +35,7 @@ const portableFilesOf = (program: string): Files =>
   new Map([...filesOf(program)].filter(([path]) => !MACHINE_CODE.test(path)));
 
 /** Throws an Error with one line. */
-export async function run(folder: string, command: string, ...args: string[]): Promise<Buffer> {
+export async function runProgram(folder: string, command: string, ...args: string[]): Promise<Buffer> {
   try {
     const options = { cwd: folder, encoding: 'buffer', maxBuffer: 2 ** 30 } as const;
     return (await promisify(execFile)(command, args, options)).stdout;
@@ -51,7 +51,7 @@ export async function programOf(root: string, work: string): Promise<string> {
   const script = join(root, 'cli/install/pack.mjs');
   if (!existsSync(script)) return root;
   const folder = join(work, 'dist');
-  if (!existsSync(folder)) await run(root, process.execPath, script, '--into', folder);
+  if (!existsSync(folder)) await runProgram(root, process.execPath, script, '--into', folder);
   return folder;
 }
 
@@ -61,7 +61,7 @@ export const hasMachineCode = (program: string, processor: Processor): boolean =
 /** Unpacks a tar into a new folder of `work`, without its top folder. */
 export async function unpack(archive: string, work: string): Promise<string> {
   const folder = mkdtempSync(join(work, 'unpacked-'));
-  await run(folder, 'tar', '-xzf', archive, '--strip-components=1');
+  await runProgram(folder, 'tar', '-xzf', archive, '--strip-components=1');
   return folder;
 }
 
@@ -69,7 +69,7 @@ async function fetchLibrary(name: string, pins: Pins, work: string): Promise<Fil
   const { version, integrity } = pins[name] ?? {};
   const folder = mkdtempSync(join(work, 'npm-'));
   const flags = ['--loglevel=error', '--prefer-offline', '--fetch-retries=1', '--pack-destination', folder];
-  await run(folder, 'npm', 'pack', `${name}@${version}`, ...flags).catch(({ message }) => {
+  await runProgram(folder, 'npm', 'pack', `${name}@${version}`, ...flags).catch(({ message }) => {
     throw new Error(`${name} cannot be fetched: ${message}`);
   });
   const archive = join(folder, readdirSync(folder)[0] ?? '');

@@ -6,7 +6,7 @@ export interface Budget {
   readonly at: Millis;
 }
 
-export interface Allowance {
+export interface RateLimit {
   perSecond: number;
   /** the burst size: the most that may be spent at once, after a pause */
   atOnce: number;
@@ -16,12 +16,12 @@ export interface Allowance {
  * Takes `amount` from the budget of that name. Returns false, and takes nothing, if too little is left.
  * A new name has a full budget.
  */
-export function spend(
+export function spendBudget(
   budgets: Map<string, Budget>,
   name: string,
   amount: number,
   now: Millis,
-  allowance: Allowance,
+  allowance: RateLimit,
 ): boolean {
   const left = leftOf(budgets.get(name), now, allowance);
   const isPaid = left >= amount;
@@ -33,15 +33,15 @@ export function spend(
  * True if `spend` would succeed. Creates no budget, so it may be asked about an origin whose
  * signature was not checked yet.
  */
-export const affords = (
+export const canAfford = (
   budgets: ReadonlyMap<string, Budget>,
   name: string,
   amount: number,
   now: Millis,
-  allowance: Allowance,
+  allowance: RateLimit,
 ): boolean => leftOf(budgets.get(name), now, allowance) >= amount;
 
-function leftOf(budget: Budget | undefined, now: Millis, { perSecond, atOnce }: Allowance): number {
+function leftOf(budget: Budget | undefined, now: Millis, { perSecond, atOnce }: RateLimit): number {
   if (!budget) return atOnce;
   return Math.min(atOnce, budget.left + (Math.max(0, now - budget.at) * perSecond) / 1_000);
 }

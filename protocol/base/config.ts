@@ -4,7 +4,7 @@
  */
 import type { NetworkConfig } from '../network/overlay/state.ts';
 
-export const DEFAULTS = {
+export const DEFAULT_TUNABLES = {
   /**
    * one heartbeat per second and observer: a single one may be lost, so it takes two missed ones to notice a silence
    */
@@ -143,7 +143,7 @@ export const DEFAULTS = {
   maxOriginBytes: 32 * 1024 * 1024,
 } as const;
 
-export type Tunables = { [K in keyof typeof DEFAULTS]: number };
+export type Tunables = { [K in keyof typeof DEFAULT_TUNABLES]: number };
 
 export interface Config {
   /** null: containers stay in the engine's own networks and are reached by published ports */
@@ -168,5 +168,5 @@ export const defaultConfig = (over: Partial<Tunables> = {}): Config => ({
   containerDns: [],
   hasSeeds: false,
   rebalances: true,
-  tunables: { ...DEFAULTS, ...over },
+  tunables: { ...DEFAULT_TUNABLES, ...over },
 });

@@ -4,19 +4,19 @@
  */
 
 import type { HeartbeatFeed } from '../membership/heartbeat/types.ts';
-import type { MeshEvent } from '../membership/verdict/happened.ts';
+import type { MeshEvent } from '../membership/verdict/mesh-event.ts';
 import type { ZoneDelta } from '../network/dns/zone-view.ts';
 import type { NetworkPlan } from '../network/overlay/plan.ts';
 import type { Row, RowKey } from '../rows/records/row.ts';
 import type { Failure } from './contract/errors.ts';
 import type { EngineOp } from './engine.ts';
-import type { Address, HostId } from './identity.ts';
+import type { SocketAddress, HostId } from './identity.ts';
 import type { RequestId } from './input.ts';
 import type { Message } from './message.ts';
 import type { Hlc, Millis } from './time.ts';
 
 /** Stored beside the rows, and sent to no other host. The counters must never go back while the store exists. */
-export interface Meta {
+export interface StoreMeta {
   epoch: number;
   seq: number;
   hlc: Hlc;
@@ -37,7 +37,7 @@ export interface LinkTarget {
 }
 
 export type Effect =
-  | { kind: 'persist'; put: Row[]; remove: RowKey[]; meta: Meta }
+  | { kind: 'persist'; put: Row[]; remove: RowKey[]; meta: StoreMeta }
   | { kind: 'send'; to: HostId; message: Message }
   | { kind: 'broadcast'; message: Message }
   | { kind: 'engine'; op: EngineOp }
@@ -52,9 +52,9 @@ export type Effect =
    * find missing members whose addresses nobody knows: multicast this announcement, and dial the
    * seeds that are not in `linked`
    */
-  | { kind: 'seek'; announcement: Uint8Array; linked: Address[] }
+  | { kind: 'seek'; announcement: Uint8Array; linked: SocketAddress[] }
   /** connect to this address, where a member may be */
-  | { kind: 'dial'; at: Address }
+  | { kind: 'dial'; at: SocketAddress }
   | { kind: 'heartbeat'; feed: HeartbeatFeed }
   | { kind: 'zone'; delta: ZoneDelta }
   /** everything that this host's kernel has to know about the overlay network */
@@ -70,11 +70,11 @@ export type Effect =
   | { kind: 'log'; level: 'debug' | 'info' | 'warn' | 'error'; text: string; data: Record<string, unknown> };
 
 /** Counts the neighbours that have confirmed a command's rows: `others` out of the `of` that it waited for. `unchanged`: nothing had to be written. */
-export interface Kept {
+export interface WriteAcks {
   others: number;
   of: number;
   unchanged?: true;
 }
 
 /** `data` is what the API route returns. */
-export type CommandResult = { ok: true; data: unknown; kept: Kept } | { ok: false; failure: Failure };
+export type CommandResult = { ok: true; data: unknown; kept: WriteAcks } | { ok: false; failure: Failure };

@@ -1,6 +1,6 @@
 /** Counts the core's costly work. No decision reads these counters: the simulator turns them into time. */
 
-export interface Effort {
+export interface WorkCounters {
   steps: number;
   viewedSlots: number;
   /** hosts that were ranked, once for each slot */
@@ -9,4 +9,4 @@ export interface Effort {
   countedTasks: number;
 }
 
-export const createEffort = (): Effort => ({ steps: 0, viewedSlots: 0, rankedHosts: 0, countedTasks: 0 });
+export const createWorkCounters = (): WorkCounters => ({ steps: 0, viewedSlots: 0, rankedHosts: 0, countedTasks: 0 });

@@ -3,8 +3,8 @@
  */
 
 import type { Healthcheck } from './contract/spec.ts';
-import type { Probed } from './formats/probed.ts';
-import type { Relabel } from './formats/selinux.ts';
+import type { PageProbes } from './formats/probed.ts';
+import type { SelinuxRelabel } from './formats/selinux.ts';
 import type { Millis } from './time.ts';
 
 /** Names one claim: `${slot}|${generation}`. The container has it in the label `shoal.claim`. */
@@ -14,7 +14,7 @@ export type ClaimId = string;
  * A host requirement of a service: `path:/dev/ttyUSB0`, `runtime:nvidia`, `platform:linux/arm64`,
  * `gpu:nvidia`, or `mount:` with a shared folder and its mount point.
  */
-export type Requirement = `${'path' | 'mount' | 'runtime' | 'platform' | 'gpu' | 'image'}:${string}`;
+export type HostRequirement = `${'path' | 'mount' | 'runtime' | 'platform' | 'gpu' | 'image'}:${string}`;
 
 /** `always`: pull the image even if it is present, since its tag may have moved. `never`: use only a present image. `mesh`: no registry has the image, so another host gives it. */
 export type PullPolicy = 'always' | 'never' | 'mesh';
@@ -23,7 +23,7 @@ export type EngineOp =
   /** make the image present; answers `pulled` or `pullFailed` */
   | { op: 'pull'; image: string; policy?: PullPolicy; platform?: string }
   /** check whether this host meets these requirements; answers `looked` */
-  | { op: 'look'; requirements: Requirement[] }
+  | { op: 'look'; requirements: HostRequirement[] }
   /** create and start; answers `started` or `startFailed`; adopts a container of ours that already has the name */
   | { op: 'start'; container: ContainerPlan }
   /**
@@ -54,17 +54,17 @@ export interface ContainerPlan {
   ports: PortPlan[];
   volumes?: VolumePlan[];
   /** the files and folders of the host that the container mounts (rule D25) */
-  folders?: FolderPlan[];
+  folders?: BindMountPlan[];
   /** anonymous volumes, whose paths only the engine knows (rule D18) */
-  unnamed?: AnonymousPlan;
+  unnamed?: AnonymousVolumePlan;
   /** the engine starts the container only if no other writer of its volumes blocks it (rule D16) */
-  soleWriter?: SoleWriter;
+  soleWriter?: SoleWriterPlan;
   /** configs and secrets, whose content the agent reads from the core and mounts */
-  files?: FilePlan[];
+  files?: FileMountPlan[];
   /** SELinux labels of bind mounts, by source */
-  relabels?: Record<string, Relabel>;
+  relabels?: Record<string, SelinuxRelabel>;
   /** absent: the engine's default network */
-  attach?: Attachment;
+  attach?: EngineAttachment;
   /** all other options of the service; engines other than Docker apply what they can */
   options: ContainerOptions;
   /** resolver addresses and search domains for the container */
@@ -72,7 +72,7 @@ export interface ContainerPlan {
   dnsSearch: string[];
 }
 
-export interface FolderPlan {
+export interface BindMountPlan {
   path: string;
   /** the task keeps data there */
   isWritten: boolean;
@@ -81,7 +81,7 @@ export interface FolderPlan {
 }
 
 /** A path that no longer leads to what a running container has mounted. `bare`: its disk is not mounted; `accepted`: replaced, and an operator has agreed. */
-export interface StaleFolder {
+export interface StaleBindMount {
   claim: ClaimId;
   path: string;
   isWritten: boolean;
@@ -89,10 +89,10 @@ export interface StaleFolder {
 }
 
 /** The answer of a host about the bind mounts of a deploy. */
-export interface FolderFindings {
+export interface BindMountFindings {
   /** the file systems that the paths lie on */
   mounts: { path: string; point: string; type: string }[];
-  stale: StaleFolder[];
+  stale: StaleBindMount[];
 }
 
 /** A volume that the image declares, or a mount without a source. `isKept`: it outlives updates, and its container's removal. */
@@ -106,7 +106,7 @@ export interface AnonymousVolume {
   hasRdb?: boolean | undefined;
 }
 
-export interface AnonymousPlan {
+export interface AnonymousVolumePlan {
   /** volumes of earlier containers; the engine mounts those at whose paths the container would get a new one */
   inherited: AnonymousVolume[];
   /** false: all volumes end with the task's last container */
@@ -116,7 +116,7 @@ export interface AnonymousPlan {
 }
 
 /** A task that writes volumes, with what `volumes/writers.ts` needs to judge their other writers. */
-export interface SoleWriter {
+export interface SoleWriterPlan {
   volumes: string[];
   /** null: a task of a global service, whose slot changes with the identity of its host */
   slot: string | null;
@@ -132,7 +132,7 @@ export interface SoleWriter {
 }
 
 /** A running container that writes volumes. `claim` and `service` are null unless an agent has started it. */
-export interface Writer {
+export interface VolumeWriter {
   container: string;
   image: string;
   volumes: string[];
@@ -157,7 +157,7 @@ export interface VolumePlan {
  * A config or secret in a container. `version`: id of its content, so that no request to an engine contains a
  * secret.
  */
-export interface FilePlan {
+export interface FileMountPlan {
   version: string;
   /** a secret is never written to disk unencrypted */
   isSecret: boolean;
@@ -170,7 +170,7 @@ export interface FilePlan {
 }
 
 /** A path of the host that a container was to mount directly, in place of a version of a config or secret. */
-export interface LivePath {
+export interface LiveMount {
   version: string;
   path: string;
   /** the inode at the container's start; null: the container got the stored copy instead; empty: the file system has no lasting inodes */
@@ -178,7 +178,7 @@ export interface LivePath {
 }
 
 /** The present state of a file or folder of a Compose project on this host. */
-export interface PathLook {
+export interface PathStatus {
   path: string;
   /** null: it is missing */
   inode: string | null;
@@ -202,7 +202,7 @@ export interface ContainerOptions {
 }
 
 /** An engine's network, and the container's address in it. Without an address the engine chooses one. */
-export interface Attachment {
+export interface EngineAttachment {
   network: string;
   address?: string;
   /** hardware address; absent: the engine chooses one */
@@ -245,7 +245,7 @@ export interface ObservedContainer {
   /** content of its label `shoal.check-origins` */
   checkOrigins?: string;
   /** its answers at the front pages of its service (rule E24) */
-  probed?: Probed;
+  probed?: PageProbes;
   /** it has no health check, and refuses connections at the ports of its service (rule C32) */
   isNotListening?: true;
   /** the TCP ports that it listens on, except on loopback; absent: this host cannot tell (rule C57) */
@@ -276,7 +276,7 @@ export interface ObservedContainer {
   /** content of its label `shoal.joined`: the containers that it shares a network, processes or volumes with */
   joined?: string;
   /** absent: it has no files, or 0.5 has started it */
-  livePaths?: LivePath[];
+  livePaths?: LiveMount[];
   /** absent: it has no anonymous volume */
   unnamed?: AnonymousVolume[];
   /** by `volumes_from` it may have an anonymous volume that must outlive it */
@@ -319,7 +319,7 @@ export type EngineEvent =
   | { event: 'pulled'; image: string }
   | { event: 'pullFailed'; image: string; reason: string }
   /** `missing`: the requirements that this host lacks, as far as its engine can tell */
-  | { event: 'looked'; requirements: Requirement[]; missing: Requirement[] }
+  | { event: 'looked'; requirements: HostRequirement[]; missing: HostRequirement[] }
   | { event: 'started'; container: ObservedContainer }
   /** `isBlocked`: its volumes are not ready, as while another writer runs, which is no failure of the task */
   | { event: 'startFailed'; claim: ClaimId; reason: string; isBlocked?: boolean }

@@ -1,7 +1,7 @@
 /** The closed list of the kinds of events, each with its sentence. */
 
 /** Names that a sentence may use, as they were when it happened. */
-export interface Subject {
+export interface EventSubject {
   host: string | null;
   task: string | null;
   service: string | null;
@@ -11,7 +11,7 @@ export interface Subject {
   detail: string | null;
 }
 
-const overwritten = (what: string, { from, host }: Subject): string =>
+const overwritten = (what: string, { from, host }: EventSubject): string =>
   `an edit of ${what} on ${from} was overwritten by a later one on ${host}`;
 
 /** `when` is for docs/reference/events.md: run `npm run docs` after a change. */
@@ -361,6 +361,6 @@ export const EVENT_KINDS = {
     words: (it) =>
       `network ${it.detail} keeps its settings from ${it.host}, and those from ${it.from} are ignored`,
   },
-} satisfies Record<string, { when: string; words: (it: Subject) => string }>;
+} satisfies Record<string, { when: string; words: (it: EventSubject) => string }>;
 
 export type EventKind = keyof typeof EVENT_KINDS;

@@ -8,7 +8,7 @@ export type HostId = string;
 export type MeshId = string;
 
 /** An address for both libp2p (TCP) and heartbeats (UDP), which use the same port. */
-export interface Address {
+export interface SocketAddress {
   address: string;
   port: number;
 }

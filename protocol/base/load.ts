@@ -1,7 +1,7 @@
 /** The load of a host, which travels in its heartbeats and is never stored (rule R11). */
 import type { Tunables } from './config.ts';
 
-export interface Load {
+export interface HostLoad {
   /** busy processor time over the last seconds, in thousandths of all cores */
   cpuMille: number;
   /** memory in use, in thousandths of the host's memory */
@@ -9,11 +9,11 @@ export interface Load {
   /** running containers of this mesh */
   containers: number;
   /** the fullest disk that the agent or its engine needs; absent if unknown */
-  disk?: Disk;
+  disk?: DiskFullness;
 }
 
 /** What a host measures of itself every few seconds. */
-export interface Reading {
+export interface LoadReading {
   cpuMille: number;
   memoryMille: number;
   disks?: DiskSpace[];
@@ -33,7 +33,7 @@ export interface CpuRate {
   upMs: number;
 }
 
-export interface Disk {
+export interface DiskFullness {
   /** in steps of 10, as sent in heartbeats */
   usedMille: number;
   /** true if too little is left for the host to take anything new */
@@ -58,7 +58,7 @@ export interface DataDisk {
 }
 
 /** Returns undefined if no disk has a size. */
-export function diskLoad(spaces: readonly DiskSpace[], tunables: Tunables): Disk | undefined {
+export function fullestDisk(spaces: readonly DiskSpace[], tunables: Tunables): DiskFullness | undefined {
   const disks = spaces
     .filter(({ usedBytes, freeBytes }) => usedBytes + freeBytes > 0)
     .map(({ usedBytes, freeBytes }) => {

@@ -4,7 +4,7 @@
  */
 import { log, type State } from './state.ts';
 
-export const NOTICES = {
+export const LOG_NOTICES = {
   'accusation-refuted': ['info', 'other hosts suspected that this host was down: told them that it is alive'],
   'life-lost': [
     'warn',
@@ -24,9 +24,9 @@ export const NOTICES = {
   'step-failed': ['error', 'internal error: the input that caused it was dropped'],
 } as const;
 
-export type Notice = keyof typeof NOTICES;
+export type LogNoticeKind = keyof typeof LOG_NOTICES;
 
-export function notice(state: State, kind: Notice, data: Record<string, unknown> = {}): void {
-  const [level, text] = NOTICES[kind];
+export function logNotice(state: State, kind: LogNoticeKind, data: Record<string, unknown> = {}): void {
+  const [level, text] = LOG_NOTICES[kind];
   log(state, level, text, { kind, ...data });
 }

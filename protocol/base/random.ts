@@ -6,7 +6,7 @@ export interface Random {
 export const createRandom = (seed: number): Random => ({ seed: seed >>> 0 });
 
 /** Returns a fraction, evenly distributed in [0, 1). */
-export function nextFraction(random: Random): number {
+export function randomFraction(random: Random): number {
   random.seed = (random.seed + 0x6d2b79f5) >>> 0;
   let t = random.seed;
   t = Math.imul(t ^ (t >>> 15), t | 1);
@@ -15,7 +15,7 @@ export function nextFraction(random: Random): number {
 }
 
 /** Returns an integer, evenly distributed in [0, bound). */
-export const nextBelow = (random: Random, bound: number): number => Math.floor(nextFraction(random) * bound);
+export const randomBelow = (random: Random, bound: number): number => Math.floor(randomFraction(random) * bound);
 
 /**
  * Hashes text to 32 bits (FNV-1a with a final mix), for rings, buckets and ties. It proves
@@ -24,7 +24,7 @@ export const nextBelow = (random: Random, bound: number): number => Math.floor(n
 export const hash32 = (text: string): number => mix(absorb(FNV_BASIS, text));
 
 /** Returns `hash32` for texts that all follow one prefix, which is then read only once. */
-export function hashAfter(prefix: string): (text: string) => number {
+export function prefixHasher(prefix: string): (text: string) => number {
   const begun = absorb(FNV_BASIS, prefix);
   return (text) => mix(absorb(begun, text));
 }

@@ -4,16 +4,16 @@
  * list again knows that nothing has changed.
  */
 
-export interface ListKind<T> {
+export interface SortedListKind<T> {
   idOf(entry: T): string;
   isSame(a: T, b: T): boolean;
 }
 
-export const IDS: ListKind<string> = { idOf: (id) => id, isSame: (a, b) => a === b };
+export const ID_LIST_KIND: SortedListKind<string> = { idOf: (id) => id, isSame: (a, b) => a === b };
 
 /** Returns the list with new entries for these ids. `entryOf` gives undefined for an id that is not to be in it. */
-export function revised<T>(
-  kind: ListKind<T>,
+export function updateSorted<T>(
+  kind: SortedListKind<T>,
   list: readonly T[],
   ids: Iterable<string>,
   entryOf: (id: string) => T | undefined,
@@ -32,9 +32,9 @@ export function revised<T>(
   return copy ?? list;
 }
 
-export const isListed = (ids: readonly string[], id: string): boolean => ids[placeIn(IDS, ids, id)] === id;
+export const isInSortedList = (ids: readonly string[], id: string): boolean => ids[placeIn(ID_LIST_KIND, ids, id)] === id;
 
-function placeIn<T>({ idOf }: ListKind<T>, list: readonly T[], id: string): number {
+function placeIn<T>({ idOf }: SortedListKind<T>, list: readonly T[], id: string): number {
   let [low, high] = [0, list.length];
   while (low < high) {
     const middle = (low + high) >>> 1;

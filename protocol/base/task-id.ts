@@ -15,7 +15,7 @@ export const taskId = (slot: Slot, seed = ''): string =>
   slotIndex(slot).slice(0, INDEX).padStart(INDEX, '0');
 
 /** Returns the task id at the end of a container's name. For a container of an older version, it derives one from the name. */
-export function taskIdOf(slot: Slot, container: string): string {
+export function taskIdOfContainer(slot: Slot, container: string): string {
   const end = container.slice(container.lastIndexOf('.') + 1);
   return ID.test(end) ? end : taskId(slot, container);
 }

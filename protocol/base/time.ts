@@ -5,7 +5,7 @@ export type Millis = number;
 
 const NANOS_PER_MS = 1e6;
 /** Converts durations of Docker's API, which are in nanoseconds. A stored specification may have any value there. */
-export const fromNanos = (nanos: unknown): Millis => (typeof nanos === 'number' ? nanos / NANOS_PER_MS : 0);
+export const nanosToMs = (nanos: unknown): Millis => (typeof nanos === 'number' ? nanos / NANOS_PER_MS : 0);
 
 /**
  * Time by a hybrid logical clock (Kulkarni et al. 2014) in one integer: Unix milliseconds x 2048 + counter. It stays
@@ -30,25 +30,25 @@ const STAMP_LENGTH = 25;
  */
 type Stamp = string;
 
-export const stampText = (hlc: Hlc, origin: string): Stamp =>
+export const formatStamp = (hlc: Hlc, origin: string): Stamp =>
   hlc.toString(36).padStart(CLOCK_DIGITS, '0') + origin.slice(0, 14).padEnd(14, '0');
 
 /**
  * Returns true if one command has written both stamps. A command's rows share a stamp, except that each new
  * service raises the stamp by one.
  */
-export const isOfOneCommand = (a: Stamp, b: Stamp): boolean =>
+export const isFromSameCommand = (a: Stamp, b: Stamp): boolean =>
   a.slice(CLOCK_DIGITS, STAMP_LENGTH) === b.slice(CLOCK_DIGITS, STAMP_LENGTH) &&
-  Math.abs(stampedAt(a) - stampedAt(b)) < COUNTER_SPAN;
+  Math.abs(hlcOfStamp(a) - hlcOfStamp(b)) < COUNTER_SPAN;
 
 /** Returns the clock time in a stamp. Text that is no stamp counts as later than everything, since its time is unknown. */
-export function stampedAt(stamp: string): Hlc {
+export function hlcOfStamp(stamp: string): Hlc {
   const hlc = Number.parseInt(stamp.slice(0, CLOCK_DIGITS), 36);
   return Number.isSafeInteger(hlc) ? hlc : Number.POSITIVE_INFINITY;
 }
 
 /** The latest moment that a JavaScript `Date` can show, in Unix ms. A later one would make queries fail. */
-export const LAST_DATE_MS = 8_640_000_000_000_000;
+export const MAX_DATE_MS = 8_640_000_000_000_000;
 
 /** A timer that fires this much before a round time counts as on time. */
 const EARLY_MS = 50;
@@ -58,7 +58,7 @@ const EARLY_MS = 50;
  * times, on all hosts: an idle agent then wakes once a second, and waking costs more than the work. Clocks
  * that differ only cost further wake-ups.
  */
-export const untilRoundMs = (wall: Millis, periodMs: Millis): Millis =>
+export const msUntilAlignedTick = (wall: Millis, periodMs: Millis): Millis =>
   periodMs + EARLY_MS - ((wall + EARLY_MS) % periodMs);
 
 const DAY_MS = 86_400_000;

@@ -4,7 +4,7 @@
  */
 
 import type { HostId } from '../base/identity.ts';
-import type { Stored } from '../base/message.ts';
+import type { StoredAck } from '../base/message.ts';
 import type { State } from '../base/state.ts';
 import type { Millis } from '../base/time.ts';
 import { type Row, rowKey } from '../rows/records/row.ts';
@@ -17,7 +17,7 @@ const SAMPLES = 64;
 const SAMPLES_TRUSTED = 8;
 
 /** Notes that a neighbour has stored own rows, as a sample of the time that a flood takes (rule C6). */
-export function noteStored(state: State, from: HostId, { seqs, unopposed }: Stored): void {
+export function onFloodConfirmed(state: State, from: HostId, { seqs, unopposed }: StoredAck): void {
   let isProgress = false;
   for (const sent of state.gossip.floods) {
     const isConfirmed = !sent.heard.has(from) && seqs.some((seq) => sent.seqs.has(seq));
@@ -41,7 +41,7 @@ export const isConfirmedBy = ({ gossip }: State, row: Row, host: HostId): boolea
  * True while one of `hosts` is a neighbour and has not confirmed this own row. An earlier bid of that
  * neighbour may then still be in transit. The wait counts from the last confirmation (rule C15).
  */
-export function isUnconfirmedBy({ gossip, now, config }: State, row: Row, hosts: HostId[]): boolean {
+export function awaitsConfirmationFrom({ gossip, now, config }: State, row: Row, hosts: HostId[]): boolean {
   const linked = hosts.filter((host) => gossip.peers.has(host));
   if (gossip.outbox.get(rowKey(row)) === row) return linked.length > 0;
   const sent = floodOf(gossip, row);
@@ -54,7 +54,7 @@ export function isUnconfirmedBy({ gossip, now, config }: State, row: Row, hosts:
  * none of them knows another claim, nothing is left to wait for. Otherwise the delay lasts as long again as
  * the confirmations took, plus one batch (rule C6).
  */
-export function answeredBy({ self, gossip, now, config }: State, row: Row, hosts: HostId[]): Millis {
+export function earliestBidDelayEnd({ self, gossip, now, config }: State, row: Row, hosts: HostId[]): Millis {
   const sent = floodOf(gossip, row);
   if (!sent || hosts.some((host) => host !== self && !sent.heard.has(host))) return Number.POSITIVE_INFINITY;
   const { bidDelayFloorMs, batchMs } = config.tunables;
@@ -63,12 +63,12 @@ export function answeredBy({ self, gossip, now, config }: State, row: Row, hosts
 }
 
 /** How long other hosts leave a slot to its expected winner, so that its bid can arrive. */
-export const fallbackMs = (state: State): Millis => 2 * (state.config.tunables.batchMs + bidDelayMs(state));
+export const winnerBidWaitMs = (state: State): Millis => 2 * (state.config.tunables.batchMs + bidDelayMs(state));
 
 /**
  * Returns the delay between a bid and the start: twice the usual time until neighbours have stored a flood,
  * within limits (rule C6). The median counts, since a few slow samples would delay a host's bids for hours.
- * Slower rivals are waited for one by one (`isUnconfirmedBy`).
+ * Slower rivals are waited for one by one (`awaitsConfirmationFrom`).
  */
 export function bidDelayMs(state: State): number {
   const { bidDelayFloorMs, bidDelayCeilingMs, bidDelayFirstMs } = state.config.tunables;

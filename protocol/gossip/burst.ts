@@ -14,21 +14,21 @@ const MAX_BURST_MS = 15_000;
 /** However long a burst lasts, a host starts one repair in this time. */
 const BURST_REPAIR_MS = 15_000;
 
-export const isInBurst = ({ now, gossip }: State): boolean => gossip.burst.countsUntil - now > MIN_BURST_MS;
+export const isInGossipBurst = ({ now, gossip }: State): boolean => gossip.burst.countsUntil - now > MIN_BURST_MS;
 
 /** Counts rows that a flood has brought in or sent out towards a burst. */
-export function noteFlooded(state: State, rows: number): void {
+export function countFloodedRows(state: State, rows: number): void {
   if (rows === 0) return;
   const { now } = state;
   const { burst } = state.gossip;
-  const rowMs = isInBurst(state) ? BURST_ROW_MS : ROW_MS;
+  const rowMs = isInGossipBurst(state) ? BURST_ROW_MS : ROW_MS;
   burst.movedAt = now;
   burst.countsUntil = Math.min(now + MAX_BURST_MS, Math.max(now, burst.countsUntil) + rows * rowMs);
 }
 
 /** True if a queue on either side may explain why this neighbour's digest differs. */
-export function waitsForQueue(state: State, host: HostId, peer: PeerGossip): boolean {
-  if (!isInBurst(state) || !peer.synced) return false;
+export function mayDifferDueToBacklog(state: State, host: HostId, peer: PeerGossip): boolean {
+  if (!isInGossipBurst(state) || !peer.synced) return false;
   const { now, gossip, membership, config } = state;
   const { repairAfterMs } = config.tunables;
   const isMoving = now - Math.max(gossip.burst.movedAt, peer.movedAt) < repairAfterMs;

@@ -6,19 +6,19 @@
  */
 
 import type { HostId } from '../base/identity.ts';
-import { notice } from '../base/notices.ts';
+import { logNotice } from '../base/notices.ts';
 import type { State } from '../base/state.ts';
-import { type Hlc, hlcFromWall, stampedAt } from '../base/time.ts';
+import { type Hlc, hlcFromWall, hlcOfStamp } from '../base/time.ts';
 import { encode } from '../base/wire/codec.ts';
 import { sameValue } from '../base/wire/same.ts';
 import { agreedWall } from '../membership/verdict/clocks.ts';
 import { responsibleFor } from '../membership/verdict/responsible.ts';
-import { hasManyReleases } from '../membership/verdict/self.ts';
+import { hasManyReleasedClaims } from '../membership/verdict/self.ts';
 import { hostBody, hostState, isOnlyMember, knownHosts } from '../membership/verdict/view.ts';
 import type { ConfirmationBody } from '../rows/records/confirmation.ts';
-import { REMOVED } from '../rows/records/service.ts';
-import { entryOf, hasEntry, idsOf } from '../rows/records/table.ts';
-import { MAX_LIVING, WATERMARK } from '../rows/records/watermark.ts';
+import { REMOVED_GROUP } from '../rows/records/service.ts';
+import { entryOf, hasEntry, rowIds } from '../rows/records/table.ts';
+import { MAX_WATERMARK_SERVICES, WATERMARK_ROW } from '../rows/records/watermark.ts';
 import { writeRow } from '../rows/records/write.ts';
 
 /**
@@ -32,15 +32,15 @@ export function collectTombstones(state: State): void {
   endReleases(state);
   // A lost or repaired store may lack living services, and the hosts that know them (rule W3).
   if (!synced) return;
-  const removed = idsOf(state.table, 'service').filter((id) => hasEntry(state.table, 'service', id, REMOVED));
+  const removed = rowIds(state.table, 'service').filter((id) => hasEntry(state.table, 'service', id, REMOVED_GROUP));
   if (removed.length === 0) return;
   confirm(state, removed);
-  if (collectorOf(state) === state.self) collect(state, removed);
+  if (tombstoneCollector(state) === state.self) collect(state, removed);
 }
 
 function confirm(state: State, removed: string[]): void {
   const upTo = settledUpTo(state);
-  const newest = Math.max(...removed.map(stampedAt).filter((at) => at <= upTo));
+  const newest = Math.max(...removed.map(hlcOfStamp).filter((at) => at <= upTo));
   if (newest === Number.NEGATIVE_INFINITY) return;
   const last = confirmationOf(state, state.self);
   if (last && last.upTo >= newest && sameValue(last.known, knownUpTo(state, last.upTo))) return;
@@ -56,7 +56,7 @@ const settledUpTo = (state: State): Hlc =>
 
 /** Returns a hash of all services created up to then, removed ones included, and of all hosts that have to confirm. */
 function knownUpTo(state: State, upTo: Hlc): Uint8Array {
-  const services = idsOf(state.table, 'service').filter((id) => stampedAt(id) <= upTo);
+  const services = rowIds(state.table, 'service').filter((id) => hlcOfStamp(id) <= upTo);
   return state.crypto.hash(encode([services.sort(), stayingHosts(state)]));
 }
 
@@ -65,13 +65,13 @@ const stayingHosts = (state: State): HostId[] =>
   knownHosts(state).filter((host) => !hostBody(state, host)?.left);
 
 /** Returns the one operator host that collects, chosen by hash. Two collectors would do no harm. */
-export function collectorOf(state: State): HostId | undefined {
+export function tombstoneCollector(state: State): HostId | undefined {
   const able = stayingHosts(state).filter((host) => state.gossip.members.get(host)?.role === 'operator');
   return responsibleFor('tombstones', able);
 }
 
 function collect(state: State, removed: string[]): void {
-  const created = idsOf(state.table, 'service').map(stampedAt);
+  const created = rowIds(state.table, 'service').map(hlcOfStamp);
   // Each hash covers all hosts, so it is computed once for each set of services and not for each host.
   const hashes = new Map<number, Uint8Array>();
   const ownHash = (upTo: Hlc): Uint8Array => {
@@ -82,12 +82,12 @@ function collect(state: State, removed: string[]): void {
   };
   const confirmed = stayingHosts(state).map((host) => confirmedBy(state, host, ownHash));
   const upTo = Math.min(...confirmed);
-  const ended = removed.filter((id) => stampedAt(id) <= upTo);
+  const ended = removed.filter((id) => hlcOfStamp(id) <= upTo);
   if (ended.length === 0) return;
-  const living = idsOf(state.table, 'service').filter((id) => stampedAt(id) <= upTo && !ended.includes(id));
-  if (living.length > MAX_LIVING) return;
-  writeRow(state, 'watermark', WATERMARK.id, WATERMARK.group, { upTo, living: living.sort() });
-  notice(state, 'tombstones-collected', { services: ended.length });
+  const living = rowIds(state.table, 'service').filter((id) => hlcOfStamp(id) <= upTo && !ended.includes(id));
+  if (living.length > MAX_WATERMARK_SERVICES) return;
+  writeRow(state, 'watermark', WATERMARK_ROW.id, WATERMARK_ROW.group, { upTo, living: living.sort() });
+  logNotice(state, 'tombstones-collected', { services: ended.length });
 }
 
 /**
@@ -112,6 +112,6 @@ function confirmationOf({ table }: State, host: HostId): ConfirmationBody | unde
  * writes again only the rows that still count.
  */
 function endReleases(state: State): void {
-  if (hasManyReleases(state) && stayingHosts(state).every((host) => hostState(state, host) === 'alive'))
+  if (hasManyReleasedClaims(state) && stayingHosts(state).every((host) => hostState(state, host) === 'alive'))
     state.local.nextEpoch ??= state.meta.epoch + 1;
 }

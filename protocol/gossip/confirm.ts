@@ -3,17 +3,17 @@
 import type { HostId } from '../base/identity.ts';
 import { emit, type State } from '../base/state.ts';
 import { hasWon, isBidding, isReleased } from '../rows/records/claim.ts';
-import { isOnDisk } from '../rows/records/index.ts';
+import { isKindOnDisk } from '../rows/records/index.ts';
 import { type Row, rowKey } from '../rows/records/row.ts';
-import { entriesOf, entryOf, ownerBody } from '../rows/records/table.ts';
-import { inParts } from './spread.ts';
+import { entriesOf, entryOf, bodyByOrigin } from '../rows/records/table.ts';
+import { chunkRows } from './spread.ts';
 
 /**
  * Confirms flooded rows to their origins, if an origin is connected and waits for the confirmation. The rows
  * are on this host's disk before the message leaves. Called at the end of the step that received them, so
  * that own bids of that step count as rivals.
  */
-export function confirmStored(state: State, rows: Row[]): void {
+export function confirmStoredRows(state: State, rows: Row[]): void {
   const awaited = rows.filter((row) => isHeld(state, row) && isConfirmationAwaited(state, row));
   if (awaited.length === 0) return;
   state.out.mustPersist = true;
@@ -38,7 +38,7 @@ function sendTaken(state: State, to: HostId, rows: Row[]): void {
       kind === 'claim' && origin === to ? entryOf(state.table, kind, id, group, state.self) : undefined;
     return own && hasWon(own.body) ? [own.row] : [];
   });
-  for (const part of inParts(taken, state.config.tunables.batchBytes))
+  for (const part of chunkRows(taken, state.config.tunables.batchBytes))
     emit(state, { kind: 'send', to, message: { type: 'rows', how: 'flood', rows: part } });
 }
 
@@ -58,8 +58,8 @@ const isHeld = (state: State, row: Row): boolean =>
 const isConfirmationAwaited = ({ self, gossip, table }: State, { kind, id, group, origin }: Row): boolean =>
   origin !== self &&
   gossip.peers.has(origin) &&
-  isOnDisk(kind) &&
-  (kind !== 'claim' || isBidding(ownerBody(table, kind, id, group, origin)));
+  isKindOnDisk(kind) &&
+  (kind !== 'claim' || isBidding(bodyByOrigin(table, kind, id, group, origin)));
 
 /** True for a bid if this host knows no other claim on its slot in that generation. */
 const isUnopposed = ({ table }: State, bid: Row): boolean =>

@@ -1,12 +1,12 @@
 /** The last step of a host that is no longer a member: it hands its operators' rows to its peers and leaves. */
 
 import { emit, log, type State } from '../base/state.ts';
-import { nonceOf } from '../membership/verdict/twin.ts';
-import { isKind, KINDS } from '../rows/records/index.ts';
+import { ownStartNonce } from '../membership/verdict/duplicate-key.ts';
+import { isKindName, RECORD_KINDS } from '../rows/records/index.ts';
 import { isRemovedHost } from '../rows/records/merge.ts';
-import { entriesOfOrigin, ownerBody } from '../rows/records/table.ts';
+import { entriesOfOrigin, bodyByOrigin } from '../rows/records/table.ts';
 import { writeRow } from '../rows/records/write.ts';
-import { flood, inParts } from './spread.ts';
+import { floodOutbox, chunkRows } from './spread.ts';
 
 /**
  * Leaves the mesh if another live host keeps this host's key (rule V6). The containers run on until an operator
@@ -52,16 +52,16 @@ function quit(state: State, farewell: { why: string; keepsContainers: boolean })
  * operators of the other host would never learn of this one.
  */
 function writeLastRecord(state: State, { epoch }: { epoch: number }): void {
-  const body = ownerBody(state.table, 'host', state.self, 'self');
+  const body = bodyByOrigin(state.table, 'host', state.self, 'self');
   state.meta = { ...state.meta, epoch: Math.max(epoch, state.meta.epoch) + 1, seq: 0 };
   if (body)
     writeRow(state, 'host', state.self, 'self', {
       ...body,
-      nonce: nonceOf(state),
+      nonce: ownStartNonce(state),
       twin: state.membership.twin.heard,
       starts: state.membership.twin.starts,
     });
-  flood(state);
+  floodOutbox(state);
 }
 
 /**
@@ -71,8 +71,8 @@ function writeLastRecord(state: State, { epoch }: { epoch: number }): void {
 function handOver(state: State): void {
   const rows = entriesOfOrigin(state.table, state.self)
     .map(({ row }) => row)
-    .filter(({ kind }) => kind === 'host' || (isKind(kind) && KINDS[kind].writer === 'operator'));
-  for (const part of inParts(rows, state.config.tunables.batchBytes))
+    .filter(({ kind }) => kind === 'host' || (isKindName(kind) && RECORD_KINDS[kind].writer === 'operator'));
+  for (const part of chunkRows(rows, state.config.tunables.batchBytes))
     for (const to of state.gossip.peers.keys())
       emit(state, { kind: 'send', to, message: { type: 'rows', how: 'repair', rows: part } });
 }

@@ -3,31 +3,31 @@
  * rows, forged rows from one sender, and repair steps, which scan all stored rows. Repair offers refused rows
  * again later.
  */
-import { type Allowance, affords, spend } from '../base/budget.ts';
+import { type RateLimit, canAfford, spendBudget } from '../base/budget.ts';
 import type { HostId } from '../base/identity.ts';
 import { log, type State } from '../base/state.ts';
 import { type Row, rowKey } from '../rows/records/row.ts';
 import { rowBytes } from './spread.ts';
 
 /** About ten times what an honest host needs. Each forged row costs this host one check of a signature. */
-const FORGED: Allowance = { perSecond: 20, atOnce: 200 };
+const FORGED: RateLimit = { perSecond: 20, atOnce: 200 };
 /**
  * A repair takes four messages and starts at most every 1.5 s. More are needed when connections come up,
  * and when two hosts share a key.
  */
-const REPAIRS: Allowance = { perSecond: 10, atOnce: 100 };
-const LOGGED: Allowance = { perSecond: 1 / 60, atOnce: 1 };
+const REPAIRS: RateLimit = { perSecond: 10, atOnce: 100 };
+const LOGGED: RateLimit = { perSecond: 1 / 60, atOnce: 1 };
 
 /**
  * True if the row is within the limits. Called before the signature is checked, so that a forged row costs
  * its alleged origin nothing.
  */
-export function isWithinLimits(state: State, row: Row, from: HostId): boolean {
+export function isRowWithinLimits(state: State, row: Row, from: HostId): boolean {
   const { budgets } = state.gossip;
-  if (!affords(budgets, `forged ${from}`, 1, state.now, FORGED))
+  if (!canAfford(budgets, `forged ${from}`, 1, state.now, FORGED))
     return refuse(state, from, 'is sending forged records: all records from it are dropped for now');
   if (row.origin === state.self) return true;
-  if (!affords(budgets, `rows ${row.origin}`, rowBytes(row), state.now, rate(state)))
+  if (!canAfford(budgets, `rows ${row.origin}`, rowBytes(row), state.now, rate(state)))
     return refuse(
       state,
       row.origin,
@@ -42,17 +42,17 @@ export function isWithinLimits(state: State, row: Row, from: HostId): boolean {
 /** Charges the origin for a row. Called once the signature has proved that the row is the origin's. */
 export function payForRow(state: State, row: Row): void {
   if (row.origin !== state.self)
-    spend(state.gossip.budgets, `rows ${row.origin}`, rowBytes(row), state.now, rate(state));
+    spendBudget(state.gossip.budgets, `rows ${row.origin}`, rowBytes(row), state.now, rate(state));
 }
 
 export const noteForged = (state: State, from: HostId): void =>
-  void spend(state.gossip.budgets, `forged ${from}`, 1, state.now, FORGED);
+  void spendBudget(state.gossip.budgets, `forged ${from}`, 1, state.now, FORGED);
 
 /** True if this host may answer another step of repair with that peer now. */
-export const mayRepair = (state: State, from: HostId): boolean =>
-  spend(state.gossip.budgets, `walks ${from}`, 1, state.now, REPAIRS);
+export const takeRepairAllowance = (state: State, from: HostId): boolean =>
+  spendBudget(state.gossip.budgets, `walks ${from}`, 1, state.now, REPAIRS);
 
-const rate = ({ config: { tunables } }: State): Allowance => ({
+const rate = ({ config: { tunables } }: State): RateLimit => ({
   perSecond: tunables.originBytesPerSecond,
   atOnce: tunables.originBytesAtOnce,
 });
@@ -70,7 +70,7 @@ function hasRoom({ config: { tunables }, table }: State, row: Row): boolean {
 
 function refuse(state: State, host: HostId, what: string): false {
   state.gossip.counters.overLimit += 1;
-  if (spend(state.gossip.budgets, `logged ${host}`, 1, state.now, LOGGED))
+  if (spendBudget(state.gossip.budgets, `logged ${host}`, 1, state.now, LOGGED))
     log(state, 'warn', `a member ${what}`, { host });
   return false;
 }

@@ -3,18 +3,18 @@
 import type { LinkTarget } from '../base/effect.ts';
 import { tryOr } from '../base/failures/try-or.ts';
 import type { HostId } from '../base/identity.ts';
-import { notice } from '../base/notices.ts';
+import { logNotice } from '../base/notices.ts';
 import { emit, type State } from '../base/state.ts';
 import { hlcWall } from '../base/time.ts';
 import { decode } from '../base/wire/codec.ts';
-import { chainStepsOf, isRevoked, revokedInviter } from '../membership/verdict/revoked.ts';
+import { admissionStepsOf, isRevoked, revokedInviter } from '../membership/verdict/revoked.ts';
 import { hostName, isKnownHost } from '../membership/verdict/view.ts';
-import { chainOf } from '../rows/records/member.ts';
+import { certificateChain } from '../rows/records/member.ts';
 import { removedHosts } from '../rows/records/merge.ts';
-import { isRemoval, type NodeBody, node } from '../rows/records/node.ts';
+import { isHostRemovalRow, type NodeBody, nodeKind } from '../rows/records/node.ts';
 import type { Row } from '../rows/records/row.ts';
-import { entriesOf, entriesOfOrigin, entryOf, idsOf } from '../rows/records/table.ts';
-import { inParts } from './spread.ts';
+import { entriesOf, entriesOfOrigin, entryOf, rowIds } from '../rows/records/table.ts';
+import { chunkRows } from './spread.ts';
 
 /** A dispute is reported for this long after it was last heard of. The sides dial each other again and again while both run. */
 const DISPUTE_MS = 150_000;
@@ -27,8 +27,8 @@ const SOUGHT_MS = 7 * 24 * 3_600_000;
  */
 function removalNotice(state: State, host: HostId): Row[] {
   const { table, gossip } = state;
-  const inviters = gossip.voided.get(host) ?? chainStepsOf(state, chainOf(table, host)).map(({ by }) => by);
-  const removals = entriesOf(table, 'node', host).filter(({ row }) => isRemoval(row));
+  const inviters = gossip.voided.get(host) ?? admissionStepsOf(state, certificateChain(table, host)).map(({ by }) => by);
+  const removals = entriesOf(table, 'node', host).filter(({ row }) => isHostRemovalRow(row));
   const told = removals.length > 0 ? removals : inviters.flatMap((by) => entriesOf(table, 'revocation', by));
   const writers = new Set(told.map(({ row }) => row.origin));
   const certificates = [...writers].flatMap((writer) => entriesOf(table, 'member', writer));
@@ -36,7 +36,7 @@ function removalNotice(state: State, host: HostId): Row[] {
 }
 
 export function tellRemoved(state: State, to: HostId): void {
-  for (const rows of inParts(removalNotice(state, to), state.config.tunables.batchBytes))
+  for (const rows of chunkRows(removalNotice(state, to), state.config.tunables.batchBytes))
     emit(state, { kind: 'send', to, message: { type: 'rows', how: 'repair', rows } });
 }
 
@@ -50,8 +50,8 @@ export function forgetRemoved(state: State): void {
 }
 
 /** Returns the hosts that this host has lately removed. Two sides that have removed each other would otherwise never meet. */
-export const removedTargets = (state: State): LinkTarget[] =>
-  idsOf(state.table, 'revocation').flatMap((host) => {
+export const removedHostsToDial = (state: State): LinkTarget[] =>
+  rowIds(state.table, 'revocation').flatMap((host) => {
     const own = entryOf(state.table, 'revocation', host, `${state.self}.0`, state.self);
     const publicKey = state.gossip.members.get(host)?.publicKey;
     if (!own?.body.at || !publicKey || state.wall - hlcWall(own.row.hlc) > SOUGHT_MS) return [];
@@ -59,27 +59,27 @@ export const removedTargets = (state: State): LinkTarget[] =>
   });
 
 /** True if the row removes this host, and its writer did not know of a removal by this host (rule T7). */
-export function isIgnorantRemoval(state: State, row: Row): boolean {
-  if (!isRemoval(row) || row.id !== state.self) return false;
+export function isUninformedRemoval(state: State, row: Row): boolean {
+  if (!isHostRemovalRow(row) || row.id !== state.self) return false;
   const { upheld } = bodyOf(row);
   return entriesOfOrigin(state.table, state.self).some(
-    (own) => isRemoval(own.row) && upheld?.includes(own.row.id) === false,
+    (own) => isHostRemovalRow(own.row) && upheld?.includes(own.row.id) === false,
   );
 }
 
 /** The merge refuses a body that cannot be read. */
-const bodyOf = (row: Row): NodeBody => tryOr({}, () => node.parse(decode(row.body), ''));
+const bodyOf = (row: Row): NodeBody => tryOr({}, () => nodeKind.parse(decode(row.body), ''));
 
 /** Notes that this host does not obey a genuine removal of a member. */
 export function noteDispute(state: State, row: Row): void {
-  if (!isRemoval(row) || !isKnownHost(state, row.id)) return;
-  const isNew = !disputes(state).some(({ removed }) => removed === row.id);
+  if (!isHostRemovalRow(row) || !isKnownHost(state, row.id)) return;
+  const isNew = !removalDisputes(state).some(({ removed }) => removed === row.id);
   state.gossip.disputes.set(row.id, { by: row.origin, at: state.now });
-  if (isNew) notice(state, 'removal-ignored', { by: row.origin, removed: row.id });
+  if (isNew) logNotice(state, 'removal-ignored', { by: row.origin, removed: row.id });
 }
 
 /** Returns the removals of members that this host has lately heard of and does not obey. */
-export const disputes = (state: State): { by: HostId; removed: HostId }[] =>
+export const removalDisputes = (state: State): { by: HostId; removed: HostId }[] =>
   [...state.gossip.disputes]
     .filter(([removed, { at }]) => state.now - at < DISPUTE_MS && !isRevoked(state, removed))
     .map(([removed, { by }]) => ({ by, removed }));
@@ -87,7 +87,7 @@ export const disputes = (state: State): { by: HostId; removed: HostId }[] =>
 /** Describes each dispute and how to resolve it, one line each. `own` is what the lines call this host. */
 export function disputeTexts(state: State, own = 'this host'): string[] {
   const name = (host: HostId): string => (host === state.self ? own : hostName(state, host));
-  const texts = [...Map.groupBy(disputes(state), ({ by }) => by)].map(([by, list]) => {
+  const texts = [...Map.groupBy(removalDisputes(state), ({ by }) => by)].map(([by, list]) => {
     const removed = list.map((dispute) => name(dispute.removed)).sort();
     const why = isRevoked(state, by) ? 'was removed itself' : `did not know of a removal by ${own}`;
     return (

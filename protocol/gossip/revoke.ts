@@ -1,36 +1,36 @@
 /** Writes revocations, and drops the rows that they make void (rules T8, T9). */
 
-import type { Address, HostId } from '../base/identity.ts';
+import type { SocketAddress, HostId } from '../base/identity.ts';
 import type { State } from '../base/state.ts';
-import { happened } from '../membership/verdict/happened.ts';
+import { emitEvent } from '../membership/verdict/mesh-event.ts';
 import { isTooOld } from '../membership/verdict/level.ts';
 import { responsibleFor } from '../membership/verdict/responsible.ts';
 import {
-  chainStepsOf,
-  isKept,
-  isUnlistedRow,
-  isVoidChain,
-  keptOf,
+  admissionStepsOf,
+  survivesRevocation,
+  isRowRevoked,
+  isChainRevoked,
+  revocationKeepList,
   rowHash,
   rowKeyHash,
 } from '../membership/verdict/revoked.ts';
 import {
   hostState,
   isOnlyMember,
-  listedAddress,
-  noteChanged,
+  displayedAddress,
+  noteHostChanged,
   presentHosts,
 } from '../membership/verdict/view.ts';
-import { dialAddressOf, wayTo } from '../membership/verdict/way.ts';
-import { noteChange, queueRemove } from '../rows/records/changed.ts';
-import { endsWithEpoch, isOperators } from '../rows/records/index.ts';
-import type { Entry } from '../rows/records/kind.ts';
-import { chainOf } from '../rows/records/member.ts';
-import { removedHosts, takeAside } from '../rows/records/merge.ts';
-import { isRemoval, type NodeBody } from '../rows/records/node.ts';
-import { HASHES_IN_PIECE, type RevocationBody } from '../rows/records/revocation.ts';
+import { dialAddressOf, reachabilityOf } from '../membership/verdict/reachability.ts';
+import { markDirtyForRow, queueRemove } from '../rows/records/changed.ts';
+import { rowEndsWithEpoch, isOperatorRow } from '../rows/records/index.ts';
+import type { RowEntry } from '../rows/records/kind.ts';
+import { certificateChain } from '../rows/records/member.ts';
+import { removedHosts, takeHeldBackRow } from '../rows/records/merge.ts';
+import { isHostRemovalRow, type NodeBody } from '../rows/records/node.ts';
+import { REVOCATION_HASHES_PER_ROW, type RevocationBody } from '../rows/records/revocation.ts';
 import { type Row, rowKey } from '../rows/records/row.ts';
-import { entriesOf, entriesOfOrigin, idsOf, ownerBody, removeRow } from '../rows/records/table.ts';
+import { entriesOf, entriesOfOrigin, rowIds, bodyByOrigin, removeRow } from '../rows/records/table.ts';
 import { writeRow } from '../rows/records/write.ts';
 
 export const isRevocation = ({ kind }: Row): boolean => kind === 'revocation';
@@ -39,7 +39,7 @@ export const isRevocation = ({ kind }: Row): boolean => kind === 'revocation';
  * Sorts certificates first, then revocations. A host that is too old passes on the revocations by revoked keys too, so those come after the
  * others.
  */
-export function inOrderOfTrust(rows: Row[]): Row[] {
+export function sortTrustRowsFirst(rows: Row[]): Row[] {
   const revoked = new Set(rows.filter(isRevocation).map(({ id }) => id));
   const rank = (row: Row): number =>
     row.kind === 'member' ? 0 : !isRevocation(row) ? 3 : revoked.has(row.origin) ? 2 : 1;
@@ -47,29 +47,29 @@ export function inOrderOfTrust(rows: Row[]): Row[] {
 }
 
 /** Returns where to look for a removed host. One behind NAT loses its tunnel, and hears of its removal when it dials. */
-function soughtAt(state: State, host: HostId): Address | undefined {
-  const way = wayTo(state, host);
+function soughtAt(state: State, host: HostId): SocketAddress | undefined {
+  const way = reachabilityOf(state, host);
   if (hostState(state, host) === 'left' || way === 'tunnel') return undefined;
-  return way === 'public' ? dialAddressOf(state, host) : listedAddress(state, host);
+  return way === 'public' ? dialAddressOf(state, host) : displayedAddress(state, host);
 }
 
 /** Revokes a key. The rows of that key and the hosts that it has admitted stay, as far as this host knows them now. */
-export function revoke(state: State, host: HostId): void {
+export function revokeHostKey(state: State, host: HostId): void {
   const rows = entriesOfOrigin(state.table, host)
     .map(({ row }) => row)
-    .filter((row) => row.kind === 'member' || !endsWithEpoch(row));
-  const admitted = idsOf(state.table, 'member')
-    .flatMap((member) => chainStepsOf(state, chainOf(state.table, member)))
+    .filter((row) => row.kind === 'member' || !rowEndsWithEpoch(row));
+  const admitted = rowIds(state.table, 'member')
+    .flatMap((member) => admissionStepsOf(state, certificateChain(state.table, member)))
     .filter(({ by }) => by === host);
   const hashes = [
     ...new Map(admitted.map(({ hash }) => [hash.join(), hash])).values(),
     ...rows.flatMap((row) => [rowHash(state, row), rowKeyHash(state, row)]),
   ];
   const at = soughtAt(state, host);
-  const block = ownerBody(state.table, 'lease', host, 'block')?.block;
-  const pieces = Math.max(1, Math.ceil(hashes.length / HASHES_IN_PIECE));
+  const block = bodyByOrigin(state.table, 'lease', host, 'block')?.block;
+  const pieces = Math.max(1, Math.ceil(hashes.length / REVOCATION_HASHES_PER_ROW));
   for (let piece = 0; piece < pieces; piece++) {
-    const part = hashes.slice(piece * HASHES_IN_PIECE, (piece + 1) * HASHES_IN_PIECE);
+    const part = hashes.slice(piece * REVOCATION_HASHES_PER_ROW, (piece + 1) * REVOCATION_HASHES_PER_ROW);
     const kept = Uint8Array.from(part.flatMap((hash) => [...hash]));
     writeRow(state, 'revocation', host, `${state.self}.${piece}`, { pieces, kept, at, block });
   }
@@ -78,14 +78,14 @@ export function revoke(state: State, host: HostId): void {
 
 /** Revokes the hosts that an older version has removed, once no member is missing (rule T9). Called once a second. */
 export function revokeRemoved(state: State): void {
-  const unrevoked = [...removedHosts(state.table)].filter((host) => !keptOf(state, host)?.isComplete);
+  const unrevoked = [...removedHosts(state.table)].filter((host) => !revocationKeepList(state, host)?.isComplete);
   if (unrevoked.length === 0 || unrevoked.includes(state.self)) return;
   const { synced, peers, members } = state.gossip;
   const staying = presentHosts(state);
   if (!(synced || isOnlyMember(state)) || staying.some((host) => hostState(state, host) !== 'alive')) return;
   if (staying.some((host) => peers.get(host)?.synced === false)) return;
   const able = staying.filter((host) => members.get(host)?.role === 'operator' && !isTooOld(state, host));
-  if (responsibleFor('revocations', able) === state.self) for (const host of unrevoked) revoke(state, host);
+  if (responsibleFor('revocations', able) === state.self) for (const host of unrevoked) revokeHostKey(state, host);
 }
 
 /** Drops what new revocations have made void. Removals go first, since they decide about the other rows. */
@@ -100,18 +100,18 @@ export function obeyRevocations(state: State): void {
     for (const { row } of replaced) drop(state, row);
     removals = voidRemovals(state);
   }
-  for (const [key, row] of state.table.aside) if (isVoid(state, row)) takeAside(state.table, key);
+  for (const [key, row] of state.table.aside) if (isVoid(state, row)) takeHeldBackRow(state.table, key);
   const isAdopting = new Set(removals.map(({ row }) => row));
   const origins = [...state.table.byOrigin.keys()];
   for (const host of origins) if (isOfVoidHost(state, host)) forget(state, host);
   const { voided } = state.gossip;
   for (const host of origins) {
-    if (!voided.has(host) && !keptOf(state, host)?.isComplete) continue;
+    if (!voided.has(host) && !revocationKeepList(state, host)?.isComplete) continue;
     const rows = entriesOfOrigin(state.table, host)
       .map(({ row }) => row)
       .filter((row) => !isAdopting.has(row))
-      .filter((row) => voided.has(host) || isUnlistedRow(state, row));
-    if (rows.some(isOperators)) happened(state, { kind: 'host.changes-dropped', host });
+      .filter((row) => voided.has(host) || isRowRevoked(state, row));
+    if (rows.some(isOperatorRow)) emitEvent(state, { kind: 'host.changes-dropped', host });
     for (const row of rows) if (voided.has(host) || !awaitsListed(state, row)) drop(state, row);
   }
 }
@@ -127,9 +127,9 @@ export function obeyStoredRevocations(state: State): void {
 }
 
 /** Drops a void row, so that the version which the revocation keeps can take its place. */
-export function makeWayFor(state: State, listed: Row): void {
+export function dropRevokedVersion(state: State, listed: Row): void {
   const held = state.table.rows.get(rowKey(listed));
-  if (held && isUnlistedRow(state, held)) drop(state, held);
+  if (held && isRowRevoked(state, held)) drop(state, held);
 }
 
 /**
@@ -137,26 +137,26 @@ export function makeWayFor(state: State, listed: Row): void {
  * of replicas for a moment, and its containers would stop. A void watermark must go at once, since it keeps listed rows out.
  */
 function awaitsListed(state: State, row: Row): boolean {
-  const kept = keptOf(state, row.origin);
-  return kept !== undefined && row.kind !== 'watermark' && isKept(kept, rowKeyHash(state, row));
+  const kept = revocationKeepList(state, row.origin);
+  return kept !== undefined && row.kind !== 'watermark' && survivesRevocation(kept, rowKeyHash(state, row));
 }
 
 const isOfVoidHost = (state: State, host: HostId): boolean =>
-  host !== state.self && isVoidChain(state, chainOf(state.table, host));
+  host !== state.self && isChainRevoked(state, certificateChain(state.table, host));
 
 const isVoid = (state: State, row: Row): boolean =>
   state.gossip.voided.has(row.origin) ||
   isOfVoidHost(state, row.origin) ||
-  (keptOf(state, row.origin)?.isComplete === true && isUnlistedRow(state, row));
+  (revocationKeepList(state, row.origin)?.isComplete === true && isRowRevoked(state, row));
 
-const removalsOf = ({ table }: State, host: HostId): Entry[] => [
+const removalsOf = ({ table }: State, host: HostId): RowEntry[] => [
   ...entriesOf(table, 'revocation', host),
-  ...entriesOf(table, 'node', host).filter(({ row }) => isRemoval(row)),
+  ...entriesOf(table, 'node', host).filter(({ row }) => isHostRemovalRow(row)),
 ];
 
 /** Returns the revocations and removals held whose writers were revoked without knowledge of them. */
-const voidRemovals = (state: State): Entry[] =>
-  [...new Set([...idsOf(state.table, 'revocation'), ...removedHosts(state.table)])]
+const voidRemovals = (state: State): RowEntry[] =>
+  [...new Set([...rowIds(state.table, 'revocation'), ...removedHosts(state.table)])]
     .flatMap((host) => removalsOf(state, host))
     .filter(({ row }) => isVoid(state, row));
 
@@ -164,7 +164,7 @@ const hasValidLike = (state: State, { kind, id }: Row): boolean =>
   removalsOf(state, id).some(({ row }) => row.kind === kind && !isVoid(state, row));
 
 /** Writes void removals again as this host's own, so that no removal is undone (rule T9). A worker keeps the void rows instead. */
-function adopt(state: State, removals: Entry[]): void {
+function adopt(state: State, removals: RowEntry[]): void {
   if (state.identity.role !== 'operator') return;
   const lone = removals.filter(({ row }) => row.id !== state.self && !hasValidLike(state, row));
   for (const { row, body } of lone) {
@@ -177,14 +177,14 @@ function drop(state: State, row: Row): void {
   if (state.table.rows.get(rowKey(row)) !== row) return;
   removeRow(state.table, row);
   queueRemove(state, row);
-  noteChange(state, row);
+  markDirtyForRow(state, row);
   state.dirty.works = true;
 }
 
 function forget(state: State, host: HostId): void {
   state.gossip.members.delete(host);
-  const inviters = chainStepsOf(state, chainOf(state.table, host)).map(({ by }) => by);
+  const inviters = admissionStepsOf(state, certificateChain(state.table, host)).map(({ by }) => by);
   state.gossip.voided.set(host, inviters);
-  noteChanged(state, host);
+  noteHostChanged(state, host);
   state.dirty.view = true;
 }

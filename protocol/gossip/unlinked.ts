@@ -5,15 +5,15 @@ import type { ProbeOutcome } from '../base/input.ts';
 import type { State } from '../base/state.ts';
 import type { Millis } from '../base/time.ts';
 import { sameValue } from '../base/wire/same.ts';
-import { connect } from '../membership/verdict/probe.ts';
+import { startTcpProbe } from '../membership/verdict/probe.ts';
 import { publishHost } from '../membership/verdict/self.ts';
 import { isHeard } from '../membership/verdict/verdict.ts';
 import { hostBody, liveHosts } from '../membership/verdict/view.ts';
-import { dialAddressOf } from '../membership/verdict/way.ts';
-import { MAX_BAD_PATHS } from '../rows/records/host.ts';
+import { dialAddressOf } from '../membership/verdict/reachability.ts';
+import { MAX_REPORTED_LINKS } from '../rows/records/host.ts';
 import { isWorker } from '../rows/records/member.ts';
 import { startRepair } from './repair.ts';
-import type { Outage } from './state.ts';
+import type { LinkOutage } from './state.ts';
 
 /** Time for several dials, after which a missing link is reported. */
 const REPORT_MS = 15_000;
@@ -32,11 +32,11 @@ function awakeNeighbours(state: State): HostId[] {
 }
 
 /** True if this host has had the same rows as the other one since then, by whatever way they came. */
-export const wasInStep = ({ gossip }: State, host: HostId, since: Millis): boolean =>
+export const wasInSyncSince = ({ gossip }: State, host: HostId, since: Millis): boolean =>
   (gossip.inStepAt.get(host) ?? Number.NEGATIVE_INFINITY) >= since;
 
 /** Records in this host's row which links are missing. Called about once a second. */
-export function reviewLinks(state: State): void {
+export function reviewMissingLinks(state: State): void {
   const { gossip, now } = state;
   const missing = awakeNeighbours(state).filter((host) => !gossip.peers.get(host)?.hasAnswered);
   for (const host of gossip.outages.keys()) if (!missing.includes(host)) gossip.outages.delete(host);
@@ -47,23 +47,23 @@ export function reviewLinks(state: State): void {
   }
   const unlinked = [...gossip.outages]
     .filter(([, { since }]) => now - since >= REPORT_MS)
-    .slice(0, MAX_BAD_PATHS)
+    .slice(0, MAX_REPORTED_LINKS)
     .map(([host, { isPortOpen }]) => ({
       host,
       isPortOpen,
-      isApart: !wasInStep(state, host, now - REPORT_MS),
+      isApart: !wasInSyncSince(state, host, now - REPORT_MS),
     }));
   if (sameValue(unlinked, gossip.unlinked)) return;
   gossip.unlinked = unlinked;
   publishHost(state);
 }
 
-function probe(state: State, host: HostId, outage: Outage): void {
+function probe(state: State, host: HostId, outage: LinkOutage): void {
   outage.probedAt = state.now;
   // The first question may have been lost with a connection that a newer one has replaced.
   startRepair(state, host);
   const at = dialAddressOf(state, host);
-  if (at) connect(state, at, PROBE_MS, { about: 'link', host });
+  if (at) startTcpProbe(state, at, PROBE_MS, { about: 'link', host });
 }
 
 export function onLinkProbed({ gossip }: State, host: HostId, outcome: ProbeOutcome): void {
@@ -71,18 +71,18 @@ export function onLinkProbed({ gossip }: State, host: HostId, outcome: ProbeOutc
   if (outage) outage.isPortOpen = outcome === 'open';
 }
 
-export const hasNoLink = ({ gossip }: State, host: HostId): boolean =>
+export const isLinkMissing = ({ gossip }: State, host: HostId): boolean =>
   gossip.unlinked.some((one) => one.host === host);
 
 /** Returns the other hosts with which no rows are exchanged, not even by way of a third host. Reports of workers do not count. */
-export const hostsApart = (state: State): HostId[] =>
+export const hostsOutOfSync = (state: State): HostId[] =>
   liveHosts(state)
     .filter((host) => !isWorker(state.table, host))
     .flatMap((host) => hostBody(state, host)?.unlinked ?? [])
     .flatMap(({ host, isApart }) => (isApart && host !== state.self ? host : []));
 
 /** True if fewer than half of this host and its awake neighbours are on its side. Of two halves, that with the lowest id counts as the larger. */
-export function isOutnumbered(state: State, isOnOwnSide: (host: HostId) => boolean): boolean {
+export function isOnMinoritySide(state: State, isOnOwnSide: (host: HostId) => boolean): boolean {
   const all = [state.self, ...awakeNeighbours(state)].sort();
   const own = all.filter((host) => host === state.self || isOnOwnSide(host));
   return 2 * own.length === all.length ? own[0] !== all[0] : 2 * own.length < all.length;

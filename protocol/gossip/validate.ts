@@ -3,25 +3,25 @@
  * file works with checked data.
  */
 
-import { type Fingerprint, type Message, WIRE_VERSION } from '../base/message.ts';
+import { type RowFingerprint, type Message, WIRE_VERSION } from '../base/message.ts';
 import { decode, encode } from '../base/wire/codec.ts';
 import {
   bytes,
-  type Check,
+  type Validator,
   integer,
   list,
   object,
   oneOf,
-  only,
+  refine,
   pair,
   ShapeError,
   text,
 } from '../base/wire/shape.ts';
-import { MAX_NAME, type Row } from '../rows/records/row.ts';
+import { MAX_ROW_NAME, type Row } from '../rows/records/row.ts';
 
 const word = integer(0, 0xffffffff);
-const fingerprint: Check<Fingerprint> = pair(word, word);
-const noSlash = only(text(MAX_NAME), (read) => read !== '' && !read.includes('/'), "text without '/'");
+const fingerprint: Validator<RowFingerprint> = pair(word, word);
+const noSlash = refine(text(MAX_ROW_NAME), (read) => read !== '' && !read.includes('/'), "text without '/'");
 
 const MAX_ROWS = 20_000;
 const BUCKET_BYTES = 2048;
@@ -42,7 +42,7 @@ const packRow = (row: Row): PackedRow => [
 ];
 
 const rowCheck =
-  (maxBodyBytes: number): Check<Row> =>
+  (maxBodyBytes: number): Validator<Row> =>
   (value, path) => {
     if (!Array.isArray(value) || value.length !== 9)
       throw new ShapeError(`${path}: expected a row of 9 fields`);

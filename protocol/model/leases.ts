@@ -1,13 +1,13 @@
 /** Reads which block of container addresses each host has (rule L1). `network/overlay/lease.ts` takes and settles them. */
-import { type Block, blockWith, isInRange } from '../base/addresses/range.ts';
+import { type IpBlock, ipBlockOf, isInRange } from '../base/addresses/range.ts';
 import type { HostId } from '../base/identity.ts';
 import type { State } from '../base/state.ts';
 import { hostBody } from '../membership/verdict/view.ts';
-import type { Lease, Leases } from '../network/overlay/state.ts';
-import { entriesOf, idsOf } from '../rows/records/table.ts';
+import type { BlockLease, BlockLeases } from '../network/overlay/state.ts';
+import { entriesOf, rowIds } from '../rows/records/table.ts';
 
 /** Returns all leases, computed again when rows of leases or hosts have changed. */
-export function leasesOf(state: State): Leases {
+export function blockLeasesOf(state: State): BlockLeases {
   const { network, table } = state;
   if (network.countedAt === table.leaseChanges) return network.leases;
   network.countedAt = table.leaseChanges;
@@ -15,24 +15,24 @@ export function leasesOf(state: State): Leases {
   return network.leases;
 }
 
-function readLeases(state: State): Leases {
-  const all = idsOf(state.table, 'lease')
-    .flatMap((host) => entriesOf(state.table, 'lease', host).map(({ body }): Lease => ({ host, ...body })))
+function readLeases(state: State): BlockLeases {
+  const all = rowIds(state.table, 'lease')
+    .flatMap((host) => entriesOf(state.table, 'lease', host).map(({ body }): BlockLease => ({ host, ...body })))
     .filter(({ host }) => hostBody(state, host)?.left !== true)
     .sort(byStanding);
   const range = all[0]?.range ?? null;
-  const holders = new Map<Block, Lease>();
+  const holders = new Map<IpBlock, BlockLease>();
   for (const lease of all)
     if (range && isInRange(range, lease.block) && !holders.has(lease.block)) holders.set(lease.block, lease);
   return { range, holders, of: new Map(all.map((lease) => [lease.host, lease])) };
 }
 
-const byStanding = (a: Lease, b: Lease): number =>
+const byStanding = (a: BlockLease, b: BlockLease): number =>
   Number(b.settled) - Number(a.settled) || a.since - b.since || (a.host < b.host ? -1 : 1);
 
 /** Returns the block that a host may use, which is the same in the view of all hosts. */
-export function blockOf(state: State, host: HostId): Block | undefined {
-  const { of, holders } = leasesOf(state);
+export function blockOfHost(state: State, host: HostId): IpBlock | undefined {
+  const { of, holders } = blockLeasesOf(state);
   const lease = of.get(host);
   return lease?.settled && holders.get(lease.block) === lease ? lease.block : undefined;
 }
@@ -41,11 +41,11 @@ export function blockOf(state: State, host: HostId): Block | undefined {
  * Lists the blocks that contain containers of the mesh, including those of failed hosts. The rest of the range may
  * belong to others: a new host may have networks of its own there.
  */
-export function leasedBlocks(state: State): Block[] {
+export function leasedBlocks(state: State): IpBlock[] {
   const former = state.network.up?.former ?? [];
-  return [...new Set([...leasesOf(state).holders.keys(), ...former])].sort((a, b) => a - b);
+  return [...new Set([...blockLeasesOf(state).holders.keys(), ...former])].sort((a, b) => a - b);
 }
 
 /** True for an address in the present block of its host. No packets are sent to other addresses. */
 export const isOnOverlay = (state: State, host: HostId, address: string | null): address is string =>
-  address !== null && blockWith(address) === blockOf(state, host);
+  address !== null && ipBlockOf(address) === blockOfHost(state, host);

@@ -2,21 +2,21 @@
 
 import type { ClaimEntry } from '../../protocol/auction/claims/order.ts';
 import { nominate } from '../../protocol/auction/placement/nominate.ts';
-import { isOfNoRun } from '../../protocol/auction/slots/dependencies.ts';
-import { fallsBack, isStopped, rolloutAllows } from '../../protocol/auction/slots/rollout-rows.ts';
-import { desiredSlots, publishedClaim, viewSlot } from '../../protocol/auction/slots/slots.ts';
-import { isLeftBehind } from '../../protocol/auction/slots/together.ts';
-import { hasBudget } from '../../protocol/auction/updates/disruption-budget.ts';
-import type { Load } from '../../protocol/base/load.ts';
+import { countsAsNeverRun } from '../../protocol/auction/slots/dependencies.ts';
+import { isSlotFallingBack, hasRolledBackSlot, rolloutAllows } from '../../protocol/auction/slots/rollout-rows.ts';
+import { desiredSlots, servingClaim, viewSlot } from '../../protocol/auction/slots/slots.ts';
+import { hasLeaderMovedAway } from '../../protocol/auction/slots/together.ts';
+import { hasDisruptionBudget } from '../../protocol/auction/updates/disruption-budget.ts';
+import type { HostLoad } from '../../protocol/base/load.ts';
 import type { Slot } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
-import { isUnattended } from '../../protocol/membership/verdict/endpoints.ts';
-import { isDrained, viewOf } from '../../protocol/membership/verdict/view.ts';
+import { lacksAgentOrEngine } from '../../protocol/membership/verdict/endpoints.ts';
+import { isDrained, membershipView } from '../../protocol/membership/verdict/view.ts';
 import { isGlobal, type Service } from '../../protocol/model/services/read.ts';
-import { configGroupOf, updatePolicyOf } from '../../protocol/model/services/update-policy.ts';
-import { isAwayFromData } from '../../protocol/model/volumes/home.ts';
+import { updateConfigKeyOf, updatePolicyOf } from '../../protocol/model/services/update-policy.ts';
+import { runsOnOutdatedCopy } from '../../protocol/model/volumes/home.ts';
 import { replacementOf } from '../../protocol/model/volumes/replacement.ts';
-import { RUN } from '../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
 import { entriesOf, entriesOfService } from '../../protocol/rows/records/table.ts';
 import type { Mesh } from '../mesh/mesh.ts';
 import { withStrain } from './room.ts';
@@ -33,7 +33,7 @@ export function isUnreported(mesh: Mesh, state: State, service: Service, slot: S
   const { holder } = viewSlot(state, service, slot);
   const host = mesh.hosts.find(({ id }) => id === holder?.row.origin);
   if (!holder || !host || !isHalfBroken(mesh, host)) return false;
-  return holder.body.run < RUN.healthy && !isAdmitted(state, service, slot);
+  return holder.body.run < CLAIM_PHASE.healthy && !isAdmitted(state, service, slot);
 }
 
 /** Claims that serve in place of the wanted ones. */
@@ -46,12 +46,12 @@ export const standIns = (state: State, service: Service): ClaimEntry[] => [
 function surplusStandIns(state: State, service: Service): ClaimEntry[] {
   if (isGlobal(service.spec)) return [];
   const desired = desiredSlots(state, service);
-  const missing = desired.filter((slot) => !publishedClaim(state, slot));
+  const missing = desired.filter((slot) => !servingClaim(state, slot));
   const claims = entriesOfService(state.table, service.id).filter(({ row }) => row.kind === 'claim');
   return [...new Set(claims.map(({ row }) => row.id))]
     .filter((slot) => !desired.includes(slot))
-    .flatMap((slot) => publishedClaim(state, slot) ?? [])
-    .filter(({ row }) => !isUnattended(state, row.origin))
+    .flatMap((slot) => servingClaim(state, slot) ?? [])
+    .filter(({ row }) => !lacksAgentOrEngine(state, row.origin))
     .slice(0, missing.length);
 }
 
@@ -60,10 +60,10 @@ const unreplaced = (state: State, service: Service): ClaimEntry[] =>
   desiredSlots(state, service).flatMap((slot) => {
     const { holder, older, leaving } = viewSlot(state, service, slot);
     const misplaced = leaving
-      .filter(({ row, body }) => body.run === RUN.healthy && !body.finished && !isDrained(state, row.origin))
+      .filter(({ row, body }) => body.run === CLAIM_PHASE.healthy && !body.finished && !isDrained(state, row.origin))
       .filter(
         ({ row }) =>
-          isAwayFromData(state, service, slot, row.origin) || isLeftBehind(state, slot, row.origin),
+          runsOnOutdatedCopy(state, service, slot, row.origin) || hasLeaderMovedAway(state, slot, row.origin),
       );
     const serving = [...older, ...misplaced];
     return holder || serving.length === 0 || isAdmitted(state, service, slot) ? [] : serving;
@@ -71,20 +71,20 @@ const unreplaced = (state: State, service: Service): ClaimEntry[] =>
 
 /** True if the old version holds a slot again, which stops the update (rules C75, D8). */
 const hasReturned = (state: State, service: Service): boolean =>
-  isStopped(state, service) ||
-  service.slots.some((slot) => fallsBack(state, service, slot) && viewSlot(state, service, slot).holder);
+  hasRolledBackSlot(state, service) ||
+  service.slots.some((slot) => isSlotFallingBack(state, service, slot) && viewSlot(state, service, slot).holder);
 
 /** True if the slot's old task serves, and would have to stop first while another replica is down (rule C80). */
 export function isHeldBack(state: State, service: Service, slot: Slot): boolean {
   const { older, holder } = viewSlot(state, service, slot);
-  if (holder || older.length === 0 || !publishedClaim(state, slot)) return false;
+  if (holder || older.length === 0 || !servingClaim(state, slot)) return false;
   if (rolloutAllows(state, service, slot) || !replacementOf(service).isStopFirst) return false;
   // These do not wait for lost hosts, and nothing else keeps a replica down once the faults have ended.
-  if (isGlobal(service.spec) || configGroupOf(service) === 'RollbackConfig') return false;
+  if (isGlobal(service.spec) || updateConfigKeyOf(service) === 'RollbackConfig') return false;
   const hasRun = (other: Slot): boolean =>
-    entriesOf(state.table, 'claim', other).some(({ body }) => !isOfNoRun(body));
-  const down = service.slots.filter((other) => !publishedClaim(state, other) && hasRun(other));
-  return hasBudget(service) && down.length >= updatePolicyOf(service).parallelism;
+    entriesOf(state.table, 'claim', other).some(({ body }) => !countsAsNeverRun(body));
+  const down = service.slots.filter((other) => !servingClaim(state, other) && hasRun(other));
+  return hasDisruptionBudget(service) && down.length >= updatePolicyOf(service).parallelism;
 }
 
 /** True if some live host could take the slot. No host takes it from the old version while the update is stopped or held back. */
@@ -95,8 +95,8 @@ export const isAdmitted = (state: State, service: Service, slot: Slot): boolean 
 
 /** No load excuses an open slot (rule C66), so the checks ask which hosts could take it if all were idle and well. */
 function withIdleHosts(state: State): State {
-  viewOf(state);
-  const idle = (load: Load): Load => ({ ...load, cpuMille: 0, memoryMille: 0 });
+  membershipView(state);
+  const idle = (load: HostLoad): HostLoad => ({ ...load, cpuMille: 0, memoryMille: 0 });
   const peers = new Map(state.membership.peers);
   for (const [id, peer] of peers)
     if (peer.load) peers.set(id, { ...peer, load: { load: idle(peer.load.load), at: state.now } });

@@ -1,7 +1,7 @@
 import type { State } from '../../protocol/base/state.ts';
 import { hlcWall, type Millis } from '../../protocol/base/time.ts';
 import { clockOffsets } from '../../protocol/membership/verdict/clocks.ts';
-import { isKind, KINDS } from '../../protocol/rows/records/index.ts';
+import { isKindName, RECORD_KINDS } from '../../protocol/rows/records/index.ts';
 import { rowKey } from '../../protocol/rows/records/row.ts';
 import { TRUE_WALL_MS, wall } from '../machine/clocks.ts';
 import type { Host } from '../machine/host.ts';
@@ -55,7 +55,7 @@ export const aheadIsAside: Check = {
     const limit = Math.max(state.wall, trueWall, latest.get(host) ?? 0, agreed(memory).upTo) + skewMs;
     const ahead = rows.filter(
       ({ kind, origin, hlc }) =>
-        hlcWall(hlc) > limit && origin !== host.id && isKind(kind) && KINDS[kind].writer === 'operator',
+        hlcWall(hlc) > limit && origin !== host.id && isKindName(kind) && RECORD_KINDS[kind].writer === 'operator',
     );
     if (ahead.length === 0 || recall(memory).has(host) || isMisledByMost(state, trueWall)) return [];
     return ahead.map(

@@ -1,9 +1,9 @@
-import type { Work } from '../../protocol/auction/claims/work.ts';
+import type { ClaimWork } from '../../protocol/auction/claims/work.ts';
 import { claimId } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
 import type { Millis } from '../../protocol/base/time.ts';
-import { type ClaimBody, RUN } from '../../protocol/rows/records/claim.ts';
-import type { Entry } from '../../protocol/rows/records/kind.ts';
+import { type ClaimBody, CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
+import type { RowEntry } from '../../protocol/rows/records/kind.ts';
 import { rowKey } from '../../protocol/rows/records/row.ts';
 import type { Agent, Host } from '../machine/host.ts';
 import { type Check, remembering } from './check.ts';
@@ -42,8 +42,8 @@ export const bidDelayKept: Check = {
     const at = host.agent.process.meter.decidedSince ?? host.world.now;
     return claims.flatMap((claim) => {
       const key = rowKey(claim.row);
-      if (claim.body.run === RUN.bidding) noteBid(bids, key, { at, term: claim.body.term });
-      if (claim.body.run === RUN.released) bids.delete(key);
+      if (claim.body.run === CLAIM_PHASE.bidding) noteBid(bids, key, { at, term: claim.body.term });
+      if (claim.body.run === CLAIM_PHASE.released) bids.delete(key);
       const bid = bids.get(key);
       if (bid === 'won' || !isWon(host, claim, bid)) return [];
       bids.set(key, 'won');
@@ -60,15 +60,15 @@ function noteBid(bids: Bids, key: string, bid: Bid): void {
 }
 
 /** True if a bid has just won the slot. Resumed, adopted, restarted and offered tasks do not count. */
-function isWon(host: Host, { row, body }: Entry<ClaimBody>, bid: Bid | undefined): boolean {
-  if (body.run !== RUN.started || body.container !== null) return false;
+function isWon(host: Host, { row, body }: RowEntry<ClaimBody>, bid: Bid | undefined): boolean {
+  if (body.run !== CLAIM_PHASE.started || body.container !== null) return false;
   // A winner may say at once what its start waits for.
   if (body.reason !== undefined && bid === undefined) return false;
   const work = host.agent?.loop.read((state) => state.local.work.get(claimId(row.id, row.group)));
   return work?.reasons !== null && work?.reasons !== undefined && work.reasons.movedFrom === undefined;
 }
 
-function faultOf(host: Host, state: State, { row }: Entry<ClaimBody>, bidAt?: Millis): string | null {
+function faultOf(host: Host, state: State, { row }: RowEntry<ClaimBody>, bidAt?: Millis): string | null {
   const { now } = host.world;
   const { bidDelayFloorMs, bidDelayLateMs } = state.config.tunables;
   const work = state.local.work.get(claimId(row.id, row.group));
@@ -88,5 +88,5 @@ function faultOf(host: Host, state: State, { row }: Entry<ClaimBody>, bidAt?: Mi
 }
 
 /** True if other hosts could have taken the slot when the bid was made. */
-const hasRivals = (state: State, work: Work | undefined): boolean =>
+const hasRivals = (state: State, work: ClaimWork | undefined): boolean =>
   Object.keys(work?.reasons?.loads ?? {}).some((other) => other !== state.self);

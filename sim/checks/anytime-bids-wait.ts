@@ -1,8 +1,8 @@
 import type { HostId } from '../../protocol/base/identity.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { hostBody, hostName, hostState, isDrained } from '../../protocol/membership/verdict/view.ts';
-import { type ClaimBody, RUN } from '../../protocol/rows/records/claim.ts';
-import type { Entry } from '../../protocol/rows/records/kind.ts';
+import { type ClaimBody, CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
+import type { RowEntry } from '../../protocol/rows/records/kind.ts';
 import { rowKey } from '../../protocol/rows/records/row.ts';
 import { entriesOf, entryOf, hasEntry } from '../../protocol/rows/records/table.ts';
 import { running } from '../engine/engine.ts';
@@ -12,7 +12,7 @@ import type { Check, Memory } from './check.ts';
 import { cutsOf, steadyMs } from './steady.ts';
 import { isRepeated } from './truth.ts';
 
-type Claim = Entry<ClaimBody>;
+type Claim = RowEntry<ClaimBody>;
 
 /** A host does not bid for a slot whose holder may still serve it, or may be about to resume it. */
 export const bidsWait: Check = {
@@ -26,11 +26,11 @@ export const bidsWait: Check = {
   },
   wrote: (mesh, memory, { host, state, claims }) =>
     claims
-      .filter((claim) => claim.body.run === RUN.bidding && !isRepeated(host, claim.row))
+      .filter((claim) => claim.body.run === CLAIM_PHASE.bidding && !isRepeated(host, claim.row))
       .flatMap(({ row }) =>
         entriesOf(state.table, 'claim', row.id)
           .filter((other) => other.row.origin !== host.id && other.row.group === row.group)
-          .filter((other) => other.body.run >= RUN.started && !isNews(host, state, other))
+          .filter((other) => other.body.run >= CLAIM_PHASE.started && !isNews(host, state, other))
           .flatMap((other) => {
             const why = whyWait(mesh, memory, state, other);
             return why === null
@@ -72,7 +72,7 @@ function whyWait(mesh: Mesh, memory: Memory, state: State, claim: Claim): string
   const isAgentGone = (seen === 'agent-down' || seen === 'stalled') && !isDrained(state, origin);
   // No agent was left to report this claim healthy, so no name ever led to it.
   const goneSince = Math.min(peer.stateSince, state.membership.engineGone.get(origin) ?? peer.stateSince);
-  const isUnreported = claim.body.run < RUN.healthy && state.now - goneSince >= agentDownAfterMs;
+  const isUnreported = claim.body.run < CLAIM_PHASE.healthy && state.now - goneSince >= agentDownAfterMs;
   if (isAgentGone && !isUnreported && answers(mesh, memory, origin, claim.body))
     return 'whose container answers';
   return null;

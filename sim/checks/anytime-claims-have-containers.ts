@@ -2,7 +2,7 @@ import { slotService } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
-import { RUN } from '../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
 import { type Check, remembering } from './check.ts';
 import { isWell, overdue } from './steady.ts';
 import { begun, runningOn } from './truth.ts';
@@ -26,7 +26,7 @@ export const claimsHaveContainers: Check = {
         const up = new Map(runningOn(host).map((seen) => [seen.name, seen]));
         return (
           claimsOfHost(state, host.id)
-            .filter(({ body }) => body.run === RUN.healthy && !body.finished)
+            .filter(({ body }) => body.run === CLAIM_PHASE.healthy && !body.finished)
             // If the store has lost the rows of a service, the host must wait for other hosts to send them.
             .filter(({ row }) => state.services.has(slotService(row.id)))
             // Other hosts ignore claims of an earlier boot (rule C4). Such claims stay until the host knows which host took

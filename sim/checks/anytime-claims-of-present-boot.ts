@@ -1,15 +1,15 @@
 import { claimText } from '../../protocol/auction/claims/texts.ts';
 import { unheardHolders } from '../../protocol/auction/slots/slots.ts';
 import type { ClaimId } from '../../protocol/base/engine.ts';
-import type { Reason } from '../../protocol/base/reasons/reason.ts';
+import type { TaskReason } from '../../protocol/base/reasons/reason.ts';
 import { claimId, slotService } from '../../protocol/base/slot.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import { decode } from '../../protocol/base/wire/codec.ts';
 import { sameValue } from '../../protocol/base/wire/same.ts';
 import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
 import { isStartWindowOver } from '../../protocol/membership/verdict/verdict.ts';
-import { type ClaimBody, RUN } from '../../protocol/rows/records/claim.ts';
-import { KINDS } from '../../protocol/rows/records/index.ts';
+import { type ClaimBody, CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
+import { RECORD_KINDS } from '../../protocol/rows/records/index.ts';
 import { type Row, rowKey } from '../../protocol/rows/records/row.ts';
 import type { Host } from '../machine/host.ts';
 import { type Check, remembering } from './check.ts';
@@ -24,7 +24,7 @@ const WAITED_FOR_MS = 10_000;
  * Reasons for a container that ran and failed. Failed starts are left out: the host may have asked for them
  * before its engine ended. Removals are left out too, since an engine that ends removes nothing.
  */
-const FAILURES = new Set<Reason['kind']>(['exited', 'out-of-memory', 'unhealthy', 'never-healthy']);
+const FAILURES = new Set<TaskReason['kind']>(['exited', 'out-of-memory', 'unhealthy', 'never-healthy']);
 
 const hasFailed = ({ reason, lastFailure }: ClaimBody): boolean =>
   reason?.kind === 'starts-again' && lastFailure !== undefined && FAILURES.has(lastFailure.reason.kind);
@@ -42,7 +42,7 @@ export const claimsOfPresentBoot: Check = {
         if (engineStart === undefined) return [];
         return (
           claimsOfHost(state, host.id)
-            .filter(({ body }) => body.run >= RUN.started)
+            .filter(({ body }) => body.run >= CLAIM_PHASE.started)
             .filter(({ body }) => body.boot !== state.facts.boot || body.engineStart !== engineStart)
             // Nobody waits for a claim whose service no host knows, as after a revoked host's deploy.
             .filter(({ row }) => begun(mesh).some((one) => one.state.services.has(slotService(row.id))))
@@ -63,7 +63,7 @@ export const claimsOfPresentBoot: Check = {
     if (engine === null) return [];
     return (
       claims
-        .filter(({ body }) => body.run === RUN.started && body.engineStart !== engine.startId)
+        .filter(({ body }) => body.run === CLAIM_PHASE.started && body.engineStart !== engine.startId)
         .filter(({ body }) => hasFailed(body))
         // A claim may be written again with the failure that it already has on disk.
         .filter(({ row, body }) => !isOnDisk(host, row, body))
@@ -80,7 +80,7 @@ export const claimsOfPresentBoot: Check = {
 
 function isOnDisk({ disk }: Host, row: Row, { reason, lastFailure }: ClaimBody): boolean {
   const held = disk.rows.get(rowKey(row));
-  const before = held && KINDS.claim.parse(decode(held.body), held.group);
+  const before = held && RECORD_KINDS.claim.parse(decode(held.body), held.group);
   return sameValue([before?.reason, before?.lastFailure], [reason, lastFailure]);
 }
 

@@ -1,4 +1,4 @@
-import { isOnDisk } from '../../protocol/rows/records/index.ts';
+import { isKindOnDisk } from '../../protocol/rows/records/index.ts';
 import { stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 import { isDoubled } from './truth.ts';
@@ -16,7 +16,7 @@ export const confirmedIsStored: Check = {
     const missing = [...(table.byOrigin.get(to)?.keys() ?? [])].filter((key) => {
       const row = table.rows.get(key);
       if (!row || row.epoch !== message.epoch || !message.seqs.includes(row.seq)) return false;
-      return isOnDisk(row.kind) && from.disk.rows.get(key)?.seq !== row.seq;
+      return isKindOnDisk(row.kind) && from.disk.rows.get(key)?.seq !== row.seq;
     });
     // A host whose store went back to an old copy uses numbers again, so the number may mean another row.
     const isOther = (key: string): boolean => {

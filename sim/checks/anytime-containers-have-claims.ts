@@ -1,7 +1,7 @@
 import { slotService } from '../../protocol/base/slot.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
-import { RUN } from '../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
 import { type Check, remembering } from './check.ts';
 import { isWell, overdue } from './steady.ts';
 import { begun, isHeardOf, runningOn } from './truth.ts';
@@ -23,7 +23,7 @@ export const containersHaveClaims: Check = {
       .flatMap(({ host, state }) => {
         const up = runningOn(host);
         if (up.length === 0) return [];
-        const claims = claimsOfHost(state, host.id).filter(({ body }) => body.run >= RUN.started);
+        const claims = claimsOfHost(state, host.id).filter(({ body }) => body.run >= CLAIM_PHASE.started);
         const names = new Set(claims.map(({ body }) => body.container));
         return (
           up

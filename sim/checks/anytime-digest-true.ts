@@ -1,5 +1,5 @@
 import { rowKey } from '../../protocol/rows/records/row.ts';
-import { bucketOf, rowFingerprint, type Table } from '../../protocol/rows/records/table.ts';
+import { digestBucketOf, rowFingerprint, type Table } from '../../protocol/rows/records/table.ts';
 import type { Check, Memory } from './check.ts';
 import { inTurn } from './truth.ts';
 
@@ -40,9 +40,9 @@ function bucketsDiffer(table: Table): boolean {
   if (high >>> 0 !== table.digest[0] || low >>> 0 !== table.digest[1]) return true;
   const [first] = table.rows.values();
   if (!first) return false;
-  const bucket = bucketOf(rowKey(first));
+  const bucket = digestBucketOf(rowKey(first));
   let sum = 0;
   for (const held of [table.rows, table.aside])
-    for (const [key, row] of held) if (bucketOf(key) === bucket) sum ^= rowFingerprint(row)[0];
+    for (const [key, row] of held) if (digestBucketOf(key) === bucket) sum ^= rowFingerprint(row)[0];
   return sum >>> 0 !== table.buckets[bucket * 2];
 }

@@ -2,7 +2,7 @@ import type { HostId } from '../../protocol/base/identity.ts';
 import { slotService } from '../../protocol/base/slot.ts';
 import { hostBody } from '../../protocol/membership/verdict/view.ts';
 import { hasVolumes } from '../../protocol/model/volumes/of-slot.ts';
-import { isServedWithout } from '../../protocol/reconcile/containers/gates/make-way.ts';
+import { hasOtherServingTask } from '../../protocol/reconcile/containers/gates/make-way.ts';
 import { isRemovedService } from '../../protocol/rows/records/service.ts';
 import type { Host } from '../machine/host.ts';
 import { type Mesh, stateOf } from '../mesh/mesh.ts';
@@ -44,7 +44,7 @@ export const drainedBeforeStop: Check = {
     // So must the place of a sidecar that stops first in order to join a new container (rules C40, C58).
     const isRejoining =
       Boolean(container.seen.joined) && state.local.work.get(op.claim)?.phase === 'clearing';
-    if ((isExclusive || isRejoining) && !isServedWithout(state, service, [op.name])) return [];
+    if ((isExclusive || isRejoining) && !hasOtherServingTask(state, service, [op.name])) return [];
     if (!['healthy', 'none'].includes(container.seen.health) || steadyMs(mesh, memory) < STEADY_MS) return [];
     return namedBy(mesh, host, container.seen.address).map(
       (other) => `${host.name} stops ${op.name}, which ${other} answers`,

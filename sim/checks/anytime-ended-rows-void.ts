@@ -1,11 +1,11 @@
 import type { HostId } from '../../protocol/base/identity.ts';
 import { slotService } from '../../protocol/base/slot.ts';
-import { stampedAt } from '../../protocol/base/time.ts';
-import { isKind, KINDS } from '../../protocol/rows/records/index.ts';
+import { hlcOfStamp } from '../../protocol/base/time.ts';
+import { isKindName, RECORD_KINDS } from '../../protocol/rows/records/index.ts';
 import { generationFloor } from '../../protocol/rows/records/rollout.ts';
 import { type Row, rowKey } from '../../protocol/rows/records/row.ts';
-import { entriesOf, idsOf, type Table } from '../../protocol/rows/records/table.ts';
-import { WATERMARK } from '../../protocol/rows/records/watermark.ts';
+import { entriesOf, rowIds, type Table } from '../../protocol/rows/records/table.ts';
+import { WATERMARK_ROW } from '../../protocol/rows/records/watermark.ts';
 import type { Check } from './check.ts';
 import { inTurn } from './truth.ts';
 
@@ -27,7 +27,7 @@ export const endedRowsVoid: Check = {
 
 function belowFloor(table: Table): Row[] {
   const below: Row[] = [];
-  for (const slot of idsOf(table, 'claim')) {
+  for (const slot of rowIds(table, 'claim')) {
     const floor = generationFloor(table, slotService(slot));
     for (const { row } of entriesOf(table, 'claim', slot)) if (row.group < floor) below.push(row);
   }
@@ -36,16 +36,16 @@ function belowFloor(table: Table): Row[] {
 
 /** Services that were created before the watermark's `upTo` and are not on its list of living ones. */
 const collected = (table: Table): string[] =>
-  entriesOf(table, 'watermark', WATERMARK.id).flatMap(({ row, body }) =>
-    idsOf(table, 'service').filter(
-      (id) => stampedAt(id) <= Math.min(row.hlc, body.upTo) && !body.living.includes(id),
+  entriesOf(table, 'watermark', WATERMARK_ROW.id).flatMap(({ row, body }) =>
+    rowIds(table, 'service').filter(
+      (id) => hlcOfStamp(id) <= Math.min(row.hlc, body.upTo) && !body.living.includes(id),
     ),
   );
 
 /** Rows of an earlier epoch that a host wrote about itself. Its certificate carries the present epoch. */
 function ofEarlierEpochs(table: Table): Row[] {
   const epochs = new Map<HostId, number>();
-  for (const id of idsOf(table, 'member'))
+  for (const id of rowIds(table, 'member'))
     for (const { row } of entriesOf(table, 'member', id)) epochs.set(row.origin, row.epoch);
   const lost: Row[] = [];
   for (const row of table.rows.values())
@@ -54,4 +54,4 @@ function ofEarlierEpochs(table: Table): Row[] {
 }
 
 const endsWithEpoch = ({ kind }: Row): boolean =>
-  isKind(kind) && KINDS[kind].writer === 'owner' && !KINDS[kind].outlivesOrigin;
+  isKindName(kind) && RECORD_KINDS[kind].writer === 'owner' && !RECORD_KINDS[kind].outlivesOrigin;

@@ -1,8 +1,8 @@
 import { isWantedIn } from '../../protocol/auction/slots/rollout-rows.ts';
 import { claimId, slotService } from '../../protocol/base/slot.ts';
 import { decode } from '../../protocol/base/wire/codec.ts';
-import { type ClaimBody, RUN } from '../../protocol/rows/records/claim.ts';
-import { KINDS } from '../../protocol/rows/records/index.ts';
+import { type ClaimBody, CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
+import { RECORD_KINDS } from '../../protocol/rows/records/index.ts';
 import { isRemovedHost } from '../../protocol/rows/records/merge.ts';
 import type { Row } from '../../protocol/rows/records/row.ts';
 import { entryOf } from '../../protocol/rows/records/table.ts';
@@ -35,7 +35,7 @@ export const epochRepeatsClaims: Check = {
         if (said === undefined) return true;
         // The host found in this turn that the container is gone, so it bids for the slot again.
         const isGone = !runningOn(host).some(({ claim }) => claim === claimId(row.id, row.group));
-        if (said.body.run === RUN.bidding && !body.finished && isGone) return false;
+        if (said.body.run === CLAIM_PHASE.bidding && !body.finished && isGone) return false;
         // A different term shows that the host forgot its claim and adopted the container as an unknown one.
         return said.body.term !== body.term;
       })
@@ -47,5 +47,5 @@ export const epochRepeatsClaims: Check = {
 const storedClaims = ({ id, disk }: Host): { row: Row; body: ClaimBody }[] =>
   [...disk.rows.values()]
     .filter(({ kind, origin, epoch }) => kind === 'claim' && origin === id && epoch === disk.meta.epoch)
-    .map((row) => ({ row, body: KINDS.claim.parse(decode(row.body), '') }))
-    .filter(({ body }) => body.run >= RUN.started);
+    .map((row) => ({ row, body: RECORD_KINDS.claim.parse(decode(row.body), '') }))
+    .filter(({ body }) => body.run >= CLAIM_PHASE.started);

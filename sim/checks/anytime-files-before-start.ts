@@ -1,4 +1,4 @@
-import { readContent } from '../../protocol/model/objects/files/content.ts';
+import { readFileContent } from '../../protocol/model/objects/files/content.ts';
 import type { Check } from './check.ts';
 
 /** A container starts only on a host that can read each of its secrets and configs. */
@@ -11,6 +11,6 @@ export const filesBeforeStart: Check = {
     op.op !== 'start'
       ? []
       : (op.container.files ?? [])
-          .filter(({ version }) => readContent(state, version) === null)
+          .filter(({ version }) => readFileContent(state, version) === null)
           .map(({ target }) => `${host.name} starts ${op.container.name} without ${target}`),
 };

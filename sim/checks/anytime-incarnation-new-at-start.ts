@@ -1,5 +1,5 @@
 import { decode } from '../../protocol/base/wire/codec.ts';
-import { KINDS } from '../../protocol/rows/records/index.ts';
+import { RECORD_KINDS } from '../../protocol/rows/records/index.ts';
 import type { Agent, Host } from '../machine/host.ts';
 import { type Check, remembering } from './check.ts';
 
@@ -36,5 +36,5 @@ export const incarnationNewAtStart: Check = {
  */
 function storedIncarnation(host: Host): number {
   const row = host.disk.rows.get(`host/${host.id}/self/${host.id}`);
-  return row ? KINDS.host.parse(decode(row.body), '').incarnation : Number.NEGATIVE_INFINITY;
+  return row ? RECORD_KINDS.host.parse(decode(row.body), '').incarnation : Number.NEGATIVE_INFINITY;
 }

@@ -2,8 +2,8 @@ import type { HostId } from '../../protocol/base/identity.ts';
 import type { State } from '../../protocol/base/state.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import { isObserver } from '../../protocol/membership/verdict/accuse.ts';
-import { addressOf, hostName, hostState } from '../../protocol/membership/verdict/view.ts';
-import { entriesOf, ownerBody } from '../../protocol/rows/records/table.ts';
+import { hostAddressOf, hostName, hostState } from '../../protocol/membership/verdict/view.ts';
+import { entriesOf, bodyByOrigin } from '../../protocol/rows/records/table.ts';
 import type { Host } from '../machine/host.ts';
 import { stateOf } from '../mesh/mesh.ts';
 import { type Check, remembering } from './check.ts';
@@ -33,7 +33,7 @@ export const isolatedWaits: Check = {
     if (!host.agent) return asked.clear();
     const state = stateOf(host);
     for (const other of state.membership.peers.keys()) {
-      const at = addressOf(state, other);
+      const at = hostAddressOf(state, other);
       if (at?.address !== address || at.port !== port) continue;
       if (isIsolated(state)) asked.delete(other);
       else asked.add(other);
@@ -54,7 +54,7 @@ export const isolatedWaits: Check = {
     return message.rows
       .filter(({ kind, origin }) => kind === 'alert' && origin === from.id)
       .flatMap((row) => {
-        const said = ownerBody(state.table, 'alert', row.id, row.group, from.id);
+        const said = bodyByOrigin(state.table, 'alert', row.id, row.group, from.id);
         if (said?.says !== 'unreachable' || said.silentMs >= loneVerdictMs - confirmMs) return [];
         // A host that accepts other hosts' accusation replaces its objection, whatever it hears itself.
         const isSaidByOthers = entriesOf(state.table, 'alert', row.id).some(

@@ -1,7 +1,7 @@
 import { slotService } from '../../protocol/base/slot.ts';
-import { RUN, ranTerm } from '../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE, highestTermRun } from '../../protocol/rows/records/claim.ts';
 import { currentGeneration } from '../../protocol/rows/records/generation.ts';
-import { entriesOf, idsOf } from '../../protocol/rows/records/table.ts';
+import { entriesOf, rowIds } from '../../protocol/rows/records/table.ts';
 import type { Check } from './check.ts';
 import { inTurn } from './truth.ts';
 
@@ -14,13 +14,13 @@ export const losingRowsVoid: Check = {
   source: 'rule C5',
   look: (mesh, memory) =>
     inTurn(mesh, memory).flatMap(({ host, state: { table } }) =>
-      idsOf(table, 'claim').flatMap((slot) => {
+      rowIds(table, 'claim').flatMap((slot) => {
         const entries = entriesOf(table, 'claim', slot);
-        const bids = entries.filter(({ body }) => body.run <= RUN.bidding && !body.ran);
+        const bids = entries.filter(({ body }) => body.run <= CLAIM_PHASE.bidding && !body.ran);
         if (bids.length === 0) return [];
         const lost = bids.filter((bid) =>
           entries.some(({ row, body }) => {
-            const ran = ranTerm(body);
+            const ran = highestTermRun(body);
             if (ran < 0 || row === bid.row) return false;
             const isNewer =
               row.group > bid.row.group && row.group <= currentGeneration(table, slotService(slot));

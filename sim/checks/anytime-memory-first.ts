@@ -1,7 +1,7 @@
 import { slotService } from '../../protocol/base/slot.ts';
 import { hostName } from '../../protocol/membership/verdict/view.ts';
 import { isGlobal } from '../../protocol/model/services/read.ts';
-import { RUN } from '../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
 import { isPrompt, sureTakers } from './anytime-spread-kept.ts';
 import type { Check } from './check.ts';
 import { hasNewerFigure, surelyHasRoom, surelyLacksRoom } from './room.ts';
@@ -16,7 +16,7 @@ export const memoryFirst: Check = {
   wrote: (_mesh, _memory, { host, state, claims }) =>
     claims.flatMap(({ row, body }) => {
       const service = state.services.get(slotService(row.id));
-      if (!service || isGlobal(service.spec) || body.run !== RUN.bidding) return [];
+      if (!service || isGlobal(service.spec) || body.run !== CLAIM_PHASE.bidding) return [];
       if (isRepeated(host, row) || !isPrompt(state, row.id) || !surelyLacksRoom(state, row.id)) return [];
       return sureTakers(state, service, row.id)
         .filter((other) => surelyHasRoom(state, other) && !hasNewerFigure(host, state, other))

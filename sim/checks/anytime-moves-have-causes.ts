@@ -1,5 +1,5 @@
-import { itemOf, ownCandidateNow } from '../../protocol/auction/candidates/candidates.ts';
-import { room } from '../../protocol/auction/filters/room.ts';
+import { taskRequest, ownCandidateNow } from '../../protocol/auction/candidates/candidates.ts';
+import { capacityFilter } from '../../protocol/auction/filters/room.ts';
 import { isWantedIn } from '../../protocol/auction/slots/rollout-rows.ts';
 import { isDesired } from '../../protocol/auction/slots/slots.ts';
 import type { ObservedContainer } from '../../protocol/base/engine.ts';
@@ -8,7 +8,7 @@ import type { State } from '../../protocol/base/state.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
 import { isDrained, isOnlyMember } from '../../protocol/membership/verdict/view.ts';
-import { RUN } from '../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
 import type { Generation } from '../../protocol/rows/records/generation.ts';
 import { entriesOf, entryOf } from '../../protocol/rows/records/table.ts';
 import type { Host } from '../machine/host.ts';
@@ -45,7 +45,7 @@ export const movesHaveCauses: Check = {
   source: 'rule P7',
   wrote: (_mesh, memory, { host, state, claims }) => {
     for (const { row, body } of claims) {
-      if (body.run === RUN.released && body.container !== null && isUnwanted(state, row.id, row.group))
+      if (body.run === CLAIM_PHASE.released && body.container !== null && isUnwanted(state, row.id, row.group))
         givenUp(memory).add(`${host.name} ${body.container}`);
     }
     return [];
@@ -76,7 +76,7 @@ const runs = ({ engine }: Host, name: string): boolean =>
 function noteNamed(healthy: Set<string>, host: Host): void {
   if (!isBegun(host)) return;
   for (const { body } of claimsOfHost(stateOf(host), host.id))
-    if (body.run === RUN.healthy && body.container !== null) healthy.add(body.container);
+    if (body.run === CLAIM_PHASE.healthy && body.container !== null) healthy.add(body.container);
 }
 
 function hasCause(host: Host, seen: ObservedContainer): boolean {
@@ -91,13 +91,13 @@ function hasCause(host: Host, seen: ObservedContainer): boolean {
   // The container failed: the host started another container, or left the slot to other hosts.
   return (
     own !== undefined &&
-    (own.body.reason !== undefined || (own.body.run >= RUN.started && own.body.container !== seen.name))
+    (own.body.reason !== undefined || (own.body.run >= CLAIM_PHASE.started && own.body.container !== seen.name))
   );
 }
 
 function hasRoomFor(state: State, slot: Slot): boolean {
   const service = state.services.get(slotService(slot));
-  return service !== undefined && room.refuse(ownCandidateNow(state), itemOf(service, slot)) === null;
+  return service !== undefined && capacityFilter.refuse(ownCandidateNow(state), taskRequest(service, slot)) === null;
 }
 
 /** True if this host should not run the slot any more, or another host runs it. */
@@ -107,6 +107,6 @@ function isUnwanted(state: State, slot: Slot, generation: Generation): boolean {
     return true;
   if (isDrained(state, state.self)) return true;
   return entriesOf(state.table, 'claim', slot).some(
-    ({ row, body }) => row.origin !== state.self && row.group === generation && body.run >= RUN.started,
+    ({ row, body }) => row.origin !== state.self && row.group === generation && body.run >= CLAIM_PHASE.started,
   );
 }

@@ -1,7 +1,7 @@
 import type { Millis } from '../../protocol/base/time.ts';
 import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
 import { hostState } from '../../protocol/membership/verdict/view.ts';
-import { RUN } from '../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
 import { entriesOf } from '../../protocol/rows/records/table.ts';
 import { type Check, remembering } from './check.ts';
 import { isWell, overdue, sidesOf } from './steady.ts';
@@ -21,12 +21,12 @@ export const noBidAgainstHolder: Check = {
       .filter(({ host }) => isWell(host))
       .flatMap(({ host, state }) =>
         claimsOfHost(state, host.id)
-          .filter(({ body }) => body.run === RUN.bidding)
+          .filter(({ body }) => body.run === CLAIM_PHASE.bidding)
           .flatMap(({ row }) => {
             const holder = entriesOf(state.table, 'claim', row.id).find(
               (other) =>
                 other.row.group === row.group &&
-                other.body.run === RUN.healthy &&
+                other.body.run === CLAIM_PHASE.healthy &&
                 sides.get(other.row.origin) === sides.get(host.id) &&
                 hostState(state, other.row.origin) === 'alive',
             );

@@ -1,6 +1,6 @@
 import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
-import { writtenBy } from '../../protocol/model/volumes/written.ts';
-import { isActive } from '../../protocol/rows/records/claim.ts';
+import { volumesWrittenByPlan } from '../../protocol/model/volumes/written.ts';
+import { isClaimActive } from '../../protocol/rows/records/claim.ts';
 import { entriesOf } from '../../protocol/rows/records/table.ts';
 import type { Host } from '../machine/host.ts';
 import { type Mesh, stateOf } from '../mesh/mesh.ts';
@@ -59,7 +59,7 @@ function onSpareCopies(host: Host): string[] {
     .filter(({ seen }) => seen.state === 'running')
     .filter(({ seen, isStartedByHand }) => !isStartedByHand || isClaimed(host, seen.name))
     .flatMap(({ plan }) =>
-      writtenBy(plan)
+      volumesWrittenByPlan(plan)
         .filter((volume) => engine.spare.has(volume))
         .map((volume) => `${name} runs ${plan.name} on ${volume}, which has moved away`),
     );
@@ -67,7 +67,7 @@ function onSpareCopies(host: Host): string[] {
 
 const isClaimed = (host: Host, container: string): boolean =>
   host.agent !== null &&
-  claimsOfHost(stateOf(host), host.id).some(({ body }) => isActive(body) && body.container === container);
+  claimsOfHost(stateOf(host), host.id).some(({ body }) => isClaimActive(body) && body.container === container);
 
 /**
  * True if the two hosts have reached each other for long enough, and the volume is no newer than that. A volume whose container never

@@ -1,14 +1,14 @@
 import { candidatesOf, placementRequest } from '../../protocol/auction/candidates/candidates.ts';
 import { claimStatus } from '../../protocol/auction/claims/status.ts';
-import { firstRefusal } from '../../protocol/auction/filters/index.ts';
-import { isDesired, publishedClaim, viewSlot } from '../../protocol/auction/slots/slots.ts';
+import { filterRefusal } from '../../protocol/auction/filters/index.ts';
+import { isDesired, servingClaim, viewSlot } from '../../protocol/auction/slots/slots.ts';
 import type { HostId } from '../../protocol/base/identity.ts';
 import type { Slot } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { decode } from '../../protocol/base/wire/codec.ts';
 import type { Service } from '../../protocol/model/services/read.ts';
-import { RUN } from '../../protocol/rows/records/claim.ts';
-import { KINDS } from '../../protocol/rows/records/index.ts';
+import { CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
+import { RECORD_KINDS } from '../../protocol/rows/records/index.ts';
 import { type Row, rowKey } from '../../protocol/rows/records/row.ts';
 import { entriesOf, entryOf } from '../../protocol/rows/records/table.ts';
 import type { Host } from '../machine/host.ts';
@@ -35,7 +35,7 @@ export const oneSlotAtATime: Check = {
         const news = new Set(rows.filter(({ kind }) => ['host', 'node'].includes(kind)).map(({ id }) => id));
         const allowed = allowedNow(host, state, service, row);
         // A task that does not serve is replaced without waiting (rule C80).
-        const lastServing = allowed.findLastIndex((slot) => publishedClaim(state, slot));
+        const lastServing = allowed.findLastIndex((slot) => servingClaim(state, slot));
         return allowed
           .slice(0, Math.max(0, lastServing))
           .filter((slot) => isDesired(state, service, slot) && isAwaited(state, service, slot, news))
@@ -48,7 +48,7 @@ function allowedNow({ disk }: Host, state: State, { generation }: Service, row: 
   const own = entryOf(state.table, 'rollout', row.id, row.group, row.origin);
   if (own?.row !== row || own.body.generation !== generation) return [];
   const held = disk.rows.get(rowKey(row));
-  const before = held && KINDS.rollout.parse(decode(held.body), '');
+  const before = held && RECORD_KINDS.rollout.parse(decode(held.body), '');
   const known = new Set(before?.generation === generation ? before.slots : []);
   return own.body.slots.filter((slot) => !known.has(slot));
 }
@@ -60,13 +60,13 @@ function isAwaited(state: State, service: Service, slot: Slot, news: ReadonlySet
   const { holder, blocked } = viewSlot(state, service, slot);
   if (holder)
     return (
-      holder.body.run !== RUN.healthy &&
+      holder.body.run !== CLAIM_PHASE.healthy &&
       !news.has(holder.row.origin) &&
       state.now < claimStatus(state, holder).opensAt
     );
   if (blocked) return !claims.some(({ row }) => news.has(row.origin));
   return candidatesOf(state).some(
     (candidate) =>
-      !news.has(candidate.host) && firstRefusal(candidate, placementRequest(state, service, slot)) === null,
+      !news.has(candidate.host) && filterRefusal(candidate, placementRequest(state, service, slot)) === null,
   );
 }

@@ -1,8 +1,8 @@
 import type { ContainerPlan } from '../../protocol/base/engine.ts';
-import { SERVICE_LABEL } from '../../protocol/base/formats/labels.ts';
+import { SERVICE_NAME_LABEL } from '../../protocol/base/formats/labels.ts';
 import { type Slot, slotIndex, splitClaimId } from '../../protocol/base/slot.ts';
 import type { Millis } from '../../protocol/base/time.ts';
-import { writtenBy } from '../../protocol/model/volumes/written.ts';
+import { volumesWrittenByPlan } from '../../protocol/model/volumes/written.ts';
 import { runningPlans } from '../engine/writers.ts';
 import type { Host } from '../machine/host.ts';
 import type { Mesh } from '../mesh/mesh.ts';
@@ -37,7 +37,7 @@ const slotOf = ({ claim }: { claim: string }): Slot => splitClaimId(claim).slot;
 
 /** Names a task as its operator does: the same after `rm` and a new deploy, and for twins. */
 const taskOf = (plan: ContainerPlan): string =>
-  `${plan.labels[SERVICE_LABEL]?.replace(/~\d+$/, '')}.${slotIndex(slotOf(plan))}`;
+  `${plan.labels[SERVICE_NAME_LABEL]?.replace(/~\d+$/, '')}.${slotIndex(slotOf(plan))}`;
 
 /** Other containers may share a volume by design. This judges without the code of rule D16, whose faults it is to find. */
 const areRivals = (a: ContainerPlan, b: ContainerPlan): boolean =>
@@ -56,7 +56,7 @@ function slotsTwice(mesh: Mesh, memory: Memory): string[] {
   for (const host of mesh.hosts) {
     if (!sides.has(host.id) || isCutFromMost(mesh, host)) continue;
     for (const plan of runningPlans(host.engine))
-      if (writtenBy(plan).length > 0)
+      if (volumesWrittenByPlan(plan).length > 0)
         writers.set(slotOf(plan), (writers.get(slotOf(plan)) ?? new Set<Host>()).add(host));
   }
   const lines = [...writers].flatMap(([slot, hosts]) =>

@@ -1,4 +1,4 @@
-import { isOnDisk } from '../../protocol/rows/records/index.ts';
+import { isKindOnDisk } from '../../protocol/rows/records/index.ts';
 import { compareRows } from '../../protocol/rows/records/merge.ts';
 import { type Row, rowKey } from '../../protocol/rows/records/row.ts';
 import type { Host } from '../machine/host.ts';
@@ -32,7 +32,7 @@ function isKept(from: Host, row: Row): boolean {
   const held = rows.get(key);
   if (held) return compareRows(held, row) >= 0;
   if (meta.epoch < row.epoch || (meta.epoch === row.epoch && meta.seq < row.seq)) return false;
-  if (!isOnDisk(row.kind) || !from.agent) return true;
+  if (!isKindOnDisk(row.kind) || !from.agent) return true;
   return !stateOf(from).table.rows.has(key);
 }
 

@@ -1,12 +1,12 @@
-import { bareCandidate, itemOf } from '../../protocol/auction/candidates/candidates.ts';
-import { expression } from '../../protocol/auction/filters/expression.ts';
+import { emptyCandidate, taskRequest } from '../../protocol/auction/candidates/candidates.ts';
+import { constraintFilter } from '../../protocol/auction/filters/expression.ts';
 import { slotIndex, slotService } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { sameValue } from '../../protocol/base/wire/same.ts';
 import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
 import { labelsOf } from '../../protocol/membership/verdict/view.ts';
 import { isGlobal } from '../../protocol/model/services/read.ts';
-import { RUN } from '../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
 import { type Check, remembering } from './check.ts';
 import { begun } from './truth.ts';
 
@@ -28,7 +28,7 @@ export const placementAdmitted: Check = {
     begun(mesh).flatMap(({ host, state }) => {
       const labels = labelsOf(state, host.id);
       const seen = recall(memory).get(state);
-      const own = claimsOfHost(state, host.id).filter(({ body }) => body.run >= RUN.started);
+      const own = claimsOfHost(state, host.id).filter(({ body }) => body.run >= CLAIM_PHASE.started);
       const modes = new Map([...state.services.values()].map(({ id, spec }) => [id, isGlobal(spec)]));
       recall(memory).set(state, { claims: new Set(own.map(({ row }) => row.id)), labels, isGlobal: modes });
       // If the host's labels have just changed, it decided by the old ones.
@@ -42,7 +42,7 @@ export const placementAdmitted: Check = {
           const wasGlobal = seen.isGlobal.get(service.id) ?? isGlobal(service.spec);
           if (wasGlobal !== isGlobal(service.spec)) return [];
           if (wasGlobal && slotIndex(row.id) !== host.id) return [`${host.name} took ${row.id}`];
-          const refusal = expression.refuse(bareCandidate(state, host.id), itemOf(service, row.id));
+          const refusal = constraintFilter.refuse(emptyCandidate(state, host.id), taskRequest(service, row.id));
           return refusal === null ? [] : [`${host.name} took ${service.name}: ${refusal}`];
         });
     }),

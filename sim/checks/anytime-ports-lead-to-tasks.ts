@@ -1,8 +1,8 @@
 import type { State } from '../../protocol/base/state.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import { hostState } from '../../protocol/membership/verdict/view.ts';
-import { RUN } from '../../protocol/rows/records/claim.ts';
-import { entriesOf, idsOf } from '../../protocol/rows/records/table.ts';
+import { CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
+import { entriesOf, rowIds } from '../../protocol/rows/records/table.ts';
 import { type Check, remembering } from './check.ts';
 import { overdue } from './steady.ts';
 import { begun } from './truth.ts';
@@ -31,11 +31,11 @@ export const portsLeadToTasks: Check = {
 /** Addresses of the tasks that run, as far as this host has heard. */
 const reportedIn = (state: State): Set<string | null> =>
   new Set(
-    idsOf(state.table, 'claim')
+    rowIds(state.table, 'claim')
       .flatMap((slot) => entriesOf(state.table, 'claim', slot))
       .filter(
         ({ row, body }) =>
-          body.run >= RUN.started && !body.finished && hostState(state, row.origin) !== 'failed',
+          body.run >= CLAIM_PHASE.started && !body.finished && hostState(state, row.origin) !== 'failed',
       )
       .map(({ body }) => body.address),
   );

@@ -1,7 +1,7 @@
 import type { HostId } from '../../protocol/base/identity.ts';
 import type { State } from '../../protocol/base/state.ts';
-import { REMOVED } from '../../protocol/rows/records/service.ts';
-import { entriesOf, hasEntry, idsOf, latest, type Table } from '../../protocol/rows/records/table.ts';
+import { REMOVED_GROUP } from '../../protocol/rows/records/service.ts';
+import { entriesOf, hasEntry, rowIds, latestEntry, type Table } from '../../protocol/rows/records/table.ts';
 import { type Check, remembering } from './check.ts';
 import { begun } from './truth.ts';
 
@@ -38,10 +38,10 @@ export const removedStaysRemoved: Check = {
 };
 
 function noteGone(table: Table, gone: Seen['gone']): void {
-  for (const id of idsOf(table, 'service')) {
-    const tombstone = gone.has(id) ? undefined : latest(table, 'service', id, REMOVED);
+  for (const id of rowIds(table, 'service')) {
+    const tombstone = gone.has(id) ? undefined : latestEntry(table, 'service', id, REMOVED_GROUP);
     if (tombstone) gone.set(id, tombstone.row.origin);
   }
-  for (const id of idsOf(table, 'node'))
+  for (const id of rowIds(table, 'node'))
     if (!gone.has(id) && hasEntry(table, 'node', id, 'removed')) gone.set(id, null);
 }

@@ -1,10 +1,10 @@
 import type { ClaimEntry } from '../../protocol/auction/claims/order.ts';
-import { isAwaited } from '../../protocol/auction/claims/status.ts';
+import { isClaimAwaited } from '../../protocol/auction/claims/status.ts';
 import { ownClaim } from '../../protocol/auction/claims/write.ts';
 import { claimId, splitClaimId } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
-import { type ClaimBody, RUN } from '../../protocol/rows/records/claim.ts';
+import { type ClaimBody, CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
 import { type Check, remembering } from './check.ts';
 import { begun } from './truth.ts';
 
@@ -27,7 +27,7 @@ export const reservationsFit: Check = {
       const isOver = ({ memoryBytes, nanoCpus }: Room): boolean =>
         memoryBytes > info.memoryBytes || nanoCpus > info.nanoCpus;
       const started = claimsOfHost(state, host.id).filter(
-        ({ body }) => body.run >= RUN.started && !body.finished,
+        ({ body }) => body.run >= CLAIM_PHASE.started && !body.finished,
       );
       // Usually all claims fit together, so there is no need to find out which of them count.
       if (!isOver(roomOf(started))) return [];
@@ -64,5 +64,5 @@ function roomOf(claims: readonly ClaimEntry[]): Room {
  * start again only where capacity is free.
  */
 const isTakenUp = (state: State, claim: ClaimEntry): boolean =>
-  !isAwaited(state, claim) &&
+  !isClaimAwaited(state, claim) &&
   state.local.work.get(claimId(claim.row.id, claim.row.group))?.phase !== 'waiting';

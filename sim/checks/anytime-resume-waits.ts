@@ -1,13 +1,13 @@
-import { isLost } from '../../protocol/auction/claims/status.ts';
+import { isClaimLost } from '../../protocol/auction/claims/status.ts';
 import { splitClaimId } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import { decode } from '../../protocol/base/wire/codec.ts';
 import { sameValue } from '../../protocol/base/wire/same.ts';
 import { hostName, hostState, knownHosts } from '../../protocol/membership/verdict/view.ts';
-import { type ClaimBody, RUN } from '../../protocol/rows/records/claim.ts';
-import { KINDS } from '../../protocol/rows/records/index.ts';
-import type { Entry } from '../../protocol/rows/records/kind.ts';
+import { type ClaimBody, CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
+import { RECORD_KINDS } from '../../protocol/rows/records/index.ts';
+import type { RowEntry } from '../../protocol/rows/records/kind.ts';
 import { type Row, rowKey } from '../../protocol/rows/records/row.ts';
 import { entriesOf, entryOf } from '../../protocol/rows/records/table.ts';
 import { monotonic } from '../machine/clocks.ts';
@@ -45,7 +45,7 @@ export const resumeWaits: Check = {
     if (!start) return [];
     return claims
       .filter((own) => isResumed(own) && isDecidedNow(host, own, start, state))
-      .filter(({ body }) => body.run === RUN.started && body.container === null)
+      .filter(({ body }) => body.run === CLAIM_PHASE.started && body.container === null)
       .flatMap((own) => successorsOf(host, state, own))
       .map(
         ({ row }) =>
@@ -70,7 +70,7 @@ function startOf(starts: WeakMap<Agent, Start>, host: Host, state: State): Start
   return start;
 }
 
-const isResumed = ({ body }: Entry<ClaimBody>): boolean => body.reason?.kind === 'resumed';
+const isResumed = ({ body }: RowEntry<ClaimBody>): boolean => body.reason?.kind === 'resumed';
 
 /**
  * True if the agent has decided in this turn to resume the claim; notes when. False if an earlier agent
@@ -78,7 +78,7 @@ const isResumed = ({ body }: Entry<ClaimBody>): boolean => body.reason?.kind ===
  */
 function isDecidedNow(
   { disk, world }: Host,
-  { row, body }: Entry<ClaimBody>,
+  { row, body }: RowEntry<ClaimBody>,
   { startedAt, resumed }: Start,
   state: State,
 ): boolean {
@@ -90,7 +90,7 @@ function isDecidedNow(
   }
   let hasToWait = hasOthers(state);
   if (old) {
-    const before = KINDS.claim.parse(decode(old.body), old.group);
+    const before = RECORD_KINDS.claim.parse(decode(old.body), old.group);
     const isSame = sameValue(before.reason, body.reason);
     if (isSame && before.boot === body.boot && before.container === null) return false;
     // The claim was resumed earlier in this boot, and the task has waited for its dependencies since (rule C25).
@@ -108,10 +108,10 @@ const hasOthers = (state: State): boolean =>
  * Claims of hosts that took over the slot and may still be there: they were not heard yet, or their grace
  * goes on.
  */
-const successorsOf = (host: Host, state: State, own: Entry<ClaimBody>): Entry<ClaimBody>[] =>
+const successorsOf = (host: Host, state: State, own: RowEntry<ClaimBody>): RowEntry<ClaimBody>[] =>
   entriesOf(state.table, 'claim', own.row.id).filter(({ row, body }) => {
     if (row.origin === state.self || row.group !== own.row.group || body.term <= own.body.term) return false;
     const seen = hostState(state, row.origin);
-    const isHere = (seen === 'unknown' || seen === 'failed') && !isLost(state, { row, body });
-    return body.run >= RUN.started && isHere && host.disk.rows.get(rowKey(row))?.seq === row.seq;
+    const isHere = (seen === 'unknown' || seen === 'failed') && !isClaimLost(state, { row, body });
+    return body.run >= CLAIM_PHASE.started && isHere && host.disk.rows.get(rowKey(row))?.seq === row.seq;
   });

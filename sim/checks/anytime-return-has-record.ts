@@ -1,7 +1,7 @@
 import type { HostId } from '../../protocol/base/identity.ts';
 import type { State } from '../../protocol/base/state.ts';
-import { observersIn } from '../../protocol/membership/verdict/observers.ts';
-import { alertsAbout, isOutdated } from '../../protocol/membership/verdict/verdict.ts';
+import { currentObservers } from '../../protocol/membership/verdict/observers.ts';
+import { alertsAbout, isHostRecordOutdated } from '../../protocol/membership/verdict/verdict.ts';
 import { hostBody, hostState } from '../../protocol/membership/verdict/view.ts';
 import type { AlertBody } from '../../protocol/rows/records/alert.ts';
 import { rowKey } from '../../protocol/rows/records/row.ts';
@@ -53,9 +53,9 @@ const objectionsFor = (state: State, host: HostId): ReadonlyMap<HostId, AlertBod
  */
 function isVerdictVoid(state: State, host: HostId, before: ReadonlyMap<HostId, AlertBody>): boolean {
   const [record, peer] = [hostBody(state, host), state.membership.peers.get(host)];
-  if (!record || !peer || isOutdated(record, peer)) return false;
+  if (!record || !peer || isHostRecordOutdated(record, peer)) return false;
   const alerts = alertsAbout(state, host);
-  return observersIn(state, host).some(
+  return currentObservers(state, host).some(
     (by) => by !== state.self && before.has(by) && alerts.get(by) === before.get(by),
   );
 }

@@ -1,7 +1,7 @@
 import type { HostId } from '../../protocol/base/identity.ts';
 import type { State } from '../../protocol/base/state.ts';
 import type { Row } from '../../protocol/rows/records/row.ts';
-import { entriesOf, entriesOfOrigin, idsOf } from '../../protocol/rows/records/table.ts';
+import { entriesOf, entriesOfOrigin, rowIds } from '../../protocol/rows/records/table.ts';
 import type { Mesh } from '../mesh/mesh.ts';
 import { type Check, remembering } from './check.ts';
 import { begun } from './truth.ts';
@@ -28,7 +28,7 @@ export const revokedWritesNothing: Check = {
       const seen = recall(memory);
       const held = seen.held.get(state) ?? new Map<HostId, Set<Row>>();
       seen.held.set(state, held);
-      return idsOf(state.table, 'revocation').flatMap((key) => {
+      return rowIds(state.table, 'revocation').flatMap((key) => {
         for (const { row } of entriesOf(state.table, 'revocation', key)) noteList(mesh, seen, row);
         const before = held.get(key);
         const now = entriesOfOrigin(state.table, key).map(({ row }) => row);

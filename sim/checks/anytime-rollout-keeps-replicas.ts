@@ -1,13 +1,13 @@
 import { AUTOSCALE_LABEL } from '../../protocol/base/formats/labels.ts';
 import { slotService, splitClaimId } from '../../protocol/base/slot.ts';
 import { hlcWall } from '../../protocol/base/time.ts';
-import { COUNT_GROUP } from '../../protocol/model/services/autoscale.ts';
-import { GROUPS, isGlobal, type Service } from '../../protocol/model/services/read.ts';
-import { isExclusive } from '../../protocol/model/volumes/replacement.ts';
-import { RUN } from '../../protocol/rows/records/claim.ts';
+import { AUTOSCALE_GROUP } from '../../protocol/model/services/autoscale.ts';
+import { SERVICE_GROUPS, isGlobal, type Service } from '../../protocol/model/services/read.ts';
+import { cannotOverlap } from '../../protocol/model/volumes/replacement.ts';
+import { CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
 import { labelGroup } from '../../protocol/rows/records/label.ts';
 import { isRemovedService } from '../../protocol/rows/records/service.ts';
-import { entryOf, latest } from '../../protocol/rows/records/table.ts';
+import { entryOf, latestEntry } from '../../protocol/rows/records/table.ts';
 import type { Host } from '../machine/host.ts';
 import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
 import { type Check, remembering } from './check.ts';
@@ -27,7 +27,7 @@ interface Complete {
 const recall = remembering(() => new Map<string, Complete>());
 /** By then each host has heard of a new number of replicas, or of a switch to global, and has acted on it. */
 const SCALED_MS = 10_000;
-const SCALING_GROUPS = [GROUPS.mode, COUNT_GROUP, labelGroup(AUTOSCALE_LABEL)];
+const SCALING_GROUPS = [SERVICE_GROUPS.mode, AUTOSCALE_GROUP, labelGroup(AUTOSCALE_LABEL)];
 
 /** An update leaves all replicas serving, or all but one where a fixed port, a volume or a reservation must be freed first. */
 export const rolloutKeepsReplicas: Check = {
@@ -62,7 +62,7 @@ export const rolloutKeepsReplicas: Check = {
 };
 
 const scaledHereAt = (host: Host, { id }: Service): number =>
-  Math.max(...SCALING_GROUPS.map((group) => latest(stateOf(host).table, 'service', id, group)?.row.hlc ?? 0));
+  Math.max(...SCALING_GROUPS.map((group) => latestEntry(stateOf(host).table, 'service', id, group)?.row.hlc ?? 0));
 
 /**
  * Returns the time at which the number of replicas was last written, as far as any host knows. The first host may not know yet.
@@ -96,7 +96,7 @@ function judge(
   }
   // A fixed port exists once on each host, and the old task has to free it first, or its volume.
   const mayLackRoom = service.spec.TaskTemplate.Resources?.Reservations !== undefined;
-  const least = isExclusive(service) ? Math.min(replicas, hosts) - 1 : replicas - Number(mayLackRoom);
+  const least = cannotOverlap(service) ? Math.min(replicas, hosts) - 1 : replicas - Number(mayLackRoom);
   return served >= least ? [] : [`${service.name} is updated and served by ${served} of ${replicas}`];
 }
 
@@ -122,7 +122,7 @@ function slotsServed(mesh: Mesh): Map<string, Set<string>> {
     const { table } = stateOf(host);
     for (const { claim } of serving(host)) {
       const { slot, generation } = splitClaimId(claim);
-      if (entryOf(table, 'claim', slot, generation, host.id)?.body.run === RUN.released) continue;
+      if (entryOf(table, 'claim', slot, generation, host.id)?.body.run === CLAIM_PHASE.released) continue;
       const id = slotService(slot);
       const slots = found.get(id) ?? new Set<string>();
       found.set(id, slots.add(slot));

@@ -1,6 +1,6 @@
 import { claimId } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
-import { RUN } from '../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
 import type { Check } from './check.ts';
 import { serving } from './truth.ts';
 
@@ -18,7 +18,7 @@ export const runsOncePerHost: Check = {
   look: () => [],
   wrote: (_mesh, _memory, { host, state, claims }) =>
     claims
-      .filter(({ body }) => body.run === RUN.bidding && !body.ran)
+      .filter(({ body }) => body.run === CLAIM_PHASE.bidding && !body.ran)
       .flatMap(({ row }) => {
         const own = serving(host).find(
           ({ claim, name }) => claim === claimId(row.id, row.group) && state.local.containers.has(name),

@@ -1,4 +1,4 @@
-import { COUNT_GROUP } from '../../protocol/model/services/autoscale.ts';
+import { AUTOSCALE_GROUP } from '../../protocol/model/services/autoscale.ts';
 import { readService } from '../../protocol/model/services/read.ts';
 import { rowKey } from '../../protocol/rows/records/row.ts';
 import { entriesOfOrigin } from '../../protocol/rows/records/table.ts';
@@ -18,7 +18,7 @@ export const scaleChangesModeOnly: Check = {
         .filter(({ row }) => row.kind === 'service' && row.seq > metaBefore.seq && row.group !== 'Mode')
         // A new minimum keeps the count of an autoscaled service, which may need a row (rule U23).
         .filter(
-          ({ row }) => row.group !== COUNT_GROUP || !readService(stateOf(host).table, row.id)?.autoscale,
+          ({ row }) => row.group !== AUTOSCALE_GROUP || !readService(stateOf(host).table, row.id)?.autoscale,
         )
         // After a lost store a host gets back its old rows, with numbers that it has not reached again yet.
         .filter(({ row }) => !diskBefore.includes(` ${rowKey(row)} ${row.seq}`))

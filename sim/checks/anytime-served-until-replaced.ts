@@ -1,23 +1,23 @@
 import { candidatesOf, placementRequest } from '../../protocol/auction/candidates/candidates.ts';
 import { claimText } from '../../protocol/auction/claims/texts.ts';
-import { firstRefusal } from '../../protocol/auction/filters/index.ts';
-import { isWantedIn, serviceAt } from '../../protocol/auction/slots/rollout-rows.ts';
+import { filterRefusal } from '../../protocol/auction/filters/index.ts';
+import { isWantedIn, serviceAtGeneration } from '../../protocol/auction/slots/rollout-rows.ts';
 import { isDesired } from '../../protocol/auction/slots/slots.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import type { HostId } from '../../protocol/base/identity.ts';
 import { slotIndex, slotService } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { decode } from '../../protocol/base/wire/codec.ts';
-import { addressOf, hostBody, hostState, isDrained } from '../../protocol/membership/verdict/view.ts';
-import { ownRun } from '../../protocol/model/schedules/runs.ts';
-import { GROUPS, portsOf, replicasOf, type Service } from '../../protocol/model/services/read.ts';
+import { hostAddressOf, hostBody, hostState, isDrained } from '../../protocol/membership/verdict/view.ts';
+import { ownOpenRun } from '../../protocol/model/schedules/runs.ts';
+import { SERVICE_GROUPS, portsOf, replicasOf, type Service } from '../../protocol/model/services/read.ts';
 import { writesAbandonedCopy } from '../../protocol/model/volumes/home.ts';
-import { isExclusive, replacementOf } from '../../protocol/model/volumes/replacement.ts';
-import { isOnGivenUpData } from '../../protocol/model/volumes/volume-failover.ts';
-import { type ClaimBody, RUN } from '../../protocol/rows/records/claim.ts';
+import { cannotOverlap, replacementOf } from '../../protocol/model/volumes/replacement.ts';
+import { isOnSupersededData } from '../../protocol/model/volumes/volume-failover.ts';
+import { type ClaimBody, CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
 import type { Generation } from '../../protocol/rows/records/generation.ts';
-import { KINDS } from '../../protocol/rows/records/index.ts';
-import type { Entry } from '../../protocol/rows/records/kind.ts';
+import { RECORD_KINDS } from '../../protocol/rows/records/index.ts';
+import type { RowEntry } from '../../protocol/rows/records/kind.ts';
 import { type Row, rowKey } from '../../protocol/rows/records/row.ts';
 import { entriesOf } from '../../protocol/rows/records/table.ts';
 import type { Host } from '../machine/host.ts';
@@ -25,7 +25,7 @@ import type { Mesh } from '../mesh/mesh.ts';
 import { type Check, remembering } from './check.ts';
 import { serving, wasDoubled } from './truth.ts';
 
-type Claim = Entry<ClaimBody>;
+type Claim = RowEntry<ClaimBody>;
 type IsReached = (rival: Claim) => boolean;
 
 /**
@@ -48,15 +48,15 @@ export const servedUntilReplaced: Check = {
   },
   wrote: (mesh, memory, { host, state, rows, claims }) =>
     claims
-      .filter((own) => own.body.run === RUN.released && serves(host, own) && !wasGivenUp(host, own))
+      .filter((own) => own.body.run === CLAIM_PHASE.released && serves(host, own) && !wasGivenUp(host, own))
       .filter((own) => !isStartedByHand(state, own))
       .flatMap((own) => {
         const service = state.services.get(slotService(own.row.id));
         if (!service || hostBody(state, host.id)?.left || !isDesired(state, service, own.row.id)) return [];
-        if (isOnGivenUpData(state, service, own.row.id)) return [];
-        if (writesAbandonedCopy(state, serviceAt(state, service, own.row.group), own.row.id)) return [];
+        if (isOnSupersededData(state, service, own.row.id)) return [];
+        if (writesAbandonedCopy(state, serviceAtGeneration(state, service, own.row.group), own.row.id)) return [];
         if (service.schedule) {
-          const run = ownRun(state, service, own.row.id);
+          const run = ownOpenRun(state, service, own.row.id);
           const isCutOff = run?.container === own.body.container && run.result === undefined;
           return isCutOff ? [`${host.name} gives up ${own.row.id} in the middle of its run`] : [];
         }
@@ -103,7 +103,7 @@ const isStartedByHand = ({ facts }: State, { body }: Claim): boolean => body.boo
  */
 function wasGivenUp({ disk }: Host, { row }: Claim): boolean {
   const old = disk.rows.get(rowKey(row));
-  return old !== undefined && KINDS.claim.parse(decode(old.body), old.group).run === RUN.released;
+  return old !== undefined && RECORD_KINDS.claim.parse(decode(old.body), old.group).run === CLAIM_PHASE.released;
 }
 
 /**
@@ -112,7 +112,7 @@ function wasGivenUp({ disk }: Host, { row }: Claim): boolean {
 const hasSuccessorEnded = ({ row: { id, group } }: Claim, claims: Claim[]): boolean =>
   claims.some(
     ({ row, body }) =>
-      row.id === id && row.group > group && (body.lastFailure !== undefined || body.run === RUN.released),
+      row.id === id && row.group > group && (body.lastFailure !== undefined || body.run === CLAIM_PHASE.released),
   );
 
 /**
@@ -122,8 +122,8 @@ const hasSuccessorEnded = ({ row: { id, group } }: Claim, claims: Claim[]): bool
 const hadSuccessor = ({ row: { id, group } }: Claim, rows: Row[]): boolean =>
   rows.some((row) => {
     if (row.kind !== 'claim' || row.id !== id || row.group <= group) return false;
-    const { run, ran } = KINDS.claim.parse(decode(row.body), row.group);
-    return run === RUN.healthy || (run === RUN.released && ran);
+    const { run, ran } = RECORD_KINDS.claim.parse(decode(row.body), row.group);
+    return run === CLAIM_PHASE.healthy || (run === CLAIM_PHASE.released && ran);
   });
 
 /**
@@ -136,7 +136,7 @@ function hadRival({ disk }: Host, state: State, { row: own, body: { reason } }: 
     ({ row, body }) =>
       row.group === own.group &&
       row.origin === reason.to &&
-      body.run === RUN.released &&
+      body.run === CLAIM_PHASE.released &&
       body.ran === true &&
       disk.rows.get(rowKey(row))?.seq !== row.seq,
   );
@@ -162,14 +162,14 @@ const hasNewsOfHosts = (rows: Row[]): boolean => rows.some(({ kind }) => kind ==
  * replicas were wanted for a moment.
  */
 function wasScaledTwice({ disk }: Host, state: State, service: Service): boolean {
-  const { mode } = GROUPS;
+  const { mode } = SERVICE_GROUPS;
   const now = entriesOf(state.table, 'service', service.id).filter(({ row }) => row.group === mode);
   const before = [...disk.rows.values()].filter(
     ({ kind, id, group }) => kind === 'service' && id === service.id && group === mode,
   );
   const writes = now.reduce((sum, { body }) => sum + body.writes, 0);
   const writesBefore = before.reduce(
-    (sum, row) => sum + KINDS.service.parse(decode(row.body), mode).writes,
+    (sum, row) => sum + RECORD_KINDS.service.parse(decode(row.body), mode).writes,
     0,
   );
   return writes - writesBefore > 1;
@@ -180,12 +180,12 @@ function wasScaledTwice({ disk }: Host, state: State, service: Service): boolean
  * and by now more replicas are wanted again.
  */
 function wasStoredUnwanted({ disk }: Host, { row }: Claim): boolean {
-  const { mode } = GROUPS;
+  const { mode } = SERVICE_GROUPS;
   const [last] = [...disk.rows.values()]
     .filter(({ kind, id, group }) => kind === 'service' && id === slotService(row.id) && group === mode)
     .sort((a, b) => b.hlc - a.hlc || (a.origin < b.origin ? 1 : -1));
   if (!last) return false;
-  const { value } = KINDS.service.parse(decode(last.body), mode);
+  const { value } = RECORD_KINDS.service.parse(decode(last.body), mode);
   return Number(slotIndex(row.id)) > replicasOf({ Mode: value } as ServiceSpec);
 }
 
@@ -203,7 +203,7 @@ const rivalsOf = (
     (other) =>
       other.row !== row &&
       isRival(other.row.group) &&
-      other.body.run === RUN.healthy &&
+      other.body.run === CLAIM_PHASE.healthy &&
       (seen.includes(hostState(state, other.row.origin)) || isJudgedNow(state, other.row.origin)),
   );
 
@@ -239,7 +239,7 @@ function faultOfGivingUp(state: State, service: Service, own: Claim, isReached: 
  */
 function faultOfUpdate(state: State, service: Service, own: Claim, isReached: IsReached): string | null {
   const isAsked = own.body.reason?.kind === 'gives-way';
-  if (isAsked || isExclusive(service) || own.row.group > service.generation) return null;
+  if (isAsked || cannotOverlap(service) || own.row.group > service.generation) return null;
   // Tasks of a stalled or ended agent count while they answer (rule V3).
   const seen = ['alive', 'suspect', 'stalled', 'agent-down'];
   const isNewer = (generation: Generation): boolean =>
@@ -253,7 +253,7 @@ function faultOfUpdate(state: State, service: Service, own: Claim, isReached: Is
 const isAdmittedElsewhere = (state: State, service: Service, { row }: Claim): boolean =>
   candidatesOf(state).some(
     (other) =>
-      other.host !== state.self && firstRefusal(other, placementRequest(state, service, row.id)) === null,
+      other.host !== state.self && filterRefusal(other, placementRequest(state, service, row.id)) === null,
   );
 
 /**
@@ -267,6 +267,6 @@ function wasReached(mesh: Mesh, state: State, { row, body }: Claim, reached: Set
   // A container at another site is tried at its own address.
   if (body.ports.some(({ target }) => reached.has(`${state.self} ${body.address} ${target}`))) return true;
   const machines = [...mesh.hosts, ...mesh.twins.values()].filter(({ id }) => id === row.origin);
-  const addresses = [addressOf(state, row.origin)?.address, ...machines.map(({ address }) => address)];
+  const addresses = [hostAddressOf(state, row.origin)?.address, ...machines.map(({ address }) => address)];
   return addresses.some((address) => reached.has(`${state.self} ${address} ${port}`));
 }

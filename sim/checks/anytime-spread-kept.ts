@@ -1,12 +1,12 @@
-import { candidatesOf, itemOf, takesRoom } from '../../protocol/auction/candidates/candidates.ts';
-import { takersOf } from '../../protocol/auction/placement/nominate.ts';
+import { candidatesOf, taskRequest, reservesCapacity } from '../../protocol/auction/candidates/candidates.ts';
+import { filterCandidates } from '../../protocol/auction/placement/nominate.ts';
 import { preferredSite } from '../../protocol/auction/placement/stack-site.ts';
 import type { HostId } from '../../protocol/base/identity.ts';
 import { claimId, type Slot, slotService } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { hostName } from '../../protocol/membership/verdict/view.ts';
 import type { Service } from '../../protocol/model/services/read.ts';
-import { RUN } from '../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
 import type { Row } from '../../protocol/rows/records/row.ts';
 import { entriesOf } from '../../protocol/rows/records/table.ts';
 import type { Check } from './check.ts';
@@ -25,7 +25,7 @@ export const spreadKept: Check = {
   wrote: (_mesh, _memory, { host, state, rows, claims }) =>
     claims.flatMap(({ row, body }) => {
       const service = state.services.get(slotService(row.id));
-      if (!service || body.run !== RUN.bidding) return [];
+      if (!service || body.run !== CLAIM_PHASE.bidding) return [];
       if (isRepeated(host, row) || !isPrompt(state, row.id)) return [];
       // Idle CPU comes before the spread while a service has grown (rule U21).
       if (service.autoscale && service.autoscale.count > service.autoscale.min) return [];
@@ -44,7 +44,7 @@ export function isPrompt({ openSlots, now, config }: State, slot: Slot): boolean
 
 /** Returns the hosts that could surely take the task, if the order of hosts alone decides among them. */
 export function sureTakers(state: State, service: Service, slot: Slot): HostId[] {
-  const item = itemOf(service, slot);
+  const item = taskRequest(service, slot);
   if (item.spreadOver.length > 0 || state.groups.has(slot) || preferredSite(state, service) !== null)
     return [];
   if (hasNewerLoad(state, slot)) return [];
@@ -53,7 +53,7 @@ export function sureTakers(state: State, service: Service, slot: Slot): HostId[]
   if (needsRoom && state.openSlots.size > 1) return [];
   // A host may have become known after the bid, in the same turn.
   const known = state.local.work.get(claimId(slot, service.generation))?.bidders;
-  const { takers } = takersOf(candidatesOf(state), item);
+  const { takers } = filterCandidates(candidatesOf(state), item);
   return takers.map(({ host }) => host).filter((host) => known?.includes(host) ?? true);
 }
 
@@ -68,7 +68,7 @@ function emptierHosts(state: State, service: Service, slot: Slot, news: Row[]): 
 
 /** Returns the hosts that run a slot, or are about to. A release among the `news` of this turn may have come after the bid. */
 function placesOf(state: State, slot: Slot, news: Row[]): Set<HostId> {
-  const claims = entriesOf(state.table, 'claim', slot).filter((claim) => takesRoom(state, claim));
+  const claims = entriesOf(state.table, 'claim', slot).filter((claim) => reservesCapacity(state, claim));
   const hosts = new Set(claims.map(({ row }) => row.origin));
   for (const { kind, id, origin } of news) {
     if (kind === 'claim' && id === slot && origin !== state.self) hosts.add(origin);

@@ -1,6 +1,6 @@
 import { slotService } from '../../protocol/base/slot.ts';
-import { idOfName } from '../../protocol/model/services/read.ts';
-import { RUN } from '../../protocol/rows/records/claim.ts';
+import { serviceIdOf } from '../../protocol/model/services/read.ts';
+import { CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
 import { type Check, remembering } from './check.ts';
 
 /** Ids of services that have started, and of those that have been healthy. */
@@ -14,7 +14,7 @@ export const startsInOrder: Check = {
   look: () => [],
   wrote: (_mesh, memory, { claims }) => {
     for (const { row, body } of claims)
-      if (body.run === RUN.healthy) recall(memory).healthy.add(slotService(row.id));
+      if (body.run === CLAIM_PHASE.healthy) recall(memory).healthy.add(slotService(row.id));
     return [];
   },
   asked: (_mesh, memory, { host, state, op }) => {
@@ -24,7 +24,7 @@ export const startsInOrder: Check = {
     if (started.has(id)) return [];
     started.add(id);
     const early = (state.services.get(id)?.dependsOn ?? []).filter(({ service }) => {
-      const other = idOfName(state.table, service);
+      const other = serviceIdOf(state.table, service);
       return other !== undefined && !healthy.has(other);
     });
     return early.map(({ service }) => `${host.name} starts ${op.container.name} before ${service}`);

@@ -1,5 +1,5 @@
 import type { State } from '../../protocol/base/state.ts';
-import { isOnDisk } from '../../protocol/rows/records/index.ts';
+import { isKindOnDisk } from '../../protocol/rows/records/index.ts';
 import type { Host } from '../machine/host.ts';
 import { type Check, remembering } from './check.ts';
 import { isWell } from './steady.ts';
@@ -32,7 +32,7 @@ function differenceOf(host: Host, state: State): string {
   const [{ disk }, { table }] = [host, state];
   let lasting = 0;
   for (const [key, row] of table.rows) {
-    if (!isOnDisk(row.kind)) continue;
+    if (!isKindOnDisk(row.kind)) continue;
     lasting += 1;
     const stored = disk.rows.get(key);
     if (!stored) return `${key} is not on the disk`;

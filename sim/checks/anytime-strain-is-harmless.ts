@@ -1,10 +1,10 @@
-import { itemOf } from '../../protocol/auction/candidates/candidates.ts';
-import { offerIn } from '../../protocol/auction/placement/moves.ts';
+import { taskRequest } from '../../protocol/auction/candidates/candidates.ts';
+import { moveOfferIn } from '../../protocol/auction/placement/moves.ts';
 import { slotService } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
 import { hostBody } from '../../protocol/membership/verdict/view.ts';
-import { RUN } from '../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
 import { listProblems } from '../../protocol/views/problems/index.ts';
 import type { Check } from './check.ts';
 import { withStrain } from './room.ts';
@@ -26,13 +26,13 @@ export const strainIsHarmless: Check = {
   },
   wrote: (_mesh, _memory, { host, state, claims }) =>
     claims.flatMap((claim) => {
-      const to = offerIn(claim)?.to;
+      const to = moveOfferIn(claim)?.to;
       const service = state.services.get(slotService(claim.row.id));
       if (!to || !service || !hostBody(state, state.self)?.strain) return [];
       const { newcomers } = state.local.rebalancing.arrivals;
-      if (newcomers.has(to) || itemOf(service, claim.row.id).spreadOver.length > 0) return [];
+      if (newcomers.has(to) || taskRequest(service, claim.row.id).spreadOver.length > 0) return [];
       const own = claimsOfHost(state, state.self).filter(
-        ({ row, body }) => slotService(row.id) === service.id && body.run >= RUN.started,
+        ({ row, body }) => slotService(row.id) === service.id && body.run >= CLAIM_PHASE.started,
       );
       return own.length > 1 ? [] : `${host.name} is strained, and offers its only task of ${service.name}`;
     }),

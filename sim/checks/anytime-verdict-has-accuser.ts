@@ -1,6 +1,6 @@
 import type { HostId } from '../../protocol/base/identity.ts';
 import type { State } from '../../protocol/base/state.ts';
-import { isOutdated } from '../../protocol/membership/verdict/verdict.ts';
+import { isHostRecordOutdated } from '../../protocol/membership/verdict/verdict.ts';
 import { hostBody, hostState } from '../../protocol/membership/verdict/view.ts';
 import type { Row } from '../../protocol/rows/records/row.ts';
 import { entriesOf } from '../../protocol/rows/records/table.ts';
@@ -70,7 +70,7 @@ const isAccused = (state: State, host: HostId, before: Seen): boolean =>
 function isReturning(state: State, host: HostId): boolean {
   const body = hostBody(state, host);
   const peer = state.membership.peers.get(host);
-  return body !== undefined && peer !== undefined && isOutdated(body, peer);
+  return body !== undefined && peer !== undefined && isHostRecordOutdated(body, peer);
 }
 
 /**

@@ -1,7 +1,7 @@
 import type { HostId } from '../../protocol/base/identity.ts';
 import type { State } from '../../protocol/base/state.ts';
 import type { Millis } from '../../protocol/base/time.ts';
-import { observersIn } from '../../protocol/membership/verdict/observers.ts';
+import { currentObservers } from '../../protocol/membership/verdict/observers.ts';
 import type { PeerState } from '../../protocol/membership/verdict/state.ts';
 import { votersOn, votesNeeded } from '../../protocol/membership/verdict/verdict.ts';
 import { hostBody, hostState } from '../../protocol/membership/verdict/view.ts';
@@ -88,7 +88,7 @@ function isLone(state: State, id: HostId, peer: PeerState): boolean {
     ({ body }) => body.incarnation === peer.failedIncarnation,
   );
   if (alerts.length !== 1 || peer.accusedSince === null || hasFailedWithOthers(state, id, peer)) return false;
-  const observers = observersIn(state, id);
+  const observers = currentObservers(state, id);
   const others = observers.filter((other) => other !== state.self);
   const isSettled = others.every((other) => {
     const observer = state.membership.peers.get(other);
@@ -132,7 +132,7 @@ function isDefended(
   const accusers = voters.filter((observer) => saidBy(observer) === 'unreachable').length;
   return (
     accusers < votesNeeded(state, id, peer) &&
-    observersIn(state, id).some(
+    currentObservers(state, id).some(
       (observer) =>
         observer !== state.self &&
         isNear(observer) &&

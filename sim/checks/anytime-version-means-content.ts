@@ -1,5 +1,5 @@
-import { COUNT_GROUP } from '../../protocol/model/services/autoscale.ts';
-import { DEFERRED_GROUP } from '../../protocol/model/services/deferred.ts';
+import { AUTOSCALE_GROUP } from '../../protocol/model/services/autoscale.ts';
+import { DEFERRED_REMOVALS_GROUP } from '../../protocol/model/services/deferred.ts';
 import type { Service } from '../../protocol/model/services/read.ts';
 import { entriesOf } from '../../protocol/rows/records/table.ts';
 import { type Check, remembering } from './check.ts';
@@ -33,7 +33,7 @@ export const versionMeansContent: Check = {
         if (isCountedAnew(mesh, state, id)) continue;
         // What a deploy takes away last, and an autoscaled count, are no part of the specification and make no version (rules C91, U23).
         const content = entriesOf(state.table, 'service', id)
-          .filter(({ row }) => row.group !== DEFERRED_GROUP && row.group !== COUNT_GROUP)
+          .filter(({ row }) => row.group !== DEFERRED_REMOVALS_GROUP && row.group !== AUTOSCALE_GROUP)
           .map(({ row }) => `${row.group} ${row.hlc} ${row.origin}`)
           .sort()
           .join();

@@ -1,5 +1,5 @@
 import type { State } from '../../protocol/base/state.ts';
-import { isUnlistedRow } from '../../protocol/membership/verdict/revoked.ts';
+import { isRowRevoked } from '../../protocol/membership/verdict/revoked.ts';
 import type { Service } from '../../protocol/model/services/read.ts';
 import type { Row } from '../../protocol/rows/records/row.ts';
 import { entriesOf } from '../../protocol/rows/records/table.ts';
@@ -33,7 +33,7 @@ export const versionRises: Check = {
         if (was?.service === service && was.version === version) return [];
         seen.set(id, { service, version, rows: entriesOf(state.table, 'service', id).map(({ row }) => row) });
         if (!was || version > was.version || isCountedAnew(mesh, state, id)) return [];
-        if (version < was.version && was.rows.some((row) => isUnlistedRow(state, row))) return [];
+        if (version < was.version && was.rows.some((row) => isRowRevoked(state, row))) return [];
         if (version < was.version)
           return [`${host.name}: ${name} went from version ${was.version} to ${version}`];
         return textOf(service) === textOf(was.service)

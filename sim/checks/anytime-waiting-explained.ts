@@ -1,6 +1,6 @@
 import type { State } from '../../protocol/base/state.ts';
 import type { Millis } from '../../protocol/base/time.ts';
-import { tasksOf } from '../../protocol/views/queries/tasks.ts';
+import { serviceTasks } from '../../protocol/views/queries/tasks.ts';
 import { type Check, lasting, remembering } from './check.ts';
 import { waitingTasks } from './suitable.ts';
 import { inTurn } from './truth.ts';
@@ -21,7 +21,7 @@ export const waitingExplained: Check = {
       // The agent must not be charged for the work of a check.
       const unmetered = { ...state, effort: { ...state.effort } };
       const unexplained = [...services]
-        .flatMap((service) => tasksOf(unmetered, service))
+        .flatMap((service) => serviceTasks(unmetered, service))
         .filter((task) => task.state === 'pending' && !task.message)
         .map(({ name }) => name);
       const since = lasting(recall(memory).get(state) ?? new Map(), state.now, unexplained);

@@ -1,5 +1,5 @@
 /** Defines what an invariant is, and what it may remember of the mesh that it watches. */
-import type { CommandResult, Meta } from '../../protocol/base/effect.ts';
+import type { CommandResult, StoreMeta } from '../../protocol/base/effect.ts';
 import type { EngineOp } from '../../protocol/base/engine.ts';
 import type { HostId } from '../../protocol/base/identity.ts';
 import type { Command, ProbeOutcome } from '../../protocol/base/input.ts';
@@ -7,7 +7,7 @@ import type { Message } from '../../protocol/base/message.ts';
 import type { State } from '../../protocol/base/state.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import type { ClaimBody } from '../../protocol/rows/records/claim.ts';
-import type { Entry } from '../../protocol/rows/records/kind.ts';
+import type { RowEntry } from '../../protocol/rows/records/kind.ts';
 import type { Row, RowKey } from '../../protocol/rows/records/row.ts';
 import type { Host } from '../machine/host.ts';
 import type { Mesh } from '../mesh/mesh.ts';
@@ -50,7 +50,7 @@ export interface Wrote {
   /** keys of rows that leave the disk, or that were written and made void in one turn */
   gone: RowKey[];
   /** the host's own claims among `rows` that still hold */
-  claims: Entry<ClaimBody>[];
+  claims: RowEntry<ClaimBody>[];
 }
 
 export interface Probed {
@@ -79,7 +79,7 @@ export interface Call {
   command: Command;
   result: CommandResult;
   /** the host's counters, and its operators' rows on disk, when the command was given */
-  metaBefore: Meta;
+  metaBefore: StoreMeta;
   diskBefore: string;
   /** true if the host got no other command meanwhile */
   isAlone: boolean;

@@ -1,7 +1,7 @@
 import { specifiedSlots } from '../../protocol/auction/slots/slots.ts';
 import { slotIndex } from '../../protocol/base/slot.ts';
 import { isoText } from '../../protocol/base/time.ts';
-import { runsOf } from '../../protocol/model/schedules/runs.ts';
+import { scheduledRuns } from '../../protocol/model/schedules/runs.ts';
 import { ticksAround } from '../../protocol/model/schedules/ticks.ts';
 import { isGlobal } from '../../protocol/model/services/read.ts';
 import { alive, stateOf } from '../mesh/mesh.ts';
@@ -21,7 +21,7 @@ export const lastTickRun: Check = {
     return [...state.services.values()].flatMap((service) => {
       const { schedule, name, updatedAt, spec } = service;
       if (!schedule) return [];
-      const runs = runsOf(state, service, state.wall);
+      const runs = scheduledRuns(state, service, state.wall);
       if (runs.some(({ result }) => result === 'running')) return `${name} is running`;
       const tick = ticksAround(state.calendar, schedule, state.wall).latest;
       return specifiedSlots(state, service)

@@ -1,5 +1,5 @@
-import type { Work } from '../../protocol/auction/claims/work.ts';
-import { mayReturn } from '../../protocol/auction/slots/rollout-rows.ts';
+import type { ClaimWork } from '../../protocol/auction/claims/work.ts';
+import { isKeptForRollback } from '../../protocol/auction/slots/rollout-rows.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { entriesOf } from '../../protocol/rows/records/table.ts';
 import { alive, stateOf } from '../mesh/mesh.ts';
@@ -18,10 +18,10 @@ export const nothingPending: Check = {
  * Lists new containers that use the volumes of old containers. Their update is complete once they have been healthy for
  * a while.
  */
-const unsettled = (state: State): Work[] =>
+const unsettled = (state: State): ClaimWork[] =>
   [...state.local.work.values()].filter(
     ({ slot, phase, dueAt }) =>
-      phase === 'up' && Number.isFinite(dueAt) && entriesOf(state.table, 'claim', slot).some(mayReturn),
+      phase === 'up' && Number.isFinite(dueAt) && entriesOf(state.table, 'claim', slot).some(isKeptForRollback),
   );
 
 function pendingOf(state: State): string[] {

@@ -1,4 +1,4 @@
-import { blockOf } from '../../protocol/model/leases.ts';
+import { blockOfHost } from '../../protocol/model/leases.ts';
 import { alive, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 
@@ -15,7 +15,7 @@ export const oneHostPerBlock: Check = {
     const shared = alive(mesh).filter(({ net }) => used.filter((block) => block === net.block).length > 1);
     const flat = alive(mesh).filter((host) => stateOf(host).config.network !== null);
     const unsure = flat.filter(({ id, net }) =>
-      flat.some((other) => blockOf(stateOf(other), id) !== net.block),
+      flat.some((other) => blockOfHost(stateOf(other), id) !== net.block),
     );
     return [
       ...shared.map(({ name, net }) => `${name} shares block ${net.block} with another host`),

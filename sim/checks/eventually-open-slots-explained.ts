@@ -1,4 +1,4 @@
-import { tasksOf } from '../../protocol/views/queries/tasks.ts';
+import { serviceTasks } from '../../protocol/views/queries/tasks.ts';
 import { alive, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 
@@ -10,7 +10,7 @@ export const openSlotsExplained: Check = {
     alive(mesh).flatMap((host) => {
       const state = stateOf(host);
       return [...state.services.values()]
-        .flatMap((service) => tasksOf(state, service))
+        .flatMap((service) => serviceTasks(state, service))
         .filter((task) => ['pending', 'failed', 'lost'].includes(task.state) && !task.message)
         .map((task) => `${host.name} shows ${task.name} as ${task.state} with no reason`);
     }),

@@ -1,4 +1,4 @@
-import { fallsBack, formerInSlot, isOfFallback } from '../../protocol/auction/slots/rollout-rows.ts';
+import { isSlotFallingBack, rolledBackGeneration, isOfFallback } from '../../protocol/auction/slots/rollout-rows.ts';
 import { familiarImage, withoutDigest } from '../../protocol/base/formats/image-name.ts';
 import { claimId, slotService, splitClaimId } from '../../protocol/base/slot.ts';
 import { hostPortsOf } from '../../protocol/model/services/read.ts';
@@ -30,8 +30,8 @@ export const runsAsAsked: Check = {
           const { slot, generation } = splitClaimId(seen.claim);
           const service = services.get(slotService(slot));
           // After a failed update the former version runs.
-          if (!service || formerInSlot(state, service, slot) === generation) return [];
-          if (fallsBack(state, service, slot) && isOfFallback(service, generation)) return [];
+          if (!service || rolledBackGeneration(state, service, slot) === generation) return [];
+          if (isSlotFallingBack(state, service, slot) && isOfFallback(service, generation)) return [];
           const { spec } = service;
           const { Image: image } = spec.TaskTemplate.ContainerSpec;
           // a digest that became known later replaces no container

@@ -1,7 +1,7 @@
 import type { State } from '../../protocol/base/state.ts';
 import { listHosts } from '../../protocol/views/queries/hosts.ts';
 import { listServices } from '../../protocol/views/queries/services.ts';
-import { tasksOf } from '../../protocol/views/queries/tasks.ts';
+import { serviceTasks } from '../../protocol/views/queries/tasks.ts';
 import { alive, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 
@@ -34,7 +34,7 @@ function answersOf(state: State): string[] {
   const services = listServices(state).map((info) => JSON.stringify({ ...info, ...BY_OWN_CLOCK }));
   const tasks = [...state.services.values()]
     .sort((a, b) => (a.id < b.id ? -1 : 1))
-    .flatMap((service) => tasksOf(state, service))
+    .flatMap((service) => serviceTasks(state, service))
     .map(({ message: _message, ...info }) => JSON.stringify(info));
   const hosts = listHosts(state).map(({ id, name, address, state: seen, availability, labels, version }) =>
     JSON.stringify({ id, name, address, seen, availability, labels, version }),

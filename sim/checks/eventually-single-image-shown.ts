@@ -1,7 +1,7 @@
 import { meetsConstraints } from '../../protocol/auction/images/reports.ts';
 import { runningClaims } from '../../protocol/auction/slots/slots.ts';
 import { hostBody } from '../../protocol/membership/verdict/view.ts';
-import { imageIn } from '../../protocol/model/services/image.ts';
+import { specImage } from '../../protocol/model/services/image.ts';
 import type { Service } from '../../protocol/model/services/read.ts';
 import { entriesOf } from '../../protocol/rows/records/table.ts';
 import { listRisks } from '../../protocol/views/risks/index.ts';
@@ -21,7 +21,7 @@ function unshown(mesh: Mesh, host: Host): string[] {
   const state = stateOf(host);
   const atRisk = [...state.services.values()].filter((service) => {
     if (!hasFailedToPull(host, service) || !meetsConstraints(state, host.id, service)) return false;
-    const holders = alive(mesh).filter(({ engine }) => engine.images.has(imageIn(service.spec)));
+    const holders = alive(mesh).filter(({ engine }) => engine.images.has(specImage(service.spec)));
     return holders.length < 2 && runningClaims(state, service).some(({ body }) => body.container !== null);
   });
   if (atRisk.length === 0) return [];
@@ -31,7 +31,7 @@ function unshown(mesh: Mesh, host: Host): string[] {
 
 /** The claim tells that the failure was for the present version of the service. */
 const hasFailedToPull = (host: Host, { spec, slots, generation }: Service): boolean =>
-  host.engine.failedPulls.has(imageIn(spec)) &&
+  host.engine.failedPulls.has(specImage(spec)) &&
   slots
     .flatMap((slot) => entriesOf(stateOf(host).table, 'claim', slot))
     .filter(({ row }) => row.origin === host.id && row.group === generation)

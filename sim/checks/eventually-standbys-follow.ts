@@ -1,8 +1,8 @@
 import { standbyOf, volumesWithStandby } from '../../protocol/auction/standby/info.ts';
-import { sourceOf } from '../../protocol/auction/standby/sets.ts';
-import { volumesWithRows } from '../../protocol/auction/standby/write.ts';
-import { isSetAside } from '../../protocol/base/formats/standby.ts';
-import { homeOf, isSuperseded } from '../../protocol/model/volumes/home.ts';
+import { primaryCopyOf } from '../../protocol/auction/standby/sets.ts';
+import { volumesWithStandbyRows } from '../../protocol/auction/standby/write.ts';
+import { isSetAsideName } from '../../protocol/base/formats/standby.ts';
+import { volumeHome, isCopySuperseded } from '../../protocol/model/volumes/home.ts';
 import type { Host } from '../machine/host.ts';
 import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
@@ -18,7 +18,7 @@ export const standbysFollow: Check = {
 function behindOn(mesh: Mesh, host: Host): string[] {
   const state = stateOf(host);
   const own = volumesWithStandby(state).filter(
-    (volume) => sourceOf(state, volume)?.host === host.id && host.engine.volumes.has(volume),
+    (volume) => primaryCopyOf(state, volume)?.host === host.id && host.engine.volumes.has(volume),
   );
   return own.flatMap((volume) => {
     const { copies = [], why } = standbyOf(state, volume) ?? {};
@@ -33,13 +33,13 @@ function behindOn(mesh: Mesh, host: Host): string[] {
 
 function formerOn(host: Host): string[] {
   const state = stateOf(host);
-  const waiting = volumesWithRows(state).filter(
+  const waiting = volumesWithStandbyRows(state).filter(
     (volume) =>
-      isSuperseded(state, volume, host.id) && (sourceOf(state, volume) ?? homeOf(state, volume) === null),
+      isCopySuperseded(state, volume, host.id) && (primaryCopyOf(state, volume) ?? volumeHome(state, volume) === null),
   );
   // A lost store may take the only row about a volume along.
   const hidden = [...host.engine.volumes.keys()].filter(
-    (volume) => isSetAside(volume) && homeOf(state, volume) === null && state.meta.epoch <= 1,
+    (volume) => isSetAsideName(volume) && volumeHome(state, volume) === null && state.meta.epoch <= 1,
   );
   return [
     ...waiting.map((volume) => `${host.name} has not set ${volume} aside`),

@@ -1,6 +1,6 @@
 import { hostOfDuty } from '../../protocol/control/duties/host.ts';
 import { DUTIES } from '../../protocol/control/duties/index.ts';
-import { delivery, deliveryOf } from '../../protocol/control/duties/types/delivery.ts';
+import { deliveryDuty, alertDeliveryStatus } from '../../protocol/control/duties/types/delivery.ts';
 import { hostName, hostState, knownHosts } from '../../protocol/membership/verdict/view.ts';
 import type { Host } from '../machine/host.ts';
 import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
@@ -17,10 +17,10 @@ export const hasUnsent = (mesh: Mesh): boolean =>
   knowing(mesh)
     .map(stateOf)
     .some((state) =>
-      delivery
+      deliveryDuty
         .subjects(state)
         .some(
-          (one) => hostOfDuty(state, delivery, one) === state.self && deliveryOf(state, one.name)?.waiting,
+          (one) => hostOfDuty(state, deliveryDuty, one) === state.self && alertDeliveryStatus(state, one.name)?.waiting,
         ),
     );
 
@@ -61,8 +61,8 @@ function untold(mesh: Mesh): string[] {
   const [state] = knowing(mesh).map(stateOf);
   if (!state) return [];
   const failed = knownHosts(state).filter((host) => hostState(state, host) === 'failed');
-  return delivery.subjects(state).flatMap((subject) => {
-    if (!subject.value || hostOfDuty(state, delivery, subject) === undefined) return [];
+  return deliveryDuty.subjects(state).flatMap((subject) => {
+    if (!subject.value || hostOfDuty(state, deliveryDuty, subject) === undefined) return [];
     const items = mesh.world.outside.received
       .filter(({ target }) => target.url === subject.value?.url)
       .flatMap(({ message: { id, items: all } }) =>

@@ -1,6 +1,6 @@
-import { blockWith } from '../../protocol/base/addresses/range.ts';
+import { ipBlockOf } from '../../protocol/base/addresses/range.ts';
 import { slotService, splitClaimId } from '../../protocol/base/slot.ts';
-import { applyDelta, createZone } from '../../protocol/network/dns/zone.ts';
+import { applyDelta, createMeshZone } from '../../protocol/network/dns/zone.ts';
 import type { Host } from '../machine/host.ts';
 import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
 import { addressesOf } from './ask.ts';
@@ -21,7 +21,7 @@ export const dnsAnswers: Check = {
 const STRANGER = '192.0.2.1';
 
 const isOf = ({ address, net }: Host, data: string): boolean =>
-  address === data || net.block === blockWith(data);
+  address === data || net.block === ipBlockOf(data);
 
 /** Addresses that DNS should give for a machine which runs the service. `isFlat`: the asking host is on the overlay network. */
 function addressesOn(machine: Host, service: string, isFlat: boolean): string[] {
@@ -38,7 +38,7 @@ const slotsOn = (machine: Host, service: string): string[] =>
 
 function askAll(mesh: Mesh, host: Host): string[] {
   const { config, services } = stateOf(host);
-  const zone = createZone(config.domain, host.id);
+  const zone = createMeshZone(config.domain, host.id);
   const told = host.agent?.process.zone;
   applyDelta(zone, {
     serial: 1,

@@ -1,11 +1,11 @@
 import { candidatesOf, placementRequest } from '../../protocol/auction/candidates/candidates.ts';
-import { firstRefusal } from '../../protocol/auction/filters/index.ts';
+import { filterRefusal } from '../../protocol/auction/filters/index.ts';
 import { preferredSite } from '../../protocol/auction/placement/stack-site.ts';
 import { slotService } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
-import { leaderOf } from '../../protocol/model/services/groups.ts';
-import { isJob, type Service } from '../../protocol/model/services/read.ts';
-import { isShared, sourcesOf } from '../../protocol/model/volumes/of-slot.ts';
+import { colocationLeader } from '../../protocol/model/services/groups.ts';
+import { hasJobMode, type Service } from '../../protocol/model/services/read.ts';
+import { isShared, volumeSources } from '../../protocol/model/volumes/of-slot.ts';
 import { listRisks } from '../../protocol/views/risks/index.ts';
 import { alive, type Mesh } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
@@ -33,16 +33,16 @@ export const evenOrRisk: Check = {
 /** Counts what really runs on each host that the service may use. Empty if it is not meant to be even by host. */
 function containersByHost(mesh: Mesh, state: State, service: Service): number[] {
   const [slot] = service.slots;
-  if (!slot || isJob(service.spec) || sourcesOf(service.spec).some((name) => isShared(state, name)))
+  if (!slot || hasJobMode(service.spec) || volumeSources(service.spec).some((name) => isShared(state, name)))
     return [];
-  if (leaderOf(state, slot) !== slot) return [];
+  if (colocationLeader(state, slot) !== slot) return [];
   // Neither a lack of room nor data on another host excuses a missing risk.
   const item = { ...placementRequest(state, service, slot), memoryBytes: 0, nanoCpus: 0 };
   if (item.spreadOver.length > 0) return [];
   const site = preferredSite(state, service);
   return candidatesOf(state)
     .filter((one) => !one.paused && (site === null || one.site === site))
-    .filter((one) => firstRefusal({ ...one, dataElsewhere: () => null }, item) === null)
+    .filter((one) => filterRefusal({ ...one, dataElsewhere: () => null }, item) === null)
     .flatMap((one) => alive(mesh).filter(({ id }) => id === one.host))
     .map((host) => runningOn(host).filter(({ claim }) => slotService(claim) === service.id).length);
 }

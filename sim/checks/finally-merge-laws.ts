@@ -1,4 +1,4 @@
-import { createRandom, nextBelow } from '../../protocol/base/random.ts';
+import { createRandom, randomBelow } from '../../protocol/base/random.ts';
 import { mergeRow } from '../../protocol/rows/records/merge.ts';
 import type { Row } from '../../protocol/rows/records/row.ts';
 import { createTable, type Table } from '../../protocol/rows/records/table.ts';
@@ -31,7 +31,7 @@ function mergeShuffled(rows: Row[], seed: number): Table {
   const random = createRandom(seed);
   const order = [...rows, ...rows.slice(0, rows.length / 4)];
   for (let i = order.length - 1; i > 0; i--) {
-    const j = nextBelow(random, i + 1);
+    const j = randomBelow(random, i + 1);
     const [a, b] = [order[i], order[j]];
     if (a && b) [order[i], order[j]] = [b, a];
   }

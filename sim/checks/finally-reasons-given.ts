@@ -1,4 +1,4 @@
-import { whyService } from '../../protocol/views/queries/why.ts';
+import { placementInfo } from '../../protocol/views/queries/why.ts';
 import { alive, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
 
@@ -11,7 +11,7 @@ export const reasonsGiven: Check = {
     alive(mesh).flatMap((host) => {
       const state = stateOf(host);
       return [...state.services.values()]
-        .flatMap((service) => whyService(state, service, null))
+        .flatMap((service) => placementInfo(state, service, null))
         .filter((why) => why.holder === null && why.message === null)
         .map((why) => `${host.name} has no reason why ${why.task} does not run`);
     }),

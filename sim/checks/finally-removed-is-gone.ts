@@ -1,4 +1,4 @@
-import { REMOVED } from '../../protocol/rows/records/service.ts';
+import { REMOVED_GROUP } from '../../protocol/rows/records/service.ts';
 import { running } from '../engine/engine.ts';
 import { alive, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
@@ -10,7 +10,7 @@ export const removedIsGone: Check = {
   source: 'rules P2, R3',
   look: (mesh) => {
     const removed = [...mesh.acknowledged.values()].filter(
-      (row) => row.kind === 'service' && row.group === REMOVED,
+      (row) => row.kind === 'service' && row.group === REMOVED_GROUP,
     );
     const ids = new Set(removed.map((row) => row.id));
     return alive(mesh).flatMap((host) => [

@@ -1,4 +1,4 @@
-import { isOnDisk } from '../../protocol/rows/records/index.ts';
+import { isKindOnDisk } from '../../protocol/rows/records/index.ts';
 import { mergeRow } from '../../protocol/rows/records/merge.ts';
 import { createTable } from '../../protocol/rows/records/table.ts';
 import { alive, stateOf } from '../mesh/mesh.ts';
@@ -20,7 +20,7 @@ export const restartEqual: Check = {
       const underWay = [...host.disk.underWay].flatMap(({ put }) => put);
       const news = [...out.put.values()].filter(({ origin }) => origin !== host.id);
       for (const row of [...host.disk.rows.values(), ...underWay, ...news]) mergeRow(anew, row);
-      const lasting = [...table.rows].filter(([, { kind }]) => isOnDisk(kind));
+      const lasting = [...table.rows].filter(([, { kind }]) => isKindOnDisk(kind));
       const lost = lasting.filter(([key, row]) => anew.rows.get(key)?.seq !== row.seq).map(([key]) => key);
       if (lost.length > 0) return [`${host.name} would lose ${lost[0]}`];
       return anew.rows.size === lasting.length

@@ -1,8 +1,8 @@
 import { slotIndex } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { availabilityOf } from '../../protocol/membership/verdict/view.ts';
-import { whyUnreadable } from '../../protocol/model/objects/readers.ts';
-import { slotsWith } from '../../protocol/model/services/groups.ts';
+import { whyFilesUnreadable } from '../../protocol/model/objects/readers.ts';
+import { colocatedSlots } from '../../protocol/model/services/groups.ts';
 import type { Host } from '../machine/host.ts';
 import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
 import { type Check, createMemory } from './check.ts';
@@ -31,7 +31,7 @@ export const suitedGroupsRun: Check = {
     // A broken host can neither start the rest of its group nor hand it over.
     const stuck = mesh.hosts.filter((host) => isHalfBroken(mesh, host)).flatMap(slotsOn);
     return waitingTasks(mesh, state).flatMap(({ service, slot }) => {
-      const group = wanted.filter((task) => slotsWith(state, slot).includes(task.slot));
+      const group = wanted.filter((task) => colocatedSlots(state, slot).includes(task.slot));
       if (group.some((task) => stuck.includes(task.slot) || !areDependenciesMet(mesh, state, task)))
         return [];
       const host = alive(mesh).find((one) => canRun(mesh, state, one, group));
@@ -58,4 +58,4 @@ const canRun = (mesh: Mesh, state: State, host: Host, group: Task[]): boolean =>
   availabilityOf(state, host.id) === 'active' &&
   hasRoom(host, group) &&
   group.every((task) => suits(state, host, task) && !isBoundElsewhere(mesh, state, host, task)) &&
-  group.every(({ service }) => whyUnreadable(state, service, host.id) === null);
+  group.every(({ service }) => whyFilesUnreadable(state, service, host.id) === null);

@@ -1,13 +1,13 @@
 /** Tells from a host's rows and heartbeats who has memory for a task, without the auction's own arithmetic. */
 
-import { itemOf } from '../../protocol/auction/candidates/candidates.ts';
+import { taskRequest } from '../../protocol/auction/candidates/candidates.ts';
 import type { HostId } from '../../protocol/base/identity.ts';
 import { hash32 } from '../../protocol/base/random.ts';
 import { type Slot, slotService } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
-import { hostBody, viewOf } from '../../protocol/membership/verdict/view.ts';
-import { RUN } from '../../protocol/rows/records/claim.ts';
+import { hostBody, membershipView } from '../../protocol/membership/verdict/view.ts';
+import { CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
 import { rowKey } from '../../protocol/rows/records/row.ts';
 import type { Host } from '../machine/host.ts';
 
@@ -16,7 +16,7 @@ function needIn(state: State, slot: Slot): number {
   const figures = [...state.table.claimsByOrigin.keys()]
     .flatMap((host) => claimsOfHost(state, host))
     .map(({ row, body }) => (slotService(row.id) === slotService(slot) ? (body.usedBytes ?? 0) : 0));
-  return Math.max(0, ...figures) || (service ? itemOf(service, slot).memoryBytes : 0);
+  return Math.max(0, ...figures) || (service ? taskRequest(service, slot).memoryBytes : 0);
 }
 
 function aboveSpare(state: State, host: HostId, memoryMille: number): number {
@@ -28,7 +28,7 @@ function aboveSpare(state: State, host: HostId, memoryMille: number): number {
 export function surelyLacksRoom(state: State, slot: Slot): boolean {
   const { load, sentLoad } = state.membership;
   const hasFormer = claimsOfHost(state, state.self).some(
-    ({ row, body }) => row.id === slot && body.run >= RUN.started,
+    ({ row, body }) => row.id === slot && body.run >= CLAIM_PHASE.started,
   );
   return (
     aboveSpare(state, state.self, (sentLoad ?? load).memoryMille) < (hasFormer ? 0 : needIn(state, slot))
@@ -41,7 +41,7 @@ export function surelyHasRoom(state: State, host: HostId): boolean {
   if (!heard || state.now - heard.at > 60_000) return false;
   if (heard.load.memoryMille === 0 && hostBody(state, host)?.strain) return false;
   const ofUnmeasured = claimsOfHost(state, host)
-    .filter(({ body }) => body.run >= RUN.started && body.usedBy !== hash32(body.containerId ?? ''))
+    .filter(({ body }) => body.run >= CLAIM_PHASE.started && body.usedBy !== hash32(body.containerId ?? ''))
     .map(({ row, body }) => Math.max(body.memoryBytes, needIn(state, row.id)));
   const ofOpen = [...state.openSlots.keys()].map((slot) => needIn(state, slot));
   const needed = [...ofUnmeasured, ...ofOpen].reduce((sum, bytes) => sum + bytes, 0);
@@ -66,7 +66,7 @@ export const hasNewerFigure = ({ disk }: Host, state: State, other: HostId): boo
 
 /** Returns a copy of the state, for reading, in which each host has this strain. */
 export function withStrain(state: State, strain: string[]): State {
-  viewOf(state);
+  membershipView(state);
   const hosts = new Map(state.table.hosts);
   for (const [id, entry] of hosts) hosts.set(id, { ...entry, body: { ...entry.body, strain } });
   return { ...state, table: { ...state.table, hosts } };

@@ -4,7 +4,7 @@
  */
 import type { HostId } from '../../protocol/base/identity.ts';
 import type { Millis } from '../../protocol/base/time.ts';
-import { addressOf, hostBody } from '../../protocol/membership/verdict/view.ts';
+import { hostAddressOf, hostBody } from '../../protocol/membership/verdict/view.ts';
 import type { Host } from '../machine/host.ts';
 import { type Mesh, stateOf } from '../mesh/mesh.ts';
 import { carries, isOpen } from '../network/paths.ts';
@@ -180,7 +180,7 @@ const hasLeft = (host: Host): boolean =>
 
 /** True if the host knows the other one's present address. */
 function knows(host: Host, { id, address, port }: Host): boolean {
-  const at = addressOf(stateOf(host), id);
+  const at = hostAddressOf(stateOf(host), id);
   return at?.address === address && at.port === port;
 }
 

@@ -2,21 +2,21 @@
  * Tells from the simulated machines which tasks wait, and which hosts suit them. It imports nothing from `auction/`, since a
  * wrong refusal would then excuse itself. An agent's state only tells what operators have asked for, and which copy of a volume counts.
  */
-import { CREATE_LABEL } from '../../protocol/base/formats/labels.ts';
+import { CREATE_OPTIONS_LABEL } from '../../protocol/base/formats/labels.ts';
 import { type Slot, slotOf, slotService, splitClaimId } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { labelsOf } from '../../protocol/membership/verdict/view.ts';
-import { leaderOf } from '../../protocol/model/services/groups.ts';
+import { colocationLeader } from '../../protocol/model/services/groups.ts';
 import {
   hostPortsOf,
-  isAtStop,
+  isStopped,
   isGlobal,
-  isJob,
+  hasJobMode,
   reservationsOf,
   type Service,
 } from '../../protocol/model/services/read.ts';
-import { homeOf, isCreated } from '../../protocol/model/volumes/home.ts';
-import { volumesOf } from '../../protocol/model/volumes/of-slot.ts';
+import { volumeHome, volumeExists } from '../../protocol/model/volumes/home.ts';
+import { slotVolumes } from '../../protocol/model/volumes/of-slot.ts';
 import type { Host } from '../machine/host.ts';
 import { alive, type Mesh } from '../mesh/mesh.ts';
 import { isHalfBroken, isNear, runningOn, serving } from './truth.ts';
@@ -30,7 +30,7 @@ export const slotsOn = (host: Host): Slot[] => runningOn(host).map(({ claim }) =
 
 /** Lists the tasks that should always run. Jobs have checks of their own. */
 export function wantedTasks(mesh: Mesh, state: State): Task[] {
-  const services = [...state.services.values()].filter((one) => !isAtStop(one) && !isJob(one.spec));
+  const services = [...state.services.values()].filter((one) => !isStopped(one) && !hasJobMode(one.spec));
   return services.flatMap((service) => {
     const slots = isGlobal(service.spec)
       ? alive(mesh).map(({ id }) => slotOf(service.id, id))
@@ -43,7 +43,7 @@ export function wantedTasks(mesh: Mesh, state: State): Task[] {
 export function waitingTasks(mesh: Mesh, state: State): Task[] {
   const hosts = mesh.hosts.filter((host) => isNear(mesh, host)).map((host) => new Set(slotsOn(host)));
   return wantedTasks(mesh, state).filter(
-    ({ slot }) => !hosts.some((running) => running.has(slot) && running.has(leaderOf(state, slot))),
+    ({ slot }) => !hosts.some((running) => running.has(slot) && running.has(colocationLeader(state, slot))),
   );
 }
 
@@ -60,7 +60,7 @@ export function suits(state: State, host: Host, { service, slot }: Task): boolea
   const { ContainerSpec, Placement, Resources } = service.spec.TaskTemplate;
   if (isGlobal(service.spec) && slot !== slotOf(service.id, host.id)) return false;
   if ((Resources?.Limits?.NanoCPUs ?? 0) > host.engine.info.nanoCpus) return false;
-  const created = JSON.parse(ContainerSpec.Labels?.[CREATE_LABEL] ?? '{}');
+  const created = JSON.parse(ContainerSpec.Labels?.[CREATE_OPTIONS_LABEL] ?? '{}');
   const devices: { PathOnHost: string }[] = created.HostConfig?.Devices ?? [];
   const mounts = (ContainerSpec.Mounts ?? []) as { Source?: string }[];
   const paths = [...devices.map(({ PathOnHost }) => PathOnHost), ...mounts.map(({ Source }) => Source)];
@@ -102,9 +102,9 @@ export function hasRoom({ engine }: Host, group: Task[]): boolean {
 
 /** A home without data binds nothing, unless it is a broken host, which cannot say whether it has created the volume. */
 export const isBoundElsewhere = (mesh: Mesh, state: State, host: Host, { service, slot }: Task): boolean =>
-  volumesOf(state, service, slot).some(({ name }) => {
-    const home = mesh.hosts.find(({ id }) => id === homeOf(state, name));
+  slotVolumes(state, service, slot).some(({ name }) => {
+    const home = mesh.hosts.find(({ id }) => id === volumeHome(state, name));
     if (home === host) return false;
-    if (isCreated(state, name)) return true;
+    if (volumeExists(state, name)) return true;
     return home !== undefined && (home.engine.volumes.has(name) || isHalfBroken(mesh, home));
   });

@@ -7,8 +7,8 @@ import type { State } from '../../protocol/base/state.ts';
 import { decode } from '../../protocol/base/wire/codec.ts';
 import { sameValue } from '../../protocol/base/wire/same.ts';
 import type { ZoneService, ZoneTask } from '../../protocol/network/dns/zone-view.ts';
-import { KINDS } from '../../protocol/rows/records/index.ts';
-import type { Entry } from '../../protocol/rows/records/kind.ts';
+import { RECORD_KINDS } from '../../protocol/rows/records/index.ts';
+import type { RowEntry } from '../../protocol/rows/records/kind.ts';
 import { type Row, rowKey } from '../../protocol/rows/records/row.ts';
 import { isRemovedService, type ServiceBody } from '../../protocol/rows/records/service.ts';
 import { entriesOf } from '../../protocol/rows/records/table.ts';
@@ -67,13 +67,13 @@ export const isCountedAnew = (mesh: Mesh, { table }: State, service: string): bo
  * True if the count of writes in `row` is not above that of a row which the same host has lost. Normally each
  * later write of a host has a higher count.
  */
-const isRecount = ({ row, body }: Entry<ServiceBody>, { row: lost, since }: Forgotten): boolean =>
+const isRecount = ({ row, body }: RowEntry<ServiceBody>, { row: lost, since }: Forgotten): boolean =>
   lost.id === row.id &&
   lost.origin === row.origin &&
   // The host's clock may have been ahead before, so the lost row may have the later stamp.
   lost.hlc !== row.hlc &&
   since < row.hlc &&
-  KINDS.service.parse(decode(lost.body), lost.group).writes >= body.writes;
+  RECORD_KINDS.service.parse(decode(lost.body), lost.group).writes >= body.writes;
 
 /** True if the row is written in this turn. A row of an earlier epoch that other hosts send back is not. */
 export function isWrittenNow({ disk }: Host, { meta }: State, { epoch, seq }: Row): boolean {

@@ -3,7 +3,7 @@
 import type { State } from '../../protocol/base/state.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import type { ClaimBody } from '../../protocol/rows/records/claim.ts';
-import type { Entry } from '../../protocol/rows/records/kind.ts';
+import type { RowEntry } from '../../protocol/rows/records/kind.ts';
 import type { Row } from '../../protocol/rows/records/row.ts';
 import { entryOf } from '../../protocol/rows/records/table.ts';
 import type { Agent, Host } from '../machine/host.ts';
@@ -179,7 +179,7 @@ function listen(host: Host, tap: Tap): void {
  * The host's own claims among these rows. Rows that a repaired store gets back from other hosts were checked when they
  * were written.
  */
-const ownClaims = (host: Host, state: State, rows: Row[]): Entry<ClaimBody>[] =>
+const ownClaims = (host: Host, state: State, rows: Row[]): RowEntry<ClaimBody>[] =>
   rows.flatMap((row) => {
     if (row.kind !== 'claim' || row.origin !== state.self || !isWrittenNow(host, state, row)) return [];
     const entry = entryOf(state.table, 'claim', row.id, row.group, row.origin);

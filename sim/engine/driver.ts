@@ -1,6 +1,6 @@
 /** The agent's driver for the simulated engine: connection, events and inventories. It behaves like `agent/drivers/engine`. */
 import type { EngineEvent, ObservedContainer } from '../../protocol/base/engine.ts';
-import { nextFraction } from '../../protocol/base/random.ts';
+import { randomFraction } from '../../protocol/base/random.ts';
 import { call, inTurn } from './calls.ts';
 import { about, type Driver, type EngineModel, isFailing, SERVER_ERROR } from './model.ts';
 
@@ -74,7 +74,7 @@ export function sayDown(driver: Driver, reason: string): void {
 /** Reports a hanging engine as down, when the next ping times out. */
 export function noticeHang(engine: EngineModel): void {
   const { trouble, timing } = engine;
-  const afterMs = timing.callMs + timing.pingEveryMs * nextFraction(engine.world.random);
+  const afterMs = timing.callMs + timing.pingEveryMs * randomFraction(engine.world.random);
   engine.world.after(afterMs, () => {
     if (engine.trouble === trouble && trouble.hangs && engine.driver?.outage === null)
       sayDown(engine.driver, 'the engine did not answer a ping');

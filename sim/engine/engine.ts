@@ -2,7 +2,7 @@
  * A container engine in virtual time, with the agent's driver for it. The engine outlives the agent; each new agent attaches to
  * it again. `test/long/engine/model-conformance.test.ts` compares it with a real dockerd.
  */
-import type { EngineOp, Requirement } from '../../protocol/base/engine.ts';
+import type { EngineOp, HostRequirement } from '../../protocol/base/engine.ts';
 import { call, inTurn } from './calls.ts';
 import { inventory } from './driver.ts';
 import { about, type Driver, type EngineModel, imageOf, isFailing, SERVER_ERROR } from './model.ts';
@@ -58,7 +58,7 @@ function fence(engine: EngineModel, driver: Driver, name: string, isFrozen: bool
   });
 }
 
-const look = ({ lacks, images }: EngineModel, driver: Driver, requirements: Requirement[]): void =>
+const look = ({ lacks, images }: EngineModel, driver: Driver, requirements: HostRequirement[]): void =>
   driver.report({
     event: 'looked',
     requirements,

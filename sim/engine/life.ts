@@ -1,9 +1,9 @@
 /** Containers of a simulated engine while they run: they become healthy, end and use ports. */
 
 import type { ContainerPlan, ObservedContainer, PortPlan } from '../../protocol/base/engine.ts';
-import { JOINED_LABEL } from '../../protocol/base/formats/labels.ts';
+import { JOINED_CONTAINERS_LABEL } from '../../protocol/base/formats/labels.ts';
 import type { Millis } from '../../protocol/base/time.ts';
-import { isAnonymous } from '../../protocol/model/services/options/mounts.ts';
+import { isAnonymousMount } from '../../protocol/model/services/options/mounts.ts';
 import { isScratchPath } from '../../protocol/model/volumes/anonymous.ts';
 import { whenAwake } from './calls.ts';
 import { observe } from './driver.ts';
@@ -39,7 +39,7 @@ export function create(engine: EngineModel, plan: ContainerPlan): Container {
     ...grace,
     ...anonymousOf(plan),
     hostname: options.Hostname ?? id,
-    ...(plan.labels[JOINED_LABEL] && { joined: plan.labels[JOINED_LABEL] }),
+    ...(plan.labels[JOINED_CONTAINERS_LABEL] && { joined: plan.labels[JOINED_CONTAINERS_LABEL] }),
   };
   const container = { plan, seen, run: 1, isSick: false, isPaused: false, failedFirst: false };
   engine.containers.set(name, container);
@@ -54,7 +54,7 @@ const livePathsOf = ({ inodes }: EngineModel, { files = [] }: ContainerPlan) =>
 /** Simulated images declare no volumes, so only mounts without a source get anonymous volumes. */
 function anonymousOf({ name, options, unnamed: plan }: ContainerPlan): Pick<ObservedContainer, 'unnamed'> {
   const mounts = options.HostConfig?.['Mounts'];
-  const anonymous = (Array.isArray(mounts) ? mounts : []).filter(isAnonymous).map(
+  const anonymous = (Array.isArray(mounts) ? mounts : []).filter(isAnonymousMount).map(
     ({ Target: path }, at) =>
       plan?.inherited.find((one) => one.path === path) ?? {
         path,

@@ -1,14 +1,14 @@
 /** The state of a simulated container engine, and of the agent's driver for it. */
-import type { HeldCopy } from '../../protocol/base/contract/standby.ts';
+import type { LocalStandby } from '../../protocol/base/contract/standby.ts';
 import type {
   ClaimId,
   ContainerPlan,
   EngineEvent,
   EngineInfo,
   ObservedContainer,
-  Requirement,
+  HostRequirement,
 } from '../../protocol/base/engine.ts';
-import { nextFraction, type Random } from '../../protocol/base/random.ts';
+import { randomFraction, type Random } from '../../protocol/base/random.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import { noTrouble, type Trouble } from './trouble.ts';
 import type { Writes } from './writes.ts';
@@ -121,7 +121,7 @@ export interface EngineModel {
   /** the content of the volumes */
   writes: Map<string, Writes>;
   /** whole standby copies by their volume, and the ids of the actions that have installed one */
-  standbys: Map<string, { copy: HeldCopy; writes: Writes }>;
+  standbys: Map<string, { copy: LocalStandby; writes: Writes }>;
   installs: Set<number>;
   /** for checks: each copy that was replaced by data without its writes */
   losses: string[];
@@ -132,7 +132,7 @@ export interface EngineModel {
   /** for checks: each container that was started while another one wrote one of its volumes */
   overlaps: { volume: string; started: ContainerPlan; other: ContainerPlan }[];
   /** host requirements that this host does not meet */
-  lacks: Set<Requirement>;
+  lacks: Set<HostRequirement>;
   /** the inodes of project paths; null: the path is deleted */
   inodes: Map<string, string | null>;
   /** names of containers that are being started or stopped */
@@ -229,11 +229,11 @@ export const imageOf = (engine: EngineModel, name: string): ImageModel => ({
 
 /** Varies `ms` a little, so that hosts do not act in step. */
 export const about = (engine: EngineModel, ms: Millis): Millis =>
-  ms * (0.8 + 0.4 * nextFraction(engine.world.random));
+  ms * (0.8 + 0.4 * randomFraction(engine.world.random));
 
 /** True for this share of calls. Without a share it draws no random number, so that other draws stay the same. */
 export const isDrawn = (engine: EngineModel, share: number): boolean =>
-  share > 0 && nextFraction(engine.world.random) < share;
+  share > 0 && randomFraction(engine.world.random) < share;
 
 export const isFailing = (engine: EngineModel): boolean => isDrawn(engine, engine.trouble.failing);
 export const SERVER_ERROR = 'server error 500';

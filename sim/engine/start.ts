@@ -1,12 +1,12 @@
 /** Starting a container in a simulated engine: the driver looks for the name, creates and starts. Each step may fail. */
 
 import type { ContainerPlan } from '../../protocol/base/engine.ts';
-import { isBelow } from '../../protocol/base/formats/folder.ts';
-import { JOINED_LABEL } from '../../protocol/base/formats/labels.ts';
-import { nextBelow } from '../../protocol/base/random.ts';
+import { isWithin } from '../../protocol/base/formats/folder.ts';
+import { JOINED_CONTAINERS_LABEL } from '../../protocol/base/formats/labels.ts';
+import { randomBelow } from '../../protocol/base/random.ts';
 import type { Millis } from '../../protocol/base/time.ts';
-import { deviceOf } from '../../protocol/model/services/options/mounts.ts';
-import { whyBlocked } from '../../protocol/model/volumes/writers.ts';
+import { bindDeviceOf } from '../../protocol/model/services/options/mounts.ts';
+import { whyBlockedByWriter } from '../../protocol/model/volumes/writers.ts';
 import { call, inTurn } from './calls.ts';
 import { observe, tellStarted } from './driver.ts';
 import { create, launch, refusalOf } from './life.ts';
@@ -104,7 +104,7 @@ function begin(attempt: Attempt): void {
         return fail(attempt, `name ${plan.name} is taken by a container that is not shoal's`);
       if (isUnwanted(attempt)) return fail(attempt, UNWANTED);
       const blocked =
-        plan.soleWriter && whyBlocked(plan.soleWriter, writersBeside(engine, driver, plan.name));
+        plan.soleWriter && whyBlockedByWriter(plan.soleWriter, writersBeside(engine, driver, plan.name));
       if (blocked) return fail(attempt, blocked, true);
       const copied = plan.volumes?.find(({ name }) => engine.frozen.has(name));
       if (copied && holder?.seen.state !== 'running')
@@ -130,13 +130,13 @@ function createVolumes(engine: EngineModel, { volumes = [], options }: Container
   const missing = volumes.find(({ name, mayCreate }) => !mayCreate && !engine.volumes.has(name));
   if (missing) return `volume ${missing.name} is missing`;
   const mounts = options.HostConfig?.['Mounts'];
-  const isCreated = (path: string): boolean => volumes.some(({ name }) => isBelow(name, path));
+  const isCreated = (path: string): boolean => volumes.some(({ name }) => isWithin(name, path));
   const lacking =
     Array.isArray(mounts) &&
     mounts.find(({ Source }) => engine.lacks.has(`path:${Source}`) && !isCreated(Source));
   if (lacking) return `this host has no ${lacking.Source}`;
   const device = volumes
-    .map(({ made }) => deviceOf(made))
+    .map(({ made }) => bindDeviceOf(made))
     .find((path) => path && engine.lacks.has(`path:${path}`));
   if (device) return `this host has no ${device}`;
   for (const { name } of volumes) if (!engine.volumes.has(name)) engine.volumes.set(name, engine.world.now());
@@ -146,7 +146,7 @@ function createVolumes(engine: EngineModel, { volumes = [], options }: Container
 function startKept(attempt: Attempt, kept: Container | undefined): void {
   const { engine, plan } = attempt;
   const fixed = ({ claim, attach, labels }: ContainerPlan): string =>
-    [claim, attach?.address, labels[JOINED_LABEL]].join();
+    [claim, attach?.address, labels[JOINED_CONTAINERS_LABEL]].join();
   if (!kept || fixed(kept.plan) !== fixed(plan))
     return fail(attempt, 'it is gone, or no longer fits its task');
   const missing = createVolumes(engine, plan);
@@ -180,7 +180,7 @@ function createNew(attempt: Attempt): void {
 function lostAnswer(engine: EngineModel): LostAnswer | null {
   const { timingOut, lostAnswers } = engine.trouble;
   if (!isDrawn(engine, timingOut)) return null;
-  return lostAnswers[nextBelow(engine.world.random, lostAnswers.length)] ?? null;
+  return lostAnswers[randomBelow(engine.world.random, lostAnswers.length)] ?? null;
 }
 
 /** The answer to `create` did not come in time, so look for the container by its name. */

@@ -1,9 +1,9 @@
 /** Tells which containers of a simulated engine write a volume. */
 
-import type { ContainerPlan, Writer } from '../../protocol/base/engine.ts';
+import type { ContainerPlan, VolumeWriter } from '../../protocol/base/engine.ts';
 import { CLAIM_LABEL } from '../../protocol/base/formats/labels.ts';
-import { writerOf } from '../../protocol/model/volumes/writers.ts';
-import { writtenBy } from '../../protocol/model/volumes/written.ts';
+import { volumeWriterFromLabels } from '../../protocol/model/volumes/writers.ts';
+import { volumesWrittenByPlan } from '../../protocol/model/volumes/written.ts';
 import type { Driver, EngineModel } from './model.ts';
 
 export const runningPlans = ({ containers }: EngineModel): ContainerPlan[] =>
@@ -15,16 +15,16 @@ export const writingPlans = ({ containers }: EngineModel): ContainerPlan[] =>
   );
 
 /** Lists the writers as the driver does before a start: running containers, and starts that are under way. */
-export const writersBeside = (engine: EngineModel, driver: Driver, own: string): Writer[] =>
+export const writersBeside = (engine: EngineModel, driver: Driver, own: string): VolumeWriter[] =>
   [...driver.underWay, ...runningPlans(engine)]
     .filter(({ name }) => name !== own)
     .map((plan) =>
-      writerOf(plan.name, plan.image, { ...plan.labels, [CLAIM_LABEL]: plan.claim }, writtenBy(plan)),
+      volumeWriterFromLabels(plan.name, plan.image, { ...plan.labels, [CLAIM_LABEL]: plan.claim }, volumesWrittenByPlan(plan)),
     );
 
 /** Records the other writers of a container's volumes in the moment of its start. An overlap may be too short for a later look. */
 export function noteOverlaps(engine: EngineModel, started: ContainerPlan): void {
-  for (const volume of writtenBy(started))
+  for (const volume of volumesWrittenByPlan(started))
     for (const other of runningPlans(engine))
-      if (writtenBy(other).includes(volume)) engine.overlaps.push({ volume, started, other });
+      if (volumesWrittenByPlan(other).includes(volume)) engine.overlaps.push({ volume, started, other });
 }

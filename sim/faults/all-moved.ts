@@ -2,7 +2,7 @@
  * All machines are switched off and come back at new addresses, as after a move. No host knows where another
  * one is (rule V8).
  */
-import { nextBelow } from '../../protocol/base/random.ts';
+import { randomBelow } from '../../protocol/base/random.ts';
 import { cutPower } from '../machine/host.ts';
 import { hostNamed } from '../mesh/mesh.ts';
 import { countRare } from '../run/counters.ts';
@@ -11,7 +11,7 @@ import { wait } from './draws.ts';
 
 export const allMoved: Action = {
   draw: (mesh, random) => [
-    { afterMs: 0, what: 'all-moved', args: { number: nextBelow(random, 50_000) } },
+    { afterMs: 0, what: 'all-moved', args: { number: randomBelow(random, 50_000) } },
     ...mesh.hosts.map(({ name: host }) => ({
       afterMs: wait(random, 1, 20_000),
       what: 'boot',

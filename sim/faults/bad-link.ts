@@ -1,5 +1,5 @@
 /** Up to three in ten packets from one host to another are lost. */
-import { nextFraction } from '../../protocol/base/random.ts';
+import { randomFraction } from '../../protocol/base/random.ts';
 import { wayTo } from '../mesh/mesh.ts';
 import { pick } from '../run/event.ts';
 import { lasting } from './lasting.ts';
@@ -8,7 +8,7 @@ export const badLink = lasting({
   what: 'bad-link',
   leastMs: 1000,
   mostMs: 90000,
-  draw: (mesh, random) => ({ other: pick(random, mesh.hosts).name, share: nextFraction(random) * 0.3 }),
+  draw: (mesh, random) => ({ other: pick(random, mesh.hosts).name, share: randomFraction(random) * 0.3 }),
   begin: (host, { other = '', share = 0 }, mesh) =>
     void mesh.net.paths.lossy.set(wayTo(mesh, host, other), share),
   end: (host, { other = '' }, mesh) => void mesh.net.paths.lossy.delete(wayTo(mesh, host, other)),

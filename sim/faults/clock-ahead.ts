@@ -3,7 +3,7 @@
  * hosts. Rows that it acknowledges alone count elsewhere only when their time has come. So the clock is minutes ahead
  * and not a day.
  */
-import { nextFraction } from '../../protocol/base/random.ts';
+import { randomFraction } from '../../protocol/base/random.ts';
 import { lasting } from './lasting.ts';
 
 const AHEAD_MS = { least: 61_000, most: 150_000 };
@@ -13,7 +13,7 @@ export const clockAhead = lasting({
   leastMs: 2000,
   mostMs: 60000,
   draw: (_mesh, random) => ({
-    ms: Math.round(AHEAD_MS.least + nextFraction(random) * (AHEAD_MS.most - AHEAD_MS.least)),
+    ms: Math.round(AHEAD_MS.least + randomFraction(random) * (AHEAD_MS.most - AHEAD_MS.least)),
   }),
   begin: (host, { ms = 0 }) => {
     host.clockOffsetMs = ms;

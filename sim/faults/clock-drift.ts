@@ -1,5 +1,5 @@
 /** A clock runs too fast or too slow by up to one in a hundred. */
-import { nextFraction } from '../../protocol/base/random.ts';
+import { randomFraction } from '../../protocol/base/random.ts';
 import { setDrift } from '../machine/clocks.ts';
 import { lasting } from './lasting.ts';
 
@@ -7,7 +7,7 @@ export const clockDrift = lasting({
   what: 'clock-drift',
   leastMs: 5000,
   mostMs: 300000,
-  draw: (_mesh, random) => ({ share: (nextFraction(random) - 0.5) / 50 }),
+  draw: (_mesh, random) => ({ share: (randomFraction(random) - 0.5) / 50 }),
   begin: (host, { share = 0 }) => setDrift(host, share),
   end: (host) => {
     setDrift(host, 0);

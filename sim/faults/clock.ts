@@ -1,5 +1,5 @@
 /** A wall clock jumps, but by less than two clocks may differ (60 s), so commands go on. */
-import { nextFraction } from '../../protocol/base/random.ts';
+import { randomFraction } from '../../protocol/base/random.ts';
 import { hostNamed } from '../mesh/mesh.ts';
 import { type Action, pick } from '../run/event.ts';
 
@@ -7,7 +7,7 @@ export const clock: Action = {
   draw: (mesh, random) => {
     const args = {
       host: pick(random, mesh.hosts).name,
-      ms: Math.round((nextFraction(random) - 0.5) * 50_000),
+      ms: Math.round((randomFraction(random) - 0.5) * 50_000),
     };
     return [{ afterMs: 0, what: 'clock', args }];
   },

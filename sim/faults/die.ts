@@ -1,12 +1,12 @@
 /** A container ends by itself. */
-import { nextFraction } from '../../protocol/base/random.ts';
+import { randomFraction } from '../../protocol/base/random.ts';
 import { die as end, running } from '../engine/engine.ts';
 import { hostNamed } from '../mesh/mesh.ts';
 import { type Action, pick } from '../run/event.ts';
 
 export const die: Action = {
   draw: (mesh, random) => {
-    const args = { share: nextFraction(random), number: pick(random, [0, 1, 137]) };
+    const args = { share: randomFraction(random), number: pick(random, [0, 1, 137]) };
     return [{ afterMs: 0, what: 'die', args: { host: pick(random, mesh.hosts).name, ...args } }];
   },
   act: (mesh, { host: name = '', share = 0, number = 1 }) => {

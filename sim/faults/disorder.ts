@@ -1,12 +1,12 @@
 /** Datagrams of all hosts arrive twice or in another order. */
-import { nextBelow, nextFraction } from '../../protocol/base/random.ts';
+import { randomBelow, randomFraction } from '../../protocol/base/random.ts';
 import { lasting } from './lasting.ts';
 
 export const disorder = lasting({
   what: 'disorder',
   leastMs: 5000,
   mostMs: 120000,
-  draw: (_mesh, random) => ({ share: nextFraction(random) * 0.5, number: nextBelow(random, 50) }),
+  draw: (_mesh, random) => ({ share: randomFraction(random) * 0.5, number: randomBelow(random, 50) }),
   begin: (_host, { share = 0, number = 0 }, { net }) => {
     net.paths.duplicates = share;
     net.paths.reordered = number / 100;

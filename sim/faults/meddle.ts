@@ -1,5 +1,5 @@
 /** Somebody pauses a container for a while, renames it, or starts one that has ended. */
-import { nextFraction } from '../../protocol/base/random.ts';
+import { randomFraction } from '../../protocol/base/random.ts';
 import { type EngineModel, pause, rename, startByHand } from '../engine/engine.ts';
 import { hostNamed } from '../mesh/mesh.ts';
 import { type Action, type Args, pick } from '../run/event.ts';
@@ -10,7 +10,7 @@ const ENDS: Record<string, string> = { paused: 'goes on' };
 export const meddle: Action = {
   draw: (mesh, random) => {
     const text = pick(random, ['paused', 'renamed', 'started']);
-    const args = { host: pick(random, mesh.hosts).name, share: nextFraction(random), text };
+    const args = { host: pick(random, mesh.hosts).name, share: randomFraction(random), text };
     const end = ENDS[text];
     const first = { afterMs: 0, what: 'meddle', args };
     if (!end) return [first];

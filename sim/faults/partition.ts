@@ -2,7 +2,7 @@
  * Cuts the network into halves, one host and the rest, two sides with a bridge between them, single hosts, or
  * a ring; or repairs it.
  */
-import { nextBelow, type Random } from '../../protocol/base/random.ts';
+import { randomBelow, type Random } from '../../protocol/base/random.ts';
 import { heal, hostNamed, type Mesh, split } from '../mesh/mesh.ts';
 import { cutBothWays } from '../network/paths.ts';
 import { type Action, pick, type Step } from '../run/event.ts';
@@ -56,7 +56,7 @@ export const partition: Action = {
 function flapping(random: Random, cut: (at: number) => Step, mend: (at: number) => Step): Step[] {
   const steps: Step[] = [];
   let at = 0;
-  for (let i = 1 + nextBelow(random, FLAPS); i > 0; i--) {
+  for (let i = 1 + randomBelow(random, FLAPS); i > 0; i--) {
     steps.push(cut(at));
     at += wait(random, 100, 8_000);
     steps.push(mend(at));

@@ -1,5 +1,5 @@
 /** A store was repaired at a restart: its counters are right, but some rows are gone (rule R6). */
-import { nextBelow } from '../../protocol/base/random.ts';
+import { randomBelow } from '../../protocol/base/random.ts';
 import { dropRows } from '../machine/disk.ts';
 import { killAgent, startAgent } from '../machine/host.ts';
 import { hostNamed } from '../mesh/mesh.ts';
@@ -11,8 +11,8 @@ export const rowsMissing: Action = {
   draw: (mesh, random) => {
     const args = {
       host: pick(random, mesh.hosts).name,
-      number: 2 + nextBelow(random, 8),
-      ms: nextBelow(random, 10),
+      number: 2 + randomBelow(random, 8),
+      ms: randomBelow(random, 10),
     };
     return [0, 3_000, 6_000].map((afterMs) => ({ afterMs, what: 'rows-missing', args }));
   },

@@ -2,7 +2,7 @@
  * A second machine starts with the key and a copy of the store of a running host, as clones of machine images
  * do (rule V6).
  */
-import { nextBelow } from '../../protocol/base/random.ts';
+import { randomBelow } from '../../protocol/base/random.ts';
 import type { Host } from '../machine/host.ts';
 import { hostNamed } from '../mesh/mesh.ts';
 import { startTwin } from '../mesh/twins.ts';
@@ -11,7 +11,7 @@ import { type Action, pick } from '../run/event.ts';
 export const twin: Action = {
   draw: (mesh, random) => {
     const host = pick(random, mesh.hosts).name;
-    const text = `10.250.${nextBelow(random, 250)}.${1 + nextBelow(random, 250)}`;
+    const text = `10.250.${randomBelow(random, 250)}.${1 + randomBelow(random, 250)}`;
     return [{ afterMs: 0, what: 'twin', args: { host, text } }];
   },
   act: (mesh, { host: name = '', text = '' }) => {

@@ -7,15 +7,15 @@ import type { HostId, MeshId } from '../../protocol/base/identity.ts';
 import { hash32 } from '../../protocol/base/random.ts';
 import type { PairMac } from '../../protocol/membership/heartbeat/types.ts';
 import {
-  type Certificate,
+  type MeshCertificate,
   type CertificateBody,
   encodeChain,
-  type Role,
+  type HostRole,
   sameBytes,
   signCertificate,
 } from '../../protocol/rows/trust/certificate.ts';
 import { keyId } from '../../protocol/rows/trust/crypto.ts';
-import type { HostCrypto, Sealing } from '../../protocol/rows/trust/sealing.ts';
+import type { HostCrypto, SealingCrypto } from '../../protocol/rows/trust/sealing.ts';
 
 /** Mixes the bytes into two 32-bit numbers and spreads these over `length` bytes (after cyrb53). */
 function scramble(bytes: Uint8Array, seed: number, length: number): Uint8Array {
@@ -61,7 +61,7 @@ export const createCrypto = (name: string): HostCrypto => {
 };
 
 /** Both hosts of a pair get one key, since it does not depend on the order of their keys. */
-function createSealing(name: string): Sealing {
+function createSealing(name: string): SealingCrypto {
   const own = keyOf(sealingOf(name));
   return {
     textKey: (about) => scramble(about, keySeed(own), 32),
@@ -91,10 +91,10 @@ export const hostIdOf = (name: string): HostId => keyId(keyOf(name), hash);
  * A chain of certificates, root -> invite -> host, as a joined host has it. Valid around `wall`. `inviters`: the host that signed
  * the invite, the host that had invited that one, and so on.
  */
-export const chainOf = (name: string, role: Role, wall: number, inviters: string[] = []): Uint8Array =>
+export const chainOf = (name: string, role: HostRole, wall: number, inviters: string[] = []): Uint8Array =>
   encodeChain(certificatesOf(name, role, wall, inviters));
 
-function certificatesOf(name: string, role: Role, wall: number, [by, ...earlier]: string[]): Certificate[] {
+function certificatesOf(name: string, role: HostRole, wall: number, [by, ...earlier]: string[]): MeshCertificate[] {
   const invite = createCrypto(`invite of ${by ?? 'the simulated mesh'}`);
   const inviter = by === undefined ? ROOT : createCrypto(by);
   const common = {

@@ -1,18 +1,18 @@
 /**
  * A host's store. Batches are atomic and take some time; a crash may lose one, and a full disk refuses them.
  */
-import type { Batch } from '../../agent/loop/loop.ts';
-import type { Meta } from '../../protocol/base/effect.ts';
-import { nextFraction, type Random } from '../../protocol/base/random.ts';
+import type { StoreBatch } from '../../agent/loop/loop.ts';
+import type { StoreMeta } from '../../protocol/base/effect.ts';
+import { randomFraction, type Random } from '../../protocol/base/random.ts';
 import type { Hlc, Millis } from '../../protocol/base/time.ts';
-import { isOnDisk } from '../../protocol/rows/records/index.ts';
+import { isKindOnDisk } from '../../protocol/rows/records/index.ts';
 import { compareRows } from '../../protocol/rows/records/merge.ts';
 import { type Row, type RowKey, rowKey } from '../../protocol/rows/records/row.ts';
 import { after, type World } from '../world/world.ts';
 
 export interface Disk {
   rows: Map<RowKey, Row>;
-  meta: Meta;
+  meta: StoreMeta;
   isFull: boolean;
   /** the ends of writes that wait while the disk hangs; null if it does not hang */
   hung: (() => void)[] | null;
@@ -41,7 +41,7 @@ export interface Disk {
   /** true if a batch was cut off in the middle, until the next start notices it */
   isTorn: boolean;
   /** batches whose sync has not ended yet */
-  underWay: Set<Batch>;
+  underWay: Set<StoreBatch>;
   random: Random;
 }
 
@@ -53,11 +53,11 @@ export interface Forgotten {
 
 interface Undo {
   rows: [RowKey, Row | undefined][];
-  meta: Meta;
+  meta: StoreMeta;
 }
 
 const SYNC_MS = { least: 0.5, spread: 4 };
-const NEW_META: Meta = { epoch: 1, seq: 0, hlc: 0 };
+const NEW_META: StoreMeta = { epoch: 1, seq: 0, hlc: 0 };
 
 export const createDisk = (random: Random): Disk => ({
   rows: new Map(),
@@ -77,7 +77,7 @@ export const createDisk = (random: Random): Disk => ({
   random,
 });
 
-export function write(world: World, disk: Disk, batch: Batch, done: (error: string | null) => void): void {
+export function write(world: World, disk: Disk, batch: StoreBatch, done: (error: string | null) => void): void {
   disk.underWay.add(batch);
   const end = (): void => {
     if (!disk.underWay.delete(batch)) return;
@@ -86,7 +86,7 @@ export function write(world: World, disk: Disk, batch: Batch, done: (error: stri
     done(null);
   };
   // The writes of an idle loop draw no number, so that they do not shift the times of a recorded run.
-  const spreadMs = batch.isProbe ? 0 : SYNC_MS.spread * nextFraction(disk.random);
+  const spreadMs = batch.isProbe ? 0 : SYNC_MS.spread * randomFraction(disk.random);
   after(world, SYNC_MS.least + disk.slowMs + spreadMs, () => {
     if (disk.hung) disk.hung.push(end);
     else end();
@@ -107,7 +107,7 @@ export function endHang(disk: Disk): void {
 
 /** Ends all writes under way, as the process or the machine has ended. Each batch is written or lost. */
 export function crash(disk: Disk): void {
-  for (const batch of disk.underWay) if (!disk.isFull && nextFraction(disk.random) < 0.5) apply(disk, batch);
+  for (const batch of disk.underWay) if (!disk.isFull && randomFraction(disk.random) < 0.5) apply(disk, batch);
   disk.underWay.clear();
 }
 
@@ -115,7 +115,7 @@ export function crash(disk: Disk): void {
  * Ends the agent at the batch that `crashAt` is about. LevelDB's checksum drops a half-written batch as a
  * whole.
  */
-export function crashAtBoundary(disk: Disk, batch: Batch): void {
+export function crashAtBoundary(disk: Disk, batch: StoreBatch): void {
   disk.isTorn = disk.crashAt === 'middle';
   if (disk.crashAt === 'after' && !disk.isFull) apply(disk, batch);
   disk.crashAt = null;
@@ -185,19 +185,19 @@ export function wipe(disk: Disk): void {
   beginAnew(disk, before);
 }
 
-export const read = (disk: Disk): { rows: Row[]; meta: Meta } => ({
+export const read = (disk: Disk): { rows: Row[]; meta: StoreMeta } => ({
   rows: [...disk.rows.values()],
   meta: { ...disk.meta },
 });
 
-function apply(disk: Disk, batch: Batch): void {
+function apply(disk: Disk, batch: StoreBatch): void {
   if (disk.lies) {
     const keys = [...batch.remove, ...batch.put.map(rowKey)];
     disk.unsynced.push({ rows: keys.map((key) => [key, disk.rows.get(key)]), meta: disk.meta });
   }
   for (const key of batch.remove) disk.rows.delete(key);
   for (const row of batch.put) {
-    if (!isOnDisk(row.kind)) continue;
+    if (!isKindOnDisk(row.kind)) continue;
     disk.rows.set(rowKey(row), row);
   }
   disk.meta = { ...batch.meta };

@@ -1,6 +1,6 @@
 /** Drives the heartbeat machine of a simulated agent, as the worker thread does for a real one. */
 
-import { nextFraction } from '../../protocol/base/random.ts';
+import { randomFraction } from '../../protocol/base/random.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import { stepHeartbeat } from '../../protocol/membership/heartbeat/machine.ts';
 import type { HeartbeatInput } from '../../protocol/membership/heartbeat/types.ts';
@@ -37,6 +37,6 @@ function planTick(host: Host, process: Process, at: Millis): void {
   const tick = (): void => {
     if (process.nextTick === planned) tickHeartbeat(host, process);
   };
-  const ms = Math.max(0, at - monotonic(host)) + nextFraction(host.random);
+  const ms = Math.max(0, at - monotonic(host)) + randomFraction(host.random);
   after(host.world, ms, () => enter(process, tick));
 }

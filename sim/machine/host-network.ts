@@ -3,13 +3,13 @@
  * long as containers use it.
  */
 
-import { type Block, blockWith } from '../../protocol/base/addresses/range.ts';
+import { type IpBlock, ipBlockOf } from '../../protocol/base/addresses/range.ts';
 import type { HostId } from '../../protocol/base/identity.ts';
-import type { Event } from '../../protocol/base/input.ts';
+import type { CoreEvent } from '../../protocol/base/input.ts';
 import type { Millis } from '../../protocol/base/time.ts';
-import type { Encryption } from '../../protocol/network/overlay/encryption.ts';
+import type { PeerEncryption } from '../../protocol/network/overlay/encryption.ts';
 import type { NetworkPlan } from '../../protocol/network/overlay/plan.ts';
-import type { HostNetwork } from '../../protocol/network/overlay/state.ts';
+import type { HostOverlay } from '../../protocol/network/overlay/state.ts';
 import type { Row, RowKey } from '../../protocol/rows/records/row.ts';
 import { type EngineModel, running } from '../engine/engine.ts';
 import type { Process } from './process.ts';
@@ -19,11 +19,11 @@ const LOOK_EVERY_MS = 3_000;
 
 export interface HostNet {
   /** block that containers are attached to; null if none was asked for yet */
-  block: Block | null;
+  block: IpBlock | null;
   /** blocks that were asked for before their lease was on disk, for checks */
-  unleased: Block[];
+  unleased: IpBlock[];
   /** blocks of other hosts that the tunnel does not reach */
-  lost: Block[];
+  lost: IpBlock[];
   /** MTU of the host's own network, once a test has changed it */
   mtu?: number;
   /** `blocked`: no handshake succeeds; null: the host lacks WireGuard's programs */
@@ -40,7 +40,7 @@ interface Machine {
   readonly net: HostNet;
   readonly engine: EngineModel;
   readonly disk: { rows: ReadonlyMap<RowKey, Row> };
-  readonly agent: { loop: { post(event: Event): void }; process: Process } | null;
+  readonly agent: { loop: { post(event: CoreEvent): void }; process: Process } | null;
 }
 
 /** Runs a function later in the agent that asked. */
@@ -58,8 +58,8 @@ export function programNet(machine: Machine, later: Later, plan: NetworkPlan): v
 }
 
 /** A handshake succeeds with every peer that has a key, unless this host's port is blocked. */
-function wireGuardOf({ id, net: { wireGuard, plan } }: Machine): Partial<HostNetwork> {
-  const blocks = (isMeant: (encryption: Encryption) => boolean): Block[] =>
+function wireGuardOf({ id, net: { wireGuard, plan } }: Machine): Partial<HostOverlay> {
+  const blocks = (isMeant: (encryption: PeerEncryption) => boolean): IpBlock[] =>
     (plan?.peers ?? []).flatMap(({ block, encryption }) => (encryption && isMeant(encryption) ? block : []));
   const key = `${id
     .replace(/[^a-z0-9]/gi, '')
@@ -73,10 +73,10 @@ function wireGuardOf({ id, net: { wireGuard, plan } }: Machine): Partial<HostNet
 }
 
 /** Polls the blocks in use, as the agent's driver does, and reports changes. */
-function report(machine: Machine, later: Later, block: Block, reported: string | null): void {
+function report(machine: Machine, later: Later, block: IpBlock, reported: string | null): void {
   const { net, engine, agent } = machine;
   if (net.block !== block) return;
-  const used = new Set(running(engine).flatMap(({ address }) => blockWith(address ?? '') ?? []));
+  const used = new Set(running(engine).flatMap(({ address }) => ipBlockOf(address ?? '') ?? []));
   // Only addresses in the mesh's range count; Docker's own networks use other ranges.
   const former = [...used].filter((other) => other !== block && other >>> 16 === block >>> 16);
   const news = former.join();

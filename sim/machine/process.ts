@@ -1,8 +1,8 @@
 /** The process of a simulated agent. It can be frozen as a whole, or its main loop can stall alone. */
 
-import type { Block } from '../../protocol/base/addresses/range.ts';
+import type { IpBlock } from '../../protocol/base/addresses/range.ts';
 import type { Millis } from '../../protocol/base/time.ts';
-import type { MeshEvent } from '../../protocol/membership/verdict/happened.ts';
+import type { MeshEvent } from '../../protocol/membership/verdict/mesh-event.ts';
 import type { ZoneHost, ZoneService } from '../../protocol/network/dns/zone-view.ts';
 import type { NetworkPlan } from '../../protocol/network/overlay/plan.ts';
 import { createMeter, type Meter } from './meter.ts';
@@ -21,7 +21,7 @@ export interface Process {
   nextTick: { at: Millis } | null;
   /** see HeartbeatFeed */
   startsGiven: number | undefined;
-  zone: { services: Map<string, ZoneService>; hosts: readonly ZoneHost[]; flat: readonly Block[] };
+  zone: { services: Map<string, ZoneService>; hosts: readonly ZoneHost[]; flat: readonly IpBlock[] };
   /** the targets of ports and domains that this agent has programmed into the kernel */
   ports: Pick<NetworkPlan, 'entries' | 'backends'>;
   /** wraps every call that runs in this process, for measuring */

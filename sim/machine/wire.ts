@@ -2,7 +2,7 @@
 
 import type { Drivers } from '../../agent/loop/loop.ts';
 import type { LinkTarget } from '../../protocol/base/effect.ts';
-import type { Address, HostId } from '../../protocol/base/identity.ts';
+import type { SocketAddress, HostId } from '../../protocol/base/identity.ts';
 import type { Message } from '../../protocol/base/message.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import type { Agent, Host } from './host.ts';
@@ -12,7 +12,7 @@ export interface Wire {
   send(from: Host, to: HostId, message: Message): void;
   broadcast(from: Host, message: Message): void;
   announce(from: Host, said: Uint8Array): void;
-  dial(from: Host, at: Address): void;
+  dial(from: Host, at: SocketAddress): void;
   setLinks(from: Host, ring: readonly LinkTarget[], known: readonly LinkTarget[]): void;
   probe(
     from: Host,

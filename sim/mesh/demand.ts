@@ -3,8 +3,8 @@
 import type { HostId } from '../../protocol/base/identity.ts';
 import type { CpuRate } from '../../protocol/base/load.ts';
 import type { Millis } from '../../protocol/base/time.ts';
-import type { Reports } from '../../protocol/control/duties/autoscale/use.ts';
-import type { Outcome } from '../../protocol/control/duties/duty.ts';
+import type { LoadReports } from '../../protocol/control/duties/autoscale/use.ts';
+import type { ActionOutcome } from '../../protocol/control/duties/duty.ts';
 import { loadReport } from '../../protocol/reconcile/containers/used-cpu.ts';
 import type { Container } from '../engine/model.ts';
 import type { Host } from '../machine/host.ts';
@@ -51,8 +51,8 @@ function wantedCores(mesh: Mesh, host: Host, container: Container, demand: Deman
 }
 
 /** Answers the duty `autoscale` for the hosts that the asking one can call. */
-export function askLoads(mesh: Mesh, asker: Host, hosts: HostId[]): Outcome {
-  const reports: Reports = {};
+export function askLoads(mesh: Mesh, asker: Host, hosts: HostId[]): ActionOutcome {
+  const reports: LoadReports = {};
   for (const { id, agent } of mesh.hosts) {
     const isReached = id === asker.id || carries(mesh.net.paths, asker.id, id);
     if (agent && !agent.process.frozen && isReached && hosts.includes(id))

@@ -1,9 +1,9 @@
 /** Gives tasks memory, and lets each agent measure its host as the real one does. */
 
 import type { ObservedContainer } from '../../protocol/base/engine.ts';
-import type { Reading } from '../../protocol/base/load.ts';
+import type { LoadReading } from '../../protocol/base/load.ts';
 import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
-import { IDLE, loadToRecord, type SteadyLoad } from '../../protocol/membership/verdict/steady-load.ts';
+import { IDLE_LOAD, steadyLoadForRecord, type SteadyLoad } from '../../protocol/membership/verdict/steady-load.ts';
 import { hostBody, knownHosts } from '../../protocol/membership/verdict/view.ts';
 import { running } from '../engine/engine.ts';
 import type { Host } from '../machine/host.ts';
@@ -14,7 +14,7 @@ import { type Mesh, stateOf } from './mesh.ts';
 
 export interface Loads {
   /** what a host would measure without its tasks */
-  ofHost(host: Host): Partial<Reading>;
+  ofHost(host: Host): Partial<LoadReading>;
   bytesOf(container: ObservedContainer): number;
   /** absent: tasks use no CPU */
   demand?: Demand | undefined;
@@ -47,7 +47,7 @@ function report(mesh: Mesh, host: Host, loads: Loads): void {
 /** Reports a load as if the host had measured it for a long time, so that it counts for scores at once (rule C66). */
 export function reportLastingLoad(host: Host, load: SteadyLoad): void {
   const state = stateOf(host);
-  const recorded = loadToRecord(state) ?? IDLE;
+  const recorded = steadyLoadForRecord(state) ?? IDLE_LOAD;
   for (const part of ['cpuMille', 'memoryMille'] as const) {
     const direction = Math.sign(load[part] - recorded[part]);
     state.local.steadyLoad.trends.set(part, { direction, since: Number.NEGATIVE_INFINITY, readings: [] });

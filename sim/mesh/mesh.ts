@@ -1,6 +1,6 @@
 /** A whole simulated mesh, with what scenarios do to it and ask of it. */
 
-import type { Range } from '../../protocol/base/addresses/range.ts';
+import type { AddressRange } from '../../protocol/base/addresses/range.ts';
 import { type Config, defaultConfig, type Tunables } from '../../protocol/base/config.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import type { CommandResult } from '../../protocol/base/effect.ts';
@@ -56,7 +56,7 @@ export interface MeshOptions {
   labels?: (index: number) => Record<string, string>;
   memoryBytes?: number;
   /** the overlay network's range; absent: no overlay network */
-  range?: Range;
+  range?: AddressRange;
   /** names of hosts that run the previous version */
   older?: string[];
   /** names of hosts that claim a release before the previous one */

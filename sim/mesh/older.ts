@@ -3,14 +3,14 @@
  * never read or write them. These hosts run today's core, and the new kinds are hidden during each turn.
  */
 
-import { KINDS } from '../../protocol/rows/records/index.ts';
+import { RECORD_KINDS } from '../../protocol/rows/records/index.ts';
 
 /** The kinds of rows that the previous release does not know. */
 export const NEWER_KINDS: readonly string[] = [];
 
 /** Runs one turn of an older host's core. */
 export function asOlder<T>(run: () => T): T {
-  const kinds: Record<string, unknown> = KINDS;
+  const kinds: Record<string, unknown> = RECORD_KINDS;
   const hidden = NEWER_KINDS.map((name) => [name, kinds[name]] as const);
   for (const [name] of hidden) delete kinds[name];
   try {

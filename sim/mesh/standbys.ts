@@ -1,11 +1,11 @@
 /** Does the work of `agent/data/standby/`: makes the syncs, and carries out the core's actions. It trusts the core, so that checks find its faults. */
 
-import { whyNotAccepted } from '../../protocol/auction/standby/standby-host.ts';
-import type { HeldCopy, StandbyAction, StandbySend } from '../../protocol/base/contract/standby.ts';
+import { whySyncRefused } from '../../protocol/auction/standby/standby-host.ts';
+import type { LocalStandby, StandbyAction, StandbySyncPlan } from '../../protocol/base/contract/standby.ts';
 import type { HostId } from '../../protocol/base/identity.ts';
-import type { Outcome } from '../../protocol/control/duties/duty.ts';
-import { homeOf } from '../../protocol/model/volumes/home.ts';
-import { writtenBy } from '../../protocol/model/volumes/written.ts';
+import type { ActionOutcome } from '../../protocol/control/duties/duty.ts';
+import { volumeHome } from '../../protocol/model/volumes/home.ts';
+import { volumesWrittenByPlan } from '../../protocol/model/volumes/written.ts';
 import type { EngineModel } from '../engine/model.ts';
 import { runningPlans, writingPlans } from '../engine/writers.ts';
 import { hasAll, type Writes, write, writesIn } from '../engine/writes.ts';
@@ -19,7 +19,7 @@ import type { Mesh } from './mesh.ts';
 const SYNC_MS = 300;
 
 /** The sends that each agent follows. Timers of earlier ones do nothing. */
-const followed = new WeakMap<Agent, StandbySend[]>();
+const followed = new WeakMap<Agent, StandbySyncPlan[]>();
 
 export const canCopy = ({ net, world }: Mesh, from: Host, to: Host): boolean =>
   carries(net.paths, from.id, to.id) &&
@@ -31,9 +31,9 @@ export const canCopy = ({ net, world }: Mesh, from: Host, to: Host): boolean =>
       !engine.trouble.hangs,
   );
 
-const heldOn = ({ standbys }: EngineModel): HeldCopy[] => [...standbys.values()].map(({ copy }) => copy);
+const heldOn = ({ standbys }: EngineModel): LocalStandby[] => [...standbys.values()].map(({ copy }) => copy);
 
-export function doStandbyAction(mesh: Mesh, host: Host, action: StandbyAction): Outcome {
+export function doStandbyAction(mesh: Mesh, host: Host, action: StandbyAction): ActionOutcome {
   const { engine } = host;
   if (!engine.isUp) return { ok: false, error: 'the container engine is down' };
   if (action.do === 'follow') {
@@ -72,7 +72,7 @@ function place({ engine, world }: Host, volume: string, writes: Writes): void {
 function setAside(host: Host, volume: string, as: string): string | null {
   const { engine } = host;
   if (engine.volumes.has(as)) return `${as} exists`;
-  const isMounted = runningPlans(engine).some((plan) => writtenBy(plan).includes(volume));
+  const isMounted = runningPlans(engine).some((plan) => volumesWrittenByPlan(plan).includes(volume));
   if (isMounted || engine.frozen.has(volume)) return `${volume} is in use`;
   place(host, as, writesIn(engine, volume));
   for (const index of [engine.volumes, engine.writes, engine.spare]) index.delete(volume);
@@ -83,7 +83,7 @@ function setAside(host: Host, volume: string, as: string): string | null {
 function install(
   host: Host,
   { id, volume, aside, from }: Extract<StandbyAction, { do: 'install' }>,
-): Outcome {
+): ActionOutcome {
   const { engine } = host;
   if (!engine.installs.has(id)) {
     const standby =
@@ -103,7 +103,7 @@ function install(
 function discard(mesh: Mesh, host: Host, volume: string): void {
   const standby = host.engine.standbys.get(volume);
   if (!standby) return;
-  const homeId = host.agent?.loop.read((state) => homeOf(state, volume));
+  const homeId = host.agent?.loop.read((state) => volumeHome(state, volume));
   const home = mesh.hosts.find(({ id }) => id === homeId);
   const isCovered = [...(home?.engine.writes.values() ?? [])].some((writes) =>
     hasAll(writes, standby.writes),
@@ -114,7 +114,7 @@ function discard(mesh: Mesh, host: Host, volume: string): void {
   countRare(mesh.world, 'standby discarded');
 }
 
-function follow(mesh: Mesh, from: Host, sends: StandbySend[]): void {
+function follow(mesh: Mesh, from: Host, sends: StandbySyncPlan[]): void {
   const { agent } = from;
   if (!agent) return;
   followed.set(agent, sends);
@@ -137,10 +137,10 @@ function follow(mesh: Mesh, from: Host, sends: StandbySend[]): void {
   }
 }
 
-type Taken = { copy: HeldCopy; writes: Writes }[];
+type Taken = { copy: LocalStandby; writes: Writes }[];
 
 /** Takes all volumes at one moment. Their containers write before and after it. */
-function freeze(from: Host, { volumes, line, finalMarks }: StandbySend): Taken | string {
+function freeze(from: Host, { volumes, line, finalMarks }: StandbySyncPlan): Taken | string {
   const { engine } = from;
   const missing = volumes.find((volume) => !engine.volumes.has(volume));
   if (missing !== undefined) return `${missing} is missing`;
@@ -159,7 +159,7 @@ function commit(mesh: Mesh, from: Host, id: HostId, taken: Taken): string | null
   if (!to || !canCopy(mesh, from, to)) return 'no answer';
   const { engine, agent } = to;
   const volumes = taken.map(({ copy }) => copy.volume);
-  const why = agent?.loop.read((state) => whyNotAccepted(state, from.id, volumes, taken[0]?.copy.line ?? 0));
+  const why = agent?.loop.read((state) => whySyncRefused(state, from.id, volumes, taken[0]?.copy.line ?? 0));
   if (why) return why;
   for (const standby of taken) {
     const { volume } = standby.copy;

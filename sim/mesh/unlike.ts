@@ -1,5 +1,5 @@
 /** Makes hosts that differ in their size, labels, devices and paths. */
-import { createRandom, hash32, nextBelow } from '../../protocol/base/random.ts';
+import { createRandom, hash32, randomBelow } from '../../protocol/base/random.ts';
 import type { Host } from '../machine/host.ts';
 import { pick } from '../run/event.ts';
 
@@ -12,6 +12,6 @@ export function equipAtRandom(host: Host): void {
   const random = createRandom(hash32(`machine ${name} of ${world.seed}`));
   engine.info.nanoCpus = pick(random, [2, 4, 8]) * 1e9;
   engine.info.memoryBytes = pick(random, [4, 8, 16]) * 2 ** 30;
-  for (const path of [DEVICE, HOST_PATH]) if (nextBelow(random, 5) < 2) engine.lacks.add(`path:${path}`);
+  for (const path of [DEVICE, HOST_PATH]) if (randomBelow(random, 5) < 2) engine.lacks.add(`path:${path}`);
   host.labels = { ...host.labels, disk: pick(random, ['a', 'b']) };
 }

@@ -7,7 +7,7 @@
 import type { LinkTarget } from '../../protocol/base/effect.ts';
 import type { HostId } from '../../protocol/base/identity.ts';
 import type { Message } from '../../protocol/base/message.ts';
-import { nextFraction } from '../../protocol/base/random.ts';
+import { randomFraction } from '../../protocol/base/random.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import type { Agent, Host } from '../machine/host.ts';
 import { enter } from '../machine/process.ts';
@@ -228,7 +228,7 @@ function passOn(net: Network, host: Host, flood: number, message: Message, from:
   links.seen.add(flood);
   for (const [peer, end] of links.ends) {
     if (peer === from || !links.ring.has(peer)) continue;
-    if (net.floodLoss > 0 && nextFraction(net.paths.random) < net.floodLoss) continue;
+    if (net.floodLoss > 0 && randomFraction(net.paths.random) < net.floodLoss) continue;
     transmit(net, end, 'flood', message, (at) => {
       if (net.links.get(at.agent)?.seen.has(flood)) return;
       passOn(net, at.host, flood, message, host.id);

@@ -4,7 +4,7 @@ import type { ProbeOutcome } from '../../protocol/base/input.ts';
 import type { Message } from '../../protocol/base/message.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import { decodeMessage, encodeMessage } from '../../protocol/gossip/validate.ts';
-import { ANY_PORT } from '../../protocol/membership/verdict/endpoints.ts';
+import { DISCARD_PORT } from '../../protocol/membership/verdict/endpoints.ts';
 import { listens, running } from '../engine/engine.ts';
 import { stepMachine } from '../machine/heartbeats.ts';
 import type { Host } from '../machine/host.ts';
@@ -125,7 +125,7 @@ function probe(
 
 /** Finds the host of a running container that is tried at its own address, where nothing listens (rule V21). */
 const hostOfPortless = (net: Network, address: string, port: number): Host | undefined =>
-  port === ANY_PORT
+  port === DISCARD_PORT
     ? [...net.hosts.values()].find(({ engine }) => running(engine).some((seen) => seen.address === address))
     : undefined;
 

@@ -1,6 +1,6 @@
 /** Links between hosts of a simulated mesh: delay, loss and cuts, for each direction. */
 import type { HostId } from '../../protocol/base/identity.ts';
-import { nextFraction, type Random } from '../../protocol/base/random.ts';
+import { randomFraction, type Random } from '../../protocol/base/random.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 
 export interface Paths {
@@ -85,7 +85,7 @@ function delay(paths: Paths, from: HostId, to: HostId): Millis {
   const clogged = clogs.size === 0 ? 0 : (clogs.get(`${from}>${to}`) ?? 0);
   return (
     delayMs -
-    jitterMs * Math.log(1 - nextFraction(random)) +
+    jitterMs * Math.log(1 - randomFraction(random)) +
     clogged +
     (crossesLine(paths, from, to) ? lineMs : 0)
   );
@@ -99,14 +99,14 @@ const lossOn = ({ loss, lossy }: Paths, way: string): number =>
 export function sendDatagram(paths: Paths, from: HostId, to: HostId): Millis[] {
   const way = `${from}>${to}`;
   const { random, duplicates, reordered } = paths;
-  const lost = nextFraction(random) < lossOn(paths, way);
-  const ms = delay(paths, from, to) + (chance(random, reordered) ? OVERTAKEN_MS * nextFraction(random) : 0);
+  const lost = randomFraction(random) < lossOn(paths, way);
+  const ms = delay(paths, from, to) + (chance(random, reordered) ? OVERTAKEN_MS * randomFraction(random) : 0);
   if (lost || (paths.cuts.size > 0 && paths.cuts.has(way))) return [];
   return chance(random, duplicates) ? [ms, delay(paths, from, to)] : [ms];
 }
 
 /** True for this share of calls. Without a share it draws no random number, so that other draws stay the same. */
-const chance = (random: Random, share: number): boolean => share > 0 && nextFraction(random) < share;
+const chance = (random: Random, share: number): boolean => share > 0 && randomFraction(random) < share;
 
 const RETRANSMIT_MS = 200;
 
@@ -117,6 +117,6 @@ export function sendReliably(paths: Paths, from: HostId, to: HostId): Millis {
   const way = `${from}>${to}`;
   const loss = lossOn(paths, way);
   let ms = delay(paths, from, to);
-  for (let pause = RETRANSMIT_MS; nextFraction(paths.random) < loss; pause *= 2) ms += pause;
+  for (let pause = RETRANSMIT_MS; randomFraction(paths.random) < loss; pause *= 2) ms += pause;
   return ms;
 }

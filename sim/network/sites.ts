@@ -1,7 +1,7 @@
 /** A second site behind a NAT router, which lets in only answers. The hosts there have private addresses, and all others public ones. */
 
 import { addressIn } from '../../protocol/base/addresses/range.ts';
-import type { Address } from '../../protocol/base/identity.ts';
+import type { SocketAddress } from '../../protocol/base/identity.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import { running } from '../engine/engine.ts';
 import type { Host } from '../machine/host.ts';
@@ -53,7 +53,7 @@ export function dialledHost(net: Network, from: Host, address: string): Host | u
 }
 
 /** Finds a container of the other site by its own address. `published` stands for the given port on its host. */
-export function containerAcross(net: Network, from: Host, { address, port }: Address) {
+export function containerAcross(net: Network, from: Host, { address, port }: SocketAddress) {
   for (const host of net.paths.home.size > 0 ? net.hosts.values() : []) {
     if (!crossesLine(net.paths, from.id, host.id) || !hasTunnel(from, host)) continue;
     const container = running(host.engine).find((seen) => seen.address === address);
@@ -67,8 +67,8 @@ export function containerAcross(net: Network, from: Host, { address, port }: Add
 export function routeDatagram(
   net: Network,
   from: Host,
-  target: Address,
-): { to: Host; source: Address; target: Address } | undefined {
+  target: SocketAddress,
+): { to: Host; source: SocketAddress; target: SocketAddress } | undefined {
   const { router, world } = net;
   const source = { address: from.address, port: from.port };
   if (target.address === router.address) {

@@ -6,14 +6,14 @@
 import { parseRange } from '../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { DEPENDS_ON_LABEL, DOMAINS_LABEL } from '../../protocol/base/formats/labels.ts';
-import { type Route, readRoutes } from '../../protocol/base/formats/route.ts';
+import { type DomainRoute, readRoutes } from '../../protocol/base/formats/route.ts';
 import { STACK_LABEL } from '../../protocol/base/formats/spec.ts';
 import type { Command } from '../../protocol/base/input.ts';
-import { createRandom, nextBelow } from '../../protocol/base/random.ts';
+import { createRandom, randomBelow } from '../../protocol/base/random.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { GUARDS } from '../../protocol/control/guards/index.ts';
 import { upcomingSpecs } from '../../protocol/control/guards/upcoming.ts';
-import { withoutYielded } from '../../protocol/model/services/owners.ts';
+import { withoutYieldedAddresses } from '../../protocol/model/services/owners.ts';
 import type { ImageModel } from '../engine/engine.ts';
 import { command, createMesh, runFor, runUntilTrue, stateOf } from '../mesh/mesh.ts';
 
@@ -64,7 +64,7 @@ function drawCommand(pick: Choose, version: number): Command {
   const deploy: Command = { command: 'deploy', stack, services };
   const rare = pick<Command>(
     { command: 'deploy', stack: null, services, exact: true },
-    { command: 'expose', service, routes: readRoutes('one.test:80') as Route[] },
+    { command: 'expose', service, routes: readRoutes('one.test:80') as DomainRoute[] },
     { command: 'update', service, change: { image: `web:${version}` } },
     { command: 'removeStack', stack },
   );
@@ -78,7 +78,7 @@ function drawCommand(pick: Choose, version: number): Command {
 /** Asks every guard about every service as it is now. A release that has returned yields its addresses to other stacks (rule E28). */
 function faultsIn(state: State): string[] {
   const faults = [...state.services.values()].flatMap((held) => {
-    const spec = withoutYielded(state, held, held.spec);
+    const spec = withoutYieldedAddresses(state, held, held.spec);
     return GUARDS.flatMap(([guard]) => guard(state, { origin: 'update', services: [{ held, spec }] }));
   });
   return faults.map(({ message }) => message);
@@ -87,7 +87,7 @@ function faultsIn(state: State): string[] {
 /** Plays one seed. Returns the commands and the faults that nobody was warned of, or nothing if the law holds. */
 export function playChanges(seed: number): string[] {
   const random = createRandom(seed);
-  const pick: Choose = (...choices) => choices[nextBelow(random, choices.length)]!;
+  const pick: Choose = (...choices) => choices[randomBelow(random, choices.length)]!;
   const mesh = createMesh({ hosts: 2, seed, image, range: parseRange('10.208.0.0/21') ?? undefined });
   runFor(mesh, 10_000);
   const story: string[] = [];

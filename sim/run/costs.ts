@@ -4,7 +4,7 @@ import type { Millis } from '../../protocol/base/time.ts';
 import { decode } from '../../protocol/base/wire/codec.ts';
 import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
 import { hostState } from '../../protocol/membership/verdict/view.ts';
-import { type ClaimBody, RUN } from '../../protocol/rows/records/claim.ts';
+import { type ClaimBody, CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
 import { rowKey } from '../../protocol/rows/records/row.ts';
 import { running } from '../engine/engine.ts';
 import type { Host } from '../machine/host.ts';
@@ -89,8 +89,8 @@ function tapWrites(host: Host, costs: Costs): () => void {
       for (const row of batch.put) {
         if (row.kind !== 'claim' || row.origin !== host.id) continue;
         const { run } = decode(row.body) as ClaimBody;
-        const before = runs.get(rowKey(row)) ?? RUN.released;
-        if (before === RUN.released && run !== RUN.released) costs.bids += 1;
+        const before = runs.get(rowKey(row)) ?? CLAIM_PHASE.released;
+        if (before === CLAIM_PHASE.released && run !== CLAIM_PHASE.released) costs.bids += 1;
         runs.set(rowKey(row), run);
       }
     },

@@ -2,12 +2,12 @@
  * Counts how often runs reach rare and difficult states: a state that no run reaches is not tested. A long
  * series of runs fails if one of these counts stays at zero.
  */
-import type { Batch } from '../../agent/loop/loop.ts';
-import type { Notice } from '../../protocol/base/notices.ts';
-import { isAfterFailure, type Reason } from '../../protocol/base/reasons/reason.ts';
+import type { StoreBatch } from '../../agent/loop/loop.ts';
+import type { LogNoticeKind } from '../../protocol/base/notices.ts';
+import { followsFailure, type TaskReason } from '../../protocol/base/reasons/reason.ts';
 import type { State } from '../../protocol/base/state.ts';
 import type { ClaimBody } from '../../protocol/rows/records/claim.ts';
-import { ownerBody } from '../../protocol/rows/records/table.ts';
+import { bodyByOrigin } from '../../protocol/rows/records/table.ts';
 import type { World } from '../world/world.ts';
 
 /** Rare states that are counted by the kind of a log line, or by the reason of a claim. */
@@ -18,8 +18,8 @@ const BY_LOG: Partial<Record<string, string>> = {
   'store-failed': 'read-only until the store works',
   'engine-gone': 'engine outage',
   'tombstones-collected': 'tombstone collected',
-} satisfies Partial<Record<Notice, string>>;
-const BY_REASON: Partial<Record<Reason['kind'], string>> = {
+} satisfies Partial<Record<LogNoticeKind, string>>;
+const BY_REASON: Partial<Record<TaskReason['kind'], string>> = {
   resumed: 'own slot resumed after a restart',
   'taken-over': 'own slot taken over while away',
   outdated: 'old version released',
@@ -81,9 +81,9 @@ export function countLog(world: World, { kind }: Record<string, unknown>): void 
 }
 
 /** Counts what a host writes and drops of its own claims. */
-export function countBatch(world: World, { self, table }: State, { put, remove }: Batch): void {
+export function countBatch(world: World, { self, table }: State, { put, remove }: StoreBatch): void {
   for (const { kind, id, group, origin } of put) {
-    const body = kind === 'claim' && origin === self && ownerBody(table, kind, id, group, self);
+    const body = kind === 'claim' && origin === self && bodyByOrigin(table, kind, id, group, self);
     if (body) countReason(world, body);
   }
   if (remove.some((key) => key.startsWith('claim/') && key.endsWith(`/${self}`)))
@@ -96,5 +96,5 @@ function countReason(world: World, { reason, lastFailure, score, container }: Cl
   if (!reason) return;
   const name = BY_REASON[reason.kind];
   if (name) countRare(world, name);
-  if (isAfterFailure(reason) && lastFailure?.loop !== undefined) countRare(world, QUARANTINE);
+  if (followsFailure(reason) && lastFailure?.loop !== undefined) countRare(world, QUARANTINE);
 }

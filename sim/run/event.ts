@@ -3,7 +3,7 @@
  * run without drawing, even if some of them are left out.
  */
 import type { Command } from '../../protocol/base/input.ts';
-import { nextBelow, type Random } from '../../protocol/base/random.ts';
+import { randomBelow, type Random } from '../../protocol/base/random.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import type { Mesh } from '../mesh/mesh.ts';
 import type { Plan } from './plan.ts';
@@ -52,4 +52,4 @@ export interface Action {
 }
 
 /** Returns undefined only for an empty list. */
-export const pick = <T>(random: Random, from: readonly T[]): T => from[nextBelow(random, from.length)]!;
+export const pick = <T>(random: Random, from: readonly T[]): T => from[randomBelow(random, from.length)]!;

@@ -3,7 +3,7 @@
 import { hostBody } from '../../protocol/membership/verdict/view.ts';
 import { compareRows } from '../../protocol/rows/records/merge.ts';
 import type { Row, RowKey } from '../../protocol/rows/records/row.ts';
-import { REMOVED } from '../../protocol/rows/records/service.ts';
+import { REMOVED_GROUP } from '../../protocol/rows/records/service.ts';
 import { isRemoved } from '../checks/truth.ts';
 import { cure, recover, running } from '../engine/engine.ts';
 import type { EngineModel } from '../engine/model.ts';
@@ -147,4 +147,4 @@ const revokersOf = ({ hosts }: Mesh, key: string): Host[] =>
  */
 const isRemovedIn = (rows: ReadonlyMap<RowKey, Row>, { kind, id }: Row): boolean =>
   kind === 'service' &&
-  [...rows.values()].some((row) => row.kind === kind && row.id === id && row.group === REMOVED);
+  [...rows.values()].some((row) => row.kind === kind && row.id === id && row.group === REMOVED_GROUP);

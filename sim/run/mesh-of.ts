@@ -1,6 +1,6 @@
 /** Makes the mesh of a plan, with the loads of its hosts and tasks. */
 
-import type { Range } from '../../protocol/base/addresses/range.ts';
+import type { AddressRange } from '../../protocol/base/addresses/range.ts';
 import { createRandom, hash32 } from '../../protocol/base/random.ts';
 import { slotService } from '../../protocol/base/slot.ts';
 import { type Loads, measureLoads } from '../mesh/loads.ts';
@@ -13,7 +13,7 @@ import { pick } from './event.ts';
 import type { Plan } from './plan.ts';
 
 /** A range of only 32 blocks, so that hosts which join apart often take the same one. */
-const FEW_BLOCKS: Range = { first: 0x0a_d0_00, bits: 19 };
+const FEW_BLOCKS: AddressRange = { first: 0x0a_d0_00, bits: 19 };
 /** Each host gets another load this often. */
 const SPELL_MS = 80_000;
 

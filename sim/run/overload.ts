@@ -1,6 +1,6 @@
 /** Plays one deploy on hosts that are charged for their work. */
 
-import { createRandom, hash32, nextBelow } from '../../protocol/base/random.ts';
+import { createRandom, hash32, randomBelow } from '../../protocol/base/random.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import { hostState } from '../../protocol/membership/verdict/view.ts';
 import { cutPower, type Host } from '../machine/host.ts';
@@ -46,7 +46,7 @@ export function createCrowd({ seed, shares, cpuMilles, lastHost = 'well' }: Crow
   const random = createRandom(hash32(`loads of ${seed}`));
   measureLoads(mesh, {
     ofHost: (host) => ({
-      cpuMille: cpuMilles?.[mesh.hosts.indexOf(host)] ?? nextBelow(random, 600),
+      cpuMille: cpuMilles?.[mesh.hosts.indexOf(host)] ?? randomBelow(random, 600),
       memoryMille: 100,
     }),
     bytesOf: () => TASK_BYTES,

@@ -2,7 +2,7 @@
  * Derives everything about a run from its seed: size of the mesh, network, faults and commands. It is printed
  * before the run.
  */
-import { createRandom, hash32, nextBelow, nextFraction } from '../../protocol/base/random.ts';
+import { createRandom, hash32, randomBelow, randomFraction } from '../../protocol/base/random.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import { FAULTS } from '../faults/index.ts';
 import { ON_JOBS, ON_STANDBYS, ON_STORES, OPERATIONS } from '../workload/index.ts';
@@ -74,7 +74,7 @@ const USUAL_FAULTS = Object.keys(FAULTS).filter((name) => ![BLOCKED, HUNG, LOOKS
 
 /** Chooses a random share of the kinds of faults or operations. If each run had all kinds, they would mask one another. */
 const someOf = (random: { seed: number }, names: string[], share: number): string[] =>
-  names.filter(() => nextFraction(random) < share);
+  names.filter(() => randomFraction(random) < share);
 
 /**
  * The longest time that a seed chooses for itself. Longer runs have as many faults and commands, but further
@@ -86,14 +86,14 @@ const MIN_MS = 20_000;
 /** In a quarter of the seeds work takes time, by a random stream of its own. */
 function slowdownsOf(seed: number, hosts: number): number[] {
   const random = createRandom(hash32(`speeds of ${seed}`));
-  if (nextBelow(random, 4) !== 0) return [];
+  if (randomBelow(random, 4) !== 0) return [];
   return Array.from({ length: hosts }, () => pick(random, [1, 2, 4, 8, 12]));
 }
 
 /** In a quarter of the seeds the hosts differ, by a random stream of its own, unless the caller chooses what happens. */
 function unlikeOf(seed: number, { operations, faults }: PlanOptions): string[] {
   const random = createRandom(hash32(`machines of ${seed}`));
-  if (operations || faults || nextBelow(random, 4) !== 0) return [];
+  if (operations || faults || randomBelow(random, 4) !== 0) return [];
   return [NEEDS, NEEDS, NEEDS, NEEDS, 'join', LOOKS];
 }
 
@@ -104,18 +104,18 @@ function unlikeOf(seed: number, { operations, faults }: PlanOptions): string[] {
 function hasReleases(seed: number, options: PlanOptions): boolean {
   if (options.operations || options.faults || options.unlike || unlikeOf(seed, options).length > 0)
     return false;
-  return nextBelow(createRandom(hash32(`releases of ${seed}`)), 6) === 0;
+  return randomBelow(createRandom(hash32(`releases of ${seed}`)), 6) === 0;
 }
 
 /** A sixth of the seeds has an autoscaled service, by a random stream of its own, unless the caller chooses what happens. */
 function scalingOf(seed: number, { operations, faults }: PlanOptions): string[] {
   const random = createRandom(hash32(`visitors of ${seed}`));
-  return operations || faults || nextBelow(random, 6) !== 0 ? [] : [AUTOSCALE];
+  return operations || faults || randomBelow(random, 6) !== 0 ? [] : [AUTOSCALE];
 }
 
 export function planOf(seed: number, options: PlanOptions = {}): Plan {
   const random = createRandom(seed * 2_654_435_761);
-  const hosts = options.hosts ?? 1 + nextBelow(random, 7);
+  const hosts = options.hosts ?? 1 + randomBelow(random, 7);
   const names = Array.from({ length: hosts }, (_, i) => `h${i + 1}`);
   const usual = Object.keys(OPERATIONS).filter(
     (name) =>
@@ -134,39 +134,39 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
   const hangs = createRandom(hash32(`hangs of ${seed}`));
   const ways = createRandom(hash32(`ways of ${seed}`));
   const versions = createRandom(hash32(`versions of ${seed}`));
-  const older = nextBelow(versions, 4) === 0 && !options.home ? someOf(versions, names, 0.5) : [];
-  const moves = nextBelow(versions, 3) === 0;
+  const older = randomBelow(versions, 4) === 0 && !options.home ? someOf(versions, names, 0.5) : [];
+  const moves = randomBelow(versions, 3) === 0;
   const spread = Math.max(1, (options.chaosMs ?? 0) / MAX_MS);
-  const rest = nextBelow(random, 3) === 0 ? someOf(random, names, nextFraction(random) * 0.8) : [];
+  const rest = randomBelow(random, 3) === 0 ? someOf(random, names, randomFraction(random) * 0.8) : [];
   return {
     seed,
     hosts,
-    loss: nextBelow(random, 3) === 0 ? nextFraction(random) * 0.1 : 0,
-    jitterMs: 0.1 + nextFraction(random) ** 4 * 60,
+    loss: randomBelow(random, 3) === 0 ? randomFraction(random) * 0.1 : 0,
+    jitterMs: 0.1 + randomFraction(random) ** 4 * 60,
     isCoded: seed % 16 === 0,
-    chaosMs: MIN_MS + Math.round(nextFraction(random) ** 3 * (MAX_MS - MIN_MS)),
-    commandEveryMs: (1_000 + nextBelow(random, 8_000)) * spread,
-    faultEveryMs: (2_000 + nextBelow(random, 15_000)) * spread,
+    chaosMs: MIN_MS + Math.round(randomFraction(random) ** 3 * (MAX_MS - MIN_MS)),
+    commandEveryMs: (1_000 + randomBelow(random, 8_000)) * spread,
+    faultEveryMs: (2_000 + randomBelow(random, 15_000)) * spread,
     faults: [
       ...possible(someOf(random, USUAL_FAULTS, 0.5), older, moves).filter(
         (fault) => !options.home || !READDRESSING.includes(fault),
       ),
       ...(seed > BLOCKED_ABOVE && seed % 5 === 0 ? [BLOCKED] : []),
-      ...(nextBelow(hangs, 3) === 0 ? [HUNG] : []),
+      ...(randomBelow(hangs, 3) === 0 ? [HUNG] : []),
     ],
     older,
     operations: [
       ...operations,
       // A run without any deploy would test nothing.
       ...(operations.includes('deploy') ? [] : ['deploy']),
-      ...(nextBelow(volumes, 3) === 0 ? [DATA] : []),
-      ...(nextBelow(orders, 6) === 0 ? [ORDER] : []),
-      ...(nextBelow(stores, 3) === 0 ? STORES : []),
-      ...(nextBelow(revocations, 5) === 0 ? [REVOKE] : []),
-      ...(nextBelow(targets, 4) === 0 ? [NOTIFY] : []),
-      ...(nextBelow(jobs, 4) === 0 ? JOBS : []),
+      ...(randomBelow(volumes, 3) === 0 ? [DATA] : []),
+      ...(randomBelow(orders, 6) === 0 ? [ORDER] : []),
+      ...(randomBelow(stores, 3) === 0 ? STORES : []),
+      ...(randomBelow(revocations, 5) === 0 ? [REVOKE] : []),
+      ...(randomBelow(targets, 4) === 0 ? [NOTIFY] : []),
+      ...(randomBelow(jobs, 4) === 0 ? JOBS : []),
       // Each of these comes twice, since a failover needs several of them in a row.
-      ...(hosts > 1 && nextBelow(standbys, 4) === 0 ? [...STANDBYS, ...STANDBYS] : []),
+      ...(hosts > 1 && randomBelow(standbys, 4) === 0 ? [...STANDBYS, ...STANDBYS] : []),
       ...(hasReleases(seed, options) ? [RELEASE, RELEASE, RELEASE, RELEASE] : []),
     ],
     rest: (rest.length < hosts ? rest : rest.slice(1)).map((name) => `${name} ${pick(ways, BROKEN)}`),

@@ -6,9 +6,9 @@
 import { claimId } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { hostState, knownHosts } from '../../protocol/membership/verdict/view.ts';
-import { RUN } from '../../protocol/rows/records/claim.ts';
-import { isKind } from '../../protocol/rows/records/index.ts';
-import { entriesOf, idsOf } from '../../protocol/rows/records/table.ts';
+import { CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
+import { isKindName } from '../../protocol/rows/records/index.ts';
+import { entriesOf, rowIds } from '../../protocol/rows/records/table.ts';
 import { running } from '../engine/engine.ts';
 import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
 import { after } from '../world/world.ts';
@@ -55,9 +55,9 @@ function holders(mesh: Mesh): Map<string, number> {
   const [host] = alive(mesh);
   if (!host) return counts;
   const state = stateOf(host);
-  for (const slot of idsOf(state.table, 'claim'))
+  for (const slot of rowIds(state.table, 'claim'))
     for (const { row, body } of entriesOf(state.table, 'claim', slot)) {
-      if (body.run < RUN.started || hostState(state, row.origin) !== 'alive') continue;
+      if (body.run < CLAIM_PHASE.started || hostState(state, row.origin) !== 'alive') continue;
       const claim = claimId(slot, row.group);
       counts.set(claim, (counts.get(claim) ?? 0) + 1);
     }
@@ -74,7 +74,7 @@ function statesIn(state: State): string[] {
     'agent seen down': peers.some((peer) => peer.state === 'agent-down'),
     'main loop seen stalled': peers.some((peer) => peer.state === 'stalled'),
     'rows repaired': state.gossip.counters.repaired > 0,
-    'unknown kind held': [...state.table.kinds.keys()].some((kind) => !isKind(kind)),
+    'unknown kind held': [...state.table.kinds.keys()].some((kind) => !isKindName(kind)),
   };
   return Object.entries(found).flatMap(([name, is]) => (is ? [name] : []));
 }

@@ -3,17 +3,17 @@
  * may stay broken. Then all invariants must come to hold in the core, and all work must end.
  */
 
-import { crashLoop, quarantineIn } from '../../protocol/auction/candidates/quarantine.ts';
+import { crashLoopFailures, crashLoopIn } from '../../protocol/auction/candidates/quarantine.ts';
 import { claimStatus } from '../../protocol/auction/claims/status.ts';
-import { isInDoubt } from '../../protocol/auction/placement/newcomers.ts';
-import { nextFraction, type Random } from '../../protocol/base/random.ts';
+import { isMeshUnsettled } from '../../protocol/auction/placement/newcomers.ts';
+import { randomFraction, type Random } from '../../protocol/base/random.ts';
 import { slotService } from '../../protocol/base/slot.ts';
 import { hlcWall, type Millis } from '../../protocol/base/time.ts';
 import { ANNOUNCE_MS } from '../../protocol/membership/verdict/discovery.ts';
 import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
-import { LONG_PAUSE_MS } from '../../protocol/membership/verdict/refute.ts';
+import { LONG_REFUTE_PAUSE_MS } from '../../protocol/membership/verdict/refute.ts';
 import { isEverybodyHeard, knownHosts } from '../../protocol/membership/verdict/view.ts';
-import { versions } from '../../protocol/model/objects/files/versions.ts';
+import { allFileVersions } from '../../protocol/model/objects/files/versions.ts';
 import { hasUnsent } from '../checks/finally-alerts-told.ts';
 import { isPlacing } from '../checks/finally-suited-groups-run.ts';
 import { createRestWatcher, faults, lastFaults, watch } from '../checks/index.ts';
@@ -168,7 +168,7 @@ function runQuietly(mesh: Mesh): Map<string, number> {
 }
 
 /** Counts the versions of secrets on all hosts. Unneeded ones are removed at intervals (rule D12). */
-const filesHeld = (mesh: Mesh): number => alive(mesh).flatMap((host) => versions(stateOf(host).table)).length;
+const filesHeld = (mesh: Mesh): number => alive(mesh).flatMap((host) => allFileVersions(stateOf(host).table)).length;
 
 function outcomeOf(
   { plan, mesh, watcher, events, timeline }: Session,
@@ -221,7 +221,7 @@ function draw(session: Session): void {
 
 function drawNext(session: Session, random: Random, kinds: string[], everyMs: Millis, from: Millis): void {
   const { mesh, plan } = session;
-  const due = from + Math.max(1, Math.round(-Math.log(1 - nextFraction(random)) * everyMs));
+  const due = from + Math.max(1, Math.round(-Math.log(1 - randomFraction(random)) * everyMs));
   const endAt = START_MS + START_UP_MS + plan.chaosMs;
   if (due >= endAt) return;
   at(mesh.world, due, () => {
@@ -286,7 +286,7 @@ function endsQuarantineSoon(mesh: Mesh): boolean {
     const then = { ...state, now: state.now + 2 * QUIET_MS };
     return claimsOfHost(state, state.self).some((claim) => {
       const service = state.services.get(slotService(claim.row.id));
-      return service && quarantineIn(state, claim) !== undefined && !crashLoop(then, service);
+      return service && crashLoopIn(state, claim) !== undefined && !crashLoopFailures(then, service);
     });
   });
 }
@@ -316,7 +316,7 @@ const repairsSoon = (mesh: Mesh): boolean =>
 const refutesSoon = (mesh: Mesh): boolean =>
   alive(mesh).some((host) => {
     const { now, membership } = stateOf(host);
-    const inMs = membership.lastRefutedAt + LONG_PAUSE_MS - now;
+    const inMs = membership.lastRefutedAt + LONG_REFUTE_PAUSE_MS - now;
     return membership.accusedAt !== null && inMs > 0 && inMs < 2 * QUIET_MS;
   });
 
@@ -333,7 +333,7 @@ const isRebalancing = (mesh: Mesh): boolean =>
     const { arrivals } = local.rebalancing;
     const isNear = (from: Millis): boolean =>
       from > now - QUIET_MS - config.tunables.drainMs && from < now + 2 * config.tunables.rebalanceAfterMs;
-    const isHeldUp = isEverybodyHeard(state) && isInDoubt({ ...state, now: now - QUIET_MS });
+    const isHeldUp = isEverybodyHeard(state) && isMeshUnsettled({ ...state, now: now - QUIET_MS });
     return [...arrivals.newcomers.values()].some(({ from }) => isHeldUp || isNear(from));
   });
 

@@ -3,7 +3,7 @@
  * files in test/script/seeds are runs that once failed; every invariant must hold in them.
  */
 import { readFileSync } from 'node:fs';
-import { integer, list, object, plain, ShapeError, text } from '../../protocol/base/wire/shape.ts';
+import { integer, list, object, plainObject, ShapeError, text } from '../../protocol/base/wire/shape.ts';
 import type { Recording } from './event.ts';
 import { type Plan, planOf } from './plan.ts';
 
@@ -38,16 +38,16 @@ export function readScript(path: string): ScriptFile {
 }
 
 const events = list(
-  object({ atMs: (value, path): number => finite(value, path), what: text(100), args: plain }),
+  object({ atMs: (value, path): number => finite(value, path), what: text(100), args: plainObject }),
   1_000_000,
 );
 
 function parseScript(value: unknown): ScriptFile {
-  const file = plain(value, 'file');
+  const file = plainObject(value, 'file');
   return {
     invariant: text(500)(file.invariant, 'invariant'),
     found: text(5_000)(file.found, 'found'),
-    recording: { options: parsePlan(plain(file.options, 'options')), events: events(file.events, 'events') },
+    recording: { options: parsePlan(plainObject(file.options, 'options')), events: events(file.events, 'events') },
   };
 }
 

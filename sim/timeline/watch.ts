@@ -6,8 +6,8 @@ import { claimText } from '../../protocol/auction/claims/texts.ts';
 import { slotIndex, slotService } from '../../protocol/base/slot.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import { hostState, knownHosts } from '../../protocol/membership/verdict/view.ts';
-import { RUN } from '../../protocol/rows/records/claim.ts';
-import { entriesOf, idsOf } from '../../protocol/rows/records/table.ts';
+import { CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
+import { entriesOf, rowIds } from '../../protocol/rows/records/table.ts';
 import type { Host } from '../machine/host.ts';
 import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
 import { isOpen } from '../network/paths.ts';
@@ -152,10 +152,10 @@ const verdict: Aspect = {
 };
 
 const RUN_NAMES = new Map<number, string>([
-  [RUN.released, 'released'],
-  [RUN.bidding, 'bids'],
-  [RUN.started, 'started'],
-  [RUN.healthy, 'healthy'],
+  [CLAIM_PHASE.released, 'released'],
+  [CLAIM_PHASE.bidding, 'bids'],
+  [CLAIM_PHASE.started, 'started'],
+  [CLAIM_PHASE.healthy, 'healthy'],
 ]);
 
 const claim: Aspect = {
@@ -166,7 +166,7 @@ const claim: Aspect = {
 
 function claimsOf(host: Host, names: Names): [string, string, string][] {
   const { table, self } = stateOf(host);
-  return idsOf(table, 'claim').flatMap((slot) =>
+  return rowIds(table, 'claim').flatMap((slot) =>
     entriesOf(table, 'claim', slot)
       .filter(({ row }) => row.origin === self)
       .map(({ row, body }): [string, string, string] => {
@@ -175,7 +175,7 @@ function claimsOf(host: Host, names: Names): [string, string, string][] {
         return [
           host.name,
           key,
-          `${run} term ${body.term}${body.run === RUN.released && body.reason ? ` (${claimText(stateOf(host), body)})` : ''}`,
+          `${run} term ${body.term}${body.run === CLAIM_PHASE.released && body.reason ? ` (${claimText(stateOf(host), body)})` : ''}`,
         ];
       }),
   );

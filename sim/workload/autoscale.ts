@@ -3,7 +3,7 @@
 import { autoscaleLabel } from '../../protocol/base/formats/autoscale.ts';
 import { AUTOSCALE_LABEL } from '../../protocol/base/formats/labels.ts';
 import type { Command } from '../../protocol/base/input.ts';
-import { nextBelow } from '../../protocol/base/random.ts';
+import { randomBelow } from '../../protocol/base/random.ts';
 import { alive, type Mesh, runFor, serviceSpec, stateOf } from '../mesh/mesh.ts';
 import { pick } from '../run/event.ts';
 import { commanding } from './command.ts';
@@ -27,8 +27,8 @@ export const FIRST_DEPLOY = { what: 'autoscale', args: { host: 'h1', command: de
 export const autoscale = commanding('autoscale', (mesh, random) => {
   const choice = countsIn(mesh) === '' ? 'deploy' : pick(random, ['deploy', 'deploy', 'scale', 'rollback']);
   if (choice === 'rollback') return { command: 'rollback', service: VISITED };
-  if (choice === 'scale') return { command: 'scale', service: VISITED, replicas: nextBelow(random, 7) };
-  return deployOf(1 + nextBelow(random, 2), 4 + nextBelow(random, 4), pick(random, IMAGES));
+  if (choice === 'scale') return { command: 'scale', service: VISITED, replicas: randomBelow(random, 7) };
+  return deployOf(1 + randomBelow(random, 2), 4 + randomBelow(random, 4), pick(random, IMAGES));
 });
 
 const countsIn = (mesh: Mesh): string =>

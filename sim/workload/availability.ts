@@ -1,10 +1,10 @@
 /** Operators drain hosts and activate them again. */
-import { nextFraction } from '../../protocol/base/random.ts';
+import { randomFraction } from '../../protocol/base/random.ts';
 import { pick } from '../run/event.ts';
 import { commanding } from './command.ts';
 
 export const availability = commanding('availability', (mesh, random) => ({
   command: 'setAvailability',
   host: pick(random, mesh.hosts).name,
-  availability: nextFraction(random) < 0.4 ? 'drain' : 'active',
+  availability: randomFraction(random) < 0.4 ? 'drain' : 'active',
 }));

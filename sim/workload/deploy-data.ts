@@ -1,8 +1,8 @@
 /** Deploys services that write to volumes. Each replica has its own volume; `mail` and `spool` share one. */
 
 import { viewSlot } from '../../protocol/auction/slots/slots.ts';
-import { nextBelow, nextFraction } from '../../protocol/base/random.ts';
-import { RUN } from '../../protocol/rows/records/claim.ts';
+import { randomBelow, randomFraction } from '../../protocol/base/random.ts';
+import { CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
 import { alive, type Mesh, serviceSpec, stateOf } from '../mesh/mesh.ts';
 import { pick } from '../run/event.ts';
 import { commanding } from './command.ts';
@@ -16,9 +16,9 @@ const SERVICES = [
 
 export const deployData = commanding('deploy-data', (mesh, random) => {
   const { name, volume, most } = pick(random, SERVICES);
-  if (nextFraction(random) < 0.2) return { command: 'removeServices', services: [name] };
+  if (randomFraction(random) < 0.2) return { command: 'removeServices', services: [name] };
   // Update to a version that cannot run, so that the service rolls back (rule D8).
-  if (nextFraction(random) < 0.2 && isServed(mesh, name))
+  if (randomFraction(random) < 0.2 && isServed(mesh, name))
     return { command: 'update', service: name, change: { image: BROKEN } };
   const task = {
     ContainerSpec: {
@@ -29,7 +29,7 @@ export const deployData = commanding('deploy-data', (mesh, random) => {
   return {
     command: 'deploy',
     stack: null,
-    services: [serviceSpec(name, 1 + nextBelow(random, most), { TaskTemplate: task })],
+    services: [serviceSpec(name, 1 + randomBelow(random, most), { TaskTemplate: task })],
   };
 });
 
@@ -38,5 +38,5 @@ const isServed = (mesh: Mesh, name: string): boolean =>
   alive(mesh).every((host) => {
     const state = stateOf(host);
     const service = [...state.services.values()].find((one) => one.name === name);
-    return service?.slots.every((slot) => viewSlot(state, service, slot).holder?.body.run === RUN.healthy);
+    return service?.slots.every((slot) => viewSlot(state, service, slot).holder?.body.run === CLAIM_PHASE.healthy);
   });

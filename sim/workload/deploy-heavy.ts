@@ -2,7 +2,7 @@
  * Deploys tasks so large that a host has room for one or two. Bidders must count what other hosts have
  * already promised.
  */
-import { nextBelow } from '../../protocol/base/random.ts';
+import { randomBelow } from '../../protocol/base/random.ts';
 import { serviceSpec } from '../mesh/mesh.ts';
 import { pick } from '../run/event.ts';
 import { commanding } from './command.ts';
@@ -23,6 +23,6 @@ export const deployHeavy = commanding('deploy-heavy', (_mesh, random) => {
   return {
     command: 'deploy',
     stack: null,
-    services: [serviceSpec(name, 1 + nextBelow(random, 8), { TaskTemplate: task })],
+    services: [serviceSpec(name, 1 + randomBelow(random, 8), { TaskTemplate: task })],
   };
 });

@@ -1,7 +1,7 @@
 /** Deploys services that only some hosts suit, often with a sidecar that has needs of its own. */
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
-import { CREATE_LABEL, JOINS_LABEL } from '../../protocol/base/formats/labels.ts';
-import { nextBelow, type Random } from '../../protocol/base/random.ts';
+import { CREATE_OPTIONS_LABEL, JOINED_SERVICES_LABEL } from '../../protocol/base/formats/labels.ts';
+import { randomBelow, type Random } from '../../protocol/base/random.ts';
 import { serviceSpec } from '../mesh/mesh.ts';
 import { DEVICE, HOST_PATH } from '../mesh/unlike.ts';
 import { pick } from '../run/event.ts';
@@ -15,10 +15,10 @@ const DEVICES = [{ PathOnHost: DEVICE, PathInContainer: DEVICE, CgroupPermission
 
 export const deployNeeds = commanding('deploy-needs', (_mesh, random) => {
   const name = pick(random, ['camera', 'player', 'tunnel', ARCHIVE]);
-  const replicas = name === ARCHIVE ? 1 : 1 + nextBelow(random, 2);
+  const replicas = name === ARCHIVE ? 1 : 1 + randomBelow(random, 2);
   const services = [specWithNeeds(random, name, replicas, {})];
-  if (nextBelow(random, 3) > 0)
-    services.push(specWithNeeds(random, `${name}-sidecar`, replicas, { [JOINS_LABEL]: `network=${name}` }));
+  if (randomBelow(random, 3) > 0)
+    services.push(specWithNeeds(random, `${name}-sidecar`, replicas, { [JOINED_SERVICES_LABEL]: `network=${name}` }));
   return { command: 'deploy', stack: null, services };
 });
 
@@ -29,9 +29,9 @@ function specWithNeeds(
   labels: Record<string, string>,
 ): ServiceSpec {
   // If both had many needs, hardly any host would suit the pair.
-  const isNeeded = (): boolean => nextBelow(random, JOINS_LABEL in labels ? 3 : 6) === 0;
+  const isNeeded = (): boolean => randomBelow(random, JOINED_SERVICES_LABEL in labels ? 3 : 6) === 0;
   const Labels = { ...labels };
-  if (isNeeded()) Labels[CREATE_LABEL] = JSON.stringify({ HostConfig: { Devices: DEVICES } });
+  if (isNeeded()) Labels[CREATE_OPTIONS_LABEL] = JSON.stringify({ HostConfig: { Devices: DEVICES } });
   const Mounts = [];
   if (isNeeded())
     Mounts.push({ Type: 'bind', Source: HOST_PATH, Target: HOST_PATH, ReadOnly: true } as const);

@@ -1,7 +1,7 @@
 /** Deploys two services, the first of which starts when the second one is healthy. */
 
 import { DEPENDS_ON_LABEL } from '../../protocol/base/formats/labels.ts';
-import { nextBelow } from '../../protocol/base/random.ts';
+import { randomBelow } from '../../protocol/base/random.ts';
 import { serviceSpec } from '../mesh/mesh.ts';
 import { pick } from '../run/event.ts';
 import { commanding } from './command.ts';
@@ -12,10 +12,10 @@ export const deployOrder = commanding('deploy-order', (_mesh, random) => ({
   stack: null,
   services: [
     {
-      ...serviceSpec('late', 1 + nextBelow(random, 3)),
+      ...serviceSpec('late', 1 + randomBelow(random, 3)),
       Labels: { [DEPENDS_ON_LABEL]: 'early:service_healthy' },
     },
-    serviceSpec('early', 1 + nextBelow(random, 3), {
+    serviceSpec('early', 1 + randomBelow(random, 3), {
       TaskTemplate: {
         ContainerSpec: { Image: pick(random, IMAGES), Healthcheck: { Test: ['CMD', 'true'] } },
       },

@@ -4,7 +4,7 @@
  */
 
 import { DOMAINS_LABEL } from '../../protocol/base/formats/labels.ts';
-import { nextBelow } from '../../protocol/base/random.ts';
+import { randomBelow } from '../../protocol/base/random.ts';
 import { serviceSpec } from '../mesh/mesh.ts';
 import { pick } from '../run/event.ts';
 import { commanding } from './command.ts';
@@ -19,7 +19,7 @@ export const deployStack = commanding('deploy-stack', ({ options }, random) => (
   command: 'deploy',
   stack: 'shop',
   services: ['front', 'back'].map((name) =>
-    serviceSpec(`shop_${name}`, 1 + nextBelow(random, 4), {
+    serviceSpec(`shop_${name}`, 1 + randomBelow(random, 4), {
       TaskTemplate: { ContainerSpec: { Image: pick(random, IMAGES) } },
       ...(options.range && name === 'front' && PUBLIC),
     }),

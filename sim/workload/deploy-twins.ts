@@ -1,5 +1,5 @@
 /** Removes the stack of a database, cuts the mesh in two, and deploys the stack on both sides. */
-import { nextBelow } from '../../protocol/base/random.ts';
+import { randomBelow } from '../../protocol/base/random.ts';
 import { wait } from '../faults/draws.ts';
 import { type Action, pick, type Step } from '../run/event.ts';
 import { give, reachable } from './command.ts';
@@ -12,11 +12,11 @@ export const deployTwins: Action = {
     const hosts = reachable(mesh).map(({ name }) => name);
     if (hosts.length < 2) return [];
     const stack = pick(random, STORES);
-    const at = 1 + nextBelow(random, hosts.length - 1);
+    const at = 1 + randomBelow(random, hosts.length - 1);
     const groups = [hosts.slice(0, at), hosts.slice(at)];
     const lastsMs = wait(random, 2_000, 40_000);
     const deployOn = (side: string[]): Step => ({
-      afterMs: CUT_MS + 1 + nextBelow(random, lastsMs),
+      afterMs: CUT_MS + 1 + randomBelow(random, lastsMs),
       what: 'deploy-twins',
       args: { host: pick(random, side), command: storeFile(random, stack, 'db') },
     });

@@ -1,5 +1,5 @@
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
-import { nextBelow, nextFraction, type Random } from '../../protocol/base/random.ts';
+import { randomBelow, randomFraction, type Random } from '../../protocol/base/random.ts';
 import { serviceSpec } from '../mesh/mesh.ts';
 import { pick } from '../run/event.ts';
 import { commanding, NAMES } from './command.ts';
@@ -12,11 +12,11 @@ export const deploy = commanding('deploy', (_mesh, random) => ({
 }));
 
 function randomSpec(random: Random, name: string): ServiceSpec {
-  const healthcheck = nextFraction(random) < 0.5 ? { Healthcheck: { Test: ['CMD', 'true'] } } : {};
-  const ports = nextFraction(random) < 0.7 ? [{ TargetPort: 80, PublishMode: 'host' as const }] : [];
-  return serviceSpec(name, nextBelow(random, 7), {
+  const healthcheck = randomFraction(random) < 0.5 ? { Healthcheck: { Test: ['CMD', 'true'] } } : {};
+  const ports = randomFraction(random) < 0.7 ? [{ TargetPort: 80, PublishMode: 'host' as const }] : [];
+  return serviceSpec(name, randomBelow(random, 7), {
     TaskTemplate: { ContainerSpec: { Image: pick(random, IMAGES), ...healthcheck } },
     EndpointSpec: { Ports: ports },
-    ...(nextFraction(random) < 0.2 && { Mode: { Global: {} } }),
+    ...(randomFraction(random) < 0.2 && { Mode: { Global: {} } }),
   });
 }

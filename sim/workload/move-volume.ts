@@ -1,9 +1,9 @@
 /** Moves a volume to another host, in the steps of `agent/data/move/move.ts` (rule D14). */
 
 import type { Millis } from '../../protocol/base/time.ts';
-import { isStartingInVain, planMove } from '../../protocol/control/commands/volumes/move.ts';
+import { isStartingWithoutData, checkVolumeMove } from '../../protocol/control/commands/volumes/move.ts';
 import { isFailure } from '../../protocol/model/services/find.ts';
-import { writtenBy } from '../../protocol/model/volumes/written.ts';
+import { volumesWrittenByPlan } from '../../protocol/model/volumes/written.ts';
 import { halt } from '../engine/engine.ts';
 import { runningPlans } from '../engine/writers.ts';
 import { hasAll, writesIn } from '../engine/writes.ts';
@@ -33,7 +33,7 @@ export const moveVolume: Action = {
   act: (mesh, { host: name = '', other = '', text: volume = '', ms = 0 }) => {
     const [from, to] = [hostNamed(mesh, name), hostNamed(mesh, other)];
     if (!from || !to || !canCopy(mesh, from, to)) return `${volume}: not now`;
-    const plan = planMove(stateOf(from), volume, to.id);
+    const plan = checkVolumeMove(stateOf(from), volume, to.id);
     if (isFailure(plan)) return plan.message;
     const { engine } = from;
     const isFree = (one: string): boolean =>
@@ -56,7 +56,7 @@ interface Move {
 
 const writersOf = ({ from, filled }: Move): string[] =>
   runningPlans(from.engine).flatMap((plan) =>
-    writtenBy(plan).some((one) => filled.includes(one)) ? plan.name : [],
+    volumesWrittenByPlan(plan).some((one) => filled.includes(one)) ? plan.name : [],
   );
 
 /** Stops the writers, and lets none start until the move has ended. The move fails if a host or the path is gone after `ms`. */
@@ -67,7 +67,7 @@ function copy(mesh: Mesh, move: Move, ms: Millis): void {
     if (from.agent === agent) for (const name of filled) engine.frozen.delete(name);
   };
   const releaseAfterStarts = (leftMs: Millis): void => {
-    if (from.agent !== agent || leftMs <= 0 || !isStartingInVain(stateOf(from))) release();
+    if (from.agent !== agent || leftMs <= 0 || !isStartingWithoutData(stateOf(from))) release();
     else after(mesh.world, LOOK_MS, () => releaseAfterStarts(leftMs - LOOK_MS));
   };
   for (const name of filled) engine.frozen.add(name);

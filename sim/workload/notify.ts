@@ -1,5 +1,5 @@
 /** Adds and removes targets of alerts, and takes their receivers down for a while. */
-import { nextBelow } from '../../protocol/base/random.ts';
+import { randomBelow } from '../../protocol/base/random.ts';
 import { chance } from '../faults/draws.ts';
 import { command, hostNamed } from '../mesh/mesh.ts';
 import { type Action, pick } from '../run/event.ts';
@@ -13,8 +13,8 @@ export const notify: Action = {
   draw: (mesh, random) => {
     const hosts = reachable(mesh);
     if (hosts.length === 0) return [];
-    const down = chance(random, 0.85) && { ms: nextBelow(random, 2) * nextBelow(random, MAX_DOWN_MS) };
-    const args = { host: pick(random, hosts).name, number: nextBelow(random, TARGETS), ...down };
+    const down = chance(random, 0.85) && { ms: randomBelow(random, 2) * randomBelow(random, MAX_DOWN_MS) };
+    const args = { host: pick(random, hosts).name, number: randomBelow(random, TARGETS), ...down };
     return [{ afterMs: 0, what: 'notify', args }];
   },
   act: (mesh, { host: hostName = '', number = 0, ms }) => {

@@ -1,7 +1,7 @@
 /** An operator removes a host for good. */
 
-import { nextBelow } from '../../protocol/base/random.ts';
-import { isRemoval } from '../../protocol/rows/records/node.ts';
+import { randomBelow } from '../../protocol/base/random.ts';
+import { isHostRemovalRow } from '../../protocol/rows/records/node.ts';
 import { rowKey } from '../../protocol/rows/records/row.ts';
 import type { Host } from '../machine/host.ts';
 import { command, hostNamed, type Mesh, stateOf } from '../mesh/mesh.ts';
@@ -34,7 +34,7 @@ export const revokeHost: Action = {
       random,
       up.filter((host) => host !== by),
     ).name;
-    const afterMs = nextBelow(random, LATE_DEPLOY_MS);
+    const afterMs = randomBelow(random, LATE_DEPLOY_MS);
     const late = deploy
       .draw(mesh, random)
       .map((event) => ({ ...event, afterMs, args: { ...event.args, host: other } }));
@@ -60,5 +60,5 @@ function missesRemoval(mesh: Mesh, by: Host): boolean {
   const { rows } = stateOf(by).table;
   return mesh.hosts
     .flatMap((host) => [...(host.agent ? stateOf(host).table.rows : host.disk.rows).values()])
-    .some((row) => isRemoval(row) && (row.id === by.id || !rows.has(rowKey(row))));
+    .some((row) => isHostRemovalRow(row) && (row.id === by.id || !rows.has(rowKey(row))));
 }

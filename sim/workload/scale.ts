@@ -1,9 +1,9 @@
-import { nextBelow } from '../../protocol/base/random.ts';
+import { randomBelow } from '../../protocol/base/random.ts';
 import { pick } from '../run/event.ts';
 import { commanding, NAMES } from './command.ts';
 
 export const scale = commanding('scale', (_mesh, random) => ({
   command: 'scale',
   service: pick(random, NAMES),
-  replicas: nextBelow(random, 8),
+  replicas: randomBelow(random, 8),
 }));

@@ -1,8 +1,8 @@
 /** Deploys a scheduled job, and asks for runs of it. Its ticks end within two minutes, so that the mesh can come to rest. */
 
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
-import { SCHEDULE_LABEL, TIMEOUT_LABEL } from '../../protocol/base/formats/labels.ts';
-import { nextBelow } from '../../protocol/base/random.ts';
+import { SCHEDULE_LABEL, JOB_TIMEOUT_LABEL } from '../../protocol/base/formats/labels.ts';
+import { randomBelow } from '../../protocol/base/random.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import { virtualCalendar } from '../machine/calendar.ts';
 import { TRUE_WALL_MS } from '../machine/clocks.ts';
@@ -33,7 +33,7 @@ export const jobSpec = (
     ContainerSpec: {
       ...over.TaskTemplate?.ContainerSpec,
       Image,
-      Labels: { [SCHEDULE_LABEL]: schedule, [TIMEOUT_LABEL]: String(timeout) },
+      Labels: { [SCHEDULE_LABEL]: schedule, [JOB_TIMEOUT_LABEL]: String(timeout) },
     },
   },
 });
@@ -42,8 +42,8 @@ export const deployJob = commanding('deploy-job', ({ world }, random) => {
   const minutes = (TRUE_WALL_MS + world.now) / 60_000;
   const [minute, hour] = [Math.floor(minutes % 60), Math.floor((minutes / 60) % 24)];
   const schedule = `*/${pick(random, [5, 10, 20])} ${minute}-${Math.min(59, minute + 1)} ${hour} * * *`;
-  const tasks = { MaxConcurrent: 1 + nextBelow(random, 2), TotalCompletions: pick(random, [1, 1, 3]) };
-  const Mode = nextBelow(random, 5) === 0 ? { GlobalJob: {} } : { ReplicatedJob: tasks };
+  const tasks = { MaxConcurrent: 1 + randomBelow(random, 2), TotalCompletions: pick(random, [1, 1, 3]) };
+  const Mode = randomBelow(random, 5) === 0 ? { GlobalJob: {} } : { ReplicatedJob: tasks };
   const spec = jobSpec(schedule, pick(random, Object.keys(JOB_IMAGES)), { Mode, timeout: 15 });
   return { command: 'deploy', stack: null, services: [spec] };
 });

@@ -1,5 +1,5 @@
 /** Sets, changes and removes the secret of the databases. A change replaces their tasks. */
-import { nextBelow } from '../../protocol/base/random.ts';
+import { randomBelow } from '../../protocol/base/random.ts';
 import { chance } from '../faults/draws.ts';
 import { command, hostNamed } from '../mesh/mesh.ts';
 import { type Action, pick } from '../run/event.ts';
@@ -13,7 +13,7 @@ export const secret: Action = {
   draw: (mesh, random) => {
     const hosts = reachable(mesh);
     if (hosts.length === 0) return [];
-    const content = chance(random, 0.8) && { number: nextBelow(random, 4) };
+    const content = chance(random, 0.8) && { number: randomBelow(random, 4) };
     return [{ afterMs: 0, what: 'secret', args: { host: pick(random, hosts).name, ...content } }];
   },
   act: (mesh, { host: name = '', number }) => {

@@ -1,10 +1,10 @@
 /** Deploys services whose volumes have standby copies, loses their primaries, and fails over. */
 
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
-import type { GivenStandby } from '../../protocol/base/contract/standby.ts';
+import type { StandbyInput } from '../../protocol/base/contract/standby.ts';
 import { standbyLabels } from '../../protocol/base/formats/standby.ts';
-import { nextBelow } from '../../protocol/base/random.ts';
-import { writtenBy } from '../../protocol/model/volumes/written.ts';
+import { randomBelow } from '../../protocol/base/random.ts';
+import { volumesWrittenByPlan } from '../../protocol/model/volumes/written.ts';
 import { runningPlans } from '../engine/writers.ts';
 import { chance, wait } from '../faults/draws.ts';
 import { type Mesh, serviceSpec } from '../mesh/mesh.ts';
@@ -23,7 +23,7 @@ const SERVICES = [
 export function withStandbys(
   name: string,
   volumes: string[],
-  given: GivenStandby | null,
+  given: StandbyInput | null,
   { replicas = 1, image = 'web:1' } = {},
 ): ServiceSpec {
   const Mounts = volumes.map((Source) => ({ Type: 'volume', Source, Target: `/${Source}` }));
@@ -37,12 +37,12 @@ export const deployStandby = commanding('deploy-standby', (_mesh, random) => {
   const { name, volumes, most } = pick(random, SERVICES);
   if (chance(random, 0.05)) return { command: 'removeServices', services: [name] };
   const given = {
-    copies: 1 + nextBelow(random, 2),
+    copies: 1 + randomBelow(random, 2),
     everyMs: pick(random, [1_000, 2_000, 5_000]),
     isAuto: chance(random, 0.7),
     afterMs: 10_000,
   };
-  const how = { replicas: 1 + nextBelow(random, most), image: pick(random, IMAGES.slice(0, 2)) };
+  const how = { replicas: 1 + randomBelow(random, most), image: pick(random, IMAGES.slice(0, 2)) };
   const isFenced = given.isAuto && given.everyMs > 1_000;
   const spec = withStandbys(name, volumes, chance(random, 0.9) ? { ...given, isFenced } : null, how);
   return { command: 'deploy', stack: null, services: [spec] };
@@ -59,9 +59,9 @@ export const losePrimary: Action = {
     const standbys = standbysIn(mesh);
     if (standbys.length === 0) return [];
     const { volume, keeper } = pick(random, standbys);
-    const primary = mesh.hosts.find(({ engine }) => runningPlans(engine).flatMap(writtenBy).includes(volume));
+    const primary = mesh.hosts.find(({ engine }) => runningPlans(engine).flatMap(volumesWrittenByPlan).includes(volume));
     const others = mesh.hosts.filter((host) => host !== primary).map(({ name }) => name);
-    const [host, backMs] = [primary?.name ?? '', 3_000 + nextBelow(random, 30_000)];
+    const [host, backMs] = [primary?.name ?? '', 3_000 + randomBelow(random, 30_000)];
     const loss: Step[] = chance(random, 0.5)
       ? [
           { afterMs: 0, what: 'power', args: { host } },

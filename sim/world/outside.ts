@@ -1,16 +1,16 @@
 /** The world outside the mesh, which duties call: receivers of alerts, and whatever a scenario adds to `acts`. */
-import type { AlertMessage, Target } from '../../protocol/base/contract/notify.ts';
+import type { AlertMessage, AlertTarget } from '../../protocol/base/contract/notify.ts';
 import type { State } from '../../protocol/base/state.ts';
 import type { Millis } from '../../protocol/base/time.ts';
-import type { Outcome } from '../../protocol/control/duties/duty.ts';
-import type { Parcel } from '../../protocol/control/duties/types/delivery.ts';
+import type { ActionOutcome } from '../../protocol/control/duties/duty.ts';
+import type { DeliveryAction } from '../../protocol/control/duties/types/delivery.ts';
 import { whatIf } from '../../protocol/control/whatif/answer.ts';
-import type { Question } from '../../protocol/control/whatif/trial.ts';
+import type { WhatIfScenario } from '../../protocol/control/whatif/scenario.ts';
 import type { Host } from '../machine/host.ts';
 
 export interface Received {
   at: Millis;
-  target: Target;
+  target: AlertTarget;
   /** the sender, and the core that has sent it */
   host: Host;
   state: State;
@@ -19,7 +19,7 @@ export interface Received {
 
 export interface Outside {
   /** the calls by type of duty */
-  acts: Record<string, (host: Host, action: never) => Outcome>;
+  acts: Record<string, (host: Host, action: never) => ActionOutcome>;
   /** time until the outcome of a call reaches the core */
   answerMs: Millis;
   /** the time until which each receiver is down, by its URL */
@@ -31,7 +31,7 @@ export interface Outside {
 
 const coreOf = (host: Host): State => host.agent!.loop.read((state) => state);
 
-function delivery(host: Host, { target, message }: Parcel): Outcome {
+function delivery(host: Host, { target, message }: DeliveryAction): ActionOutcome {
   const { now, outside } = host.world;
   if (outside.offline.has(host) || now < (outside.downUntil.get(target.url) ?? 0))
     return { ok: false, error: 'connection refused' };
@@ -39,7 +39,7 @@ function delivery(host: Host, { target, message }: Parcel): Outcome {
   return { ok: true };
 }
 
-function room(host: Host, questions: Question[]): Outcome {
+function room(host: Host, questions: WhatIfScenario[]): ActionOutcome {
   const steps = whatIf(coreOf(host), questions, new Map());
   for (;;) {
     const step = steps.next();

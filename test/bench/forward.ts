@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { freePorts } from '../../cli/demo/ports.ts';
-import { MAX_FORWARDED } from '../../protocol/base/contract/sessions.ts';
+import { MAX_FORWARDED_CONNECTIONS } from '../../protocol/base/contract/sessions.ts';
 import { connectorsTo } from '../cli/connectors.ts';
 import { type Bed, BUSYBOX_IMAGE, ok, until } from '../hosts/bed.ts';
 import { forward, ON_H2, startShop } from '../long/trust/forwarding.ts';
@@ -62,7 +62,7 @@ async function memoryOfPool(bed: Bed, index: number, port: number): Promise<numb
   const agent = bed.agentPid(index);
   const before = megabytesIn([agent]);
   const pool: Socket[] = [];
-  while (pool.length < MAX_FORWARDED) pool.push(await openIdle(port));
+  while (pool.length < MAX_FORWARDED_CONNECTIONS) pool.push(await openIdle(port));
   const growth = Math.max(0, megabytesIn([agent]) - before);
   const megabytes = growth + megabytesIn(connectorsTo(bed.host(index).shoalSocket));
   await Promise.all(pool.map(close));

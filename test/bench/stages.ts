@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
-import { RUN } from '../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
 import { type Bed, type Host, until } from '../hosts/bed.ts';
 import { api, HEAL_MS, tasksAt } from '../hosts/scenario.ts';
 import { cpuMs, untilMachineIsCalm } from './cost.ts';
@@ -42,12 +42,12 @@ const hasClaim =
 const STAGES: Record<string, (story: Story, isAsked: boolean) => { at: number } | undefined> = {
   order_written: ({ lines }, isAsked) => (isAsked ? lines.find(hasService) : undefined),
   spread: ({ lines }) => lines.find(hasService),
-  bids: ({ lines, id }) => lines.find(hasClaim(RUN.bidding, id)),
-  bid_delay: ({ lines, id }) => lines.find(hasClaim(RUN.started, id)),
+  bids: ({ lines, id }) => lines.find(hasClaim(CLAIM_PHASE.bidding, id)),
+  bid_delay: ({ lines, id }) => lines.find(hasClaim(CLAIM_PHASE.started, id)),
   image: ({ lines }) => lines.find(({ op }) => op === 'start'),
   create: ({ events }) => events.find(({ action }) => action === 'create'),
   start: ({ events }) => events.findLast(({ action }) => action === 'start'),
-  healthy_known: ({ lines }) => lines.findLast(hasClaim(RUN.healthy)),
+  healthy_known: ({ lines }) => lines.findLast(hasClaim(CLAIM_PHASE.healthy)),
   names: ({ lines }) => lines.findLast(({ kind }) => kind === 'named'),
 };
 

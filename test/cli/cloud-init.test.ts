@@ -18,7 +18,7 @@ import { dirname, join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
-import { OWN } from '../../cli/base/process/own-version.ts';
+import { OWN_VERSION } from '../../cli/base/process/own-version.ts';
 import { serveReleases } from '../releases.ts';
 import { host, startFakeAgent } from './fake-agent.ts';
 import { shoal } from './run.ts';
@@ -29,7 +29,7 @@ const agent = await startFakeAgent({
   'GET /hosts': () => [host()],
   'POST /invite': () => ({ invite: INVITE }),
 });
-const releases = await serveReleases(dir, OWN.version);
+const releases = await serveReleases(dir, OWN_VERSION.version);
 const server = createServer(({ url = '' }, response) =>
   response.end(readFileSync(join(dir, url.replace(/\?.*/, '')))),
 );
@@ -147,7 +147,7 @@ describe('the command', () => {
   it('takes the addresses and checksums that the release has', async () => {
     vi.stubEnv('CURL_CA_BUNDLE', releases.caFile);
     const released = () => invite(WORKER, { SHOAL_RELEASES: releases.url });
-    const name = `shoal-${OWN.version}-linux-x64.tgz`;
+    const name = `shoal-${OWN_VERSION.version}-linux-x64.tgz`;
     const checksumFile = join(releases.folder, `${name}.sha256`);
     writeFileSync(checksumFile, '<html>');
     expect((await released()).err).toContain('it contains no checksum');
@@ -155,7 +155,7 @@ describe('the command', () => {
 
     writeFileSync(checksumFile, `${'a'.repeat(64)}  ${name}\n`);
     const { out, err } = await released();
-    expect(out).toContain(`'${releases.url}/download/v${OWN.version}/${name}' sha256=${'a'.repeat(64)} `);
+    expect(out).toContain(`'${releases.url}/download/v${OWN_VERSION.version}/${name}' sha256=${'a'.repeat(64)} `);
     expect(err).toMatch(/note: cannot read \S+arm64/);
   });
 });

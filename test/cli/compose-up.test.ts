@@ -13,7 +13,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { Routes } from '../../protocol/base/contract/api.ts';
+import type { ApiRoutes } from '../../protocol/base/contract/api.ts';
 import { type FakeAgent, refuse, service, startFakeAgent, task, WRITTEN } from './fake-agent.ts';
 import { shoal } from './run.ts';
 
@@ -64,7 +64,7 @@ afterEach(async () => {
 const run = (line: string, socket = agent.socket) =>
   shoal(line.split(' '), { socket, cwd, env: { PATH: `${cwd}:/usr/bin:/bin`, HOME: cwd } });
 const sent = (route = '/deploy') =>
-  agent.asked.findLast(({ path }) => path === route)?.body as Routes['POST /deploy']['body'];
+  agent.asked.findLast(({ path }) => path === route)?.body as ApiRoutes['POST /deploy']['body'];
 const names = (route?: string): string[] => sent(route).services.map(({ Name }) => Name);
 const isStored = (): boolean => sent().stackFile !== undefined || sent('/stacks/shop/config') !== undefined;
 const docker = (): string =>

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { PartialDeploy } from '../../protocol/base/contract/partial-deploy.ts';
-import { stoppedText } from '../../protocol/base/words/stopped.ts';
+import { stoppedMessage } from '../../protocol/base/words/stopped.ts';
 import { type FakeAgent, refuse, service, startFakeAgent } from './fake-agent.ts';
 import { shoal } from './run.ts';
 
@@ -60,6 +60,6 @@ it.each([
   ['compose.yaml shop_a:/u/', "`shoal run -i --entrypoint sh shop_a -- -c 'cat > PATH' < FILE`"],
   ['shop_a.1:/u/dump.rdb .', "`shoal run --entrypoint sh shop_a -- -c 'cat PATH' > FILE`"],
 ])('`cp %s` advises a command that leaves a stopped service stopped', async (paths, advice) => {
-  agent.answers['POST /copy'] = () => refuse('NOT_RUNNING', stoppedText('shop_a'));
+  agent.answers['POST /copy'] = () => refuse('NOT_RUNNING', stoppedMessage('shop_a'));
   expect(await run(`cp ${paths}`)).toMatchObject({ code: 1, err: expect.stringContaining(advice) });
 });

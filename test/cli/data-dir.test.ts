@@ -5,7 +5,7 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { claimDataDir, makePrivate } from '../../agent/startup/data-dir.ts';
+import { lockDataDir, makeFolderPrivate } from '../../agent/startup/data-dir.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'shoal-claim-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -13,7 +13,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 const claimed = async (name: string): Promise<string> => {
   const data = join(folder, name);
   mkdirSync(data);
-  await claimDataDir(data);
+  await lockDataDir(data);
   return data;
 };
 
@@ -21,9 +21,9 @@ it('the lock belongs to the folder and not to its path, which containers may use
   const data = await claimed('one');
   const moved = join(folder, 'moved');
   renameSync(data, moved);
-  await expect(claimDataDir(moved)).rejects.toThrow(`another agent (process ${process.pid}) is running on`);
+  await expect(lockDataDir(moved)).rejects.toThrow(`another agent (process ${process.pid}) is running on`);
   mkdirSync(data);
-  await claimDataDir(data);
+  await lockDataDir(data);
 });
 
 it('the lock of a deleted folder does not pass to a new one, although ext4 reuses inode numbers', async () => {
@@ -49,7 +49,7 @@ it.each([
   (before, after, warning) => {
     const data = mkdtempSync(join(folder, 'open-'));
     chmodSync(data, before);
-    expect(makePrivate(data)).toEqual(warning);
+    expect(makeFolderPrivate(data)).toEqual(warning);
     expect(statSync(data).mode & 0o7777).toBe(after);
   },
 );

@@ -13,7 +13,7 @@ import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { json, text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { addressOf, socketPaths } from '../../agent/drivers/engine/docker/mesh-socket/paths.ts';
+import { unixSocketAddress, relaySocketPaths } from '../../agent/drivers/engine/docker/mesh-socket/paths.ts';
 import { createHost, endAll, type Host, on, startAgent, until } from './hosts.ts';
 
 const RELAY = join(import.meta.dirname, '../../agent/drivers/engine/docker/mesh-socket/relay.ts');
@@ -165,7 +165,7 @@ it('keeps a worker from the engines of other hosts', async () => {
 });
 
 it("gives containers neither shoal's own API nor the engines of other hosts", async () => {
-  const socketPath = socketPaths(operator.socket).agent;
+  const socketPath = relaySocketPaths(operator.socket).agent;
   const statusOf = async (path: string) => (await send(path, { socketPath })).resume().statusCode;
   expect(await Promise.all(['/echo', '/shoal/v1/ping', '/node/worker/echo'].map(statusOf))).toEqual([
     200, 404, 403,
@@ -177,8 +177,8 @@ it('has a socket for containers even if its path is too long for an address', as
   const socket = join(host.dir, 's').padEnd(107, 's');
   const flags = ['--socket', socket, '--engine', `unix://${engine.address()}`, '--network', 'none'];
   await startAgent({ ...host, socket }, flags);
-  const { mounted, agent } = socketPaths(socket);
+  const { mounted, agent } = relaySocketPaths(socket);
   const relay = spawn(process.execPath, [RELAY, mounted, agent]);
   onTestFinished(() => void relay.kill());
-  await expect.poll(async () => text(await send('/_ping', { socketPath: addressOf(mounted) }))).toBe('OK');
+  await expect.poll(async () => text(await send('/_ping', { socketPath: unixSocketAddress(mounted) }))).toBe('OK');
 });

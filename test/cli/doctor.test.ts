@@ -1,10 +1,10 @@
 /** `shoal doctor`: a summary of what works, and a line for each fault. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { NetworkInfo } from '../../protocol/base/contract/api.ts';
+import type { NetworkCheckInfo } from '../../protocol/base/contract/api.ts';
 import { type FakeAgent, freshness, startFakeAgent } from './fake-agent.ts';
 import { shoal } from './run.ts';
 
-const OK: NetworkInfo = {
+const OK: NetworkCheckInfo = {
   range: '10.208.0.0/12',
   hosts: ['h1', 'h2'].map((host, at) => ({
     host,

@@ -13,7 +13,7 @@ import {
   execFrame,
   execFrameReader,
   exitFrame,
-  sizeOf,
+  readResizeFrame,
 } from '../../protocol/base/formats/exec-frames.ts';
 import { type FakeAgent, refuse, startFakeAgent } from './fake-agent.ts';
 import { LAUNCHER, until } from './hosts.ts';
@@ -43,7 +43,7 @@ const accept = async (request: IncomingMessage, socket: Duplex, head: Buffer): P
   socket.on('error', () => undefined);
   socket.on('data', (chunk) => {
     for (const frame of read(chunk)) {
-      const size = sizeOf(frame);
+      const size = readResizeFrame(frame);
       if (frame.type === EXEC_FRAME.input) command.input += Buffer.from(frame.payload).toString('utf8');
       else if (frame.type === EXEC_FRAME.endInput) command.ended = true;
       else if (frame.type === EXEC_FRAME.resize && size) command.sizes.push(`${size.columns}x${size.rows}`);

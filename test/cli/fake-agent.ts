@@ -5,14 +5,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import {
   API_PREFIX,
-  type Freshness,
+  type AnswerFreshness,
   type HostInfo,
-  type Routes,
+  type ApiRoutes,
   type ServiceInfo,
   type TaskInfo,
 } from '../../protocol/base/contract/api.ts';
 import type { ErrorCode } from '../../protocol/base/contract/errors.ts';
-import type { Kept } from '../../protocol/base/effect.ts';
+import type { WriteAcks } from '../../protocol/base/effect.ts';
 import { failure, httpStatus } from '../../protocol/base/failures/errors.ts';
 
 export interface Asked {
@@ -24,14 +24,14 @@ export interface Asked {
 
 /** Returns the data of an answer, an error by `refuse`, SILENCE for no answer, or WRITTEN. */
 export type Answer = (asked: Asked, response: ServerResponse) => unknown;
-export type Answers = Partial<Record<keyof Routes, Answer>>;
+export type Answers = Partial<Record<keyof ApiRoutes, Answer>>;
 
 export const refuse = (code: ErrorCode, message: string) => ({ error: failure(code, message) });
 export const SILENCE = Symbol('silence');
 /** returned by an answer that has written the response itself */
 export const WRITTEN = Symbol('written');
 
-export const freshness = (over: Partial<Freshness> = {}): Freshness => ({
+export const freshness = (over: Partial<AnswerFreshness> = {}): AnswerFreshness => ({
   host: 'alpha',
   hosts: [
     { name: 'alpha', id: 'a'.repeat(25), state: 'alive', heardMsAgo: null },
@@ -124,8 +124,8 @@ export interface FakeAgent {
   server: Server;
   asked: Asked[];
   answers: Answers;
-  freshness: Freshness;
-  kept?: Kept;
+  freshness: AnswerFreshness;
+  kept?: WriteAcks;
   notInFile?: string[];
   close(): Promise<void>;
 }

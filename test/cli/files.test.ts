@@ -4,7 +4,7 @@ import { chmodSync, createReadStream, mkdirSync, readFileSync, rmSync, writeFile
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { MAX_BYTES } from '../../protocol/base/formats/files.ts';
+import { MAX_BYTES_BY_FILE_KIND } from '../../protocol/base/formats/files.ts';
 import { createHost, endAll, type Host, on, startAgent, twoHosts, until } from './hosts.ts';
 import { type Ran, shoal } from './run.ts';
 
@@ -77,7 +77,7 @@ it('a file and a folder beside the compose file travel with the service, with th
 });
 
 it('content without an end is refused, from a file and from standard input', async () => {
-  const refusal = { code: 1, err: expect.stringContaining(`the limit is ${MAX_BYTES.secret}`) };
+  const refusal = { code: 1, err: expect.stringContaining(`the limit is ${MAX_BYTES_BY_FILE_KIND.secret}`) };
   expect(await on(first, 'secret', 'set', 'endless', '/dev/zero')).toMatchObject(refusal);
   const stdin = createReadStream('/dev/zero');
   expect(await shoal(['secret', 'set', 'endless'], { socket: first.socket, stdin })).toMatchObject(refusal);
@@ -85,7 +85,7 @@ it('content without an end is refused, from a file and from standard input', asy
 
 it('content at the limit reaches all hosts, and above it nothing is stored', async () => {
   for (const kind of ['config', 'secret'] as const) {
-    const text = 'x'.repeat(MAX_BYTES[kind]);
+    const text = 'x'.repeat(MAX_BYTES_BY_FILE_KIND[kind]);
     const refused = await set(first, kind, 'big', `${text}x`);
     expect(refused).toMatchObject({ code: 1, err: expect.stringContaining(`the limit is ${text.length}`) });
     expect((await on(first, kind, 'ls')).out).not.toContain('big');
@@ -97,7 +97,7 @@ it('content at the limit reaches all hosts, and above it nothing is stored', asy
   expect(await deploy('big', script, uses, { configs: external, secrets: external })).toMatchObject({
     code: 0,
   });
-  await printed('big_web', `${MAX_BYTES.config} and ${MAX_BYTES.secret} bytes`);
+  await printed('big_web', `${MAX_BYTES_BY_FILE_KIND.config} and ${MAX_BYTES_BY_FILE_KIND.secret} bytes`);
 });
 
 it('a secret is in the open in no file on a disk, no answer and no backup without keys', async () => {

@@ -9,9 +9,9 @@ import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { fingerprintOf, usersSocket } from '../../agent/features/users/account.ts';
+import { fingerprintOf, usersSocketPath } from '../../agent/features/users/account.ts';
 import { rememberHost } from '../../cli/connection/contexts/store.ts';
-import { JOINED } from '../../cli/connection/ssh/connection.ts';
+import { CONNECTED_BANNER } from '../../cli/connection/ssh/connection.ts';
 import { madeUpKey } from '../unit/made-up-key.ts';
 import { connectorsTo } from './connectors.ts';
 import { createHost, endAgent, endAll, type Host, inviteOf, LAUNCHER, on, startAgent } from './hosts.ts';
@@ -23,7 +23,7 @@ const ECHO = `require('net')
   .listen(process.env.PORT_1, '127.0.0.1');`;
 /** `shoal __connect` of 0.7 joins its input and output to the agent's socket, and knows nothing else. */
 const OLD_CONNECT = `#!${process.execPath}
-const socket = require('net').connect(process.env.SHOAL_SOCKET, () => process.stdout.write(${JSON.stringify(JOINED)}));
+const socket = require('net').connect(process.env.SHOAL_SOCKET, () => process.stdout.write(${JSON.stringify(CONNECTED_BANNER)}));
 process.stdin.pipe(socket).on('close', () => process.stdin.destroy()).pipe(process.stdout);`;
 const PATIENT = { timeout: 60_000, interval: 200 };
 
@@ -141,7 +141,7 @@ describe.skipIf(withoutSshd)('forwarding over ssh', () => {
     writeFileSync(file, key);
     const grant = (role: string) => on(host, 'user', 'add', 'dev', file, '--role', role, '--stack', 'test');
     await grant('deploy');
-    const forced = `${LAUNCHER} __connect --socket ${usersSocket(join(host.dir, 'users'))} --as ${fingerprintOf(key)}`;
+    const forced = `${LAUNCHER} __connect --socket ${usersSocketPath(join(host.dir, 'users'))} --as ${fingerprintOf(key)}`;
     const open = await forwardBy('user', `#!/bin/sh\nSSH_ORIGINAL_COMMAND="shoal $*" exec ${forced}\n`);
     const ended = once(await echoed(open()), 'error');
     await grant('read');

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createClient } from '../../cli/connection/client/client.ts';
 import { freePorts } from '../../cli/demo/ports.ts';
-import { containedIn, killHard } from '../../cli/demo/processes.ts';
+import { processContainers, killHard } from '../../cli/demo/processes.ts';
 import { on, type Ran } from './run.ts';
 
 /** covers an agent that first compiles changed sources on a busy machine */
@@ -130,6 +130,6 @@ export const deploy = (host: Host, name: string, mode: string, script: string): 
 export const endAll = async (): Promise<void> => {
   for (const child of running) await endAgent(child, 'SIGTERM');
   for (const name of readdirSync(temporary))
-    for (const pid of containedIn(join(temporary, name, 'data'))) killHard(-pid);
+    for (const pid of processContainers(join(temporary, name, 'data'))) killHard(-pid);
   rmSync(temporary, { recursive: true, force: true });
 };

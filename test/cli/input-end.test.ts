@@ -1,7 +1,7 @@
 /** A command gets the end of its input only if the input was not cut off by Ctrl-C. */
 import { Duplex, PassThrough, Readable } from 'node:stream';
 import { expect, it } from 'vitest';
-import { joinExec } from '../../cli/base/process/exec-session.ts';
+import { pipeExec } from '../../cli/base/process/exec-session.ts';
 import { EXEC_FRAME, execFrameReader } from '../../protocol/base/formats/exec-frames.ts';
 
 it.each([
@@ -22,6 +22,6 @@ it.each([
   // Like a signal handler, this runs after the promise callbacks that follow the end of the input.
   if (isInterrupted) setImmediate(() => connection.destroy());
   const io = { stdin, stdout: new PassThrough(), stderr: new PassThrough(), env: {}, cwd: '/' };
-  await expect(joinExec(connection, io, { tty: false, input: true })).rejects.toThrow();
+  await expect(pipeExec(connection, io, { tty: false, input: true })).rejects.toThrow();
   expect(sent).toEqual(expected);
 });

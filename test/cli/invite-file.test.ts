@@ -7,7 +7,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import fc from 'fast-check';
 import { afterAll, expect, it } from 'vitest';
 import { ApiError } from '../../agent/base/api-error.ts';
-import { firstIdentity, makeInvite } from '../../agent/base/keys/membership-files.ts';
+import { createFounderIdentity, makeInvite } from '../../agent/base/keys/membership-files.ts';
 import { createNodeCrypto } from '../../agent/base/keys/node-crypto.ts';
 import { readInviteFile } from '../../agent/features/joining/invite-file.ts';
 import { UnattendedJoin } from '../../agent/features/joining/unattended.ts';
@@ -18,7 +18,7 @@ const file = join(dir, 'invite');
 afterAll(() => rmSync(dir, { recursive: true }));
 
 function newInvite(): string {
-  const maker = firstIdentity(0);
+  const maker = createFounderIdentity(0);
   const crypto = createNodeCrypto(maker.signing.seed);
   return makeInvite(maker, crypto, { role: 'worker', lifetimeMs: 1, addresses: ['127.0.0.1:1'], wall: 0 })
     .text;

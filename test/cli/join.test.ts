@@ -8,7 +8,7 @@ import { joinMesh } from '../../agent/base/keys/membership-files.ts';
 import { createNodeCrypto, createVerifier, sha256 } from '../../agent/base/keys/node-crypto.ts';
 import { createMesh, type Mesh } from '../../agent/drivers/mesh/mesh.ts';
 import { freePorts } from '../../cli/demo/ports.ts';
-import { formatInvite, parseInvite } from '../../protocol/rows/trust/invite.ts';
+import { formatInvite, decodeAndVerifyInvite } from '../../protocol/rows/trust/invite.ts';
 import { createHost, endAll, type Host, inviteOf, on, startAgent } from './hosts.ts';
 
 let first: Host;
@@ -59,7 +59,7 @@ it('join succeeds only when the new host knows the other members', async () => {
   await on(first, 'init');
   const text = await inviteOf(first);
   const { mesh, gone } = await briefMember(text);
-  const parsed = parseInvite(text, { verify: createVerifier(), hash: sha256 }, Date.now());
+  const parsed = decodeAndVerifyInvite(text, { verify: createVerifier(), hash: sha256 }, Date.now());
   if (!parsed.ok) throw new Error(parsed.why);
   const [later = 0] = await freePorts(1);
   const addresses = [`127.0.0.1:${mesh.address.port}`, `127.0.0.1:${later}`];
@@ -78,7 +78,7 @@ it('join goes on while the member is busy, and gives up meanwhile where nobody a
   const astray = await createHost('astray');
   await startAgent(astray);
   const text = await inviteOf(first);
-  const parsed = parseInvite(text, { verify: createVerifier(), hash: sha256 }, Date.now());
+  const parsed = decodeAndVerifyInvite(text, { verify: createVerifier(), hash: sha256 }, Date.now());
   if (!parsed.ok) throw new Error(parsed.why);
   const addresses = (await freePorts(1)).map((port) => `127.0.0.1:${port}`);
   inviter.kill('SIGSTOP');

@@ -1,9 +1,9 @@
 /** Each sender of alerts before a receiver on loopback: the form, the limits, users' text, and faults. */
 
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { deliver } from '../../agent/drivers/notify/deliver.ts';
-import { readTarget } from '../../agent/drivers/notify/target.ts';
-import type { AlertItem, AlertMessage, TargetKind } from '../../protocol/base/contract/notify.ts';
+import { deliverAlert } from '../../agent/drivers/notify/deliver.ts';
+import { parseAlertTarget } from '../../agent/drivers/notify/target.ts';
+import type { AlertItem, AlertMessage, AlertTargetKind } from '../../protocol/base/contract/notify.ts';
 import { MAIL_LOGIN, type Receiver, startMailServer, startReceiver } from '../receivers.ts';
 
 const NASTY =
@@ -40,8 +40,8 @@ beforeEach(async () => {
 });
 afterEach(() => receiver.close());
 
-async function sent(kind: TargetKind, message: AlertMessage) {
-  expect(await deliver({ kind, url: `${receiver.url}/hush` }, message)).toEqual({ ok: true });
+async function sent(kind: AlertTargetKind, message: AlertMessage) {
+  expect(await deliverAlert({ kind, url: `${receiver.url}/hush` }, message)).toEqual({ ok: true });
   return receiver.got.at(-1)!;
 }
 
@@ -104,7 +104,7 @@ describe("users' text stays text", () => {
 
 it('a watcher gets a GET, and a login in the address becomes a header', async () => {
   const url = receiver.url.replace('//', '//:tk%2F1@');
-  expect(await deliver({ kind: 'watcher', url }, messageOf())).toEqual({ ok: true });
+  expect(await deliverAlert({ kind: 'watcher', url }, messageOf())).toEqual({ ok: true });
   expect(receiver.got).toMatchObject([
     { method: 'GET', headers: { authorization: `Basic ${btoa(':tk/1')}` } },
   ]);
@@ -112,7 +112,7 @@ it('a watcher gets a GET, and a login in the address becomes a header', async ()
 
 describe('a fault is told without the address', () => {
   const tried = (url = receiver.url, stop?: AbortSignal) =>
-    deliver({ kind: 'slack', url: `${url}/hush` }, nasty, stop);
+    deliverAlert({ kind: 'slack', url: `${url}/hush` }, nasty, stop);
 
   it.each([
     [404, {}, { error: 'its server answered 404 Not Found: check the address and its token' }],
@@ -146,7 +146,7 @@ describe('mail', async () => {
   const server = await startMailServer();
   afterAll(server.close);
   const mail = (url: string, to = ['ops@example.test'], message = messageOf(LOSS)) =>
-    deliver({ kind: 'mail', url, to, from: 'shoal@example.test' }, message);
+    deliverAlert({ kind: 'mail', url, to, from: 'shoal@example.test' }, message);
 
   it("has one subject and only the given recipients, whatever users' text says", async () => {
     expect(
@@ -205,7 +205,7 @@ describe('mail', async () => {
       to: ['a@example.test'],
       from: 'a@example.test',
     };
-    expect(await deliver(target, nasty, stop.signal)).toMatchObject({ ok: false });
+    expect(await deliverAlert(target, nasty, stop.signal)).toMatchObject({ ok: false });
     hanging.close();
   });
 
@@ -232,7 +232,7 @@ it.each([
   ['https://hc-ping.com/x', 'watcher'],
   ['https://hooks.slack.com.example.test/x', 'webhook'],
 ])('%s is of kind %s', (url, kind) => {
-  expect(readTarget({ url })).toMatchObject({ kind, url });
+  expect(parseAlertTarget({ url })).toMatchObject({ kind, url });
 });
 
 it('gives the command of a fix a line of its own, and names it once', async () => {

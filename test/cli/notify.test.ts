@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { ListedTarget } from '../../protocol/base/contract/notify.ts';
+import type { ListedAlertTarget } from '../../protocol/base/contract/notify.ts';
 import { startMailServer, startReceiver } from '../receivers.ts';
 import { selfSigned } from '../self-signed.ts';
 import { createHost, deploy, endAll, type Host, inviteOf, on, startAgent, until } from './hosts.ts';
@@ -30,7 +30,7 @@ async function run(host: Host | undefined, ...args: string[]) {
   return ran;
 }
 const notify = (...args: string[]) => run(first, 'notify', ...args);
-const listed = async (host = first): Promise<ListedTarget[]> =>
+const listed = async (host = first): Promise<ListedAlertTarget[]> =>
   JSON.parse((await run(host, 'notify', 'ls', '--json')).out).data;
 
 beforeAll(async () => {

@@ -6,7 +6,7 @@ import { publicAddressOf } from '../../cli/setup/provision/encrypt.ts';
 import { createMesh, joinMesh } from '../../cli/setup/provision/enter.ts';
 import type { Facts } from '../../cli/setup/provision/facts.ts';
 import { mergeFlags, natAddress } from '../../cli/setup/provision/flags.ts';
-import { checkMachine, checkNeighbours, firewallAdvice, lackOf } from '../../cli/setup/provision/needs.ts';
+import { checkMachine, checkConflicts, firewallAdvice, missingPackages } from '../../cli/setup/provision/needs.ts';
 import { showProgress } from '../../cli/setup/provision/progress.ts';
 import { labelPublicAddress } from '../../cli/setup/provision/public-address.ts';
 import { quote } from '../../cli/setup/provision/shell.ts';
@@ -65,8 +65,8 @@ describe('a wrong command line reaches no host', () => {
 describe('a machine', () => {
   it('that has everything is accepted', () => {
     expect(checkMachine('h1', facts({}))).toBe('x64');
-    expect(lackOf(facts({}), [])).toBeNull();
-    expect(lackOf(facts({ docker: '', programs: TOOLS }), ['--engine', 'none'])).toBeNull();
+    expect(missingPackages(facts({}), [])).toBeNull();
+    expect(missingPackages(facts({ docker: '', programs: TOOLS }), ['--engine', 'none'])).toBeNull();
   });
 
   it.each([
@@ -79,7 +79,7 @@ describe('a machine', () => {
     ['dnf', ['amzn', 'fedora'], /^dnf install -y docker &&/],
     ['dnf', ['rocky', 'rhel', 'centos', 'fedora'], /docker-ce\.repo && dnf install -y docker-ce &&/],
   ])('without Docker gets a fix by %s on %j', (manager, systems, fix) => {
-    expect(lackOf(facts({ docker: '', programs: [...TOOLS, manager], systems }), [])?.fix).toMatch(fix);
+    expect(missingPackages(facts({ docker: '', programs: [...TOOLS, manager], systems }), [])?.fix).toMatch(fix);
   });
 
   it.each([
@@ -87,23 +87,23 @@ describe('a machine', () => {
     ['docker-buildx-plugin', 'docker.io'],
     ['', 'docker.io'],
   ])('whose apt offers "%s" gets %s', (offered, installed) => {
-    const fix = lackOf(facts({ docker: '', programs: [...TOOLS, 'apt-get'] }), [])?.fix;
+    const fix = missingPackages(facts({ docker: '', programs: [...TOOLS, 'apt-get'] }), [])?.fix;
     const fakes = `apt-cache() { echo ${offered}; }; apt-get() { echo "$*"; }; systemctl() { :; }`;
     expect(String(execFileSync('bash', ['-c', `${fakes}; ${fix}`]))).toContain(`recommends ${installed}\n`);
   });
 
   it("with VMware's network card needs ethtool", () => {
-    expect(lackOf(facts({ hasVmxnet3: true }), [])?.fix).toMatch(/ ethtool$/);
+    expect(missingPackages(facts({ hasVmxnet3: true }), [])?.fix).toMatch(/ ethtool$/);
   });
 
   it('that must encrypt needs wg, and wireguard-go only without the module', () => {
-    expect(lackOf(facts({}), [], { encrypts: true })?.fix).toMatch(
+    expect(missingPackages(facts({}), [], { encrypts: true })?.fix).toMatch(
       /-y --no-install-recommends wireguard-tools$/,
     );
-    expect(lackOf(facts({ hasKernelWireGuard: false }), [], { encrypts: true })?.what).toBe(
+    expect(missingPackages(facts({ hasKernelWireGuard: false }), [], { encrypts: true })?.what).toBe(
       'has no wg, wireguard-go',
     );
-    expect(lackOf(facts({ programs: [...TOOLS, 'wg'] }), [], { encrypts: true })).toBeNull();
+    expect(missingPackages(facts({ programs: [...TOOLS, 'wg'] }), [], { encrypts: true })).toBeNull();
   });
 
   it('is public by an address of its own or of its NAT, unless it advertises a private one', () => {
@@ -115,7 +115,7 @@ describe('a machine', () => {
   });
 
   it('whose Docker runs without its command gets that, and is not taken for dead', () => {
-    expect(lackOf(facts({ docker: '', programs: [...TOOLS, 'dockerd', 'apt-get'] }), [])).toEqual({
+    expect(missingPackages(facts({ docker: '', programs: [...TOOLS, 'dockerd', 'apt-get'] }), [])).toEqual({
       what: 'has no docker command',
       fix: expect.stringContaining('docker-cli'),
     });
@@ -123,19 +123,19 @@ describe('a machine', () => {
 
   it("of Red Hat's family gets the modules of its kernel in version 10, and no WireGuard in version 8", () => {
     const rocky = { systems: ['rocky', 'rhel', 'fedora'], programs: [...TOOLS, 'dnf'] };
-    expect(lackOf(facts({ ...rocky, systemVersion: 10, hasMatches: false, docker: '' }), [])?.fix).toContain(
+    expect(missingPackages(facts({ ...rocky, systemVersion: 10, hasMatches: false, docker: '' }), [])?.fix).toContain(
       "dnf install -y 'kernel-modules-extra-6.12.0-55.el10' docker-ce &&",
     );
     const old = facts({ ...rocky, systemVersion: 8, hasKernelWireGuard: false });
-    expect(lackOf(old, [], { encrypts: true })).toMatchObject({
+    expect(missingPackages(old, [], { encrypts: true })).toMatchObject({
       fix: null,
       advice: expect.stringContaining('version 9'),
     });
-    expect(lackOf(old, [])).toBeNull();
+    expect(missingPackages(old, [])).toBeNull();
   });
 
   it('whose Docker is off only needs it started', () => {
-    expect(lackOf(facts({ docker: '' }), [])?.fix).toBe('systemctl enable --now docker');
+    expect(missingPackages(facts({ docker: '' }), [])?.fix).toBe('systemctl enable --now docker');
   });
 
   it.each<[Partial<Facts>, string]>([
@@ -147,7 +147,7 @@ describe('a machine', () => {
     [{ dockerRoot: '/var/snap/docker/common/var-lib-docker' }, 'snap remove docker'],
     [{ listener: 'dockerd' }, 'Swarm mode'],
   ])('with %j is refused', (over, words) => {
-    expect(() => [checkMachine('h1', facts(over)), checkNeighbours('h1', facts(over), [])]).toThrow(words);
+    expect(() => [checkMachine('h1', facts(over)), checkConflicts('h1', facts(over), [])]).toThrow(words);
   });
 
   it('is behind NAT only if it lacks the address that ssh has used', () => {

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { checkMix } from '../../cli/setup/provision/mix.ts';
+import { checkVersionMix } from '../../cli/setup/provision/mix.ts';
 import { host, startFakeAgent } from './fake-agent.ts';
 import { shoal } from './run.ts';
 
@@ -87,7 +87,7 @@ it('deploy sends nothing to an agent before 0.7, which would ignore newer settin
 
 describe('an upgrade of hosts in their order', () => {
   const upgrade = (versions: string[], names: string[], version: string) => () =>
-    checkMix(
+    checkVersionMix(
       hostsWith(versions),
       names.map((name) => ({ id: name, name, version })),
     );

@@ -1,7 +1,7 @@
 /** A host that was removed while its agent was down (rule T2), with real agents. */
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { containedIn } from '../../cli/demo/processes.ts';
+import { processContainers } from '../../cli/demo/processes.ts';
 import { createHost, deploy, endAgent, endAll, inviteOf, on, startAgent, until } from './hosts.ts';
 
 afterAll(endAll);
@@ -14,7 +14,7 @@ it('a removed host stops its tasks and leaves when its agent returns, and can jo
   const invite = await inviteOf(first);
   expect(await on(away, 'join', invite)).toMatchObject({ code: 0 });
   expect(await deploy(first, 'sleeper', 'global', 'sleep 600')).toMatchObject({ code: 0 });
-  const runs = (): number => containedIn(join(away.dir, 'data')).length;
+  const runs = (): number => processContainers(join(away.dir, 'data')).length;
   expect(runs()).toBeGreaterThan(0);
   await endAgent(before, 'SIGKILL');
   await until('it may be removed', async () => (await on(first, 'host', 'remove', 'away')).code === 0);

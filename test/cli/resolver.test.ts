@@ -13,11 +13,11 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import type { DnsPlaces } from '../../protocol/base/contract/api.ts';
+import type { DnsListeners } from '../../protocol/base/contract/api.ts';
 import { type FakeAgent, startFakeAgent } from './fake-agent.ts';
 import { type Ran, shoal } from './run.ts';
 
-const PLACES: DnsPlaces = {
+const PLACES: DnsListeners = {
   domain: 'shoal.internal',
   listen: [
     { address: '169.254.20.10', port: 53 },
@@ -212,7 +212,7 @@ it('setup stays below --root, wherever links of folders lead', async () => {
 const SERVERS = '/run/systemd/resolve/resolv.conf';
 
 it('setup warns of settings that keep names from resolving', async () => {
-  const obstacles: [tree: Tree, places: DnsPlaces, said: string][] = [
+  const obstacles: [tree: Tree, places: DnsListeners, said: string][] = [
     [
       { ...PLAIN, '/etc/resolv.conf': '# by dhclient\nnameserver 192.0.2.1\n' },
       PLACES,

@@ -5,19 +5,19 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { addressOf, socketPaths } from '../../agent/drivers/engine/docker/mesh-socket/paths.ts';
+import { unixSocketAddress, relaySocketPaths } from '../../agent/drivers/engine/docker/mesh-socket/paths.ts';
 import type { CallStream } from '../../agent/drivers/mesh/mesh.ts';
-import { CALLS, type CallContext, serveCall } from '../../agent/serve/api/calls.ts';
-import { ROUTES } from '../../agent/serve/docker-api/routes.ts';
-import { API_PREFIX, type Routes } from '../../protocol/base/contract/api.ts';
-import { CALLER_HEADER, RIGHT_HEADER, type Right } from '../../protocol/base/contract/rights.ts';
-import { ROUTE_TABLE } from '../../protocol/base/contract/routes.ts';
+import { HOST_CALLS, type CallContext, serveCall } from '../../agent/serve/api/calls.ts';
+import { DOCKER_ROUTES } from '../../agent/serve/docker-api/routes.ts';
+import { API_PREFIX, type ApiRoutes } from '../../protocol/base/contract/api.ts';
+import { CALLER_HEADER, LOWER_RIGHT_HEADER, type Right } from '../../protocol/base/contract/rights.ts';
+import { API_ROUTES } from '../../protocol/base/contract/routes.ts';
 import { EXEC_PROTOCOL } from '../../protocol/base/formats/exec-frames.ts';
 import { decode, encode } from '../../protocol/base/wire/codec.ts';
 import { createHost, endAll, type Host, on, startAgent } from './hosts.ts';
 import { shoal } from './run.ts';
 
-const READ = { [RIGHT_HEADER]: 'read' };
+const READ = { [LOWER_RIGHT_HEADER]: 'read' };
 const SECRET = 'hush-hush';
 const CONTENT = Buffer.from(SECRET).toString('base64');
 const Env = [`PASSWORD=${SECRET}`];
@@ -106,7 +106,7 @@ const expectHarmless = (answer: string): void => {
 };
 
 it('a reader may use only these routes besides GET and HEAD', () => {
-  const open = [...needing('read', ROUTE_TABLE), ...needing('read', ROUTES)];
+  const open = [...needing('read', API_ROUTES), ...needing('read', DOCKER_ROUTES)];
   expect(open.filter((route) => !/^(GET|HEAD) /.test(route))).toEqual([
     'POST /deploy/live-folders',
     'POST /images/fit',
@@ -115,10 +115,10 @@ it('a reader may use only these routes besides GET and HEAD', () => {
 });
 
 describe("a reader of shoal's API", () => {
-  it.each([...needing('admin', ROUTE_TABLE), ...needing('deploy', ROUTE_TABLE)])(
+  it.each([...needing('admin', API_ROUTES), ...needing('deploy', API_ROUTES)])(
     'is refused %s',
     async (route) => {
-      const upgrade = ROUTE_TABLE[route as keyof Routes].kind === 'upgrade' && {
+      const upgrade = API_ROUTES[route as keyof ApiRoutes].kind === 'upgrade' && {
         connection: 'Upgrade',
         upgrade: EXEC_PROTOCOL,
       };
@@ -127,7 +127,7 @@ describe("a reader of shoal's API", () => {
     },
   );
 
-  it.each(needing('read', ROUTE_TABLE))('gets no secret from %s', async (route) => {
+  it.each(needing('read', API_ROUTES))('gets no secret from %s', async (route) => {
     expectHarmless(await own(filled(route, 'web'), { headers: READ }));
   });
 
@@ -142,20 +142,20 @@ describe.each<[string, () => Asking]>([
   [
     'by its socket, whatever its header says',
     () => ({
-      socketPath: addressOf(socketPaths(host.socket, true).agent),
-      headers: { [RIGHT_HEADER]: 'admin' },
+      socketPath: unixSocketAddress(relaySocketPaths(host.socket, true).agent),
+      headers: { [LOWER_RIGHT_HEADER]: 'admin' },
     }),
   ],
 ])("a reader of Docker's API %s", (_, reader) => {
   const SHOWING = ['archive', 'export', 'top', 'changes'].map((end) => `GET /containers/:id/${end}`);
   const OF_ENGINE = ['GET /images/:name/get', 'GET /images/:name/json', 'GET /exec/:id/json', 'GET /:later'];
 
-  it.each([...needing('admin', ROUTES), ...SHOWING, ...OF_ENGINE])('is refused %s', async (route) => {
+  it.each([...needing('admin', DOCKER_ROUTES), ...SHOWING, ...OF_ENGINE])('is refused %s', async (route) => {
     expect(await ask(filled(route, 'probe'), reader())).toMatch(/^403 .*read-only/);
     expect(reached).toEqual([]);
   });
 
-  it.each(needing('read', ROUTES))('gets no secret from %s', async (route) => {
+  it.each(needing('read', DOCKER_ROUTES))('gets no secret from %s', async (route) => {
     const query = route === 'GET /events' ? '?since=1&until=2' : '';
     expectHarmless(await ask(filled(route, 'web') + query, reader()));
   });
@@ -177,9 +177,9 @@ describe.each<[string, () => Asking]>([
 });
 
 it.each<OutgoingHttpHeaders>([
-  { [RIGHT_HEADER]: 'readonly' },
-  { [RIGHT_HEADER]: '' },
-  { [RIGHT_HEADER]: ['read', 'admin'] },
+  { [LOWER_RIGHT_HEADER]: 'readonly' },
+  { [LOWER_RIGHT_HEADER]: '' },
+  { [LOWER_RIGHT_HEADER]: ['read', 'admin'] },
   { [CALLER_HEADER]: 'a'.repeat(65) },
   { [CALLER_HEADER]: 'a\tb' },
 ])('the header %j is refused', async (headers) => {
@@ -199,7 +199,7 @@ it('events name the user of the command, a client that names itself, and a conta
     headers: { [CALLER_HEADER]: 'ci' },
     body: { Name: 'x', Data: CONTENT },
   });
-  await ask('DELETE /secrets/x', { socketPath: addressOf(socketPaths(host.socket).agent) });
+  await ask('DELETE /secrets/x', { socketPath: unixSocketAddress(relaySocketPaths(host.socket).agent) });
   const lines = (await on(host, 'events', '--json')).out.trim().split('\n');
   const asked = lines.map((line) => JSON.parse(line)).filter(({ by }) => by !== null);
   expect(asked.slice(-4).map(({ kind, caller }) => [kind, caller])).toEqual([
@@ -226,7 +226,7 @@ describe('a worker', () => {
     return answers;
   }
 
-  it.each(needing('admin', CALLS))('is refused the call %s', async (call) => {
+  it.each(needing('admin', HOST_CALLS))('is refused the call %s', async (call) => {
     expect(await answersTo(call)).toEqual([
       { refused: { code: 'NOT_ALLOWED', message: expect.stringContaining('joined as a worker') } },
     ]);
@@ -255,7 +255,7 @@ describe('a worker', () => {
       'standbys',
       'usage',
     ];
-    expect(needing('read', CALLS).sort()).toEqual(open);
+    expect(needing('read', HOST_CALLS).sort()).toEqual(open);
     for (const call of open) expect(JSON.stringify(await answersTo(call))).not.toContain('NOT_ALLOWED');
   });
 });

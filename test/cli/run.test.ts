@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { OwnRoutes } from '../../agent/between/operations/own-routes.ts';
-import { removeLeftovers } from '../../agent/features/run/leftovers.ts';
+import type { LocalApi } from '../../agent/between/operations/own-routes.ts';
+import { removeLeftoverOneOffs } from '../../agent/features/run/leftovers.ts';
 import type { ServiceInfo } from '../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { service, task } from './fake-agent.ts';
@@ -169,9 +169,9 @@ it('a run removes the commands that lost agents have left, an hour after their e
     },
     'DELETE /services/:service': (name) => removed.push(name),
   };
-  const routes: OwnRoutes = {
+  const routes: LocalApi = {
     call: async (route, input) => ({ data: answers[route]!(input?.params?.['service'] ?? '') as never }),
   };
-  await removeLeftovers(routes, specOf('shop_web'));
+  await removeLeftoverOneOffs(routes, specOf('shop_web'));
   expect(removed).toEqual(['shop_web-run-old1']);
 });

@@ -8,16 +8,16 @@ import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { type Client, createClient } from '../../cli/connection/client/client.ts';
 import { readSshAddress } from '../../cli/connection/ssh/address.ts';
-import { JOINED } from '../../cli/connection/ssh/connection.ts';
+import { CONNECTED_BANNER } from '../../cli/connection/ssh/connection.ts';
 import { endLogins } from '../../cli/connection/ssh/logins.ts';
-import { bySsh } from '../../cli/connection/ssh/way.ts';
+import { sshTransport } from '../../cli/connection/ssh/transport.ts';
 import { LAUNCHER } from './hosts.ts';
 import { type Sshd, startSshd, withoutSshd } from './sshd.ts';
 
 /** Its parent is the process of our sshd that serves the login. */
 const AGENT = String.raw`#!/bin/sh
 echo $PPID >"$0.parent"
-printf '${JOINED}'
+printf '${CONNECTED_BANNER}'
 while read -r line; do
   case $line in
     GET*/events*) printf 'HTTP/1.1 200 OK\r\n\r\n{"kind":"gap","text":""}\n' ;;
@@ -45,7 +45,7 @@ describe.skipIf(withoutSshd)('a command by ssh', () => {
   ): Promise<number> {
     const env = { ...sshd.env };
     const before = sshd.logins();
-    const client = createClient(bySsh(readSshAddress(sshd.address, '-H'), env, connectSeconds));
+    const client = createClient(sshTransport(readSshAddress(sshd.address, '-H'), env, connectSeconds));
     try {
       await command(client);
       return sshd.logins() - before;

@@ -9,8 +9,8 @@ import { Readable } from 'node:stream';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { createClient } from '../../cli/connection/client/client.ts';
 import { readSshAddress } from '../../cli/connection/ssh/address.ts';
-import { JOINED } from '../../cli/connection/ssh/connection.ts';
-import { bySsh } from '../../cli/connection/ssh/way.ts';
+import { CONNECTED_BANNER } from '../../cli/connection/ssh/connection.ts';
+import { sshTransport } from '../../cli/connection/ssh/transport.ts';
 import { createHost, deploy, endAll, type Host, LAUNCHER, on, startAgent } from './hosts.ts';
 import { type Ran, shoal } from './run.ts';
 import { type Sshd, startSshd, withoutSshd } from './sshd.ts';
@@ -113,7 +113,7 @@ describe.skipIf(withoutSshd)(`an agent behind sshd${withoutSshd ? ` (${withoutSs
   );
 
   it('leaves no listeners behind on a connection that many calls use', async () => {
-    const way = bySsh(readSshAddress(sshd.address, '-H'), { ...sshd.env });
+    const way = sshTransport(readSshAddress(sshd.address, '-H'), { ...sshd.env });
     const client = createClient(way);
     const warnings: Error[] = [];
     const note = (warning: Error) => warnings.push(warning);
@@ -197,7 +197,7 @@ describe.skipIf(withoutSshd)('an agent that ssh does not reach is explained in o
     const bin = mkdtempSync(join(tmpdir(), 'shoal-ssh-'));
     onTestFinished(() => rmSync(bin, { recursive: true }));
     // Its parent is the process of our sshd that serves this connection.
-    const script = `#!/bin/sh\nprintf '${JOINED}'\nread -r request\nkill -KILL $PPID\n`;
+    const script = `#!/bin/sh\nprintf '${CONNECTED_BANNER}'\nread -r request\nkill -KILL $PPID\n`;
     writeFileSync(join(bin, 'shoal'), script, { mode: 0o755 });
     sshd = await startSshd({ PATH: `${bin}:${SHELL}` });
     const { code, err } = await shoal(['-H', sshd.address, 'scale', 'web=2'], { env: sshd.env });

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { obstacleIn } from '../../agent/features/users/sshd.ts';
+import { sshdLoginFault } from '../../agent/features/users/sshd.ts';
 import { findSshd } from './sshd-program.ts';
 
 const program = await findSshd();
@@ -26,5 +26,5 @@ it.skipIf('why' in program).each([
   const [sshd = '', ...args] = program.commandIn(dir);
   const flags = ['-f', file, '-T', '-C', 'user=shoal,host=localhost,addr=127.0.0.1'];
   const settings = execFileSync(sshd, [...args, ...flags], { encoding: 'utf8' });
-  expect(obstacleIn(settings, '/var/lib/shoal-users', 'ssh-users:x:900:shoal\n')).toEqual(obstacle);
+  expect(sshdLoginFault(settings, '/var/lib/shoal-users', 'ssh-users:x:900:shoal\n')).toEqual(obstacle);
 });

@@ -1,8 +1,8 @@
 /** Text from users and containers cannot steer a terminal, and a pipe gets log lines unchanged and whole. */
 import { Readable } from 'node:stream';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { wholeLines } from '../../agent/features/gather/whole-lines.ts';
-import { harmlessChunks } from '../../cli/base/output/harmless.ts';
+import { joinLogPieces } from '../../agent/features/gather/whole-lines.ts';
+import { sanitizingFilter } from '../../cli/base/output/harmless.ts';
 import { tree } from '../../cli/base/output/output.ts';
 import { type FakeAgent, host, refuse, startFakeAgent, WRITTEN } from './fake-agent.ts';
 import { shoal } from './run.ts';
@@ -56,7 +56,7 @@ it('keys of labels, answers and errors cannot steer, and JSON keeps its values',
 });
 
 it('the output of commands and builds cannot steer, wherever its chunks end', () => {
-  const filter = harmlessChunks();
+  const filter = sanitizingFilter();
   const text = [...Buffer.from('grün\x1b[2J\x9b\n')].map((byte) => filter(Buffer.of(byte))).join('');
   expect(text).toBe('grün [2J \n');
 });
@@ -69,7 +69,7 @@ it('the agent joins the pieces of a line for each stream, up to a limit', async 
     ...['de', 'fg', 'hi'].map((line) => ({ stream: 'stdout', line, isPartial: true })),
     { stream: 'stdout', line: 'j' },
   ];
-  expect(await Readable.from(wholeLines(Readable.from(pieces), 4)).toArray()).toEqual([
+  expect(await Readable.from(joinLogPieces(Readable.from(pieces), 4)).toArray()).toEqual([
     { stream: 'stderr', line: 'other' },
     { stream: 'stdout', line: 'abc' },
     { stream: 'stdout', line: 'defg', isPartial: true },

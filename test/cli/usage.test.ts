@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { SUBCOMMANDS } from '../../cli/commands/compose/index.ts';
-import { COMMANDS, TAUGHT } from '../../cli/commands/index.ts';
+import { COMMANDS, LISTED_COMMANDS } from '../../cli/commands/index.ts';
 import { createClient } from '../../cli/connection/client/client.ts';
 import { DEFAULT_SOCKET, howToStart } from '../../cli/connection/client/no-agent.ts';
 import { type FakeAgent, SILENCE, startFakeAgent, WRITTEN } from './fake-agent.ts';
@@ -117,7 +117,7 @@ describe('a wrong command line gives one line and exit code 2', () => {
 });
 
 describe('help', () => {
-  const shown = TAUGHT.map(([name]) => name).filter((name) => name !== 'agent');
+  const shown = LISTED_COMMANDS.map(([name]) => name).filter((name) => name !== 'agent');
   it.each(shown)('of %s has an example of that command', async (name) => {
     const { code, out } = await shoal([name, '--help']);
     expect(code).toBe(0);

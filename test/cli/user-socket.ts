@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
-import { fingerprintOf, usersSocket } from '../../agent/features/users/account.ts';
+import { fingerprintOf, usersSocketPath } from '../../agent/features/users/account.ts';
 
 /** Makes what the installer makes in the account's home, and returns the agent's flags for it. */
 export function usersFlags(dir: string): string[] {
@@ -17,7 +17,7 @@ let sockets = 0;
 export async function socketOfKey(dir: string, key: string): Promise<string> {
   const path = join(dir, `user-${sockets++}.sock`);
   const server = createServer({ pauseOnConnect: true, allowHalfOpen: true }, (client) => {
-    const agent = connect(usersSocket(join(dir, 'users')));
+    const agent = connect(usersSocketPath(join(dir, 'users')));
     agent.write(`POST /${fingerprintOf(key)} HTTP/1.1\r\nHost: shoal\r\n\r\n`);
     agent.once('data', () => client.pipe(agent).pipe(client));
     agent.on('error', () => client.destroy()).on('close', () => client.destroySoon());

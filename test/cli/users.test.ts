@@ -5,9 +5,9 @@ import { type IncomingMessage, request } from 'node:http';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ROUTES } from '../../agent/serve/docker-api/routes.ts';
-import { API_PREFIX, type Routes } from '../../protocol/base/contract/api.ts';
-import { ROUTE_TABLE } from '../../protocol/base/contract/routes.ts';
+import { DOCKER_ROUTES } from '../../agent/serve/docker-api/routes.ts';
+import { API_PREFIX, type ApiRoutes } from '../../protocol/base/contract/api.ts';
+import { API_ROUTES } from '../../protocol/base/contract/routes.ts';
 import { EXEC_PROTOCOL } from '../../protocol/base/formats/exec-frames.ts';
 import { madeUpKey } from '../unit/made-up-key.ts';
 import { createHost, endAgent, endAll, type Host, inviteOf, on, startAgent, until } from './hosts.ts';
@@ -55,11 +55,11 @@ async function open(name: Name, route: string, body?: object, headers = {}): Pro
 }
 
 /** Calls a route for the stack's service `web`. Returns the status and the body. */
-async function ask(name: Name, route: keyof Routes, stack: string): Promise<string> {
+async function ask(name: Name, route: keyof ApiRoutes, stack: string): Promise<string> {
   const service = `${stack}_web`;
   const image = `shoal.invalid/${stack}/web:${'a'.repeat(64)}`;
   const deploy = { stack, services: [{ Name: service, TaskTemplate: { ContainerSpec: { Image: 'x' } } }] };
-  const bodies: Partial<Record<keyof Routes, object>> = {
+  const bodies: Partial<Record<keyof ApiRoutes, object>> = {
     ...{
       'POST /deploy': deploy,
       'POST /deploy/plan': deploy,
@@ -91,7 +91,7 @@ async function ask(name: Name, route: keyof Routes, stack: string): Promise<stri
     .replace(':task', `${service}.1`)
     .replace(':kind', 'secret');
   const upgrade =
-    ROUTE_TABLE[route].kind === 'upgrade' ? { connection: 'Upgrade', upgrade: EXEC_PROTOCOL } : {};
+    API_ROUTES[route].kind === 'upgrade' ? { connection: 'Upgrade', upgrade: EXEC_PROTOCOL } : {};
   const answer = await open(name, path.replace(/:\w+/g, service), bodies[route], upgrade);
   return `${answer.statusCode} ${route === 'GET /state' ? await once(answer, 'data').finally(() => answer.destroy()) : await text(answer)}`;
 }
@@ -125,21 +125,21 @@ it('each host has the keys, with nothing but the forced command', async () => {
 });
 
 describe.each<Name>(['support', 'ci'])('%s', (name) => {
-  const routes = Object.keys(ROUTE_TABLE) as (keyof Routes)[];
-  const isAbove = (route: keyof Routes) =>
-    ROUTE_TABLE[route].needs === 'admin' || (ROUTE_TABLE[route].needs === 'deploy' && name === 'support');
+  const routes = Object.keys(API_ROUTES) as (keyof ApiRoutes)[];
+  const isAbove = (route: keyof ApiRoutes) =>
+    API_ROUTES[route].needs === 'admin' || (API_ROUTES[route].needs === 'deploy' && name === 'support');
 
   it.each(routes.filter(isAbove))('is refused %s in its own stack', async (route) => {
     expect(await ask(name, route, 'shop')).toMatch(/^403 .*has the role/);
   });
 
   it.each(
-    routes.filter((route) => 'scope' in ROUTE_TABLE[route] && !isAbove(route) && !route.includes('cancel')),
+    routes.filter((route) => 'scope' in API_ROUTES[route] && !isAbove(route) && !route.includes('cancel')),
   )('is refused %s in another stack', async (route) => {
     expect(await ask(name, route, 'bank')).toMatch(/^403 .*may not/);
   });
 
-  it.each(routes.filter((route) => ROUTE_TABLE[route].needs === 'read'))(
+  it.each(routes.filter((route) => API_ROUTES[route].needs === 'read'))(
     'gets no value from %s',
     async (route) => {
       expect(await ask(name, route, 'bank')).not.toContain(VALUE);
@@ -147,7 +147,7 @@ describe.each<Name>(['support', 'ci'])('%s', (name) => {
   );
 
   it("is refused each route of Docker's API, whatever its headers say", async () => {
-    for (const route of [...Object.keys(ROUTES), 'GET /_ping', 'POST /SHA256:again']) {
+    for (const route of [...Object.keys(DOCKER_ROUTES), 'GET /_ping', 'POST /SHA256:again']) {
       const answer = await open(
         name,
         route

@@ -6,19 +6,19 @@ import { unreachable } from '../../cli/base/failure.ts';
 import { createContext } from '../../cli/connection/context.ts';
 import { settle } from '../../cli/follow/wait/settle.ts';
 import { plainLines, progressReminders, reminders } from '../../cli/follow/wait/wait-display.ts';
-import type { WaitRow } from '../../protocol/base/contract/operations.ts';
+import type { ProgressRow } from '../../protocol/base/contract/operations.ts';
 import type { DeployResult } from '../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
-import { createWait, type WaitLimits } from '../../protocol/base/wait/waiting.ts';
+import { createDeployWait, type WaitLimits } from '../../protocol/base/wait/waiting.ts';
 import { freshness, service, task } from './fake-agent.ts';
 
-const row = (over: Partial<WaitRow>): WaitRow => ({
+const row = (over: Partial<ProgressRow>): ProgressRow => ({
   ...{ name: 'web.1', host: 'h1', state: 'pulling', message: 'web:2', detail: null, kind: 'wait' },
   ...over,
 });
 
 /** Returns the lines of a wait that has one row in each second. */
-function linesOf(seconds: number, rowAt: (second: number) => WaitRow): string[] {
+function linesOf(seconds: number, rowAt: (second: number) => ProgressRow): string[] {
   const due = plainLines();
   return Array.from({ length: seconds }, (_, second) => due(second * 1000, [rowAt(second)])).flat();
 }
@@ -62,7 +62,7 @@ it.each<[string, (second: number) => number, WaitLimits, number]>([
   ['when a pull fails for the fourth time', (second) => (second % 10) + 1, {}, 89],
 ])('the wait runs out %s', (_, movesAt, limits, expected) => {
   const result = { id: 's1', service: 'shop_web', result: 'created' as const, changed: [] };
-  const judgeNow = createWait([{ result, spec }], limits);
+  const judgeNow = createDeployWait([{ result, spec }], limits);
   const lookAt = (second: number) => ({
     ageOf: () => 0,
     services: [service({ running: 0, desired: 1 })],
@@ -79,7 +79,7 @@ it.each<[string, (second: number) => string, number]>([
 ])('the wait for a task that is not healthy yet runs out %s', (_, containerAt, expected) => {
   const result = { id: 's1', service: 'shop_web', result: 'created' as const, changed: [] };
   const ContainerSpec = { Image: 'web', Healthcheck: { StartPeriod: 120e9 } };
-  const judgeNow = createWait([{ result, spec: { ...spec, TaskTemplate: { ContainerSpec } } }], {});
+  const judgeNow = createDeployWait([{ result, spec: { ...spec, TaskTemplate: { ContainerSpec } } }], {});
   const lookAt = (second: number) => ({
     ageOf: () => 0,
     services: [service({ running: 0, desired: 1 })],
@@ -108,7 +108,7 @@ it('a wait ends as soon as the task was monitored in full, and the service has b
           result: isUpdate ? 'updated' : 'created',
           changed: ['TaskTemplate'],
         };
-        const judgeNow = createWait([{ result, spec }], { monitorMs });
+        const judgeNow = createDeployWait([{ result, spec }], { monitorMs });
         const lookAt = (now: number) => {
           const runs = now >= runsAt;
           const update = isUpdate && now < completeAt ? 'updating' : null;

@@ -8,7 +8,7 @@ import { createInterface } from 'node:readline';
 import axe from 'axe-core';
 import { type Browser, chromium, type Page } from 'playwright-core';
 import { createClient } from '../../cli/connection/client/client.ts';
-import { containedIn, killHard } from '../../cli/demo/processes.ts';
+import { processContainers, killHard } from '../../cli/demo/processes.ts';
 import {
   createHost,
   endAgent,
@@ -188,7 +188,7 @@ function actionsOn(
     async kill(name) {
       const { agent, dir } = hosts.find((host) => host.name === name)!;
       await endAgent(agent, 'SIGKILL');
-      for (const pid of containedIn(join(dir, 'data'))) killHard(-pid);
+      for (const pid of processContainers(join(dir, 'data'))) killHard(-pid);
     },
   };
 }

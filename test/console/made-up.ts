@@ -1,8 +1,8 @@
 /** Makes up states of a mesh, for tests of the map that need exact times or more hosts than a machine can run. */
-import type { Freshness, HostInfo, ServiceInfo, TaskInfo } from '../../protocol/base/contract/api.ts';
-import type { Keyed, MeshState } from '../../protocol/base/contract/state.ts';
+import type { AnswerFreshness, HostInfo, ServiceInfo, TaskInfo } from '../../protocol/base/contract/api.ts';
+import type { WithListKey, MeshState } from '../../protocol/base/contract/state.ts';
 
-export const hostOf = (name: string, over: Partial<HostInfo> = {}): Keyed<HostInfo> => ({
+export const hostOf = (name: string, over: Partial<HostInfo> = {}): WithListKey<HostInfo> => ({
   key: name,
   id: name,
   name,
@@ -26,7 +26,7 @@ export const hostOf = (name: string, over: Partial<HostInfo> = {}): Keyed<HostIn
 });
 
 /** `name` is SERVICE.REPLICA. */
-export function taskOf(name: string, host: string | null, over: Partial<TaskInfo> = {}): Keyed<TaskInfo> {
+export function taskOf(name: string, host: string | null, over: Partial<TaskInfo> = {}): WithListKey<TaskInfo> {
   const [service = '', slot = ''] = name.split('.');
   return {
     key: `${name} ${host}`,
@@ -48,9 +48,9 @@ export function taskOf(name: string, host: string | null, over: Partial<TaskInfo
 }
 
 /** The services follow from the tasks. A service is global if its slots are named after hosts. */
-export function meshOf(hosts: Keyed<HostInfo>[], tasks: Keyed<TaskInfo>[]): MeshState {
+export function meshOf(hosts: WithListKey<HostInfo>[], tasks: WithListKey<TaskInfo>[]): MeshState {
   const services = [...Map.groupBy(tasks, ({ service }) => service)].map(
-    ([name, own]): Keyed<ServiceInfo> => ({
+    ([name, own]): WithListKey<ServiceInfo> => ({
       key: name,
       id: name,
       name,
@@ -69,7 +69,7 @@ export function meshOf(hosts: Keyed<HostInfo>[], tasks: Keyed<TaskInfo>[]): Mesh
   return { hosts, services, tasks, volumes: [], domains: [], files: [], troubles: [] };
 }
 
-export const freshnessOf = ({ hosts }: MeshState): Freshness => ({
+export const freshnessOf = ({ hosts }: MeshState): AnswerFreshness => ({
   host: hosts.find(({ self }) => self)!.name,
   hosts: hosts
     .filter(({ self }) => !self)

@@ -1,9 +1,9 @@
 /** `shoal console` before scripted agents, which obey no header and fail at chosen moments. */
 import type { ServerResponse } from 'node:http';
 import { afterEach, expect, test } from 'vitest';
-import { IN_DOUBT } from '../../cli/console/messages.ts';
-import { ROUTE_TABLE } from '../../protocol/base/contract/routes.ts';
-import { STATE_LISTS } from '../../protocol/base/formats/state.ts';
+import { UNKNOWN_OUTCOME_TEXT } from '../../cli/console/messages.ts';
+import { API_ROUTES } from '../../protocol/base/contract/routes.ts';
+import { MESH_STATE_LISTS } from '../../protocol/base/formats/state.ts';
 import { freshness, refuse, SILENCE, startFakeAgent, WRITTEN } from '../cli/fake-agent.ts';
 import { startConsole } from './harness.ts';
 import { readyTab } from './tab.ts';
@@ -20,7 +20,7 @@ async function startAgent(host: string, mesh = 'm') {
     'GET /ping': () => ({ host, mesh, version: '0.7.0' }),
     'GET /state': (_, response) => {
       streams.add(response.on('close', () => streams.delete(response)));
-      response.write(line({ snapshot: Object.fromEntries(STATE_LISTS.map((list) => [list, []])) }));
+      response.write(line({ snapshot: Object.fromEntries(MESH_STATE_LISTS.map((list) => [list, []])) }));
       return WRITTEN;
     },
     'GET /tasks': () => [],
@@ -43,12 +43,12 @@ const SCALE = {
   route: 'POST /services/:service/scale',
   input: { params, body: { replicas: 2 } },
 };
-const inDoubt = { type: 'error', error: { message: expect.stringContaining(IN_DOUBT) } };
+const inDoubt = { type: 'error', error: { message: expect.stringContaining(UNKNOWN_OUTCOME_TEXT) } };
 
 test('--read-only refuses each change, shell and plug before an agent hears of it', async () => {
   const agent = await startAgent('a');
   const tab = await readyTab((await serve([agent], '--read-only')).url);
-  const changes = Object.entries(ROUTE_TABLE)
+  const changes = Object.entries(API_ROUTES)
     .filter(([, row]) => 'inConsole' in row && row.needs === 'admin')
     .map(([route, { kind }]) => ({ type: kind === 'json' ? 'call' : 'stream', route, input: { params } }));
   expect(changes.length).toBeGreaterThan(6);

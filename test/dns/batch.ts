@@ -1,7 +1,7 @@
 /** Sends many packets at once to a server that answers in the order of the questions, as a server with one thread does. */
 import { createSocket } from 'node:dgram';
 import { connect } from 'node:net';
-import { createDeframer, frame } from '../../agent/drivers/dns/framing.ts';
+import { createDeframer, frameDnsMessage } from '../../agent/drivers/dns/framing.ts';
 
 const DEADLINE_MS = 60_000;
 const ID_BYTES = 2;
@@ -34,7 +34,7 @@ async function openTcp(port: number): Promise<Wire> {
   await new Promise<void>((connected) => socket.once('connect', connected));
   const wire: Wire = {
     // A length of zero would end the connection.
-    send: (packet) => packet.length > 0 && socket.write(frame(packet)),
+    send: (packet) => packet.length > 0 && socket.write(frameDnsMessage(packet)),
     hear: () => {},
     close: () => socket.destroy(),
   };

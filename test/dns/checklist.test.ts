@@ -3,7 +3,7 @@
  * not supported.
  */
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { frame } from '../../agent/drivers/dns/framing.ts';
+import { frameDnsMessage } from '../../agent/drivers/dns/framing.ts';
 import { type Dns, startDns } from '../../agent/drivers/dns/server.ts';
 import type { ZoneService } from '../../protocol/network/dns/zone-view.ts';
 import { DOMAIN, hosts, question, service, services, task } from '../unit/naming/mesh.ts';
@@ -166,7 +166,7 @@ describe.skipIf(digMissing)('checklist (skipped where dig is not installed)', ()
       '11 TCP carries large answers, and many questions in any pieces',
       says(`big.${DOMAIN} +tcp`, /flags: qr aa rd ra;/, /ANSWER: 90,/),
       async () => {
-        const asked = [WEB, `big.${DOMAIN}`, `nope.${DOMAIN}`].map((name) => frame(question(name, 'A')));
+        const asked = [WEB, `big.${DOMAIN}`, `nope.${DOMAIN}`].map((name) => frameDnsMessage(question(name, 'A')));
         const stream = Buffer.concat(asked);
         const pieces = [stream.subarray(0, 1), stream.subarray(1, 70), stream.subarray(70)];
         expect((await askTcp(portOf(dns), pieces, 3)).map(({ rcode }) => rcode).sort()).toEqual([
@@ -242,7 +242,7 @@ describe.skipIf(digMissing)('checklist (skipped where dig is not installed)', ()
     [
       '22 each endpoint is first equally often',
       async () => {
-        const asked = Array.from({ length: 1_000 }, () => frame(question(`five.${DOMAIN}`, 'A')));
+        const asked = Array.from({ length: 1_000 }, () => frameDnsMessage(question(`five.${DOMAIN}`, 'A')));
         const replies = await askTcp(portOf(dns), [Buffer.concat(asked)], asked.length);
         const firsts = Object.values(Object.groupBy(replies, ({ answers }) => String(answers[0]?.data)));
         const chiSquare = firsts.reduce((sum, seen) => sum + (seen!.length - 200) ** 2 / 200, 0);
@@ -262,7 +262,7 @@ describe.skipIf(digMissing)('checklist (skipped where dig is not installed)', ()
     [
       '24 at most 100 records are sent, a different part each time',
       async () => {
-        const asked = Array.from({ length: 20 }, () => frame(question(`huge.${DOMAIN}`, 'A')));
+        const asked = Array.from({ length: 20 }, () => frameDnsMessage(question(`huge.${DOMAIN}`, 'A')));
         const replies = await askTcp(portOf(dns), [Buffer.concat(asked)], asked.length);
         expect(new Set(replies.map(({ answers }) => answers.length))).toEqual(new Set([100]));
         const seen = new Set(replies.flatMap(({ answers }) => answers.map(({ data }) => data)));

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { connect, createServer, type Server } from 'node:net';
 import { promisify } from 'node:util';
 import { type Decoded, decode, encode } from 'dns-packet';
-import { createDeframer, frame } from '../../agent/drivers/dns/framing.ts';
+import { createDeframer, frameDnsMessage } from '../../agent/drivers/dns/framing.ts';
 
 export const digMissing = (() => {
   try {
@@ -109,7 +109,7 @@ export async function startUpstream({ hasTcp = true } = {}): Promise<Upstream> {
   const asked: string[] = [];
   const tcp = createServer((socket) => {
     const take = createDeframer((packet) => {
-      for (const reply of repliesTo(packet, 'tcp', asked)) socket.write(frame(reply));
+      for (const reply of repliesTo(packet, 'tcp', asked)) socket.write(frameDnsMessage(reply));
     });
     socket.on('data', take).on('error', () => {});
   });

@@ -2,11 +2,11 @@
 import { decode } from 'dns-packet';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import { createForwarder, type Forwarder } from '../../agent/drivers/dns/forward.ts';
-import { frame } from '../../agent/drivers/dns/framing.ts';
-import { createResponder, type Outside } from '../../agent/drivers/dns/respond.ts';
+import { frameDnsMessage } from '../../agent/drivers/dns/framing.ts';
+import { createResponder, type ExternalDns } from '../../agent/drivers/dns/respond.ts';
 import { type Dns, startDns } from '../../agent/drivers/dns/server.ts';
-import { chooseUpstreams, isAtSite } from '../../agent/drivers/dns/upstreams.ts';
-import { applyDelta, createZone } from '../../protocol/network/dns/zone.ts';
+import { chooseUpstreams, isPrivateResolver } from '../../agent/drivers/dns/upstreams.ts';
+import { applyDelta, createMeshZone } from '../../protocol/network/dns/zone.ts';
 import { type Ask, DOMAIN, hosts, mesh, question, send, services } from '../unit/naming/mesh.ts';
 import { askTcp, askUdp, startUpstream, type Upstream } from './client.ts';
 
@@ -59,7 +59,7 @@ describe('through the server', () => {
     const wide = await askUdp(port, question('long.example.com', 'A', { edns: {} }));
     expect(wide).toMatchObject({ flag_tc: false });
     expect(wide.answers).toHaveLength(30);
-    const [overTcp] = await askTcp(port, [frame(question('long.example.com', 'A'))], 1);
+    const [overTcp] = await askTcp(port, [frameDnsMessage(question('long.example.com', 'A'))], 1);
     expect(overTcp!.answers).toHaveLength(30);
   });
 
@@ -288,7 +288,7 @@ describe('the forwarder', () => {
   });
 });
 
-const outsideOf = (world: Forwarder, site: Forwarder): Outside => ({
+const outsideOf = (world: Forwarder, site: Forwarder): ExternalDns => ({
   world,
   site,
   siteBeyondHost: site,
@@ -305,7 +305,7 @@ test('private names are asked only of resolvers of the site', async () => {
       return refusal;
     },
   });
-  const zone = createZone(DOMAIN, 'h1', ['127.0.0.0/8']);
+  const zone = createMeshZone(DOMAIN, 'h1', ['127.0.0.0/8']);
   const respond = createResponder(zone, outsideOf(forwarder('world'), forwarder('site')));
   const replyTo = (client: string, name: string) =>
     new Promise<Buffer>((replied) =>
@@ -322,7 +322,7 @@ test('private names are asked only of resolvers of the site', async () => {
   // exist.
   expect((await Promise.all(replies)).map((reply) => decode(reply).rcode)).toEqual(['REFUSED', 'NXDOMAIN']);
 
-  const isSite = (address: string) => isAtSite({ address, port: 53 });
+  const isSite = (address: string) => isPrivateResolver({ address, port: 53 });
   expect(
     ['10.0.0.2', '192.168.1.1', '169.254.169.253', 'fd00::53', 'fe80::1%eth0', '127.0.0.1', '::1'].filter(
       isSite,
@@ -340,7 +340,7 @@ test('a service has resolvers of its own for names outside the mesh, and the nam
       return refusal;
     },
   };
-  const zone = createZone(DOMAIN, 'h1', ['127.0.0.0/8', '172.17.0.0/16']);
+  const zone = createMeshZone(DOMAIN, 'h1', ['127.0.0.0/8', '172.17.0.0/16']);
   const web = {
     id: 's1',
     name: 'web',

@@ -3,10 +3,10 @@
  * a program on the host's network and `shoal doctor` find at the start, after a reload of the firewall, and after the repair.
  */
 import { execFileSync } from 'node:child_process';
-import { LINK_LOCAL, openNames } from '../../agent/drivers/dns/link-local.ts';
+import { LINK_LOCAL_DNS, openDnsFirewall } from '../../agent/drivers/dns/link-local.ts';
 import { openDns } from '../../agent/drivers/dns/local.ts';
 import { probeTcp } from '../../agent/drivers/mesh/probe.ts';
-import { openCheckup } from '../../agent/drivers/network/checkup.ts';
+import { openNetworkCheckup } from '../../agent/drivers/network/checkup.ts';
 
 const RULES = `*filter
 :InstanceServices - [0:0]
@@ -24,19 +24,19 @@ const withoutDocker = {
 };
 
 const look = async () => ({
-  faults: (await openCheckup(null, withoutDocker)).faults,
-  isTcpOpen: (await probeTcp(LINK_LOCAL, 53, 2_000)) === 'open',
+  faults: (await openNetworkCheckup(null, withoutDocker)).faults,
+  isTcpOpen: (await probeTcp(LINK_LOCAL_DNS, 53, 2_000)) === 'open',
 });
 
 loadFirewall();
 await openDns(
-  { dns: [{ address: LINK_LOCAL, port: 53 }], domain: 'shoal.internal' },
+  { dns: [{ address: LINK_LOCAL_DNS, port: 53 }], domain: 'shoal.internal' },
   { host: 'h1' },
   () => {},
 );
 const started = await look();
 loadFirewall();
 const reloaded = await look();
-await openNames();
+await openDnsFirewall();
 process.stdout.write(JSON.stringify({ started, reloaded, repaired: await look() }));
 process.exit();

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { vi } from 'vitest';
 import { freePorts } from '../../cli/demo/ports.ts';
-import { explain } from '../../protocol/network/dns/explain.ts';
-import type { Zone } from '../../protocol/network/dns/zone.ts';
+import { explainDns } from '../../protocol/network/dns/explain.ts';
+import type { MeshZone } from '../../protocol/network/dns/zone.ts';
 import { findProgram } from '../packages.ts';
 import { HERE, question } from '../unit/naming/mesh.ts';
 import { askUdp } from './client.ts';
@@ -26,10 +26,10 @@ const START_MS = 60_000;
 /** A record of a type that nobody asks for keeps empty names in the zone. */
 const PLACEHOLDER = 'TYPE65281 \\# 0';
 
-function zoneFile(zone: Zone): string {
+function zoneFile(zone: MeshZone): string {
   const lines = [...zone.nodes.keys()].flatMap((name) => {
     const full = name === '' ? zone.domain : `${name}.${zone.domain}`;
-    const records = explain(zone, `${full}.`, 'ANY', HERE).answers;
+    const records = explainDns(zone, `${full}.`, 'ANY', HERE).answers;
     if (records.length === 0) return [`${full}. 1 IN ${PLACEHOLDER}`];
     return records.map(({ type, ttl, data }) => `${full}. ${ttl} IN ${type} ${data}`);
   });
@@ -39,7 +39,7 @@ function zoneFile(zone: Zone): string {
 /** Writes bytes outside of ASCII as zone files do: each as a number. */
 const escaped = (text: string): string => [...Buffer.from(text)].map((byte) => `\\${byte}`).join('');
 
-export async function startKnot(zone: Zone): Promise<Knot> {
+export async function startKnot(zone: MeshZone): Promise<Knot> {
   if ('why' in knotd) throw new Error(knotd.why);
   const folder = mkdtempSync(join(tmpdir(), 'shoal-knot-'));
   const [port = 0] = await freePorts(1);

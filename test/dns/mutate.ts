@@ -2,7 +2,7 @@
  * Makes queries that are nearly right: each part of a message is built separately, and some are wrong. The seed fixes
  * them all.
  */
-import { createRandom, nextBelow } from '../../protocol/base/random.ts';
+import { createRandom, randomBelow } from '../../protocol/base/random.ts';
 import { DOMAIN } from '../unit/naming/mesh.ts';
 
 const NAMES = [
@@ -30,7 +30,7 @@ export interface Mutator {
 /** Makes a mutator. `onlyEdns`: use only records that a query may have. */
 export function createMutator(seed: number, { onlyEdns = false } = {}): Mutator {
   const random = createRandom(seed);
-  const below = (limit: number): number => nextBelow(random, limit);
+  const below = (limit: number): number => randomBelow(random, limit);
   const pick = <T>(all: readonly T[]): T => all[below(all.length)]!;
   /** true one time in `n` */
   const rarely = (n: number): boolean => below(n) === 0;

@@ -4,16 +4,16 @@
  */
 import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LINK_LOCAL, removeLinkLocal } from '../../agent/drivers/dns/link-local.ts';
-import { keepNamesOpen, openDns } from '../../agent/drivers/dns/local.ts';
+import { LINK_LOCAL_DNS, removeLinkLocal } from '../../agent/drivers/dns/link-local.ts';
+import { keepDnsFirewallOpen, openDns } from '../../agent/drivers/dns/local.ts';
 
 const rules = (): number =>
   execFileSync('iptables', ['-S'], { encoding: 'utf8' }).split('shoal-names').length - 1;
 
 const said: string[] = [];
-const settings = { dns: [{ address: LINK_LOCAL, port: 53 }], domain: 'shoal.internal' };
+const settings = { dns: [{ address: LINK_LOCAL_DNS, port: 53 }], domain: 'shoal.internal' };
 const dns = await openDns(settings, { host: 'h1' }, (_level, text) => said.push(text));
-const close = keepNamesOpen(dns, 50);
+const close = keepDnsFirewallOpen(dns, 50);
 const opened = rules();
 execFileSync('iptables', ['-F']);
 const end = performance.now() + 60_000;

@@ -1,9 +1,9 @@
 /** The addresses at which an agent's DNS answers, by its flags. */
 import { expect, test } from 'vitest';
-import { readSettings } from '../../agent/startup/settings.ts';
+import { readAgentSettings } from '../../agent/startup/settings.ts';
 
 const places = (...flags: string[]): string[] =>
-  readSettings(
+  readAgentSettings(
     flags.flatMap((value) => ['--dns', value]),
     {},
   )!.dns.map(({ address, port }) => `${address}:${port}`);

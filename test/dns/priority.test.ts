@@ -1,7 +1,7 @@
 /** The settings that the DNS thread requests from Linux, so that busy threads beside it delay no answer. */
 import { release } from 'node:os';
 import { expect, test } from 'vitest';
-import { shortenSlice } from '../../agent/drivers/dns/priority.ts';
+import { shortenTimeSlice } from '../../agent/drivers/dns/priority.ts';
 
 const [major = 0, minor = 0] = release().split('.').map(Number);
 const isSupported = process.platform === 'linux' && ['x64', 'arm64'].includes(process.arch);
@@ -9,6 +9,6 @@ const isSupported = process.platform === 'linux' && ['x64', 'arm64'].includes(pr
 test.skipIf(!isSupported || major < 6 || (major === 6 && minor < 12))(
   'the DNS thread gets time slices of a tenth of a millisecond',
   async () => {
-    expect(await shortenSlice()).toBe(100_000n);
+    expect(await shortenTimeSlice()).toBe(100_000n);
   },
 );

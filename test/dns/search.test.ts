@@ -3,9 +3,9 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { type Decoded, decode, encode } from 'dns-packet';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import { createResponder, type Outside, outsideBy } from '../../agent/drivers/dns/respond.ts';
+import { createResponder, type ExternalDns, createExternalDns } from '../../agent/drivers/dns/respond.ts';
 import { searchDomainsIn } from '../../agent/drivers/dns/upstreams.ts';
-import { applyDelta, type Zone } from '../../protocol/network/dns/zone.ts';
+import { applyDelta, type MeshZone } from '../../protocol/network/dns/zone.ts';
 import { DOMAIN, HERE, mesh, question, SHOP, services } from '../unit/naming/mesh.ts';
 
 const KNOWN: Record<string, string> = {
@@ -33,8 +33,8 @@ const resolver = createSocket('udp4', (packet, from) => {
   resolver.send(reply, from.port, from.address);
 });
 
-let zone: Zone;
-let outside: Outside;
+let zone: MeshZone;
+let outside: ExternalDns;
 
 beforeAll(() => once(resolver.bind(0, '127.0.0.1'), 'listening'));
 afterAll(() => void resolver.close());
@@ -42,7 +42,7 @@ beforeEach(() => {
   asked.length = 0;
   zone = mesh();
   const searchDomains = ['office.example', DOMAIN, 'corp.internal'];
-  outside = outsideBy(() => ({ upstreams: [resolver.address()], searchDomains }));
+  outside = createExternalDns(() => ({ upstreams: [resolver.address()], searchDomains }));
 });
 
 const replyTo = (name: string, type = 'A', client = SHOP): Promise<Decoded> =>
@@ -108,7 +108,7 @@ test.each([
 });
 
 test('without a resolver of the site, only names in a public search domain are asked', async () => {
-  outside.site = outsideBy(() => ({ upstreams: [], searchDomains: [] })).site;
+  outside.site = createExternalDns(() => ({ upstreams: [], searchDomains: [] })).site;
   expect((await replyTo('nas')).answers).toHaveLength(2);
   expect(asked).toEqual(['nas.office.example']);
 });

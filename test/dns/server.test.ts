@@ -3,7 +3,7 @@ import { fork } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { afterEach, expect, test, vi } from 'vitest';
-import { frame } from '../../agent/drivers/dns/framing.ts';
+import { frameDnsMessage } from '../../agent/drivers/dns/framing.ts';
 import { type Dns, type DnsOptions, startDns } from '../../agent/drivers/dns/server.ts';
 import { freePorts } from '../../cli/demo/ports.ts';
 import { DOMAIN, hosts, question, services } from '../unit/naming/mesh.ts';
@@ -159,7 +159,7 @@ test('TCP accepts questions in any pieces, and a length of zero ends the connect
   load();
   await expect.poll(() => rcode(port)).toBe('NOERROR');
   const asked = [WEB, question(`big.${DOMAIN}`, 'A'), question(`nope.${DOMAIN}`, 'A')];
-  const stream = Buffer.concat(asked.map((packet) => frame(packet)));
+  const stream = Buffer.concat(asked.map((packet) => frameDnsMessage(packet)));
   const pieces = [
     stream.subarray(0, 1),
     stream.subarray(1, 40),

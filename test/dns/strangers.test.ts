@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { createStrangers } from '../../agent/drivers/dns/strangers.ts';
+import { createDnsRateLimiter } from '../../agent/drivers/dns/rate-limit.ts';
 
 test('a network of strangers gets its share, then every second answer empty, and later its share again', () => {
   let nowMs = 0;
-  const admit = createStrangers(() => nowMs);
+  const admit = createDnsRateLimiter(() => nowMs);
   const many = (network: string) =>
     Object.groupBy(
       Array.from({ length: 400 }, (_, i) => admit(`${network}.${i % 256}`)),

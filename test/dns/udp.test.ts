@@ -2,16 +2,16 @@
 import { createSocket, type Socket } from 'node:dgram';
 import koffi from 'koffi';
 import { afterEach, describe, expect, test, vi } from 'vitest';
-import { createBatch } from '../../agent/drivers/dns/batch.ts';
-import { AF_INET, nameOf } from '../../agent/drivers/dns/datagrams.ts';
-import type { Respond } from '../../agent/drivers/dns/respond.ts';
-import { openUdp } from '../../agent/drivers/dns/udp.ts';
+import { createDatagramBatcher } from '../../agent/drivers/dns/batch.ts';
+import { IPV4_FAMILY, toSockaddr } from '../../agent/drivers/dns/datagrams.ts';
+import type { DnsResponder } from '../../agent/drivers/dns/respond.ts';
+import { listenDnsUdp } from '../../agent/drivers/dns/udp.ts';
 
 const ADDRESS = '127.0.0.1';
 const FAR = '198.51.100.1';
-const batch = await createBatch();
+const batch = await createDatagramBatcher();
 /** The `send` that a server gets for each packet. */
-type Sent = Parameters<Respond>[3];
+type Sent = Parameters<DnsResponder>[3];
 const open: Socket[] = [];
 afterEach(() => {
   for (const socket of open.splice(0)) socket.close();
@@ -33,7 +33,7 @@ function forge(port: number, text: string): void {
   const libc = koffi.load(null);
   const SOCK_RAW = 3;
   const IPPROTO_RAW = 255;
-  const raw = libc.func('int socket(int, int, int)')(AF_INET, SOCK_RAW, IPPROTO_RAW);
+  const raw = libc.func('int socket(int, int, int)')(IPV4_FAMILY, SOCK_RAW, IPPROTO_RAW);
   const packet = Buffer.from(
     `4500000000000000401100007fffffff7f000001${'0'.repeat(16)}${Buffer.from(text).toString('hex')}`,
     'hex',
@@ -42,7 +42,7 @@ function forge(port: number, text: string): void {
   packet.writeUInt16BE(4_000, 20);
   packet.writeUInt16BE(port, 22);
   packet.writeUInt16BE(packet.length - 20, 24);
-  const to = nameOf({ address: ADDRESS, port });
+  const to = toSockaddr({ address: ADDRESS, port });
   const sendto = libc.func('int sendto(int, uint8_t *, size_t, int, uint8_t *, unsigned int)');
   expect(sendto(raw, packet, packet.length, 0, to, to.length)).toBe(packet.length);
   libc.func('int close(int)')(raw);
@@ -56,8 +56,8 @@ describe.each([
   ['one system call for many datagrams', batch],
   ['one system call for each datagram', undefined],
 ])('%s', (_name, way) => {
-  const serve = async (respond: Respond): Promise<number> => {
-    const socket = await openUdp({ address: ADDRESS, port: 0 }, respond, way);
+  const serve = async (respond: DnsResponder): Promise<number> => {
+    const socket = await listenDnsUdp({ address: ADDRESS, port: 0 }, respond, way);
     open.push(socket);
     return socket.address().port;
   };
@@ -130,7 +130,7 @@ describe.each([
 
   test('a taken port gives its error code', async () => {
     const port = await serve(() => {});
-    await expect(openUdp({ address: ADDRESS, port }, () => {}, way)).rejects.toMatchObject({
+    await expect(listenDnsUdp({ address: ADDRESS, port }, () => {}, way)).rejects.toMatchObject({
       code: 'EADDRINUSE',
     });
   });
@@ -138,7 +138,7 @@ describe.each([
 
 test('while the kernel takes no replies, the first waiting one keeps its memory and the others are copied', async () => {
   let send: Sent | undefined;
-  const socket = await openUdp({ address: ADDRESS, port: 0 }, (...given) => {
+  const socket = await listenDnsUdp({ address: ADDRESS, port: 0 }, (...given) => {
     send = given[3];
   });
   open.push(socket);
@@ -157,7 +157,7 @@ test('while the kernel takes no replies, the first waiting one keeps its memory 
 
 test('an answer after the end of its socket is dropped', async () => {
   let send: Sent | undefined;
-  const socket = await openUdp({ address: ADDRESS, port: 0 }, (...given) => {
+  const socket = await listenDnsUdp({ address: ADDRESS, port: 0 }, (...given) => {
     send = given[3];
   });
   const { socket: from } = await client();

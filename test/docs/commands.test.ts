@@ -3,7 +3,7 @@
 import { Command } from 'commander';
 import { expect, test } from 'vitest';
 import { addSynonyms, subcommandNamed } from '../../cli/commands/arguments/other-words.ts';
-import { taughtIn } from '../../cli/commands/command.ts';
+import { aliasTarget } from '../../cli/commands/command.ts';
 import { COMMANDS } from '../../cli/commands/index.ts';
 import { addGlobals } from '../../cli/main.ts';
 import { readTree } from '../style/tree.ts';
@@ -29,7 +29,7 @@ const singleFlags = (word: string): string[] =>
 
 /** The help hides it, although it is no other spelling of a command. */
 const isUntaught = (parent: Command, command: Command): boolean =>
-  !parent.createHelp().visibleCommands(parent).includes(command) && !taughtIn(command.description());
+  !parent.createHelp().visibleCommands(parent).includes(command) && !aliasTarget(command.description());
 
 function faultOf(call: string): string | undefined {
   let command = program;

@@ -7,12 +7,12 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { parse } from 'yaml';
 import { VERSION } from '../../agent/base/system/version.ts';
-import { contentOf } from '../../agent/features/inputs/file-input.ts';
+import { decodeFileInput } from '../../agent/features/inputs/file-input.ts';
 import { parseRange } from '../../protocol/base/addresses/range.ts';
-import type { Routes } from '../../protocol/base/contract/api.ts';
-import { planDeploy } from '../../protocol/control/commands/dry-run.ts';
+import type { ApiRoutes } from '../../protocol/base/contract/api.ts';
+import { dryRunDeploy } from '../../protocol/control/commands/dry-run.ts';
 import { isFailure } from '../../protocol/model/services/find.ts';
-import { tagsToRead } from '../../protocol/views/queries/tags.ts';
+import { tagsToResolve } from '../../protocol/views/queries/tags.ts';
 import { commandOk, type Mesh, stateOf } from '../../sim/mesh/mesh.ts';
 import { startFakeAgent } from '../cli/fake-agent.ts';
 import { shoal } from '../cli/run.ts';
@@ -60,11 +60,11 @@ function storeExternal(mesh: Mesh, project: Project): void {
 }
 
 export function planOn(mesh: Mesh, body: unknown): unknown {
-  const { stack = null, services, files = [] } = body as Routes['POST /deploy/plan']['body'];
-  const wanted = { command: 'deploy' as const, stack, services, files: files.map(contentOf) };
+  const { stack = null, services, files = [] } = body as ApiRoutes['POST /deploy/plan']['body'];
+  const wanted = { command: 'deploy' as const, stack, services, files: files.map(decodeFileInput) };
   const state = stateOf(hostOf(mesh, 1));
-  const tags = Object.fromEntries(tagsToRead(state, wanted).map(({ image }) => [image, IN_REGISTRY]));
-  const plan = planDeploy(state, { ...wanted, tags });
+  const tags = Object.fromEntries(tagsToResolve(state, wanted).map(({ image }) => [image, IN_REGISTRY]));
+  const plan = dryRunDeploy(state, { ...wanted, tags });
   return isFailure(plan) ? { error: plan } : plan;
 }
 

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { hint } from '../../protocol/base/text/nearest.ts';
+import { didYouMean } from '../../protocol/base/text/nearest.ts';
 import { ROOT, readTree, type Tree } from '../style/tree.ts';
 import { outlinesOf } from './outline.ts';
 
@@ -18,7 +18,7 @@ function brokenLinks(tree: Tree, exists = (path: string): boolean => tree.has(pa
     if (!exists(path)) return `there is no ${path}`;
     const anchors = (outlines.get(path) ?? outlines.get(join(path, 'README.md')))?.anchors;
     if (anchor === undefined || anchors?.has(anchor)) return undefined;
-    return `${path} has no such heading${hint(anchor, [...(anchors ?? [])])}`;
+    return `${path} has no such heading${didYouMean(anchor, [...(anchors ?? [])])}`;
   }
   return [...outlines].flatMap(([path, { links }]) =>
     links.flatMap(({ line, target }) => {

@@ -3,8 +3,8 @@ import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { HANDLERS, OPERATED, STREAMED, UPGRADED } from '../../agent/serve/api/endpoints/index.ts';
-import { readSettings } from '../../agent/startup/settings.ts';
+import { API_HANDLERS, OPERATION_HANDLERS, STREAM_HANDLERS, UPGRADE_HANDLERS } from '../../agent/serve/api/endpoints/index.ts';
+import { readAgentSettings } from '../../agent/startup/settings.ts';
 import * as LABELS from '../../protocol/base/formats/labels.ts';
 import { ROOT } from '../style/tree.ts';
 import { routesOf } from './contract.ts';
@@ -36,7 +36,7 @@ test('the table of sizes and timers is up to date', () => {
 test('the page of the API has exactly the routes that the agent serves, each with its answer', () => {
   const described = routesOf().filter(({ parts }) => parts['out'] !== undefined);
   expect(described.map(({ name }) => name).sort()).toEqual(
-    [HANDLERS, STREAMED, OPERATED, UPGRADED].flatMap(Object.keys).sort(),
+    [API_HANDLERS, STREAM_HANDLERS, OPERATION_HANDLERS, UPGRADE_HANDLERS].flatMap(Object.keys).sort(),
   );
 });
 
@@ -63,7 +63,7 @@ test('the agent accepts the config file of its page', () => {
   const folder = mkdtempSync(join(tmpdir(), 'shoal-docs-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   writeFileSync(join(folder, 'agent.yml'), CONFIG_EXAMPLE.join('\n'));
-  expect(readSettings(['--config', join(folder, 'agent.yml')], {})).toMatchObject({
+  expect(readAgentSettings(['--config', join(folder, 'agent.yml')], {})).toMatchObject({
     name: 'h1',
     http: { address: '0.0.0.0', port: 7080 },
     labels: { zone: 'fra1', disk: 'ssd' },

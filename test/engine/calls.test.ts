@@ -1,7 +1,7 @@
 /** Counts the calls to a real dockerd, so that no safeguard adds one to every start unnoticed. */
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { openEngine } from '../../agent/drivers/engine/engine.ts';
-import { withChecks } from '../../agent/features/checks/with-checks.ts';
+import { withHealthChecks } from '../../agent/features/checks/with-checks.ts';
 import { HOST, MESH, plan } from './beds.ts';
 import { raiseDockerd, TEST_IMAGE, whyNoDockerd } from './dockerd.ts';
 import { faultyProxy } from './proxy.ts';
@@ -16,7 +16,7 @@ test.skipIf(whyNoDockerd())('a start takes four calls, and no container is creat
   onTestFinished(proxy.close);
   const timing = { pingEveryMs: NEVER_MS, auditMs: NEVER_MS, logProbeMs: NEVER_MS };
   const plain = openEngine(proxy.url, { mesh: () => MESH, host: HOST }, { timing });
-  const engine = withChecks(plain, { read: null });
+  const engine = withHealthChecks(plain, { read: null });
   onTestFinished(engine.close);
   const seen = record(engine);
   await seen.until('inventory', isInventory);

@@ -1,7 +1,7 @@
-import { expectDone } from '../../agent/drivers/engine/copy.ts';
+import { awaitSessionSuccess } from '../../agent/drivers/engine/copy.ts';
 import type { Engine } from '../../agent/drivers/engine/engine.ts';
-import { giveImage } from '../../agent/features/images/give.ts';
-import { takeImage } from '../../agent/features/images/take.ts';
+import { sendImageArchive } from '../../agent/features/images/give.ts';
+import { loadImageArchive } from '../../agent/features/images/take.ts';
 
 /** Moves an image between engines as agents do, without the layers in `chains`. Returns the bytes that travelled. */
 export async function carryImage(
@@ -13,11 +13,11 @@ export async function carryImage(
   id: string | null = null,
 ): Promise<number> {
   const pieces: Uint8Array[] = [];
-  for await (const { bytes } of (await giveImage(source, image, chains)).output) pieces.push(bytes);
+  for await (const { bytes } of (await sendImageArchive(source, image, chains)).output) pieces.push(bytes);
   await meanwhile?.();
-  const session = takeImage(target, image, true, id);
+  const session = loadImageArchive(target, image, true, id);
   for (const piece of pieces) await session.write(piece);
   session.endInput();
-  await expectDone(session);
+  await awaitSessionSuccess(session);
   return pieces.reduce((sum, { length }) => sum + length, 0);
 }

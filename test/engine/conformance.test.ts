@@ -1,5 +1,5 @@
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import type { Engine, LogLine, LogOptions } from '../../agent/drivers/engine/engine.ts';
+import type { Engine, EngineLogLine, LogOptions } from '../../agent/drivers/engine/engine.ts';
 import type { ContainerPlan } from '../../protocol/base/engine.ts';
 import { type Bed, KINDS, plan } from './beds.ts';
 import { eventually } from './dockerd.ts';
@@ -71,7 +71,7 @@ describe.each(KINDS.filter(({ without }) => !without))('$kind engine', ({ kind, 
     name: string,
     options: Partial<LogOptions> = {},
     most = 1000,
-    lines: LogLine[] = [],
+    lines: EngineLogLine[] = [],
   ) => {
     const signal = options.signal ?? new AbortController().signal;
     for await (const line of engine.logs(name, { follow: false, ...options, signal })) {
@@ -309,7 +309,7 @@ describe.each(KINDS.filter(({ without }) => !without))('$kind engine', ({ kind, 
     const early = 'for i in 1 2 3 4 5; do echo "out $i"; done; echo err >&2';
     const pause = 'while [ -z "$go" ]; do sleep 0.05; done 2>/dev/null; sleep 0.1';
     await start(plan('log.1', `trap go=1 USR1; ${early}; ${pause}; echo late; printf rest; sleep 0.2`));
-    const all: LogLine[] = [];
+    const all: EngineLogLine[] = [];
     const followed = collect('log.1', { follow: true }, 1000, all);
     await eventually('its first lines', 180_000, () => all.length === 6);
     const sinceMs = Date.now() + 1;

@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import type { EngineEvent, Requirement, VolumePlan } from '../../protocol/base/engine.ts';
+import type { EngineEvent, HostRequirement, VolumePlan } from '../../protocol/base/engine.ts';
 import { KINDS, plan } from './beds.ts';
 import { gone, isInventory, record } from './record.ts';
 
@@ -31,7 +31,7 @@ it.each(KINDS.filter(({ without }) => !without))('$kind engine', async ({ raise 
 
   try {
     const lacking = `this host has no ${Source}`;
-    const requirements: Requirement[] = [
+    const requirements: HostRequirement[] = [
       `path:${root}`,
       `path:${Source}`,
       'platform:linux',

@@ -1,8 +1,8 @@
 /** An image on its way from one host to another: whole or not at all. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { Engine, ExecSession } from '../../agent/drivers/engine/engine.ts';
-import { giveImage } from '../../agent/features/images/give.ts';
-import { takeImage } from '../../agent/features/images/take.ts';
+import { sendImageArchive } from '../../agent/features/images/give.ts';
+import { loadImageArchive } from '../../agent/features/images/take.ts';
 import { dockerBed } from './beds.ts';
 import { carryImage } from './carry-image.ts';
 import { TEST_IMAGE, whyNoDockerd } from './dockerd.ts';
@@ -37,7 +37,7 @@ async function piecesOf({ output }: ExecSession): Promise<Uint8Array[]> {
 }
 
 async function put(pieces: Uint8Array[]): Promise<string> {
-  const session = takeImage(engine, BUILT, true);
+  const session = loadImageArchive(engine, BUILT, true);
   for (const piece of pieces) await session.write(piece);
   session.endInput();
   const said = Buffer.concat(await piecesOf(session)).toString();
@@ -50,10 +50,10 @@ it.skipIf(without)(
   async () => {
     const idOf = async (): Promise<string> => (await bed.daemon.docker.getImage(BUILT).inspect()).Id;
     const id = await idOf();
-    const pieces = await piecesOf(await giveImage(engine, BUILT));
+    const pieces = await piecesOf(await sendImageArchive(engine, BUILT));
     await bed.daemon.docker.getImage(BUILT).remove();
     expect(await engine.hasImage(BUILT)).toBe(false);
-    await expect(giveImage(engine, BUILT)).rejects.toThrow(`this host has no image ${BUILT}`);
+    await expect(sendImageArchive(engine, BUILT)).rejects.toThrow(`this host has no image ${BUILT}`);
     expect(await put(pieces.slice(0, -1))).toMatch(/truncated or damaged/);
     const wrong = pieces.map((piece) => Buffer.from(piece));
     wrong[0]![0]! ^= 1;

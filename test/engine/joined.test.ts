@@ -2,8 +2,8 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Engine } from '../../agent/drivers/engine/engine.ts';
 import type { ContainerPlan, EngineEvent, ObservedContainer } from '../../protocol/base/engine.ts';
-import { JOINED_LABEL } from '../../protocol/base/formats/labels.ts';
-import { type Joined, joinedText, withJoined } from '../../protocol/reconcile/containers/joined.ts';
+import { JOINED_CONTAINERS_LABEL } from '../../protocol/base/formats/labels.ts';
+import { type JoinedContainer, joinedContainersLabel, withJoined } from '../../protocol/reconcile/containers/joined.ts';
 import { dockerBed, plan } from './beds.ts';
 import { TEST_IMAGE, whyNoDockerd } from './dockerd.ts';
 import { isInventory, type Recorder, record } from './record.ts';
@@ -54,14 +54,14 @@ test.skipIf(without)(`joined containers${without ? `: ${without}` : ''}`, async 
   );
   const parts = ['network', 'pid', 'ipc', 'volumes'] as const;
   const joined = parts.map(
-    (part): Joined => ({ join: { part, service: 'app', isReadOnly: part === 'volumes' }, container: app }),
+    (part): JoinedContainer => ({ join: { part, service: 'app', isReadOnly: part === 'volumes' }, container: app }),
   );
   const script =
     'until test -s /site/name; do sleep 0.1; done; cat /site/name; hostname -i; ps | grep -c sleep';
   const web = await start(
     plan('web.1', `${script}; touch /site/x 2>&1; exec sleep 1000`, {
       options: withJoined({}, joined),
-      labels: { [JOINED_LABEL]: joinedText(joined) },
+      labels: { [JOINED_CONTAINERS_LABEL]: joinedContainersLabel(joined) },
     }),
   );
   expect(web.joined).toBe('app.1');
@@ -75,6 +75,6 @@ test.skipIf(without)(`joined containers${without ? `: ${without}` : ''}`, async 
   expect(lines[1]).toContain(app.address);
   expect(Number(lines[2])).toBeGreaterThan(0);
   expect(lines[3]).toContain('Read-only file system');
-  expect(Config.Labels[JOINED_LABEL]).toBe('app.1');
+  expect(Config.Labels[JOINED_CONTAINERS_LABEL]).toBe('app.1');
   expect(HostConfig.IpcMode).toMatch(/^container:/);
 });

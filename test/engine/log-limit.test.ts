@@ -1,8 +1,8 @@
 /** The limit for logs (rule N21), before a connection that merges log settings as Docker does. */
 
 import { expect, test } from 'vitest';
-import type { Connection } from '../../agent/drivers/engine/docker/connection.ts';
-import { logLimiter } from '../../agent/drivers/engine/docker/log-limit.ts';
+import type { DockerApi } from '../../agent/drivers/engine/docker/connection.ts';
+import { logSizeLimiter } from '../../agent/drivers/engine/docker/log-limit.ts';
 import { answering } from './requests.ts';
 
 const config = (Type: string, Config: Record<string, string> = {}) => ({ Type, Config });
@@ -16,7 +16,7 @@ function engineWith(defaults: LogConfig) {
     const Type = asked.Type || engine.defaults.Type;
     return config(Type, { ...(Type === engine.defaults.Type && engine.defaults.Config), ...asked.Config });
   }
-  const connection: Connection = {
+  const connection: DockerApi = {
     call: answering(({ method, body }) => {
       if (method === 'DELETE') engine.probe = null;
       if (method === 'POST') {
@@ -31,7 +31,7 @@ function engineWith(defaults: LogConfig) {
     hijack: () => expect.unreachable(),
     close: () => undefined,
   };
-  const { limit, learn } = logLimiter(connection, 'probe', 1_000);
+  const { limit, learn } = logSizeLimiter(connection, 'probe', 1_000);
   const create = async (LogConfig?: LogConfig) =>
     merged(await limit({ Image: 'web', HostConfig: { LogConfig } }));
   return { engine, create, learn };

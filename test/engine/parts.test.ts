@@ -4,17 +4,17 @@ import type { AddressInfo, Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { expect, test } from 'vitest';
 import { semaphore } from '../../agent/base/semaphore.ts';
-import { openClient } from '../../agent/drivers/engine/docker/client.ts';
+import { openDockerClient } from '../../agent/drivers/engine/docker/client.ts';
 import { connectDocker } from '../../agent/drivers/engine/docker/connection.ts';
-import { parseEvent } from '../../agent/drivers/engine/docker/events.ts';
+import { parseDockerEvent } from '../../agent/drivers/engine/docker/events.ts';
 import { isImageReference, repositoryAndTag } from '../../agent/drivers/engine/docker/image.ts';
-import { expectOpen } from '../../agent/drivers/engine/docker/leaving.ts';
-import { linesOf } from '../../agent/drivers/engine/docker/logs.ts';
-import { type LogLine, openEngine } from '../../agent/drivers/engine/engine.ts';
-import { lanes } from '../../agent/drivers/engine/lanes.ts';
+import { assertEngineAccepts } from '../../agent/drivers/engine/docker/leaving.ts';
+import { parseLogLines } from '../../agent/drivers/engine/docker/logs.ts';
+import { type EngineLogLine, openEngine } from '../../agent/drivers/engine/engine.ts';
+import { createKeyedQueue } from '../../agent/drivers/engine/keyed-queue.ts';
 import { lineSplitter } from '../../agent/drivers/engine/lines.ts';
-import { reporter } from '../../agent/drivers/engine/reporter.ts';
-import { TIMING } from '../../agent/drivers/engine/timing.ts';
+import { createEventReporter } from '../../agent/drivers/engine/reporter.ts';
+import { ENGINE_TIMING } from '../../agent/drivers/engine/timing.ts';
 import type { EngineEvent, ObservedContainer } from '../../protocol/base/engine.ts';
 import { plan } from './beds.ts';
 import { gone, isInventory, isPullFailed, isUp, record, startFailed } from './record.ts';
@@ -44,9 +44,9 @@ const frame = (stream: number, text: string): Buffer => {
   return Buffer.concat([header, Buffer.from(text)]);
 };
 
-const readLog = async (log: Buffer, size = 7): Promise<LogLine[]> => {
+const readLog = async (log: Buffer, size = 7): Promise<EngineLogLine[]> => {
   const found = [];
-  for await (const line of linesOf(chunks(log, size))) found.push(line);
+  for await (const line of parseLogLines(chunks(log, size))) found.push(line);
   return found;
 };
 
@@ -99,7 +99,7 @@ test.each([
 test('an error of the engine in a log, and a log that breaks off, are errors and neither lines nor an end', async () => {
   const seen: string[] = [];
   const read = async (log: Buffer): Promise<void> => {
-    for await (const { line } of linesOf(chunks(log, 5))) seen.push(line);
+    for await (const { line } of parseLogLines(chunks(log, 5))) seen.push(line);
   };
   const error = frame(3, 'Error grabbing logs: invalid character\n');
   await expect(read(Buffer.concat([frame(1, 'one\n'), error]))).rejects.toThrow(
@@ -117,9 +117,9 @@ async function* chunks(data: Buffer, size: number): AsyncIterable<Buffer> {
 test('events of the engine are read, and other lines ignored', () => {
   const actor = { ID: 'abc', Attributes: { name: 'web.1' } };
   const health = JSON.stringify({ Action: 'health_status: healthy', Actor: actor });
-  expect(parseEvent(health)).toEqual({ action: 'health_status', id: 'abc', name: 'web.1' });
+  expect(parseDockerEvent(health)).toEqual({ action: 'health_status', id: 'abc', name: 'web.1' });
   for (const line of ['', 'null', '{}', '{"Action":"die"}', '{"Action":"die","Actor":{"ID":1}}', 'x']) {
-    expect(parseEvent(line)).toBeNull();
+    expect(parseDockerEvent(line)).toBeNull();
   }
 });
 
@@ -149,7 +149,7 @@ test('a semaphore lets few in at once, and does not wait for those that stay', a
 });
 
 test('lanes keep the order for each name only, and a turn may come too late', async () => {
-  const byName = lanes();
+  const byName = createKeyedQueue();
   const order: string[] = [];
   const { promise: release, resolve } = Promise.withResolvers<void>();
   const first = byName.run('a', () => release);
@@ -176,7 +176,7 @@ const observed = (name: string, over: Partial<ObservedContainer> = {}): Observed
 
 test('nothing overtakes an inventory, nothing is reported twice, and an abandoned inventory never', async () => {
   const told: string[] = [];
-  const events = reporter((event) => void told.push(describeEvent(event)));
+  const events = createEventReporter((event) => void told.push(describeEvent(event)));
   const { promise: list, resolve } = Promise.withResolvers<ObservedContainer[]>();
   const first = events.inventory(() => list);
   events.started(observed('new'));
@@ -215,7 +215,7 @@ function describeEvent(event: EngineEvent): string {
 
 test('a start that ended before it was reported is reported as start and end', () => {
   const told: string[] = [];
-  const events = reporter((event) => void told.push(describeEvent(event)));
+  const events = createEventReporter((event) => void told.push(describeEvent(event)));
   events.started(observed('brief', { state: 'exited', exitCode: 0 }));
   events.changed(observed('brief', { state: 'exited', exitCode: 0 }));
   expect(told).toEqual(['started brief', 'changed brief']);
@@ -265,14 +265,14 @@ test('an engine that answers only on old connections is ending, and one that is 
   const { port } = server.address() as AddressInfo;
   const connection = connectDocker({ url: 'here', host: '127.0.0.1', port });
   await connection.call('answer', 5_000, { path: '/_ping' });
-  await expectOpen(connection, TIMING);
+  await assertEngineAccepts(connection, ENGINE_TIMING);
   isSlow = true;
-  await expectOpen(connection, TIMING);
+  await assertEngineAccepts(connection, ENGINE_TIMING);
   isSlow = false;
   // The slow calls are over, so a connection is free.
   await connection.call('answer', 5_000, { path: '/_ping' });
   old = new Set(sockets);
-  await expect(expectOpen(connection, TIMING)).rejects.toThrow(/accepts no new connections/);
+  await expect(assertEngineAccepts(connection, ENGINE_TIMING)).rejects.toThrow(/accepts no new connections/);
   connection.close();
   server.closeAllConnections();
   server.close();
@@ -315,7 +315,7 @@ test.skipIf(!hasIPv6)('an engine at an IPv6 address that begins like a scheme ca
   const server = createServer((_, response) => response.end('OK')).listen(0, '::1');
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
-  const client = openClient({ host: '0:0:0:0:0:0:0:1', port });
+  const client = openDockerClient({ host: '0:0:0:0:0:0:0:1', port });
   expect(await client.ask((docker) => docker.ping(), new AbortController().signal)).toBe('OK');
   client.close();
   server.close();

@@ -5,14 +5,14 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { type Connection, connectDocker } from '../../agent/drivers/engine/docker/connection.ts';
-import { makePresent } from '../../agent/drivers/engine/docker/image.ts';
-import { puller } from '../../agent/drivers/engine/docker/pull.ts';
-import { TIMING } from '../../agent/drivers/engine/timing.ts';
+import { type DockerApi, connectDocker } from '../../agent/drivers/engine/docker/connection.ts';
+import { ensureImage } from '../../agent/drivers/engine/docker/image.ts';
+import { createPuller } from '../../agent/drivers/engine/docker/pull.ts';
+import { ENGINE_TIMING } from '../../agent/drivers/engine/timing.ts';
 import { eventually } from './dockerd.ts';
 
 let dir: string;
-let connection: Connection;
+let connection: DockerApi;
 let answerPull: (request: IncomingMessage, answer: ServerResponse) => void;
 let answerRegistry: (answer: ServerResponse) => unknown;
 let isPulled: boolean;
@@ -41,16 +41,16 @@ afterEach(() => {
   rmSync(dir, { recursive: true });
 });
 
-const QUICK = { ...TIMING, pullIdleMs: 1_000 };
+const QUICK = { ...ENGINE_TIMING, pullIdleMs: 1_000 };
 
-const fetchImage = (image: string, pull = puller(connection, TIMING)): Promise<void> =>
-  makePresent(connection, image, TIMING.callMs, pull);
+const fetchImage = (image: string, pull = createPuller(connection, ENGINE_TIMING)): Promise<void> =>
+  ensureImage(connection, image, ENGINE_TIMING.callMs, pull);
 
 const configure = (config: object): void => writeFileSync(join(dir, 'config.json'), JSON.stringify(config));
 const auth = (pair: string) => ({ auth: Buffer.from(pair).toString('base64') });
 
 /** Returns the login that the engine gets with a pull of the image. */
-async function sentFor(image: string, pull = puller(connection, TIMING)): Promise<unknown> {
+async function sentFor(image: string, pull = createPuller(connection, ENGINE_TIMING)): Promise<unknown> {
   let header: string | string[] | undefined;
   isPulled = false;
   answerPull = ({ headers }, answer) => {
@@ -89,7 +89,7 @@ test('a pull sends the login of the mesh unless the host has one of its own', as
   configure({ auths: { 'own.test': auth('me:own') } });
   const stored = (registry: string): string | null =>
     registry === 'none.test' ? null : JSON.stringify({ username: 'all', password: registry });
-  const pull = puller(connection, TIMING, stored);
+  const pull = createPuller(connection, ENGINE_TIMING, stored);
   expect(await sentFor('own.test/web', pull)).toMatchObject({ password: 'own' });
   expect(await sentFor('a.test:5000/web', pull)).toEqual({
     ...{ serveraddress: 'a.test:5000', username: 'all', password: 'a.test:5000' },
@@ -165,7 +165,7 @@ async function during(ms: number, act: () => void): Promise<void> {
 }
 
 test('a pull continues as long as bytes arrive, its own or those of others', async () => {
-  const pull = puller(connection, { ...QUICK, pullStuckMs: QUICK.pullIdleMs });
+  const pull = createPuller(connection, { ...QUICK, pullStuckMs: QUICK.pullIdleMs });
   const silent = await begun('silent', pull);
   const slow = await begun('slow', pull);
   let bytes = 0;
@@ -180,7 +180,7 @@ test('a pull continues as long as bytes arrive, its own or those of others', asy
 });
 
 test('repeated lines are no progress', async () => {
-  const { load, say, outcome, hasEnded } = await begun('stuck', puller(connection, QUICK));
+  const { load, say, outcome, hasEnded } = await begun('stuck', createPuller(connection, QUICK));
   await eventually('the end of the pull', 180_000, () => {
     load('a', 100);
     say({ id: 'b', status: 'Waiting' });
@@ -191,28 +191,28 @@ test('repeated lines are no progress', async () => {
 
 test('a silent pull waits for its turn while its registry answers, but not for ever', async () => {
   answerRegistry = (answer) => answer.end('{"Descriptor":{"digest":"sha256:1"}}');
-  const waiting = await begun('waiting', puller(connection, QUICK));
+  const waiting = await begun('waiting', createPuller(connection, QUICK));
   await during(LONG_MS, () => undefined);
   expect(waiting.hasEnded()).toBe(false);
   waiting.answer.end();
   expect(await waiting.outcome).toBe('pulled');
-  const stuck = await begun('stuck', puller(connection, { ...QUICK, pullStuckMs: LONG_MS }));
+  const stuck = await begun('stuck', createPuller(connection, { ...QUICK, pullStuckMs: LONG_MS }));
   expect(await stuck.outcome).toBe(`the registry sent no data for stuck in ${LONG_MS / 1000} s`);
 });
 
 test('an answer that is cut off is not a success', async () => {
-  const broken = await begun('broken', puller(connection, TIMING));
+  const broken = await begun('broken', createPuller(connection, ENGINE_TIMING));
   broken.load('a', 1);
   setTimeout(() => broken.answer.destroy(), 50);
   expect(await broken.outcome).toMatch(/response was interrupted in the middle of the pull/);
-  const half = await begun('half', puller(connection, TIMING));
+  const half = await begun('half', createPuller(connection, ENGINE_TIMING));
   half.answer.end('{"status":"Download');
   expect(await half.outcome).toMatch(/response was interrupted in the middle of the pull/);
 });
 
 test("an engine's reason is read in its old and its new place", async () => {
   for (const said of [{ error: 'no space' }, { errorDetail: { message: 'no space' } }]) {
-    const { say, outcome } = await begun('some', puller(connection, TIMING));
+    const { say, outcome } = await begun('some', createPuller(connection, ENGINE_TIMING));
     say(said);
     expect(await outcome).toBe('no space');
   }
@@ -225,7 +225,7 @@ test('pull_policy: `always` pulls an image that is there, `never` pulls none', a
     answer.end();
   };
   const get = (image: string, policy: 'always' | 'never') =>
-    makePresent(connection, image, TIMING.callMs, puller(connection, TIMING), { policy });
+    ensureImage(connection, image, ENGINE_TIMING.callMs, createPuller(connection, ENGINE_TIMING), { policy });
   isPulled = true;
   await get('web', 'always');
   expect(pulls).toBe(1);

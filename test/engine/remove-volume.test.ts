@@ -1,14 +1,14 @@
 /** The Docker driver's removal of a volume whose ended container is being removed too, against an engine with fixed answers. */
 
 import { expect, it } from 'vitest';
-import { CallFailed, type Connection } from '../../agent/drivers/engine/docker/connection.ts';
-import { removeVolume } from '../../agent/drivers/engine/docker/volumes.ts';
+import { CallFailed, type DockerApi } from '../../agent/drivers/engine/docker/connection.ts';
+import { removeDockerVolume } from '../../agent/drivers/engine/docker/volumes.ts';
 import { VolumeInUse } from '../../agent/drivers/engine/engine.ts';
-import { FolderBook } from '../../agent/drivers/engine/folder-book.ts';
-import { TIMING } from '../../agent/drivers/engine/timing.ts';
-import { HOST_LABEL, MESH_LABEL } from '../../protocol/base/formats/labels.ts';
+import { BindMountLedger } from '../../agent/drivers/engine/bind-mount-ledger.ts';
+import { ENGINE_TIMING } from '../../agent/drivers/engine/timing.ts';
+import { HOST_ID_LABEL, MESH_ID_LABEL } from '../../protocol/base/formats/labels.ts';
 
-const Labels = { [MESH_LABEL]: 'mesh', [HOST_LABEL]: 'host' };
+const Labels = { [MESH_ID_LABEL]: 'mesh', [HOST_ID_LABEL]: 'host' };
 
 /** Lets one call fail, and returns the last call that was made. */
 async function lastCall(failing: string, status: number): Promise<string> {
@@ -19,8 +19,8 @@ async function lastCall(failing: string, status: number): Promise<string> {
     if (what === 'list containers') return [{ Id: '527e', Names: ['/db.1'], State: 'exited', Labels }];
     return { Id: '527e', Config: { Labels }, HostConfig: {}, Mounts: [] };
   }
-  const [connection, owner] = [{ call } as unknown as Connection, { mesh: () => 'mesh', host: 'host' }];
-  await removeVolume({ connection, owner, timing: TIMING, book: new FolderBook(undefined) }, 'data');
+  const [connection, owner] = [{ call } as unknown as DockerApi, { mesh: () => 'mesh', host: 'host' }];
+  await removeDockerVolume({ connection, owner, timing: ENGINE_TIMING, book: new BindMountLedger(undefined) }, 'data');
   return last;
 }
 

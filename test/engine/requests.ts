@@ -1,13 +1,13 @@
 /** Lets a stand-in for the engine see the request that a call of dockerode would send. */
-import { dockerOver, type EngineCall, type EngineRequest } from '../../agent/drivers/engine/docker/client.ts';
-import type { Connection } from '../../agent/drivers/engine/docker/connection.ts';
+import { createDockerode, type EngineCall, type EngineRequest } from '../../agent/drivers/engine/docker/client.ts';
+import type { DockerApi } from '../../agent/drivers/engine/docker/connection.ts';
 
 /** Returns a connection's `call` whose requests go to `answer`. */
 export const answering =
-  (answer: (request: EngineRequest) => unknown): Connection['call'] =>
+  (answer: (request: EngineRequest) => unknown): DockerApi['call'] =>
   async <T>(_what: string, _ms: number, call: EngineCall) => {
     if (typeof call !== 'function') return (await answer(call)) as T;
-    const docker = dockerOver(async ({ method, path, options }) => {
+    const docker = createDockerode(async ({ method, path, options }) => {
       const { _body, _query, ...given } = Object(options);
       const hasQuery = path.endsWith('?');
       return answer({

@@ -1,7 +1,7 @@
 /** The Docker driver's look for other writers, against an engine that lists no container (rule D16). */
 import { expect, it } from 'vitest';
-import type { Connection } from '../../agent/drivers/engine/docker/connection.ts';
-import { guardStarts } from '../../agent/drivers/engine/docker/writers.ts';
+import type { DockerApi } from '../../agent/drivers/engine/docker/connection.ts';
+import { createSoleWriterGuard } from '../../agent/drivers/engine/docker/writers.ts';
 import type { ContainerPlan } from '../../protocol/base/engine.ts';
 
 const planOf = (service: string): ContainerPlan => ({
@@ -10,7 +10,7 @@ const planOf = (service: string): ContainerPlan => ({
 });
 
 it('a start waits for one that is under way, even if that one waits for nobody', async () => {
-  const guard = guardStarts({ call: async () => [] } as unknown as Connection, 1_000);
+  const guard = createSoleWriterGuard({ call: async () => [] } as unknown as DockerApi, 1_000);
   const task = { volumes: ['data'], slot: 'pg.1', service: 'pg', name: 'pg', stack: null, image: 'db:1' };
   const second = { ...planOf('pg'), soleWriter: { ...task, partners: [], living: {} } };
   await guard(planOf('db'), () =>

@@ -1,15 +1,15 @@
 /** Starts whose name the engine refuses, before a connection that answers as Docker does. */
 
 import { expect, test } from 'vitest';
-import { openCallers } from '../../agent/drivers/engine/callers.ts';
-import { CallFailed, type Connection } from '../../agent/drivers/engine/docker/connection.ts';
-import { volumeFreezes } from '../../agent/drivers/engine/docker/freezes.ts';
-import type { LogLimiter } from '../../agent/drivers/engine/docker/log-limit.ts';
-import type { Holder, Observer } from '../../agent/drivers/engine/docker/observe.ts';
-import { pauseBook } from '../../agent/drivers/engine/docker/pauses.ts';
-import { startContainer } from '../../agent/drivers/engine/docker/start.ts';
-import { FolderBook } from '../../agent/drivers/engine/folder-book.ts';
-import { TIMING } from '../../agent/drivers/engine/timing.ts';
+import { createAttachWaiters } from '../../agent/drivers/engine/callers.ts';
+import { CallFailed, type DockerApi } from '../../agent/drivers/engine/docker/connection.ts';
+import { createDockerFreezer } from '../../agent/drivers/engine/docker/freezes.ts';
+import type { LogSizeLimiter } from '../../agent/drivers/engine/docker/log-limit.ts';
+import type { ContainerLookup, DockerObserver } from '../../agent/drivers/engine/docker/observe.ts';
+import { createPauseTracker } from '../../agent/drivers/engine/docker/pauses.ts';
+import { startDockerContainer } from '../../agent/drivers/engine/docker/start.ts';
+import { BindMountLedger } from '../../agent/drivers/engine/bind-mount-ledger.ts';
+import { ENGINE_TIMING } from '../../agent/drivers/engine/timing.ts';
 import type { ObservedContainer } from '../../protocol/base/engine.ts';
 import { HOST, MESH, plan } from './beds.ts';
 
@@ -22,8 +22,8 @@ const container = (state: 'created' | 'running', claim = 'web.1|1'): ObservedCon
 });
 
 /** Starts web.1 while its name is taken; the engine shows `holders` one after the other when it is asked for them. */
-function startAmong(...holders: Holder[]): Promise<ObservedContainer> {
-  const connection: Connection = {
+function startAmong(...holders: ContainerLookup[]): Promise<ObservedContainer> {
+  const connection: DockerApi = {
     call: async (what) => {
       if (what.startsWith('create')) throw new CallFailed('Conflict: the name is in use', 409);
       return JSON.parse('null');
@@ -32,41 +32,41 @@ function startAmong(...holders: Holder[]): Promise<ObservedContainer> {
     hijack: never,
     close: never,
   };
-  const observer: Observer = {
+  const observer: DockerObserver = {
     find: async () => holders.shift() ?? { kind: 'absent' },
     ours: never,
     list: never,
     sawOom: never,
     sawSignal: never,
     forget: never,
-    pauses: pauseBook(),
+    pauses: createPauseTracker(),
     mains: new Map(),
   };
   const owner = { mesh: () => MESH, host: HOST };
-  const parts = { connection, observer, owner, timing: TIMING, target: { url: 'unused' } };
-  const freezes = volumeFreezes({
+  const parts = { connection, observer, owner, timing: ENGINE_TIMING, target: { url: 'unused' } };
+  const freezes = createDockerFreezer({
     ...parts,
     file: undefined,
     closing: new AbortController().signal,
   });
-  const logLimit: LogLimiter = { limit: async (body) => body, learn: never };
+  const logLimit: LogSizeLimiter = { limit: async (body) => body, learn: never };
   const starter = {
     ...parts,
     logLimit,
-    callers: openCallers(),
+    callers: createAttachWaiters(),
     freezes,
     leaveToMesh: async () => undefined,
     confinement: () => ({}),
-    book: new FolderBook(undefined),
+    book: new BindMountLedger(undefined),
   };
-  return startContainer(starter, plan('web.1', 'sleep 1000'), () => false);
+  return startDockerContainer(starter, plan('web.1', 'sleep 1000'), () => false);
 }
 
-const absent: Holder = { kind: 'absent' };
+const absent: ContainerLookup = { kind: 'absent' };
 
 test('a container that the engine still creates for an earlier agent is waited for, and started', async () => {
-  const created: Holder = { kind: 'ours', container: container('created') };
-  const running: Holder = { kind: 'ours', container: container('running') };
+  const created: ContainerLookup = { kind: 'ours', container: container('created') };
+  const running: ContainerLookup = { kind: 'ours', container: container('running') };
   expect(await startAmong(absent, absent, created, running)).toEqual(running.container);
 });
 
@@ -74,6 +74,6 @@ test('a name that is taken in between says by whom', async () => {
   await expect(startAmong(absent, { kind: 'foreign' })).rejects.toThrow(
     /taken by a container that is not shoal's/,
   );
-  const other: Holder = { kind: 'ours', container: container('created', 'web.1|2') };
+  const other: ContainerLookup = { kind: 'ours', container: container('created', 'web.1|2') };
   await expect(startAmong(absent, other)).rejects.toThrow('Conflict: the name is in use');
 });

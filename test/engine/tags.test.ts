@@ -2,10 +2,10 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { type Connection, connectDocker } from '../../agent/drivers/engine/docker/connection.ts';
-import { router } from '../../agent/drivers/engine/docker/registry-route.ts';
+import { type DockerApi, connectDocker } from '../../agent/drivers/engine/docker/connection.ts';
+import { createRegistryRouter } from '../../agent/drivers/engine/docker/registry-route.ts';
 import { tagReader } from '../../agent/drivers/engine/docker/tags.ts';
-import { TIMING } from '../../agent/drivers/engine/timing.ts';
+import { ENGINE_TIMING } from '../../agent/drivers/engine/timing.ts';
 
 const [OLD, NEW] = ['1', '2'].map((letter) => `sha256:${letter.repeat(64)}`) as [string, string];
 const Platforms = [
@@ -15,7 +15,7 @@ const Platforms = [
 const CONFIG = { InsecureRegistryCIDRs: ['127.0.0.0/8'] };
 const LOGIN = { username: 'me', password: 'pass' };
 
-let connection: Connection;
+let connection: DockerApi;
 let port: number;
 let image: string;
 let info: object;
@@ -46,7 +46,7 @@ const listen = (server: Server): Promise<number> =>
   new Promise((resolve) =>
     server.listen(0, '127.0.0.1', () => resolve((server.address() as AddressInfo).port)),
   );
-const reader = (timing = {}) => tagReader(connection, { ...TIMING, ...timing }, () => JSON.stringify(LOGIN));
+const reader = (timing = {}) => tagReader(connection, { ...ENGINE_TIMING, ...timing }, () => JSON.stringify(LOGIN));
 
 beforeEach(async () => {
   vi.stubEnv('DOCKER_CONFIG', '/nonexistent');
@@ -133,5 +133,5 @@ test.each([
 ])('the route to %s with %j is %s', async (name, settings, route) => {
   info = settings;
   const server = name === 'nginx' ? 'registry-1.docker.io' : name.split('/')[0]!;
-  expect(await router(connection, 60_000).routeTo(name, server)).toBe(route);
+  expect(await createRegistryRouter(connection, 60_000).routeTo(name, server)).toBe(route);
 });

@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { withBody } from '../../agent/drivers/engine/docker/client.ts';
+import { dockerodeOptions } from '../../agent/drivers/engine/docker/client.ts';
 import { connectDocker, type DockerTarget } from '../../agent/drivers/engine/docker/connection.ts';
 import { dialDocker } from '../../agent/drivers/engine/docker/dial.ts';
 import { readCertificates } from '../../agent/drivers/engine/docker/tls.ts';
@@ -45,7 +45,7 @@ afterAll(() => {
 it('is reached with the certificates of DOCKER_CERT_PATH, and no password stands in a URL', async () => {
   const target = targetWith({ DOCKER_CERT_PATH: folder });
   const connection = connectDocker(target);
-  const body = withBody({ Env: ['PASSWORD=secret'] }, { name: 'web', platform: undefined });
+  const body = dockerodeOptions({ Env: ['PASSWORD=secret'] }, { name: 'web', platform: undefined });
   expect(await connection.call('create', 10_000, (docker) => docker.createContainer(body))).toMatchObject({
     id: 'abc',
   });

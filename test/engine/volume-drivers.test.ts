@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import type { EngineEvent, VolumePlan } from '../../protocol/base/engine.ts';
-import { mounts } from '../../protocol/model/services/options/mounts.ts';
+import { mountsOption } from '../../protocol/model/services/options/mounts.ts';
 import { dockerBed, plan } from './beds.ts';
 import { eventually, whyNoDockerd } from './dockerd.ts';
 import { isInventory, record } from './record.ts';
@@ -32,7 +32,7 @@ it.skipIf(without)(`a volume that is made of a folder${without ? `: ${without}` 
     const start = async (name: string, script: string, Subpath?: string): Promise<string | null> => {
       const VolumeOptions = { Subpath, DriverConfig: { Name: 'local', Options: options } };
       const given = [{ Type: 'volume' as const, Source: 'data', Target: '/data', VolumeOptions }];
-      const over = { volumes, options: mounts.toDocker(given) };
+      const over = { volumes, options: mountsOption.toDocker(given) };
       const from = seen.mark();
       engine.perform({ op: 'start', container: plan(name, `${script}; sleep 1000`, over) });
       const answer = await seen.until('answer', isAnswer, { from });

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Engine, VolumeInUse } from '../../agent/drivers/engine/engine.ts';
 import type { EngineEvent } from '../../protocol/base/engine.ts';
-import { HOST_LABEL, MESH_LABEL } from '../../protocol/base/formats/labels.ts';
+import { HOST_ID_LABEL, MESH_ID_LABEL } from '../../protocol/base/formats/labels.ts';
 import { type Bed, dockerBed, HOST, KINDS, MESH, plan } from './beds.ts';
 import { whyNoDockerd } from './dockerd.ts';
 import { gone, isInventory, type Recorder, record } from './record.ts';
@@ -85,7 +85,7 @@ describe.skipIf(without)(`a Docker volume${without ? `: ${without}` : ''}`, () =
     const { bed, engine, seen } = used;
     expect(await start(engine, seen, true, 'echo kept > /data/row; sleep 1000')).toBeNull();
     const { Labels } = await bed.daemon.docker.getVolume('data').inspect();
-    expect(Labels).toEqual({ [MESH_LABEL]: MESH, [HOST_LABEL]: HOST });
+    expect(Labels).toEqual({ [MESH_ID_LABEL]: MESH, [HOST_ID_LABEL]: HOST });
     await stop(engine, seen);
     // `mayCreate` stays true for a volume that Docker Compose made.
     expect(await start(engine, seen, true, 'cat /data/row; sleep 1000')).toBeNull();

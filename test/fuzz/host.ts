@@ -1,28 +1,28 @@
 /** A simulated host with the real loop and core, in the middle of the sample's life. Its peers are connected and say nothing by themselves. */
 
 import { FILE_KINDS } from '../../protocol/base/contract/files.ts';
-import type { Event } from '../../protocol/base/input.ts';
+import type { CoreEvent } from '../../protocol/base/input.ts';
 import type { State } from '../../protocol/base/state.ts';
-import { listInvites, overuseTexts } from '../../protocol/control/invites/list.ts';
-import { readContent } from '../../protocol/model/objects/files/content.ts';
-import { TYPES } from '../../protocol/model/objects/index.ts';
-import { list } from '../../protocol/model/objects/store.ts';
+import { listInvites, overusedInviteWarnings } from '../../protocol/control/invites/list.ts';
+import { readFileContent } from '../../protocol/model/objects/files/content.ts';
+import { OBJECT_TYPES } from '../../protocol/model/objects/index.ts';
+import { loadObjects } from '../../protocol/model/objects/store.ts';
 import { rowKey } from '../../protocol/rows/records/row.ts';
 import { listProblems } from '../../protocol/views/problems/index.ts';
 import {
-  backupHosts,
-  backupNetworks,
-  backupServices,
-  backupVolumes,
+  hostsForBackup,
+  networksForBackup,
+  servicesForBackup,
+  volumesForBackup,
 } from '../../protocol/views/queries/backup.ts';
 import { listDomains } from '../../protocol/views/queries/domains.ts';
-import { listFiles } from '../../protocol/views/queries/files.ts';
-import { agentFaults, freshness, listHosts } from '../../protocol/views/queries/hosts.ts';
+import { listStoredFiles } from '../../protocol/views/queries/files.ts';
+import { agentFaults, answerFreshness, listHosts } from '../../protocol/views/queries/hosts.ts';
 import { serviceDetail } from '../../protocol/views/queries/services.ts';
-import { tasksOf } from '../../protocol/views/queries/tasks.ts';
+import { serviceTasks } from '../../protocol/views/queries/tasks.ts';
 import { detailedHistory } from '../../protocol/views/queries/versions.ts';
 import { listVolumes } from '../../protocol/views/queries/volumes.ts';
-import { whyService } from '../../protocol/views/queries/why.ts';
+import { placementInfo } from '../../protocol/views/queries/why.ts';
 import { swarmCluster } from '../../protocol/views/swarm/cluster.ts';
 import { swarmNetworks } from '../../protocol/views/swarm/networks.ts';
 import { swarmNodes } from '../../protocol/views/swarm/nodes.ts';
@@ -62,7 +62,7 @@ function start(host: Host): void {
   pass(host, 400);
 }
 
-export const post = (host: Host, event: Event): void => host.agent?.loop.post(event);
+export const post = (host: Host, event: CoreEvent): void => host.agent?.loop.post(event);
 
 /** Lets virtual time pass. Throws if a step of the core has failed, which the loop only logs. */
 export function pass({ world, agent }: Host, ms: number): void {
@@ -82,21 +82,21 @@ export function examine(host: Host): void {
 
 // biome-ignore format: one line for each family
 const OF_MESH = [
-  listHosts, freshness, listVolumes, listDomains, listProblems,
-  agentFaults, listInvites, overuseTexts,
-  backupHosts, backupNetworks, backupServices, backupVolumes,
+  listHosts, answerFreshness, listVolumes, listDomains, listProblems,
+  agentFaults, listInvites, overusedInviteWarnings,
+  hostsForBackup, networksForBackup, servicesForBackup, volumesForBackup,
   swarmCluster, swarmNetworks, swarmNodes,
 ];
 
 function ask(state: State): void {
   for (const query of OF_MESH) query(state);
-  for (const type of TYPES) list(state, type);
+  for (const type of OBJECT_TYPES) loadObjects(state, type);
   for (const kind of FILE_KINDS)
-    for (const { version } of listFiles(state, kind)) readContent(state, version);
+    for (const { version } of listStoredFiles(state, kind)) readFileContent(state, version);
   for (const service of state.services.values()) {
     for (const query of [serviceDetail, swarmService, swarmTasks]) query(state, service);
-    tasksOf(state, service, true);
-    whyService(state, service, null);
+    serviceTasks(state, service, true);
+    placementInfo(state, service, null);
     detailedHistory(state, service, 'admin');
   }
 }

@@ -1,5 +1,5 @@
 /** Makes inputs from valid samples, by small changes of their bytes, texts and structure. */
-import { nextBelow, type Random } from '../../protocol/base/random.ts';
+import { randomBelow, type Random } from '../../protocol/base/random.ts';
 import { chance } from '../../sim/faults/draws.ts';
 import { pick } from '../../sim/run/event.ts';
 
@@ -73,25 +73,25 @@ export function donorsOf(samples: readonly unknown[]): Donors {
 /** Changes, cuts, inserts or repeats bytes. */
 export function mutateBytes(random: Random, sample: Uint8Array): Uint8Array {
   const bytes = Uint8Array.from(sample);
-  const at = nextBelow(random, bytes.length + 1);
-  const how = nextBelow(random, 8);
+  const at = randomBelow(random, bytes.length + 1);
+  const how = randomBelow(random, 8);
   if (how === 0) return bytes.slice(0, at);
-  if (how === 1) return bytes.fill(pick(random, [0, 0xff]), at, at + 1 + nextBelow(random, 8));
+  if (how === 1) return bytes.fill(pick(random, [0, 0xff]), at, at + 1 + randomBelow(random, 8));
   if (how < 4) {
-    const rest = bytes.subarray(Math.max(0, at + nextBelow(random, 17) - 8));
+    const rest = bytes.subarray(Math.max(0, at + randomBelow(random, 17) - 8));
     return new Uint8Array(Buffer.concat([bytes.subarray(0, at), rest]));
   }
   do {
-    const place = nextBelow(random, bytes.length);
-    bytes[place] = chance(random, 0.5) ? nextBelow(random, 256) : bytes[place]! ^ (1 << nextBelow(random, 8));
+    const place = randomBelow(random, bytes.length);
+    bytes[place] = chance(random, 0.5) ? randomBelow(random, 256) : bytes[place]! ^ (1 << randomBelow(random, 8));
   } while (chance(random, 0.5));
   return bytes;
 }
 
 /** Puts a word in the place of up to three characters, or of the rest. */
 export function mutateText(random: Random, text: string): string {
-  const at = nextBelow(random, text.length + 1);
-  const rest = chance(random, 0.1) ? '' : text.slice(at + nextBelow(random, 4));
+  const at = randomBelow(random, text.length + 1);
+  const rest = chance(random, 0.1) ? '' : text.slice(at + randomBelow(random, 4));
   return text.slice(0, at) + pick(random, WORDS) + rest;
 }
 
@@ -111,7 +111,7 @@ function changeWithin(random: Random, value: unknown, name: string, donors: Dono
   const deep = chance(random, 0.5) ? keys.filter((key) => isBranch(Reflect.get(value, key))) : [];
   const key = pick(random, deep.length > 0 ? deep : keys);
   const inner = Reflect.get(value, key);
-  const how = nextBelow(random, 20);
+  const how = randomBelow(random, 20);
   if (Array.isArray(value)) {
     if (how === 0) return value.toSpliced(Number(key), 1);
     return how === 1 ? [...value, inner] : value.with(Number(key), changeWithin(random, inner, key, donors));
@@ -126,7 +126,7 @@ function changeWithin(random: Random, value: unknown, name: string, donors: Dono
 }
 
 function replace(random: Random, value: unknown, name: string, donors: Donors): unknown {
-  const how = nextBelow(random, 10);
+  const how = randomBelow(random, 10);
   const namesakes = donors.byKey.get(name);
   if (how < 2 && namesakes) return pick(random, namesakes);
   if (how === 2) return pick(random, donors.fields)[1];

@@ -1,22 +1,22 @@
 /** The agent's routes that a restore uses, on a simulated host. Routes that would ask Docker, a registry or another host have stand-ins. */
 
 import { ApiError } from '../../agent/base/api-error.ts';
-import type { OwnRoutes } from '../../agent/between/operations/own-routes.ts';
+import type { LocalApi } from '../../agent/between/operations/own-routes.ts';
 import { beginRestore } from '../../agent/data/mesh-backup/restore.ts';
 import { readBody } from '../../agent/features/inputs/body.ts';
 import { deployBody } from '../../agent/features/inputs/deploy-body.ts';
 import type { Loop } from '../../agent/loop/loop.ts';
-import { HANDLERS } from '../../agent/serve/api/endpoints/index.ts';
-import { command, type Handlers, ownRoutes, type Request } from '../../agent/serve/requests/handler.ts';
-import type { Restored } from '../../protocol/base/contract/restore.ts';
+import { API_HANDLERS } from '../../agent/serve/api/endpoints/index.ts';
+import { runCommand, type ApiHandlers, ownRoutes, type ApiRequest } from '../../agent/serve/requests/handler.ts';
+import type { RestoredItem } from '../../protocol/base/contract/restore.ts';
 import type { Host } from '../../sim/machine/host.ts';
 import { stateOf } from '../../sim/mesh/mesh.ts';
 import { pass } from './host.ts';
 
 const STAND_INS = {
-  'POST /deploy': (request: Request) => {
+  'POST /deploy': (request: ApiRequest) => {
     const { services, exact, succeeds } = readBody(deployBody, request.body);
-    return command(request, { command: 'deploy', stack: null, services, exact, succeeds });
+    return runCommand(request, { command: 'deploy', stack: null, services, exact, succeeds });
   },
   'POST /volumes/:volume/locate': async () => ({ data: 'found' }),
   'POST /volumes/:volume/use': async () => ({ data: null }),
@@ -24,7 +24,7 @@ const STAND_INS = {
 };
 
 /** `faults`: errors other than refusals. A restore reports them like refusals, and goes on. */
-export function routesOf(host: Host): { request: Request; routes: OwnRoutes; faults: unknown[] } {
+export function routesOf(host: Host): { request: ApiRequest; routes: LocalApi; faults: unknown[] } {
   const { loop } = host.agent!;
   const atOnce: Loop['command'] = (wanted, done) => {
     let isDone = false;
@@ -38,8 +38,8 @@ export function routesOf(host: Host): { request: Request; routes: OwnRoutes; fau
   const request = {
     host: { name: host.name, member, keyFiles: () => null },
     caller: { name: null, right: 'admin' },
-  } as unknown as Request;
-  const { call } = ownRoutes({ ...HANDLERS, ...STAND_INS } as unknown as Handlers, request);
+  } as unknown as ApiRequest;
+  const { call } = ownRoutes({ ...API_HANDLERS, ...STAND_INS } as unknown as ApiHandlers, request);
   const faults: unknown[] = [];
   const noted = (error: unknown): never => {
     if (!(error instanceof ApiError)) faults.push(error);
@@ -49,7 +49,7 @@ export function routesOf(host: Host): { request: Request; routes: OwnRoutes; fau
 }
 
 /** Restores a backup over whatever the host holds. Throws ApiError if the whole backup is refused. */
-export async function restore(host: Host, document: object): Promise<Restored[]> {
+export async function restore(host: Host, document: object): Promise<RestoredItem[]> {
   const { request, routes, faults } = routesOf(host);
   const { run } = beginRestore({ ...request, body: { ...document, overwrite: true, force: true } }, routes);
   const { data } = await run(() => undefined, new AbortController().signal, undefined as never);

@@ -1,9 +1,9 @@
 /** Makes random bytes, the same in every run. */
-import { createRandom, nextBelow } from '../../protocol/base/random.ts';
+import { createRandom, randomBelow } from '../../protocol/base/random.ts';
 
 const random = createRandom(20);
 
-const below = (limit: number): number => nextBelow(random, limit);
+const below = (limit: number): number => randomBelow(random, limit);
 
 export function garbage(longest: number): Buffer {
   const out = Buffer.alloc(1 + below(longest));

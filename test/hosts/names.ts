@@ -3,7 +3,7 @@ import { get } from 'node:http';
 import { connect, isIP } from 'node:net';
 import { type Decoded, decode, encode } from 'dns-packet';
 import { z } from 'zod';
-import { createDeframer, frame } from '../../agent/drivers/dns/framing.ts';
+import { createDeframer, frameDnsMessage } from '../../agent/drivers/dns/framing.ts';
 import type { Host } from './bed.ts';
 
 /** Time in which a live agent or container answers, even while other hosts boot on the same machine. */
@@ -57,7 +57,7 @@ export async function ask(
 const srvData = z.object({ target: z.string(), port: z.number() });
 
 function exchange(address: string, query: Uint8Array, timeoutMs: number): Promise<Decoded | null> {
-  const socket = connect(53, address, () => socket.write(frame(query)));
+  const socket = connect(53, address, () => socket.write(frameDnsMessage(query)));
   return new Promise((resolve) => {
     const end = (packet: Decoded | null): void => {
       clearTimeout(timer);

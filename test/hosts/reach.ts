@@ -1,5 +1,5 @@
 // Tests what containers and hosts reach, by asking from inside of them.
-import { type Probe, probeTcp } from '../../agent/drivers/mesh/probe.ts';
+import { type TcpProbeResult, probeTcp } from '../../agent/drivers/mesh/probe.ts';
 import { type Bed, ok } from './bed.ts';
 import type { Container } from './containers.ts';
 import { must } from './run.ts';
@@ -39,7 +39,7 @@ const clientIn = (answer: string): string | null =>
   /\r?\n\r?\n(?:\[::ffff:)?([\d.]+)/.exec(answer)?.[1] ?? null;
 
 /** Tries a connection from the machine, which is outside of the mesh, with a route through one host. */
-export async function fromOutside(bed: Bed, by: number, address: string): Promise<Probe> {
+export async function fromOutside(bed: Bed, by: number, address: string): Promise<TcpProbeResult> {
   const route = [`${address}/32`, 'via', bed.host(by).address];
   await must(['ip', 'route', 'add', ...route]);
   try {

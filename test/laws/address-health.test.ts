@@ -1,7 +1,7 @@
 /** What shoal says about a domain or a published port is what a client gets there (rule E29). */
 import { expect, it } from 'vitest';
-import { longBodyOf } from '../../agent/drivers/notify/text.ts';
-import { answerCounter } from '../../agent/features/domains/answers.ts';
+import { longAlertBody } from '../../agent/drivers/notify/text.ts';
+import { createAnswerCounter } from '../../agent/features/domains/answers.ts';
 import { createStyle } from '../../cli/base/output/output.ts';
 import { drawStatus } from '../../cli/commands/status.ts';
 import { describeProblem } from '../../cli/follow/problem-text.ts';
@@ -9,10 +9,10 @@ import { parseRange } from '../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { DOMAINS_LABEL } from '../../protocol/base/formats/labels.ts';
 import { STACK_LABEL } from '../../protocol/base/formats/spec.ts';
-import { createRandom, nextBelow } from '../../protocol/base/random.ts';
+import { createRandom, randomBelow } from '../../protocol/base/random.ts';
 import { publishHost } from '../../protocol/membership/verdict/self.ts';
-import { NO_OVERVIEW, nextOverview } from '../../protocol/views/overview/overview.ts';
-import { statusOf } from '../../protocol/views/overview/status.ts';
+import { EMPTY_OVERVIEW, nextOverview } from '../../protocol/views/overview/overview.ts';
+import { overallStatus } from '../../protocol/views/overview/status.ts';
 import type { ImageModel } from '../../sim/engine/engine.ts';
 import { die } from '../../sim/engine/hands.ts';
 import { boot, cutPower, type Host, killAgent } from '../../sim/machine/host.ts';
@@ -34,7 +34,7 @@ interface Shop {
   /** has the database, and nothing else */
   far: Host;
   crashing: Set<string>;
-  counter: ReturnType<typeof answerCounter>;
+  counter: ReturnType<typeof createAnswerCounter>;
   deploy(version: string): void;
 }
 
@@ -67,7 +67,7 @@ function openShop(seed: number, replicas: number, isDeclared: boolean): Shop {
     release(mesh, asked, shopFile(version, replicas, isDeclared), undefined, 'shop');
   deploy('1');
   runFor(mesh, 20_000);
-  return { mesh, asked, entrance, far, crashing, counter: answerCounter(), deploy };
+  return { mesh, asked, entrance, far, crashing, counter: createAnswerCounter(), deploy };
 }
 
 function crash({ mesh, crashing }: Shop, image: string): () => void {
@@ -144,7 +144,7 @@ function allowedFor(answer: number | null, isCounted: boolean): string[] {
 /** Returns true if every client gets a good answer. */
 function expectTruth(shop: Shop, hasVisitors: boolean): boolean {
   const state = stateOf(shop.asked);
-  const status = statusOf(state);
+  const status = overallStatus(state);
   const text = drawStatus(status, false, createStyle({}, {}));
   const answers = Object.entries(ADDRESSES).map(([name, address]) => {
     const answer = request(shop, address);
@@ -155,7 +155,7 @@ function expectTruth(shop: Shop, hasVisitors: boolean): boolean {
     expect(isNamed, text).toBe(answer !== 200 && health !== 'stopped' && !status.isWell);
     return answer;
   });
-  expect(nextOverview(state, NO_OVERVIEW, 'exact').mesh.addresses).toMatchObject(
+  expect(nextOverview(state, EMPTY_OVERVIEW, 'exact').mesh.addresses).toMatchObject(
     status.addresses!.toSorted((a, b) => (a.name < b.name ? -1 : 1)),
   );
   for (const problem of status.troubles.filter(({ subject }) => subject.type === 'service'))
@@ -173,10 +173,10 @@ const SCENARIOS = Array.from({ length: SEED_COUNT }, (_, at) => {
   return {
     seed,
     outage: outages[seed % outages.length]!,
-    perSecond: Math.floor(seed / outages.length) % 2 === 0 ? 1 + nextBelow(random, 5) : 0,
-    start: starts[nextBelow(random, starts.length)]!,
-    replicas: 1 + nextBelow(random, 2),
-    isDeclared: nextBelow(random, 2) === 0,
+    perSecond: Math.floor(seed / outages.length) % 2 === 0 ? 1 + randomBelow(random, 5) : 0,
+    start: starts[randomBelow(random, starts.length)]!,
+    replicas: 1 + randomBelow(random, 2),
+    isDeclared: randomBelow(random, 2) === 0,
   };
 });
 
@@ -201,7 +201,7 @@ it.each(SCENARIOS)(
 );
 
 const healthOf = ({ asked }: Shop): Record<string, string> =>
-  Object.fromEntries(statusOf(stateOf(asked)).addresses!.map(({ name, health }) => [name, health]));
+  Object.fromEntries(overallStatus(stateOf(asked)).addresses!.map(({ name, health }) => [name, health]));
 
 it('a database is not at risk for the services that depend on it, nor for another stack', () => {
   const shop = openShop(1, 1, true);
@@ -252,8 +252,8 @@ it('an alert and the problem of a service name the addresses of its stack', () =
   const { received } = shop.mesh.world.outside;
   runUntilTrue(shop.mesh, 180_000, () => received.length > 0);
   const outage = 'shop.test, port 8080/tcp are at risk: shop_db has no healthy task';
-  expect(longBodyOf(received[0]!.message).split('\n')[0]).toBe(outage);
-  const problem = statusOf(stateOf(shop.asked)).troubles.find(({ subject }) => subject.name === 'shop_db');
+  expect(longAlertBody(received[0]!.message).split('\n')[0]).toBe(outage);
+  const problem = overallStatus(stateOf(shop.asked)).troubles.find(({ subject }) => subject.name === 'shop_db');
   expect(describeProblem(problem!, createStyle({}, {}))).toContain(outage);
 });
 
@@ -299,7 +299,7 @@ it('status names the addresses that fail while the database is starting', () => 
   repair();
   const texts: string[] = [];
   for (let looks = 0; looks < 100; looks++) {
-    const text = drawStatus(statusOf(stateOf(shop.asked)), false, createStyle({}, {}));
+    const text = drawStatus(overallStatus(stateOf(shop.asked)), false, createStyle({}, {}));
     if (text.includes('tasks are starting')) texts.push(text);
     runFor(shop.mesh, 100);
   }

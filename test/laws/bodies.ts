@@ -3,14 +3,14 @@
  * only a few ids and values, so that rows often meet: only then can a merge go wrong.
  */
 import fc from 'fast-check';
-import type { Requirement } from '../../protocol/base/engine.ts';
+import type { HostRequirement } from '../../protocol/base/engine.ts';
 import type { HostId } from '../../protocol/base/identity.ts';
-import type { Failed, Failure, Reason } from '../../protocol/base/reasons/reason.ts';
+import type { FailureRecord, FailureReason, TaskReason } from '../../protocol/base/reasons/reason.ts';
 import { slotOf } from '../../protocol/base/slot.ts';
-import { stampedAt, stampText } from '../../protocol/base/time.ts';
-import { type ClaimReasons, RUN, ranTerm } from '../../protocol/rows/records/claim.ts';
-import type { Bodies, Kind } from '../../protocol/rows/records/index.ts';
-import { WATERMARK } from '../../protocol/rows/records/watermark.ts';
+import { hlcOfStamp, formatStamp } from '../../protocol/base/time.ts';
+import { type ClaimReasons, CLAIM_PHASE, highestTermRun } from '../../protocol/rows/records/claim.ts';
+import type { RecordBodies, KindName } from '../../protocol/rows/records/index.ts';
+import { WATERMARK_ROW } from '../../protocol/rows/records/watermark.ts';
 import { hostIdOf } from '../../sim/machine/crypto.ts';
 
 /** The places and contents that rows of a kind may have. */
@@ -29,7 +29,7 @@ export interface KindRows<Body> {
 export const NAMES = ['ada', 'bob', 'cyd'];
 export const HOSTS: HostId[] = NAMES.map(hostIdOf);
 /** The first id is a stamp at which rows are written here; the second is no stamp at all. */
-export const SERVICES = [stampText(2, 's'.repeat(14)), '-'.repeat(25)];
+export const SERVICES = [formatStamp(2, 's'.repeat(14)), '-'.repeat(25)];
 const SLOTS = SERVICES.flatMap((service) => [slotOf(service, 1), slotOf(service, 2)]);
 const GENERATIONS = ['0g1', '0g2', '0g3'];
 
@@ -57,23 +57,23 @@ const NO_REASONS: ClaimReasons = {
   movedFrom: undefined,
 };
 
-const reason = fc.constantFrom<Reason>(
+const reason = fc.constantFrom<TaskReason>(
   { kind: 'scaled-down' },
   { kind: 'yielded', to: HOSTS[0]! },
   { kind: 'starts-again', pauseMs: 500, isJob: true },
   { kind: 'waits-for', service: 'shop_db', condition: 'service_healthy' },
   { kind: 'told', text: 'x' },
 );
-const failed = fc.record<Failed>({
+const failed = fc.record<FailureRecord>({
   host: fc.option(host, { nil: undefined }),
   times: few,
   loop: fc.option(few, { nil: undefined }),
-  reason: fc.constantFrom<Failure>({ kind: 'exited', code: 1, output: 'x' }, { kind: 'unhealthy' }),
+  reason: fc.constantFrom<FailureReason>({ kind: 'exited', code: 1, output: 'x' }, { kind: 'unhealthy' }),
 });
 
-const claimBody: fc.Arbitrary<Bodies['claim']> = fc
+const claimBody: fc.Arbitrary<RecordBodies['claim']> = fc
   .record({
-    run: fc.constantFrom(RUN.released, RUN.bidding, RUN.started, RUN.healthy),
+    run: fc.constantFrom(CLAIM_PHASE.released, CLAIM_PHASE.bidding, CLAIM_PHASE.started, CLAIM_PHASE.healthy),
     ran: fc.boolean(),
     finished: fc.boolean(),
     exitCode: fc.option(fc.nat(2), { nil: undefined }),
@@ -112,11 +112,11 @@ const claimBody: fc.Arbitrary<Bodies['claim']> = fc
     failure: fc.option(word, { nil: undefined }),
     why: fc.option(fc.constant(NO_REASONS), { nil: undefined }),
   })
-  .map((body) => ({ ...body, ran: body.ran || body.run >= RUN.started }));
+  .map((body) => ({ ...body, ran: body.ran || body.run >= CLAIM_PHASE.started }));
 
 const volume = fc.constantFrom('data', 'data.2');
 
-export const ROWS: { [K in Kind]: KindRows<Bodies[K]> } = {
+export const ROWS: { [K in KindName]: KindRows<RecordBodies[K]> } = {
   alert: {
     place: (origin) => aboutOther(origin, fc.constant('verdict')),
     body: fc.record({
@@ -136,7 +136,7 @@ export const ROWS: { [K in Kind]: KindRows<Bodies[K]> } = {
     body: claimBody,
     follow: (before, next) => {
       // A host that bids again after its claim ran takes a higher term.
-      const again = next.run === RUN.bidding ? ranTerm(before) + 1 : 0;
+      const again = next.run === CLAIM_PHASE.bidding ? highestTermRun(before) + 1 : 0;
       return { ...next, ran: before.ran || next.ran, term: Math.max(before.term, next.term, again) };
     },
   },
@@ -172,7 +172,7 @@ export const ROWS: { [K in Kind]: KindRows<Bodies[K]> } = {
       meets: fc.option(fc.array(word, { maxLength: 2 }), { nil: undefined }),
       level: fc.option(few, { nil: undefined }),
       engineLabels: fc.option(fc.dictionary(word, word, { maxKeys: 1 }), { nil: undefined }),
-      lacks: fc.option(fc.array(fc.constant<Requirement>('path:/x'), { maxLength: 2 }), { nil: undefined }),
+      lacks: fc.option(fc.array(fc.constant<HostRequirement>('path:/x'), { maxLength: 2 }), { nil: undefined }),
       ipv6: fc.option(fc.boolean(), { nil: undefined }),
       publicAddress: fc.option(fc.ipV4(), { nil: undefined }),
       noCallBack: fc.option(fc.boolean(), { nil: undefined }),
@@ -334,12 +334,12 @@ export const ROWS: { [K in Kind]: KindRows<Bodies[K]> } = {
     }),
   },
   watermark: {
-    place: () => fc.constant([WATERMARK.id, WATERMARK.group]),
+    place: () => fc.constant([WATERMARK_ROW.id, WATERMARK_ROW.group]),
     body: fc.record({ upTo: few, living: fc.subarray(SERVICES) }),
     // A service that was removed once never returns to the list.
     follow: (before, next) => ({
       upTo: Math.max(before.upTo, next.upTo),
-      living: next.living.filter((id) => stampedAt(id) > before.upTo || before.living.includes(id)),
+      living: next.living.filter((id) => hlcOfStamp(id) > before.upTo || before.living.includes(id)),
     }),
   },
 };

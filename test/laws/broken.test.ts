@@ -1,7 +1,7 @@
 /** Merges with one planted fault each. Some law must notice each of them, or the laws prove nothing. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { KINDS } from '../../protocol/rows/records/index.ts';
+import { RECORD_KINDS } from '../../protocol/rows/records/index.ts';
 import { mergeRow } from '../../protocol/rows/records/merge.ts';
 import { rowKey } from '../../protocol/rows/records/row.ts';
 import { insertEntry, removeRow, updateDigest } from '../../protocol/rows/records/table.ts';
@@ -54,7 +54,7 @@ const countsTwice: Merge = (table, row) => {
 
 /** Any row of a new epoch voids the older ones, although that row may soon be replaced. */
 const epochByAnyRow: Merge = (table, row) => {
-  if (KINDS[row.kind as keyof typeof KINDS].writer === 'owner') {
+  if (RECORD_KINDS[row.kind as keyof typeof RECORD_KINDS].writer === 'owner') {
     table.epochs.set(row.origin, Math.max(row.epoch, table.epochs.get(row.origin) ?? 0));
   }
   mergeRow(table, row);

@@ -1,6 +1,6 @@
 /** Laws of the comparison of a release's answers with those before it (rules C29, C59, E11). Each seed makes 50 sites. */
 import { expect, it } from 'vitest';
-import { createRandom, nextBelow, nextFraction } from '../../protocol/base/random.ts';
+import { createRandom, randomBelow, randomFraction } from '../../protocol/base/random.ts';
 import { hostBody } from '../../protocol/membership/verdict/view.ts';
 import { runFor, stateOf } from '../../sim/mesh/mesh.ts';
 import { infoOf, release } from '../unit/mesh/releases.ts';
@@ -31,9 +31,9 @@ it.each(SEEDS)('good releases pass: seed %i', (seed) => {
   // A task with a health check only gets requests once its gateway works.
   const names = ['steady', ...Object.keys(GOOD)].filter((name) => !hasDowntime || name !== 'gateway');
   const sites = Array.from({ length: SITES }, (_, at): Site => {
-    const name = names[nextBelow(random, names.length)]!;
-    const size = nextFraction(random);
-    const perSecond = 0.3 * 20 ** nextFraction(random);
+    const name = names[randomBelow(random, names.length)]!;
+    const size = randomFraction(random);
+    const perSecond = 0.3 * 20 ** randomFraction(random);
     return { domain: `${name}-${at}.test`, perSecond, app: (request) => GOOD[name]!(request, size) };
   });
   const more = hasDowntime ? ({ UpdateConfig: { Order: 'stop-first', Parallelism: 2 } } as const) : {};
@@ -75,8 +75,8 @@ const ALIKE: (typeof GOOD)[string][] = [
 it.each(SEEDS)('answers that keep their form get no warning: seed %i', (seed) => {
   const random = createRandom(seed);
   const sites = [...ALIKE, ...ALIKE].map((app, at): Site => {
-    const size = nextFraction(random);
-    const perSecond = 0.3 * 20 ** nextFraction(random);
+    const size = randomFraction(random);
+    const perSecond = 0.3 * 20 ** randomFraction(random);
     return { domain: `alike-${at}.test`, perSecond, app: (request) => app(request, size) };
   });
   const shop = visitedSites(seed, sites);

@@ -1,7 +1,7 @@
 /** The console reports the outcome that the commands report in `one-outcome.test.ts` (rule C59). */
 
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { routesIn } from '../../protocol/model/services/routes.ts';
+import { routesInLabel } from '../../protocol/model/services/routes.ts';
 import { commandOk } from '../../sim/mesh/mesh.ts';
 import { lookAt } from '../unit/mesh/deploy-and-wait.ts';
 import { probedMesh } from '../unit/mesh/probed.ts';
@@ -23,7 +23,7 @@ it.each([
   const host = hostOf(mesh, 1);
   const deploy = (tag: string) => release(mesh, host, [service(`app:listen-1-${tag}`, 2)])[0]!;
   const { id } = deploy('80_1');
-  const routes = routesIn('http://a.test:80, http://stale.test:81');
+  const routes = routesInLabel('http://a.test:80, http://stale.test:81');
   commandOk(mesh, host, { command: 'expose', service: 'app', routes });
   await run(200);
   call.mockImplementation(async (route: string) => {

@@ -2,7 +2,7 @@
 import { parseRange } from '../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import type { Command, Deploy } from '../../protocol/base/input.ts';
-import { createRandom, nextBelow } from '../../protocol/base/random.ts';
+import { createRandom, randomBelow } from '../../protocol/base/random.ts';
 import { command, createMesh, runFor, runUntilTrue, stateOf } from '../../sim/mesh/mesh.ts';
 import { withFindings } from '../../sim/workload/search.ts';
 
@@ -71,7 +71,7 @@ function drawCommand(pick: Choose): Command {
 /** Makes a mesh of two hosts. `informed` adds what the agent would look up, and `give` returns the answer's data or its failure. */
 export function meshForChanges(seed: number) {
   const random = createRandom(seed);
-  const pick: Choose = (...choices) => choices[nextBelow(random, choices.length)]!;
+  const pick: Choose = (...choices) => choices[randomBelow(random, choices.length)]!;
   const mesh = createMesh({ hosts: 2, seed, range: parseRange('10.208.0.0/21') ?? undefined });
   const host = mesh.hosts[0]!;
   runFor(mesh, 10_000);

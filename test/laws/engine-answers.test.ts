@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { openNone } from '../../agent/drivers/engine/none.ts';
-import { withMesh } from '../../agent/features/images/with-mesh.ts';
+import { openNullEngine } from '../../agent/drivers/engine/none.ts';
+import { withMeshImages } from '../../agent/features/images/with-mesh.ts';
 import { openEngineAndImages } from '../../agent/startup/engine.ts';
-import type { Parts } from '../../agent/startup/parts.ts';
-import { readSettings } from '../../agent/startup/settings.ts';
+import type { StartupContext } from '../../agent/startup/parts.ts';
+import { readAgentSettings } from '../../agent/startup/settings.ts';
 import type { EngineOp } from '../../protocol/base/engine.ts';
 import { running } from '../../sim/engine/engine.ts';
 import { cutPower } from '../../sim/machine/host.ts';
@@ -26,12 +26,12 @@ function agentsEngine(kind: string) {
   const dir = mkdtempSync(join(tmpdir(), 'shoal-answers-'));
   const url = kind === 'docker' ? `unix://${dir}/down.sock` : kind;
   const parts = {
-    settings: readSettings(['--data-dir', dir, '--run-dir', dir, '--engine', url], {}),
+    settings: readAgentSettings(['--data-dir', dir, '--run-dir', dir, '--engine', url], {}),
     identity: { mesh: 'mesh', host: 'host' },
     inbox: { post: () => undefined, read: null, command: null, fetchImage: null },
     log: () => undefined,
     closers: [],
-  } as unknown as Parts;
+  } as unknown as StartupContext;
   onTestFinished(async () => {
     for (const close of parts.closers.reverse()) await close();
     rmSync(dir, { recursive: true, force: true });
@@ -70,7 +70,7 @@ it.each(['none', 'process:', 'docker'])(
 it('a repeated pull joins the transfer from another host that is under way', async () => {
   const transfer = Promise.withResolvers<void>();
   const track = vi.fn(() => transfer.promise);
-  const engine = withMesh(openNone(), { track, nameAgain: async () => false } as never, track);
+  const engine = withMeshImages(openNullEngine(), { track, nameAgain: async () => false } as never, track);
   const { until } = record(engine);
   const pull = () => engine.perform({ op: 'pull', image: 'built', policy: 'mesh' });
   pull();

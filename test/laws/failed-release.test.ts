@@ -5,7 +5,7 @@
 
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { definitionOf } from '../../agent/data/backups/definition.ts';
+import { stackDefinition } from '../../agent/data/backups/definition.ts';
 import { desiredStateOf } from '../../agent/data/backups/desired-state.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { die, running } from '../../sim/engine/engine.ts';
@@ -97,7 +97,7 @@ it.each(SEEDS)('the last version that worked serves until a rollback, with seed 
     expect(count(mesh, 'app:good'), about).toBe(replicas);
     expect(infoOf(mesh, 'app')?.update, about).toBe('paused');
     const state = stateOf(operator(mesh));
-    for (const { services } of [definitionOf(state, 'shop'), desiredStateOf(state, false)])
+    for (const { services } of [stackDefinition(state, 'shop'), desiredStateOf(state, false)])
       expect(services[0]?.spec.TaskTemplate.ContainerSpec.Image, about).toBe('app:good');
   }
   if (seed % 2 === 0) rollBack(mesh);

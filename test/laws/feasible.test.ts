@@ -1,8 +1,8 @@
 /** Whoever chooses a host chooses one that can run the whole group, and no task leaves its data for that (rule C71). */
 import { describe, expect, it } from 'vitest';
-import { hostForLost } from '../../protocol/auction/placement/lost-data.ts';
+import { chooseRestoreHost } from '../../protocol/auction/placement/lost-data.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
-import { planRefill } from '../../protocol/control/commands/volumes/refill.ts';
+import { planVolumeRestore } from '../../protocol/control/commands/volumes/refill.ts';
 import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
 import { hasWon } from '../../protocol/rows/records/claim.ts';
 import { die, running } from '../../sim/engine/engine.ts';
@@ -68,7 +68,7 @@ describe.each(['h1', 'h2', 'h3'])('%s differs from the other hosts', (name) => {
     const { mesh, first, good } = meshWith(name);
     commandOk(mesh, first, { command: 'loseVolume', volume: 'data', hostName: 'former' });
     settle(mesh, spec('vpn', '', [DATA]), spec('app', need, [], JOINS));
-    expect(hostForLost(stateOf(first), 'data')).toBe(good.id);
+    expect(chooseRestoreHost(stateOf(first), 'data')).toBe(good.id);
   });
 
   it('a restore into a new mesh goes by what the hosts have just answered', () => {
@@ -76,7 +76,7 @@ describe.each(['h1', 'h2', 'h3'])('%s differs from the other hosts', (name) => {
     const heard = mesh.hosts.map(({ id }) => id);
     const lacks = new Map(heard.map((id) => [id, id === good.id ? [] : ['path:/dev/dri' as const]]));
     const findings = { filled: {}, heard, able: { data: heard }, lacks };
-    const plan = planRefill(
+    const plan = planVolumeRestore(
       stateOf(first),
       [spec('app', 'device', [DATA])],
       [{ name: 'data', hostName: 'h1' }],
@@ -85,7 +85,7 @@ describe.each(['h1', 'h2', 'h3'])('%s differs from the other hosts', (name) => {
     expect(plan).toEqual([{ action: 'fill', host: good.id }]);
     findings.able.data = heard.filter((id) => id !== good.id);
     expect(
-      planRefill(
+      planVolumeRestore(
         stateOf(first),
         [spec('app', 'device', [DATA])],
         [{ name: 'data', hostName: 'h1' }],

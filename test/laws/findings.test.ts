@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { Finding, FindingKind } from '../../protocol/base/contract/findings.ts';
 import type { DeployResult } from '../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
-import { planDeploy } from '../../protocol/control/commands/dry-run.ts';
+import { dryRunDeploy } from '../../protocol/control/commands/dry-run.ts';
 import { meshForChanges } from './drawn-changes.ts';
 import { useOtherWords } from './other-words.ts';
 
@@ -48,7 +48,7 @@ describe.each([FIRST_SEED, FIRST_SEED + 1])('with seed %i', (seed) => {
   it('a plan has the findings and changes of its deploy, and the notes are their texts', () => {
     const { draw, give, informed, state } = meshForChanges(seed);
     for (const command of Array.from({ length: COMMANDS }, draw)) {
-      const plan = command.command === 'deploy' && planDeploy(state(), informed(command));
+      const plan = command.command === 'deploy' && dryRunDeploy(state(), informed(command));
       const answer = give(command);
       if (plan) expect(saidBy(plan)).toEqual(saidBy(answer));
       const notes = ([answer].flat() as DeployResult[]).flatMap((result) => result.notes ?? []);

@@ -5,13 +5,13 @@ import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { factsOf } from '../../agent/drivers/engine/owner.ts';
-import { firstVisitFault, visitUntilWell } from '../../agent/features/checks/first-visit.ts';
-import { type Finding, watchOf } from '../../agent/features/checks/watches.ts';
+import { factsFromLabels } from '../../agent/drivers/engine/owner.ts';
+import { firstVisitFault, visitUntilHealthy } from '../../agent/features/checks/first-visit.ts';
+import { type HealthFinding, startHealthWatch } from '../../agent/features/checks/watches.ts';
 import { visitPages } from '../../agent/features/domains/visit.ts';
-import { checkedOf } from '../../protocol/views/queries/checks.ts';
-import type { FirstVisit } from '../../protocol/views/queries/first-visit.ts';
-import { frontPages } from '../../protocol/views/queries/front-pages.ts';
+import { containerCheckPlan } from '../../protocol/views/queries/checks.ts';
+import type { PreTrafficCheck } from '../../protocol/views/queries/pre-traffic-check.ts';
+import { servedDomainPages } from '../../protocol/views/queries/front-pages.ts';
 import { runFor } from '../../sim/mesh/mesh.ts';
 import { deploying, spec, usersMesh } from '../unit/mesh/users.ts';
 
@@ -79,16 +79,16 @@ afterAll(() => {
   for (const server of servers) server.close();
 });
 
-async function findingOf(isAwaited: (found: Finding) => boolean, labels?: Record<string, string>) {
+async function findingOf(isAwaited: (found: HealthFinding) => boolean, labels?: Record<string, string>) {
   const { seen, plan } = [...mesh.hosts[0]!.engine.containers.values()].find(
     (one) => one.plan.labels['shoal.check'],
   )!;
   const healthcheck = { StartPeriod: 1, Interval: 1e6, Retries: 1 };
-  const container = { ...seen, ...factsOf(labels ?? plan.labels), address, healthcheck };
-  const checked = () => ({ ...checkedOf(state(), container)!, wasHealthy: false });
+  const container = { ...seen, ...factsFromLabels(labels ?? plan.labels), address, healthcheck };
+  const checked = () => ({ ...containerCheckPlan(state(), container)!, wasHealthy: false });
   const stop = new AbortController();
-  const found = await new Promise<Finding>((resolve) =>
-    watchOf({
+  const found = await new Promise<HealthFinding>((resolve) =>
+    startHealthWatch({
       container,
       checked,
       isPaused: () => false,
@@ -103,7 +103,7 @@ async function findingOf(isAwaited: (found: Finding) => boolean, labels?: Record
 const healthOf = async (labels?: Record<string, string>) => (await findingOf(() => true, labels)).health;
 
 const servedBy = (at: number) =>
-  frontPages(state(), held('s_web')!).map((page) => ({ ...page, serving: [`${address}:${portOf(at)}`] }));
+  servedDomainPages(state(), held('s_web')!).map((page) => ({ ...page, serving: [`${address}:${portOf(at)}`] }));
 const visitOf = (warmUpMs?: number) => ({
   address,
   pages: servedBy(0),
@@ -112,7 +112,7 @@ const visitOf = (warmUpMs?: number) => ({
   silentMs: 0,
   workingPorts: [],
 });
-const faultText = async (visit: FirstVisit) => (await firstVisitFault(visit))?.text ?? null;
+const faultText = async (visit: PreTrafficCheck) => (await firstVisitFault(visit))?.text ?? null;
 
 async function released(old: App, next: App) {
   apps = [old, next];
@@ -185,7 +185,7 @@ it.each([
     let requests = 0;
     apps = [FRONTS.page, () => [++requests > 4 ? 200 : 500]];
     const stop = new AbortController();
-    const told = await new Promise((tell) => visitUntilWell(() => visitOf(warmUpMs), stop.signal, tell));
+    const told = await new Promise((tell) => visitUntilHealthy(() => visitOf(warmUpMs), stop.signal, tell));
     stop.abort();
     expect(told).toEqual(first);
   },

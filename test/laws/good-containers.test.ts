@@ -1,8 +1,8 @@
 /** A release whose containers work passes, whatever ran before it, and leaves no problem behind (rule C59). */
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
-import { createRandom, nextBelow } from '../../protocol/base/random.ts';
-import { statusOf } from '../../protocol/views/overview/status.ts';
+import { createRandom, randomBelow } from '../../protocol/base/random.ts';
+import { overallStatus } from '../../protocol/views/overview/status.ts';
 import type { ImageModel } from '../../sim/engine/engine.ts';
 import { runFor, runUntilTrue, stateOf } from '../../sim/mesh/mesh.ts';
 import { deployAndWait } from '../unit/mesh/deploy-and-wait.ts';
@@ -52,19 +52,19 @@ it.each(Array.from({ length: SEEDS }, (_, seed) => seed))('a good release passes
   const earlier = EARLIER[seed % EARLIER.length];
   // A version that ends at once must not replace a server that works.
   const wasServing = earlier && !earlier.model.exitMs;
-  const versions = goodVersions(1_000 + nextBelow(random, 70_000)).filter(
+  const versions = goodVersions(1_000 + randomBelow(random, 70_000)).filter(
     ({ model, restart }) => !(wasServing && restart && model.exitMs),
   );
-  const good = versions[nextBelow(random, versions.length)]!;
-  const replicas = 1 + nextBelow(random, 2);
+  const good = versions[randomBelow(random, versions.length)]!;
+  const replicas = 1 + randomBelow(random, 2);
   const image = (name: string) => (name === 'app:1' ? earlier! : good).model;
-  const mesh = releaseMesh(1 + nextBelow(random, 2), { seed, image });
+  const mesh = releaseMesh(1 + randomBelow(random, 2), { seed, image });
   const host = hostOf(mesh, 1);
   if (earlier) release(mesh, host, [specOf('app:1', earlier, replicas)]);
-  runFor(mesh, 5_000 + nextBelow(random, 90_000));
+  runFor(mesh, 5_000 + randomBelow(random, 90_000));
 
   const { isGood, text } = deployAndWait(mesh, [specOf('app:2', good, replicas)]);
   expect(isGood, `${JSON.stringify({ earlier, good })} ${text}`).toBe(true);
-  runUntilTrue(mesh, 2_000, () => statusOf(stateOf(host)).isWell);
-  expect(statusOf(stateOf(host)).troubles).toEqual([]);
+  runUntilTrue(mesh, 2_000, () => overallStatus(stateOf(host)).isWell);
+  expect(overallStatus(stateOf(host)).troubles).toEqual([]);
 });

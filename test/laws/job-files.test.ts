@@ -6,11 +6,11 @@ import { oneOffSpec } from '../../agent/features/run/spec.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { IMAGE_LABEL, STACK_LABEL } from '../../protocol/base/formats/spec.ts';
 import type { Command } from '../../protocol/base/input.ts';
-import { usesOf } from '../../protocol/model/files/uses.ts';
-import { readContent } from '../../protocol/model/objects/files/content.ts';
-import { changedAt } from '../../protocol/model/objects/files/details.ts';
-import { newestOf } from '../../protocol/model/objects/files/versions.ts';
-import { editedSpec } from '../../protocol/views/swarm/given-spec.ts';
+import { fileUses } from '../../protocol/model/files/uses.ts';
+import { readFileContent } from '../../protocol/model/objects/files/content.ts';
+import { fileChangedAt } from '../../protocol/model/objects/files/details.ts';
+import { newestVersion } from '../../protocol/model/objects/files/versions.ts';
+import { mergeClientSpec } from '../../protocol/views/swarm/given-spec.ts';
 import { runFor } from '../../sim/mesh/mesh.ts';
 import { content, deploying, secret, spec, usersMesh } from '../unit/mesh/users.ts';
 import { draw, SEEDS } from './projects.ts';
@@ -51,7 +51,7 @@ function shop({ restart, Mode, Labels, isAwaited }: Job, kind: 'config' | 'secre
   }
   function set(text: string, isByDocker = false, labels = {}): void {
     const { table } = state();
-    const version = isByDocker ? changedAt(table, newestOf(table, kind, 'key')!.id) : null;
+    const version = isByDocker ? fileChangedAt(table, newestVersion(table, kind, 'key')!.id) : null;
     if (isByDocker) must({ command: 'editFile', ...file(text), labels, version });
     else must({ command: 'setFile', file: file(text), stack: null });
   }
@@ -61,7 +61,7 @@ function shop({ restart, Mode, Labels, isAwaited }: Job, kind: 'config' | 'secre
     const { id, version, spec: before } = held('job')!;
     const given = { ...services(image)[1]!, Labels: { ...before.Labels, [IMAGE_LABEL]: image } };
     must(
-      deploying(null, [editedSpec(state(), before, given, 47)], { edit: { id, version, isRollback: false } }),
+      deploying(null, [mergeClientSpec(state(), before, given, 47)], { edit: { id, version, isRollback: false } }),
     );
   }
   if (isExternal) set('first');
@@ -73,7 +73,7 @@ function shop({ restart, Mode, Labels, isAwaited }: Job, kind: 'config' | 'secre
     deploy: (image = 'job:ok-1', text = 'first') =>
       must(deploying('shop', services(image), { files: isExternal ? [] : [file(text)] })),
     seenBy: (name: string) =>
-      Buffer.from(readContent(state(), usesOf(held(name)!.spec)[0]!.id)!.bytes).toString(),
+      Buffer.from(readFileContent(state(), fileUses(held(name)!.spec)[0]!.id)!.bytes).toString(),
   };
 }
 

@@ -2,10 +2,10 @@
 
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { deployStored } from '../../agent/data/mesh-backup/carry-out.ts';
+import { deployFromBackup } from '../../agent/data/mesh-backup/carry-out.ts';
 import { backupShape } from '../../agent/data/mesh-backup/request.ts';
 import type { Command } from '../../protocol/base/input.ts';
-import { backupServices } from '../../protocol/views/queries/backup.ts';
+import { servicesForBackup } from '../../protocol/views/queries/backup.ts';
 import { boot, cutPower } from '../../sim/machine/host.ts';
 import { runFor, stateOf } from '../../sim/mesh/mesh.ts';
 import { imagesOf } from '../unit/mesh/releases.ts';
@@ -43,11 +43,11 @@ function shop(seed: number, container = {}) {
     runFor(mesh, 30_000);
   }
   function removeAndRestore(): void {
-    const services = backupServices(stateOf(mesh.hosts[0]!));
+    const services = servicesForBackup(stateOf(mesh.hosts[0]!));
     const stored = backupShape.parse({ mesh: '', host: '', at: '', shoal: '', hosts: [], services });
     must({ command: 'removeStack', stack: 'shop' });
     const call = (_: string, { body }: { body: object }) => must(deploying(null, [], body));
-    void deployStored(
+    void deployFromBackup(
       { call } as never,
       stored,
       services.map((one) => one.spec),

@@ -7,10 +7,10 @@ import fc from 'fast-check';
 import { compareRows } from '../../protocol/rows/records/merge.ts';
 import { type Row, rowKey } from '../../protocol/rows/records/row.ts';
 import {
-  BUCKETS,
-  bucketOf,
+  DIGEST_BUCKETS,
+  digestBucketOf,
   createTable,
-  type Digest,
+  type TableDigest,
   rowFingerprint,
   type Table,
 } from '../../protocol/rows/records/table.ts';
@@ -135,15 +135,15 @@ function agree(complaint: string, one: unknown, other: unknown): void {
   if (!isDeepStrictEqual(one, other)) throw new Error(complaint);
 }
 
-function digestOf(rows: Map<string, Row>): { digest: Digest; buckets: Uint32Array } {
-  const digest: Digest = [0, 0];
-  const buckets = new Uint32Array(BUCKETS * 2);
+function digestOf(rows: Map<string, Row>): { digest: TableDigest; buckets: Uint32Array } {
+  const digest: TableDigest = [0, 0];
+  const buckets = new Uint32Array(DIGEST_BUCKETS * 2);
   for (const [key, row] of rows) {
     const [high, low] = rowFingerprint(row);
     digest[0] = (digest[0] ^ high) >>> 0;
     digest[1] = (digest[1] ^ low) >>> 0;
-    buckets[bucketOf(key) * 2]! ^= high;
-    buckets[bucketOf(key) * 2 + 1]! ^= low;
+    buckets[digestBucketOf(key) * 2]! ^= high;
+    buckets[digestBucketOf(key) * 2 + 1]! ^= low;
   }
   return { digest, buckets };
 }

@@ -1,9 +1,9 @@
 /** A task keeps its container through stops, starts and restarts in place, while its definition and host are the same (rule C70). */
 import { expect, it } from 'vitest';
-import { parseRange, type Range } from '../../protocol/base/addresses/range.ts';
+import { parseRange, type AddressRange } from '../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import type { Command } from '../../protocol/base/input.ts';
-import { nextBelow } from '../../protocol/base/random.ts';
+import { randomBelow } from '../../protocol/base/random.ts';
 import { splitClaimId } from '../../protocol/base/slot.ts';
 import { running } from '../../sim/engine/engine.ts';
 import { die, stopByHand, takeAway } from '../../sim/engine/hands.ts';
@@ -23,7 +23,7 @@ const SEEDS = Array.from({ length: Number(process.env['SHOAL_TEST_SEEDS'] ?? 3) 
 const SETTLE_MS = 15_000;
 const names = ['app'];
 
-const draw = (mesh: Mesh, below: number): number => nextBelow(mesh.hosts[0]!.engine.world.random, below);
+const draw = (mesh: Mesh, below: number): number => randomBelow(mesh.hosts[0]!.engine.world.random, below);
 const pick = <T>(mesh: Mesh, all: T[]): T => all[draw(mesh, all.length)]!;
 const give = (mesh: Mesh, command: Command) => commandOk(mesh, mesh.hosts[0]!, command);
 
@@ -131,7 +131,7 @@ it.each(SEEDS)('only a cause gives a task a new container: seed %i', (seed) => {
     hosts: 1 + (seed % 3),
     seed,
     image,
-    range: parseRange('10.208.0.0/16') as Range,
+    range: parseRange('10.208.0.0/16') as AddressRange,
   });
   runFor(mesh, SETTLE_MS);
   const spec = drawSpec(mesh);

@@ -2,10 +2,10 @@
 
 import { describe, expect, it } from 'vitest';
 import type { DeployPlan } from '../../protocol/base/contract/results.ts';
-import { OF_RESETS } from '../../protocol/base/formats/word-lists.ts';
-import { planDeploy } from '../../protocol/control/commands/dry-run.ts';
-import { lastEdit } from '../../protocol/model/services/last-edit.ts';
-import { backupServices } from '../../protocol/views/queries/backup.ts';
+import { DATA_RESET_PATTERN } from '../../protocol/base/formats/word-lists.ts';
+import { dryRunDeploy } from '../../protocol/control/commands/dry-run.ts';
+import { lastServiceEdit } from '../../protocol/model/services/last-edit.ts';
+import { servicesForBackup } from '../../protocol/views/queries/backup.ts';
 import { stackConfig } from '../../protocol/views/queries/stacks.ts';
 import { renew } from '../../sim/faults/upgrade.ts';
 import { runFor } from '../../sim/mesh/mesh.ts';
@@ -28,7 +28,7 @@ describe.each(SEEDS)('with seed %i', (seed) => {
   describe.each(['shoal', 'compose'] as const)('and the defaults of %s', (family) => {
     it('renaming changes nothing but names, except for a brake that says so', () => {
       const [plain, renamed] = [openProject(PLAIN), openProject(names)];
-      const isBraked = family === 'shoal' && OF_RESETS.test(`${names.services[0]} ${names.scripts[0]}`);
+      const isBraked = family === 'shoal' && DATA_RESET_PATTERN.test(`${names.services[0]} ${names.scripts[0]}`);
       for (const [at, release] of [1, 1, 2].entries()) {
         const expected = plain.deploy(family, shape, release);
         const outcome = renamed.deploy(family, shape, release);
@@ -126,7 +126,7 @@ it('a deploy that leaves a job out also says that it makes it repeat', () => {
   deploy('shoal', { server: { depends_on: {} } }, 1);
   const whole = commandOf('shoal', {}, 1);
   const part = { ...whole, services: whole.services.slice(1), alsoInFile: ['shop_aa'] };
-  const [server] = planDeploy(state(), part) as DeployPlan[];
+  const [server] = dryRunDeploy(state(), part) as DeployPlan[];
   expect(server?.findings).toContainEqual(expect.objectContaining({ kind: 'repeated-job', level: 'note' }));
 });
 
@@ -162,7 +162,7 @@ it.each([
 it('storing the defaults of 0.5 is no edit of a service', () => {
   const project = openProject(PLAIN, OF_0_5);
   const { deploy, state } = project;
-  const edits = () => [...state().services.values()].map((one) => lastEdit(state().table, one));
+  const edits = () => [...state().services.values()].map((one) => lastServiceEdit(state().table, one));
   deploy('shoal', {}, 1);
   upgrade(project);
   const before = edits();
@@ -211,7 +211,7 @@ it.each([
   const none = { volumes: [] };
   const shape = { job: { volumes: ['/srv/sql:/in'] }, server: none, worker: none, task: none };
   source.deploy('shoal', shape, 1);
-  const saved = backupServices(source.state());
+  const saved = servicesForBackup(source.state());
   const kept = saved.flatMap(({ name, keptDefaults }) => (keptDefaults ? [[name, keptDefaults]] : []));
   const specs = saved.map(({ spec }) => spec);
   expect(target.tell(deploying(null, specs, { exact: true, keptDefaults: Object.fromEntries(kept) }))).toBe(

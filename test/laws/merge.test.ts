@@ -1,7 +1,7 @@
 /** Tests the laws of merging with every record kind. A new kind is covered without a new test. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { KINDS, type Kind } from '../../protocol/rows/records/index.ts';
+import { RECORD_KINDS, type KindName } from '../../protocol/rows/records/index.ts';
 import { mergeRow } from '../../protocol/rows/records/merge.ts';
 import type { Row } from '../../protocol/rows/records/row.ts';
 import { createTable } from '../../protocol/rows/records/table.ts';
@@ -24,9 +24,9 @@ const ALWAYS: Record<string, Law> = { repairEnds, repeats, accountsAgree };
 /** Laws that hold for rows of honest hosts. */
 const OF_ORDER: Record<string, Law> = { anyOrder, commutes, associates, onlyRises };
 
-const without = (...kinds: Kind[]): Kind[] => ALL_KINDS.filter((kind) => !kinds.includes(kind));
+const without = (...kinds: KindName[]): KindName[] => ALL_KINDS.filter((kind) => !kinds.includes(kind));
 const isRemoval = (row: Row): boolean => row.kind === 'node' && row.group === 'removed';
-const neverVoid = ALL_KINDS.filter((kind) => KINDS[kind].isVoid === undefined);
+const neverVoid = ALL_KINDS.filter((kind) => RECORD_KINDS[kind].isVoid === undefined);
 
 /**
  * Claims that ran and a host's own record make rows of other hosts void. They go when their host is removed

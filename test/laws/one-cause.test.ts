@@ -6,8 +6,8 @@ import { parseRange } from '../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { DOMAINS_LABEL } from '../../protocol/base/formats/labels.ts';
 import { groupProblems } from '../../protocol/base/formats/problem-groups.ts';
-import { createRandom, nextBelow } from '../../protocol/base/random.ts';
-import { statusOf } from '../../protocol/views/overview/status.ts';
+import { createRandom, randomBelow } from '../../protocol/base/random.ts';
+import { overallStatus } from '../../protocol/views/overview/status.ts';
 import { serviceProblems } from '../../protocol/views/problems/index.ts';
 import { serviceReport } from '../../protocol/views/queries/services.ts';
 import type { ImageModel } from '../../sim/engine/engine.ts';
@@ -27,12 +27,12 @@ function shopOf(seed: number, version: number): ServiceSpec[] {
   const db = service('db:slow');
   db.TaskTemplate.ContainerSpec.Mounts = [{ Type: 'volume', Source: 'rows', Target: '/data' }];
   db.TaskTemplate.Placement = { Constraints: ['node.hostname==h3'] };
-  const apps = Array.from({ length: 2 + nextBelow(random, 3) }, (_, index) => {
+  const apps = Array.from({ length: 2 + randomBelow(random, 3) }, (_, index) => {
     const needs =
       index === 0
         ? 'migrate:service_completed_successfully,db:service_healthy'
-        : `app${nextBelow(random, index)}:service_healthy`;
-    const app = service(`app${index}:slow${version}`, 1 + nextBelow(random, 2), needs);
+        : `app${randomBelow(random, index)}:service_healthy`;
+    const app = service(`app${index}:slow${version}`, 1 + randomBelow(random, 2), needs);
     return { ...app, Labels: { ...app.Labels, [DOMAINS_LABEL]: `http://app${index}.test:80` } };
   });
   return [db, service(`migrate:${version}`, 1, 'db:service_healthy'), ...apps];
@@ -77,7 +77,7 @@ it.each(SEEDS)(
     function expectCauses(names: string[]): void {
       runFor(mesh, 75_000);
       const state = stateOf(host);
-      const status = statusOf(state);
+      const status = overallStatus(state);
       const text = (isAll: boolean): string => drawStatus(status, isAll, createStyle({}, {}));
       const causes = groupProblems(status.troubles).map(({ cause }) => cause.subject.name);
       expect(causes.sort(), text(true)).toEqual(names.sort());

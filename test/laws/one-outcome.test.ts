@@ -5,16 +5,16 @@ import { endNotes } from '../../cli/base/words/end-notes.ts';
 import { problemsOf, warningsOf } from '../../cli/base/words/end-words.ts';
 import { RESTART_WATCH } from '../../cli/base/words/restarting.ts';
 import { viewsOf } from '../../protocol/auction/updates/watch.ts';
-import type { DeployResult, Wanted } from '../../protocol/base/contract/results.ts';
-import { createRandom, nextBelow } from '../../protocol/base/random.ts';
-import { wantedAsItIs, wantedOf } from '../../protocol/base/wait/standing.ts';
-import { createTrialWait } from '../../protocol/base/wait/trial.ts';
-import { createWait } from '../../protocol/base/wait/waiting.ts';
-import { routesIn } from '../../protocol/model/services/routes.ts';
-import { noAnswers } from '../../protocol/network/domains/answers.ts';
-import { statusOf } from '../../protocol/views/overview/status.ts';
+import type { DeployResult, DeployedService } from '../../protocol/base/contract/results.ts';
+import { createRandom, randomBelow } from '../../protocol/base/random.ts';
+import { unchangedService, pairResults } from '../../protocol/base/wait/standing.ts';
+import { createReleaseTrialWait } from '../../protocol/base/wait/trial.ts';
+import { createDeployWait } from '../../protocol/base/wait/waiting.ts';
+import { routesInLabel } from '../../protocol/model/services/routes.ts';
+import { emptyResponseCounts } from '../../protocol/network/domains/answers.ts';
+import { overallStatus } from '../../protocol/views/overview/status.ts';
 import { serviceDetail } from '../../protocol/views/queries/services.ts';
-import { updateStatus } from '../../protocol/views/swarm/update-status.ts';
+import { swarmUpdateStatus } from '../../protocol/views/swarm/update-status.ts';
 import { type ImageModel, running } from '../../sim/engine/engine.ts';
 import { die } from '../../sim/engine/hands.ts';
 import { commandOk, type Mesh, runFor, stateOf } from '../../sim/mesh/mesh.ts';
@@ -28,18 +28,18 @@ const COMMANDS = ['deploy', 'update', 'rollback', 'restart'] as const;
 
 async function expectAgreement(
   mesh: Mesh,
-  wanted: Wanted[],
-  limits: Parameters<typeof createWait>[1],
+  wanted: DeployedService[],
+  limits: Parameters<typeof createDeployWait>[1],
   step = (): unknown => runFor(mesh, 500),
 ): Promise<void> {
   const state = stateOf(hostOf(mesh, 1));
-  const judge = createWait(wanted, limits);
+  const judge = createDeployWait(wanted, limits);
   let end = judge(mesh.world.now, lookAt(state));
   while (!end.isOver) {
     await step();
     end = judge(mesh.world.now, lookAt(state));
   }
-  const status = statusOf(state);
+  const status = overallStatus(state);
   const named = problemsOf(end.standings);
   expect(end.standings).toMatchObject([{ isDone: false }]);
   expect(named).not.toEqual([]);
@@ -49,33 +49,33 @@ async function expectAgreement(
       .toSorted((a, b) => a.key.localeCompare(b.key)),
   );
   expect(warningsOf(end.standings)).toEqual([]);
-  expect(createTrialWait()(0, status)).toBe(end.standings[0]?.outcome?.state === 'bad');
+  expect(createReleaseTrialWait()(0, status)).toBe(end.standings[0]?.outcome?.state === 'bad');
 }
 
 it.each(SEEDS)('a command and the status agree on a bad release: seed %i', (seed) => {
   const random = createRandom(seed);
   const command = COMMANDS[seed % COMMANDS.length]!;
-  const crash = { exitMs: 500 + nextBelow(random, 3_000), exitCode: 1 };
+  const crash = { exitMs: 500 + randomBelow(random, 3_000), exitCode: 1 };
   const faults = [crash, { ...crash, isOutOfMemory: true }, { refusal: 'no such program' }];
   const models: Record<string, Partial<ImageModel>> = {};
-  const mesh = releaseMesh(1 + nextBelow(random, 2), { seed, image: (name) => models[name] ?? {} });
+  const mesh = releaseMesh(1 + randomBelow(random, 2), { seed, image: (name) => models[name] ?? {} });
   const host = hostOf(mesh, 1);
-  const replicas = 1 + nextBelow(random, 2);
-  const UpdateConfig = { FailureAction: nextBelow(random, 2) ? 'pause' : 'rollback' } as const;
+  const replicas = 1 + randomBelow(random, 2);
+  const UpdateConfig = { FailureAction: randomBelow(random, 2) ? 'pause' : 'rollback' } as const;
   const specOf = (image: string) => ({ ...service(image, replicas), UpdateConfig });
   for (const image of ['app:1', 'app:2']) {
     release(mesh, host, [specOf(image)]);
     runFor(mesh, 30_000);
   }
   const image = { deploy: 'app:3', update: 'app:3', rollback: 'app:1', restart: 'app:2' }[command];
-  models[image] = faults[nextBelow(random, faults.length)]!;
+  models[image] = faults[randomBelow(random, faults.length)]!;
   const specs = [specOf(image)];
 
   if (command === 'deploy')
-    return expectAgreement(mesh, wantedOf(specs, release(mesh, host, specs)), { domains: 'all' });
+    return expectAgreement(mesh, pairResults(specs, release(mesh, host, specs)), { domains: 'all' });
   if (command === 'restart') {
     for (const { engine } of mesh.hosts) for (const { name } of running(engine)) die(engine, name, 1);
-    return expectAgreement(mesh, wantedOf(specs, release(mesh, host, specs)), {
+    return expectAgreement(mesh, pairResults(specs, release(mesh, host, specs)), {
       ...RESTART_WATCH,
       tasks: ['app.1', 'app.2'],
     });
@@ -83,7 +83,7 @@ it.each(SEEDS)('a command and the status agree on a bad release: seed %i', (seed
   const input =
     command === 'update' ? { command, service: 'app', change: { image } } : { command, service: 'app' };
   const { result } = commandOk(mesh, host, input);
-  return expectAgreement(mesh, wantedOf(specs, [Object(result).data as DeployResult]), {});
+  return expectAgreement(mesh, pairResults(specs, [Object(result).data as DeployResult]), {});
 });
 
 const PAGES = {
@@ -97,20 +97,20 @@ const PAGES = {
 async function site(fault: keyof typeof PAGES, bad: number) {
   const world = probedMesh(1, (image) => (image.endsWith(`_${bad}`) ? PAGES[fault] : { status: 200 }));
   const host = hostOf(world.mesh, 1);
-  function deploy(version: number, more = {}): Wanted[] {
+  function deploy(version: number, more = {}): DeployedService[] {
     const specs = [{ ...service(`app:listen-1-80_${version}`, 2), ...more }];
-    return wantedOf(specs, release(world.mesh, host, specs));
+    return pairResults(specs, release(world.mesh, host, specs));
   }
-  function expose(route: string): Wanted[] {
-    commandOk(world.mesh, host, { command: 'expose', service: 'app', routes: routesIn(route) });
-    return [wantedAsItIs(serviceDetail(world.state(), world.held('app')!))];
+  function expose(route: string): DeployedService[] {
+    commandOk(world.mesh, host, { command: 'expose', service: 'app', routes: routesInLabel(route) });
+    return [unchangedService(serviceDetail(world.state(), world.held('app')!))];
   }
   async function fail(answerClass: 'error' | 'none'): Promise<void> {
     for (let second = 0; second < 10; second++) {
       await world.run(1);
       host.agent?.loop.post({
         kind: 'requests',
-        counts: { 'a.test': { '': { ...noAnswers(), [answerClass]: 5 } } },
+        counts: { 'a.test': { '': { ...emptyResponseCounts(), [answerClass]: 5 } } },
       });
     }
   }
@@ -164,9 +164,9 @@ it.each([
   if (command === 'restart') die(host.engine, running(host.engine)[0]!.name, 0);
   else if (command === 'rollback') {
     const { result } = commandOk(mesh, host, { command, service: 'app' });
-    wanted = wantedOf([wanted[0]!.spec], [Object(result).data as DeployResult]);
+    wanted = pairResults([wanted[0]!.spec], [Object(result).data as DeployResult]);
   } else wanted = deploy(3);
-  const judge = createWait(wanted, {
+  const judge = createDeployWait(wanted, {
     before,
     ...(command === 'restart' && { ...RESTART_WATCH, tasks: ['app.1', 'app.2'] }),
     ...(command === 'deploy' && { domains: 'all' as const }),
@@ -187,18 +187,18 @@ it('the right port ends all problems of the wrong one', async () => {
   expose('http://a.test:80');
   await fail('none');
   await run(20);
-  expect(statusOf(state()).troubles).toEqual([]);
+  expect(overallStatus(state()).troubles).toEqual([]);
 });
 
 it("Docker's clients see a bad release as paused, in the words of the status", async () => {
   const { state, held, deploy, expose, run } = await site('a closed port', 2);
-  const shown = () => updateStatus(state(), held('app')!, viewsOf(state(), held('app')!));
+  const shown = () => swarmUpdateStatus(state(), held('app')!, viewsOf(state(), held('app')!));
   deploy(2, { UpdateConfig: { Delay: 300e9 } });
   await run(60);
   expect(shown()).toMatchObject({ State: 'updating' });
   expose('http://a.test:81');
   await run(3);
-  const [problem] = statusOf(state()).troubles;
+  const [problem] = overallStatus(state()).troubles;
   expect(shown()).toMatchObject({ State: 'paused', Message: `${problem?.text}: ${problem?.cause}` });
 });
 
@@ -206,7 +206,7 @@ it('with an agent of 0.5, a command waits for the tasks and says so', async () =
   const { state, deploy } = await site('a loop', 2);
   const wanted = deploy(1);
   const look = lookAt(state());
-  const notes = () => endNotes(wanted, createWait(wanted, {})(0, look).standings);
+  const notes = () => endNotes(wanted, createDeployWait(wanted, {})(0, look).standings);
   expect(notes()).toEqual([]);
   for (const info of look.services) delete info.outcome;
   expect(notes()).toEqual([expect.stringContaining('0.6')]);

@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import { onTestFinished } from 'vitest';
 import { GUARDS } from '../../protocol/control/guards/index.ts';
-import { NOTES } from '../../protocol/control/notes/index.ts';
+import { NOTE_TABLE } from '../../protocol/control/notes/index.ts';
 
 /** Equal texts stay equal, since that is how an old finding is recognized. */
 const reworded = (text: string): string => hash('sha1', text);
@@ -16,7 +16,7 @@ export function useOtherWords(): void {
       line[0] = guard;
     });
   }
-  for (const line of Object.values(NOTES)) {
+  for (const line of Object.values(NOTE_TABLE)) {
     if (line.length === 1) continue;
     const find = line[3];
     line[3] = (state, change) => find(state, change).map((one) => ({ ...one, text: reworded(one.text) }));

@@ -3,10 +3,10 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { desiredStateOf } from '../../agent/data/backups/desired-state.ts';
-import { portRulesOf } from '../../agent/drivers/network/ports.ts';
+import { publishedPortRules } from '../../agent/drivers/network/ports.ts';
 import { parseRange } from '../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
-import { CHECK_LABEL, DEPENDS_ON_LABEL, DOMAINS_LABEL } from '../../protocol/base/formats/labels.ts';
+import { HTTP_CHECK_LABEL, DEPENDS_ON_LABEL, DOMAINS_LABEL } from '../../protocol/base/formats/labels.ts';
 import type { Command } from '../../protocol/base/input.ts';
 import type { State } from '../../protocol/base/state.ts';
 import type { Service } from '../../protocol/model/services/read.ts';
@@ -35,7 +35,7 @@ function webSpec(Image: string, port: number, FailureAction: string) {
     UpdateConfig: { Order: 'start-first', FailureAction },
     EndpointSpec: { Ports: [{ PublishedPort: 8080, TargetPort: port }] },
   };
-  return spec('web', { Image, Labels: { [CHECK_LABEL]: '/' } }, rest);
+  return spec('web', { Image, Labels: { [HTTP_CHECK_LABEL]: '/' } }, rest);
 }
 
 function deploy(mesh: Mesh, Image: string, port: number, action = 'pause'): void {
@@ -49,7 +49,7 @@ function expectPorts(mesh: Mesh, wanted = portOf): void {
   );
   for (const { net } of alive(mesh)) {
     const { entries = [], backends = [], circles } = net.plan!;
-    const rules = portRulesOf({ ...net.plan!, backends: backends.slice(0, 1) }, entries);
+    const rules = publishedPortRules({ ...net.plan!, backends: backends.slice(0, 1) }, entries);
     expect(rules.match(/dnat ip addr/g)).toHaveLength(2);
     for (const [, address, port] of rules.matchAll(/\d : ([\d.]+) \. (\d+)/g)) {
       const container = containers.find(({ seen }) => seen.address === address);
@@ -93,7 +93,7 @@ it.each(SEEDS.flatMap((seed) => ['pause', 'rollback'].map((action) => [action, s
       expect(imagesOf(mesh, 'web').filter((one) => one === good)).toHaveLength(3);
       expectSaved(mesh, good);
       for (const { plan } of alive(mesh).flatMap(({ engine }) => [...engine.containers.values()]))
-        expect(JSON.stringify(plan)).toContain(`"${CHECK_LABEL}":"${portOf(plan.image)}/"`);
+        expect(JSON.stringify(plan)).toContain(`"${HTTP_CHECK_LABEL}":"${portOf(plan.image)}/"`);
     }
   },
 );

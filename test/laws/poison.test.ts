@@ -7,19 +7,19 @@ import { expect, test } from 'vitest';
 import { createAgent, step } from '../../protocol/agent.ts';
 import { defaultConfig } from '../../protocol/base/config.ts';
 import { FILE_KINDS } from '../../protocol/base/contract/files.ts';
-import type { Event } from '../../protocol/base/input.ts';
+import type { CoreEvent } from '../../protocol/base/input.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { hlcFromWall } from '../../protocol/base/time.ts';
 import { encode } from '../../protocol/base/wire/codec.ts';
-import { readContent } from '../../protocol/model/objects/files/content.ts';
-import { GROUPS } from '../../protocol/model/services/read.ts';
+import { readFileContent } from '../../protocol/model/objects/files/content.ts';
+import { SERVICE_GROUPS } from '../../protocol/model/services/read.ts';
 import type { Row } from '../../protocol/rows/records/row.ts';
 import { signRow } from '../../protocol/rows/records/sign.ts';
-import { listFiles } from '../../protocol/views/queries/files.ts';
-import { freshness, listHosts } from '../../protocol/views/queries/hosts.ts';
+import { listStoredFiles } from '../../protocol/views/queries/files.ts';
+import { answerFreshness, listHosts } from '../../protocol/views/queries/hosts.ts';
 import { listServices, serviceDetail } from '../../protocol/views/queries/services.ts';
-import { tasksOf } from '../../protocol/views/queries/tasks.ts';
-import { whyService } from '../../protocol/views/queries/why.ts';
+import { serviceTasks } from '../../protocol/views/queries/tasks.ts';
+import { placementInfo } from '../../protocol/views/queries/why.ts';
 import { chainOf, createCrypto, hostIdOf, MESH } from '../../sim/machine/crypto.ts';
 import { HOSTS, NAMES, SERVICES } from './bodies.ts';
 import { ALL_KINDS, wildRows } from './rows.ts';
@@ -40,13 +40,13 @@ const CERTIFICATES: Row[] = NAMES.map((name) => {
 
 /** A valid service. In the tests one of its groups is replaced by any value. */
 const SERVICE: Record<string, unknown> = {
-  [GROUPS.name]: 'web',
-  [GROUPS.task]: {
+  [SERVICE_GROUPS.name]: 'web',
+  [SERVICE_GROUPS.task]: {
     ContainerSpec: { Image: 'web:1', Env: ['A=b'] },
     Resources: { Limits: { NanoCPUs: 1e9 } },
   },
-  [GROUPS.mode]: { Replicated: { Replicas: 2 } },
-  [GROUPS.hostPorts]: [{ TargetPort: 81, PublishedPort: 8081, PublishMode: 'host' }],
+  [SERVICE_GROUPS.mode]: { Replicated: { Replicas: 2 } },
+  [SERVICE_GROUPS.hostPorts]: [{ TargetPort: 81, PublishedPort: 8081, PublishMode: 'host' }],
 };
 
 /** A valid config, whose rows have the ids of services here. */
@@ -86,7 +86,7 @@ const serviceRows: fc.Arbitrary<Row[]> = fc
   .tuple(
     fc.constantFrom(...SERVICES),
     fc.constantFrom(...HOSTS),
-    fc.constantFrom(...Object.values(GROUPS), 'File', 'Keys', 'Piece.0'),
+    fc.constantFrom(...Object.values(SERVICE_GROUPS), 'File', 'Keys', 'Piece.0'),
     groupValue,
   )
   .map(([id, origin, spoilt, value]) => {
@@ -109,7 +109,7 @@ interface Driver {
   timers: { at: number; timer: string; token: number }[];
 }
 
-function feed(driver: Driver, event: Event): void {
+function feed(driver: Driver, event: CoreEvent): void {
   const input = { now: driver.now, wall: WALL_MS + driver.now, ...event };
   for (const effect of step(driver.state, input)) {
     if (effect.kind === 'timer') driver.timers.push({ ...effect, at: driver.now + effect.afterMs });
@@ -189,14 +189,14 @@ function hear(rows: Row[]): Driver {
 function ask(state: State): void {
   listHosts(state);
   listServices(state);
-  freshness(state);
+  answerFreshness(state);
   for (const service of state.services.values()) {
     serviceDetail(state, service);
-    tasksOf(state, service, true);
-    whyService(state, service, null);
+    serviceTasks(state, service, true);
+    placementInfo(state, service, null);
   }
   for (const kind of FILE_KINDS)
-    for (const { version } of listFiles(state, kind)) readContent(state, version);
+    for (const { version } of listStoredFiles(state, kind)) readFileContent(state, version);
 }
 
 test('an ordinary service is merged, placed and shown', () => {

@@ -5,14 +5,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, onTestFinished } from 'vitest';
-import { contentOf } from '../../agent/features/inputs/file-input.ts';
+import { decodeFileInput } from '../../agent/features/inputs/file-input.ts';
 import { defaultsOf } from '../../cli/actions/defaults.ts';
 import { bodyOf } from '../../cli/actions/deploy/request.ts';
 import { loadCompose } from '../../cli/compose/load.ts';
 import type { DeployPlan } from '../../protocol/base/contract/results.ts';
 import type { User } from '../../protocol/base/contract/rights.ts';
 import type { Deploy } from '../../protocol/base/input.ts';
-import { planDeploy } from '../../protocol/control/commands/dry-run.ts';
+import { dryRunDeploy } from '../../protocol/control/commands/dry-run.ts';
 import { type Mesh, type MeshOptions, runFor } from '../../sim/mesh/mesh.ts';
 import { imagesOf } from '../unit/mesh/releases.ts';
 import { eraseKeptDefaults } from '../unit/mesh/too-old.ts';
@@ -117,11 +117,11 @@ export function openProject(names: Names, options: Partial<MeshOptions> = {}) {
     const defaults = defaultsOf(family, 'deploy');
     const chosen = host.isTooOld ? { ...defaults, letsFinish: false } : defaults;
     const { files = [], ...body } = bodyOf(loaded, chosen);
-    return { command: 'deploy', ...body, files: files.map(contentOf) };
+    return { command: 'deploy', ...body, files: files.map(decodeFileInput) };
   }
   function deploy(family: 'shoal' | 'compose', shape: Shape, release: number, user?: User) {
     const command = commandOf(family, shape, release);
-    const plans = planDeploy(state(), { ...command, user }) as DeployPlan[];
+    const plans = dryRunDeploy(state(), { ...command, user }) as DeployPlan[];
     const before = engine.started.length;
     expect(tell(command, user)).toBe('');
     if (host.isTooOld) eraseKeptDefaults(host);

@@ -3,11 +3,11 @@
 import { PassThrough } from 'node:stream';
 import fc from 'fast-check';
 import { afterEach, expect, it, vi } from 'vitest';
-import { joinCopy } from '../../cli/actions/copy/there.ts';
+import { streamCopy } from '../../cli/actions/copy/there.ts';
 import { createProgress, showTransfer } from '../../cli/base/output/progress.ts';
 import { watchSilence } from '../../cli/base/output/silence.ts';
 import { createContext } from '../../cli/connection/context.ts';
-import { publishedClaim } from '../../protocol/auction/slots/slots.ts';
+import { servingClaim } from '../../protocol/auction/slots/slots.ts';
 import { slotOf } from '../../protocol/base/slot.ts';
 import { commandOk, runFor, stateOf } from '../../sim/mesh/mesh.ts';
 import { startFakeAgent } from '../cli/fake-agent.ts';
@@ -26,7 +26,7 @@ it.each(SEEDS)('a rollback takes the requests before its monitoring ends, with s
   commandOk(mesh, mesh.hosts[0]!, { command: 'rollback', service: 'app' });
   runFor(mesh, 7_000);
   const slot = slotOf(infoOf(mesh, 'app')!.id, '1');
-  for (const host of mesh.hosts) expect(publishedClaim(stateOf(host), slot)?.body.image).toBe(good);
+  for (const host of mesh.hosts) expect(servingClaim(stateOf(host), slot)?.body.image).toBe(good);
   expect(imagesOf(mesh, 'app')).toEqual(['app:bad', good]);
 });
 
@@ -90,7 +90,7 @@ it('a command is busy while the agent works on its request', async () => {
 it.each([false, true])('a copy shows its progress unless its caller does (%s)', async (hasOwnProgress) => {
   const { io, written } = terminal();
   const connection = new PassThrough();
-  const copied = joinCopy({ io } as never, connection, 'app', { hasOwnProgress });
+  const copied = streamCopy({ io } as never, connection, 'app', { hasOwnProgress });
   vi.advanceTimersByTime(2_000);
   expect(written).toHaveLength(hasOwnProgress ? 0 : 1);
   connection.end();

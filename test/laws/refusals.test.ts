@@ -1,16 +1,16 @@
 /** The faults that `npm run fuzz` has found, each as a small input. */
 import { hash } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { readRestore } from '../../agent/data/mesh-backup/request.ts';
+import { readRestoreFileRequest } from '../../agent/data/mesh-backup/request.ts';
 import type { Backup } from '../../protocol/base/contract/backup.ts';
-import { documentOf } from '../../protocol/base/formats/backup-file.ts';
-import { fromNanos } from '../../protocol/base/time.ts';
+import { toBackupDocument } from '../../protocol/base/formats/backup-file.ts';
+import { nanosToMs } from '../../protocol/base/time.ts';
 import { encode } from '../../protocol/base/wire/codec.ts';
 import { decodeMessage } from '../../protocol/gossip/validate.ts';
 import { checkSpec } from '../../protocol/model/services/check.ts';
-import { leftNames } from '../../protocol/network/dns/left-names.ts';
+import { reservedNames } from '../../protocol/network/dns/reserved-names.ts';
 import { decodeChain, encodeChain } from '../../protocol/rows/trust/certificate.ts';
-import { formatInvite, parseInvite } from '../../protocol/rows/trust/invite.ts';
+import { formatInvite, decodeAndVerifyInvite } from '../../protocol/rows/trust/invite.ts';
 import { chainOf, createCrypto, MESH } from '../../sim/machine/crypto.ts';
 import { stateOf } from '../../sim/mesh/mesh.ts';
 import { openHost } from '../fuzz/host.ts';
@@ -22,7 +22,7 @@ import { mistakes, withKeys } from '../unit/compose/load-text.ts';
 const NO_TEXT = { toString: 1 };
 
 const backupWith = (lists: object) =>
-  documentOf(
+  toBackupDocument(
     { mesh: 'm', host: 'h1', at: '', shoal: '', services: [], hosts: [], ...lists } as unknown as Backup,
     (text) => hash('sha256', text),
   );
@@ -33,11 +33,11 @@ test('a line break in a key or value does not split the line of a refusal', () =
   const TaskTemplate = { ContainerSpec: { Image: 'web' } };
   expect(checkSpec({ Name: 'a\nb', TaskTemplate })).toEqual({ why: expect.stringContaining('a\\nb') });
   const hosts = [{ id: 'a', name: 'a', availability: null, labels: { 'a\nb': 1 }, stamp: 1 }];
-  expect(() => readRestore(backupWith({ hosts }))).toThrow('labels.a\\nb');
+  expect(() => readRestoreFileRequest(backupWith({ hosts }))).toThrow('labels.a\\nb');
   const crypto = createCrypto('h1');
   const chain = [{ ...decodeChain(chainOf('h1', 'operator', 1e12))[1]!, serial: 'a\nb' }];
   const invite = formatInvite({ mesh: MESH, chain, seed: new Uint8Array(32), addresses: [] }, crypto.hash);
-  expect(parseInvite(invite, crypto, 1e12)).toEqual({ ok: false, why: expect.stringContaining('a\\nb') });
+  expect(decodeAndVerifyInvite(invite, crypto, 1e12)).toEqual({ ok: false, why: expect.stringContaining('a\\nb') });
 });
 
 test('a message whose version or type is an object is ignored', () => {
@@ -47,7 +47,7 @@ test('a message whose version or type is an object is ignored', () => {
 });
 
 test('a backup is refused if the name of a service is no text', () => {
-  expect(() => readRestore(withSpec({ Name: NO_TEXT }))).toThrow(
+  expect(() => readRestoreFileRequest(withSpec({ Name: NO_TEXT }))).toThrow(
     'services.0.spec: expected a specification with a Name',
   );
 });
@@ -83,9 +83,9 @@ test('a stored host name that is no text keeps no container from starting', () =
   const state = stateOf(openHost());
   for (const { spec } of state.services.values())
     Object.assign(spec.TaskTemplate.ContainerSpec, { Hostname: {} });
-  expect(leftNames(state, { stack: 'shop' })).toContain('db');
+  expect(reservedNames(state, { stack: 'shop' })).toContain('db');
 });
 
 test('a stored duration that is no number counts as 0', () => {
-  expect([2e9, { toString: 1, valueOf: 1 }, 'soon'].map(fromNanos)).toEqual([2_000, 0, 0]);
+  expect([2e9, { toString: 1, valueOf: 1 }, 'soon'].map(nanosToMs)).toEqual([2_000, 0, 0]);
 });

@@ -3,11 +3,11 @@
 import { Resolver } from 'node:dns/promises';
 import fc from 'fast-check';
 import { afterEach, expect, it, vi } from 'vitest';
-import { domainsWithout } from '../../agent/features/domains/retiring.ts';
+import { offlineDomainWarnings } from '../../agent/features/domains/retiring.ts';
 import { onlyWorkersWarnings } from '../../protocol/control/commands/hosts/leave.ts';
-import { formerFault } from '../../protocol/network/domains/retired.ts';
+import { staleRecordsFault } from '../../protocol/network/domains/retired.ts';
 import { domainVisitFault } from '../../protocol/network/domains/visits.ts';
-import { vantageOf } from '../../protocol/views/queries/visits.ts';
+import { visitorVantage } from '../../protocol/views/queries/visits.ts';
 import { cutPower, type Host } from '../../sim/machine/host.ts';
 import { commandOk, deploy, runFor, serviceSpec, stateOf } from '../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from '../unit/mesh/scenario.ts';
@@ -35,7 +35,7 @@ function lookUp(at: Host, going: Host, records: string[] | null) {
   if (records) four.mockResolvedValue([...records]);
   else four.mockRejectedValue({ code: 'ETIMEOUT' });
   vi.spyOn(Resolver.prototype, 'resolve6').mockResolvedValue(['2001:db8::1']);
-  return domainsWithout({ loop: at.agent!.loop }, [going.id]);
+  return offlineDomainWarnings({ loop: at.agent!.loop }, [going.id]);
 }
 
 it.each(SEEDS)('exactly the domains that depend on a host are named, with seed %i', async (seed) => {
@@ -66,10 +66,10 @@ it.each(SEEDS)('exactly the domains that depend on a host are named, with seed %
       commandOk(mesh, first, { command: 'removeHost', host: host.id, force: true });
     if (fate !== 'dies') members.delete(host);
     runFor(mesh, 5_000);
-    const { former } = vantageOf(stateOf(first));
+    const { former } = visitorVantage(stateOf(first));
     for (const records of RECORD_SETS) {
       const isAbandoned = records.length > 0 && !leadsTo(members, records);
-      expect(formerFault(records, former) !== null, `${host.name} ${fate}: ${records}`).toBe(isAbandoned);
+      expect(staleRecordsFault(records, former) !== null, `${host.name} ${fate}: ${records}`).toBe(isAbandoned);
     }
   }
 });

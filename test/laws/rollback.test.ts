@@ -4,11 +4,11 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import type { Command } from '../../protocol/base/input.ts';
-import { copyOf } from '../../protocol/control/commands/copy-state.ts';
-import { carryOut } from '../../protocol/control/commands/execute.ts';
-import { newestOf } from '../../protocol/model/objects/files/versions.ts';
-import { changesOf } from '../../protocol/model/services/changes.ts';
-import { homeOf } from '../../protocol/model/volumes/home.ts';
+import { copyState } from '../../protocol/control/commands/copy-state.ts';
+import { executeCommand } from '../../protocol/control/commands/execute.ts';
+import { newestVersion } from '../../protocol/model/objects/files/versions.ts';
+import { describeSpecChanges } from '../../protocol/model/services/changes.ts';
+import { volumeHome } from '../../protocol/model/volumes/home.ts';
 import { stackConfig } from '../../protocol/views/queries/stacks.ts';
 import { swarmService } from '../../protocol/views/swarm/services.ts';
 import { runFor } from '../../sim/mesh/mesh.ts';
@@ -84,14 +84,14 @@ describe.each(SEEDS)('with seed %i', (seed) => {
     if (rollback && 'to' in rollback) deploy(...fileOf('web:3', 'c.test', later, later));
     must(rollback ?? ofDocker());
     if (rollback === OF_STACK) {
-      const again = copyOf(state());
+      const again = copyState(state());
       again.gossip.outbox.clear();
-      carryOut(again, OF_STACK as never);
+      executeCommand(again, OF_STACK as never);
       expect([again.gossip.outbox.size, stackConfig(again, 'shop').text]).toEqual([0, 'earlier']);
     }
     const returned = stored();
     deploy(...fileOf('web:1', 'a.test', earlier, later));
-    expect(changesOf(returned, stored())).toEqual([]);
+    expect(describeSpecChanges(returned, stored())).toEqual([]);
   });
 });
 
@@ -130,12 +130,12 @@ it("Docker's rollback gives a returning volume its home at once, and stores the 
   const Mounts = [{ Type: 'volume', Source: 'shop_data', Target: '/data' }];
   deploy(spec('shop_web', { Image: 'web:1', Mounts }, { Mode: { Replicated: { Replicas: 0 } } }));
   deploy(web('web:2', {}, { Mode: { Replicated: { Replicas: 1 } } }));
-  const after = copyOf(state());
-  expect(homeOf(after, 'shop_data')).toBeNull();
+  const after = copyState(state());
+  expect(volumeHome(after, 'shop_data')).toBeNull();
   const files = [{ kind: 'login', name: 'registry.test', bytes: Buffer.from('{}'), isFolder: false }];
-  expect(carryOut(after, { ...ofDocker(), files } as never)).toMatchObject([{ result: 'updated' }]);
-  expect.soft(homeOf(after, 'shop_data')).toBe(after.self);
-  expect(newestOf(after.table, 'login', 'registry.test')).toBeDefined();
+  expect(executeCommand(after, { ...ofDocker(), files } as never)).toMatchObject([{ result: 'updated' }]);
+  expect.soft(volumeHome(after, 'shop_data')).toBe(after.self);
+  expect(newestVersion(after.table, 'login', 'registry.test')).toBeDefined();
 });
 
 it('a service that had finished runs again only if the rollback names it', () => {
@@ -163,6 +163,6 @@ describe.each([OF_STACK, OF_WEB, null])('%j', (rollback) => {
     must(rollback ?? ofDocker());
     // The rollback of a stack takes a domain back from a service that its deploy has created.
     const returned = rollback === OF_STACK && added.length > 0 ? ['label shoal.host'] : [];
-    expect(changesOf(before, stored())).toEqual(['image web:2 -> web:1', ...returned]);
+    expect(describeSpecChanges(before, stored())).toEqual(['image web:2 -> web:1', ...returned]);
   });
 });

@@ -6,16 +6,16 @@ import fc from 'fast-check';
 import type { HostId } from '../../protocol/base/identity.ts';
 import { hash32 } from '../../protocol/base/random.ts';
 import { encode } from '../../protocol/base/wire/codec.ts';
-import { KINDS, type Kind } from '../../protocol/rows/records/index.ts';
+import { RECORD_KINDS, type KindName } from '../../protocol/rows/records/index.ts';
 import { type Row, type RowKey, rowKey } from '../../protocol/rows/records/row.ts';
 import { rowFingerprint } from '../../protocol/rows/records/table.ts';
 import { HOSTS, type KindRows, ROWS } from './bodies.ts';
 
-export const ALL_KINDS = Object.keys(KINDS) as Kind[];
+export const ALL_KINDS = Object.keys(RECORD_KINDS) as KindName[];
 
 /** A drawn row. `wildRows` keeps its numbers; honest histories number it again. */
 interface Draft {
-  kind: Kind;
+  kind: KindName;
   id: string;
   group: string;
   origin: HostId;
@@ -25,10 +25,10 @@ interface Draft {
   body: unknown;
 }
 
-const drafts = (kinds: readonly Kind[], maxLength: number): fc.Arbitrary<Draft[]> =>
+const drafts = (kinds: readonly KindName[], maxLength: number): fc.Arbitrary<Draft[]> =>
   fc.array(draft(kinds), { minLength: 1, maxLength });
 
-const draft = (kinds: readonly Kind[]): fc.Arbitrary<Draft> =>
+const draft = (kinds: readonly KindName[]): fc.Arbitrary<Draft> =>
   fc.tuple(fc.constantFrom(...kinds), fc.constantFrom(...HOSTS)).chain(([kind, origin]) => {
     const { place, body }: KindRows<unknown> = ROWS[kind];
     const numbers = { epoch: fc.integer({ min: 1, max: 2 }), seq: fc.integer({ min: 1, max: 5 }) };
@@ -38,21 +38,21 @@ const draft = (kinds: readonly Kind[]): fc.Arbitrary<Draft> =>
   });
 
 /** Any rows that validate, with forged numbers and contradictions. */
-export const wildRows = (kinds: readonly Kind[], maxLength = 12): fc.Arbitrary<Row[]> =>
+export const wildRows = (kinds: readonly KindName[], maxLength = 12): fc.Arbitrary<Row[]> =>
   drafts(kinds, maxLength).map((list) => list.map(seal));
 
 /**
  * Rows of honest hosts: their numbers only rise, and `follow` keeps what it must of earlier rows. Each host
  * has one epoch.
  */
-export const honestRows = (kinds: readonly Kind[], maxLength = 12): fc.Arbitrary<Row[]> =>
+export const honestRows = (kinds: readonly KindName[], maxLength = 12): fc.Arbitrary<Row[]> =>
   drafts(kinds, maxLength).map((list) => writeDown(list, false));
 
 /**
  * Rows of honest hosts that sometimes lose their store. Then they take a higher epoch and write their
  * certificate again.
  */
-export const honestWithLostStores = (kinds: readonly Kind[], maxLength = 12): fc.Arbitrary<Row[]> =>
+export const honestWithLostStores = (kinds: readonly KindName[], maxLength = 12): fc.Arbitrary<Row[]> =>
   drafts(kinds, maxLength).map((list) => writeDown(list, true));
 
 function writeDown(list: Draft[], withEpochs: boolean): Row[] {

@@ -2,11 +2,11 @@
 
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { definitionOf } from '../../agent/data/backups/definition.ts';
-import { configStamp } from '../../protocol/auction/slots/rollout-rows.ts';
+import { stackDefinition } from '../../agent/data/backups/definition.ts';
+import { updateConfigStamp } from '../../protocol/auction/slots/rollout-rows.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
-import { SOURCES_LABEL } from '../../protocol/base/formats/labels.ts';
-import { writeUpdate } from '../../protocol/reconcile/containers/rollout.ts';
+import { BUILD_SOURCES_LABEL } from '../../protocol/base/formats/labels.ts';
+import { writeRollout } from '../../protocol/reconcile/containers/rollout.ts';
 import { die, running } from '../../sim/engine/engine.ts';
 import type { ImageModel } from '../../sim/engine/model.ts';
 import { commandOk, type Mesh, runFor, stateOf } from '../../sim/mesh/mesh.ts';
@@ -22,7 +22,7 @@ const BEHAVIOURS: Record<string, Partial<ImageModel>> = {
 };
 const image = (name: string) => BEHAVIOURS[name.split(/[:.]/)[1]!] ?? {};
 
-const saved = (mesh: Mesh) => definitionOf(stateOf(mesh.hosts[0]!), 'shop');
+const saved = (mesh: Mesh) => stackDefinition(stateOf(mesh.hosts[0]!), 'shop');
 const savedImages = (mesh: Mesh): string[] =>
   saved(mesh).services.map(({ spec }) => spec.TaskTemplate.ContainerSpec.Image);
 
@@ -35,7 +35,7 @@ function withVolume(spec: ServiceSpec): ServiceSpec {
 function failRequests(mesh: Mesh): void {
   const state = stateOf(mesh.hosts[0]!);
   const app = [...state.services.values()].find(({ name }) => name === 'app')!;
-  writeUpdate(state, app, { requests: { config: configStamp(state.table, app), why: 'status 500' } });
+  writeRollout(state, app, { requests: { config: updateConfigStamp(state.table, app), why: 'status 500' } });
 }
 
 function loseTasks(mesh: Mesh): void {
@@ -58,7 +58,7 @@ it.each(SEEDS)('a backup holds the last good version and the last migration, wit
   for (const [at, kind] of ['good', ...kinds].entries()) {
     const name = `app:${kind}.${at}`;
     const app = service(name, replicas, AFTER_MIGRATION);
-    app.Labels = { ...app.Labels, [SOURCES_LABEL]: name };
+    app.Labels = { ...app.Labels, [BUILD_SOURCES_LABEL]: name };
     if (policy) app.UpdateConfig = { FailureAction: policy };
     const services = [app, service(`migrate:ends.${at}`)];
     for (const { TaskTemplate } of services)
@@ -74,7 +74,7 @@ it.each(SEEDS)('a backup holds the last good version and the last migration, wit
     else if ((seed + at) % 2 === 0) loseTasks(mesh);
     const about = JSON.stringify({ name, ...drawn });
     expect(savedImages(mesh), about).toEqual([good, `migrate:ends.${at}`]);
-    expect(saved(mesh).services[0]?.spec.Labels?.[SOURCES_LABEL], about).toBe(good);
+    expect(saved(mesh).services[0]?.spec.Labels?.[BUILD_SOURCES_LABEL], about).toBe(good);
     expect(JSON.stringify(saved(mesh).files), about).toContain(btoa(good));
   }
 });

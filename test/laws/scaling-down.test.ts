@@ -7,10 +7,10 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { parseRange } from '../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
-import { NETWORK_LABEL } from '../../protocol/base/formats/labels.ts';
+import { NETWORK_MODE_LABEL } from '../../protocol/base/formats/labels.ts';
 import { slotIndex, splitClaimId } from '../../protocol/base/slot.ts';
-import { judge, wantedAsItIs } from '../../protocol/base/wait/standing.ts';
-import { givenLeads } from '../../protocol/network/dns/leads.ts';
+import { assessProgress, unchangedService } from '../../protocol/base/wait/standing.ts';
+import { currentVips } from '../../protocol/network/dns/vips.ts';
 import { serviceDetail } from '../../protocol/views/queries/services.ts';
 import { runningOn, serving } from '../../sim/checks/truth.ts';
 import { die } from '../../sim/engine/engine.ts';
@@ -44,7 +44,7 @@ const SHAPES = {
   },
   network: (spec) => {
     spec.TaskTemplate.Placement = { MaxReplicas: 1 };
-    spec.TaskTemplate.ContainerSpec.Labels = { [NETWORK_LABEL]: 'host' };
+    spec.TaskTemplate.ContainerSpec.Labels = { [NETWORK_MODE_LABEL]: 'host' };
   },
 } satisfies Record<string, (spec: ServiceSpec, mesh: Mesh) => void>;
 
@@ -68,7 +68,7 @@ function reachable(mesh: Mesh): number {
   const containers = alive(mesh).flatMap(serving);
   const counts = alive(mesh).map(({ agent }) => {
     const [zone] = agent!.process.zone.services.values();
-    const tasks = zone!.addresses ? givenLeads(zone!).flatMap((lead) => lead.tasks) : zone!.tasks;
+    const tasks = zone!.addresses ? currentVips(zone!).flatMap((lead) => lead.tasks) : zone!.tasks;
     return containers.filter((one) => tasks.some(({ slot }) => Number(slot) === numberOf(one))).length;
   });
   return Math.min(...counts);
@@ -136,7 +136,7 @@ it.each<[string, (mesh: Mesh) => unknown]>([
   const detail = serviceDetail(state, [...state.services.values()][0]!);
   const text = 'keeps serving until the remaining replicas are ready';
   expect(detail.tasks.at(-1)).toMatchObject({ name: 'web.2', state: 'running', message: text });
-  expect(judge(wantedAsItIs(detail), detail, detail.tasks).progress).toBe(
+  expect(assessProgress(unchangedService(detail), detail, detail.tasks).progress).toBe(
     `web.2 ${text}, unless you pass --allow-downtime`,
   );
   end(mesh);

@@ -2,7 +2,7 @@
 
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { homeOf } from '../../protocol/model/volumes/home.ts';
+import { volumeHome } from '../../protocol/model/volumes/home.ts';
 import { bind, deploying, spec, usersMesh, volume } from '../unit/mesh/users.ts';
 import { draw } from './projects.ts';
 
@@ -15,7 +15,7 @@ it.each([1, 2, 3, 4, 5, 6, 7, 8])('the data of each task begins on one host, wit
   const services = stack.map((Mounts, at) => spec(`shop_s${at}`, { Mounts }));
   expect(tell(deploying('shop', services))).toBe('');
   for (const mounts of stack) {
-    const homes = new Set(mounts.map(({ Source }) => homeOf(state(), Source)));
+    const homes = new Set(mounts.map(({ Source }) => volumeHome(state(), Source)));
     expect([...homes]).toEqual([expect.any(String)]);
   }
 });
@@ -29,5 +29,5 @@ it.each([1, 2, 3])('a volume begins where its other user has a folder already, o
   ];
   const volumes = { found: { shop_a: [], '/srv/data': [host] }, silent: [] };
   expect(tell(deploying('shop', services, { volumes }))).toBe('');
-  expect([homeOf(state(), 'shop_a'), homeOf(state(), '/srv/data')]).toEqual([host, host]);
+  expect([volumeHome(state(), 'shop_a'), volumeHome(state(), '/srv/data')]).toEqual([host, host]);
 });

@@ -2,7 +2,7 @@
 
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { blockWith } from '../../protocol/base/addresses/range.ts';
+import { ipBlockOf } from '../../protocol/base/addresses/range.ts';
 import { applyDelta } from '../../protocol/network/dns/zone.ts';
 import { brief, DOMAIN, hosts, mesh, STRANGER, service, task } from '../unit/naming/mesh.ts';
 import { SEEDS } from './projects.ts';
@@ -36,7 +36,7 @@ it.each(SEEDS)('a port number leads to the tasks that the client can reach, with
       { ...service('19', 'app', 'blog', [{ ...taskAt(1, '10.208.1.99'), ports }]), networks: ['blog'] },
     ];
     const zone = mesh();
-    const flat = [1, 2, 3].map((number) => blockWith(`10.208.${number}.0`)!);
+    const flat = [1, 2, 3].map((number) => ipBlockOf(`10.208.${number}.0`)!);
     applyDelta(zone, { serial: 8, services: services.map((one) => [one.id, one]), flat });
     const ask = (base: string, client: string) =>
       brief(zone, `_${port}._${protocol}.${base}`, 'SRV', { client, transport: 'tcp' })

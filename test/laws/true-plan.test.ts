@@ -7,10 +7,10 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import type { Deploy } from '../../protocol/base/input.ts';
-import { planDeploy } from '../../protocol/control/commands/dry-run.ts';
+import { dryRunDeploy } from '../../protocol/control/commands/dry-run.ts';
 import { volumesToFind } from '../../protocol/model/volumes/search.ts';
 import { listServices, serviceDetail } from '../../protocol/views/queries/services.ts';
-import { tagsToRead } from '../../protocol/views/queries/tags.ts';
+import { tagsToResolve } from '../../protocol/views/queries/tags.ts';
 import { commandOk, runFor } from '../../sim/mesh/mesh.ts';
 import { startFakeAgent } from '../cli/fake-agent.ts';
 import { shoal } from '../cli/run.ts';
@@ -66,7 +66,7 @@ async function startShop(versions: Versions) {
   function commandOf(body: unknown): Deploy {
     const wanted: Deploy = { command: 'deploy', stack: 'shop', services: Object(body).services };
     const digest = `sha256:${String(versions.tag).padEnd(64, 'a')}`;
-    const tags = Object.fromEntries(tagsToRead(state(), wanted).map((use) => [use.image, { digest }]));
+    const tags = Object.fromEntries(tagsToResolve(state(), wanted).map((use) => [use.image, { digest }]));
     const found = Object.fromEntries(volumesToFind(state(), wanted).map((name) => [name, []]));
     return { ...wanted, tags, volumes: { found, silent: [] } };
   }
@@ -79,7 +79,7 @@ async function startShop(versions: Versions) {
       serviceDetail(state(), state().services.get(path.split('/').at(-1)!)!),
     'GET /services/:service/history': () => [],
     'GET /tasks': () => [],
-    'POST /deploy/plan': ({ body }) => planDeploy(state(), commandOf(body)),
+    'POST /deploy/plan': ({ body }) => dryRunDeploy(state(), commandOf(body)),
     'POST /deploy': ({ body }) => Object(commandOk(mesh, host, commandOf(body)).result).data,
   };
   const cwd = mkdtempSync(join(tmpdir(), 'shoal-plan-'));

@@ -8,7 +8,7 @@ import type { Message } from '../../protocol/base/message.ts';
 import { encode } from '../../protocol/base/wire/codec.ts';
 import { ShapeError } from '../../protocol/base/wire/shape.ts';
 import { decodeMessage, decodeRow, encodeMessage, encodeRow } from '../../protocol/gossip/validate.ts';
-import { KINDS } from '../../protocol/rows/records/index.ts';
+import { RECORD_KINDS } from '../../protocol/rows/records/index.ts';
 import type { RecordKind } from '../../protocol/rows/records/kind.ts';
 import { mergeRow } from '../../protocol/rows/records/merge.ts';
 import type { Row } from '../../protocol/rows/records/row.ts';
@@ -59,7 +59,7 @@ function refusesCleanly(
 }
 
 test.each(ALL_KINDS)('a body of kind %s is read, or refused with a ShapeError', (kind) => {
-  const { parse }: RecordKind<unknown> = KINDS[kind];
+  const { parse }: RecordKind<unknown> = RECORD_KINDS[kind];
   const { body }: KindRows<unknown> = ROWS[kind];
   refusesCleanly(parse, fc.oneof(anything, spoilt(body)));
 });

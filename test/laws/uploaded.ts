@@ -5,16 +5,16 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { extract } from 'tar-stream';
-import { sha256 } from '../../agent/features/images/checked-archive.ts';
+import { sha256Digest } from '../../agent/features/images/checked-archive.ts';
 import { loadUpload } from '../../agent/features/images/uploads/rewrite.ts';
-import { type Measure, shareRoom } from '../../agent/features/images/uploads/room.ts';
-import { DEFAULTS } from '../../protocol/base/config.ts';
+import { type MeasureDisks, createDiskReserver } from '../../agent/features/images/uploads/room.ts';
+import { DEFAULT_TUNABLES } from '../../protocol/base/config.ts';
 import { refused } from '../fuzz/surface.ts';
 import { archiveOf, draftOf, OWN_LAYER, ROOM_BYTES } from './archives.ts';
 
-export const smallDisk: Measure = async () => ({
+export const smallDisk: MeasureDisks = async () => ({
   disks: [{ usedBytes: 78 * ROOM_BYTES, freeBytes: 22 * ROOM_BYTES }],
-  tunables: DEFAULTS,
+  tunables: DEFAULT_TUNABLES,
 });
 
 async function expectOneImage(name: string, archive: Buffer): Promise<void> {
@@ -28,8 +28,8 @@ async function expectOneImage(name: string, archive: Buffer): Promise<void> {
   const [{ Config, Layers }] = manifests;
   deepStrictEqual(manifests, [{ Config, Layers, RepoTags: [name] }]);
   deepStrictEqual(new Set(files.keys()), new Set(['manifest.json', Config, ...Layers]));
-  deepStrictEqual(sha256(files.get(Config)!).slice(-64), name.slice(-64));
-  const digests = Layers.map((path: string) => sha256(files.get(path)!));
+  deepStrictEqual(sha256Digest(files.get(Config)!).slice(-64), name.slice(-64));
+  const digests = Layers.map((path: string) => sha256Digest(files.get(path)!));
   deepStrictEqual(digests, JSON.parse(String(files.get(Config))).rootfs.diff_ids);
 }
 
@@ -46,7 +46,7 @@ export async function isLoaded(
     load: async (archive: AsyncIterable<Uint8Array>) => void loaded.push(await buffer(archive)),
   };
   try {
-    await loadUpload(name, Readable.from(pieces), { ...receiver, withRoom: shareRoom(measure) });
+    await loadUpload(name, Readable.from(pieces), { ...receiver, withRoom: createDiskReserver(measure) });
   } catch (error) {
     deepStrictEqual(loaded, []);
     return refused(Object(error).message);

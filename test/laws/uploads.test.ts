@@ -3,18 +3,18 @@ import { tmpdir } from 'node:os';
 import { buffer } from 'node:stream/consumers';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { expectDone } from '../../agent/drivers/engine/copy.ts';
+import { awaitSessionSuccess } from '../../agent/drivers/engine/copy.ts';
 import type { Engine } from '../../agent/drivers/engine/engine.ts';
-import { fileOf, headerOf } from '../../agent/features/images/checked-archive.ts';
-import { nameById } from '../../agent/features/images/open.ts';
-import { openUploads } from '../../agent/features/images/uploads/open.ts';
-import { shareRoom } from '../../agent/features/images/uploads/room.ts';
-import { imageFault } from '../../protocol/base/formats/image-name.ts';
-import { uploadName, uploadOf } from '../../protocol/base/formats/upload-name.ts';
-import { createRandom, nextBelow } from '../../protocol/base/random.ts';
-import { refuseUpload } from '../../protocol/control/users/builds.ts';
-import { changesOf } from '../../protocol/model/services/changes.ts';
-import type { Brought } from '../../protocol/reconcile/images/removal.ts';
+import { tarFile, tarHeader } from '../../agent/features/images/checked-archive.ts';
+import { retagImageById } from '../../agent/features/images/open.ts';
+import { openImageUploads } from '../../agent/features/images/uploads/open.ts';
+import { createDiskReserver } from '../../agent/features/images/uploads/room.ts';
+import { imageNameFault } from '../../protocol/base/formats/image-name.ts';
+import { uploadName, parseUploadName } from '../../protocol/base/formats/upload-name.ts';
+import { createRandom, randomBelow } from '../../protocol/base/random.ts';
+import { refuseImageUpload } from '../../protocol/control/users/builds.ts';
+import { describeSpecChanges } from '../../protocol/model/services/changes.ts';
+import type { ManagedImage } from '../../protocol/reconcile/images/removal.ts';
 import { CI, deploying, spec, usersMesh } from '../unit/mesh/users.ts';
 import { archiveOf, draftOf, drawArchive, KINDS, linkTo, OWN_LAYER, ROOM_BYTES, tarOf } from './archives.ts';
 import { isLoaded, smallDisk } from './uploaded.ts';
@@ -27,7 +27,7 @@ const built = (Image: string, id?: string) =>
 
 function* piecesOf(bytes: Buffer): Iterable<Buffer> {
   for (let at = 0; at < bytes.length; ) {
-    const piece = bytes.subarray(at, at + 1 + nextBelow(random, 3_000));
+    const piece = bytes.subarray(at, at + 1 + randomBelow(random, 3_000));
     at += piece.length;
     yield piece;
   }
@@ -46,14 +46,14 @@ it('a name is valid for Docker, and tells its stack', () => {
     fc.property(stacks, fc.string(), (stack, image) => {
       const upload = { stack, id: idOf('a') };
       const name = uploadName(image, upload);
-      expect([imageFault(name), uploadOf(name)]).toEqual([null, upload]);
+      expect([imageNameFault(name), parseUploadName(name)]).toEqual([null, upload]);
     }),
   );
 });
 
 it('hard links within a layer need no room for copies', async () => {
-  const large = tarOf(fileOf('large', Buffer.alloc(ROOM_BYTES / 5)));
-  const links = tarOf(headerOf('git', 0), ...Array.from({ length: 10 }, () => linkTo('git')));
+  const large = tarOf(tarFile('large', Buffer.alloc(ROOM_BYTES / 5)));
+  const links = tarOf(tarHeader('git', 0), ...Array.from({ length: 10 }, () => linkTo('git')));
   const { name, bytes } = archiveOf(draftOf(large, links));
   expect(await isLoaded(name, [bytes])).toBe(true);
 });
@@ -72,9 +72,9 @@ it('an earlier upload is not saved without room for its copy', async () => {
   const store = { list: async () => [{ names: [earlier.name], bytes: 2 * ROOM_BYTES }] };
   const engine: Partial<Engine> = { imageLayers: async () => earlier.layers };
   const { name, bytes } = archiveOf({ ...draftOf(), layers: [{ plain: OWN_LAYER, sent: null }] });
-  const session = openUploads(store as never, tmpdir(), smallDisk).take(engine as Engine, name, 'ci');
+  const session = openImageUploads(store as never, tmpdir(), smallDisk).take(engine as Engine, name, 'ci');
   await session.write(bytes).then(session.endInput);
-  await expect(expectDone(session)).rejects.toThrow('disk space');
+  await expect(awaitSessionSuccess(session)).rejects.toThrow('disk space');
 });
 
 it("an upload's name returns to the image that arrived under it, not to the id that it claims", async () => {
@@ -86,8 +86,8 @@ it("an upload's name returns to the image that arrived under it, not to the id t
     find: async (id: string) => ({ id, names: [] }),
     tag: async (id: string) => void tagged.push(id),
   };
-  const notes = new Map<string, Brought>();
-  const nameAgain = () => nameById(store, { notes }, (query) => query(state()), name);
+  const notes = new Map<string, ManagedImage>();
+  const nameAgain = () => retagImageById(store, { notes }, (query) => query(state()), name);
   expect(await nameAgain()).toBe(false);
   const id = idOf('c');
   notes.set(id, { id, names: [name], origin: 'built', services: [], unneededSince: null, heldUntil: 0 });
@@ -96,13 +96,13 @@ it("an upload's name returns to the image that arrived under it, not to the id t
 
 it("a list of changes shortens an upload's digest", () => {
   const running = (digit: string) => spec('shop_web', { Image: nameOf('shop', digit) });
-  expect(changesOf(running('a'), running('b'))).toEqual([
+  expect(describeSpecChanges(running('a'), running('b'))).toEqual([
     'image shoal.invalid/shop/web:aaaaaaaaaaaa -> shoal.invalid/shop/web:bbbbbbbbbbbb',
   ]);
 });
 
 it('uploads at the same time share the room on the disk', async () => {
-  const withRoom = shareRoom(smallDisk);
+  const withRoom = createDiskReserver(smallDisk);
   const upload = () => withRoom(async (reserve) => reserve(0.6 * ROOM_BYTES));
   expect(await Promise.allSettled([upload(), upload()])).toMatchObject([
     { status: 'fulfilled' },
@@ -117,17 +117,17 @@ it("an upload waits for its user's last one, which is refused as soon as it anno
     hasImage: async () => true,
     loadImage: (_image, data) => buffer(data).then(() => void loads++),
   };
-  const uploads = openUploads(undefined as never, tmpdir(), smallDisk);
+  const uploads = openImageUploads(undefined as never, tmpdir(), smallDisk);
   const { name, bytes } = archiveOf(draftOf(OWN_LAYER));
   const [first, second, other] = ['ci', 'ci', 'other'].map((user) =>
     uploads.take(engine as Engine, name, user),
   );
   for (const session of [second!, other!]) await session.write(bytes).then(session.endInput);
-  await expectDone(other!);
+  await awaitSessionSuccess(other!);
   expect(loads).toBe(1);
-  await first!.write(headerOf('large', 33 * 2 ** 30));
-  await expect(expectDone(first!)).rejects.toThrow('32 GiB');
-  await expectDone(second!);
+  await first!.write(tarHeader('large', 33 * 2 ** 30));
+  await expect(awaitSessionSuccess(first!)).rejects.toThrow('32 GiB');
+  await awaitSessionSuccess(second!);
   expect(loads).toBe(2);
 });
 
@@ -137,7 +137,7 @@ it("a deployer may name exactly its stack's uploads, and the builds that the sta
   const own = nameOf('shop', 'b');
   const uploads = [own, nameOf('bank', 'b'), nameOf('Shop', 'b'), `shoal.invalid/bank/web@${idOf('b')}`];
   for (const image of ['postgres:17', 'shop-web:a', ...uploads]) {
-    expect(refuseUpload(CI, image) === null).toBe(image === own);
+    expect(refuseImageUpload(CI, image) === null).toBe(image === own);
     expect(tried(built(image)) === '', image).toBe(!uploads.includes(image));
     expect(tried(built(image, idOf('a'))) === '', image).toBe(image === 'shop-web:a');
     expect(tried(built(image, idOf('b'))) === '', image).toBe(image === own);
@@ -152,5 +152,5 @@ it("a deployer may name exactly its stack's uploads, and the builds that the sta
 it('a build that a deployer only plans gets a name of its stack', () => {
   const { tell, held } = usersMesh(1);
   expect(tell(built('postgres:17', 'none'), CI)).toBe('');
-  expect(uploadOf(held('shop_web')!.spec.TaskTemplate.ContainerSpec.Image)?.stack).toBe('shop');
+  expect(parseUploadName(held('shop_web')!.spec.TaskTemplate.ContainerSpec.Image)?.stack).toBe('shop');
 });

@@ -1,9 +1,9 @@
 /** Calls between agents over real links: a command with input and output, and peers that do not know or allow a call. */
 import { afterEach, describe, expect, test } from 'vitest';
 import { remoteCheckup } from '../../agent/between/calls/checkup.ts';
-import { remoteEnded } from '../../agent/between/calls/ended.ts';
+import { fetchEndedContainers } from '../../agent/between/calls/ended.ts';
 import { remoteExec } from '../../agent/between/calls/exec.ts';
-import { begin, CallRefused } from '../../agent/between/calls/opening.ts';
+import { beginCall, CallRefused } from '../../agent/between/calls/opening.ts';
 import type { Engine, ExecOptions, ExecOutput, ExecSession } from '../../agent/drivers/engine/engine.ts';
 import type { CallStream } from '../../agent/drivers/mesh/mesh.ts';
 import type { Loop } from '../../agent/loop/loop.ts';
@@ -185,9 +185,9 @@ describe('a command on another host', () => {
 test.each([
   [
     'a task has restarted',
-    (call: CallStream) => begin(call, 'restart', { slot: 'web.1' }, PEER).then(() => call.end()),
+    (call: CallStream) => beginCall(call, 'restart', { slot: 'web.1' }, PEER).then(() => call.end()),
   ],
-  ['it has listed the ended containers', (call: CallStream) => remoteEnded(call, 'web', PEER)],
+  ['it has listed the ended containers', (call: CallStream) => fetchEndedContainers(call, 'web', PEER)],
 ])('a call ends for both hosts once %s', async (_, ask) => {
   const { call, served } = await pairOfCalls();
   const command: Loop['command'] = (_, done) => done({ ok: true, data: null, kept: {} as never });
@@ -243,7 +243,7 @@ describe('a peer refuses a call', () => {
     async (name) => {
       const { call, served } = await pairOfCalls();
       void serveCall(context(), 'caller', served);
-      await expect(begin(call, name, {}, PEER)).rejects.toThrow('still starting: try again');
+      await expect(beginCall(call, name, {}, PEER)).rejects.toThrow('still starting: try again');
     },
   );
 

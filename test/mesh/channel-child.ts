@@ -2,11 +2,11 @@
 import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import type { Duplex } from 'node:stream';
-import { serveChannel } from '../../agent/between/bulk/child.ts';
-import { receivePayload, sendPayload, sendPiece } from '../../agent/between/bulk/payload.ts';
-import type { Remote } from '../../agent/between/bulk/remote.ts';
+import { runAsBulkChild } from '../../agent/between/bulk/child.ts';
+import { receivePayload, sendPayload, sendPayloadChunk } from '../../agent/between/bulk/payload.ts';
+import type { RpcProxy } from '../../agent/between/bulk/remote.ts';
 
-const methodsOf = (link: Duplex, agent: Remote<{ pieces(): Uint8Array[] }>) => ({
+const methodsOf = (link: Duplex, agent: RpcProxy<{ pieces(): Uint8Array[] }>) => ({
   async send(): Promise<void> {
     async function* pieces(): AsyncIterable<Uint8Array> {
       yield* await agent.pieces();
@@ -15,7 +15,7 @@ const methodsOf = (link: Duplex, agent: Remote<{ pieces(): Uint8Array[] }>) => (
     link.end();
   },
   async sendCut(): Promise<void> {
-    await sendPiece(link, Buffer.from('the first piece'));
+    await sendPayloadChunk(link, Buffer.from('the first piece'));
     link.end();
   },
   async receive(): Promise<string> {
@@ -33,4 +33,4 @@ const methodsOf = (link: Duplex, agent: Remote<{ pieces(): Uint8Array[] }>) => (
 });
 export type TestChild = ReturnType<typeof methodsOf>;
 
-serveChannel(methodsOf);
+runAsBulkChild(methodsOf);

@@ -4,10 +4,10 @@ import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
-import { type Channel, localChannel, openChannel } from '../../agent/between/bulk/channel.ts';
-import { connectDirectly } from '../../agent/between/bulk/direct.ts';
-import { startChild } from '../../agent/between/bulk/process.ts';
-import { secure } from '../../agent/between/bulk/tls.ts';
+import { type BulkChannel, openLocalChannel, openBulkChannel } from '../../agent/between/bulk/channel.ts';
+import { openDirectConnection } from '../../agent/between/bulk/direct.ts';
+import { startBulkChild } from '../../agent/between/bulk/process.ts';
+import { upgradeToTls } from '../../agent/between/bulk/tls.ts';
 import type { CallStream } from '../../agent/drivers/mesh/mesh.ts';
 import type { TestChild } from './channel-child.ts';
 import { closeAll, dialled, happens, newRoot, startNode, until } from './nodes.ts';
@@ -16,7 +16,7 @@ const PROGRAM = new URL('./channel-child.ts', import.meta.url);
 const PIECES = [1, 3, 70_000, 2_000_000, 5].map((bytes) => randomBytes(bytes));
 const SUM = createHash('sha256').update(Buffer.concat(PIECES)).digest('hex');
 const AGENT = { pieces: () => PIECES };
-type Pair = [Channel<TestChild>, Channel<TestChild>];
+type Pair = [BulkChannel<TestChild>, BulkChannel<TestChild>];
 
 const cleanups: (() => unknown)[] = [];
 afterEach(async () => {
@@ -46,7 +46,7 @@ async function linked() {
   await until('the link', () => outer.up.length > 0);
   const call = await outer.mesh.call(inner.host, new AbortController().signal);
   await until('the call', () => inner.calls.length === 1);
-  const open = (stream: CallStream) => openChannel<TestChild>(stream, PROGRAM, AGENT);
+  const open = (stream: CallStream) => openBulkChannel<TestChild>(stream, PROGRAM, AGENT);
   const channels = (): Promise<Pair> => Promise.all([open(call), open(inner.calls[0]!)]);
   return { root, inner, outer, call, forwarder: server, seen, channels };
 }
@@ -82,14 +82,14 @@ test('data goes encrypted over a connection of its own, and the children end wit
 
 test.each(['listener', 'dialler'])('the agent of the %s may start its child late', async (late) => {
   const { inner, call } = await linked();
-  const ends = await Promise.all([call, inner.calls[0]!].map(connectDirectly));
+  const ends = await Promise.all([call, inner.calls[0]!].map(openDirectConnection));
   const [last, first] = late === 'listener' ? ends : ends.toReversed();
   cleanups.push(() => last!.socket.destroy());
-  const early = startChild<TestChild>(PROGRAM, AGENT, first!);
+  const early = startBulkChild<TestChild>(PROGRAM, AGENT, first!);
   cleanups.push(() => early.end('the test is over'));
   const { bytesRead } = last!.socket;
   expect(await happens(() => last!.socket.bytesRead > bytesRead, 1_500)).toBe(false);
-  const other = startChild<TestChild>(PROGRAM, AGENT, last!);
+  const other = startBulkChild<TestChild>(PROGRAM, AGENT, last!);
   cleanups.push(() => other.end('the test is over'));
   await early.remote.sendCut();
   await expect(other.remote.receive()).rejects.toThrow('the connection broke');
@@ -129,9 +129,9 @@ test('a host that expects a connection takes only its ticket, and still lets mem
 test('both ends refuse another key (rule B1)', async () => {
   const served = Promise.withResolvers<unknown>();
   const { port } = await listen((socket) =>
-    served.resolve(secure(socket, { key: randomBytes(32), isServer: true })),
+    served.resolve(upgradeToTls(socket, { key: randomBytes(32), isServer: true })),
   );
-  const client = secure(connect(port, '127.0.0.1'), { key: randomBytes(32), isServer: false });
+  const client = upgradeToTls(connect(port, '127.0.0.1'), { key: randomBytes(32), isServer: false });
   await Promise.all(
     [client, served.promise].map((end) => expect(end).rejects.toThrow('could not be secured')),
   );
@@ -143,12 +143,12 @@ test.each([true, false])(
     const { port } = await listen((socket) => socket.resume().end());
     const socket = connect({ port, host: '127.0.0.1', allowHalfOpen: true });
     await once(socket, 'connect');
-    await expect(secure(socket, { key: randomBytes(32), isServer })).rejects.toThrow('ECONNRESET');
+    await expect(upgradeToTls(socket, { key: randomBytes(32), isServer })).rejects.toThrow('ECONNRESET');
   },
 );
 
 test('a payload without its end mark is an error (rule B3)', async () => {
-  const [one, other] = localChannel<TestChild>(PROGRAM, AGENT, AGENT);
+  const [one, other] = openLocalChannel<TestChild>(PROGRAM, AGENT, AGENT);
   await one.child.sendCut();
   await expect(other.child.receive()).rejects.toThrow('the connection broke');
   other.close();

@@ -1,6 +1,6 @@
 /** The connections of a key that is revoked while they are open. */
 import { afterEach, expect, test } from 'vitest';
-import type { Standing } from '../../agent/drivers/mesh/cutoff.ts';
+import type { MembershipStatus } from '../../agent/drivers/mesh/cutoff.ts';
 import { bytesOf, closeAll, dialled, floodStands, fullMesh, newRoot, startNode } from './nodes.ts';
 
 afterEach(closeAll);
@@ -9,7 +9,7 @@ const signal = new AbortController().signal;
 
 test('a removed host loses its open calls, and its later links carry only messages', async () => {
   const root = newRoot();
-  let standing: Standing = 'member';
+  let standing: MembershipStatus = 'member';
   const [a, removed] = [await startNode(root, { standing: () => standing }), await startNode(root)];
   fullMesh([a, removed]);
   await floodStands([a, removed]);

@@ -1,10 +1,10 @@
 /** Discovery on loopback: announcements to a whole network, and names that lead to members. */
 import { createSocket } from 'node:dgram';
 import { afterEach, expect, it } from 'vitest';
-import { GROUP, type Multicast, openMulticast } from '../../agent/drivers/mesh/multicast.ts';
+import { MULTICAST_GROUP, type Multicast, openMulticast } from '../../agent/drivers/mesh/multicast.ts';
 import { createSeeds } from '../../agent/drivers/mesh/seeds.ts';
-import { readSettings } from '../../agent/startup/settings.ts';
-import type { Address } from '../../protocol/base/identity.ts';
+import { readAgentSettings } from '../../agent/startup/settings.ts';
+import type { SocketAddress } from '../../protocol/base/identity.ts';
 import { until } from './nodes.ts';
 
 const opened: Multicast[] = [];
@@ -44,15 +44,15 @@ it('most announcements of a flood are ignored', async () => {
     return heard.length > 0;
   });
   const stranger = createSocket('udp4');
-  for (let i = 0; i < 3_000; i++) stranger.send(mark, GROUP.port, '127.0.0.1');
-  await new Promise((resolve) => stranger.send(mark, GROUP.port, '127.0.0.1', resolve));
+  for (let i = 0; i < 3_000; i++) stranger.send(mark, MULTICAST_GROUP.port, '127.0.0.1');
+  await new Promise((resolve) => stranger.send(mark, MULTICAST_GROUP.port, '127.0.0.1', resolve));
   stranger.close();
   await until('the flood is over', () => heard.length >= 50);
   expect(heard.length).toBeLessThan(500);
 });
 
 it('a seed is dialled at every address of its name, except those already connected', async () => {
-  const dialled: Address[] = [];
+  const dialled: SocketAddress[] = [];
   const complaints: string[] = [];
   const seeds = createSeeds(
     [
@@ -75,12 +75,12 @@ it.each([
   ['fd00::1', 'fd00::1', 7946],
   ['[fd00::1]:7000', 'fd00::1', 7000],
 ])('--seed %s', (text, address, port) => {
-  expect(readSettings(['--seed', text], {})?.seeds).toEqual([{ address, port }]);
+  expect(readAgentSettings(['--seed', text], {})?.seeds).toEqual([{ address, port }]);
 });
 
 it.each(['', 'two words', 'shoal.example.org:0', 'shoal.example.org:99999'])(
   '--seed %j is refused',
   (text) => {
-    expect(() => readSettings(['--seed', text], {})).toThrow(/write NAME or NAME:PORT/);
+    expect(() => readAgentSettings(['--seed', text], {})).toThrow(/write NAME or NAME:PORT/);
   },
 );

@@ -3,10 +3,10 @@ import type { Libp2p } from '@libp2p/interface';
 import { afterEach, describe, expect, test } from 'vitest';
 import { generateKeys } from '../../agent/base/keys/node-crypto.ts';
 import { toMultiaddr } from '../../agent/drivers/mesh/address.ts';
-import { frame } from '../../agent/drivers/mesh/frame-stream.ts';
-import { createGossip, FLOOD_TOPIC } from '../../agent/drivers/mesh/gossip.ts';
+import { encodeFrame } from '../../agent/drivers/mesh/frame-stream.ts';
+import { createFloodPubsub, FLOOD_TOPIC } from '../../agent/drivers/mesh/gossip.ts';
 import { CALL_PROTOCOL } from '../../agent/drivers/mesh/mesh.ts';
-import { createNode } from '../../agent/drivers/mesh/node.ts';
+import { createLibp2pNode } from '../../agent/drivers/mesh/node.ts';
 import { FRAMES_PROTOCOL } from '../../agent/drivers/mesh/outbox.ts';
 import { probeTcp } from '../../agent/drivers/mesh/probe.ts';
 import {
@@ -142,9 +142,9 @@ describe('strangers', () => {
     const gossip = await connection.newStream(['/meshsub/1.2.0']);
     gossip.send(gossipRpc(FLOOD_TOPIC, 'poison'));
     const frames = await connection.newStream([FRAMES_PROTOCOL]);
-    frames.send(frame(bytesOf('poison')));
+    frames.send(encodeFrame(bytesOf('poison')));
     const calls = await connection.newStream([CALL_PROTOCOL]);
-    calls.send(frame(bytesOf('poison')));
+    calls.send(encodeFrame(bytesOf('poison')));
     await Promise.all([cut, muteEnd]);
     await intruder.stop();
     await floodStands(nodes);
@@ -155,8 +155,8 @@ describe('strangers', () => {
 /** Makes a node that passes the handshake, since a mesh's id is no secret, but has no certificate. */
 async function createIntruder(mesh: string): Promise<Libp2p> {
   const { seed } = generateKeys('ed25519');
-  const gossip = createGossip(() => Promise.reject(new Error('not here')));
-  const node = await createNode({
+  const gossip = createFloodPubsub(() => Promise.reject(new Error('not here')));
+  const node = await createLibp2pNode({
     expected: new Map(),
     lives: () => false,
     seed,

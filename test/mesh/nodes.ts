@@ -3,10 +3,10 @@
 import { connect, createServer, type Socket } from 'node:net';
 import { sha256 } from '../../agent/base/keys/node-crypto.ts';
 import { type CallStream, createMesh, type Mesh, type MeshOptions } from '../../agent/drivers/mesh/mesh.ts';
-import type { Admitter } from '../../agent/drivers/mesh/welcome.ts';
+import type { AdmissionPolicy } from '../../agent/drivers/mesh/welcome.ts';
 import { freePorts } from '../../cli/demo/ports.ts';
 import type { LinkTarget } from '../../protocol/base/effect.ts';
-import type { Certificate } from '../../protocol/rows/trust/certificate.ts';
+import type { MeshCertificate } from '../../protocol/rows/trust/certificate.ts';
 import { keyId } from '../../protocol/rows/trust/crypto.ts';
 import { crypto, issue, makeRoot, type Party } from '../unit/trust/chains.ts';
 
@@ -51,9 +51,9 @@ export const newParty = (root: Root): Party =>
 export interface NodeOptions {
   party?: Party;
   /** sent instead of the party's own chain */
-  chain?: Certificate[];
+  chain?: MeshCertificate[];
   port?: number;
-  admitter?: Admitter;
+  admitter?: AdmissionPolicy;
   standing?: MeshOptions['standing'];
   idleMs?: number;
 }

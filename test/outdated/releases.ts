@@ -1,6 +1,6 @@
 /** Asks registries for the releases of a package or an image. */
-import { serverOf } from '../../agent/drivers/engine/docker/registry-head.ts';
-import { registryIn, repositoryOf } from '../../protocol/base/formats/image-name.ts';
+import { registryServerOf } from '../../agent/drivers/engine/docker/registry-head.ts';
+import { imageRegistry, imageRepository } from '../../protocol/base/formats/image-name.ts';
 
 const MAX_REQUEST_MS = 60_000;
 const MAX_PAGES = 100;
@@ -14,7 +14,7 @@ export async function packageVersions(name: string, registry: string): Promise<s
 
 /** Asks `mirror` if there is one, and otherwise the image's own registry. */
 export async function imageTags(image: string, mirror?: string): Promise<string[]> {
-  const registry = mirror ?? `https://${serverOf(image)}`;
+  const registry = mirror ?? `https://${registryServerOf(image)}`;
   const headers: Record<string, string> = {};
   const tags: string[] = [];
   let url = below(registry, `v2/${pathOf(image)}/tags/list?n=1000`);
@@ -34,8 +34,8 @@ export async function imageTags(image: string, mirror?: string): Promise<string[
 }
 
 function pathOf(image: string): string {
-  const repository = repositoryOf(image);
-  const registry = registryIn(repository);
+  const repository = imageRepository(image);
+  const registry = imageRegistry(repository);
   if (registry !== null) return repository.slice(registry.length + 1);
   return repository.includes('/') ? repository : `library/${repository}`;
 }

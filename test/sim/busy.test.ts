@@ -1,9 +1,9 @@
 /** A busy agent stays a good member, and a new one does not wait needlessly (rules R21, R22, V23). All times are virtual. */
 
 import { describe, expect, it } from 'vitest';
-import { createRandom, hash32, nextBelow } from '../../protocol/base/random.ts';
+import { createRandom, hash32, randomBelow } from '../../protocol/base/random.ts';
 import { hostBody, hostState } from '../../protocol/membership/verdict/view.ts';
-import { statusOf } from '../../protocol/views/overview/status.ts';
+import { overallStatus } from '../../protocol/views/overview/status.ts';
 import { running } from '../../sim/engine/engine.ts';
 import { cutPower, type Host } from '../../sim/machine/host.ts';
 import { measureLoads } from '../../sim/mesh/loads.ts';
@@ -50,7 +50,7 @@ function churn(mesh: Mesh, ms: number, count = 10): void {
 
 describe.each(SEEDS)('with seed %i', (seed) => {
   const draw = (least: number, most: number): number =>
-    least + nextBelow(createRandom(hash32(`${seed} ${most}`)), most - least + 1);
+    least + randomBelow(createRandom(hash32(`${seed} ${most}`)), most - least + 1);
 
   /** With an odd seed, one more host has failed. */
   function meshOf(hosts: number) {
@@ -134,7 +134,7 @@ it.each(SEEDS)(
       runFor(mesh, 1);
       const effort = (): number => state.effort.countedTasks + state.effort.viewedSlots;
       const before = effort();
-      expect(statusOf(state).tasks).toEqual({ running: 0, desired: 3 * count });
+      expect(overallStatus(state).tasks).toEqual({ running: 0, desired: 3 * count });
       return effort() - before;
     };
     expect(effortWith(40) / effortWith(20)).toBeLessThanOrEqual(2.2);

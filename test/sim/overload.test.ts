@@ -1,7 +1,7 @@
 /** Slow hosts do the same work, only later. All times are virtual. `SHOAL_TEST_SEEDS` sets the number of seeds. */
 
 import { describe, expect, it } from 'vitest';
-import { createRandom, hash32, nextBelow } from '../../protocol/base/random.ts';
+import { createRandom, hash32, randomBelow } from '../../protocol/base/random.ts';
 import { entriesOf } from '../../protocol/rows/records/table.ts';
 import { running } from '../../sim/engine/engine.ts';
 import { cutPower, type Host, stallMain } from '../../sim/machine/host.ts';
@@ -15,7 +15,7 @@ const LAST_HOSTS = ['well', 'down', 'new'] as const;
 /** Returns a function that draws whole numbers between two limits, both included. */
 function drawsOf(name: string): (least: number, most: number) => number {
   const random = createRandom(hash32(name));
-  return (least, most) => least + nextBelow(random, most - least + 1);
+  return (least, most) => least + randomBelow(random, most - least + 1);
 }
 
 /** Any three seeds in a row have each state of the last host, both shapes of a stack, and equal and different speeds. */

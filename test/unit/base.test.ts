@@ -4,9 +4,9 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { saveStateFile, syncFolder, writeStateFile } from '../../agent/base/state-file.ts';
-import { noAnswer, retry, until, within } from '../../agent/base/waiting.ts';
-import { fewOf } from '../../protocol/base/text/few-of.ts';
+import { writeStateFileAsync, syncFolder, writeStateFile } from '../../agent/base/state-file.ts';
+import { timeoutError, retry, until, withTimeout } from '../../agent/base/waiting.ts';
+import { shortList } from '../../protocol/base/text/few-of.ts';
 
 describe('waiting', () => {
   beforeEach(() => void vi.useFakeTimers());
@@ -23,18 +23,18 @@ describe('waiting', () => {
 
   test('`within` passes an answer on, and leaves no timer or listener', async () => {
     const { signal } = new AbortController();
-    expect(await within(Promise.resolve(1), 2_000)).toBe(1);
-    await expect(within(Promise.reject(new Error('own')), signal)).rejects.toThrow('own');
+    expect(await withTimeout(Promise.resolve(1), 2_000)).toBe(1);
+    await expect(withTimeout(Promise.reject(new Error('own')), signal)).rejects.toThrow('own');
     expect([vi.getTimerCount(), getEventListeners(signal, 'abort')]).toEqual([0, []]);
   });
 
   test('`within` gives up at the limit or at the signal', async () => {
-    expect(await outcome(within(never, 2_000))).toEqual([noAnswer(2_000), 2_000]);
-    expect(await outcome(within(never, 5, () => 'late'))).toEqual(['late', 5]);
-    expect(await outcome(within(never, AbortSignal.abort('before')))).toEqual(['before', 0]);
+    expect(await outcome(withTimeout(never, 2_000))).toEqual([timeoutError(2_000), 2_000]);
+    expect(await outcome(withTimeout(never, 5, () => 'late'))).toEqual(['late', 5]);
+    expect(await outcome(withTimeout(never, AbortSignal.abort('before')))).toEqual(['before', 0]);
     const over = new AbortController();
     setTimeout(() => over.abort('after'), 7);
-    expect(await outcome(within(never, over.signal))).toEqual(['after', 7]);
+    expect(await outcome(withTimeout(never, over.signal))).toEqual(['after', 7]);
   });
 
   test('`until` says whether the condition came to hold', async () => {
@@ -67,12 +67,12 @@ test('a state file is replaced with its mode, and nothing stays beside it', asyn
   writeStateFile(path, 'first');
   writeStateFile(path, 'second', { mode: 0o600, sync: true });
   expect(found()).toEqual(['second', 0o600, ['state']]);
-  await saveStateFile(path, 'third');
+  await writeStateFileAsync(path, 'third');
   await syncFolder(folder);
   expect(found()).toEqual(['third', 0o600, ['state']]);
 });
 
 test('a long list of names ends with a count', () => {
-  const lists = [fewOf(['a', 'b'], 2), fewOf(['a', 'b', 'c'], 2), fewOf(['a'], 2, 4)];
+  const lists = [shortList(['a', 'b'], 2), shortList(['a', 'b', 'c'], 2), shortList(['a'], 2, 4)];
   expect(lists).toEqual(['a, b', 'a, b and 1 more', 'a and 3 more']);
 });

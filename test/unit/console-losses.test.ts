@@ -1,6 +1,6 @@
 /** The map says that a lost host's tasks are served again only when they are, and measures from its last sign of life. */
 import { expect, test } from 'vitest';
-import { isAllServed, NO_WATCH, storyOf, watched } from '../../cli/console/page/screens/map/losses.ts';
+import { isAllServed, NO_WATCH, summarizeLosses, updateWatch } from '../../cli/console/page/screens/map/losses.ts';
 import type { HostState, TaskInfo } from '../../protocol/base/contract/api.ts';
 import { freshnessOf, hostOf, meshOf, taskOf } from '../console/made-up.ts';
 
@@ -16,9 +16,9 @@ function told(...lines: Line[]) {
       ),
       tasks.map(([name, host, state]) => taskOf(name, host, state && { state })),
     );
-    return watched(before, mesh, freshnessOf(mesh), 1e12 + ms);
+    return updateWatch(before, mesh, freshnessOf(mesh), 1e12 + ms);
   }, NO_WATCH);
-  const story = storyOf(watch.losses);
+  const story = summarizeLosses(watch.losses);
   return (
     story && [story.hosts.join(), story.took ?? `waits: ${story.waiting.map(({ name }) => name)}`].join(' ')
   );

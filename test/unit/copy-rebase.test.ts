@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, describe, expect, it } from 'vitest';
-import { unpackHere } from '../../cli/actions/copy/here.ts';
+import { unpackLocal } from '../../cli/actions/copy/here.ts';
 import { rebase } from '../../cli/actions/copy/rebase.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'shoal-rebase-'));
@@ -21,7 +21,7 @@ describe.each(['gnu', 'pax'])('a tar of the format %s', (format) => {
   it('keeps names that are not UTF-8, long names and links', async () => {
     const folder = join(root, format);
     mkdirSync(folder);
-    await unpackHere(Readable.from([sh(`tar --format=${format} -c from`)]), { folder, name: 'grün' });
+    await unpackLocal(Readable.from([sh(`tar --format=${format} -c from`)]), { folder, name: 'grün' });
     const copy = join(folder, 'grün');
     expect(readdirSync(copy, 'latin1').sort()).toEqual(readdirSync(join(root, 'from'), 'latin1').sort());
     expect(sh(`diff -r from ${copy}`).toString()).toBe('');

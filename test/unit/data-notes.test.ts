@@ -1,8 +1,8 @@
 /** Notes and advice about data that need neither a mesh with files nor an engine. */
 
 import { expect, it } from 'vitest';
-import { reasonIn } from '../../agent/data/backups/failure.ts';
-import { snapText } from '../../agent/drivers/engine/docker/confinement.ts';
+import { resticErrorMessage } from '../../agent/data/backups/failure.ts';
+import { snapMountError } from '../../agent/drivers/engine/docker/confinement.ts';
 import { foreignBackupNotes } from '../../cli/actions/deploy/foreign-backups.ts';
 import type { Context } from '../../cli/connection/context.ts';
 import type { DeployResult } from '../../protocol/base/contract/api.ts';
@@ -31,11 +31,11 @@ it('a first deploy names the backups of another mesh, and the command that resto
 
 it("restic's exit code for a wrong password is told in words", () => {
   const repository = { to: '/b', password: 'wrong', credentials: null };
-  expect(reasonIn('Fatal', 12, repository)).toBe('wrong password for the repository at /b');
+  expect(resticErrorMessage('Fatal', 12, repository)).toBe('wrong password for the repository at /b');
 });
 
 it('Docker from snap is named with the path that it cannot mount, and with the way out', () => {
-  expect(snapText('/srv/conf')).toMatch(
+  expect(snapMountError('/srv/conf')).toMatch(
     /^Docker from snap cannot mount \/srv\/conf.*apt-get install docker\.io/,
   );
 });

@@ -3,11 +3,11 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { delay } from '../../agent/base/waiting.ts';
-import { type Asking, askHosts } from '../../agent/between/calls/ask-hosts.ts';
-import { isDead } from '../../agent/drivers/mesh/dead-links.ts';
-import type { Link } from '../../agent/drivers/mesh/links.ts';
+import { type AskContext, askHosts } from '../../agent/between/calls/ask-hosts.ts';
+import { isLinkDead } from '../../agent/drivers/mesh/dead-links.ts';
+import type { MeshLink } from '../../agent/drivers/mesh/links.ts';
 import type { CallStream } from '../../agent/drivers/mesh/mesh.ts';
-import { loadTcpInfo, type TcpInfo, tcpInfo } from '../../agent/drivers/mesh/tcp-info.ts';
+import { loadTcpInfoBinding, type TcpInfo, tcpInfo } from '../../agent/drivers/mesh/tcp-info.ts';
 import { sendFullPacket } from '../../agent/drivers/network/full-packet.ts';
 import { hostOf, readyMesh } from './mesh/scenario.ts';
 
@@ -17,9 +17,9 @@ const STUCK: TcpInfo = { isWaiting: true, isRepeating: true, ackedBytes: 1, roun
 
 function secondOfDeath(infoAt: (second: number) => Partial<TcpInfo>): number | null {
   vi.useFakeTimers();
-  const link = {} as Link;
+  const link = {} as MeshLink;
   for (let second = 0; second < 60; second++) {
-    if (isDead(link, { ...STUCK, ...infoAt(second) })) return second;
+    if (isLinkDead(link, { ...STUCK, ...infoAt(second) })) return second;
     vi.advanceTimersByTime(1_000);
   }
   return null;
@@ -33,7 +33,7 @@ it('a link is dead after 8 s and a round trip without an acknowledgement, and ne
 });
 
 it.runIf(process.platform === 'linux')('a program that reads nothing owes no acknowledgement', async () => {
-  await loadTcpInfo();
+  await loadTcpInfoBinding();
   const server = createServer({ pauseOnConnect: true }, (guest) => guest.unref()).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { address, port } = server.address() as AddressInfo;
@@ -57,7 +57,7 @@ it.each([
   const mesh = readyMesh(2);
   vi.useFakeTimers();
   const began = Date.now();
-  const member: Asking = {
+  const member: AskContext = {
     identity: { host: hostOf(mesh, 1).id },
     loop: hostOf(mesh, 1).agent!.loop,
     mesh: { call: async () => ({}) as CallStream, overdueMs: () => (one.isSilent ? Date.now() - began : 0) },

@@ -2,11 +2,11 @@
 import { Readable } from 'node:stream';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { framesOf } from '../../agent/drivers/engine/docker/frames.ts';
+import { demuxStream } from '../../agent/drivers/engine/docker/frames.ts';
 import { DockerError, forAdmins } from '../../agent/serve/docker-api/handler.ts';
-import { filtersOf, hasLabels, timeOf } from '../../agent/serve/docker-api/input.ts';
-import { routerOf } from '../../agent/serve/docker-api/router.ts';
-import { frameOf } from '../../agent/serve/docker-api/streams.ts';
+import { filtersOf, hasLabels, queryTimeMs } from '../../agent/serve/docker-api/input.ts';
+import { dockerRouter } from '../../agent/serve/docker-api/router.ts';
+import { dockerStreamFrame } from '../../agent/serve/docker-api/streams.ts';
 import { splitVersion } from '../../agent/serve/docker-api/version.ts';
 
 const SEEDED = { seed: 1, numRuns: 300 };
@@ -26,7 +26,7 @@ it('any filter, time or version is read or refused as a bad request', () => {
   const holds = (text: string): void => {
     for (const read of [
       () => filtersOf(asked(text)),
-      () => timeOf(asked(text), 'filters'),
+      () => queryTimeMs(asked(text), 'filters'),
       () => splitVersion(`/v${text}/x`).version,
     ]) {
       let result: unknown;
@@ -47,7 +47,7 @@ it('a label filter needs each key, and the whole value if it has one', () => {
 });
 
 it('a name in a path reaches its handler unchanged, also with slashes', () => {
-  const find = routerOf({ '* /containers/*name/:action': forAdmins(() => ({})) });
+  const find = dockerRouter({ '* /containers/*name/:action': forAdmins(() => ({})) });
   const holds = (parts: string[]): void => {
     const path = `/containers/${parts.map(encodeURIComponent).join('/')}/json`;
     expect(find('GET', path)?.params).toEqual({ name: parts.join('/'), action: 'json' });
@@ -56,7 +56,7 @@ it('a name in a path reaches its handler unchanged, also with slashes', () => {
 });
 
 it('frames are read back as they were written', async () => {
-  const bytes = Buffer.concat([frameOf('stdout', 'grüße\n'), frameOf('stderr', '✗')]);
-  const frames = await Readable.from(framesOf(Readable.from([bytes]))).toArray();
+  const bytes = Buffer.concat([dockerStreamFrame('stdout', 'grüße\n'), dockerStreamFrame('stderr', '✗')]);
+  const frames = await Readable.from(demuxStream(Readable.from([bytes]))).toArray();
   expect(frames.map((frame) => `${frame.stream} ${frame.bytes}`)).toEqual(['stdout grüße\n', 'stderr ✗']);
 });

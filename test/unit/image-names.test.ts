@@ -1,6 +1,6 @@
 // Names of images are judged as Docker does, before anything is stored: else a host finds out, a minute later.
 import { describe, expect, it } from 'vitest';
-import { imageFault } from '../../protocol/base/formats/image-name.ts';
+import { imageNameFault } from '../../protocol/base/formats/image-name.ts';
 import type { Command } from '../../protocol/base/input.ts';
 import { listServices } from '../../protocol/views/queries/services.ts';
 import { command, deploy, runFor, serviceSpec, stateOf } from '../../sim/mesh/mesh.ts';
@@ -19,7 +19,7 @@ describe('the name of an image', () => {
     'Registry/app',
     `nginx:1.29@sha256:${HEX}`,
     `sha256:${HEX}`,
-  ])('%s is accepted', (image) => expect(imageFault(image)).toBeNull());
+  ])('%s is accepted', (image) => expect(imageNameFault(image)).toBeNull());
 
   it.each([
     ['Nginx', "capital letters are not allowed: write 'nginx'"],
@@ -39,8 +39,8 @@ describe('the name of an image', () => {
     [`${'a/'.repeat(130)}a`, 'longer than 255'],
     ['', 'it is empty'],
   ])('%s is refused with the reason', (image, words) => {
-    expect(imageFault(image)).toContain(`'${image}' is not a valid image name: `);
-    expect(imageFault(image)).toContain(words);
+    expect(imageNameFault(image)).toContain(`'${image}' is not a valid image name: `);
+    expect(imageNameFault(image)).toContain(words);
   });
 });
 

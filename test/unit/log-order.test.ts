@@ -1,7 +1,7 @@
 /** Merging the lines of several logs: in order of time, or only the last ones. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import { inOrder, lastLines } from '../../agent/features/gather/in-order.ts';
+import { mergeLogs, lastLines } from '../../agent/features/gather/in-order.ts';
 import type { LogLine } from '../../protocol/base/contract/api.ts';
 
 const lineAt = (second: number | null, text = String(second)): LogLine => ({
@@ -27,8 +27,8 @@ const textsOf = async (lines: AsyncIterable<LogLine>): Promise<string[]> => {
 
 it('lines are in order of time, whichever log is quicker', async () => {
   const logs = [log(lineAt(1), lineAt(4), lineAt(5)), log(), log(lineAt(2), lineAt(3), lineAt(6))];
-  expect(await textsOf(inOrder(logs))).toEqual(['1', '2', '3', '4', '5', '6']);
-  expect(await textsOf(inOrder([]))).toEqual([]);
+  expect(await textsOf(mergeLogs(logs))).toEqual(['1', '2', '3', '4', '5', '6']);
+  expect(await textsOf(mergeLogs([]))).toEqual([]);
 });
 
 it('a silent log delays the others only for a moment', async () => {
@@ -38,7 +38,7 @@ it('a silent log delays the others only for a moment', async () => {
     yield lineAt(1);
   }
   const texts: string[] = [];
-  for await (const { line } of inOrder([silent(), log(lineAt(2), lineAt(3))])) {
+  for await (const { line } of mergeLogs([silent(), log(lineAt(2), lineAt(3))])) {
     texts.push(line);
     if (line === '3') resolve();
   }
@@ -47,7 +47,7 @@ it('a silent log delays the others only for a moment', async () => {
 
 it('the last lines of several containers include every remark of shoal', async () => {
   const logs = [log(lineAt(1), lineAt(2)), log(lineAt(null, 'h2 is not responding'), lineAt(3))];
-  expect(await textsOf(lastLines(inOrder(logs), 2))).toEqual(['h2 is not responding', '2', '3']);
+  expect(await textsOf(lastLines(mergeLogs(logs), 2))).toEqual(['h2 is not responding', '2', '3']);
   expect(await textsOf(lastLines(log(lineAt(1)), 0))).toEqual([]);
 });
 
@@ -60,7 +60,7 @@ it('all logs end when their reader stops', async () => {
       ended += 1;
     }
   }
-  for await (const _ of inOrder([endless(), endless()])) break;
+  for await (const _ of mergeLogs([endless(), endless()])) break;
   await sleep(0);
   expect(ended).toBe(2);
 });

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { joinUpdates } from '../../agent/loop/batch.ts';
+import { coalesceEffects } from '../../agent/loop/batch.ts';
 import { createLoop, type Drivers, type Loop } from '../../agent/loop/loop.ts';
 import { defaultConfig } from '../../protocol/base/config.ts';
 import type { Effect } from '../../protocol/base/effect.ts';
@@ -155,7 +155,7 @@ it('the one DNS update of a turn gives the same zone as those of its steps', () 
   };
   const law = fc.property(fc.array(delta, { minLength: 1 }), (deltas) => {
     const effects = deltas.map((one) => ({ kind: 'zone', delta: one }) as unknown as Effect);
-    const joined = joinUpdates([{ kind: 'drop', host: 'b' }, ...effects]);
+    const joined = coalesceEffects([{ kind: 'drop', host: 'b' }, ...effects]);
     expect(joined.map(({ kind }) => kind)).toEqual(['zone', 'drop']);
     expect(zoneAfter(joined)).toEqual(zoneAfter(effects));
   });

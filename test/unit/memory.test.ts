@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { constantParts } from '../../agent/base/system/memory.ts';
+import { findCleanMappings } from '../../agent/base/system/memory.ts';
 
 const part = (range: string, rights: string, path: string, anonymous = 0, swap = 0): string =>
   `${range} ${rights} 00000000 fe:00 4711          ${path}
@@ -18,7 +18,7 @@ it('only parts of the program that equal its file are given back', () => {
     part('7f2d69b65000-7f2d69cba000', 'r-xp', '/usr/lib/libc.so.6'),
     part('7f2d69cba000-7f2d69cbb000', 'r--p', ''),
   ].join('');
-  expect(constantParts(smaps, '/opt/my shoal/node')).toEqual([
+  expect(findCleanMappings(smaps, '/opt/my shoal/node')).toEqual([
     { start: 0x400000n, bytes: 0x346000n },
     { start: 0x7f2d506c0000n, bytes: 0x1000n },
   ]);

@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { catchUp } from '../../agent/data/move/by-blocks.ts';
-import { believed } from '../../agent/data/move/call-partial.ts';
+import { syncUntilShort } from '../../agent/data/move/by-blocks.ts';
+import { mergePartialMoves } from '../../agent/data/move/call-partial.ts';
 import { openPartialMoves } from '../../agent/data/move/partial-moves.ts';
 
 const HOUR_MS = 3_600_000;
@@ -14,7 +14,7 @@ it.each([
   ['syncs go on until one is short', [60_000, 9_000, 2_000, 700, 1], 700],
   ['syncs end when the tasks write as fast as they are copied', [60_000, 20_000, 19_000, 1], 19_000],
 ])('%s', async (_name, syncs, lastMs) => {
-  expect(await catchUp(async () => syncs.shift()!)).toBe(lastMs);
+  expect(await syncUntilShort(async () => syncs.shift()!)).toBe(lastMs);
   expect(syncs).toEqual([1]);
 });
 
@@ -55,5 +55,5 @@ it('a broken move is listed by the word of its target, and by that of its source
     { host: 'silent', reason: 'it has failed' },
     { host: 'has some', answer: [to('has some')] },
   ];
-  expect(believed(asked).map(({ host }) => host)).toEqual(['silent', 'not asked', 'has some']);
+  expect(mergePartialMoves(asked).map(({ host }) => host)).toEqual(['silent', 'not asked', 'has some']);
 });

@@ -2,13 +2,13 @@
 import { once } from 'node:events';
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import type { Report } from '../../agent/between/operations/operation.ts';
-import { openOperations } from '../../agent/between/operations/registry.ts';
+import type { OnProgress } from '../../agent/between/operations/operation.ts';
+import { openOperationRegistry } from '../../agent/between/operations/registry.ts';
 
 function begun(isCancellable = true) {
-  const operations = openOperations(() => undefined);
+  const operations = openOperationRegistry(() => undefined);
   const end = Promise.withResolvers<object>();
-  let report: Report = () => undefined;
+  let report: OnProgress = () => undefined;
   const id = operations.begin(
     {
       title: 'move data',

@@ -6,16 +6,16 @@ import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { changesFor, openingsOf } from '../../agent/base/system/firewall-openings.ts';
-import { beginRun } from '../../agent/base/system/last-run.ts';
-import { reasonIn } from '../../agent/base/system/tools.ts';
+import { iptablesChanges, overlayAcceptRules } from '../../agent/base/system/accept-rules.ts';
+import { openRunRecord } from '../../agent/base/system/last-run.ts';
+import { reasonFromStderr } from '../../agent/base/system/tools.ts';
 import { delay } from '../../agent/base/waiting.ts';
-import { inTime } from '../../agent/between/calls/timeouts.ts';
-import { affectedIn } from '../../agent/drivers/engine/docker/chains-gone.ts';
+import { withHostTimeout } from '../../agent/between/calls/timeouts.ts';
+import { containersNeedingChains } from '../../agent/drivers/engine/docker/chains-gone.ts';
 import { dialDocker } from '../../agent/drivers/engine/docker/dial.ts';
 import { askEcho } from '../../agent/drivers/network/echo.ts';
 import { askEngine } from '../../agent/serve/docker-api/engine.ts';
-import { freeRange, rangeText } from '../../protocol/base/addresses/range.ts';
+import { findFreeRange, rangeCidr } from '../../protocol/base/addresses/range.ts';
 import { parseSubnet } from '../../protocol/base/addresses/subnet.ts';
 import { isOldProxy } from '../../protocol/network/domains/old-proxy.ts';
 import { stateOf } from '../../sim/mesh/mesh.ts';
@@ -35,9 +35,9 @@ it.each([
   ['power-cut', false, { boot: 'b' }],
 ])('a start knows its cause: %s', (cause, hasStopped, change) => {
   const [dir, run] = [folder(), { boot: 'a', version: '1' }];
-  const first = beginRun(dir, run);
+  const first = openRunRecord(dir, run);
   if (hasStopped) first.end();
-  const second = beginRun(dir, { ...run, ...change });
+  const second = openRunRecord(dir, { ...run, ...change });
   for (const one of [first, second]) one.end();
   expect([first.start, second.start?.cause]).toEqual([undefined, cause]);
 });
@@ -48,7 +48,7 @@ it('a host that lives gets more time once a limit has run out, up to four times 
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const ask = async (host: string, ms: number) => {
-    const asked = inTime(member, host, 2_000, () => delay(ms)).then(() => 'answered', String);
+    const asked = withHostTimeout(member, host, 2_000, () => delay(ms)).then(() => 'answered', String);
     await vi.advanceTimersByTimeAsync(ms);
     return asked;
   };
@@ -80,12 +80,12 @@ it('an agent that does not echo in time is not taken for a wrong MTU', async () 
 
 it("a program's warning is not given as the reason of its failure", () => {
   const warning = '# Warning: table ip nat is managed by iptables-nft, do not touch!\n';
-  expect([reasonIn(warning), reasonIn(`${warning}Error: no such table\n`)]).toEqual([
+  expect([reasonFromStderr(warning), reasonFromStderr(`${warning}Error: no such table\n`)]).toEqual([
     undefined,
     'Error: no such table',
   ]);
   expect(
-    reasonIn(
+    reasonFromStderr(
       'Warning: Extension comment revision 0 not supported, missing kernel module?\nRULE_APPEND failed',
     ),
   ).toMatch(/^RULE_APPEND failed .*kernel-modules-extra/);
@@ -102,15 +102,15 @@ it("only containers on Docker's own bridges, or with its ports, need its chains"
     container('plain', 'bridge'),
     container('gate', 'shoal', [{ PrivatePort: 80, PublicPort: 8080 }]),
   ];
-  expect(affectedIn(listed)).toEqual(['gate', 'plain']);
+  expect(containersNeedingChains(listed)).toEqual(['gate', 'plain']);
 });
 
 it("a new mesh keeps clear of Tailscale's range, and an older one lets DNS in ahead of Tailscale's chain", () => {
-  expect(rangeText(freeRange([parseSubnet('10.0.0.0/8')!])!)).toBe('198.18.0.0/15');
-  const [names] = openingsOf('100.64.0.0/12', 7946).filter(({ chain }) => chain === 'INPUT');
+  expect(rangeCidr(findFreeRange([parseSubnet('10.0.0.0/8')!])!)).toBe('198.18.0.0/15');
+  const [names] = overlayAcceptRules('100.64.0.0/12', 7946).filter(({ chain }) => chain === 'INPUT');
   const rule = `${names!.match} -m comment --comment shoal -j ACCEPT`;
   const changes = (first: string) =>
-    changesFor(['-P INPUT ACCEPT', `-A INPUT ${first}`, `-A INPUT ${rule}`], 'shoal', [names!]);
+    iptablesChanges(['-P INPUT ACCEPT', `-A INPUT ${first}`, `-A INPUT ${rule}`], 'shoal', [names!]);
   expect(changes('-j ts-input')).toEqual([`-D INPUT ${rule}`, `-I INPUT 1 ${rule}`]);
   expect(changes('-j other')).toEqual([]);
 });

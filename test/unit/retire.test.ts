@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { openEngine } from '../../agent/drivers/engine/engine.ts';
-import { retirable, stopOwnContainers } from '../../agent/loop/retire.ts';
+import { withStopOnlyMode, stopOwnContainers } from '../../agent/loop/retire.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import type { ContainerPlan, EngineEvent, EngineOp } from '../../protocol/base/engine.ts';
 import { deploy, serviceSpec, stateOf } from '../../sim/mesh/mesh.ts';
@@ -37,7 +37,7 @@ it('a host that leaves gives each container its own stop grace, but at most 100 
 it('a host that leaves keeps no ended containers and starts nothing, whatever its core asks for', async () => {
   const asked: EngineOp[] = [];
   const none = openEngine('none', { mesh: () => null, host: 'h1' });
-  const engine = retirable({ ...none, perform: (op) => void asked.push(op) });
+  const engine = withStopOnlyMode({ ...none, perform: (op) => void asked.push(op) });
   const stop: EngineOp = { op: 'stop', name: 'web.1', claim: 'web.1|1', graceMs: 0, keep: true };
   engine.perform(stop);
   engine.retire();
@@ -50,7 +50,7 @@ it('a host that leaves stops a container whose start its core has forgotten, and
   const state = stateOf(hostOf(readyMesh(1), 1));
   const asked: EngineOp[] = [];
   let report: (event: EngineEvent) => void = () => undefined;
-  const engine = retirable({
+  const engine = withStopOnlyMode({
     ...openEngine('none', { mesh: () => null, host: 'h1' }),
     start: (listener) => {
       report = listener;

@@ -1,10 +1,10 @@
 /** A session that one host serves to another. */
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { serveSession } from '../../agent/between/calls/exec.ts';
-import type { Reaching } from '../../agent/between/calls/reach.ts';
+import type { CallerContext } from '../../agent/between/calls/reach.ts';
 import type { ExecSession } from '../../agent/drivers/engine/engine.ts';
 import type { CallStream } from '../../agent/drivers/mesh/mesh.ts';
-import { beginThere } from '../../agent/serve/api/session.ts';
+import { beginRemoteSession } from '../../agent/serve/api/session.ts';
 import { createTable } from '../../protocol/rows/records/table.ts';
 
 it('is closed if its caller has left while it began', async () => {
@@ -33,9 +33,9 @@ it.each([
   const member = {
     loop: { read: (query: (state: unknown) => unknown) => query(state) },
     mesh: { call: () => new Promise((opened) => setTimeout(opened, 5_000, {})) },
-  } as unknown as Reaching;
+  } as unknown as CallerContext;
   const place = { hostId: 'h2', host: 'h2', subject: 'web.1', where: 'where web.1 runs' };
-  const begun = beginThere(member, place, async () => 'begun').catch((error: Error) => error.message);
+  const begun = beginRemoteSession(member, place, async () => 'begun').catch((error: Error) => error.message);
   await vi.runAllTimersAsync();
   expect(await begun).toBe(outcome);
 });

@@ -1,7 +1,7 @@
 /** Public keys are read as people save them, and nothing but a key reaches `authorized_keys`. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { KEY_LINE, readKeys } from '../../protocol/base/formats/ssh-keys.ts';
+import { SSH_KEY_PATTERN, readSshKeys } from '../../protocol/base/formats/ssh-keys.ts';
 import { keyOf, madeUpKey } from './made-up-key.ts';
 
 const [ONE, TWO] = [madeUpKey(1), madeUpKey(2)];
@@ -11,7 +11,7 @@ const rsa = (first: number, bytes: number) =>
 it.each([
   `${ONE} a@laptop\r\n\r\n# ${madeUpKey(3)}\r\n\t${TWO}  \r\n${ONE}`,
   `from="10.0.0.1",command="echo \\" ${madeUpKey(3)} " ${ONE} it's "mine\nrestrict ${TWO} ssh-rsa AAAA`,
-])('reads %j', (text) => expect(readKeys(text)).toEqual([ONE, TWO]));
+])('reads %j', (text) => expect(readSshKeys(text)).toEqual([ONE, TWO]));
 
 it.each([
   ['-----BEGIN OPENSSH PRIVATE KEY-----\nb3Blbn', 'this is a private key'],
@@ -25,9 +25,9 @@ it.each([
   [keyOf('ssh-ed25519-cert-v01@openssh.com', Buffer.alloc(20)), 'are not accepted'],
   [rsa(0x7f, 256), 'this one has 2047'],
   [Array.from({ length: 11 }, (_, at) => madeUpKey(at)).join('\n'), 'at most 10 keys'],
-])('refuses %j', (text, why) => expect(readKeys(text)).toEqual({ why: expect.stringContaining(why) }));
+])('refuses %j', (text, why) => expect(readSshKeys(text)).toEqual({ why: expect.stringContaining(why) }));
 
-it('takes RSA from 2048 bits on', () => expect(readKeys(rsa(0x80, 256))).toEqual([rsa(0x80, 256)]));
+it('takes RSA from 2048 bits on', () => expect(readSshKeys(rsa(0x80, 256))).toEqual([rsa(0x80, 256)]));
 
 it('gives only plain keys that read the same again, whatever surrounds them', () => {
   const piece = fc.oneof(
@@ -36,10 +36,10 @@ it('gives only plain keys that read the same again, whatever surrounds them', ()
   );
   fc.assert(
     fc.property(fc.array(piece, { maxLength: 8 }), (pieces) => {
-      const keys = readKeys(pieces.join(''));
+      const keys = readSshKeys(pieces.join(''));
       if ('why' in keys) return;
-      for (const key of keys) expect(key).toMatch(KEY_LINE);
-      expect(readKeys(keys.join('\n'))).toEqual(keys);
+      for (const key of keys) expect(key).toMatch(SSH_KEY_PATTERN);
+      expect(readSshKeys(keys.join('\n'))).toEqual(keys);
     }),
     { numRuns: 2_000 },
   );

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { openStore } from '../../agent/loop/store.ts';
+import { openRowStore } from '../../agent/loop/store.ts';
 import { stateOf } from '../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from './mesh/scenario.ts';
 import { DAMAGES } from './store-damages.ts';
@@ -17,7 +17,7 @@ it.each(Object.entries(DAMAGES))('a store that is %s is repaired or set aside', 
   const dir = mkdtempSync(join(tmpdir(), 'shoal-store-'));
   onTestFinished(() => rmSync(dir, { recursive: true }));
   const logged: string[] = [];
-  const open = () => openStore(dir, (_level, text) => void logged.push(text));
+  const open = () => openRowStore(dir, (_level, text) => void logged.push(text));
   const fill = async (): Promise<void> => {
     const store = await open();
     const { meta } = await store.held();

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { findTarget } from '../../agent/features/gather/containers.ts';
-import { findMeant, findTargets } from '../../agent/features/gather/targets.ts';
+import { findTaskTarget } from '../../agent/features/gather/containers.ts';
+import { resolveTargetName, selectTasks } from '../../agent/features/gather/targets.ts';
 import { STACK_LABEL } from '../../protocol/base/formats/spec.ts';
 import { hostName } from '../../protocol/membership/verdict/view.ts';
 import { findService, isFailure } from '../../protocol/model/services/find.ts';
@@ -14,8 +14,8 @@ it('a task whose service name exists in several stacks is refused with a list of
     serviceSpec(`${stack}_web`, 1, { Labels: { [STACK_LABEL]: stack }, EndpointSpec: { Ports: [] } });
   deploy(mesh, host, inStack('shop'), inStack('blog'));
   atRest(mesh, 10_000);
-  expect(findTarget(stateOf(host), 'shop_web.1')).toMatchObject({ service: { name: 'shop_web' }, slot: '1' });
-  expect(findTarget(stateOf(host), 'web.1')).toMatchObject({
+  expect(findTaskTarget(stateOf(host), 'shop_web.1')).toMatchObject({ service: { name: 'shop_web' }, slot: '1' });
+  expect(findTaskTarget(stateOf(host), 'web.1')).toMatchObject({
     message: "'web' is in several stacks: use one of shop_web, blog_web",
   });
 });
@@ -31,7 +31,7 @@ describe('among several things with the same name', () => {
   deploy(mesh, host, inStack('web', 'db'), inStack('shop', 'web'), inStack('h2', 'app', 2));
   atRest(mesh, 10_000);
   const meant = (names: string) => {
-    const found = findTargets(stateOf(host), names);
+    const found = selectTasks(stateOf(host), names);
     if (isFailure(found)) return found.message;
     return found.map(({ service, slot, hostId }) =>
       [service.name, slot, hostId && hostName(stateOf(host), hostId)].filter(Boolean).join(' '),
@@ -46,7 +46,7 @@ describe('among several things with the same name', () => {
     ['stack:web', 'stack', ['web_db']],
     ['host:h2', 'host', expect.arrayContaining(['h2_app h2'])],
   ])('%s is a %s', (name, kind, services) => {
-    expect(findMeant(stateOf(host), name)).toMatchObject({ kind });
+    expect(resolveTargetName(stateOf(host), name)).toMatchObject({ kind });
     expect(meant(name)).toEqual(services);
   });
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { obstacleIn } from '../../agent/features/users/sshd.ts';
+import { sshdLoginFault } from '../../agent/features/users/sshd.ts';
 
 const HOME = '/var/lib/shoal-users';
 const GROUPS = 'sudo:x:27:debian,shoal2\nssh-users:x:900:debian,shoal\nshoal:x:901:\n';
@@ -11,7 +11,7 @@ it.each([
   'allowusers root\nallowusers shoal@10.0.0.*\nallowgroups sho*',
   'allowgroups sudo\nallowgroups ssh-users',
 ])('an sshd with %j lets users in', (settings) => {
-  expect(obstacleIn(settings, HOME, GROUPS)).toBeNull();
+  expect(sshdLoginFault(settings, HOME, GROUPS)).toBeNull();
 });
 
 it.each([
@@ -19,5 +19,5 @@ it.each([
   ['allowusers shoal\nallowgroups sudo', '`AllowGroups`'],
   ['AuthorizedKeysFile /etc/ssh/keys/%u', '`AuthorizedKeysFile .ssh/authorized_keys`'],
 ])('an sshd with %j needs %s', (settings, fix) => {
-  expect(obstacleIn(settings, HOME, GROUPS)).toContain(fix);
+  expect(sshdLoginFault(settings, HOME, GROUPS)).toContain(fix);
 });

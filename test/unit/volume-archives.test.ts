@@ -7,12 +7,12 @@ import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { afterAll, beforeEach, describe, expect, it } from 'vitest';
-import { FAILED_TRAILER, startSum } from '../../agent/between/bulk/trailer.ts';
+import { FAILED_BACKUP_TRAILER, createTrailerBuilder } from '../../agent/between/bulk/trailer.ts';
 import { writeVolume } from '../../agent/data/tar/write.ts';
 import { withArrivals } from '../../agent/data/volumes/arrivals.ts';
-import { expectDone } from '../../agent/drivers/engine/copy.ts';
+import { awaitSessionSuccess } from '../../agent/drivers/engine/copy.ts';
 import { openEngine } from '../../agent/drivers/engine/engine.ts';
-import { spareMark } from '../../agent/drivers/engine/replace-folder.ts';
+import { spareMarkerPath } from '../../agent/drivers/engine/replace-folder.ts';
 import type { ContainerPlan, EngineEvent } from '../../protocol/base/engine.ts';
 
 const dir = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'shoal-archives-')));
@@ -27,7 +27,7 @@ fs.writeFileSync(join(dir, 'file'), 'outside');
 const tar = (...args: string[]): Buffer =>
   execFileSync('tar', ['-cf', '-', '-C', source, ...args], { stdio: 'pipe' });
 const plain = tar('--sort=name', '.');
-const sum = startSum();
+const sum = createTrailerBuilder();
 sum.add(plain);
 const backup = Buffer.concat([plain, sum.trailer()]);
 const halves = [plain.subarray(0, 9_000), plain.subarray(9_000)];
@@ -57,7 +57,7 @@ async function write(archive: Buffer, volume = 'data', mayReplace = true, piece 
   const session = await writeVolume(open(), volume, mayReplace);
   for (let at = 0; at < archive.length; at += piece) await session.write(archive.subarray(at, at + piece));
   session.endInput();
-  await expectDone(session);
+  await awaitSessionSuccess(session);
 }
 
 const flipped = (archive: Buffer, at: number): Buffer =>
@@ -98,7 +98,7 @@ it.each<[string, Buffer, string]>([
   ['a backup that is cut inside its trailer', backup.subarray(0, -100), CUT],
   ['a backup with a changed byte', flipped(backup, 5_000), CUT],
   ['a tar with a damaged header', flipped(plain, 520), CUT],
-  ['the output of a failed backup', Buffer.concat([plain, FAILED_TRAILER]), CUT],
+  ['the output of a failed backup', Buffer.concat([plain, FAILED_BACKUP_TRAILER]), CUT],
   ['two tars in a row', Buffer.concat([plain, plain]), CUT],
   ['gzip without its checksum', gzipSync(plain).subarray(0, -6), CUT],
   ['gzip with a changed byte', flipped(gzipSync(plain), 5_000), CUT],
@@ -138,7 +138,7 @@ it('a move takes only a backup, and a broken copy leaves no volume', async () =>
   const session = await writeVolume(open(), 'new', false);
   await session.write(backup);
   session.close();
-  await expect(expectDone(session)).rejects.toThrow('nothing was replaced');
+  await expect(awaitSessionSuccess(session)).rejects.toThrow('nothing was replaced');
   expect([volumes(), noted]).toEqual([['data'], []]);
 });
 
@@ -149,7 +149,7 @@ describe.each(['this version', '0.7'])('the copy that a move of %s has brought',
   beforeEach(async () => {
     fs.rmSync(inVolume('old'));
     await write(backup, 'data', false);
-    if (version === '0.7') fs.writeFileSync(spareMark(inVolume()), '');
+    if (version === '0.7') fs.writeFileSync(spareMarkerPath(inVolume()), '');
     await nextTick();
   });
 
@@ -172,7 +172,7 @@ describe.each(['this version', '0.7'])('the copy that a move of %s has brought',
     change();
     await session.write(backup);
     session.endInput();
-    await expect(expectDone(session)).rejects.toThrow('shoal volume backup data');
+    await expect(awaitSessionSuccess(session)).rejects.toThrow('shoal volume backup data');
     await expect(writeVolume(open(), 'data', false)).rejects.toThrow('shoal volume backup data');
   });
 });

@@ -3,14 +3,14 @@ import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { HostId, MeshId } from '../../../protocol/base/identity.ts';
 import {
-  type Certificate,
+  type MeshCertificate,
   decodeChain,
   encodeChain,
   sameBytes,
 } from '../../../protocol/rows/trust/certificate.ts';
 import { keyId } from '../../../protocol/rows/trust/crypto.ts';
 import { writeStateFile } from '../state-file.ts';
-import { textOf } from '../system/error-text.ts';
+import { errorText } from '../system/error-text.ts';
 import { publicKeyOf, type RawKeyPair, sha256 } from './node-crypto.ts';
 
 export interface Identity {
@@ -21,7 +21,7 @@ export interface Identity {
   /** X25519: secrets for this host are sealed to it */
   sealing: RawKeyPair;
   /** own certificate first */
-  chain: Certificate[];
+  chain: MeshCertificate[];
 }
 
 const FILE = 'identity.json';
@@ -39,7 +39,7 @@ export function loadIdentity(dataDir: string): Identity {
     return readIdentity(readFileSync(path, 'utf8'));
   } catch (error) {
     throw new Error(
-      `cannot use ${path}: ${textOf(error)}; restore it from a backup, or delete it and join again`,
+      `cannot use ${path}: ${errorText(error)}; restore it from a backup, or delete it and join again`,
     );
   }
 }
@@ -79,7 +79,7 @@ export function writePrivateFile(path: string, text: string): void {
     mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
     writeStateFile(path, text, { mode: 0o600, sync: true });
   } catch (error) {
-    throw new Error(`cannot write ${path}: ${textOf(error)}; run as root or choose another --data-dir`);
+    throw new Error(`cannot write ${path}: ${errorText(error)}; run as root or choose another --data-dir`);
   }
 }
 

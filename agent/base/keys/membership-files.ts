@@ -2,14 +2,14 @@
 import { randomBytes } from 'node:crypto';
 import type { HostId, MeshId } from '../../../protocol/base/identity.ts';
 import {
-  type Certificate,
-  MAX_CHAIN,
-  type Role,
+  type MeshCertificate,
+  MAX_CHAIN_LENGTH,
+  type HostRole,
   signCertificate,
   verifyChain,
 } from '../../../protocol/rows/trust/certificate.ts';
 import { type Crypto, keyId } from '../../../protocol/rows/trust/crypto.ts';
-import { formatInvite, parseInvite } from '../../../protocol/rows/trust/invite.ts';
+import { formatInvite, decodeAndVerifyInvite } from '../../../protocol/rows/trust/invite.ts';
 import { inviteSerial } from '../../../protocol/views/swarm/rotation.ts';
 import { hasIdentity, type Identity, loadIdentity, saveIdentity } from './keys.ts';
 import {
@@ -29,7 +29,7 @@ const DAY_MS = 86_400_000;
 const HOST_LIFETIME_MS = 20 * 365 * DAY_MS;
 
 /** Makes the keys and the operator certificate of a mesh's first host. The root key signs only that, and is never stored (rule T11). */
-export function firstIdentity(wall: number): Identity {
+export function createFounderIdentity(wall: number): Identity {
   const root = generateKeys('ed25519');
   const mesh = keyId(root.publicKey, sha256);
   const keys = hostKeys();
@@ -40,7 +40,7 @@ export function firstIdentity(wall: number): Identity {
 /** Makes this host the first of a new mesh. Throws one line if it is already a member. */
 export function initMesh(dataDir: string, wall: number): Identity {
   refuseMember(dataDir);
-  const identity = firstIdentity(wall);
+  const identity = createFounderIdentity(wall);
   saveIdentity(dataDir, identity);
   return identity;
 }
@@ -56,7 +56,7 @@ export function joinMesh(
   wall: number,
 ): { identity: Identity; addresses: string[] } {
   refuseMember(dataDir);
-  const parsed = parseInvite(inviteText, { verify: createVerifier(), hash: sha256 }, wall);
+  const parsed = decodeAndVerifyInvite(inviteText, { verify: createVerifier(), hash: sha256 }, wall);
   if (!parsed.ok) throw new Error(parsed.why);
   const { invite, certificate } = parsed;
   const issuer = { seed: invite.seed, publicKey: publicKeyOf('ed25519', invite.seed) };
@@ -71,7 +71,7 @@ export function joinMesh(
 }
 
 export interface InviteOptions {
-  role: Role;
+  role: HostRole;
   lifetimeMs: number;
   /** how many hosts the invite may admit; absent: any number until it expires */
   uses?: number;
@@ -87,12 +87,12 @@ export function makeInvite(
   identity: Pick<Identity, 'mesh' | 'chain'>,
   crypto: Pick<Crypto, 'publicKey' | 'sign' | 'hash'>,
   options: InviteOptions,
-): { text: string; serial: string; certificate: Certificate } {
+): { text: string; serial: string; certificate: MeshCertificate } {
   const own = identity.chain[0];
   if (own?.role !== 'operator')
     throw new Error('this host joined as a worker: make invites on an operator host');
   // The joiner's own certificate will be added to the chain.
-  if (identity.chain.length + 2 > MAX_CHAIN) {
+  if (identity.chain.length + 2 > MAX_CHAIN_LENGTH) {
     throw new Error(
       'the chain of invites from the first host to this one is too long: make the invite on an older host',
     );
@@ -132,10 +132,10 @@ const newSerial = (): string => randomBytes(12).toString('hex');
 function hostCertificate(options: {
   mesh: MeshId;
   keys: HostKeys;
-  role: Role;
+  role: HostRole;
   issuer: RawKeyPair;
   notBefore: number;
-}): Certificate {
+}): MeshCertificate {
   return signCertificate(
     {
       version: 1,
@@ -153,7 +153,7 @@ function hostCertificate(options: {
   );
 }
 
-function identityOf(mesh: MeshId, keys: HostKeys, chain: Certificate[]): Identity {
+function identityOf(mesh: MeshId, keys: HostKeys, chain: MeshCertificate[]): Identity {
   const host: HostId = keyId(keys.signing.publicKey, sha256);
   return { mesh, host, ...keys, chain };
 }

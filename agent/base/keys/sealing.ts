@@ -1,13 +1,13 @@
 /** Provides the encryption of secrets by node:crypto: X25519, HKDF with SHA-256, ChaCha20-Poly1305. */
 import { createCipheriv, createDecipheriv, diffieHellman, hkdfSync } from 'node:crypto';
-import type { Sealing } from '../../../protocol/rows/trust/sealing.ts';
+import type { SealingCrypto } from '../../../protocol/rows/trust/sealing.ts';
 import { privateKeyObject, publicKeyObject } from './node-crypto.ts';
 
 const CIPHER = 'chacha20-poly1305';
 const TAG_BYTES = 16;
 
 /** `seed`: the private half of the host's sealing key. */
-export function createSealing(seed: Uint8Array): Sealing {
+export function createSealing(seed: Uint8Array): SealingCrypto {
   const own = privateKeyObject('x25519', seed);
   return {
     textKey: (about) => derive(seed, 'shoal text 1', about),

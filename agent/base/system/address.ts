@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import type { Settings } from '../settings.ts';
-import { isForContainers } from './link-names.ts';
+import { isContainerDevice } from './link-names.ts';
 
 /** Fallback for a machine without an address that other hosts can reach. */
 const NOBODYS = '127.0.0.1';
@@ -10,7 +10,7 @@ const ROUTES = '/proc/net/route';
 
 type Devices = ReturnType<typeof networkInterfaces>;
 
-export const isEverywhere = (listen: string): boolean => listen === '0.0.0.0' || listen === '::';
+export const isWildcardAddress = (listen: string): boolean => listen === '0.0.0.0' || listen === '::';
 
 /**
  * Picks the address to advertise: the one the agent listens on, else that of the default route's device. Other
@@ -19,10 +19,10 @@ export const isEverywhere = (listen: string): boolean => listen === '0.0.0.0' ||
 export function ownAddress(
   listen: string,
   devices: Devices = networkInterfaces(),
-  outward = outwardDevice(),
+  outward = defaultRouteDevice(),
 ): string {
-  if (!isEverywhere(listen)) return listen;
-  const all = reachable(devices);
+  if (!isWildcardAddress(listen)) return listen;
+  const all = hostAddresses(devices);
   return (all.find(({ device }) => device === outward) ?? all[0])?.address ?? NOBODYS;
 }
 
@@ -33,9 +33,9 @@ export function currentAddress({ advertise, listen }: Pick<Settings, 'advertise'
 }
 
 /** Lists the IPv4 addresses of all devices but those of containers. */
-export const reachable = (devices: Devices = networkInterfaces()): { device: string; address: string }[] =>
+export const hostAddresses = (devices: Devices = networkInterfaces()): { device: string; address: string }[] =>
   Object.entries(devices).flatMap(([device, entries = []]) =>
-    isForContainers(device)
+    isContainerDevice(device)
       ? []
       : entries
           .filter(({ internal, family, address }) => !internal && family === 'IPv4' && !isLinkLocal(address))
@@ -45,7 +45,7 @@ export const reachable = (devices: Devices = networkInterfaces()): { device: str
 const isLinkLocal = (address: string): boolean => address.startsWith('169.254.');
 
 /** Names the device of the default route with the lowest metric. Undefined: there is no such route, or not yet. */
-export function outwardDevice(
+export function defaultRouteDevice(
   routes = existsSync(ROUTES) ? readFileSync(ROUTES, 'utf8') : '',
 ): string | undefined {
   const defaults = routes

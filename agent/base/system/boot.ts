@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { startsAbove } from '../../../protocol/membership/heartbeat/types.ts';
+import { startCountAbove } from '../../../protocol/membership/heartbeat/types.ts';
 import { writeStateFile } from '../state-file.ts';
 
 const KERNEL_BOOT_ID = '/proc/sys/kernel/random/boot_id';
@@ -23,7 +23,7 @@ export function readBootId(runDir: string): string {
  * Returns a number that rises with every start of the agent, so that heartbeats of earlier starts cannot be replayed.
  * The number is kept beside the key, as the store may be lost. If the file is lost too, the clock's seconds raise it.
  */
-export function countStart(dataDir: string, wall: number): number {
+export function incrementStartCount(dataDir: string, wall: number): number {
   const starts = Math.max(storedStarts(dataDir) + 1, Math.floor(wall / 1000));
   keepStarts(dataDir, starts);
   return starts;
@@ -33,8 +33,8 @@ export function countStart(dataDir: string, wall: number): number {
  * Raises the start count above the count that another host has used with this host's key. False: the file could not
  * be written.
  */
-export const raiseStarts = (dataDir: string, told: number): boolean =>
-  keepStarts(dataDir, startsAbove(storedStarts(dataDir), told));
+export const raiseStoredStartCount = (dataDir: string, told: number): boolean =>
+  keepStarts(dataDir, startCountAbove(storedStarts(dataDir), told));
 
 const startsPath = (dataDir: string): string => join(dataDir, 'starts');
 

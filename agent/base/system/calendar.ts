@@ -2,7 +2,7 @@
 import { createRequire } from 'node:module';
 import type { Cron } from 'croner';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import type { Calendar } from '../../../protocol/model/services/schedule.ts';
+import type { CronCalendar } from '../../../protocol/model/services/schedule.ts';
 
 let library: typeof import('croner') | undefined;
 
@@ -18,7 +18,7 @@ function parse(expression: string, zone: string): Cron {
 const isZone = (timeZone: string): boolean =>
   tryOr(false, () => timeZone === 'UTC' || Boolean(new Intl.DateTimeFormat('en-US', { timeZone })));
 
-export const calendar: Calendar = {
+export const calendar: CronCalendar = {
   next(expression, zone, after) {
     return tryOr(null, () => parse(expression, zone).nextRun(new Date(after))?.getTime() ?? null);
   },

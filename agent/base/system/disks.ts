@@ -2,7 +2,7 @@
 import type { StatsFs } from 'node:fs';
 import { stat, statfs } from 'node:fs/promises';
 import type { DataDisk, DiskSpace } from '../../../protocol/base/load.ts';
-import { answers, presentMounts } from './mounts.ts';
+import { isResponsive, readActiveMounts } from './mounts.ts';
 
 const bytesOf = ({ blocks, bfree, bavail, bsize }: StatsFs): DiskSpace => ({
   usedBytes: (blocks - bfree) * bsize,
@@ -15,17 +15,17 @@ export async function diskSpaces(folders: readonly string[]): Promise<DiskSpace[
   return found.flatMap((disk) => (disk ? bytesOf(disk) : []));
 }
 
-export interface DataPlace {
+export interface DataFolder {
   name: string;
   folder: string;
   isOfVolumes?: true;
 }
 
 /** Measures the disks of these places, except those that one of the folders `own` lies on. */
-export async function dataDisks(places: readonly DataPlace[], own: readonly string[]): Promise<DataDisk[]> {
-  const mounts = presentMounts();
+export async function dataDisks(places: readonly DataFolder[], own: readonly string[]): Promise<DataDisk[]> {
+  const mounts = readActiveMounts();
   const deviceOf = async (folder: string) =>
-    (await answers(folder, mounts)) ? (await stat(folder).catch(() => null))?.dev : undefined;
+    (await isResponsive(folder, mounts)) ? (await stat(folder).catch(() => null))?.dev : undefined;
   const known: unknown[] = [undefined];
   for (const folder of own) known.push(await deviceOf(folder));
   const disks = new Map<unknown, DataDisk>();

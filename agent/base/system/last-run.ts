@@ -17,7 +17,7 @@ type Run = z.infer<typeof shape>;
 
 const pathOf = (dataDir: string): string => join(dataDir, 'last-run');
 
-export const forgetLastRun = (dataDir: string): void => rmSync(pathOf(dataDir), { force: true });
+export const deleteRunRecord = (dataDir: string): void => rmSync(pathOf(dataDir), { force: true });
 
 function causeOf(last: Run, now: Omit<Run, 'hasStopped'>): AgentStart['cause'] {
   if (last.boot !== now.boot) return last.hasStopped ? 'reboot' : 'power-cut';
@@ -26,7 +26,7 @@ function causeOf(last: Run, now: Omit<Run, 'hasStopped'>): AgentStart['cause'] {
 }
 
 /** Notes that this run has begun. `start` is undefined without a note of the last one. Call `end` at an orderly stop. */
-export function beginRun(dataDir: string, now: Omit<Run, 'hasStopped'>): { start?: AgentStart; end(): void } {
+export function openRunRecord(dataDir: string, now: Omit<Run, 'hasStopped'>): { start?: AgentStart; end(): void } {
   const path = pathOf(dataDir);
   const start = tryOr(undefined, () => ({
     cause: causeOf(shape.parse(JSON.parse(readFileSync(path, 'utf8'))), now),

@@ -1,43 +1,43 @@
 /** The names of shoal's objects in the kernel, by which they are found and removed again. */
 
 /** device that carries packets to other hosts */
-export const TUNNEL = 'shoalvx';
+export const VXLAN_DEVICE = 'shoalvx';
 /** device that encrypts the tunnel's packets; it exists only in an encrypted network */
-export const WIREGUARD = 'shoalwg';
+export const WIREGUARD_DEVICE = 'shoalwg';
 /** Docker's bridge; the second one is used while containers move to other addresses */
 export const BRIDGES = ['shoal0', 'shoal1'] as const;
-export const DEVICES: readonly string[] = [...BRIDGES, TUNNEL, WIREGUARD];
+export const OVERLAY_DEVICES: readonly string[] = [...BRIDGES, VXLAN_DEVICE, WIREGUARD_DEVICE];
 /** Name prefix of the veth through which the firewall is checked. Docker's own names continue in lower case after `veth`. */
-export const PROBE_LINK = 'vethS';
+export const PROBE_VETH_PREFIX = 'vethS';
 
 /** True for our devices and Docker's own bridges, where only containers of this host are and no other host. */
-export const isForContainers = (device: string): boolean =>
-  DEVICES.includes(device) || /^(docker|br-[0-9a-f]{12}$)/.test(device);
+export const isContainerDevice = (device: string): boolean =>
+  OVERLAY_DEVICES.includes(device) || /^(docker|br-[0-9a-f]{12}$)/.test(device);
 
 /** UDP port, beside the mesh's 7946 and 7947; Swarm uses 4789 and flannel 8472 */
-export const TUNNEL_PORT = 7948;
-export const TUNNEL_ID = 7948;
+export const VXLAN_PORT = 7948;
+export const VXLAN_ID = 7948;
 /** TCP ports for large packets of a network check, only inside the tunnel; each running check has one */
 export const ECHO_PORTS = { first: 7948, last: 7957 };
 /** bytes that the tunnel adds to a packet */
-export const TUNNEL_BYTES = 50;
+export const VXLAN_OVERHEAD = 50;
 /** protocol number that marks our routes */
-export const ROUTE_PROTOCOL = '250';
+export const IP_ROUTE_PROTO = '250';
 /** table of nftables, in the families ip, bridge and netdev */
-export const TABLE = 'shoal';
+export const NFT_TABLE = 'shoal';
 /** table for ports that are open on every host */
-export const PORTS_TABLE = 'shoal-ports';
+export const NFT_PORTS_TABLE = 'shoal-ports';
 /** table for the addresses of services */
-export const ADDRESSES_TABLE = 'shoal-addresses';
+export const NFT_SERVICE_IP_TABLE = 'shoal-addresses';
 
 /** Linux gives clients ports from this number on. The fast path recognises the server's end of a connection by a lower port. */
-export const FIRST_CLIENT_PORT = 32_768;
+export const MIN_EPHEMERAL_PORT = 32_768;
 /** Mark of packets that a client with a lower port sends to the address of a service. */
-export const LOW_PORT_MARK = 0x5b000000;
+export const LOW_PORT_FWMARK = 0x5b000000;
 
 /** Mark of connections to ports that are open on every host. Its lower 16 bits are the number of the host that has taken the connection, if not this one. */
-export const PORT_MARK = 0x5a000000;
+export const PORT_FWMARK = 0x5a000000;
 /** all values of `PORT_FWMARK` as value/mask, in the syntax of `ip` and `iptables` */
-export const PORT_MARKS = '0x5a000000/0xffff0000';
+export const PORT_FWMARK_RANGE = '0x5a000000/0xffff0000';
 
-export const quoted = (names: readonly string[]): string => names.map((name) => `"${name}"`).join(', ');
+export const quotedList = (names: readonly string[]): string => names.map((name) => `"${name}"`).join(', ');

@@ -4,8 +4,8 @@
  */
 import { createSocket } from 'node:dgram';
 import { createServer, isIPv6 } from 'node:net';
-import type { Address } from '../../../protocol/base/identity.ts';
-import { holderText, type Protocol } from './port-holder.ts';
+import type { SocketAddress } from '../../../protocol/base/identity.ts';
+import { portHolderText, type PortProtocol } from './port-holder.ts';
 
 const REASONS: Readonly<Record<string, string>> = {
   EADDRNOTAVAIL: 'this host has no such address',
@@ -16,7 +16,7 @@ const REASONS: Readonly<Record<string, string>> = {
 const SWARM_PORT = 7946;
 
 /** Throws an error of one line when a port cannot be used. */
-export async function checkListen(listen: Address): Promise<void> {
+export async function assertCanListen(listen: SocketAddress): Promise<void> {
   for (const [protocol, bind] of [['tcp', bindTcp] as const, ['udp', bindUdp] as const]) {
     const code = await bind(listen);
     if (code === null) continue;
@@ -26,15 +26,15 @@ export async function checkListen(listen: Address): Promise<void> {
   }
 }
 
-async function takenBy(protocol: Protocol, port: number): Promise<string> {
-  const who = await holderText(protocol, port);
+async function takenBy(protocol: PortProtocol, port: number): Promise<string> {
+  const who = await portHolderText(protocol, port);
   const name = `${protocol.toUpperCase()} port ${port}`;
   if (who.startsWith('dockerd ') && port === SWARM_PORT)
     return `${name} is taken by Docker's Swarm mode: use another port, such as 0.0.0.0:7950, or leave the swarm with \`docker swarm leave\`, which stops its tasks on this host`;
   return `${name} is taken by ${who}: stop it, or use another port`;
 }
 
-function bindTcp({ address, port }: Address): Promise<string | null> {
+function bindTcp({ address, port }: SocketAddress): Promise<string | null> {
   const server = createServer();
   return new Promise((done) => {
     server.once('error', (error) => done(codeOf(error)));
@@ -42,7 +42,7 @@ function bindTcp({ address, port }: Address): Promise<string | null> {
   });
 }
 
-function bindUdp({ address, port }: Address): Promise<string | null> {
+function bindUdp({ address, port }: SocketAddress): Promise<string | null> {
   const socket = createSocket(isIPv6(address) ? 'udp6' : 'udp4');
   return new Promise((done) => {
     socket.once('error', (error) => {

@@ -8,7 +8,7 @@ const EVERY_MS = 20_000;
 const MADV_DONTNEED = 4;
 
 /** Call this when a member has started. The returned function stops the timers. */
-export async function keepMemorySmall(): Promise<() => void> {
+export async function startMemoryTrimming(): Promise<() => void> {
   const libc = await openLibc().catch(() => null);
   if (!libc) return () => undefined;
   // glibc keeps freed blocks, such as the buffers of compilers and streams, until `malloc_trim` is called.
@@ -25,7 +25,7 @@ export async function keepMemorySmall(): Promise<() => void> {
 }
 
 async function openLibc() {
-  const program = constantParts(readFileSync('/proc/self/smaps', 'utf8'), process.execPath);
+  const program = findCleanMappings(readFileSync('/proc/self/smaps', 'utf8'), process.execPath);
   const libc = (await import('koffi')).default.load(null);
   return {
     program,
@@ -38,7 +38,7 @@ async function openLibc() {
  * Finds the read-only mappings of a file that are unchanged. A mapping with anonymous pages was changed by the
  * loader, and dropping its pages would undo that.
  */
-export function constantParts(smaps: string, file: string): { start: bigint; bytes: bigint }[] {
+export function findCleanMappings(smaps: string, file: string): { start: bigint; bytes: bigint }[] {
   return smaps.split(/^(?=[0-9a-f]+-)/m).flatMap((part) => {
     const [, from, to, path] = /^(\w+)-(\w+) r-.p \S+ \S+ \S+ +(.*)/.exec(part) ?? [];
     const isUnchanged = /^Anonymous: +0 kB/m.test(part) && /^Swap: +0 kB/m.test(part);

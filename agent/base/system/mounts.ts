@@ -4,16 +4,16 @@ import { lstatSync, readFileSync, readlinkSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import { isBelow, isServerType } from '../../../protocol/base/formats/folder.ts';
+import { isWithin, isNetworkFileSystem } from '../../../protocol/base/formats/folder.ts';
 import { settledWithin } from '../waiting.ts';
 
-export interface Mount {
+export interface MountEntry {
   point: string;
   type: string;
 }
 
 /** Reads a table in the form of fstab, in which `\040` stands for a space. */
-export const mountsIn = (table: string): Mount[] =>
+export const parseMountTable = (table: string): MountEntry[] =>
   table.split('\n').flatMap((line) => {
     const [source = '#', point = '', type = ''] = line.trim().split(/\s+/);
     if (source.startsWith('#') || !point.startsWith('/')) return [];
@@ -21,18 +21,18 @@ export const mountsIn = (table: string): Mount[] =>
     return { point: plain.replace(/(?<=.)\/+$/, ''), type };
   });
 
-const read = (file: string): Mount[] => mountsIn(tryOr('', () => readFileSync(file, 'utf8')));
+const read = (file: string): MountEntry[] => parseMountTable(tryOr('', () => readFileSync(file, 'utf8')));
 
 /** The type `autofs` stands for a file system that is mounted on demand, and is not mounted now. */
-export const presentMounts = (): Mount[] => read('/proc/self/mounts');
+export const readActiveMounts = (): MountEntry[] => read('/proc/self/mounts');
 
-export const plannedMounts = (): Mount[] => read('/etc/fstab');
+export const readFstabMounts = (): MountEntry[] => read('/etc/fstab');
 
 /** Returns the mount that a path without symbolic links lies on. A later mount hides the earlier ones at and below its point. */
-export const mountOf = (path: string, mounts = presentMounts()): Mount =>
-  mounts.reduce<Mount>(
+export const mountContaining = (path: string, mounts = readActiveMounts()): MountEntry =>
+  mounts.reduce<MountEntry>(
     (found, mount) =>
-      isBelow(path, mount.point) && (mount.point !== '/' || found.point === '/') ? mount : found,
+      isWithin(path, mount.point) && (mount.point !== '/' || found.point === '/') ? mount : found,
     { point: '/', type: 'an unknown file system' },
   );
 
@@ -44,12 +44,12 @@ const MAX_LINKS = 40;
 const questions = new Map<string, Promise<boolean>>();
 
 /** Returns the network mount that the path leads to, also through symbolic links, without contacting its server. */
-function serverOf(path: string, mounts: Mount[], links = 0): Mount | null {
+function serverOf(path: string, mounts: MountEntry[], links = 0): MountEntry | null {
   const names = path.split('/').filter(Boolean);
   for (let length = 1; length <= names.length && links < MAX_LINKS; length++) {
     const place = `/${names.slice(0, length).join('/')}`;
-    const { type } = mountOf(place, mounts);
-    if (type === 'autofs' || isServerType(type)) return mountOf(path, mounts);
+    const { type } = mountContaining(place, mounts);
+    if (type === 'autofs' || isNetworkFileSystem(type)) return mountContaining(path, mounts);
     const target = tryOr(null, () => (lstatSync(place).isSymbolicLink() ? readlinkSync(place) : null));
     if (target !== null)
       return serverOf(resolve(place, '..', target, ...names.slice(length)), mounts, links + 1);
@@ -58,7 +58,7 @@ function serverOf(path: string, mounts: Mount[], links = 0): Mount | null {
 }
 
 /** False if the path is on a file server that does not answer. Call this first: accessing such a path would block the agent. */
-export async function answers(path: string, mounts = presentMounts()): Promise<boolean> {
+export async function isResponsive(path: string, mounts = readActiveMounts()): Promise<boolean> {
   const point = serverOf(path, mounts)?.point;
   if (point === undefined) return true;
   while (!questions.has(point) && questions.size >= MAX_QUESTIONS)

@@ -2,7 +2,7 @@
  * One timer for all periodic jobs of the main thread. In an idle agent, waking up costs more than the jobs
  * themselves.
  */
-import { untilRoundMs } from '../../../protocol/base/time.ts';
+import { msUntilAlignedTick } from '../../../protocol/base/time.ts';
 
 const SECOND_MS = 1_000;
 
@@ -27,7 +27,7 @@ export function everySeconds(seconds: number, run: () => void): () => void {
 }
 
 function plan(): void {
-  timer = setTimeout(runDue, untilRoundMs(Date.now(), SECOND_MS)).unref();
+  timer = setTimeout(runDue, msUntilAlignedTick(Date.now(), SECOND_MS)).unref();
 }
 
 function runDue(): void {

@@ -2,7 +2,7 @@
 import { readdir, readFile, readlink } from 'node:fs/promises';
 import { basename } from 'node:path';
 
-export type Protocol = 'tcp' | 'udp';
+export type PortProtocol = 'tcp' | 'udp';
 
 export interface PortHolder {
   program: string;
@@ -16,7 +16,7 @@ const HOLDING = { tcp: '0A', udp: '07' } as const;
  * Returns null if the port is free, or if its process is not visible because it belongs to another user or runs
  * outside our container.
  */
-async function portHolder(protocol: Protocol, port: number): Promise<PortHolder | null> {
+async function portHolder(protocol: PortProtocol, port: number): Promise<PortHolder | null> {
   const tables = await Promise.all([protocol, `${protocol}6`].map(readTable));
   const sockets = new Set(
     tables
@@ -34,7 +34,7 @@ async function portHolder(protocol: Protocol, port: number): Promise<PortHolder 
 }
 
 /** Names the holder in a message: `nginx (process 712)`. */
-export async function holderText(protocol: Protocol, port: number): Promise<string> {
+export async function portHolderText(protocol: PortProtocol, port: number): Promise<string> {
   const holder = await portHolder(protocol, port).catch(() => null);
   return holder ? `${holder.program} (process ${holder.pid})` : 'another program';
 }

@@ -20,7 +20,7 @@ const PACKAGES = {
   'wireguard-go': 'wireguard-go',
 } as const;
 
-export type Tool = keyof typeof PACKAGES;
+export type SystemTool = keyof typeof PACKAGES;
 
 /** Long enough for a host that is busy after a reboot. If a tool times out, a starting agent continues without what that tool should have set up. */
 const TIMEOUT_MS = 40_000;
@@ -29,7 +29,7 @@ const TIMEOUT_MS = 40_000;
 export class TimedOut extends Error {}
 
 /** Returns the program's output. Rejects with one line when it is missing, fails or hangs. */
-export function run(tool: Tool, args: string[], input = '', options: SpawnOptions = {}): Promise<string> {
+export function execTool(tool: SystemTool, args: string[], input = '', options: SpawnOptions = {}): Promise<string> {
   const { promise, resolve, reject } = Promise.withResolvers<string>();
   // The streams are missing when this process has no free descriptors.
   const child: ChildProcess = spawn(tool, args, { ...options, timeout: TIMEOUT_MS, killSignal: 'SIGKILL' });
@@ -48,25 +48,25 @@ export function run(tool: Tool, args: string[], input = '', options: SpawnOption
       reject(
         new TimedOut(`${command} did not finish within ${TIMEOUT_MS / 1000} s: this host may be very busy`),
       );
-    } else reject(new Error(`${command}: ${reasonIn(printed.err) ?? `exited with ${signal ?? code}`}`));
+    } else reject(new Error(`${command}: ${reasonFromStderr(printed.err) ?? `exited with ${signal ?? code}`}`));
   });
   // The program may end before it has read everything. Its exit code says why.
   child.stdin?.on('error', () => undefined).end(input);
   return promise;
 }
 
-export const isInstalled = (tool: Tool): boolean =>
+export const isInstalled = (tool: SystemTool): boolean =>
   (process.env['PATH'] ?? '')
     .split(':')
     .some((folder) => statSync(`${folder}/${tool}`, { throwIfNoEntry: false })?.isFile());
 
-function whyNot(tool: Tool, error: Error): string {
+function whyNot(tool: SystemTool, error: Error): string {
   const isMissing = 'code' in error && error.code === 'ENOENT';
   return isMissing ? `${tool} is not installed: install ${PACKAGES[tool]}` : `${tool}: ${error.message}`;
 }
 
 /** Returns the first line that is no mere warning, such as nft prints for each table of iptables. */
-export function reasonIn(said: string): string | undefined {
+export function reasonFromStderr(said: string): string | undefined {
   const line = said
     .split('\n')
     .find((one) => one.trim() !== '' && !/^(?:# )?Warning: /.test(one))
@@ -79,10 +79,10 @@ export function reasonIn(said: string): string | undefined {
 /** Rejects with one line if a program or the right to change the kernel's networks is missing. */
 export async function checkTools(): Promise<void> {
   await Promise.all([
-    run('ip', ['-Version']),
-    run('bridge', ['-Version']),
-    run('iptables', ['--version']),
-    run('nft', ['list', 'tables']).catch((error: Error) => {
+    execTool('ip', ['-Version']),
+    execTool('bridge', ['-Version']),
+    execTool('iptables', ['--version']),
+    execTool('nft', ['list', 'tables']).catch((error: Error) => {
       const isForbidden = /not permitted/i.test(error.message);
       throw isForbidden
         ? new Error("not allowed to change the kernel's network settings: run as root (with NET_ADMIN)")

@@ -7,4 +7,4 @@ const manifest: { version: string; build?: string } = JSON.parse(
 
 export const VERSION = manifest.version;
 /** The commit of the bundle (`cli/setup/bundle/build.ts`); undefined if the agent runs from its sources. */
-export const BUILD = manifest.build;
+export const BUILD_COMMIT = manifest.build;

@@ -3,15 +3,15 @@
  * passes neither agent, and is encrypted by native code.
  */
 import type { Socket } from 'node:net';
-import { roomIn } from '../../drivers/engine/writing.ts';
+import { waitForDrain } from '../../drivers/engine/writing.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import { connectDirectly } from './direct.ts';
-import { type Child, startChild } from './process.ts';
-import type { Remote } from './remote.ts';
+import { openDirectConnection } from './direct.ts';
+import { type BulkChild, startBulkChild } from './process.ts';
+import type { RpcProxy } from './remote.ts';
 
-export interface Channel<T> {
+export interface BulkChannel<T> {
   /** The methods of this host's child. They reject with one line once the channel has ended. */
-  child: Remote<T>;
+  child: RpcProxy<T>;
   /** false: no separate connection could be made, so the data goes over the call, which is slow */
   isDirect: boolean;
   /** Ends both children and the call at once. Data under way is lost, so the side that receives the last message closes. */
@@ -27,10 +27,10 @@ const LOST = 'the connection broke';
  * Both hosts call this on the stream of an accepted call, which then belongs to the channel. `agent` has the methods
  * that the child may call. Rejects with one line.
  */
-export async function openChannel<T>(stream: CallStream, program: URL, agent: object): Promise<Channel<T>> {
+export async function openBulkChannel<T>(stream: CallStream, program: URL, agent: object): Promise<BulkChannel<T>> {
   try {
-    const direct = await connectDirectly(stream);
-    const child = startChild<T>(program, agent, direct ?? {});
+    const direct = await openDirectConnection(stream);
+    const child = startBulkChild<T>(program, agent, direct ?? {});
     if (!direct) relay(child.socket, stream);
     // The children live no longer than the call (rule B2).
     if (stream.closed.aborted) child.end(LOST);
@@ -43,10 +43,10 @@ export async function openChannel<T>(stream: CallStream, program: URL, agent: ob
 }
 
 /** A channel between two children on this host. */
-export function localChannel<T>(program: URL, agent1: object, agent2: object): [Channel<T>, Channel<T>] {
-  const first = startChild<T>(program, agent1);
+export function openLocalChannel<T>(program: URL, agent1: object, agent2: object): [BulkChannel<T>, BulkChannel<T>] {
+  const first = startBulkChild<T>(program, agent1);
   try {
-    const second = startChild<T>(program, agent2, { socket: first.socket });
+    const second = startBulkChild<T>(program, agent2, { socket: first.socket });
     return [channelOf(first, true, () => second.end(LOST)), channelOf(second, true, () => first.end(LOST))];
   } catch (error) {
     first.end(CLOSED);
@@ -55,12 +55,12 @@ export function localChannel<T>(program: URL, agent1: object, agent2: object): [
 }
 
 /** A child without a peer. */
-export function loneChannel<T>(program: URL, agent: object): Channel<T> {
-  const child = startChild<T>(program, agent);
+export function openPeerlessChannel<T>(program: URL, agent: object): BulkChannel<T> {
+  const child = startBulkChild<T>(program, agent);
   return channelOf(child, true, () => child.socket.destroy());
 }
 
-function channelOf<T>(child: Child<T>, isDirect: boolean, endPeer: () => void): Channel<T> {
+function channelOf<T>(child: BulkChild<T>, isDirect: boolean, endPeer: () => void): BulkChannel<T> {
   return {
     child: child.remote,
     isDirect,
@@ -83,7 +83,7 @@ function relay(socket: Socket, stream: CallStream): void {
   }
   async function receive(): Promise<void> {
     for (let bytes = await stream.read(); bytes?.length; bytes = await stream.read())
-      if (!socket.write(bytes)) await roomIn(socket);
+      if (!socket.write(bytes)) await waitForDrain(socket);
     socket.end();
   }
   // The end of the child or of the call ends the channel, and tells why.

@@ -2,15 +2,15 @@
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { EXEC_FRAME, execFrame, execFrameReader } from '../../../protocol/base/formats/exec-frames.ts';
-import { roomIn } from '../../drivers/engine/writing.ts';
-import { serveChannel } from './child.ts';
-import { endPayload, linkMethods, receivePayload, sendPiece } from './payload.ts';
-import { CLIENT_FD } from './process.ts';
+import { waitForDrain } from '../../drivers/engine/writing.ts';
+import { runAsBulkChild } from './child.ts';
+import { endPayload, bulkLinkMethods, receivePayload, sendPayloadChunk } from './payload.ts';
+import { CLIENT_SOCKET_FD } from './process.ts';
 
 const GONE = 'the caller is gone';
 
 const openClient = (readable: boolean): Socket =>
-  new Socket({ fd: CLIENT_FD, readable, writable: !readable, allowHalfOpen: true }).on(
+  new Socket({ fd: CLIENT_SOCKET_FD, readable, writable: !readable, allowHalfOpen: true }).on(
     'error',
     () => undefined,
   );
@@ -21,7 +21,7 @@ async function toClient(link: Duplex): Promise<void> {
   try {
     for await (const bytes of receivePayload(link)) {
       if (client.destroyed) throw new Error(GONE);
-      if (!client.write(execFrame(EXEC_FRAME.stdout, bytes))) await roomIn(client);
+      if (!client.write(execFrame(EXEC_FRAME.stdout, bytes))) await waitForDrain(client);
     }
   } finally {
     await new Promise((resolve) => client.write('', resolve));
@@ -38,17 +38,17 @@ async function fromClient(link: Duplex, early: Uint8Array): Promise<void> {
   for await (const chunk of chunks())
     for (const { type, payload } of read(chunk)) {
       if (type === EXEC_FRAME.endInput) return;
-      if (type === EXEC_FRAME.input && payload.length > 0) await sendPiece(link, payload);
+      if (type === EXEC_FRAME.input && payload.length > 0) await sendPayloadChunk(link, payload);
     }
   throw new Error(GONE);
 }
 
 const methodsOf = (link: Duplex) => ({
-  ...linkMethods(link),
+  ...bulkLinkMethods(link),
   toClient: () => toClient(link),
   fromClient: (early: Uint8Array) => fromClient(link, early),
   endPayload: () => endPayload(link),
 });
-export type ClientCarrier = ReturnType<typeof methodsOf>;
+export type ClientCarrierMethods = ReturnType<typeof methodsOf>;
 
-serveChannel(methodsOf);
+runAsBulkChild(methodsOf);

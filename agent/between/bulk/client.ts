@@ -2,28 +2,28 @@
 
 import type { ExecOutput, ExecSession } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import type { Peer } from '../calls/opening.ts';
-import type { ClientCarrier } from './client-carrier.ts';
-import type { Child } from './process.ts';
-import { remoteBulkSession, type StartCarrier } from './session.ts';
+import type { CalledHost } from '../calls/opening.ts';
+import type { ClientCarrierMethods } from './client-carrier.ts';
+import type { BulkChild } from './process.ts';
+import { remoteBulkSession, type StartBulkCarrier } from './session.ts';
 
 const PROGRAM = new URL('./client-carrier.ts', import.meta.url);
 const GONE = 'the caller is gone';
 
 /** Begins a session on another host for a client of the API. `read`: the payload is the output; `write`: the input. */
-export async function remoteClientSession(
+export async function openClientBulkSession(
   stream: CallStream,
   call: string,
   request: { action: 'read' | 'write' },
-  peer: Peer,
+  peer: CalledHost,
 ): Promise<ExecSession> {
   const { session, startCarrier } = await remoteBulkSession(stream, call, request, peer);
   if (!startCarrier) return session;
   return (request.action === 'read' ? reading : writing)(session, startCarrier);
 }
 
-function reading(session: ExecSession, startCarrier: StartCarrier): ExecSession {
-  let carrier: Child<ClientCarrier> | undefined;
+function reading(session: ExecSession, startCarrier: StartBulkCarrier): ExecSession {
+  let carrier: BulkChild<ClientCarrierMethods> | undefined;
   let carried: Promise<void> | undefined;
   async function* output(): AsyncIterable<ExecOutput> {
     // The other host knows best why the payload broke off, so its error comes first.
@@ -36,7 +36,7 @@ function reading(session: ExecSession, startCarrier: StartCarrier): ExecSession 
     output: output(),
     carryOutput(client) {
       carried = (async () => {
-        carrier = startCarrier<ClientCarrier>(PROGRAM, {}, client);
+        carrier = startCarrier<ClientCarrierMethods>(PROGRAM, {}, client);
         await carrier.remote.toClient();
       })();
     },
@@ -49,14 +49,14 @@ function reading(session: ExecSession, startCarrier: StartCarrier): ExecSession 
   };
 }
 
-function writing(session: ExecSession, startCarrier: StartCarrier): ExecSession {
-  let carrier: Child<ClientCarrier> | undefined;
+function writing(session: ExecSession, startCarrier: StartBulkCarrier): ExecSession {
+  let carrier: BulkChild<ClientCarrierMethods> | undefined;
   return {
     ...session,
     async carryInput(client, rest) {
       // Starting the carrier stops this agent's reading, so no byte is read between these two lines.
       const early = Buffer.concat([rest, client.read() ?? Buffer.alloc(0)]);
-      carrier = startCarrier<ClientCarrier>(PROGRAM, {}, client);
+      carrier = startCarrier<ClientCarrierMethods>(PROGRAM, {}, client);
       await carrier.remote.fromClient(early);
     },
     write: async () => undefined,

@@ -5,13 +5,13 @@ import { encode } from '../../../protocol/base/wire/codec.ts';
 import { bytes, flag, object } from '../../../protocol/base/wire/shape.ts';
 import { settledWithin } from '../../base/waiting.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import { type SecondConnection, TICKET_BYTES } from '../../drivers/mesh/second-connection.ts';
-import { receive } from '../calls/opening.ts';
-import type { Secret } from './tls.ts';
+import { type BulkConnector, TICKET_BYTES } from '../../drivers/mesh/second-connection.ts';
+import { receiveMessage } from '../calls/opening.ts';
+import type { TlsPsk } from './tls.ts';
 
-export interface Direct {
+export interface DirectConnection {
   socket: Socket;
-  secret: Secret;
+  secret: TlsPsk;
 }
 
 const KEY_BYTES = 32;
@@ -22,22 +22,22 @@ const offer = object({ ticket: bytes(TICKET_BYTES, TICKET_BYTES), key: bytes(KEY
 const outcome = object({ isConnected: flag });
 
 /** Both hosts get the same result. Null: there is no such connection. Rejects if the call breaks. */
-export async function connectDirectly(stream: CallStream): Promise<Direct | null> {
+export async function openDirectConnection(stream: CallStream): Promise<DirectConnection | null> {
   const { second } = stream;
   if (!second) return null;
   return 'dial' in second ? dial(stream, second) : listen(stream, second);
 }
 
 const isConnected = async (stream: CallStream): Promise<boolean> =>
-  outcome(await receive(stream), 'outcome').isConnected;
+  outcome(await receiveMessage(stream), 'outcome').isConnected;
 
 async function dial(
   stream: CallStream,
-  second: Extract<SecondConnection, { dial: unknown }>,
-): Promise<Direct | null> {
-  const { ticket, key } = offer(await receive(stream), 'offer');
+  second: Extract<BulkConnector, { dial: unknown }>,
+): Promise<DirectConnection | null> {
+  const { ticket, key } = offer(await receiveMessage(stream), 'offer');
   const socket = await second.dial(ticket);
-  let direct: Direct | null = null;
+  let direct: DirectConnection | null = null;
   try {
     await stream.write(encode({ isConnected: socket !== null }));
     if ((await isConnected(stream)) && socket) direct = { socket, secret: { key, isServer: true } };
@@ -50,11 +50,11 @@ async function dial(
 /** The listening host decides last, since only it knows that the connection has reached the right program. Its child begins the TLS handshake, because its agent reads the socket until that child starts, and would swallow earlier bytes. */
 async function listen(
   stream: CallStream,
-  second: Extract<SecondConnection, { expect: unknown }>,
-): Promise<Direct | null> {
+  second: Extract<BulkConnector, { expect: unknown }>,
+): Promise<DirectConnection | null> {
   const [ticket, key] = [randomBytes(TICKET_BYTES), randomBytes(KEY_BYTES)];
   const { arrival, forget } = second.expect(ticket);
-  let direct: Direct | null = null;
+  let direct: DirectConnection | null = null;
   try {
     await stream.write(encode({ ticket, key }));
     const hasArrived =

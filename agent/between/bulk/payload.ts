@@ -3,13 +3,13 @@
  * at the end. Without that mark a killed sender would look like the end of the data (rule B3).
  */
 import type { Duplex } from 'node:stream';
-import { roomIn } from '../../drivers/engine/writing.ts';
+import { waitForDrain } from '../../drivers/engine/writing.ts';
 
 const HEADER_BYTES = 4;
 const BROKEN = 'the connection broke';
 
 /** Resolves when the link can take more. An empty piece ends the payload. Drops the piece if the link is gone. */
-export async function sendPiece(link: Duplex, bytes: Uint8Array): Promise<void> {
+export async function sendPayloadChunk(link: Duplex, bytes: Uint8Array): Promise<void> {
   if (!link.writable) return;
   const header = Buffer.allocUnsafe(HEADER_BYTES);
   header.writeUInt32BE(bytes.length);
@@ -17,16 +17,16 @@ export async function sendPiece(link: Duplex, bytes: Uint8Array): Promise<void> 
   link.write(header);
   link.write(bytes);
   link.uncork();
-  if (link.writableNeedDrain) await roomIn(link);
+  if (link.writableNeedDrain) await waitForDrain(link);
 }
 
-export const endPayload = (link: Duplex): Promise<void> => sendPiece(link, new Uint8Array());
+export const endPayload = (link: Duplex): Promise<void> => sendPayloadChunk(link, new Uint8Array());
 
 /** Marks the end only if `source` has not thrown. */
 export async function sendPayload(link: Duplex, source: AsyncIterable<Uint8Array>): Promise<void> {
   for await (const bytes of source) {
     if (!link.writable) throw new Error(BROKEN);
-    if (bytes.length > 0) await sendPiece(link, bytes);
+    if (bytes.length > 0) await sendPayloadChunk(link, bytes);
   }
   await endPayload(link);
 }
@@ -59,9 +59,9 @@ export async function* receivePayload(link: Duplex): AsyncGenerator<Buffer> {
 }
 
 /** The methods that every carrier has. */
-export const linkMethods = (link: Duplex) => ({
+export const bulkLinkMethods = (link: Duplex) => ({
   /** Sends what is written, and nothing more. */
   endLink: (): void => void link.end(),
   breakLink: (): void => void link.destroy(),
 });
-export type LinkMethods = ReturnType<typeof linkMethods>;
+export type BulkLinkMethods = ReturnType<typeof bulkLinkMethods>;

@@ -4,21 +4,21 @@ import { type ChildProcess, fork } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import { unspared } from '../../base/system/oom.ts';
-import { connectCalls, type Message, type Remote } from './remote.ts';
-import type { Secret } from './tls.ts';
+import { resetOomScore } from '../../base/system/oom.ts';
+import { createRpcEndpoint, type RpcMessage, type RpcProxy } from './remote.ts';
+import type { TlsPsk } from './tls.ts';
 
 /** The child's file descriptors of the link and of a client's socket. */
-export const LINK_FD = 4;
-export const CLIENT_FD = 5;
+export const PEER_SOCKET_FD = 4;
+export const CLIENT_SOCKET_FD = 5;
 
 /** The first message to a child. Without a `secret` the link does not leave this machine. */
-export interface Start {
-  secret?: Secret | undefined;
+export interface BulkChildInit {
+  secret?: TlsPsk | undefined;
 }
 
-export interface Child<T> {
-  remote: Remote<T>;
+export interface BulkChild<T> {
+  remote: RpcProxy<T>;
   /** the agent's end of the link, if the child was given none */
   socket: Socket;
   /** Ends the child. Its calls reject with this line. */
@@ -34,7 +34,7 @@ const LOOK_MS = 10;
 /** in characters; enough for an error with its stack trace */
 const MAX_SAID = 8_000;
 
-interface Ends extends Start {
+interface Ends extends BulkChildInit {
   /** the link, which the child takes over; absent: a new socket pair */
   socket?: Socket;
   /** a socket that the child shares with the agent; the agent stops reading it */
@@ -42,7 +42,7 @@ interface Ends extends Start {
 }
 
 /** `agent`: the methods that the child may call, or a promise of them. Throws if no process can be started. */
-export function startChild<T>(program: URL, agent: object, { socket, secret, client }: Ends = {}): Child<T> {
+export function startBulkChild<T>(program: URL, agent: object, { socket, secret, client }: Ends = {}): BulkChild<T> {
   const child = fork(program, {
     execArgv: [],
     cwd: '/',
@@ -51,17 +51,17 @@ export function startChild<T>(program: URL, agent: object, { socket, secret, cli
     stdio: ['ignore', 'ignore', 'pipe', 'ipc', socket ?? 'pipe', client ?? 'ignore'],
   }).on('error', () => undefined);
   socket?.destroy();
-  const { pid } = unspared(child);
+  const { pid } = resetOomScore(child);
   if (pid === undefined)
     throw new Error("cannot start a process for the copy: check the agent's resource limits");
-  const send = (message: Message | Start): void => void child.send(message, () => undefined);
-  const calls = connectCalls<T>(send, Promise.resolve(agent));
+  const send = (message: RpcMessage | BulkChildInit): void => void child.send(message, () => undefined);
+  const calls = createRpcEndpoint<T>(send, Promise.resolve(agent));
   child.on('message', calls.receive);
   send({ secret });
   const exit = exitOf(child);
   return {
     remote: calls.remote,
-    socket: child.stdio[LINK_FD] as Socket,
+    socket: child.stdio[PEER_SOCKET_FD] as Socket,
     end(why) {
       calls.end(why);
       if (child.connected) child.disconnect();

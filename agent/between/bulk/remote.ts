@@ -2,7 +2,7 @@
 import { firstLineOf } from '../../base/system/error-text.ts';
 
 /** The methods of an object in the other process. Arguments and results are copied as by `structuredClone`. */
-export type Remote<T> = {
+export type RpcProxy<T> = {
   [Name in keyof T]: T[Name] extends (...args: infer Args) => infer Result
     ? (...args: Args) => Promise<Awaited<Result>>
     : never;
@@ -10,18 +10,18 @@ export type Remote<T> = {
 
 type Request = { id: number; method: string; args: unknown[] };
 type Answer = { id: number; result?: unknown; error?: string };
-export type Message = Request | Answer;
+export type RpcMessage = Request | Answer;
 
-export interface Calls<T> {
-  remote: Remote<T>;
+export interface RpcEndpoint<T> {
+  remote: RpcProxy<T>;
   /** Takes a message of the other process. */
-  receive(message: Message): void;
+  receive(message: RpcMessage): void;
   /** Rejects all calls that wait, and all later calls, with this line. */
   end(why: string): void;
 }
 
 /** `own`: the methods that the other process may call. Requests wait, in order, until this promise resolves. */
-export function connectCalls<T>(send: (message: Message) => void, own: Promise<object>): Calls<T> {
+export function createRpcEndpoint<T>(send: (message: RpcMessage) => void, own: Promise<object>): RpcEndpoint<T> {
   const waiting = new Map<number, PromiseWithResolvers<unknown>>();
   let lastId = 0;
   let endedBy: string | undefined;
@@ -48,7 +48,7 @@ export function connectCalls<T>(send: (message: Message) => void, own: Promise<o
   const get = (_: object, method: string | symbol): unknown =>
     typeof method === 'string' && method !== 'then' ? (...args: unknown[]) => call(method, args) : undefined;
   return {
-    remote: new Proxy({}, { get }) as Remote<T>,
+    remote: new Proxy({}, { get }) as RpcProxy<T>,
     receive(message) {
       if ('method' in message) return void answer(message);
       const caller = waiting.get(message.id);

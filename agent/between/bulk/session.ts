@@ -3,11 +3,11 @@ import type { Socket } from 'node:net';
 import { flag, object, optional } from '../../../protocol/base/wire/shape.ts';
 import type { ExecSession } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import { callerSession, serveSession } from '../calls/exec.ts';
-import { accept, awaitAnswer, begin, type Peer } from '../calls/opening.ts';
-import { connectDirectly, type Direct } from './direct.ts';
-import type { LinkMethods } from './payload.ts';
-import { type Child, startChild } from './process.ts';
+import { sessionOverStream, serveSession } from '../calls/exec.ts';
+import { acceptCall, awaitAccepted, beginCall, type CalledHost } from '../calls/opening.ts';
+import { openDirectConnection, type DirectConnection } from './direct.ts';
+import type { BulkLinkMethods } from './payload.ts';
+import { type BulkChild, startBulkChild } from './process.ts';
 
 /** A carrier takes about 60 MB, and a hundred hosts may ask for one image at once. Further sessions go over their calls. */
 const MAX_CARRIERS = 4;
@@ -28,7 +28,7 @@ function whenClosed({ closed }: CallStream, act: () => void): void {
 }
 
 /** The carrier of the host that was called. It ends with the call. */
-export interface Carrier<T> extends Child<T> {
+export interface BulkCarrier<T> extends BulkChild<T> {
   /** sets the methods that the carrier may call */
   offer(methods: object): void;
 }
@@ -40,17 +40,17 @@ export async function serveBulkSession<T>(
   request: unknown,
   stream: CallStream,
   program: URL,
-  start: (carrier: Carrier<T> | null) => Promise<ExecSession>,
+  start: (carrier: BulkCarrier<T> | null) => Promise<ExecSession>,
 ): Promise<void> {
   const isAgreed = wish(request, 'request').bulk && takePlace(stream);
-  if (isAgreed) await accept(stream, { bulk: true });
-  const direct = isAgreed && (await connectDirectly(stream));
+  if (isAgreed) await acceptCall(stream, { bulk: true });
+  const direct = isAgreed && (await openDirectConnection(stream));
   if (!direct) {
     places.delete(stream);
     return serveSession(() => start(null), stream);
   }
   const methods = Promise.withResolvers<object>();
-  const child = startChild<T & LinkMethods>(program, methods.promise, direct);
+  const child = startBulkChild<T & BulkLinkMethods>(program, methods.promise, direct);
   whenClosed(stream, () => child.end(ENDED));
   await serveSession(() => start({ ...child, offer: methods.resolve }), stream);
   // After a failure the other carrier still waits for the rest of the payload.
@@ -58,28 +58,28 @@ export async function serveBulkSession<T>(
 }
 
 /** Starts the caller's carrier, which the caller must end. It loses its link when the call ends. */
-export type StartCarrier = <T>(program: URL, agent: object, client?: Socket) => Child<T>;
+export type StartBulkCarrier = <T>(program: URL, agent: object, client?: Socket) => BulkChild<T>;
 
 /** Like `remoteSession`. `startCarrier` is null if the payload goes over the call. */
 export async function remoteBulkSession(
   stream: CallStream,
   call: string,
   request: object,
-  peer: Peer,
-): Promise<{ session: ExecSession; startCarrier: StartCarrier | null }> {
-  const { bulk } = await begin(stream, call, { ...request, bulk: takePlace(stream) }, peer);
-  const direct = bulk ? await connectDirectly(stream) : null;
+  peer: CalledHost,
+): Promise<{ session: ExecSession; startCarrier: StartBulkCarrier | null }> {
+  const { bulk } = await beginCall(stream, call, { ...request, bulk: takePlace(stream) }, peer);
+  const direct = bulk ? await openDirectConnection(stream) : null;
   if (direct) whenClosed(stream, () => direct.socket.destroy());
   else places.delete(stream);
-  if (bulk) await awaitAnswer(stream, call, peer);
-  return { session: callerSession(stream, peer), startCarrier: direct && starterOf(stream, direct) };
+  if (bulk) await awaitAccepted(stream, call, peer);
+  return { session: sessionOverStream(stream, peer), startCarrier: direct && starterOf(stream, direct) };
 }
 
 const starterOf =
-  (stream: CallStream, direct: Direct): StartCarrier =>
+  (stream: CallStream, direct: DirectConnection): StartBulkCarrier =>
   <T>(program: URL, agent: object, client?: Socket) => {
     if (stream.closed.aborted) throw new Error(ENDED);
-    const child = startChild<T & LinkMethods>(program, agent, { ...direct, client });
+    const child = startBulkChild<T & BulkLinkMethods>(program, agent, { ...direct, client });
     whenClosed(stream, () => void child.remote.breakLink().catch(() => undefined));
     return child;
   };

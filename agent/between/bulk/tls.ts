@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { connect, createServer, type TLSSocket } from 'node:tls';
 
 /** The key of one connection, and this side's part in the handshake. */
-export interface Secret {
+export interface TlsPsk {
   key: Uint8Array;
   isServer: boolean;
 }
@@ -14,7 +14,7 @@ const HANDSHAKE_MS = 120_000;
 const SUITE = { minVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256' } as const;
 
 /** Rejects with one line unless the other end has the same key. */
-export function secure(socket: Socket, { key, isServer }: Secret): Promise<TLSSocket> {
+export function upgradeToTls(socket: Socket, { key, isServer }: TlsPsk): Promise<TLSSocket> {
   const { promise, resolve, reject } = Promise.withResolvers<TLSSocket>();
   const refuse = (why: string): void => {
     socket.destroy();

@@ -8,13 +8,13 @@ const BLOCK_BYTES = 512;
 const TRAILER_BYTES = BLOCK_BYTES;
 const ZEROS = Buffer.alloc(4_096);
 
-export interface Sum {
+export interface TrailerBuilder {
   add(bytes: Uint8Array): void;
   /** the trailer for the bytes that were added */
   trailer(): Buffer;
 }
 
-export function startSum(): Sum {
+export function createTrailerBuilder(): TrailerBuilder {
   const hash = createHash('sha256');
   let length = 0;
   return {
@@ -31,10 +31,10 @@ export function startSum(): Sum {
 }
 
 /** Ends the output of a backup that has failed. Otherwise a restore could take that output for a plain tar. */
-export const FAILED_TRAILER = Buffer.from('shoal volume: this backup has failed\n');
+export const FAILED_BACKUP_TRAILER = Buffer.from('shoal volume: this backup has failed\n');
 
 /** Splits the trailer off streamed data, and checks how the data ends. */
-export interface Tail {
+export interface TrailerVerifier {
   /** returns the bytes that are certainly not part of the trailer */
   add(bytes: Uint8Array): Uint8Array;
   length(): number;
@@ -52,8 +52,8 @@ function lengthBeforeZeros(bytes: Uint8Array): number {
   return end;
 }
 
-export function startTail(): Tail {
-  const sum = startSum();
+export function createTrailerVerifier(): TrailerVerifier {
+  const sum = createTrailerBuilder();
   let end: Buffer = Buffer.alloc(0);
   let length = 0;
   let zerosFrom = 0;

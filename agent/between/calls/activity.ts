@@ -1,20 +1,20 @@
 /** The call `activity`: what the tasks of a host do before they serve. */
-import type { Activity } from '../../../protocol/base/contract/services.ts';
+import type { StartupActivity } from '../../../protocol/base/contract/services.ts';
 import { shorten } from '../../../protocol/base/text/shorten.ts';
 import { flag, integer, list, object, optional, text } from '../../../protocol/base/wire/shape.ts';
-import { ownSteps, type Step } from '../../../protocol/views/queries/steps.ts';
+import { ownTaskActivities, type TaskActivity } from '../../../protocol/views/queries/task-activity.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
-import { LAST_LINES, lastLineOf } from '../../drivers/engine/last-words.ts';
+import { LOG_TAIL_LINES, lastLineOf } from '../../drivers/engine/last-words.ts';
 import type { Loop } from '../../loop/loop.ts';
-import { NOTHING, question } from './question.ts';
+import { emptyRequestShape, queryCall } from './question.ts';
 
-export interface Working {
+export interface TaskActivityContext {
   loop: Pick<Loop, 'read'>;
   engine: Pick<Engine, 'logs'>;
   images: { transferOf(image: string): { text: string; moves: number } | undefined };
 }
 
-export type SlotActivity = Activity & { slot: string };
+export type SlotActivity = StartupActivity & { slot: string };
 
 /** Most tasks in one answer, as a message has a size limit. */
 const MAX_TASKS = 500;
@@ -32,25 +32,25 @@ const task = object({
   moves: optional(integer()),
 });
 
-function ownActivity({ loop, engine, images }: Working): Promise<SlotActivity[]> {
+function ownActivity({ loop, engine, images }: TaskActivityContext): Promise<SlotActivity[]> {
   let logs = 0;
-  const activityOf = async ({ slot, text: said, image, container }: Step): Promise<SlotActivity> => {
+  const activityOf = async ({ slot, text: said, image, container }: TaskActivity): Promise<SlotActivity> => {
     const about = { slot, step: said === null ? undefined : shorten(said, MAX_CHARACTERS) };
     if (image !== undefined) {
       const transfer = images.transferOf(image);
       return { ...about, isPulling: true, detail: transfer?.text, moves: transfer?.moves };
     }
     if (container === undefined || ++logs > MAX_LOGS) return about;
-    const options = { follow: false, tail: LAST_LINES, signal: AbortSignal.timeout(LOG_MS) };
+    const options = { follow: false, tail: LOG_TAIL_LINES, signal: AbortSignal.timeout(LOG_MS) };
     const last = await lastLineOf(engine.logs(container, options)).catch(() => undefined);
     return { ...about, detail: last && `last line: ${shorten(last, MAX_CHARACTERS)}` };
   };
-  return Promise.all(loop.read(ownSteps).slice(0, MAX_TASKS).map(activityOf));
+  return Promise.all(loop.read(ownTaskActivities).slice(0, MAX_TASKS).map(activityOf));
 }
 
-export const activityCall = question<Working, object, SlotActivity[]>({
+export const taskActivityCall = queryCall<TaskActivityContext, object, SlotActivity[]>({
   call: 'activity',
-  wanted: NOTHING,
+  wanted: emptyRequestShape,
   key: 'tasks',
   answer: list(task, MAX_TASKS),
   here: ownActivity,

@@ -2,44 +2,44 @@
 
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { hostState, knownHosts } from '../../../protocol/membership/verdict/view.ts';
-import { textOf } from '../../base/system/error-text.ts';
+import { errorText } from '../../base/system/error-text.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import { unlessSilent } from './hurry.ts';
-import type { Peer } from './opening.ts';
-import { peerOf, type Reaching, reach } from './reach.ts';
-import { inTime } from './timeouts.ts';
+import { rejectIfUnreachable } from './hurry.ts';
+import type { CalledHost } from './opening.ts';
+import { calledHostOf, type CallerContext, openCallTo } from './reach.ts';
+import { withHostTimeout } from './timeouts.ts';
 
 /** The answer of a host, or the reason why there is none. */
-export type Asked<T> = { host: HostId; answer: T } | { host: HostId; reason: string };
+export type HostAnswer<T> = { host: HostId; answer: T } | { host: HostId; reason: string };
 
 /** What a host needs to ask any host, including itself. */
-export interface Asking extends Reaching {
+export interface AskContext extends CallerContext {
   identity: { host: HostId };
 }
 
 interface Ways<T> {
   here(): Promise<T>;
-  there(stream: CallStream, peer: Peer): Promise<T>;
+  there(stream: CallStream, peer: CalledHost): Promise<T>;
   /** The caller can do without an answer, so it does not wait for a host that is probably lost (rule N24). */
   isOptional?: boolean;
 }
 
 /** Leaves out the hosts that have not answered. */
-export const answersOf = <T>(asked: readonly Asked<T>[]) => asked.filter((one) => 'answer' in one);
+export const answeredOnly = <T>(asked: readonly HostAnswer<T>[]) => asked.filter((one) => 'answer' in one);
 
 /** All hosts that have not left. */
-export const presentHosts = (member: Pick<Asking, 'loop'>): HostId[] =>
+export const hostsNotLeft = (member: Pick<AskContext, 'loop'>): HostId[] =>
   member.loop.read((state) => knownHosts(state).filter((host) => hostState(state, host) !== 'left'));
 
 /** Resolves after `ms` at the latest, unless a host is known to be slow. Hosts that have failed are not asked. */
 export const askHosts = <T>(
-  member: Asking,
+  member: AskContext,
   hosts: HostId[],
   ms: number,
   ways: Ways<T>,
-): Promise<Asked<T>[]> => Promise.all(hosts.map((host) => ask(member, host, ms, ways)));
+): Promise<HostAnswer<T>[]> => Promise.all(hosts.map((host) => ask(member, host, ms, ways)));
 
-async function ask<T>(member: Asking, host: HostId, ms: number, ways: Ways<T>): Promise<Asked<T>> {
+async function ask<T>(member: AskContext, host: HostId, ms: number, ways: Ways<T>): Promise<HostAnswer<T>> {
   const { here, there, isOptional } = ways;
   if (member.loop.read((state) => hostState(state, host)) === 'failed')
     return { host, reason: 'it has failed' };
@@ -47,13 +47,13 @@ async function ask<T>(member: Asking, host: HostId, ms: number, ways: Ways<T>): 
   const answer = async (): Promise<T> =>
     host === member.identity.host
       ? here()
-      : there(await reach(member, host, over.signal), peerOf(member, host));
+      : there(await openCallTo(member, host, over.signal), calledHostOf(member, host));
   try {
-    const answered = inTime(member, host, ms, answer);
-    return { host, answer: await (isOptional ? unlessSilent(member, host, answered) : answered) };
+    const answered = withHostTimeout(member, host, ms, answer);
+    return { host, answer: await (isOptional ? rejectIfUnreachable(member, host, answered) : answered) };
   } catch (error) {
     over.abort();
-    return { host, reason: textOf(error) };
+    return { host, reason: errorText(error) };
   } finally {
     // The call ends in any case, but its last messages get some time.
     setTimeout(() => over.abort(), ms).unref();

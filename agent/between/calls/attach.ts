@@ -5,10 +5,10 @@
 import { object, optional, text } from '../../../protocol/base/wire/shape.ts';
 import type { Engine, ExecSession, TerminalSize } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import { remoteSession, serveSession, terminalSize } from './exec.ts';
-import type { Peer } from './opening.ts';
+import { remoteSession, serveSession, ttySizeShape } from './exec.ts';
+import type { CalledHost } from './opening.ts';
 
-const attachRequest = object({ service: text(300), size: optional(terminalSize) });
+const attachRequest = object({ service: text(300), size: optional(ttySizeShape) });
 
 export function serveAttach(engine: Engine, request: unknown, stream: CallStream): Promise<void> {
   const { service, size } = attachRequest(request, 'request');
@@ -24,7 +24,7 @@ export function serveAttach(engine: Engine, request: unknown, stream: CallStream
 export async function remoteAttach(
   stream: CallStream,
   request: { service: string; size: TerminalSize | undefined },
-  peer: Peer,
+  peer: CalledHost,
 ): Promise<ExecSession> {
   const session = await remoteSession(stream, 'attach', request, peer);
   return { ...session, endInput: () => void stream.write(new Uint8Array(0)).catch(() => undefined) };

@@ -15,10 +15,10 @@ import {
 import { oneLine } from '../../base/system/error-text.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import { type Checkup, openCheckup, type Reached, type Target } from '../../drivers/network/checkup.ts';
+import { type NetworkCheckup, openNetworkCheckup, type HostReachResult, type CheckupTarget } from '../../drivers/network/checkup.ts';
 import type { FirewallCheck } from '../../drivers/network/firewall-check.ts';
-import type { Network } from '../../drivers/network/network.ts';
-import { accept, begin, type Peer, receive } from './opening.ts';
+import type { OverlayDriver } from '../../drivers/network/network.ts';
+import { acceptCall, beginCall, type CalledHost, receiveMessage } from './opening.ts';
 
 const MAX_TARGETS = 500;
 const port = integer(1, 65_535);
@@ -52,17 +52,17 @@ const reached = object({
 });
 
 /** Sends the fault `silent` as `lost` with `isSilent`, the only form that callers accept. */
-const forWire = (one: Reached) =>
+const forWire = (one: HostReachResult) =>
   one.overlay && 'fault' in one.overlay && one.overlay.fault === 'silent'
     ? { ...one, overlay: { fault: 'lost', isSilent: true } }
     : one;
 
 export interface CheckupContext {
   engine: Engine;
-  network: Network | null;
+  network: OverlayDriver | null;
   firewall: FirewallCheck;
   /** the addresses at which a network check reaches a member; null: no member has this id */
-  targetOf(host: HostId, echoPort: number | null): Target | null;
+  targetOf(host: HostId, echoPort: number | null): CheckupTarget | null;
 }
 
 /**
@@ -73,9 +73,9 @@ export async function serveCheckup(
   { network, firewall, engine, targetOf }: CheckupContext,
   stream: CallStream,
 ): Promise<void> {
-  const checkup = await openCheckup(network, firewall, engine.faults?.());
+  const checkup = await openNetworkCheckup(network, firewall, engine.faults?.());
   try {
-    await accept(stream);
+    await acceptCall(stream);
     const { faults: whole, echo } = checkup;
     const hindrance = checkup.hindrance && oneLine(checkup.hindrance);
     await stream.write(encode({ faults: whole.map(oneLine), whole, echo, ...(hindrance && { hindrance }) }));
@@ -93,16 +93,16 @@ export async function serveCheckup(
 }
 
 /** Starts the check on another host, and returns the same interface as a local check. */
-export async function remoteCheckup(stream: CallStream, peer: Peer): Promise<Checkup> {
-  await begin(stream, 'checkup', {}, peer);
-  const { faults, whole = faults, hindrance, echo } = opened(await receive(stream), 'checkup');
+export async function remoteCheckup(stream: CallStream, peer: CalledHost): Promise<NetworkCheckup> {
+  await beginCall(stream, 'checkup', {}, peer);
+  const { faults, whole = faults, hindrance, echo } = opened(await receiveMessage(stream), 'checkup');
   return {
     faults: whole,
     hindrance,
     echo,
     reach: async (targets) => {
       await stream.write(encode({ targets }));
-      const { reached: found } = reached(await receive(stream), 'checkup');
+      const { reached: found } = reached(await receiveMessage(stream), 'checkup');
       return found.map(({ overlay, ...rest }) => ({
         ...rest,
         overlay:

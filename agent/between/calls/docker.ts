@@ -6,29 +6,29 @@ import { Duplex } from 'node:stream';
 import { decode, encode } from '../../../protocol/base/wire/codec.ts';
 import { integer, object, optional } from '../../../protocol/base/wire/shape.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import { dialNothing, type EngineLine, NoDocker, splice } from '../../drivers/engine/docker/dial.ts';
+import { dialWithoutDocker, type EngineSocket, NoDocker, splice } from '../../drivers/engine/docker/dial.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import { accept, begin, type Peer, refuse } from './opening.ts';
+import { acceptCall, beginCall, type CalledHost, refuseCall } from './opening.ts';
 
 const greeting = object({ version: integer(0, 1_000), oldest: optional(integer(0, 1_000)) });
 const PIECE_BYTES = 64 * 1024;
 
-export async function serveDockerLine({ dial = dialNothing }: Engine, stream: CallStream): Promise<void> {
-  let line: EngineLine;
+export async function serveDockerProxy({ dial = dialWithoutDocker }: Engine, stream: CallStream): Promise<void> {
+  let line: EngineSocket;
   try {
     line = await dial(stream.closed);
   } catch (error) {
-    return refuse(stream, error instanceof NoDocker ? 'NOT_FOUND' : 'UNREACHABLE', firstLineOf(error));
+    return refuseCall(stream, error instanceof NoDocker ? 'NOT_FOUND' : 'UNREACHABLE', firstLineOf(error));
   }
-  await accept(stream);
+  await acceptCall(stream);
   await stream.write(encode({ version: line.version, ...(line.oldest && { oldest: line.oldest }) }));
   splice(socketOf(stream), line.socket);
 }
 
 /** Throws CallRefused, with the code NOT_FOUND if that host has no Docker. */
-export async function remoteDockerLine(stream: CallStream, peer: Peer): Promise<EngineLine> {
-  await begin(stream, 'docker', {}, peer);
+export async function dialRemoteDocker(stream: CallStream, peer: CalledHost): Promise<EngineSocket> {
+  await beginCall(stream, 'docker', {}, peer);
   const versions = greeting(decode((await stream.read()) ?? new Uint8Array()), 'greeting');
   return { socket: socketOf(stream), ...versions };
 }

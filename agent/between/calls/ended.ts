@@ -5,7 +5,7 @@ import { type EndedContainer, endedContainers } from '../../../protocol/views/qu
 import { until } from '../../base/waiting.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import type { Loop } from '../../loop/loop.ts';
-import { begin, type Peer, receive, reply } from './opening.ts';
+import { beginCall, type CalledHost, receiveMessage, replyToCall } from './opening.ts';
 
 const request = object({ service: text(200) });
 /** Most containers in one answer, as a message has a size limit. */
@@ -27,7 +27,7 @@ const answer = object({
 const LOOK_MS = 50;
 
 /** An agent that has just started waits for its engine's list: that always comes, or the engine counts as down. */
-export async function ownEnded(
+export async function ownEndedContainers(
   read: Loop['read'],
   service: string,
   signal: AbortSignal,
@@ -37,22 +37,22 @@ export async function ownEnded(
   return read((state) => endedContainers(state, service));
 }
 
-export async function serveEnded(
+export async function serveEndedContainers(
   endedOf: (service: string, signal: AbortSignal) => Promise<EndedContainer[]>,
   options: unknown,
   stream: CallStream,
 ): Promise<void> {
   const { service } = request(options, 'request');
   const containers = await endedOf(service, stream.closed);
-  await reply(stream, { containers: containers.slice(0, MAX_CONTAINERS) });
+  await replyToCall(stream, { containers: containers.slice(0, MAX_CONTAINERS) });
 }
 
 /** Throws CallRefused when the other agent refuses the call, or one line when the stream breaks. */
-export async function remoteEnded(
+export async function fetchEndedContainers(
   stream: CallStream,
   service: string,
-  peer: Peer,
+  peer: CalledHost,
 ): Promise<EndedContainer[]> {
-  await begin(stream, 'ended', { service }, peer);
-  return answer(await receive(stream).finally(() => stream.end()), 'containers').containers;
+  await beginCall(stream, 'ended', { service }, peer);
+  return answer(await receiveMessage(stream).finally(() => stream.end()), 'containers').containers;
 }

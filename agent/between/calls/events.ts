@@ -2,10 +2,10 @@
 
 import { decode, encode } from '../../../protocol/base/wire/codec.ts';
 import { flag, integer, object } from '../../../protocol/base/wire/shape.ts';
-import type { MeshEvent } from '../../../protocol/membership/verdict/happened.ts';
+import type { MeshEvent } from '../../../protocol/membership/verdict/mesh-event.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import { type EventRing, readEvent } from '../../loop/events.ts';
-import { accept, begin, type Peer } from './opening.ts';
+import { acceptCall, beginCall, type CalledHost } from './opening.ts';
 
 const eventsRequest = object({ follow: flag, sinceMs: integer() });
 export type EventsRequest = ReturnType<typeof eventsRequest>;
@@ -15,13 +15,13 @@ const MAX_BEHIND = 10_000;
 
 export async function serveEvents(ring: EventRing, request: unknown, stream: CallStream): Promise<void> {
   const query = eventsRequest(request, 'request');
-  await accept(stream);
-  for await (const event of eventsOf(ring, query, stream.closed)) await stream.write(encode(event));
+  await acceptCall(stream);
+  for await (const event of followEventRing(ring, query, stream.closed)) await stream.write(encode(event));
   await stream.end();
 }
 
 /** Yields the recorded events, then, with `follow`, each new event until the signal aborts. */
-export async function* eventsOf(
+export async function* followEventRing(
   ring: EventRing,
   { follow, sinceMs }: EventsRequest,
   signal: AbortSignal,
@@ -53,8 +53,8 @@ export async function* eventsOf(
 export async function* remoteEvents(
   stream: CallStream,
   request: EventsRequest,
-  peer: Peer,
+  peer: CalledHost,
 ): AsyncIterable<MeshEvent> {
-  await begin(stream, 'events', request, peer);
+  await beginCall(stream, 'events', request, peer);
   for (let bytes = await stream.read(); bytes; bytes = await stream.read()) yield readEvent(decode(bytes));
 }

@@ -19,9 +19,9 @@ import type {
   TerminalSize,
 } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import { accept, begin, type Peer, refuse } from './opening.ts';
+import { acceptCall, beginCall, type CalledHost, refuseCall } from './opening.ts';
 
-export const terminalSize = object({ columns: integer(0, 65_535), rows: integer(0, 65_535) });
+export const ttySizeShape = object({ columns: integer(0, 65_535), rows: integer(0, 65_535) });
 const execRequest = object({
   container: text(300),
   command: list(text(100_000), 10_000),
@@ -30,11 +30,11 @@ const execRequest = object({
   user: optional(text(300)),
   tty: flag,
   input: flag,
-  size: optional(terminalSize),
+  size: optional(ttySizeShape),
 });
 
 const PIECE_BYTES = 64 * 1024;
-const fromCaller = object({ input: optional(bytes(0, 2 * PIECE_BYTES)), size: optional(terminalSize) });
+const fromCaller = object({ input: optional(bytes(0, 2 * PIECE_BYTES)), size: optional(ttySizeShape) });
 const toCaller = object({
   stream: optional(oneOf('stdout', 'stderr')),
   bytes: optional(bytes(0, 1024 * 1024)),
@@ -53,12 +53,12 @@ export async function serveSession(begin: () => Promise<ExecSession>, stream: Ca
   try {
     session = await begin();
   } catch (error) {
-    return refuse(stream, 'NOT_RUNNING', firstLineOf(error));
+    return refuseCall(stream, 'NOT_RUNNING', firstLineOf(error));
   }
   // The caller may have left while the session began. A copy that stayed open would block its volume until the agent restarts.
   if (stream.closed.aborted) return session.close();
   stream.closed.addEventListener('abort', () => session.close(), { once: true });
-  await accept(stream);
+  await acceptCall(stream);
   void takeInput(stream, session);
   await giveOutput(stream, session);
 }
@@ -97,7 +97,7 @@ export const remoteExec = (
   stream: CallStream,
   container: string,
   options: ExecOptions,
-  peer: Peer,
+  peer: CalledHost,
 ): Promise<ExecSession> => remoteSession(stream, 'exec', { container, ...options }, peer);
 
 /** The caller's side of `serveSession`, for the call of this name. */
@@ -105,17 +105,17 @@ export async function remoteSession(
   stream: CallStream,
   call: string,
   request: object,
-  peer: Peer,
+  peer: CalledHost,
 ): Promise<ExecSession> {
-  await begin(stream, call, request, peer);
-  return callerSession(stream, peer);
+  await beginCall(stream, call, request, peer);
+  return sessionOverStream(stream, peer);
 }
 
 /** The other host has said that the session failed, unlike a connection that breaks. */
 export class SessionFailed extends Error {}
 
 /** The session of a call that the other host has accepted. */
-export function callerSession(stream: CallStream, peer: Peer): ExecSession {
+export function sessionOverStream(stream: CallStream, peer: CalledHost): ExecSession {
   let exit: number | undefined;
   // Ignore errors of input that is sent while the command ends: nothing would read it.
   const send = (message: { input?: Uint8Array; size?: TerminalSize }): Promise<void> =>

@@ -1,27 +1,27 @@
 /** The call `load`: the CPU that a host's autoscaled replicas use, and its room for more. */
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { dictionary, integer, object } from '../../../protocol/base/wire/shape.ts';
-import type { Reports } from '../../../protocol/control/duties/autoscale/use.ts';
+import type { LoadReports } from '../../../protocol/control/duties/autoscale/use.ts';
 import { loadReport } from '../../../protocol/reconcile/containers/used-cpu.ts';
-import { type Asking, answersOf } from './ask-hosts.ts';
-import { NOTHING, question } from './question.ts';
+import { type AskContext, answeredOnly } from './ask-hosts.ts';
+import { emptyRequestShape, queryCall } from './question.ts';
 
 const MAX_REPLICAS = 10_000;
 const ANSWER_MS = 5_000;
 
-export const loadCall = question({
+export const loadCall = queryCall({
   call: 'load',
-  wanted: NOTHING,
+  wanted: emptyRequestShape,
   answer: object({
     cpuMille: integer(),
     idleNanoCpus: integer(),
     headroomBytes: integer(),
     replicas: dictionary(object({ cpuMille: integer(), upMs: integer() }), MAX_REPLICAS),
   }),
-  here: async ({ loop }: Pick<Asking, 'loop'>) => loop.read(loadReport),
+  here: async ({ loop }: Pick<AskContext, 'loop'>) => loop.read(loadReport),
 });
 
-export async function askLoads(member: Asking, hosts: HostId[]): Promise<Reports> {
+export async function askLoads(member: AskContext, hosts: HostId[]): Promise<LoadReports> {
   const asked = await loadCall.ask(member, hosts, ANSWER_MS, {}, { isOptional: true });
-  return Object.fromEntries(answersOf(asked).map(({ host, answer }) => [host, answer]));
+  return Object.fromEntries(answeredOnly(asked).map(({ host, answer }) => [host, answer]));
 }

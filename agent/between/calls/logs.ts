@@ -1,8 +1,8 @@
 /** The call `logs`: the log of a container on another host. */
 import { decode, encode } from '../../../protocol/base/wire/codec.ts';
 import { flag, integer, object, oneOf, optional, text } from '../../../protocol/base/wire/shape.ts';
-import { textOf } from '../../base/system/error-text.ts';
-import type { Engine, LogLine } from '../../drivers/engine/engine.ts';
+import { errorText } from '../../base/system/error-text.ts';
+import type { Engine, EngineLogLine } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 
 const logsRequest = object({
@@ -27,26 +27,26 @@ export class LogFailed extends Error {}
 
 export async function serveLogs(engine: Engine, request: unknown, stream: CallStream): Promise<void> {
   const query = logsRequest(request, 'request');
-  await sendLines(() => engine.logs(query.container, { ...query, signal: stream.closed }), stream);
+  await sendLogLines(() => engine.logs(query.container, { ...query, signal: stream.closed }), stream);
 }
 
-export async function sendLines(open: () => AsyncIterable<LogLine>, stream: CallStream): Promise<void> {
+export async function sendLogLines(open: () => AsyncIterable<EngineLogLine>, stream: CallStream): Promise<void> {
   try {
     for await (const line of open()) await stream.write(encode(line));
   } catch (error) {
     if (stream.closed.aborted) return;
-    await stream.write(encode({ failed: textOf(error) }));
+    await stream.write(encode({ failed: errorText(error) }));
   }
   await stream.end();
 }
 
 /** Throws one line when the stream breaks. */
-export async function* remoteLogs(stream: CallStream, request: LogsRequest): AsyncIterable<LogLine> {
+export async function* remoteLogs(stream: CallStream, request: LogsRequest): AsyncIterable<EngineLogLine> {
   await stream.write(encode({ call: 'logs', ...request }));
-  yield* receiveLines(stream);
+  yield* receiveLogLines(stream);
 }
 
-export async function* receiveLines(stream: CallStream): AsyncIterable<LogLine> {
+export async function* receiveLogLines(stream: CallStream): AsyncIterable<EngineLogLine> {
   for (;;) {
     const bytes = await stream.read();
     if (!bytes) return;

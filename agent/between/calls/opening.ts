@@ -4,12 +4,12 @@ import { type ErrorCode, FAILURE_KINDS, type FailureKind } from '../../../protoc
 import { failure, isErrorCode } from '../../../protocol/base/failures/errors.ts';
 import { decode, encode } from '../../../protocol/base/wire/codec.ts';
 import { flag, object, optional, text } from '../../../protocol/base/wire/shape.ts';
-import { olderFailureKind } from '../../../protocol/base/words/older.ts';
+import { failureKindFromMessage } from '../../../protocol/base/words/older.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 
 /** The called host's name and version, for error messages. */
-export interface Peer {
+export interface CalledHost {
   name: string;
   version: string;
 }
@@ -40,10 +40,10 @@ const answer = object({
 
 type Accepted = { bulk?: boolean | undefined };
 
-export const accept = (stream: CallStream, more: Accepted = {}): Promise<void> =>
+export const acceptCall = (stream: CallStream, more: Accepted = {}): Promise<void> =>
   stream.write(encode({ accepted: true, ...more }));
 
-export async function refuse(
+export async function refuseCall(
   stream: CallStream,
   code: ErrorCode,
   message: string,
@@ -54,42 +54,42 @@ export async function refuse(
 }
 
 /** Accepts a call whose whole answer is one message. */
-export async function reply(stream: CallStream, message: unknown): Promise<void> {
-  await accept(stream);
+export async function replyToCall(stream: CallStream, message: unknown): Promise<void> {
+  await acceptCall(stream);
   await stream.write(encode(message));
   await stream.end();
 }
 
 /** Returns the next message. Throws if the stream has ended. */
-export async function receive(stream: CallStream): Promise<unknown> {
+export async function receiveMessage(stream: CallStream): Promise<unknown> {
   const bytes = await stream.read();
   if (!bytes) throw new Error('the connection broke');
   return decode(bytes);
 }
 
 /** Sends the request. Throws CallRefused if the peer refuses, or if its agent is too old to know the call. */
-export async function begin(
+export async function beginCall(
   stream: CallStream,
   call: string,
   request: object,
-  peer: Peer,
+  peer: CalledHost,
 ): Promise<Accepted> {
   await stream.write(encode({ call, ...request }));
-  return awaitAnswer(stream, call, peer);
+  return awaitAccepted(stream, call, peer);
 }
 
-export async function awaitAnswer(stream: CallStream, call: string, peer: Peer): Promise<Accepted> {
+export async function awaitAccepted(stream: CallStream, call: string, peer: CalledHost): Promise<Accepted> {
   const first = await firstOf(stream, call, peer);
   const { accepted, refused, bulk } = answer(decode(first), 'answer');
   if (refused) {
-    const kind = FAILURE_KINDS.find((one) => one === refused.kind) ?? olderFailureKind(refused.message);
+    const kind = FAILURE_KINDS.find((one) => one === refused.kind) ?? failureKindFromMessage(refused.message);
     throw new CallRefused(isErrorCode(refused.code) ? refused.code : 'INTERNAL', refused.message, kind);
   }
   if (!accepted) throw new CallRefused('UNREACHABLE', `${peer.name} sent an invalid answer to ${call}`);
   return { bulk };
 }
 
-async function firstOf(stream: CallStream, call: string, peer: Peer): Promise<Uint8Array> {
+async function firstOf(stream: CallStream, call: string, peer: CalledHost): Promise<Uint8Array> {
   try {
     const first = await stream.read();
     if (first) return first;

@@ -4,11 +4,11 @@ import type { HostId } from '../../../protocol/base/identity.ts';
 import { hostBody, hostName, hostState } from '../../../protocol/membership/verdict/view.ts';
 import type { CallStream, Mesh } from '../../drivers/mesh/mesh.ts';
 import type { Loop } from '../../loop/loop.ts';
-import type { Peer } from './opening.ts';
-import { inTime } from './timeouts.ts';
+import type { CalledHost } from './opening.ts';
+import { withHostTimeout } from './timeouts.ts';
 
 /** The parts of a member that calls to other hosts use. */
-export interface Reaching {
+export interface CallerContext {
   mesh: Pick<Mesh, 'call'> & Partial<Pick<Mesh, 'overdueMs'>>;
   loop: Pick<Loop, 'read'>;
 }
@@ -19,20 +19,20 @@ const REACH_MS = 2_000;
  * Opens the call. The timeout covers only the opening; the call itself lasts until `signal` aborts, which may take
  * days.
  */
-export const reach = (
-  member: Reaching,
+export const openCallTo = (
+  member: CallerContext,
   host: HostId,
   signal: AbortSignal,
   ms = REACH_MS,
 ): Promise<CallStream> =>
-  inTime(member, host, ms, (late) => member.mesh.call(host, AbortSignal.any([signal, late])));
+  withHostTimeout(member, host, ms, (late) => member.mesh.call(host, AbortSignal.any([signal, late])));
 
-export const peerOf = (member: Pick<Reaching, 'loop'>, host: HostId): Peer =>
+export const calledHostOf = (member: Pick<CallerContext, 'loop'>, host: HostId): CalledHost =>
   member.loop.read((state) => ({
     name: hostName(state, host),
     version: hostBody(state, host)?.version ?? 'unknown',
   }));
 
 /** True if the agent of this host should answer. */
-export const isAnswering = (member: Pick<Reaching, 'loop'>, host: HostId): boolean =>
+export const shouldHostAnswer = (member: Pick<CallerContext, 'loop'>, host: HostId): boolean =>
   member.loop.read((state) => ['alive', 'suspect'].includes(hostState(state, host)));

@@ -3,10 +3,10 @@
 import { z } from 'zod';
 import type { Caller } from '../../../protocol/base/contract/rights.ts';
 import { isErrorCode } from '../../../protocol/base/failures/errors.ts';
-import { Unsure } from '../../base/api-error.ts';
+import { OutcomeUnknown } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import { accept, begin, CallRefused, type Peer } from '../calls/opening.ts';
+import { acceptCall, beginCall, CallRefused, type CalledHost } from '../calls/opening.ts';
 import { type Operation, runOperation } from './operation.ts';
 import { MAX_BODY_BYTES } from './own-routes.ts';
 
@@ -38,7 +38,7 @@ export async function serveOperation(
   operationOf: (body: unknown) => Operation<object>,
   stream: CallStream,
 ): Promise<void> {
-  await accept(stream);
+  await acceptCall(stream);
   const pieces: Uint8Array[] = [];
   let bytes = 0;
   for (let piece = await stream.read(); piece; piece = await stream.read()) {
@@ -56,9 +56,9 @@ export async function serveOperation(
 
 /** The result has the type that the call's contract gives it: the other agent is a member. */
 export const remoteOperation =
-  <T>(stream: CallStream, call: string, body: unknown, peer: Peer, caller?: Caller): Operation<T> =>
+  <T>(stream: CallStream, call: string, body: unknown, peer: CalledHost, caller?: Caller): Operation<T> =>
   async (report) => {
-    await begin(stream, call, { caller: caller?.name ?? null }, peer);
+    await beginCall(stream, call, { caller: caller?.name ?? null }, peer);
     const bytes = Buffer.from(JSON.stringify(body));
     for (let at = 0; at < bytes.length; at += PIECE_BYTES)
       await stream.write(bytes.subarray(at, at + PIECE_BYTES));
@@ -75,14 +75,14 @@ export const remoteOperation =
     }
   };
 
-async function nextLine(stream: CallStream, { name }: Peer): Promise<string> {
+async function nextLine(stream: CallStream, { name }: CalledHost): Promise<string> {
   const late = setTimeout(() => stream.abort('it stopped responding'), SILENCE_MS);
   try {
     const bytes = await stream.read();
     if (!bytes) throw new Error('it closed the connection');
     return Buffer.from(bytes).toString();
   } catch (error) {
-    throw new Unsure('UNREACHABLE', `lost contact with the agent of ${name}: ${firstLineOf(error)}`);
+    throw new OutcomeUnknown('UNREACHABLE', `lost contact with the agent of ${name}: ${firstLineOf(error)}`);
   } finally {
     clearTimeout(late);
   }

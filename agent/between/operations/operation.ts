@@ -3,14 +3,14 @@
  * reports into the lines of protocol/base/contract/operations.ts, for a client or for another agent.
  */
 import type { Failure } from '../../../protocol/base/contract/errors.ts';
-import type { OperationNews } from '../../../protocol/base/contract/operations.ts';
+import type { OperationProgress } from '../../../protocol/base/contract/operations.ts';
 import { failure } from '../../../protocol/base/failures/errors.ts';
-import { ApiError, Unsure } from '../../base/api-error.ts';
+import { ApiError, OutcomeUnknown } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { CallRefused } from '../calls/opening.ts';
 
-export type Report<Own = never> = (news: OperationNews | Own) => void;
-export type Operation<T, Own = never> = (report: Report<Own>) => Promise<T>;
+export type OnProgress<Own = never> = (news: OperationProgress | Own) => void;
+export type Operation<T, Own = never> = (report: OnProgress<Own>) => Promise<T>;
 
 /** The last progress is repeated at this interval, so that a reader can tell a long step from a lost agent. */
 const REPEAT_MS = 3_000;
@@ -26,7 +26,7 @@ export async function runOperation<T, Own extends object = never>(
     written = written.then(() => write(line)).catch(() => undefined);
   };
   const timer = setInterval(() => send(progress), REPEAT_MS).unref();
-  const report: Report<Own> = (news) => {
+  const report: OnProgress<Own> = (news) => {
     if ('progress' in news && JSON.stringify(news) === JSON.stringify(progress)) return;
     if ('progress' in news) progress = news;
     if ('step' in news) progress = { progress: [] };
@@ -35,19 +35,19 @@ export async function runOperation<T, Own extends object = never>(
   try {
     send({ result: await operation(report) });
   } catch (error) {
-    send({ error: failureOf(error) });
+    send({ error: errorToFailure(error) });
   }
   clearInterval(timer);
   await written;
 }
 
-export function failureOf(error: unknown): Failure {
+export function errorToFailure(error: unknown): Failure {
   if (error instanceof ApiError) return error.failure;
   return failure(error instanceof CallRefused ? error.code : 'INTERNAL', firstLineOf(error));
 }
 
 /** Appends to an error's message what has happened to the data. */
-export function withOutcome(error: unknown, outcome: string): ApiError {
-  const { code, message } = failureOf(error);
-  return new (error instanceof Unsure ? Unsure : ApiError)(code, `${message}; ${outcome}`);
+export function appendToError(error: unknown, outcome: string): ApiError {
+  const { code, message } = errorToFailure(error);
+  return new (error instanceof OutcomeUnknown ? OutcomeUnknown : ApiError)(code, `${message}; ${outcome}`);
 }

@@ -5,29 +5,29 @@ import type { Failure } from '../../../protocol/base/contract/errors.ts';
 import type { OperationInfo, OperationLine } from '../../../protocol/base/contract/operations.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { Log } from '../../base/system/log.ts';
-import { type Report, runOperation } from './operation.ts';
+import { type OnProgress, runOperation } from './operation.ts';
 
 /** An operation that has not begun. `Own` is the type of the lines that only this operation has. */
-export interface Planned<T, Own = never> {
+export interface PlannedOperation<T, Own = never> {
   /** such as "drain h2" */
   title: string;
   isCancellable: boolean;
   /** `cancelled` aborts with an ApiError at a client's request, and when the agent closes. */
-  run(report: Report<Own>, cancelled: AbortSignal, followers: Followers<Own>): Promise<T>;
+  run(report: OnProgress<Own>, cancelled: AbortSignal, followers: OperationFollowers<Own>): Promise<T>;
   /** Says why a result is no success; null if it is one. Callers that may only read see the message. */
   shortfall?(result: T): Failure | null;
 }
 
 /** The clients that follow an operation now. */
-export interface Followers<Own> {
+export interface OperationFollowers<Own> {
   count(): number;
   /** Sends a line without storing it, and resolves once all followers have taken it. So output of any size needs no memory here. */
   pass(line: Own): Promise<void>;
 }
 
-export interface Operations {
+export interface OperationRegistry {
   /** Returns the id. */
-  begin(planned: Planned<object, object>, caller: string | null, user?: string): string;
+  begin(planned: PlannedOperation<object, object>, caller: string | null, user?: string): string;
   list(): OperationInfo[];
   /**
    * Throws for an unknown id. The returned function writes the lines so far and then the new ones, until the operation ends or
@@ -54,7 +54,7 @@ interface Entry {
 
 const isRunning = ({ info }: Entry): boolean => info.state === 'running';
 
-export function openOperations(log: Log): Operations {
+export function openOperationRegistry(log: Log): OperationRegistry {
   const entries = new Map<string, Entry>();
 
   function find(id: string): Entry {
@@ -67,7 +67,7 @@ export function openOperations(log: Log): Operations {
   }
 
   function begin(
-    { title, isCancellable, run, shortfall }: Planned<object, object>,
+    { title, isCancellable, run, shortfall }: PlannedOperation<object, object>,
     caller: string | null,
     user?: string,
   ): string {
@@ -100,7 +100,7 @@ export function openOperations(log: Log): Operations {
     };
     entries.set(id, entry);
     log('info', `began: ${title}`, { operation: id, ...(caller !== null && { caller }) });
-    const followers: Followers<object> = {
+    const followers: OperationFollowers<object> = {
       count: () => entry.followers.size,
       pass: async (line) => void (await Promise.all([...entry.followers].map((send) => send(line)))),
     };

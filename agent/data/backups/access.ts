@@ -1,13 +1,13 @@
 /** Turns the secrets of a repository into the files, variables and flags that restic needs. */
-import type { Repository } from '../../../protocol/base/contract/backups.ts';
-import { addressFault, kindOfAddress } from '../../../protocol/base/formats/backups.ts';
+import type { ResticRepo } from '../../../protocol/base/contract/backups.ts';
+import { repositoryFault, repositoryKind } from '../../../protocol/base/formats/backups.ts';
 
 /** a tmpfs of the container */
 const SECRETS = '/run/restic';
 /** Where a repository that is a local folder is mounted in restic's container. */
-export const FOLDER = '/repository';
+export const REPO_MOUNT = '/repository';
 
-export interface Access {
+export interface ResticAccess {
   files: Record<string, string>;
   env: Record<string, string>;
   flags: string[];
@@ -54,7 +54,7 @@ const variableOf = (key: string): string | undefined =>
   /^aws_[a-z_]+$/i.test(key) ? key.toUpperCase() : key.toLowerCase() === 'region' ? 'AWS_REGION' : undefined;
 
 /** Both keys are required. Without them restic would ask the metadata service of a cloud for the keys of the host. */
-function forS3(credentials: string | null): Access {
+function forS3(credentials: string | null): ResticAccess {
   const { blocks, lines } = split(credentials);
   const env: Record<string, string> = {};
   const flags: string[] = [];
@@ -78,7 +78,7 @@ function forS3(credentials: string | null): Access {
   return { env, files: { [ca]: `${blocks.join('\n')}\n` }, flags: [...flags, '--cacert', ca] };
 }
 
-function forSftp(credentials: string | null): Access {
+function forSftp(credentials: string | null): ResticAccess {
   const { blocks, lines } = split(credentials);
   const key = blocks.find((block) => block.includes('PRIVATE KEY'));
   if (!key) throw new Error('the credentials for SFTP must contain an SSH private key without a passphrase');
@@ -100,17 +100,17 @@ function forSftp(credentials: string | null): Access {
 }
 
 /** Throws a one-line error, which quotes no secret, if the address or the credentials are invalid. */
-export function accessTo({ to, password, credentials }: Repository): Access {
+export function resticAccess({ to, password, credentials }: ResticRepo): ResticAccess {
   const fault =
-    addressFault(to) ?? (password.trim() === '' ? 'the password of the repository is empty' : null);
+    repositoryFault(to) ?? (password.trim() === '' ? 'the password of the repository is empty' : null);
   if (fault) throw new Error(fault);
-  const kind = kindOfAddress(to);
-  const { files, env, flags }: Access =
+  const kind = repositoryKind(to);
+  const { files, env, flags }: ResticAccess =
     kind === 'folder' ? { files: {}, env: {}, flags: [] } : { s3: forS3, sftp: forSftp }[kind](credentials);
   const file = `${SECRETS}/password`;
   return {
     files: { ...files, [file]: password },
-    env: { ...env, RESTIC_REPOSITORY: kind === 'folder' ? FOLDER : to, RESTIC_PASSWORD_FILE: file },
+    env: { ...env, RESTIC_REPOSITORY: kind === 'folder' ? REPO_MOUNT : to, RESTIC_PASSWORD_FILE: file },
     flags,
   };
 }

@@ -1,19 +1,19 @@
 /** Makes one backup for the backup duty: reads the secrets on this host, and has the hosts with the data run the steps. */
 
 import type { HostId } from '../../../protocol/base/identity.ts';
-import type { Outcome } from '../../../protocol/control/duties/duty.ts';
+import type { ActionOutcome } from '../../../protocol/control/duties/duty.ts';
 import type { BackupAction, BackupResult } from '../../../protocol/control/duties/types/backup.ts';
-import { hostnamesOf } from '../../../protocol/model/volumes/hostnames.ts';
-import { type Part, partsOf } from '../../../protocol/views/backups/contents.ts';
-import { type BackupPlan, backupPlans, repositoryOf } from '../../../protocol/views/backups/plans.ts';
-import { isNewestSuperseded } from '../../../protocol/views/backups/superseded.ts';
-import { trialOf } from '../../../protocol/views/backups/trial.ts';
+import { volumeHostnames } from '../../../protocol/model/volumes/hostnames.ts';
+import { type BackupPart, backupParts } from '../../../protocol/views/backups/contents.ts';
+import { type BackupPlan, backupPlans, checkedRepositoryOf } from '../../../protocol/views/backups/plans.ts';
+import { isLastBackupSuperseded } from '../../../protocol/views/backups/superseded.ts';
+import { repositoryTestStatus } from '../../../protocol/views/backups/repository-test.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import { askStep, initCommand, missingRepository } from './ask.ts';
+import { askBackupStep, initCommand, missingRepoError } from './ask.ts';
 import { describeStack } from './definition.ts';
-import { describeMesh } from './mesh-manifest.ts';
-import type { BackingUp, Step } from './request.ts';
-import type { SavedPart } from './snapshot.ts';
+import { meshManifestContent } from './mesh-manifest.ts';
+import type { BackupContext, BackupStep } from './request.ts';
+import type { SavedVolumes } from './snapshot.ts';
 
 /** Each try may pause tasks, so tries are rarer than those of other duties. */
 const RETRY_MS = 60_000;
@@ -24,8 +24,8 @@ const orThrow = <T extends object>(found: T | string): T => {
 };
 
 interface Try {
-  member: BackingUp;
-  common: Pick<Step, 'repository' | 'run'>;
+  member: BackupContext;
+  common: Pick<BackupStep, 'repository' | 'run'>;
   signal: AbortSignal;
   /** the answers of the hosts to the step `open`: the start of the backup by each one's clock */
   opened: Map<HostId, Promise<number>>;
@@ -38,11 +38,11 @@ function open({ member, common, signal, opened, trialError }: Try, host: HostId)
   const [finder] = opened.keys();
   const missing = (): Error =>
     trialError === null
-      ? missingRepository(member, { to: repository.to, host, finder, init: initCommand(run.name) })
+      ? missingRepoError(member, { to: repository.to, host, finder, init: initCommand(run.name) })
       : new Error(trialError);
   const answer =
     opened.get(host) ??
-    askStep(member, host, { ...common, step: 'open', mayInit: false }, signal).then(
+    askBackupStep(member, host, { ...common, step: 'open', mayInit: false }, signal).then(
       ({ hasRepository, at }) => (hasRepository ? at : Promise.reject(missing())),
     );
   opened.set(host, answer);
@@ -50,31 +50,31 @@ function open({ member, common, signal, opened, trialError }: Try, host: HostId)
 }
 
 /** Returns what the manifest holds besides volumes. */
-async function describe(member: BackingUp, { name, kind, settings }: BackupPlan) {
+async function describe(member: BackupContext, { name, kind, settings }: BackupPlan) {
   if (kind === 'stack') return describeStack(member, name);
   if (kind === 'volume') return { stack: null, images: [] };
-  const mesh = orThrow(member.loop.read((state) => describeMesh(state, settings)));
+  const mesh = orThrow(member.loop.read((state) => meshManifestContent(state, settings)));
   return { stack: null, images: [], mesh, stacks: mesh.stacks };
 }
 
 /** Saves from the standby if there is one. If the standby host fails, for example to reach the repository, the host of the data saves it. */
-async function save(work: Try, { host, volumes, commands, standby }: Part): Promise<SavedPart> {
+async function save(work: Try, { host, volumes, commands, standby }: BackupPart): Promise<SavedVolumes> {
   const { member, common, signal } = work;
   if (standby)
     try {
       await open(work, standby.host);
       const wanted = { volumes, from: host, since: await open(work, host), waitMs: standby.waitMs };
-      return await askStep(member, standby.host, { ...common, ...wanted, step: 'standbys' }, signal);
+      return await askBackupStep(member, standby.host, { ...common, ...wanted, step: 'standbys' }, signal);
     } catch (error) {
       signal.throwIfAborted();
       const text = `the backup of ${common.run.name} cannot read the standby of ${volumes.join(', ')}`;
       member.log('warn', text, { error: firstLineOf(error) });
     }
-  return askStep(member, host, { ...common, volumes, commands, step: 'volumes' }, signal);
+  return askBackupStep(member, host, { ...common, volumes, commands, step: 'volumes' }, signal);
 }
 
 async function backUp(
-  member: BackingUp,
+  member: BackupContext,
   { name, at, isScheduled, release }: BackupAction,
   signal: AbortSignal,
 ): Promise<BackupResult> {
@@ -82,10 +82,10 @@ async function backUp(
   const plan = orThrow(
     read(backupPlans).find((one) => one.name === name) ?? `${name} is no longer set up for backups`,
   );
-  const repository = orThrow(read((state) => repositoryOf(state, plan)));
-  const parts = orThrow(read((state) => partsOf(state, plan)));
+  const repository = orThrow(read((state) => checkedRepositoryOf(state, plan)));
+  const parts = orThrow(read((state) => backupParts(state, plan)));
   const common = { repository, run: { name, kind: plan.kind, at, mesh: member.identity.mesh } };
-  const trialError = read((state) => trialOf(state, plan).error);
+  const trialError = read((state) => repositoryTestStatus(state, plan).error);
   const work: Try = { member, common, signal, opened: new Map(), trialError };
   // A folder as the repository lies on the host of the data, whichever host has the duty.
   const first = parts[0]?.host ?? member.identity.host;
@@ -98,13 +98,13 @@ async function backUp(
   const saved = await Promise.all(parts.map((part) => save(work, part)));
   const volumes = saved
     .flatMap((part) => part.volumes)
-    .map((one) => ({ ...one, hostnames: read((state) => hostnamesOf(state, one.name)) }));
+    .map((one) => ({ ...one, hostnames: read((state) => volumeHostnames(state, one.name)) }));
   // Deleting locks the repository, so the mesh's own backup deletes the old backups of all its stacks at once.
   const deletes = isScheduled && (plan.kind === 'mesh' || !plan.isOfMesh);
   const keep = deletes ? plan.settings.keep : undefined;
-  const supersedes = read((state) => isNewestSuperseded(state, plan));
+  const supersedes = read((state) => isLastBackupSuperseded(state, plan));
   const isBeforeRelease = release === undefined ? undefined : true;
-  const result = await askStep(
+  const result = await askBackupStep(
     member,
     first,
     { ...common, ...definition, step: 'finish', volumes, keep, supersedes, isBeforeRelease },
@@ -119,10 +119,10 @@ async function backUp(
 }
 
 export async function actOnBackup(
-  member: BackingUp,
+  member: BackupContext,
   action: BackupAction,
   late: AbortSignal,
-): Promise<Outcome<BackupResult>> {
+): Promise<ActionOutcome<BackupResult>> {
   const over = new AbortController();
   try {
     return { ok: true, result: await backUp(member, action, AbortSignal.any([late, over.signal])) };

@@ -1,20 +1,20 @@
 /** Has a host take one step of a backup. */
 import type { HostId } from '../../../protocol/base/identity.ts';
-import { peerOf } from '../../between/calls/reach.ts';
-import { stepAt } from '../../between/operations/step.ts';
-import { expectMayOpen } from './mesh-settings.ts';
-import type { BackingUp, Step } from './request.ts';
-import { type StepResults, takeStep } from './steps.ts';
+import { calledHostOf } from '../../between/calls/reach.ts';
+import { runStepOnHost } from '../../between/operations/step.ts';
+import { expectRepoAccess } from './mesh-settings.ts';
+import type { BackupContext, BackupStep } from './request.ts';
+import { type BackupStepResults, runBackupStep } from './steps.ts';
 
-export async function askStep<Asked extends Step>(
-  member: BackingUp,
+export async function askBackupStep<Asked extends BackupStep>(
+  member: BackupContext,
   host: HostId,
   body: Asked,
   signal: AbortSignal,
 ) {
-  expectMayOpen(member, body.repository, host);
-  const step = { call: 'backUp', body, here: () => takeStep(member, body, signal) };
-  return stepAt<StepResults[Asked['step']]>(member, host, step, () => undefined, signal);
+  expectRepoAccess(member, body.repository, host);
+  const step = { call: 'backUp', body, here: () => runBackupStep(member, body, signal) };
+  return runStepOnHost<BackupStepResults[Asked['step']]>(member, host, step, () => undefined, signal);
 }
 
 interface Missing {
@@ -29,10 +29,10 @@ interface Missing {
 export const initCommand = (name: string): string => `\`shoal backups run --init ${name}\``;
 
 /** A repository that is gone is not created again, since its disk may only be unmounted (rule G6). */
-export function missingRepository(member: BackingUp, { to, host, finder, init }: Missing): Error {
+export function missingRepoError(member: BackupContext, { to, host, finder, init }: Missing): Error {
   const advice =
     finder === undefined
       ? `no longer exists: restore it, or create a new one with ${init}`
-      : `is missing, though ${peerOf(member, finder).name} has it: mount the same shared folder on both hosts`;
-  return new Error(`on ${peerOf(member, host).name}: the repository at ${to} ${advice}`);
+      : `is missing, though ${calledHostOf(member, finder).name} has it: mount the same shared folder on both hosts`;
+  return new Error(`on ${calledHostOf(member, host).name}: the repository at ${to} ${advice}`);
 }

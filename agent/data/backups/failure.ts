@@ -1,10 +1,10 @@
 /** Turns what restic writes to its standard error into one line. */
-import type { Repository } from '../../../protocol/base/contract/backups.ts';
+import type { ResticRepo } from '../../../protocol/base/contract/backups.ts';
 import { oneLine } from '../../base/system/error-text.ts';
 
 /** restic's exit codes */
-export const NO_REPOSITORY = 10;
-export const LOCKED = 11;
+export const EXIT_NO_REPOSITORY = 10;
+export const EXIT_LOCKED = 11;
 const WRONG_PASSWORD = 12;
 
 export class ResticFailed extends Error {
@@ -20,7 +20,7 @@ export class ResticFailed extends Error {
 const TRIES = 3;
 
 /** Returns the reason once restic has failed a few times to open the repository, else null. restic itself would retry for 15 minutes. */
-export function isOutOfReach(errors: string): string | null {
+export function whyResticCannotOpen(errors: string): string | null {
   const tries = [...errors.matchAll(/\(<config\/.*returned error, retrying after \S+ (.*)\n/g)];
   return tries.length < TRIES ? null : `the repository cannot be opened: ${oneLine(tries.at(-1)?.[1] ?? '')}`;
 }
@@ -35,10 +35,10 @@ function plain(line: string): string {
   }
 }
 
-export function reasonIn(errors: string, code: number, { to }: Repository): string {
-  if (code === NO_REPOSITORY) return `there is no repository at ${to}`;
+export function resticErrorMessage(errors: string, code: number, { to }: ResticRepo): string {
+  if (code === EXIT_NO_REPOSITORY) return `there is no repository at ${to}`;
   if (code === WRONG_PASSWORD) return `wrong password for the repository at ${to}`;
-  if (code === LOCKED)
+  if (code === EXIT_LOCKED)
     return `another restic process has locked the repository at ${to}; if that one was killed, its lock expires after 30 minutes`;
   const lines = errors.split('\n').flatMap((line) => plain(line).split('\n'));
   const ofSsh = lines.flatMap((line) => /^subprocess ssh: (.*)/.exec(line)?.[1] ?? []);

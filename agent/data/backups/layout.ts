@@ -3,8 +3,8 @@
  * host name is that of the stack or volume, so it stays when the data moves.
  */
 import { z } from 'zod';
-import type { Repository } from '../../../protocol/base/contract/backups.ts';
-import { isFolder } from '../../../protocol/base/formats/folder.ts';
+import type { ResticRepo } from '../../../protocol/base/contract/backups.ts';
+import { isBindPath } from '../../../protocol/base/formats/folder.ts';
 import { type ResticHost, type ResticOptions, runRestic } from './restic.ts';
 
 export const MANIFEST_PATH = '/backup/manifest.json';
@@ -13,22 +13,22 @@ export const MANIFEST_TAG = 'manifest';
 export const BEFORE_RELEASE_TAG = 'before-release';
 export const SUPERSEDES_TAG = 'supersedes';
 
-export const pathOf = (volume: string): string =>
-  isFolder(volume) ? `/folders${volume}` : `/volumes/${volume}`;
+export const pathInRepository = (volume: string): string =>
+  isBindPath(volume) ? `/folders${volume}` : `/volumes/${volume}`;
 
 const saved = { snapshot: z.string().regex(/^[0-9a-f]{64}$/), path: z.string().startsWith('/') };
 
-export const hostnamesBody = z.array(z.tuple([z.string(), z.string()]));
+export const hostnamesShape = z.array(z.tuple([z.string(), z.string()]));
 
 /** `host`: the name of the host that had the volume; `takenAt`: the moment of the pause, in Unix ms; `isFile`: a bind mount of a single file */
-export const savedVolume = z.object({
+export const manifestVolumeShape = z.object({
   ...saved,
   name: z.string(),
   host: z.string(),
   takenAt: z.number(),
   bytes: z.number(),
   isFile: z.boolean().optional(),
-  hostnames: hostnamesBody.optional(),
+  hostnames: hostnamesShape.optional(),
 });
 
 const manifest = z.object({
@@ -37,23 +37,23 @@ const manifest = z.object({
   kind: z.enum(['stack', 'volume', 'mesh']),
   /** the start, in Unix ms */
   at: z.number(),
-  volumes: z.array(savedVolume),
+  volumes: z.array(manifestVolumeShape),
   images: z.array(z.object({ ...saved, image: z.string() })),
   /** the definition of a stack; null otherwise */
   stack: z.unknown(),
   /** only for the mesh; `mesh-manifest.ts` reads it */
   mesh: z.unknown().optional(),
 });
-export type Manifest = z.infer<typeof manifest>;
+export type BackupManifest = z.infer<typeof manifest>;
 
 /** Names one backup, and the mesh that has made it. */
-export interface Run extends Pick<Manifest, 'name' | 'kind' | 'at'> {
+export interface BackupRun extends Pick<BackupManifest, 'name' | 'kind' | 'at'> {
   mesh: string;
 }
 
-export const tagsOf = ({ kind, at, mesh }: Run): string[] => [`kind=${kind}`, `run=${at}`, `mesh=${mesh}`];
+export const backupTags = ({ kind, at, mesh }: BackupRun): string[] => [`kind=${kind}`, `run=${at}`, `mesh=${mesh}`];
 
-export interface Snapshot extends Run {
+export interface ResticSnapshot extends BackupRun {
   id: string;
   paths: string[];
   isManifest: boolean;
@@ -64,7 +64,7 @@ export interface Snapshot extends Run {
   isBeforeRelease?: boolean | undefined;
 }
 
-export const dataAtOf = ({ at, volumes }: Pick<Manifest, 'at' | 'volumes'>): number =>
+export const newestDataTime = ({ at, volumes }: Pick<BackupManifest, 'at' | 'volumes'>): number =>
   volumes.length === 0 ? at : Math.floor(Math.max(...volumes.map(({ takenAt }) => takenAt)));
 
 const listed = z.array(
@@ -79,14 +79,14 @@ const listed = z.array(
 /** Returns the snapshots that shoal has made, the oldest backup first. Reading needs no right to write. */
 export async function listSnapshots(
   host: ResticHost,
-  repository: Repository,
+  repository: ResticRepo,
   name?: string,
   options?: ResticOptions,
-): Promise<Snapshot[]> {
+): Promise<ResticSnapshot[]> {
   const args = ['snapshots', '--json', '--no-lock', ...(name === undefined ? [] : [`--host=${name}`])];
   return listed
     .parse(JSON.parse(await runRestic(host, repository, args, options)))
-    .flatMap(({ id, hostname, paths, tags }): Snapshot | [] => {
+    .flatMap(({ id, hostname, paths, tags }): ResticSnapshot | [] => {
       const tag = (key: string) => tags?.find((one) => one.startsWith(`${key}=`))?.slice(key.length + 1);
       const [kind, at, mesh] = [tag('kind'), Number(tag('run')), tag('mesh')];
       if ((kind !== 'stack' && kind !== 'volume' && kind !== 'mesh') || !Number.isSafeInteger(at) || !mesh)
@@ -111,10 +111,10 @@ export async function listSnapshots(
 
 export async function readManifest(
   host: ResticHost,
-  repository: Repository,
+  repository: ResticRepo,
   id: string,
   signal?: AbortSignal,
-): Promise<Manifest> {
+): Promise<BackupManifest> {
   const text = await runRestic(host, repository, ['dump', '--no-lock', id, MANIFEST_PATH], { signal });
   const read = manifest.safeParse(JSON.parse(text));
   if (read.success) return read.data;

@@ -1,26 +1,26 @@
 /** The manifest of a mesh backup, which is its last snapshot. It holds all that a new mesh needs besides the backups of the stacks (rule U12). */
 import { z } from 'zod';
 import type { Backup } from '../../../protocol/base/contract/backup.ts';
-import type { MeshBackupSettings, Repository } from '../../../protocol/base/contract/backups.ts';
+import type { MeshBackupSettings, ResticRepo } from '../../../protocol/base/contract/backups.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import type { State } from '../../../protocol/base/state.ts';
-import { usesOf } from '../../../protocol/model/files/uses.ts';
-import { usersOf } from '../../../protocol/model/volumes/of-slot.ts';
+import { fileUses } from '../../../protocol/model/files/uses.ts';
+import { volumeUsers } from '../../../protocol/model/volumes/of-slot.ts';
 import {
   backupPlans,
-  repositoryOf,
-  stacksOfMesh,
+  checkedRepositoryOf,
+  stackPlansOfMesh,
   temporaryStacks,
 } from '../../../protocol/views/backups/plans.ts';
 import { desiredStateOf } from './desired-state.ts';
 import { readManifest } from './layout.ts';
-import { repositoryBody, scheduleBody } from './request.ts';
+import { repositoryShape, scheduleShape } from './request.ts';
 import type { ResticHost } from './restic.ts';
 
 const content = z.object({
   /** as in the file of `shoal backup --keys`, but without rows and the host's keys. A restore checks it like such a file. */
   backup: z.custom<Backup>((value) => typeof value === 'object' && value !== null),
-  settings: scheduleBody.extend({ to: z.string(), schedule: z.string(), image: z.string().optional() }),
+  settings: scheduleShape.extend({ to: z.string(), schedule: z.string(), image: z.string().optional() }),
   /** the stacks whose backups are in this repository */
   stacks: z.array(z.string()),
   /** all other backups; `repository` is null if their secrets were unusable */
@@ -29,7 +29,7 @@ const content = z.object({
       name: z.string(),
       kind: z.enum(['stack', 'volume']),
       stack: z.string().nullable(),
-      repository: repositoryBody.nullable().catch(null),
+      repository: repositoryShape.nullable().catch(null),
     }),
   ),
 });
@@ -42,17 +42,17 @@ function lastingPart(state: State): Backup {
   const temporary = temporaryStacks(state);
   const lasts = (stack: string | null | undefined): boolean => !temporary.has(stack ?? '');
   const services = all.services.filter(({ spec }) => lasts(spec.Labels?.[STACK_LABEL]));
-  const used = services.flatMap(({ spec }) => usesOf(spec)).map(({ name }) => name);
+  const used = services.flatMap(({ spec }) => fileUses(spec)).map(({ name }) => name);
   const files = all.files.filter(({ name, stack }) => lasts(stack) || used.includes(name));
   const volumes = all.volumes.filter(({ name }) => {
-    const users = usersOf(state, name);
+    const users = volumeUsers(state, name);
     return users.length === 0 || users.some(({ stack }) => lasts(stack));
   });
   return { ...all, services, files, volumes, rows: [], keys: null };
 }
 
 /** Returns an error message if this host cannot read a secret, since the backup could not restore the mesh. */
-export function describeMesh(state: State, settings: MeshBackupSettings): z.infer<typeof content> | string {
+export function meshManifestContent(state: State, settings: MeshBackupSettings): z.infer<typeof content> | string {
   const backup = lastingPart(state);
   const unread = [...(backup.files ?? []), ...(backup.objects ?? [])].find((one) => one.content === null);
   if (unread)
@@ -62,16 +62,16 @@ export function describeMesh(state: State, settings: MeshBackupSettings): z.infe
   const repositories = plans.flatMap((plan) => {
     const { name, kind, stack, isOfMesh } = plan;
     if (isOfMesh || kind === 'mesh' || temporary.has(stack ?? '')) return [];
-    const found = repositoryOf(state, plan);
+    const found = checkedRepositoryOf(state, plan);
     return { name, kind, stack, repository: typeof found === 'string' ? null : found };
   });
-  const stacks = stacksOfMesh(state).map(({ name }) => name);
+  const stacks = stackPlansOfMesh(state).map(({ name }) => name);
   return { backup, settings, stacks, repositories };
 }
 
 export async function readMeshManifest(
   host: ResticHost,
-  repository: Repository,
+  repository: ResticRepo,
   id: string,
   signal?: AbortSignal,
 ): Promise<MeshManifest> {

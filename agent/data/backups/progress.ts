@@ -1,9 +1,9 @@
 /** The call `backupProgress`: tells how much of each volume a host has saved. No row holds that, since it changes each second. */
 import { list, object, text } from '../../../protocol/base/wire/shape.ts';
-import { partsOf } from '../../../protocol/views/backups/contents.ts';
+import { backupParts } from '../../../protocol/views/backups/contents.ts';
 import type { BackupPlan } from '../../../protocol/views/backups/plans.ts';
-import { type Asking, answersOf } from '../../between/calls/ask-hosts.ts';
-import { question } from '../../between/calls/question.ts';
+import { type AskContext, answeredOnly } from '../../between/calls/ask-hosts.ts';
+import { queryCall } from '../../between/calls/question.ts';
 
 const ASK_MS = 2_000;
 const MAX_LINES = 100;
@@ -15,31 +15,31 @@ type Upload = { backup: string; line?: string };
 const uploads = new WeakMap<object, Set<Upload>>();
 
 /** The volumes that restic is reading on this host. */
-export function uploadsOf({ loop }: Host): Set<Upload> {
+export function activeBackupUploads({ loop }: Host): Set<Upload> {
   const own = uploads.get(loop) ?? new Set<Upload>();
   uploads.set(loop, own);
   return own;
 }
 
-export const backupProgressCall = question({
+export const backupProgressCall = queryCall({
   call: 'backupProgress',
   wanted: request,
   key: 'lines',
   answer: list(text(8192), MAX_LINES),
   here: async (host: Host, { name }) =>
-    [...uploadsOf(host)].flatMap(({ backup, line }) => (backup === name && line ? [line] : [])),
+    [...activeBackupUploads(host)].flatMap(({ backup, line }) => (backup === name && line ? [line] : [])),
 });
 
-async function askLines(member: Asking, plan: BackupPlan): Promise<string[]> {
-  const parts = member.loop.read((state) => partsOf(state, plan));
+async function askLines(member: AskContext, plan: BackupPlan): Promise<string[]> {
+  const parts = member.loop.read((state) => backupParts(state, plan));
   if (typeof parts === 'string') return [];
   const hosts = new Set(parts.flatMap(({ host, standby }) => (standby ? [host, standby.host] : [host])));
   const asked = await backupProgressCall.ask(member, [...hosts], ASK_MS, { name: plan.name });
-  return answersOf(asked).flatMap(({ answer }) => answer);
+  return answeredOnly(asked).flatMap(({ answer }) => answer);
 }
 
 /** Returns a function that gives the latest progress lines of backups. Hosts that run an older release or do not answer give none. */
-export function watchUploads(member: Asking): (plans: BackupPlan[]) => Promise<string[]> {
+export function watchBackupProgress(member: AskContext): (plans: BackupPlan[]) => Promise<string[]> {
   let lines: string[] = [];
   let askedAt = performance.now();
   return async (plans) => {

@@ -1,28 +1,28 @@
 /** The first and the last step of a backup: opens the repository, and writes the manifest and deletes old backups. */
 import { createHash } from 'node:crypto';
-import type { Repository } from '../../../protocol/base/contract/backups.ts';
-import { kindOfAddress } from '../../../protocol/base/formats/backups.ts';
+import type { ResticRepo } from '../../../protocol/base/contract/backups.ts';
+import { repositoryKind } from '../../../protocol/base/formats/backups.ts';
 import type { BackupResult } from '../../../protocol/control/duties/types/backup.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
-import { fetchImage } from '../../features/images/fetch.ts';
-import { placesTaken } from './ahead.ts';
-import { DAY_MS, expiredBeforeReleases, withoutDisplaced } from './displaced.ts';
-import { LOCKED, NO_REPOSITORY, ResticFailed } from './failure.ts';
+import { fetchImageFromMesh } from '../../features/images/fetch.ts';
+import { futureDatedCount } from './ahead.ts';
+import { DAY_MS, expiredReleaseBackups, sparingSuperseded } from './displaced.ts';
+import { EXIT_LOCKED, EXIT_NO_REPOSITORY, ResticFailed } from './failure.ts';
 import {
   BEFORE_RELEASE_TAG,
-  dataAtOf,
+  newestDataTime,
   listSnapshots,
   MANIFEST_PATH,
   MANIFEST_TAG,
-  type Manifest,
-  type Snapshot,
+  type BackupManifest,
+  type ResticSnapshot,
   SUPERSEDES_TAG,
 } from './layout.ts';
-import type { BackingUp, StepOf, StepOptions } from './request.ts';
+import type { BackupContext, BackupStepOf, BackupStepOptions } from './request.ts';
 import { runRestic, stopRestic } from './restic.ts';
-import { AWAIT_LOCK, makeSnapshot } from './snapshot.ts';
+import { RETRY_LOCK_FLAG, createResticSnapshot } from './snapshot.ts';
 
-export interface Opened {
+export interface OpenedRepository {
   hasRepository: boolean;
   /** the start of this step by this host's clock, in Unix ms */
   at: number;
@@ -30,17 +30,17 @@ export interface Opened {
 
 /** Removes stale locks, and shows a wrong address or password before any task is paused. No other step of this backup may run here. */
 export async function openRepository(
-  member: BackingUp,
-  { repository, mayInit, isTrial }: StepOf<'open'>,
-  options: StepOptions,
-): Promise<Opened> {
+  member: BackupContext,
+  { repository, mayInit, isTrial }: BackupStepOf<'open'>,
+  options: BackupStepOptions,
+): Promise<OpenedRepository> {
   const at = Date.now();
   // The lock of a restic that an earlier agent has left running would count as stale.
   await stopRestic(member, options.owner);
   try {
     await runRestic(member, repository, ['unlock'], options);
   } catch (error) {
-    if (!(error instanceof ResticFailed) || error.code !== NO_REPOSITORY) throw error;
+    if (!(error instanceof ResticFailed) || error.code !== EXIT_NO_REPOSITORY) throw error;
     if (!mayInit) return { hasRepository: false, at };
     await runRestic(member, repository, ['init'], options);
   }
@@ -49,36 +49,36 @@ export async function openRepository(
 }
 
 /** Tests write access: `cat` locks the repository while it reads. A lock of another restic that deletes old backups is no error, since the settings are right. */
-async function writeLock(member: BackingUp, repository: Repository, options: StepOptions): Promise<void> {
+async function writeLock(member: BackupContext, repository: ResticRepo, options: BackupStepOptions): Promise<void> {
   try {
     await runRestic(member, repository, ['cat', 'config'], options);
   } catch (error) {
-    if (!(error instanceof ResticFailed) || error.code !== LOCKED) throw error;
+    if (!(error instanceof ResticFailed) || error.code !== EXIT_LOCKED) throw error;
   }
 }
 
 /** Lists the snapshots of this backup's name. The mesh's backup lists all, since it also deletes those of its stacks. */
-const listFor = (member: BackingUp, { repository, run }: StepOf<'finish'>, options: StepOptions) =>
+const listFor = (member: BackupContext, { repository, run }: BackupStepOf<'finish'>, options: BackupStepOptions) =>
   listSnapshots(member, repository, run.kind === 'mesh' ? undefined : run.name, options);
 
-async function saveImage(member: BackingUp, request: StepOf<'finish'>, image: string, options: StepOptions) {
+async function saveImage(member: BackupContext, request: BackupStepOf<'finish'>, image: string, options: BackupStepOptions) {
   const { engine } = member;
-  if (!(await engine.hasImage(image))) await fetchImage(member, image, () => undefined);
+  if (!(await engine.hasImage(image))) await fetchImageFromMesh(member, image, () => undefined);
   const path = `/image-${createHash('sha256').update(image).digest('hex').slice(0, 16)}.tar`;
   const over = new AbortController();
   try {
     const input = await engine.saveImage(image, over.signal);
     const args = ['--stdin', `--stdin-filename=${path}`];
-    return { image, path, ...(await makeSnapshot(member, request, args, { ...options, input })) };
+    return { image, path, ...(await createResticSnapshot(member, request, args, { ...options, input })) };
   } finally {
     over.abort();
   }
 }
 
 export async function finishBackup(
-  member: BackingUp,
-  request: StepOf<'finish'>,
-  options: StepOptions,
+  member: BackupContext,
+  request: BackupStepOf<'finish'>,
+  options: BackupStepOptions,
 ): Promise<Omit<BackupResult, 'pauseMs'>> {
   const { repository, run, volumes, stack, mesh, supersedes, isBeforeRelease } = request;
   const images: Awaited<ReturnType<typeof saveImage>>[] = [];
@@ -87,12 +87,12 @@ export async function finishBackup(
   const absent = volumes.find(({ snapshot }) => !found.some(({ id }) => id === snapshot));
   if (absent) {
     const advice =
-      kindOfAddress(repository.to) === 'folder' ? ': mount the same shared folder on both hosts' : '';
+      repositoryKind(repository.to) === 'folder' ? ': mount the same shared folder on both hosts' : '';
     throw new Error(
       `${absent.host} has saved ${absent.name} to a different repository than the one this host uses${advice}`,
     );
   }
-  const manifest: Manifest = {
+  const manifest: BackupManifest = {
     format: 1,
     name: run.name,
     kind: run.kind,
@@ -103,11 +103,11 @@ export async function finishBackup(
     images: images.map(({ image, snapshot, path }) => ({ image, snapshot, path })),
   };
   const files = { [MANIFEST_PATH]: JSON.stringify(manifest) };
-  const dataAt = dataAtOf(manifest);
+  const dataAt = newestDataTime(manifest);
   const kind = isBeforeRelease ? BEFORE_RELEASE_TAG : MANIFEST_TAG;
   const tags = [kind, `data=${dataAt}`, ...(supersedes ? [SUPERSEDES_TAG] : [])];
   const args = [...tags.map((tag) => `--tag=${tag}`), MANIFEST_PATH];
-  const last = await makeSnapshot(member, request, args, { ...options, files });
+  const last = await createResticSnapshot(member, request, args, { ...options, files });
   const made = { ...run, id: last.snapshot, dataAt, supersedes, isBeforeRelease };
   const all = [...found, { ...made, paths: [MANIFEST_PATH], isManifest: true }];
   const { gone, warning } = await deleteOld(member, request, all, options);
@@ -131,10 +131,10 @@ export async function finishBackup(
  * complete by then, so a failure is only a warning.
  */
 async function deleteOld(
-  member: BackingUp,
-  request: StepOf<'finish'>,
-  all: readonly Snapshot[],
-  options: StepOptions,
+  member: BackupContext,
+  request: BackupStepOf<'finish'>,
+  all: readonly ResticSnapshot[],
+  options: BackupStepOptions,
 ): Promise<{ gone: Set<string>; warning: string | null }> {
   const { repository, run, keep, stacks = [] } = request;
   const gone = new Set<string>();
@@ -148,7 +148,7 @@ async function deleteOld(
   /** restic before 0.19 ends with 0 although the store has refused to delete. */
   async function forget(ids: string[], ...flags: string[]): Promise<void> {
     if (ids.length === 0) return;
-    const failure = await restic('forget', ...flags, AWAIT_LOCK, ...ids).then(
+    const failure = await restic('forget', ...flags, RETRY_LOCK_FLAG, ...ids).then(
       () => null,
       (error: Error) => error,
     );
@@ -162,7 +162,7 @@ async function deleteOld(
   }
   try {
     if (keep && own.length > 0) {
-      const extra = placesTaken(all, run.at);
+      const extra = futureDatedCount(all, run.at);
       const rules = Object.entries(keep).flatMap(([rule, count]) =>
         count ? `--keep-${rule}=${count + extra}` : [],
       );
@@ -176,16 +176,16 @@ async function deleteOld(
         await restic('forget', '--json', '--dry-run', '--no-lock', ...filter, ...rules),
       );
       const chosen = groups.flatMap(({ remove }) => remove ?? []).map(({ id }) => id);
-      const old = withoutDisplaced(all, [...chosen, ...expiredBeforeReleases(own, run.at)]);
+      const old = sparingSuperseded(all, [...chosen, ...expiredReleaseBackups(own, run.at)]);
       // restic only chooses, and shoal deletes. After a clock was set back, restic would delete the new backup.
       const isSpared = (at: number): boolean => !keep.last && !keep.hourly && run.at - at < DAY_MS;
       await forget(own.filter(({ id, at }) => old.has(id) && !isSpared(at)).map(({ id }) => id));
     }
-    const runOf = ({ name, at }: Snapshot): string => `${name} ${at}`;
+    const runOf = ({ name, at }: ResticSnapshot): string => `${name} ${at}`;
     const kept = new Set(own.filter(({ id, isManifest }) => isManifest && !gone.has(id)).map(runOf));
     const loose = own.filter((one) => !one.isManifest && !kept.has(runOf(one))).map(({ id }) => id);
     if (keep && loose.length > 0) await forget(loose, '--prune');
-    else if (gone.size > 0) await restic('prune', AWAIT_LOCK);
+    else if (gone.size > 0) await restic('prune', RETRY_LOCK_FLAG);
     return { gone, warning: null };
   } catch (error) {
     return { gone, warning: oneLineOf(error) };

@@ -1,22 +1,22 @@
 /** The requests for the steps of a backup. */
 import { z } from 'zod';
 import { KEEP_RULES } from '../../../protocol/base/contract/backups.ts';
-import { addressFault, MAX_KEPT } from '../../../protocol/base/formats/backups.ts';
+import { repositoryFault, MAX_RETENTION } from '../../../protocol/base/formats/backups.ts';
 import type { MeshId } from '../../../protocol/base/identity.ts';
 import { isVolumeName } from '../../../protocol/rows/records/volume.ts';
 import type { Log } from '../../base/system/log.ts';
-import type { Asking } from '../../between/calls/ask-hosts.ts';
-import type { Taker } from '../../features/images/call-image.ts';
-import type { Images } from '../../features/images/open.ts';
-import type { Snapshotting } from '../mirror/snapshot.ts';
-import type { Locks } from '../volumes/locks.ts';
-import { savedVolume } from './layout.ts';
+import type { AskContext } from '../../between/calls/ask-hosts.ts';
+import type { ImageLoadContext } from '../../features/images/call-image.ts';
+import type { ImageManager } from '../../features/images/open.ts';
+import type { SnapshotContext } from '../mirror/snapshot.ts';
+import type { DataLocks } from '../volumes/locks.ts';
+import { manifestVolumeShape } from './layout.ts';
 import type { ResticHost } from './restic.ts';
 
 /** A repository in a request of a client or of another host. */
-export const repositoryBody = z.strictObject({
+export const repositoryShape = z.strictObject({
   to: z.string().superRefine((to, context) => {
-    const fault = addressFault(to);
+    const fault = repositoryFault(to);
     if (fault !== null) context.addIssue(fault);
   }),
   password: z.string().min(1, 'the password is empty'),
@@ -24,12 +24,12 @@ export const repositoryBody = z.strictObject({
   image: z.string().min(1).optional(),
 });
 
-export const keepBody = z.partialRecord(z.enum(KEEP_RULES), z.int().min(1).max(MAX_KEPT).optional());
+export const keepRulesShape = z.partialRecord(z.enum(KEEP_RULES), z.int().min(1).max(MAX_RETENTION).optional());
 
-export const scheduleBody = z.object({
+export const scheduleShape = z.object({
   schedule: z.string().max(200).optional(),
   timezone: z.string().max(100).optional(),
-  keep: keepBody.optional(),
+  keep: keepRulesShape.optional(),
   exclude: z.array(z.string().max(4_096)).max(100).optional(),
   beforeRelease: z.boolean().optional(),
 });
@@ -41,13 +41,13 @@ const common = {
     at: z.number(),
     mesh: z.string(),
   }),
-  repository: repositoryBody,
+  repository: repositoryShape,
 };
 
 const volumes = z.array(z.string().refine(isVolumeName, 'this is not a valid volume name'));
 const command = z.string().optional();
 
-export const stepBody = z.discriminatedUnion('step', [
+export const backupStepShape = z.discriminatedUnion('step', [
   z.object({ ...common, step: z.literal('open'), mayInit: z.boolean(), isTrial: z.boolean().optional() }),
   z.object({
     ...common,
@@ -67,11 +67,11 @@ export const stepBody = z.discriminatedUnion('step', [
   z.object({
     ...common,
     step: z.literal('finish'),
-    volumes: z.array(savedVolume),
+    volumes: z.array(manifestVolumeShape),
     images: z.array(z.string()),
     stack: z.unknown(),
     mesh: z.unknown().optional(),
-    keep: keepBody.optional(),
+    keep: keepRulesShape.optional(),
     supersedes: z.boolean().optional(),
     isBeforeRelease: z.boolean().optional(),
     /** the stacks to which `keep` applies too */
@@ -79,21 +79,21 @@ export const stepBody = z.discriminatedUnion('step', [
   }),
 ]);
 
-export type Step = z.infer<typeof stepBody>;
-export type StepOf<Name extends Step['step']> = Extract<Step, { step: Name }>;
+export type BackupStep = z.infer<typeof backupStepShape>;
+export type BackupStepOf<Name extends BackupStep['step']> = Extract<BackupStep, { step: Name }>;
 
-export type BackingUp = Asking &
+export type BackupContext = AskContext &
   ResticHost &
-  Snapshotting &
-  Taker & {
+  SnapshotContext &
+  ImageLoadContext & {
     identity: { mesh: MeshId };
-    images: Pick<Images, 'platforms'>;
-    locks: Pick<Locks, 'backedUp'>;
+    images: Pick<ImageManager, 'platforms'>;
+    locks: Pick<DataLocks, 'backedUp'>;
     log: Log;
   };
 
 /** The options of all commands of one step. */
-export interface StepOptions {
+export interface BackupStepOptions {
   signal: AbortSignal;
   owner: string;
 }

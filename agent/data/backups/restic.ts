@@ -3,27 +3,27 @@ import { createHash, randomBytes } from 'node:crypto';
 import { dirname } from 'node:path/posix';
 import type { Duplex } from 'node:stream';
 import { json } from 'node:stream/consumers';
-import type { Repository } from '../../../protocol/base/contract/backups.ts';
-import { kindOfAddress, RESTIC_IMAGE } from '../../../protocol/base/formats/backups.ts';
+import type { ResticRepo } from '../../../protocol/base/contract/backups.ts';
+import { repositoryKind, RESTIC_IMAGE } from '../../../protocol/base/formats/backups.ts';
 import { RESTIC_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { shellWord } from '../../../protocol/base/text/shell-word.ts';
+import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import { withBody } from '../../drivers/engine/docker/client.ts';
-import { type Connection, field, isStatus } from '../../drivers/engine/docker/connection.ts';
-import { framesOf } from '../../drivers/engine/docker/frames.ts';
-import { makePresent } from '../../drivers/engine/docker/image.ts';
-import { puller } from '../../drivers/engine/docker/pull.ts';
-import { TIMING } from '../../drivers/engine/timing.ts';
-import { roomIn } from '../../drivers/engine/writing.ts';
-import { loginsFrom } from '../../drivers/files/from-core.ts';
+import { dockerodeOptions } from '../../drivers/engine/docker/client.ts';
+import { type DockerApi, getField, isStatus } from '../../drivers/engine/docker/connection.ts';
+import { demuxStream } from '../../drivers/engine/docker/frames.ts';
+import { ensureImage } from '../../drivers/engine/docker/image.ts';
+import { createPuller } from '../../drivers/engine/docker/pull.ts';
+import { ENGINE_TIMING } from '../../drivers/engine/timing.ts';
+import { waitForDrain } from '../../drivers/engine/writing.ts';
+import { loginReader } from '../../drivers/files/from-core.ts';
 import type { Loop } from '../../loop/loop.ts';
-import { type Access, accessTo, FOLDER } from './access.ts';
-import { isOutOfReach, ResticFailed, reasonIn } from './failure.ts';
+import { type ResticAccess, resticAccess, REPO_MOUNT } from './access.ts';
+import { whyResticCannotOpen, ResticFailed, resticErrorMessage } from './failure.ts';
 
 export interface ResticHost {
   loop: Pick<Loop, 'read'>;
   /** null: the engine is not Docker */
-  docker: Connection | null;
+  docker: DockerApi | null;
   closing: AbortSignal;
 }
 
@@ -51,11 +51,11 @@ const SKIP_IDS = 'n=0; while [ $((n += 1)) -le 100 ]; do (:); done\n';
 /** Time for restic to remove its lock. */
 const STOP_SECONDS = 10;
 
-function firstLine({ files, env }: Access): string {
+function firstLine({ files, env }: ResticAccess): string {
   const writes = Object.entries(files).map(
-    ([path, content]) => `echo ${Buffer.from(content).toString('base64')} | base64 -d >${shellWord(path)}`,
+    ([path, content]) => `echo ${Buffer.from(content).toString('base64')} | base64 -d >${shellQuote(path)}`,
   );
-  const exports = Object.entries(env).map(([name, value]) => `export ${name}=${shellWord(value)}`);
+  const exports = Object.entries(env).map(([name, value]) => `export ${name}=${shellQuote(value)}`);
   return `${[...writes, ...exports].join(' && ')}\n`;
 }
 
@@ -64,8 +64,8 @@ function hostnameOf({ loop }: ResticHost, { owner = '' }: ResticOptions): string
   return `shoal-${hash.digest('hex').slice(0, 16)}`;
 }
 
-function bodyOf({ to, image }: Repository, access: Access, args: string[], options: ResticOptions): object {
-  const own = kindOfAddress(to) === 'folder' ? [{ source: to, target: FOLDER, isWritable: true }] : [];
+function bodyOf({ to, image }: ResticRepo, access: ResticAccess, args: string[], options: ResticOptions): object {
+  const own = repositoryKind(to) === 'folder' ? [{ source: to, target: REPO_MOUNT, isWritable: true }] : [];
   return {
     Image: image ?? RESTIC_IMAGE,
     Entrypoint: ['sh', '-c', args[0] === 'unlock' ? SKIP_IDS + SCRIPT : SCRIPT, 'sh'],
@@ -96,35 +96,35 @@ function bodyOf({ to, image }: Repository, access: Access, args: string[], optio
   };
 }
 
-function dockerOf({ docker }: ResticHost): Connection {
+function dockerOf({ docker }: ResticHost): DockerApi {
   if (docker) return docker;
   throw new Error('restic needs Docker, but this host uses a different engine');
 }
 
-const stop = (docker: Connection, id: string): Promise<unknown> =>
+const stop = (docker: DockerApi, id: string): Promise<unknown> =>
   docker
-    .call('stop restic', TIMING.removeMs, (engine) => engine.getContainer(id).stop({ t: STOP_SECONDS }))
+    .call('stop restic', ENGINE_TIMING.removeMs, (engine) => engine.getContainer(id).stop({ t: STOP_SECONDS }))
     .catch((error) => (isStatus(error, 304) || isStatus(error, 404) ? undefined : Promise.reject(error)));
 
 /** Stops the commands that an earlier agent has left running. */
 export async function stopRestic(host: ResticHost, owner: string): Promise<void> {
   const docker = dockerOf(host);
   const filters = JSON.stringify({ label: [`${RESTIC_LABEL}=${owner}`] });
-  const found = await docker.call<{ Id: string }[]>('list containers', TIMING.callMs, (engine) =>
+  const found = await docker.call<{ Id: string }[]>('list containers', ENGINE_TIMING.callMs, (engine) =>
     engine.listContainers({ filters }),
   );
   await Promise.all(found.map(({ Id }) => stop(docker, Id)));
 }
 
-async function create(host: ResticHost, { to, image = RESTIC_IMAGE }: Repository, body: object) {
+async function create(host: ResticHost, { to, image = RESTIC_IMAGE }: ResticRepo, body: object) {
   const docker = dockerOf(host);
-  await makePresent(docker, image, TIMING.callMs, puller(docker, TIMING, loginsFrom(host.loop))).catch(
+  await ensureImage(docker, image, ENGINE_TIMING.callMs, createPuller(docker, ENGINE_TIMING, loginReader(host.loop))).catch(
     (error) => Promise.reject(new Error(`image ${image} cannot be pulled: ${firstLineOf(error)}`)),
   );
   const name = `shoal-restic-${randomBytes(6).toString('hex')}`;
   try {
-    const made = await docker.call<{ id: string }>(`create ${name}`, TIMING.createMs, (engine) =>
-      engine.createContainer(withBody(body, { name })),
+    const made = await docker.call<{ id: string }>(`create ${name}`, ENGINE_TIMING.createMs, (engine) =>
+      engine.createContainer(dockerodeOptions(body, { name })),
     );
     return made.id;
   } catch (error) {
@@ -137,7 +137,7 @@ async function feed(socket: Duplex, line: string, input: ResticOptions['input'])
   socket.write(line);
   for await (const bytes of input ?? []) {
     if (!socket.writable) return;
-    if (!socket.write(bytes)) await roomIn(socket);
+    if (!socket.write(bytes)) await waitForDrain(socket);
   }
   socket.end();
 }
@@ -145,12 +145,12 @@ async function feed(socket: Duplex, line: string, input: ResticOptions['input'])
 /** Returns the output of restic. Throws a one-line error, which is a `ResticFailed` if restic's exit code is not 0. */
 export async function runRestic(
   host: ResticHost,
-  repository: Repository,
+  repository: ResticRepo,
   args: string[],
   options: ResticOptions = {},
 ): Promise<string> {
   const docker = dockerOf(host);
-  const secrets = accessTo(repository);
+  const secrets = resticAccess(repository);
   const access = { ...secrets, files: { ...secrets.files, ...options.files } };
   const [failed, over] = [new AbortController(), new AbortController()];
   const signal = AbortSignal.any([failed.signal, host.closing, options.signal ?? failed.signal]);
@@ -162,26 +162,26 @@ export async function runRestic(
   let socket: Duplex | undefined;
   try {
     const streams = { stream: '1', stdin: '1', stdout: '1', stderr: '1' };
-    socket = await docker.hijack('attach to restic', TIMING.startMs, post('attach', streams));
+    socket = await docker.hijack('attach to restic', ENGINE_TIMING.startMs, post('attach', streams));
     socket.on('error', () => undefined);
     const waiting = post('wait', { condition: 'removed' });
-    const exit = json(await docker.open('wait for restic', TIMING.callMs, over.signal, waiting));
+    const exit = json(await docker.open('wait for restic', ENGINE_TIMING.callMs, over.signal, waiting));
     exit.catch(() => undefined);
-    await docker.call('start restic', TIMING.startMs, post('start'));
+    await docker.call('start restic', ENGINE_TIMING.startMs, post('start'));
     signal.throwIfAborted();
     signal.addEventListener('abort', () => void stop(docker, id).catch(() => undefined), {
       signal: over.signal,
     });
     const fed = feed(socket, firstLine(access), options.input).catch((error) => failed.abort(error));
     const { output, errors } = await listen(socket, options, failed);
-    const code = Number(field(await exit, 'StatusCode'));
+    const code = Number(getField(await exit, 'StatusCode'));
     if (code === 0) await fed;
     signal.throwIfAborted();
-    if (code !== 0) throw new ResticFailed(code, reasonIn(errors, code, repository));
+    if (code !== 0) throw new ResticFailed(code, resticErrorMessage(errors, code, repository));
     return output;
   } catch (error) {
     await docker
-      .call('remove restic', TIMING.removeMs, (engine) => engine.getContainer(id).remove({ force: true }))
+      .call('remove restic', ENGINE_TIMING.removeMs, (engine) => engine.getContainer(id).remove({ force: true }))
       .catch(() => undefined);
     throw error;
   } finally {
@@ -193,11 +193,11 @@ export async function runRestic(
 async function listen(socket: Duplex, { onOutput }: ResticOptions, failed: AbortController) {
   const chunks: Uint8Array[] = [];
   let errors = '';
-  for await (const { stream, bytes } of framesOf(socket)) {
+  for await (const { stream, bytes } of demuxStream(socket)) {
     if (stream === 'stderr') errors = (errors + bytes.toString()).slice(-8_000);
     else if (onOutput) await onOutput(bytes);
     else chunks.push(bytes);
-    const why = stream === 'stderr' && isOutOfReach(errors);
+    const why = stream === 'stderr' && whyResticCannotOpen(errors);
     if (why) failed.abort(new ResticFailed(1, why));
   }
   return { output: Buffer.concat(chunks).toString(), errors };

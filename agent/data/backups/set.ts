@@ -1,60 +1,60 @@
 /** The operation that gives the mesh a repository. It stores nothing unless the live operator hosts can write there. */
 import { z } from 'zod';
 import type {
-  MeshBackupSet,
+  MeshBackupResult,
   MeshBackupSettings,
-  Repository,
+  ResticRepo,
 } from '../../../protocol/base/contract/backups.ts';
-import { DEFAULT_KEEP, DEFAULT_SCHEDULE, MESH_BACKUP } from '../../../protocol/base/formats/backups.ts';
-import { shellWord } from '../../../protocol/base/text/shell-word.ts';
+import { DEFAULT_RETENTION, DEFAULT_BACKUP_CRON, MESH_BACKUP_NAME } from '../../../protocol/base/formats/backups.ts';
+import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
 import {
-  hasWorked,
+  isKnownMeshRepository,
   meshBackupNotes,
   refuseMeshBackup,
 } from '../../../protocol/control/commands/objects/mesh-backup.ts';
 import { liveHosts } from '../../../protocol/membership/verdict/view.ts';
 import { meshBackupOf } from '../../../protocol/model/objects/mesh-backup.ts';
 import { isOperator } from '../../../protocol/model/objects/readers.ts';
-import { stacksOfMesh } from '../../../protocol/views/backups/plans.ts';
+import { stackPlansOfMesh } from '../../../protocol/views/backups/plans.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import type { Planned } from '../../between/operations/registry.ts';
+import type { PlannedOperation } from '../../between/operations/registry.ts';
 import { readBody } from '../../features/inputs/body.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
 import { refuseWorker } from '../../features/inputs/worker.ts';
-import type { Answer, Core } from '../../loop/core.ts';
+import type { ApiAnswer, Core } from '../../loop/core.ts';
 import { listSnapshots } from './layout.ts';
 import { storeMeshBackup } from './mesh-settings.ts';
-import { type BackingUp, keepBody, repositoryBody, scheduleBody } from './request.ts';
+import { type BackupContext, keepRulesShape, repositoryShape, scheduleShape } from './request.ts';
 import { tryRepository } from './trial.ts';
 
 const setBody = z.strictObject({
-  ...scheduleBody.shape,
-  keep: keepBody.nullish(),
-  repository: repositoryBody,
+  ...scheduleShape.shape,
+  keep: keepRulesShape.nullish(),
+  repository: repositoryShape,
   init: z.boolean().default(false),
 });
 
 /** Warns if the newest backup is of another mesh. An operator who sets an old repository on new hosts may expect the data to be back. */
 async function foreignNotes(
-  member: BackingUp,
-  repository: Repository,
+  member: BackupContext,
+  repository: ResticRepo,
   signal: AbortSignal,
 ): Promise<string[]> {
-  const newest = (await listSnapshots(member, repository, MESH_BACKUP, { signal })).at(-1);
+  const newest = (await listSnapshots(member, repository, MESH_BACKUP_NAME, { signal })).at(-1);
   if (!newest || newest.mesh === member.identity.mesh) return [];
   const keys = repository.credentials === null ? '' : ' --credentials-file FILE';
   return [
-    `this repository has backups of another mesh. To bring that mesh back, run \`shoal restore --from ${shellWord(repository.to)}${keys}\` now, before a backup of this one becomes the newest`,
+    `this repository has backups of another mesh. To bring that mesh back, run \`shoal restore --from ${shellQuote(repository.to)}${keys}\` now, before a backup of this one becomes the newest`,
   ];
 }
 
-export function beginBackupSet(member: BackingUp & Core, body: unknown): Planned<Answer<MeshBackupSet>> {
+export function beginMeshBackupSetup(member: BackupContext & Core, body: unknown): PlannedOperation<ApiAnswer<MeshBackupResult>> {
   const { repository: given, init, keep, ...asked } = readBody(setBody, body);
   const { read } = member.loop;
   refuseWorker(member);
   // Settings that are not given stay. Otherwise new credentials would bring back the default `keep` and delete backups.
-  const held = read(meshBackupOf) ?? { to: given.to, schedule: DEFAULT_SCHEDULE, keep: DEFAULT_KEEP };
+  const held = read(meshBackupOf) ?? { to: given.to, schedule: DEFAULT_BACKUP_CRON, keep: DEFAULT_RETENTION };
   const repository = { ...given, image: given.image ?? held.image };
   const settings: MeshBackupSettings = {
     to: repository.to,
@@ -73,8 +73,8 @@ export function beginBackupSet(member: BackingUp & Core, body: unknown): Planned
     async run(report, cancelled) {
       report({ step: `opening ${repository.to}` });
       const hosts = read((state) => liveHosts(state).filter((host) => isOperator(state, host))).sort();
-      const mayInit = init || !read((state) => hasWorked(state, repository.to));
-      const trial = { name: MESH_BACKUP, repository, hosts, mayInit, init: '--init' };
+      const mayInit = init || !read((state) => isKnownMeshRepository(state, repository.to));
+      const trial = { name: MESH_BACKUP_NAME, repository, hosts, mayInit, init: '--init' };
       const foreign = await tryRepository(member, trial, cancelled)
         .then(() => foreignNotes(member, repository, cancelled))
         .catch((error) => {
@@ -83,7 +83,7 @@ export function beginBackupSet(member: BackingUp & Core, body: unknown): Planned
         });
       check();
       const stored = await storeMeshBackup(member, settings, repository);
-      const stacks = read(stacksOfMesh).map(({ name }) => name);
+      const stacks = read(stackPlansOfMesh).map(({ name }) => name);
       const notes = [...foreign, ...read((state) => meshBackupNotes(state, repository))];
       return { ...stored, data: { settings, stacks, notes } };
     },

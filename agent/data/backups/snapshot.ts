@@ -1,13 +1,13 @@
 /** Makes the snapshots of a backup. */
 import { z } from 'zod';
-import { averageRate, bytes } from '../../../protocol/base/text/bytes.ts';
-import { type Manifest, pathOf, tagsOf } from './layout.ts';
-import { uploadsOf } from './progress.ts';
-import type { Step, StepOptions } from './request.ts';
+import { formatRate, formatBytes } from '../../../protocol/base/text/bytes.ts';
+import { type BackupManifest, pathInRepository, backupTags } from './layout.ts';
+import { activeBackupUploads } from './progress.ts';
+import type { BackupStep, BackupStepOptions } from './request.ts';
 import { type ResticHost, type ResticOptions, runRestic } from './restic.ts';
 
 /** Deleting old backups locks a repository, which several stacks may share. */
-export const AWAIT_LOCK = '--retry-lock=5m';
+export const RETRY_LOCK_FLAG = '--retry-lock=5m';
 
 /** This many characters hold the summary, which is restic's last line. */
 const KEPT_OUTPUT = 16_000;
@@ -19,20 +19,20 @@ const summary = z.object({
 });
 
 /** Throws if restic could not read a file, although restic keeps such a snapshot. */
-export async function makeSnapshot(
+export async function createResticSnapshot(
   host: ResticHost,
-  { repository, run }: Pick<Step, 'repository' | 'run'>,
+  { repository, run }: Pick<BackupStep, 'repository' | 'run'>,
   args: string[],
   { onProgress, ...options }: ResticOptions & { onProgress?(doneBytes: number): void },
 ): Promise<{ snapshot: string; bytes: number; addedBytes: number }> {
-  const tags = tagsOf(run).map((tag) => `--tag=${tag}`);
+  const tags = backupTags(run).map((tag) => `--tag=${tag}`);
   // Without --force restic would skip files by their times, which a write through mmap leaves as they are.
   const words = [
     'backup',
     '--json',
     '--quiet',
     '--force',
-    AWAIT_LOCK,
+    RETRY_LOCK_FLAG,
     `--host=${run.name}`,
     ...tags,
     ...args,
@@ -53,15 +53,15 @@ export async function makeSnapshot(
 }
 
 /** A copy of a volume that nothing writes. */
-export interface Source extends Omit<Manifest['volumes'][number], 'snapshot' | 'path' | 'bytes'> {
+export interface BackupSource extends Omit<BackupManifest['volumes'][number], 'snapshot' | 'path' | 'bytes'> {
   /** the path of the copy on this host */
   source: string;
   /** aborts if the copy is taken away */
   lost?: AbortSignal;
 }
 
-export interface SavedPart {
-  volumes: Manifest['volumes'];
+export interface SavedVolumes {
+  volumes: BackupManifest['volumes'];
   pauseMs: number;
   addedBytes: number;
 }
@@ -69,26 +69,26 @@ export interface SavedPart {
 /** The copy of a bind mount lies beside its folder, so it may lie in another bind mount. */
 const WITHOUT_COPIES = '--exclude=.*.shoal-snapshot';
 
-export async function saveSources(
+export async function backUpSources(
   host: ResticHost,
-  request: Pick<Step, 'repository' | 'run'>,
-  sources: readonly Source[],
-  options: StepOptions,
-): Promise<Omit<SavedPart, 'pauseMs'>> {
-  const part: Omit<SavedPart, 'pauseMs'> = { volumes: [], addedBytes: 0 };
+  request: Pick<BackupStep, 'repository' | 'run'>,
+  sources: readonly BackupSource[],
+  options: BackupStepOptions,
+): Promise<Omit<SavedVolumes, 'pauseMs'>> {
+  const part: Omit<SavedVolumes, 'pauseMs'> = { volumes: [], addedBytes: 0 };
   for (const { source, lost = options.signal, ...volume } of sources) {
-    const path = pathOf(volume.name);
+    const path = pathInRepository(volume.name);
     const upload = { backup: request.run.name, line: '' };
     const begunAt = performance.now();
-    uploadsOf(host).add(upload);
-    const { addedBytes, ...saved } = await makeSnapshot(host, request, [WITHOUT_COPIES, path], {
+    activeBackupUploads(host).add(upload);
+    const { addedBytes, ...saved } = await createResticSnapshot(host, request, [WITHOUT_COPIES, path], {
       ...options,
       mounts: [{ source, target: path }],
       signal: AbortSignal.any([options.signal, lost]),
       onProgress(done) {
-        upload.line = `saved ${bytes(done)} of ${volume.name}, ${averageRate(done, performance.now() - begunAt)}`;
+        upload.line = `saved ${formatBytes(done)} of ${volume.name}, ${formatRate(done, performance.now() - begunAt)}`;
       },
-    }).finally(() => uploadsOf(host).delete(upload));
+    }).finally(() => activeBackupUploads(host).delete(upload));
     part.volumes.push({ ...volume, ...saved, path });
     part.addedBytes += addedBytes;
   }

@@ -1,35 +1,35 @@
 /** Backs up the standbys that this host keeps for another one, so that the backup does not affect the tasks (rule G2). */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hostName } from '../../../protocol/membership/verdict/view.ts';
-import { type WholeMirror, wholeMirror } from '../mirror/copies.ts';
-import { originIn } from '../standby/origin.ts';
-import { sourceOf } from './copies.ts';
-import type { BackingUp, StepOf, StepOptions } from './request.ts';
-import { type SavedPart, saveSources } from './snapshot.ts';
+import { type MirrorCopy, acquireMirrorCopy } from '../mirror/copies.ts';
+import { decodeOrigin } from '../standby/origin.ts';
+import { mirrorAsSource } from './copies.ts';
+import type { BackupContext, BackupStepOf, BackupStepOptions } from './request.ts';
+import { type SavedVolumes, backUpSources } from './snapshot.ts';
 
 const LOOK_MS = 500;
 
 /** Waits until all standbys are from the same moment, after the start of the backup. An older standby would lack writes that the backup's time promises. */
 export async function saveStandbys(
-  member: BackingUp,
-  request: StepOf<'standbys'>,
-  options: StepOptions,
-): Promise<SavedPart> {
+  member: BackupContext,
+  request: BackupStepOf<'standbys'>,
+  options: BackupStepOptions,
+): Promise<SavedVolumes> {
   const { volumes, from, since, waitMs } = request;
   const host = member.loop.read((state) => hostName(state, from));
   const end = performance.now() + waitMs;
   for (; performance.now() < end; await sleep(LOOK_MS, null, { signal: options.signal })) {
-    const held: (WholeMirror & { name: string })[] = [];
+    const held: (MirrorCopy & { name: string })[] = [];
     try {
       for (const name of volumes) {
-        const copy = await wholeMirror(member, name, 'standby');
+        const copy = await acquireMirrorCopy(member, name, 'standby');
         if (copy) held.push({ ...copy, name });
       }
       const takenAt = held[0]?.takenAtMs ?? 0;
-      const fresh = held.filter((one) => one.takenAtMs === takenAt && originIn(one.note)?.from === from);
+      const fresh = held.filter((one) => one.takenAtMs === takenAt && decodeOrigin(one.note)?.from === from);
       if (takenAt < since || fresh.length < volumes.length) continue;
-      const sources = held.map((copy) => ({ ...sourceOf(copy.name, copy), host }));
-      return { ...(await saveSources(member, request, sources, options)), pauseMs: 0 };
+      const sources = held.map((copy) => ({ ...mirrorAsSource(copy.name, copy), host }));
+      return { ...(await backUpSources(member, request, sources, options)), pauseMs: 0 };
     } finally {
       for (const { release } of held) release();
     }

@@ -1,16 +1,16 @@
 /** The steps of a backup, which an operator host asks of the hosts that have the data. */
 import type { BackupResult } from '../../../protocol/control/duties/types/backup.ts';
 import { readBody } from '../../features/inputs/body.ts';
-import { finishBackup, type Opened, openRepository } from './repository.ts';
-import { type BackingUp, type Step, type StepOptions, stepBody } from './request.ts';
-import type { SavedPart } from './snapshot.ts';
+import { finishBackup, type OpenedRepository, openRepository } from './repository.ts';
+import { type BackupContext, type BackupStep, type BackupStepOptions, backupStepShape } from './request.ts';
+import type { SavedVolumes } from './snapshot.ts';
 import { saveStandbys } from './standbys.ts';
 import { saveVolumes } from './volumes.ts';
 
-export interface StepResults {
-  open: Opened;
-  volumes: SavedPart;
-  standbys: SavedPart;
+export interface BackupStepResults {
+  open: OpenedRepository;
+  volumes: SavedVolumes;
+  standbys: SavedVolumes;
   finish: Omit<BackupResult, 'pauseMs'>;
 }
 
@@ -24,10 +24,10 @@ interface Running {
 }
 
 /** The backups that have steps on this host, by their names. */
-const running = new WeakMap<BackingUp, Map<string, Running>>();
+const running = new WeakMap<BackupContext, Map<string, Running>>();
 const REPLACED = 'a newer backup with this name has started';
 
-function perform(member: BackingUp, request: Step, options: StepOptions): Promise<object> {
+function perform(member: BackupContext, request: BackupStep, options: BackupStepOptions): Promise<object> {
   switch (request.step) {
     case 'open':
       return openRepository(member, request, options);
@@ -41,8 +41,8 @@ function perform(member: BackingUp, request: Step, options: StepOptions): Promis
 }
 
 /** Runs one step of a backup. A later backup of the same name ends an earlier one, whose host has lost the duty. `body` is untrusted. */
-export async function takeStep(member: BackingUp, body: unknown, gone: AbortSignal): Promise<object> {
-  const request = readBody(stepBody, body);
+export async function runBackupStep(member: BackupContext, body: unknown, gone: AbortSignal): Promise<object> {
+  const request = readBody(backupStepShape, body);
   const { name, at } = request.run;
   const backups = running.get(member) ?? new Map<string, Running>();
   running.set(member, backups);

@@ -2,15 +2,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hostName } from '../../../protocol/membership/verdict/view.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import { within } from '../../base/waiting.ts';
+import { withTimeout } from '../../base/waiting.ts';
 import type { VolumeFreeze } from '../../drivers/engine/engine.ts';
-import { expectHome } from '../mirror/snapshot.ts';
-import { freezeByCommands } from '../tar/commands.ts';
-import { type Copier, fileCopier, folderCopier, isSingleFile } from './copies.ts';
-import type { BackingUp, StepOf, StepOptions } from './request.ts';
-import { type SavedPart, saveSources } from './snapshot.ts';
+import { expectVolumesHere } from '../mirror/snapshot.ts';
+import { freezeByHooks } from '../tar/commands.ts';
+import { type BackupCopier, fileCopier, folderCopier, isSingleFile } from './copies.ts';
+import type { BackupContext, BackupStepOf, BackupStepOptions } from './request.ts';
+import { type SavedVolumes, backUpSources } from './snapshot.ts';
 
-export const COMMAND_MS = 3_600_000;
+export const BACKUP_HOOK_TIMEOUT_MS = 3_600_000;
 const LOOK_MS = 250;
 
 /** Gives up on a command that hangs. The command itself goes on, since Docker cannot end it. */
@@ -18,23 +18,23 @@ function awaitCommand<T>(command: Promise<T>, signal: AbortSignal): Promise<T> {
   const ended = command.catch((error) =>
     Promise.reject(new Error(firstLineOf(error).replace(/^the --/, 'the '))),
   );
-  return within(
-    within(ended, signal),
-    COMMAND_MS,
+  return withTimeout(
+    withTimeout(ended, signal),
+    BACKUP_HOOK_TIMEOUT_MS,
     () => new Error('the `before` or `after` command did not finish within an hour'),
   );
 }
 
 /** Runs `before` in each container, then `copy`, and `after` in the reverse order, also after a failure. */
 async function between<T>(
-  member: BackingUp,
-  [first, ...others]: StepOf<'volumes'>['commands'],
+  member: BackupContext,
+  [first, ...others]: BackupStepOf<'volumes'>['commands'],
   signal: AbortSignal,
   copy: () => Promise<T>,
 ): Promise<T> {
   if (!first) return copy();
   signal.throwIfAborted();
-  const beginning = freezeByCommands(member.engine, first);
+  const beginning = freezeByHooks(member.engine, first);
   let begun: VolumeFreeze | undefined;
   try {
     begun = await awaitCommand(beginning, signal);
@@ -50,10 +50,10 @@ async function between<T>(
 
 /** A volume has one temporary copy, so its own backup and that of its stack take turns. */
 export async function saveVolumes(
-  member: BackingUp,
-  request: StepOf<'volumes'>,
-  options: StepOptions,
-): Promise<SavedPart> {
+  member: BackupContext,
+  request: BackupStepOf<'volumes'>,
+  options: BackupStepOptions,
+): Promise<SavedVolumes> {
   const { volumes } = request;
   const { signal } = options;
   const busy = member.locks.backedUp;
@@ -61,7 +61,7 @@ export async function saveVolumes(
   const folders = volumes.filter((name) => !files.includes(name));
   while (volumes.some((name) => busy.has(name))) await sleep(LOOK_MS, null, { signal });
   for (const name of volumes) busy.add(name);
-  const copiers: Copier[] = [];
+  const copiers: BackupCopier[] = [];
   try {
     if (folders.length > 0) copiers.push(await folderCopier(member, folders, signal));
     if (files.length > 0) copiers.push(fileCopier(member, files));
@@ -73,21 +73,21 @@ export async function saveVolumes(
 }
 
 async function saveCopies(
-  member: BackingUp,
-  request: StepOf<'volumes'>,
-  copiers: readonly Copier[],
-  options: StepOptions,
-): Promise<SavedPart> {
+  member: BackupContext,
+  request: BackupStepOf<'volumes'>,
+  copiers: readonly BackupCopier[],
+  options: BackupStepOptions,
+): Promise<SavedVolumes> {
   const { volumes, commands } = request;
   // Most files are copied first, so that little time passes between the commands.
   for (const copier of commands.length > 0 ? copiers : []) await copier.prepare();
-  const taken: Awaited<ReturnType<Copier['take']>>[] = [];
+  const taken: Awaited<ReturnType<BackupCopier['take']>>[] = [];
   await between(member, commands, options.signal, async () => {
     for (const copier of copiers) taken.push(await copier.take());
   });
-  expectHome(member, volumes);
+  expectVolumesHere(member, volumes);
   const host = member.loop.read((state) => hostName(state, state.self));
   const sources = taken.flatMap((one) => one.sources.map((source) => ({ ...source, host })));
   const pauseMs = Math.round(Math.max(0, ...taken.map((one) => one.pauseMs)));
-  return { ...(await saveSources(member, request, sources, options)), pauseMs };
+  return { ...(await backUpSources(member, request, sources, options)), pauseMs };
 }

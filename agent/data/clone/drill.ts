@@ -1,30 +1,30 @@
 /** Runs a drill: makes a clone from backups or standbys, waits until it is healthy, runs the checks, and removes it. */
 
-import { desiredSlots, publishedClaim } from '../../../protocol/auction/slots/slots.ts';
-import type { Drill, DrillChoice } from '../../../protocol/base/contract/clones.ts';
+import { desiredSlots, servingClaim } from '../../../protocol/auction/slots/slots.ts';
+import type { DrillResult, DrillOptions } from '../../../protocol/base/contract/clones.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { shorten } from '../../../protocol/base/text/shorten.ts';
 import { DRILL_TIMEOUT_MS } from '../../../protocol/base/words/clones.ts';
-import type { Outcome } from '../../../protocol/control/duties/duty.ts';
+import type { ActionOutcome } from '../../../protocol/control/duties/duty.ts';
 import type { DrillAction } from '../../../protocol/control/duties/types/drill.ts';
 import { liveHosts } from '../../../protocol/membership/verdict/view.ts';
 import { isOperator } from '../../../protocol/model/objects/readers.ts';
-import { list } from '../../../protocol/model/objects/store.ts';
-import { DRILL_ERROR_LENGTH, drillResult } from '../../../protocol/model/objects/types/drill-result.ts';
-import { jobTime } from '../../../protocol/model/schedules/ticks.ts';
-import { isJob } from '../../../protocol/model/services/parts.ts';
-import { drillPlans, drillStackOf, stackSince } from '../../../protocol/views/clone/drills.ts';
-import { type ClonePlan, isNamed } from '../../../protocol/views/clone/plan.ts';
+import { loadObjects } from '../../../protocol/model/objects/store.ts';
+import { MAX_DRILL_ERROR_LENGTH, drillResultType } from '../../../protocol/model/objects/types/drill-result.ts';
+import { scheduleNow } from '../../../protocol/model/schedules/ticks.ts';
+import { hasJobMode } from '../../../protocol/model/services/parts.ts';
+import { drillPlans, drillStackName, stackCreatedAt } from '../../../protocol/views/clone/drills.ts';
+import { type ClonePlan, matchesStackName } from '../../../protocol/views/clone/plan.ts';
 import { nameInClone } from '../../../protocol/views/clone/spec.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import { within } from '../../base/waiting.ts';
-import { peerOf } from '../../between/calls/reach.ts';
-import { commandAt } from '../../loop/core.ts';
+import { withTimeout } from '../../base/waiting.ts';
+import { calledHostOf } from '../../between/calls/reach.ts';
+import { submit } from '../../loop/core.ts';
 import { untilRunning } from '../replace-compose/watch.ts';
-import { makeClone, planOrThrow, strayVolumes, type Work } from './make.ts';
+import { makeClone, planOrThrow, findUnrecordedVolumes, type CloneRun } from './make.ts';
 import { removeDrill } from './remove.ts';
-import { askStep, type Cloning } from './steps.ts';
+import { askCloneStep, type CloneStepContext } from './steps.ts';
 
 /** The data is thrown away, so no task needs time to stop. */
 const STOP_NANOS = 1_000_000_000;
@@ -34,30 +34,30 @@ const busy = (stack: string, host: string): ApiError =>
   new ApiError('BUSY', `${host} is running or removing a drill of ${stack}: wait for it to finish`);
 
 /** Throws if another host runs a drill of the stack. The caller has registered its own drill first, so two drills that begin together cannot both go on. */
-async function expectNoOther(member: Cloning, stack: string): Promise<void> {
+async function expectNoOther(member: CloneStepContext, stack: string): Promise<void> {
   const others = member.loop.read((state) =>
     liveHosts(state).filter((host) => host !== state.self && isOperator(state, host)),
   );
-  const answers = await Promise.all(others.map((host) => askStep(member, host, { step: 'drills' })));
+  const answers = await Promise.all(others.map((host) => askCloneStep(member, host, { step: 'drills' })));
   const other = others.find((_, at) => answers[at]?.stacks.includes(stack));
-  if (other !== undefined) throw busy(stack, peerOf(member, other).name);
+  if (other !== undefined) throw busy(stack, calledHostOf(member, other).name);
 }
 
 /** Returns the commands by the names of the clone's services. */
 function checksOf(
-  member: Cloning,
+  member: CloneStepContext,
   stack: string,
   as: string,
   { specs }: ClonePlan,
-  { check = {} }: DrillChoice,
+  { check = {} }: DrillOptions,
 ) {
   const services = member.loop.read((state) =>
     [...state.services.values()].filter((one) => one.stack === stack),
   );
   return Object.entries(check).map(([name, command]) => {
-    const service = services.find((one) => isNamed(stack, name, one.name));
+    const service = services.find((one) => matchesStackName(stack, name, one.name));
     const spec = service && specs.find(({ Name }) => Name === nameInClone(as, service));
-    if (spec && !isJob(spec)) return { name, service: spec.Name, command };
+    if (spec && !hasJobMode(spec)) return { name, service: spec.Name, command };
     throw new ApiError(
       'BAD_REQUEST',
       `the check for ${name} cannot run: the drill has no service of that name, or that service is a job`,
@@ -67,7 +67,7 @@ function checksOf(
 
 /** Returns the number of tasks that have passed. */
 async function runCheck(
-  work: Work,
+  work: CloneRun,
   check: ReturnType<typeof checksOf>[number],
   timeoutMs: number,
 ): Promise<number> {
@@ -75,7 +75,7 @@ async function runCheck(
   const { name, command } = check;
   const claims = member.loop.read((state) => {
     const service = [...state.services.values()].find((one) => one.name === check.service);
-    return service ? desiredSlots(state, service).map((slot) => publishedClaim(state, slot)) : [];
+    return service ? desiredSlots(state, service).map((slot) => servingClaim(state, slot)) : [];
   });
   report({ step: `running the check in ${name}` });
   for (const claim of claims.length > 0 ? claims : [undefined]) {
@@ -84,8 +84,8 @@ async function runCheck(
     const stop = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
     const late = () =>
       signal.reason ?? failed(`the check in ${name} did not finish within ${timeoutMs / 1_000} s`);
-    const asked = askStep(member, claim.row.origin, { step: 'check', container, command }, report, stop);
-    const { code, output } = await within(asked, stop, late);
+    const asked = askCloneStep(member, claim.row.origin, { step: 'check', container, command }, report, stop);
+    const { code, output } = await withTimeout(asked, stop, late);
     if (code !== 0) throw failed(`the check in ${name} exited with code ${code}${output && `: ${output}`}`);
     if (output !== '') report({ output: `${name} | ${output}` });
   }
@@ -100,14 +100,14 @@ const quickToStop = ({ TaskTemplate, ...spec }: ServiceSpec): ServiceSpec => ({
   },
 });
 
-async function prove(work: Work, stack: string, as: string, choice: DrillChoice): Promise<Drill> {
+async function prove(work: CloneRun, stack: string, as: string, choice: DrillOptions): Promise<DrillResult> {
   const { member, report, signal } = work;
   const { timeoutMs = DRILL_TIMEOUT_MS } = choice;
   const plan = planOrThrow(member, stack, as, choice);
   const checks = checksOf(member, stack, as, plan, choice);
   // A host that was down at the end of an earlier drill still has its volumes.
-  for (const { name, host } of await strayVolumes(member, plan.volumes))
-    await askStep(member, host, { step: 'remove', volume: name });
+  for (const { name, host } of await findUnrecordedVolumes(member, plan.volumes))
+    await askCloneStep(member, host, { step: 'remove', volume: name });
   const [startedAt, began] = [Date.now(), performance.now()];
   const { data: clone } = await makeClone(work, stack, as, { ...plan, specs: plan.specs.map(quickToStop) });
   report({ step: `starting the stack ${as}` });
@@ -127,19 +127,19 @@ async function prove(work: Work, stack: string, as: string, choice: DrillChoice)
 }
 
 /** Runs `work` with the stack name that drills of `stack` use. Throws if a host runs such a drill now. */
-async function alone<T>(member: Cloning, stack: string, work: (as: string) => Promise<T>): Promise<T> {
+async function alone<T>(member: CloneStepContext, stack: string, work: (as: string) => Promise<T>): Promise<T> {
   const { drilled } = member.locks;
   if (drilled.has(stack)) throw busy(stack, 'this host');
   drilled.add(stack);
   try {
     await expectNoOther(member, stack);
-    return await work(drillStackOf(member.identity.mesh, stack));
+    return await work(drillStackName(member.identity.mesh, stack));
   } finally {
     drilled.delete(stack);
   }
 }
 
-const drillOnce = (work: Work, stack: string, choice: DrillChoice): Promise<Drill> =>
+const drillOnce = (work: CloneRun, stack: string, choice: DrillOptions): Promise<DrillResult> =>
   alone(work.member, stack, async (as) => {
     const { member, report } = work;
     const [left] = await removeDrill(member, as);
@@ -152,30 +152,30 @@ const drillOnce = (work: Work, stack: string, choice: DrillChoice): Promise<Dril
     }
   });
 
-async function store(member: Cloning, name: string, value: object): Promise<void> {
-  const { type } = drillResult;
+async function store(member: CloneStepContext, name: string, value: object): Promise<void> {
+  const { type } = drillResultType;
   const exists = (stack: string): boolean =>
-    member.loop.read((state) => Number.isFinite(stackSince(state, stack)));
-  for (const old of member.loop.read((state) => list(state, drillResult)))
-    if (!exists(old.name)) await commandAt(member, { command: 'removeObject', type, name: old.name });
-  if (exists(name)) await commandAt(member, { command: 'putObject', type, name, value });
+    member.loop.read((state) => Number.isFinite(stackCreatedAt(state, stack)));
+  for (const old of member.loop.read((state) => loadObjects(state, drillResultType)))
+    if (!exists(old.name)) await submit(member, { command: 'removeObject', type, name: old.name });
+  if (exists(name)) await submit(member, { command: 'putObject', type, name, value });
 }
 
 const isBusy = (error: unknown): boolean => error instanceof ApiError && error.failure.code === 'BUSY';
 
 /** `given` overrides the stack's drill settings. A drill with overrides tests something else than the scheduled drills, so it does not replace their stored result (rule Q6). */
-export async function runDrill(work: Work, stack: string, given: DrillChoice): Promise<Drill> {
+export async function runDrill(work: CloneRun, stack: string, given: DrillOptions): Promise<DrillResult> {
   const { member, signal } = work;
   const settings = member.loop.read(drillPlans).find(({ name }) => name === stack)?.settings;
   const counts = settings?.schedule === undefined || Object.keys(given).length === 0;
-  const at = Math.ceil(member.loop.read(jobTime));
+  const at = Math.ceil(member.loop.read(scheduleNow));
   const drill = await drillOnce(work, stack, { ...settings, ...given }).catch(async (error) => {
     const isCancelled = signal.reason instanceof ApiError;
     if (counts && !isCancelled && !isBusy(error))
       await store(member, stack, {
         at,
         figures: null,
-        error: shorten(firstLineOf(error), DRILL_ERROR_LENGTH),
+        error: shorten(firstLineOf(error), MAX_DRILL_ERROR_LENGTH),
       });
     throw error;
   });
@@ -186,12 +186,12 @@ export async function runDrill(work: Work, stack: string, given: DrillChoice): P
 
 /** The duty tries again only if no result was stored. */
 export async function actOnDrill(
-  member: Cloning,
+  member: CloneStepContext,
   { stack }: DrillAction,
   signal: AbortSignal,
-): Promise<Outcome<null>> {
+): Promise<ActionOutcome<null>> {
   const resultId = () =>
-    member.loop.read((state) => list(state, drillResult).find(({ name }) => name === stack)?.id);
+    member.loop.read((state) => loadObjects(state, drillResultType).find(({ name }) => name === stack)?.id);
   const before = resultId();
   const work = { member, caller: null, report: () => undefined, signal };
   const error = await runDrill(work, stack, {}).then(() => null, firstLineOf);
@@ -201,7 +201,7 @@ export async function actOnDrill(
 }
 
 /** Removes what an earlier drill has left. A drill that still runs does that itself. */
-export async function removeRemains(member: Cloning, { stack }: DrillAction): Promise<Outcome<null>> {
+export async function removeDrillLeftovers(member: CloneStepContext, { stack }: DrillAction): Promise<ActionOutcome<null>> {
   const [left] = await alone(member, stack, (as) => removeDrill(member, as)).catch((error) => {
     if (isBusy(error)) return [];
     throw error;

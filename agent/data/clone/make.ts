@@ -1,33 +1,33 @@
 /** Makes a clone: first its data, so that no task starts on an empty volume, and then its services. */
 
-import type { Clone, CloneChoice, ClonedVolume } from '../../../protocol/base/contract/clones.ts';
+import type { CloneResult, CloneOptions, ClonedVolume } from '../../../protocol/base/contract/clones.ts';
 import type { Failure } from '../../../protocol/base/contract/errors.ts';
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { isoText } from '../../../protocol/base/time.ts';
-import { wantedOf } from '../../../protocol/base/wait/standing.ts';
-import { hostnamesOf } from '../../../protocol/model/volumes/hostnames.ts';
-import { type ClonePlan, planClone, refuseTaken } from '../../../protocol/views/clone/plan.ts';
-import type { Copy } from '../../../protocol/views/clone/sources.ts';
-import { ApiError, Unsure } from '../../base/api-error.ts';
-import { answersOf, presentHosts } from '../../between/calls/ask-hosts.ts';
-import { peerOf } from '../../between/calls/reach.ts';
-import { type Report, withOutcome } from '../../between/operations/operation.ts';
+import { pairResults } from '../../../protocol/base/wait/standing.ts';
+import { volumeHostnames } from '../../../protocol/model/volumes/hostnames.ts';
+import { type ClonePlan, planClone, refuseTakenName } from '../../../protocol/views/clone/plan.ts';
+import type { CloneCopy } from '../../../protocol/views/clone/sources.ts';
+import { ApiError, OutcomeUnknown } from '../../base/api-error.ts';
+import { answeredOnly, hostsNotLeft } from '../../between/calls/ask-hosts.ts';
+import { calledHostOf } from '../../between/calls/reach.ts';
+import { type OnProgress, appendToError } from '../../between/operations/operation.ts';
 import { findPlatforms } from '../../features/gather/platforms.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
-import { type Answer, commandAt } from '../../loop/core.ts';
+import { type ApiAnswer, submit } from '../../loop/core.ts';
 import { fillVolume } from '../restore/fill.ts';
-import { type FoundBackup, findVolumeBackup, isRejected, type SavedVolume } from '../restore/find.ts';
+import { type FoundBackup, findVolumeBackup, isSupersededBackup, type ManifestVolume } from '../restore/find.ts';
 import { askVolumes } from '../volumes/call-volumes.ts';
 import { findVolumes } from '../volumes/find.ts';
-import { removeVolumes } from './remove.ts';
-import { askStep, type Cloning, noFolder } from './steps.ts';
+import { removeUnusedVolumes } from './remove.ts';
+import { askCloneStep, type CloneStepContext, singleFileMessage } from './steps.ts';
 
-export interface Work {
-  member: Cloning;
+export interface CloneRun {
+  member: CloneStepContext;
   /** name of the client, for events */
   caller: string | null;
-  report: Report;
+  report: OnProgress;
   signal: AbortSignal;
 }
 
@@ -35,36 +35,36 @@ const LOOK_MS = 10_000;
 
 const errorOf = ({ code, message }: Failure): ApiError => new ApiError(code, message);
 
-export function planOrThrow(member: Cloning, stack: string, as: string, choice: CloneChoice): ClonePlan {
+export function planOrThrow(member: CloneStepContext, stack: string, as: string, choice: CloneOptions): ClonePlan {
   return orFail(member.loop.read((state) => planClone(state, stack, as, choice)));
 }
 
 /** Finds volumes of these names that no record lists, such as those of Compose. A deploy would take them over. */
-export async function strayVolumes(
-  member: Cloning,
+export async function findUnrecordedVolumes(
+  member: CloneStepContext,
   names: string[],
 ): Promise<{ name: string; host: HostId }[]> {
-  const asked = await askVolumes(member, presentHosts(member), LOOK_MS, names);
-  return answersOf(asked).flatMap(({ host, answer }) => answer.map(({ name }) => ({ name, host })));
+  const asked = await askVolumes(member, hostsNotLeft(member), LOOK_MS, names);
+  return answeredOnly(asked).flatMap(({ host, answer }) => answer.map(({ name }) => ({ name, host })));
 }
 
-const cloned = ({ member }: Work, { volume, as, from, host }: Copy, takenAt: number): ClonedVolume => ({
+const cloned = ({ member }: CloneRun, { volume, as, from, host }: CloneCopy, takenAt: number): ClonedVolume => ({
   of: volume,
   name: as,
   from,
-  host: peerOf(member, host).name,
+  host: calledHostOf(member, host).name,
   takenAt: isoText(takenAt),
 });
 
 /** Restores all volumes that one backup holds from that backup, even if a newer one finishes meanwhile. A volume that was rolled back since is the exception (rule G12). */
-async function fillFromBackups(work: Work, copies: readonly Copy[], made: ClonedVolume[]): Promise<void> {
+async function fillFromBackups(work: CloneRun, copies: readonly CloneCopy[], made: ClonedVolume[]): Promise<void> {
   const { member, report, signal } = work;
   const found: FoundBackup[] = [];
   for (const copy of copies) {
     const { volume, as, host, isShared } = copy;
     const isOwn = ({ name }: { name: string }): boolean => name === volume;
-    report({ step: `restoring ${volume} from its last backup on ${peerOf(member, host).name}` });
-    const isGood = (one: SavedVolume): boolean => isOwn(one) && !isRejected(member, one);
+    report({ step: `restoring ${volume} from its last backup on ${calledHostOf(member, host).name}` });
+    const isGood = (one: ManifestVolume): boolean => isOwn(one) && !isSupersededBackup(member, one);
     let backup = found.find(({ manifest }) => manifest.volumes.some(isGood));
     if (!backup) {
       const { unread, ...newest } = await findVolumeBackup(member, volume, {}, signal);
@@ -74,7 +74,7 @@ async function fillFromBackups(work: Work, copies: readonly Copy[], made: Cloned
       if (newest.notes.length === 0) found.push(backup);
     }
     const saved = backup.manifest.volumes.find(isOwn)!;
-    if (saved.isFile) throw new ApiError('BAD_REQUEST', noFolder(volume));
+    if (saved.isFile) throw new ApiError('BAD_REQUEST', singleFileMessage(volume));
     await fillVolume(
       member,
       { repository: backup.repository, saved, volume: as, host, isShared },
@@ -87,28 +87,28 @@ async function fillFromBackups(work: Work, copies: readonly Copy[], made: Cloned
 
 /** Copies the volumes of one host, all at the same moment. */
 async function copyOnHost(
-  work: Work,
+  work: CloneRun,
   from: 'live' | 'standby',
-  copies: readonly Copy[],
+  copies: readonly CloneCopy[],
   made: ClonedVolume[],
 ) {
   const { member, report, signal } = work;
   const { host } = copies[0]!;
   const names = copies.map(({ volume }) => volume).join(', ');
   report({
-    step: `copying ${from === 'live' ? '' : 'the standby of '}${names} on ${peerOf(member, host).name}`,
+    step: `copying ${from === 'live' ? '' : 'the standby of '}${names} on ${calledHostOf(member, host).name}`,
   });
   const volumes = copies.map(({ volume, as }) => ({ volume, as }));
-  const { takenAt } = await askStep(member, host, { step: 'copy', from, volumes }, report, signal);
+  const { takenAt } = await askCloneStep(member, host, { step: 'copy', from, volumes }, report, signal);
   made.push(...copies.map((copy, at) => cloned(work, copy, takenAt[at]!)));
   for (const { volume: original, as: volume, isShared } of copies) {
-    const hostnames = member.loop.read((state) => hostnamesOf(state, original));
-    await commandAt(member, { command: 'nameTasks', volume, hostnames });
-    await commandAt(member, { command: 'useVolume', volume, host, isThere: true, isShared, isImplied: true });
+    const hostnames = member.loop.read((state) => volumeHostnames(state, original));
+    await submit(member, { command: 'nameTasks', volume, hostnames });
+    await submit(member, { command: 'useVolume', volume, host, isThere: true, isShared, isImplied: true });
   }
 }
 
-async function deploy({ member, caller, signal }: Work, stack: string, plan: ClonePlan) {
+async function deploy({ member, caller, signal }: CloneRun, stack: string, plan: ClonePlan) {
   const { specs: services, succeededAt } = plan;
   // `exact` keeps the digests of the original's images.
   const wanted = { command: 'deploy', stack, services, succeededAt, exact: true } as const;
@@ -117,22 +117,22 @@ async function deploy({ member, caller, signal }: Work, stack: string, plan: Clo
     findPlatforms(member, wanted, {}),
   ]);
   signal.throwIfAborted();
-  const taken = member.loop.read((state) => refuseTaken(state, stack, services));
+  const taken = member.loop.read((state) => refuseTakenName(state, stack, services));
   if (taken) throw errorOf(taken);
-  return commandAt<DeployResult[]>(member, { ...wanted, volumes, platforms, caller });
+  return submit<DeployResult[]>(member, { ...wanted, volumes, platforms, caller });
 }
 
 /** A failure removes the volumes that were made so far. */
 export async function makeClone(
-  work: Work,
+  work: CloneRun,
   of: string,
   stack: string,
   plan: ClonePlan,
-): Promise<Answer<Clone>> {
+): Promise<ApiAnswer<CloneResult>> {
   const { member, report } = work;
-  const [stray] = await strayVolumes(member, plan.volumes);
+  const [stray] = await findUnrecordedVolumes(member, plan.volumes);
   if (stray) {
-    const { name } = peerOf(member, stray.host);
+    const { name } = calledHostOf(member, stray.host);
     throw new ApiError(
       'NAME_TAKEN',
       `the clone needs new volumes, but Docker on ${name} already has a volume ${stray.name}: give the clone another name, or remove that volume`,
@@ -151,14 +151,14 @@ export async function makeClone(
       ...plan.notes,
       ...(isApart ? ['the volumes on different hosts were copied at different times'] : []),
     ];
-    return { ...answer, data: { stack, of, volumes, notes, services: wantedOf(plan.specs, answer.data) } };
+    return { ...answer, data: { stack, of, volumes, notes, services: pairResults(plan.specs, answer.data) } };
   } catch (error) {
     const made = volumes.map(({ name }) => name);
-    for (const note of await removeVolumes(member, made)) report({ note });
-    if (!(error instanceof Unsure))
-      throw work.signal.aborted ? withOutcome(error, `${stack} was not created`) : error;
+    for (const note of await removeUnusedVolumes(member, made)) report({ note });
+    if (!(error instanceof OutcomeUnknown))
+      throw work.signal.aborted ? appendToError(error, `${stack} was not created`) : error;
     const open = plan.copies.flatMap(({ as }) => (made.includes(as) ? [] : as));
     const advice = `if \`shoal volume ls\` shows ${open.join(' or ')}, remove it before you try again`;
-    throw withOutcome(error, `${stack} was not created: ${advice}`);
+    throw appendToError(error, `${stack} was not created: ${advice}`);
   }
 }

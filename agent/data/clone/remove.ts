@@ -1,18 +1,18 @@
 /** Removes what a clone or a drill has made (rule Q5). */
 
-import { isFolder } from '../../../protocol/base/formats/folder.ts';
-import { cloneOf } from '../../../protocol/model/services/options/clone.ts';
+import { isBindPath } from '../../../protocol/base/formats/folder.ts';
+import { clonedFrom } from '../../../protocol/model/services/options/clone.ts';
 import { isLostHost } from '../../../protocol/model/volumes/standbys.ts';
-import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
+import { serviceTasks } from '../../../protocol/views/queries/tasks.ts';
 import { listVolumes, volumeInfo } from '../../../protocol/views/queries/volumes.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { until } from '../../base/waiting.ts';
-import { commandAt } from '../../loop/core.ts';
-import { askStep, BRIEFLY, type Cloning } from './steps.ts';
+import { submit } from '../../loop/core.ts';
+import { askCloneStep, BRIEF_WAIT, type CloneStepContext } from './steps.ts';
 
 /** Deletes these volumes, unless a service names them. Returns a note for each one that stays. */
-export async function removeVolumes(member: Cloning, names: readonly string[]): Promise<string[]> {
+export async function removeUnusedVolumes(member: CloneStepContext, names: readonly string[]): Promise<string[]> {
   const notes: string[] = [];
   for (const volume of names) {
     const { copies, services, hostId: home } = member.loop.read((state) => volumeInfo(state, volume));
@@ -21,8 +21,8 @@ export async function removeVolumes(member: Cloning, names: readonly string[]): 
     for (const host of services.length > 0 ? [] : hosts)
       try {
         if (!member.loop.read((state) => isLostHost(state, host)))
-          await askStep(member, host, { step: 'remove', volume });
-        await commandAt(member, { command: 'endVolume', volume, host });
+          await askCloneStep(member, host, { step: 'remove', volume });
+        await submit(member, { command: 'endVolume', volume, host });
       } catch (error) {
         notes.push(`${volume} was not removed (${firstLineOf(error)}): run \`shoal volume rm ${volume}\``);
       }
@@ -31,25 +31,25 @@ export async function removeVolumes(member: Cloning, names: readonly string[]): 
 }
 
 /** Removes the stack of a drill with its volumes. Returns a note for each volume that stays. */
-export async function removeDrill(member: Cloning, stack: string): Promise<string[]> {
+export async function removeDrill(member: CloneStepContext, stack: string): Promise<string[]> {
   const { read } = member.loop;
   const services = read((state) => [...state.services.values()].filter((one) => one.stack === stack));
-  if (services.some(({ spec }) => cloneOf(spec) === undefined))
+  if (services.some(({ spec }) => clonedFrom(spec) === undefined))
     throw new ApiError(
       'NAME_TAKEN',
       `drills need the stack name ${stack}: deploy the existing stack under another name`,
     );
   // An engine finishes a start that it has begun, and would create the volumes after their removal.
-  const tasks = () => read((state) => services.flatMap((one) => tasksOf(state, one)));
-  await until(() => tasks().every(({ state, containerId }) => state !== 'starting' || containerId), BRIEFLY);
+  const tasks = () => read((state) => services.flatMap((one) => serviceTasks(state, one)));
+  await until(() => tasks().every(({ state, containerId }) => state !== 'starting' || containerId), BRIEF_WAIT);
   const { data } =
     services.length > 0
-      ? await commandAt<{ volumes: string[] }>(member, { command: 'removeStack', stack })
+      ? await submit<{ volumes: string[] }>(member, { command: 'removeStack', stack })
       : { data: { volumes: [] } };
   const named = read(listVolumes).flatMap(({ name }) => (name.startsWith(`${stack}_`) ? name : []));
   // The answer also has the anonymous volumes.
-  return removeVolumes(
+  return removeUnusedVolumes(
     member,
-    [...new Set([...named, ...data.volumes])].filter((name) => !isFolder(name)),
+    [...new Set([...named, ...data.volumes])].filter((name) => !isBindPath(name)),
   );
 }

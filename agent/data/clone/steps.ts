@@ -3,26 +3,26 @@ import { execFile } from 'node:child_process';
 import { statfsSync, statSync } from 'node:fs';
 import { promisify } from 'node:util';
 import { z } from 'zod';
-import { isFolder } from '../../../protocol/base/formats/folder.ts';
-import { VOLUME_NAME } from '../../../protocol/base/formats/spec.ts';
+import { isBindPath } from '../../../protocol/base/formats/folder.ts';
+import { VOLUME_NAME_PATTERN } from '../../../protocol/base/formats/spec.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
-import { bytes } from '../../../protocol/base/text/bytes.ts';
-import { shellWord } from '../../../protocol/base/text/shell-word.ts';
-import { usersOf } from '../../../protocol/model/volumes/of-slot.ts';
+import { formatBytes } from '../../../protocol/base/text/bytes.ts';
+import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
+import { volumeUsers } from '../../../protocol/model/volumes/of-slot.ts';
 import { isVolumeName } from '../../../protocol/rows/records/volume.ts';
 import { oneLine } from '../../base/system/error-text.ts';
 import { until } from '../../base/waiting.ts';
-import type { Report } from '../../between/operations/operation.ts';
-import { stepAt } from '../../between/operations/step.ts';
-import type { Inspecting } from '../../features/gather/platforms.ts';
-import { installMirror, type WholeMirror, wholeMirror } from '../mirror/copies.ts';
-import { expectHome, openSnapshot, type Snapshotting } from '../mirror/snapshot.ts';
-import type { Waiting } from '../replace-compose/watch.ts';
-import type { Restoring } from '../restore/write.ts';
+import type { OnProgress } from '../../between/operations/operation.ts';
+import { runStepOnHost } from '../../between/operations/step.ts';
+import type { PlatformsContext } from '../../features/gather/platforms.ts';
+import { installMirror, type MirrorCopy, acquireMirrorCopy } from '../mirror/copies.ts';
+import { expectVolumesHere, openSnapshot, type SnapshotContext } from '../mirror/snapshot.ts';
+import type { WaitContext } from '../replace-compose/watch.ts';
+import type { RestoreContext } from '../restore/write.ts';
 import { removeVolumeHere } from '../volumes/call-volumes.ts';
-import type { Locks } from '../volumes/locks.ts';
+import type { DataLocks } from '../volumes/locks.ts';
 
-const newName = z.string().regex(VOLUME_NAME);
+const newName = z.string().regex(VOLUME_NAME_PATTERN);
 const pair = z.object({ volume: z.string().refine(isVolumeName), as: newName });
 
 const stepShape = z.discriminatedUnion('step', [
@@ -34,7 +34,7 @@ const stepShape = z.discriminatedUnion('step', [
 type Step = z.infer<typeof stepShape>;
 type Pair = z.infer<typeof pair>;
 
-export type Cloning = Inspecting & Restoring & Snapshotting & Waiting & { locks: Pick<Locks, 'drilled'> };
+export type CloneStepContext = PlatformsContext & RestoreContext & SnapshotContext & WaitContext & { locks: Pick<DataLocks, 'drilled'> };
 
 interface Results {
   /** the moment of each copy, in Unix ms */
@@ -46,10 +46,10 @@ interface Results {
 
 const MAX_OUTPUT = 500;
 /** the wait for something that ends by itself in a moment */
-export const BRIEFLY = { everyMs: 100, forMs: 10_000 };
+export const BRIEF_WAIT = { everyMs: 100, forMs: 10_000 };
 
 /** Installs all mirrors as new volumes, or none. */
-async function install(member: Cloning, pairs: Pair[], purpose: 'clone' | 'standby', signal: AbortSignal) {
+async function install(member: CloneStepContext, pairs: Pair[], purpose: 'clone' | 'standby', signal: AbortSignal) {
   const made: string[] = [];
   const takenAt: number[] = [];
   try {
@@ -68,26 +68,26 @@ async function install(member: Cloning, pairs: Pair[], purpose: 'clone' | 'stand
   }
 }
 
-export const noFolder = (path: string): string =>
-  `${shellWord(path)} is a single file, which cannot be cloned: mount the folder that contains it, or mount the file read-only`;
+export const singleFileMessage = (path: string): string =>
+  `${shellQuote(path)} is a single file, which cannot be cloned: mount the folder that contains it, or mount the file read-only`;
 
-async function copyLive(member: Cloning, pairs: Pair[], report: Report, signal: AbortSignal) {
+async function copyLive(member: CloneStepContext, pairs: Pair[], report: OnProgress, signal: AbortSignal) {
   const volumes = pairs.map(({ volume }) => volume);
-  const file = volumes.find((name) => isFolder(name) && statSync(name, { throwIfNoEntry: false })?.isFile());
-  if (file) throw new Error(noFolder(file));
+  const file = volumes.find((name) => isBindPath(name) && statSync(name, { throwIfNoEntry: false })?.isFile());
+  if (file) throw new Error(singleFileMessage(file));
   const snapshot = await openSnapshot(member, {
     volumes,
     purpose: 'clone',
     signal,
     onProgress: ({ doneBytes, totalBytes }) =>
-      report({ progress: [`${bytes(doneBytes)} of ${bytes(totalBytes)}`] }),
+      report({ progress: [`${formatBytes(doneBytes)} of ${formatBytes(totalBytes)}`] }),
   });
   try {
     const { pauseMs } = await snapshot.take();
     report({
       message: `the tasks that use ${volumes.join(', ')} paused for ${(pauseMs / 1_000).toFixed(1)} s`,
     });
-    expectHome(member, volumes);
+    expectVolumesHere(member, volumes);
     return await install(member, pairs, 'clone', signal);
   } finally {
     await snapshot.remove();
@@ -103,16 +103,16 @@ async function expectRoom(folders: string[]): Promise<void> {
   );
   if (needed > free)
     throw new Error(
-      `the copy needs ${bytes(needed)}, but only ${bytes(free)} are free: free up disk space there`,
+      `the copy needs ${formatBytes(needed)}, but only ${formatBytes(free)} are free: free up disk space there`,
     );
 }
 
 /** Locks all standbys first, so that standbys from the same pause stay consistent with each other. */
-async function copyStandbys(member: Cloning, pairs: Pair[], signal: AbortSignal) {
-  const held: WholeMirror[] = [];
+async function copyStandbys(member: CloneStepContext, pairs: Pair[], signal: AbortSignal) {
+  const held: MirrorCopy[] = [];
   try {
     for (const { volume } of pairs) {
-      const whole = await wholeMirror(member, volume, 'standby');
+      const whole = await acquireMirrorCopy(member, volume, 'standby');
       if (!whole) throw new Error(`the standby of ${volume} is not complete`);
       held.push(whole);
     }
@@ -124,7 +124,7 @@ async function copyStandbys(member: Cloning, pairs: Pair[], signal: AbortSignal)
 }
 
 /** A command that hangs ends with its container. */
-async function check({ engine }: Cloning, container: string, command: string): Promise<Results['check']> {
+async function check({ engine }: CloneStepContext, container: string, command: string): Promise<Results['check']> {
   const session = await engine.exec(container, {
     command: ['sh', '-c', command],
     env: [],
@@ -138,9 +138,9 @@ async function check({ engine }: Cloning, container: string, command: string): P
 }
 
 /** Waits until this host has heard that the volume's services are gone. Otherwise it would start their tasks, and create the volume again. */
-async function remove({ engine, loop }: Cloning, volume: string): Promise<object> {
-  const userOf = () => loop.read((state) => usersOf(state, volume)[0]);
-  await until(() => userOf() === undefined, BRIEFLY);
+async function remove({ engine, loop }: CloneStepContext, volume: string): Promise<object> {
+  const userOf = () => loop.read((state) => volumeUsers(state, volume)[0]);
+  await until(() => userOf() === undefined, BRIEF_WAIT);
   // A deploy may have begun to use the volume since the other host decided to delete it.
   const user = userOf();
   if (user) throw new Error(`${user.name} uses ${volume}`);
@@ -149,10 +149,10 @@ async function remove({ engine, loop }: Cloning, volume: string): Promise<object
 }
 
 /** `body` is untrusted. */
-export async function takeStep(
-  member: Cloning,
+export async function runCloneStep(
+  member: CloneStepContext,
   body: unknown,
-  report: Report,
+  report: OnProgress,
   signal: AbortSignal,
 ): Promise<object> {
   const asked = stepShape.parse(body);
@@ -166,13 +166,13 @@ export async function takeStep(
 }
 
 /** Has a host run a step. Throws a one-line error that names the host. */
-export function askStep<Asked extends Step>(
-  member: Cloning,
+export function askCloneStep<Asked extends Step>(
+  member: CloneStepContext,
   host: HostId,
   body: Asked,
-  report: Report = () => undefined,
+  report: OnProgress = () => undefined,
   signal: AbortSignal = new AbortController().signal,
 ): Promise<Results[Asked['step']]> {
-  const here = () => takeStep(member, body, report, signal);
-  return stepAt(member, host, { call: 'cloneStep', body, here }, report, signal);
+  const here = () => runCloneStep(member, body, report, signal);
+  return runStepOnHost(member, host, { call: 'cloneStep', body, here }, report, signal);
 }

@@ -1,22 +1,22 @@
 /** Makes the changes of a restore, by the same requests that operators send. */
 
-import type { DeployResult, Envelope } from '../../../protocol/base/contract/api.ts';
+import type { DeployResult, ApiEnvelope } from '../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { lostAdvice } from '../../../protocol/base/words/lost-advice.ts';
+import { lostVolumeAdvice } from '../../../protocol/base/words/lost-advice.ts';
 import { routesUnder } from '../../../protocol/network/domains/access/names.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import type { OwnRoutes } from '../../between/operations/own-routes.ts';
-import { type Change, protectedDomain } from './change.ts';
-import { availabilityIn, labelsToSet } from './difference.ts';
-import { HELD_BACK, isSetting, restoreEncryption } from './encryption.ts';
+import type { LocalApi } from '../../between/operations/own-routes.ts';
+import { type RestoreChange, accessRuleDomain } from './change.ts';
+import { savedAvailability, labelsToSet } from './difference.ts';
+import { ENCRYPTION_RESTORE_ERROR, isEncryptionChange, restoreEncryption } from './encryption.ts';
 import type { StoredBackup } from './request.ts';
-import { type SavedVolume, savedVolumes, volumeOf, withSharers } from './volumes.ts';
+import { type SavedVolumeRecord, savedVolumeRecords, firstMountedVolume, withVolumeSharers } from './volumes.ts';
 
-export type Result = Change & { error: string | null };
-type Kept = Envelope<unknown>['kept'];
+export type RestoreResult = RestoreChange & { error: string | null };
+type Kept = ApiEnvelope<unknown>['kept'];
 
 /** Deploys these services of a backup in one command. */
-export const deployStored = (routes: OwnRoutes, stored: StoredBackup, services: ServiceSpec[]) => {
+export const deployFromBackup = (routes: LocalApi, stored: StoredBackup, services: ServiceSpec[]) => {
   const names = services.map(({ Name }) => Name);
   const successors = stored.services.flatMap(({ name, succeeds }) =>
     succeeds && [name, ...succeeds].some((one) => names.includes(one)) ? [[name, succeeds] as const] : [],
@@ -43,19 +43,19 @@ export const deployStored = (routes: OwnRoutes, stored: StoredBackup, services: 
 const warningIn = (results: readonly DeployResult[]): string | undefined =>
   results.flatMap(({ findings = [] }) => findings).find(({ level }) => level === 'warning')?.text;
 
-const restoreHost = async (routes: OwnRoutes, { hosts }: StoredBackup, { at, host = '' }: Change) => {
+const restoreHost = async (routes: LocalApi, { hosts }: StoredBackup, { at, host = '' }: RestoreChange) => {
   const stored = hosts[at]!;
   const params = { host };
   const answer = await routes.call('POST /hosts/:host/labels', { params, body: labelsToSet(stored) });
-  const availability = availabilityIn(stored);
+  const availability = savedAvailability(stored);
   if (availability === null) return answer;
   return routes.call('POST /hosts/:host/availability', { params, body: { availability } });
 };
 
 const restoreFile = async (
-  routes: OwnRoutes,
+  routes: LocalApi,
   { files = [] }: StoredBackup,
-  { at, action, differs }: Change,
+  { at, action, differs }: RestoreChange,
 ) => {
   const { kind, name, stack, content, labels = {} } = files[at]!;
   const label = () =>
@@ -67,35 +67,35 @@ const restoreFile = async (
     : answer;
 };
 
-const restoreNetwork = (routes: OwnRoutes, { networks = [] }: StoredBackup, { at }: Change) =>
+const restoreNetwork = (routes: LocalApi, { networks = [] }: StoredBackup, { at }: RestoreChange) =>
   routes.call('POST /networks', { body: networks[at]! });
 
-const restoreObject = (routes: OwnRoutes, { objects = [] }: StoredBackup, change: Change) => {
+const restoreObject = (routes: LocalApi, { objects = [] }: StoredBackup, change: RestoreChange) => {
   const { type, name: saved, content } = objects[change.at]!;
-  const name = protectedDomain(change) ?? saved;
+  const name = accessRuleDomain(change) ?? saved;
   return routes.call('POST /objects', { body: { type, name, content: content ?? '' } });
 };
 
-const restorerOf = ({ type }: Change) => {
+const restorerOf = ({ type }: RestoreChange) => {
   if (type === 'host') return restoreHost;
   if (type === 'object') return restoreObject;
   return type === 'network' ? restoreNetwork : restoreFile;
 };
 
 /** Finds a domain of these services that would be open, since its rule could not be attached. */
-const unprotectedDomain = (results: readonly Result[], specs: readonly ServiceSpec[]): string | undefined =>
+const unprotectedDomain = (results: readonly RestoreResult[], specs: readonly ServiceSpec[]): string | undefined =>
   results
     .filter(({ error, action }) => error !== null || action === 'impossible')
-    .flatMap((result) => protectedDomain(result) ?? [])
+    .flatMap((result) => accessRuleDomain(result) ?? [])
     .find((domain) => specs.some((spec) => routesUnder(domain, spec).length > 0));
 
 /** Records which host has the volume's files, or that none has them. A dry run asks too, since only the hosts know. */
 async function restoreVolume(
-  routes: OwnRoutes,
-  { name: volume, hostName, isShared, isGlobal = false, at, hostnames }: SavedVolume & { at: string },
-  change: Change,
+  routes: LocalApi,
+  { name: volume, hostName, isShared, isGlobal = false, at, hostnames }: SavedVolumeRecord & { at: string },
+  change: RestoreChange,
   dryRun: boolean,
-): Promise<{ change: Change; kept?: Kept }> {
+): Promise<{ change: RestoreChange; kept?: Kept }> {
   const { host, action } = change;
   const params = { volume };
   if (action === 'update') {
@@ -114,7 +114,7 @@ async function restoreVolume(
   const { data, kept } = await routes.call('POST /volumes/:volume/locate', { params, body });
   if (data === 'found') return { change, kept };
   if (data === 'settled') return { change: { ...change, action: 'same' } };
-  const detail = `the tasks that use this volume are waiting for its files: ${lostAdvice(volume, isGlobal)}`;
+  const detail = `the tasks that use this volume are waiting for its files: ${lostVolumeAdvice(volume, isGlobal)}`;
   return { change: { ...change, action: 'impossible', detail }, kept };
 }
 
@@ -122,39 +122,39 @@ async function restoreVolume(
  * Restores one item after the other and records its error, so that a refused service does not stop the others. `begin` is called
  * before each change, and ends the restore if it throws.
  */
-export async function carryOut(
-  routes: OwnRoutes,
+export async function applyRestore(
+  routes: LocalApi,
   stored: StoredBackup,
-  changes: readonly Change[],
+  changes: readonly RestoreChange[],
   dryRun: boolean,
-  begin: (change: Change) => void,
-): Promise<{ results: Result[]; kept: Kept }> {
-  const results: Result[] = [];
-  const volumes = savedVolumes(stored);
+  begin: (change: RestoreChange) => void,
+): Promise<{ results: RestoreResult[]; kept: Kept }> {
+  const results: RestoreResult[] = [];
+  const volumes = savedVolumeRecords(stored);
   let kept: Kept;
   /** volumes whose state could not be recorded, with the reason */
   const failed = new Map<string, string>();
-  const run = async (change: Change): Promise<Result> => {
+  const run = async (change: RestoreChange): Promise<RestoreResult> => {
     if (change.type === 'volume') {
       const done = await restoreVolume(routes, { ...volumes[change.at]!, at: stored.at }, change, dryRun);
       kept = done.kept ?? kept;
       return { ...done.change, error: null };
     }
-    if (isSetting(change)) {
+    if (isEncryptionChange(change)) {
       kept = (await restoreEncryption(routes, stored, change, dryRun)) ?? kept;
       return { ...change, error: null };
     }
     if (change.type === 'service') {
-      if (results.some((one) => isSetting(one) && one.error !== null)) return { ...change, error: HELD_BACK };
-      const specs = withSharers(stored, change.at, changes);
+      if (results.some((one) => isEncryptionChange(one) && one.error !== null)) return { ...change, error: ENCRYPTION_RESTORE_ERROR };
+      const specs = withVolumeSharers(stored, change.at, changes);
       const open = unprotectedDomain(results, specs);
       if (open)
         return { ...change, error: `the access rule of ${open} was not restored: fix that error first` };
-      const [missing] = specs.flatMap((spec) => volumeOf(spec, failed.keys()) ?? []);
+      const [missing] = specs.flatMap((spec) => firstMountedVolume(spec, failed.keys()) ?? []);
       if (missing !== undefined)
         return { ...change, error: `its data was not restored: ${failed.get(missing)}` };
       if (dryRun) return { ...change, error: null };
-      const answer = await deployStored(routes, stored, specs);
+      const answer = await deployFromBackup(routes, stored, specs);
       kept = answer.kept ?? kept;
       return { ...change, detail: warningIn(answer.data) ?? change.detail, error: null };
     }

@@ -1,19 +1,19 @@
 /** A change that a restore makes, and the rule that decides whether it is needed. */
-import type { Restored } from '../../../protocol/base/contract/restore.ts';
-import { domainRule } from '../../../protocol/model/objects/types/access.ts';
+import type { RestoredItem } from '../../../protocol/base/contract/restore.ts';
+import { domainRuleType } from '../../../protocol/model/objects/types/access.ts';
 
-export interface Change extends Omit<Restored, 'error' | 'waits'> {
+export interface RestoreChange extends Omit<RestoredItem, 'error' | 'waits'> {
   /** position in the backup's list of its type */
   at: number;
 }
 
 /** Returns the domain that a change attaches an access rule to, or null. */
-export function protectedDomain({ type, name }: Change): string | null {
+export function accessRuleDomain({ type, name }: RestoreChange): string | null {
   const [kind, domain = ''] = name.split(' ');
-  return type === 'object' && kind === domainRule.type ? domain : null;
+  return type === 'object' && kind === domainRuleType.type ? domain : null;
 }
 
-export interface Policy {
+export interface RestorePolicy {
   /** false for the backup of another mesh, whose stamps cannot be compared */
   isSameMesh: boolean;
   overwrite: boolean;
@@ -22,22 +22,22 @@ export interface Policy {
 }
 
 /** A host that is in the mesh now. */
-export interface Present {
+export interface CurrentHost {
   id: string;
   name: string;
 }
 
 /** Finds a host by its id. A host that has a new key is found by its name, if no other host has that name. */
-export const findPresent = (present: readonly Present[], { id, name }: Present): Present | undefined => {
+export const findCurrentHost = (present: readonly CurrentHost[], { id, name }: CurrentHost): CurrentHost | undefined => {
   const namesakes = present.filter((host) => host.name === name);
   return present.find((host) => host.id === id) ?? (namesakes.length === 1 ? namesakes[0] : undefined);
 };
 
-export const verdict = (
+export const restoreAction = (
   differs: readonly string[],
   stamp: number,
   heldStamp: number,
-  { isSameMesh, overwrite }: Policy,
+  { isSameMesh, overwrite }: RestorePolicy,
 ): 'same' | 'update' | 'newer' => {
   if (differs.length === 0) return 'same';
   const isOlder = heldStamp === 0 || (isSameMesh && heldStamp < stamp);

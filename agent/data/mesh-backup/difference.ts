@@ -1,37 +1,37 @@
 /** Compares a backup with what the mesh holds now and lists what a restore has to do. Pure. */
 import { isDeepStrictEqual } from 'node:util';
-import type { Backup, BackupHost } from '../../../protocol/base/contract/api.ts';
+import type { Backup, HostInBackup } from '../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { digestOf, familiarImage, withoutDigest } from '../../../protocol/base/formats/image-name.ts';
-import { type Change, findPresent, type Policy, type Present, verdict } from './change.ts';
-import { fileChange, withoutVersions } from './files.ts';
-import { networkChange } from './networks.ts';
-import { objectChange } from './objects.ts';
+import { type RestoreChange, findCurrentHost, type RestorePolicy, type CurrentHost, restoreAction } from './change.ts';
+import { planFileRestore, withoutFileIds } from './files.ts';
+import { planNetworkRestore } from './networks.ts';
+import { planObjectRestore } from './objects.ts';
 import type { StoredBackup } from './request.ts';
-import { leftAside, savedVolumes, volumeChange, volumeOf } from './volumes.ts';
+import { unmountedNote, savedVolumeRecords, planVolumeRecord, firstMountedVolume } from './volumes.ts';
 
 /**
  * Volumes come first: a service that is created before the host of its data is known would begin with an empty volume.
  * Then come the files, settings and networks that services need.
  */
-export const differences = (
+export const planRestoreChanges = (
   stored: StoredBackup,
   held: Pick<Backup, 'services' | 'hosts' | 'volumes' | 'files' | 'networks' | 'objects'>,
-  present: readonly Present[],
-  policy: Policy,
-): Change[] => {
+  present: readonly CurrentHost[],
+  policy: RestorePolicy,
+): RestoreChange[] => {
   const services = stored.services.map((_, at) => serviceChange(stored, at, held, policy));
   const wanted = services
     .filter(({ action }) => action === 'create' || action === 'update')
     .map(({ at }) => stored.services[at]!.spec);
-  const volumes = savedVolumes(stored).map((saved, at) => {
-    const isWanted = wanted.some((spec) => volumeOf(spec, [saved.name]) !== undefined);
-    return { ...volumeChange(saved, held, present, policy, isWanted), at };
+  const volumes = savedVolumeRecords(stored).map((saved, at) => {
+    const isWanted = wanted.some((spec) => firstMountedVolume(spec, [saved.name]) !== undefined);
+    return { ...planVolumeRecord(saved, held, present, policy, isWanted), at };
   });
   const hosts = byName(stored.hosts).map((at) => hostChange(stored, at, held, present, policy));
-  const files = (stored.files ?? []).map((_, at) => fileChange(stored, at, held, policy));
-  const networks = (stored.networks ?? []).map((_, at) => networkChange(stored, at, held));
-  const objects = (stored.objects ?? []).map((_, at) => objectChange(stored, at, held, policy));
+  const files = (stored.files ?? []).map((_, at) => planFileRestore(stored, at, held, policy));
+  const networks = (stored.networks ?? []).map((_, at) => planNetworkRestore(stored, at, held));
+  const objects = (stored.objects ?? []).map((_, at) => planObjectRestore(stored, at, held, policy));
   return [...volumes, ...files, ...objects, ...networks, ...services, ...hosts];
 };
 
@@ -39,8 +39,8 @@ const serviceChange = (
   { services }: StoredBackup,
   at: number,
   held: Pick<Backup, 'services'>,
-  policy: Policy,
-): Change => {
+  policy: RestorePolicy,
+): RestoreChange => {
   const { name, spec, stamp, unnamed } = services[at]!;
   const change = { type: 'service' as const, name, at, detail: null };
   if (name !== spec.Name) {
@@ -54,9 +54,9 @@ const serviceChange = (
       : null;
     return { ...change, action: 'create', differs: [], detail };
   }
-  const differs = differingKeys(withoutVersions(spec), withoutVersions(asSaved(now.spec, spec)));
-  const action = verdict(differs, stamp, now.stamp, policy);
-  return { ...change, action, differs, detail: action === 'update' ? leftAside(now.spec, spec) : null };
+  const differs = differingKeys(withoutFileIds(spec), withoutFileIds(asSaved(now.spec, spec)));
+  const action = restoreAction(differs, stamp, now.stamp, policy);
+  return { ...change, action, differs, detail: action === 'update' ? unmountedNote(now.spec, spec) : null };
 };
 
 /** Takes away the digest that a restore has added to a tag, since that is no change by an operator. */
@@ -80,13 +80,13 @@ const hostChange = (
   { hosts }: StoredBackup,
   at: number,
   held: Pick<Backup, 'hosts'>,
-  present: readonly Present[],
-  policy: Policy,
-): Change => {
+  present: readonly CurrentHost[],
+  policy: RestorePolicy,
+): RestoreChange => {
   const { id, name, labels, stamp } = hosts[at]!;
-  const availability = availabilityIn(hosts[at]);
+  const availability = savedAvailability(hosts[at]);
   const change = { type: 'host' as const, name, at, detail: null };
-  const host = findPresent(present, { id, name });
+  const host = findCurrentHost(present, { id, name });
   if (!host && policy.isSameMesh)
     return { ...change, action: 'newer', differs: [], detail: 'it has left the mesh' };
   if (!host) {
@@ -95,12 +95,12 @@ const hostChange = (
   }
   const now = held.hosts.find((other) => other.id === host.id);
   const differs = [
-    ...(availability !== null && availability !== (availabilityIn(now) ?? 'active') ? ['availability'] : []),
+    ...(availability !== null && availability !== (savedAvailability(now) ?? 'active') ? ['availability'] : []),
     ...Object.keys(labels)
       .filter((key) => labels[key] !== (now?.labels[key] ?? null))
       .map((key) => `label ${key}`),
   ];
-  const action = verdict(differs, stamp, now?.stamp ?? 0, policy);
+  const action = restoreAction(differs, stamp, now?.stamp ?? 0, policy);
   return { ...change, action, differs, host: host.id };
 };
 
@@ -109,11 +109,11 @@ const differingKeys = (wanted: object, held: object): string[] => {
   return [...new Set([...a.keys(), ...b.keys()])].filter((key) => !isDeepStrictEqual(a.get(key), b.get(key)));
 };
 
-export const availabilityIn = (host: StoredBackup['hosts'][number] | undefined) =>
+export const savedAvailability = (host: StoredBackup['hosts'][number] | undefined) =>
   host?.isPaused ? 'pause' : (host?.availability ?? null);
 
 /** Labels to set and to remove, as the API takes them. */
-export const labelsToSet = ({ labels }: Pick<BackupHost, 'labels'>) => ({
+export const labelsToSet = ({ labels }: Pick<HostInBackup, 'labels'>) => ({
   set: Object.fromEntries(
     Object.entries(labels).filter((entry): entry is [string, string] => entry[1] !== null),
   ),

@@ -1,30 +1,30 @@
 /** Restores the setting for encryption. No service of an encrypted mesh is restored while its traffic would be plain. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { decode } from '../../../protocol/base/wire/codec.ts';
-import { mixedText } from '../../../protocol/base/words/encryption.ts';
-import { encryption, OVERLAY } from '../../../protocol/model/objects/types/encryption.ts';
-import type { OwnRoutes } from '../../between/operations/own-routes.ts';
-import type { Answer } from '../../loop/core.ts';
-import type { Change } from './change.ts';
+import { describeMixedEncryption } from '../../../protocol/base/words/encryption.ts';
+import { encryptionType, ENCRYPTION_NAME } from '../../../protocol/model/objects/types/encryption.ts';
+import type { LocalApi } from '../../between/operations/own-routes.ts';
+import type { ApiAnswer } from '../../loop/core.ts';
+import type { RestoreChange } from './change.ts';
 import type { StoredBackup } from './request.ts';
 
 const CHANGE_MS = 30_000;
 const LOOK_MS = 250;
 
-export const isSetting = ({ type, name }: Change): boolean =>
-  type === 'object' && name === `${encryption.type} ${OVERLAY}`;
+export const isEncryptionChange = ({ type, name }: RestoreChange): boolean =>
+  type === 'object' && name === `${encryptionType.type} ${ENCRYPTION_NAME}`;
 
-export const HELD_BACK =
+export const ENCRYPTION_RESTORE_ERROR =
   "the backup's network encryption could not be restored: fix that error first, or run `shoal network encrypt off` to restore without encryption";
 
 /** Waits until the live hosts have switched to encryption. Throws a one-line error if they cannot, also in a dry run. */
 export async function restoreEncryption(
-  routes: OwnRoutes,
+  routes: LocalApi,
   { objects = [] }: StoredBackup,
-  { at }: Change,
+  { at }: RestoreChange,
   dryRun: boolean,
-): Promise<Answer<unknown>['kept']> {
-  const body = encryption.shape(
+): Promise<ApiAnswer<unknown>['kept']> {
+  const body = encryptionType.shape(
     decode(new Uint8Array(Buffer.from(objects[at]?.content ?? '', 'base64'))),
     '',
   );
@@ -38,7 +38,7 @@ export async function restoreEncryption(
   for (const end = performance.now() + CHANGE_MS; body.isOn; await sleep(LOOK_MS)) {
     const info = await look();
     if (info.pairs.every(({ isAway }) => isAway)) break;
-    if (performance.now() > end) throw new Error(mixedText(info));
+    if (performance.now() > end) throw new Error(describeMixedEncryption(info));
   }
   return kept;
 }

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Backup } from '../../../protocol/base/contract/api.ts';
 import type { FileKind } from '../../../protocol/base/contract/files.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { type Change, type Policy, verdict } from './change.ts';
+import { type RestoreChange, type RestorePolicy, restoreAction } from './change.ts';
 import type { StoredBackup } from './request.ts';
 
 const adviceFor = (kind: FileKind, name: string): string => {
@@ -12,12 +12,12 @@ const adviceFor = (kind: FileKind, name: string): string => {
   return kind === 'login' ? `run \`shoal login ${name}\`` : `run \`shoal ${kind} set ${name}\``;
 };
 
-export const fileChange = (
+export const planFileRestore = (
   { files = [] }: StoredBackup,
   at: number,
   held: Pick<Backup, 'files'>,
-  policy: Policy,
-): Change => {
+  policy: RestorePolicy,
+): RestoreChange => {
   const { kind, name, content, stamp, labels, labelsStamp = 0 } = files[at]!;
   const change = { type: kind, name, at, differs: [], detail: null };
   const now = held.files?.find((file) => file.kind === kind && file.name === name);
@@ -33,15 +33,15 @@ export const fileChange = (
   const ofLabels = isDeepStrictEqual(labels ?? heldLabels, heldLabels) ? [] : ['labels'];
   if (!isSame) {
     const differs = ['content', ...ofLabels];
-    return { ...change, action: verdict(differs, stamp, now.stamp, policy), differs };
+    return { ...change, action: restoreAction(differs, stamp, now.stamp, policy), differs };
   }
   // A secret that was set by hand after a first restore has no labels to lose.
   const heldStamp = Object.keys(heldLabels).length === 0 ? 0 : (now.labelsStamp ?? 0);
-  return { ...change, action: verdict(ofLabels, labelsStamp, heldStamp, policy), differs: ofLabels };
+  return { ...change, action: restoreAction(ofLabels, labelsStamp, heldStamp, policy), differs: ofLabels };
 };
 
 /** Removes the version ids of configs and secrets, since the same files have other ids in another mesh. */
-export const withoutVersions = (spec: ServiceSpec): ServiceSpec =>
+export const withoutFileIds = (spec: ServiceSpec): ServiceSpec =>
   JSON.parse(
     JSON.stringify(spec, (key, value) => (key === 'ConfigID' || key === 'SecretID' ? undefined : value)),
   );

@@ -1,14 +1,14 @@
 /** Finds out which networks of a backup the mesh lacks. Pure. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Backup } from '../../../protocol/base/contract/api.ts';
-import type { Change } from './change.ts';
+import type { RestoreChange } from './change.ts';
 import type { StoredBackup } from './request.ts';
 
-export const networkChange = (
+export const planNetworkRestore = (
   { networks = [] }: StoredBackup,
   at: number,
   held: Pick<Backup, 'networks'>,
-): Change => {
+): RestoreChange => {
   const network = networks[at]!;
   const change = { type: 'network' as const, name: network.name, at, differs: [], detail: null };
   const now = held.networks?.find(({ name }) => name === network.name);

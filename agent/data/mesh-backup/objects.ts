@@ -1,25 +1,25 @@
 /** Finds out which objects of a backup the mesh lacks, whatever their type. Pure. */
 
 import type { Backup } from '../../../protocol/base/contract/api.ts';
-import { user } from '../../../protocol/model/objects/types/user.ts';
-import { type Change, type Policy, verdict } from './change.ts';
+import { meshUserType } from '../../../protocol/model/objects/types/user.ts';
+import { type RestoreChange, type RestorePolicy, restoreAction } from './change.ts';
 import type { StoredBackup } from './request.ts';
 
-export const objectChange = (
+export const planObjectRestore = (
   { objects = [] }: StoredBackup,
   at: number,
   held: Pick<Backup, 'objects'>,
-  policy: Policy,
-): Change => {
+  policy: RestorePolicy,
+): RestoreChange => {
   const { type, name, content, stamp } = objects[at]!;
   const change = { type: 'object' as const, name: `${type} ${name}`, at, differs: [], detail: null };
   const now = held.objects?.find((one) => one.type === type && one.name === name);
   // Users are restored only on request: a backup from before a break-in has the leaked key.
   if (
-    type === user.type &&
+    type === meshUserType.type &&
     !policy.users &&
     now?.content !== content &&
-    (!now || verdict(['content'], stamp, now.stamp, policy) === 'update')
+    (!now || restoreAction(['content'], stamp, now.stamp, policy) === 'update')
   )
     return {
       ...change,
@@ -30,5 +30,5 @@ export const objectChange = (
   if (!now)
     return { ...change, action: 'impossible', detail: 'the backup was made without --keys: set it again' };
   const differs = content === null || now.content === content ? [] : ['content'];
-  return { ...change, action: verdict(differs, stamp, now.stamp, policy), differs };
+  return { ...change, action: restoreAction(differs, stamp, now.stamp, policy), differs };
 };

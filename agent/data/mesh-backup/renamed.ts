@@ -3,7 +3,7 @@
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { PUBLIC_ADDRESS_LABEL, SITE_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { ApiError } from '../../base/api-error.ts';
-import type { Present } from './change.ts';
+import type { CurrentHost } from './change.ts';
 import type { StoredBackup } from './request.ts';
 
 const NAMES_HOST = /^(\s*node\.hostname\s*[=!]=\s*)(\S+)\s*$/;
@@ -18,7 +18,7 @@ function constraintsOf(spec: ServiceSpec): string[] {
 export function withRenamedHosts(
   stored: StoredBackup,
   pairs: readonly string[],
-  present: readonly Present[],
+  present: readonly CurrentHost[],
   all: readonly StoredBackup[] = [stored],
 ): StoredBackup {
   const names = new Map(pairs.map((pair) => readPair(all, pair, present)));
@@ -52,7 +52,7 @@ const hostsIn = (stored: StoredBackup): string[] => [
   ),
 ];
 
-function readPair(all: readonly StoredBackup[], pair: string, present: readonly Present[]): [string, string] {
+function readPair(all: readonly StoredBackup[], pair: string, present: readonly CurrentHost[]): [string, string] {
   const wrong = (why: string) => new ApiError('BAD_REQUEST', `--host ${pair}: ${why}`, 'wrong-host');
   const [, old, fresh] = /^([^=]+)=([^=]*)$/.exec(pair) ?? [];
   if (old === undefined || fresh === undefined)
@@ -65,7 +65,7 @@ function readPair(all: readonly StoredBackup[], pair: string, present: readonly 
 }
 
 /** For a backup of another mesh, drops public addresses, sites and drains. They describe machines that this mesh does not have (rule D38). */
-export function forMesh(stored: StoredBackup, mesh: string): StoredBackup {
+export function adaptToMesh(stored: StoredBackup, mesh: string): StoredBackup {
   if (stored.mesh === mesh) return stored;
   const hosts = stored.hosts.flatMap((host) => {
     const { [PUBLIC_ADDRESS_LABEL]: _address, [SITE_LABEL]: _site, ...labels } = host.labels;

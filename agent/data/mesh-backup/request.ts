@@ -2,14 +2,14 @@
 
 import { hash } from 'node:crypto';
 import { z } from 'zod';
-import type { BackupFile } from '../../../protocol/base/contract/api.ts';
+import type { FileInBackup } from '../../../protocol/base/contract/api.ts';
 import { FILE_KINDS } from '../../../protocol/base/contract/files.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { faultOfDocument } from '../../../protocol/base/formats/backup-file.ts';
+import { backupDocumentFault } from '../../../protocol/base/formats/backup-file.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { readBody } from '../../features/inputs/body.ts';
-import { keptDefaults } from '../../features/inputs/deploy-body.ts';
-import { hostnamesBody } from '../backups/layout.ts';
+import { keptDefaultsShape } from '../../features/inputs/deploy-body.ts';
+import { hostnamesShape } from '../backups/layout.ts';
 
 const labels = z.record(z.string(), z.union([z.string(), z.null()]));
 const texts = z.record(z.string(), z.string());
@@ -27,7 +27,7 @@ export const backupShape = z.object({
         (value) => typeof Object(value).Name === 'string',
         'expected a specification with a Name',
       ),
-      keptDefaults: keptDefaults.optional(),
+      keptDefaults: keptDefaultsShape.optional(),
       succeeds: z.array(z.string()).optional(),
       succeededAt: stamp.optional(),
       unnamed: z.array(z.string()).optional(),
@@ -53,7 +53,7 @@ export const backupShape = z.object({
         hostName: z.string(),
         isShared: z.boolean(),
         isLost: z.literal(true).optional(),
-        hostnames: hostnamesBody.optional(),
+        hostnames: hostnamesShape.optional(),
         stamp,
       }),
     )
@@ -65,7 +65,7 @@ export const backupShape = z.object({
         name: z.string(),
         stack: z.string().nullable(),
         // The route that stores the file checks its content.
-        content: z.custom<BackupFile['content']>((value) => typeof value === 'object'),
+        content: z.custom<FileInBackup['content']>((value) => typeof value === 'object'),
         labels: texts.optional(),
         labelsStamp: stamp.optional(),
         stamp,
@@ -102,10 +102,10 @@ const restoreBody = z.strictObject({
   users: z.boolean().default(false),
   hosts: z.array(z.string()).default([]),
 });
-export type Restore = z.infer<typeof restoreBody>;
+export type RestoreFileRequest = z.infer<typeof restoreBody>;
 
-export function readRestore(body: unknown): Restore {
-  const fault = faultOfDocument(body, (text) => hash('sha256', text));
+export function readRestoreFileRequest(body: unknown): RestoreFileRequest {
+  const fault = backupDocumentFault(body, (text) => hash('sha256', text));
   if (fault !== null) throw new ApiError('BAD_REQUEST', `the request body ${fault}`);
   return readBody(restoreBody, body);
 }

@@ -2,13 +2,13 @@
 
 import type { Backup } from '../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { isOnServer } from '../../../protocol/base/formats/folder.ts';
+import { isRemoteDriver } from '../../../protocol/base/formats/folder.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
-import { hasTemplate, withSlot } from '../../../protocol/base/formats/templates.ts';
+import { hasTemplate, fillSlotTemplate } from '../../../protocol/base/formats/templates.ts';
 import { isSystemPathOf } from '../../../protocol/model/services/data-folders.ts';
 import { isGlobal } from '../../../protocol/model/services/parts.ts';
 import { sharedFoldersOf } from '../../../protocol/model/services/shared-folders.ts';
-import { type Change, findPresent, type Policy, type Present } from './change.ts';
+import { type RestoreChange, findCurrentHost, type RestorePolicy, type CurrentHost } from './change.ts';
 import type { StoredBackup } from './request.ts';
 
 /** Lists the named volumes and writable bind mounts. The specification is not checked yet, so any part may be missing. */
@@ -27,7 +27,7 @@ function mountsOf(
       source,
       isWritten: !mount.ReadOnly,
       isDeclared,
-      isRemote: isOnServer(driver?.Name || 'local', driver?.Options?.type),
+      isRemote: isRemoteDriver(driver?.Name || 'local', driver?.Options?.type),
     };
   });
 }
@@ -35,7 +35,7 @@ function mountsOf(
 const dataOf = (spec: ServiceSpec): string[] => mountsOf(spec).map(({ source }) => source);
 
 /** Names the volumes that a service loses when it returns to its saved specification (rule D20). */
-export function leftAside(held: ServiceSpec, saved: ServiceSpec): string | null {
+export function unmountedNote(held: ServiceSpec, saved: ServiceSpec): string | null {
   const left = dataOf(held).filter((source) => !dataOf(saved).includes(source));
   return left.length > 0
     ? `the restored service no longer mounts ${left.join(', ')}, where its latest data remains`
@@ -44,19 +44,19 @@ export function leftAside(held: ServiceSpec, saved: ServiceSpec): string | null 
 
 const isOfSource = (source: string, volume: string): boolean =>
   hasTemplate(source)
-    ? (volume.match(/\d+/g) ?? []).some((slot) => withSlot(source, slot) === volume)
+    ? (volume.match(/\d+/g) ?? []).some((slot) => fillSlotTemplate(source, slot) === volume)
     : volume === source || volume.replace(/\.\d+$/, '') === source;
 
 /** Returns the first of `volumes` that the service mounts. Each replica has its own volume: `data`, `data.2` ... */
-export const volumeOf = (spec: ServiceSpec, volumes: Iterable<string>): string | undefined => {
+export const firstMountedVolume = (spec: ServiceSpec, volumes: Iterable<string>): string | undefined => {
   const sources = dataOf(spec);
   return [...volumes].find((name) => sources.some((source) => isOfSource(source, name)));
 };
 
-export const declares = (spec: ServiceSpec, volume: string): boolean =>
+export const declaresVolume = (spec: ServiceSpec, volume: string): boolean =>
   mountsOf(spec).some(({ source, isDeclared }) => isDeclared && isOfSource(source, volume));
 
-export const writes = (spec: ServiceSpec, volume: string): boolean =>
+export const writesVolume = (spec: ServiceSpec, volume: string): boolean =>
   mountsOf(spec).some(({ source, isWritten }) => isWritten && isOfSource(source, volume));
 
 export const writesFileServer = (spec: ServiceSpec): boolean =>
@@ -70,21 +70,21 @@ export function isBorrowed(
   volume: string,
   others: readonly ServiceSpec[] = [],
 ): boolean {
-  if (volume.startsWith('/') || services.some(({ spec }) => declares(spec, volume))) return false;
-  return others.some((spec) => declares(spec, volume)) || !services.some(({ spec }) => writes(spec, volume));
+  if (volume.startsWith('/') || services.some(({ spec }) => declaresVolume(spec, volume))) return false;
+  return others.some((spec) => declaresVolume(spec, volume)) || !services.some(({ spec }) => writesVolume(spec, volume));
 }
 
-export type SavedVolume = NonNullable<StoredBackup['volumes']>[number] & { isGlobal?: boolean };
+export type SavedVolumeRecord = NonNullable<StoredBackup['volumes']>[number] & { isGlobal?: boolean };
 
 /** Lists the volumes whose files were on the hosts. Volumes on a file server are left out, since they were not lost with the hosts. The backup has no entry for the volumes of a global service, which have no single host, so they are added here. */
-export function savedVolumes({ services, volumes = [] }: StoredBackup): SavedVolume[] {
+export function savedVolumeRecords({ services, volumes = [] }: StoredBackup): SavedVolumeRecord[] {
   const specs = services.map(({ spec }) => spec);
   const remote = specs.flatMap(mountsOf).filter(({ isRemote }) => isRemote);
   const global = new Set(
     specs
       .filter(isGlobal)
       .flatMap(dataOf)
-      .map((source) => withSlot(source, '1')),
+      .map((source) => fillSlotTemplate(source, '1')),
   );
   return [
     ...volumes.filter(({ name }) => !global.has(name)),
@@ -103,17 +103,17 @@ export function savedVolumes({ services, volumes = [] }: StoredBackup): SavedVol
  * `create` means that the agent is to look for the files, and `update` that it is to record their host. `isWanted`: a service with
  * this volume is restored.
  */
-export function volumeChange(
-  saved: SavedVolume,
+export function planVolumeRecord(
+  saved: SavedVolumeRecord,
   held: Pick<Backup, 'volumes'>,
-  present: readonly Present[],
-  { isSameMesh }: Policy,
+  present: readonly CurrentHost[],
+  { isSameMesh }: RestorePolicy,
   isWanted: boolean,
-): Omit<Change, 'at'> {
+): Omit<RestoreChange, 'at'> {
   const { name, stamp } = saved;
   const change = { type: 'volume' as const, name, differs: [], detail: null };
   const now = held.volumes?.find((volume) => volume.name === name);
-  const found = findPresent(present, { id: saved.host, name: saved.hostName });
+  const found = findCurrentHost(present, { id: saved.host, name: saved.hostName });
   if (!now && isSameMesh && !isWanted)
     return saved.isGlobal ? { ...change, action: 'same' } : { ...change, action: 'newer', detail: 'deleted' };
   if (!now || now.isLost || saved.isGlobal)
@@ -137,10 +137,10 @@ export function volumeChange(
  * Returns the service at position `at`, and the services to create that share a volume with it. They are created
  * together: otherwise the first service's replicas would each get their own volume.
  */
-export const withSharers = (
+export const withVolumeSharers = (
   { services }: StoredBackup,
   at: number,
-  changes: readonly Change[],
+  changes: readonly RestoreChange[],
 ): ServiceSpec[] => {
   const { spec } = services[at]!;
   const sources = dataOf(spec);

@@ -2,14 +2,14 @@
 
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { BUILT_ID_LABEL } from '../../../protocol/base/formats/labels.ts';
-import type { OwnRoutes } from '../../between/operations/own-routes.ts';
+import type { LocalApi } from '../../between/operations/own-routes.ts';
 
 /** Placement filters whose refusal lasts until an operator acts. */
 const LASTING = ['data', 'constraint'];
 
 /** Returns the reason for each blocked service, by its name. `liveHosts`: the number of hosts that are alive. */
-export async function waitingServices(
-  routes: OwnRoutes,
+export async function blockedServices(
+  routes: LocalApi,
   specs: readonly ServiceSpec[],
   liveHosts: number,
 ): Promise<Map<string, string>> {
@@ -28,7 +28,7 @@ export async function waitingServices(
   return reasons;
 }
 
-async function whyNowhere(routes: OwnRoutes, target: string, liveHosts: number): Promise<string | undefined> {
+async function whyNowhere(routes: LocalApi, target: string, liveHosts: number): Promise<string | undefined> {
   const { data } = await routes.call('GET /why/:target', { params: { target } });
   const stuck = data.find(
     ({ state, refused }) =>
@@ -37,7 +37,7 @@ async function whyNowhere(routes: OwnRoutes, target: string, liveHosts: number):
   return stuck?.message ?? undefined;
 }
 
-async function whyNoImage(routes: OwnRoutes, { TaskTemplate }: ServiceSpec): Promise<string | undefined> {
+async function whyNoImage(routes: LocalApi, { TaskTemplate }: ServiceSpec): Promise<string | undefined> {
   const { Image: image, Labels } = TaskTemplate.ContainerSpec;
   if (Labels?.[BUILT_ID_LABEL] === undefined) return undefined;
   const { data } = await routes.call('GET /images/:image', { params: { image } });

@@ -1,9 +1,9 @@
 /** Says how the pause of a copy gets shorter. That depends on where its time goes (rule M5). */
 import { statfsSync } from 'node:fs';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import { isFolder } from '../../../protocol/base/formats/folder.ts';
-import { shellWord } from '../../../protocol/base/text/shell-word.ts';
-import { mountOf } from '../../base/system/mounts.ts';
+import { isBindPath } from '../../../protocol/base/formats/folder.ts';
+import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
+import { mountContaining } from '../../base/system/mounts.ts';
 
 /** xfs and btrfs */
 const WITH_REFLINKS = [0x5846_5342, 0x9123_683e];
@@ -11,7 +11,7 @@ const WITH_REFLINKS = [0x5846_5342, 0x9123_683e];
 export const hasReflinks = (folder: string): boolean =>
   tryOr(false, () => WITH_REFLINKS.includes(statfsSync(folder).type));
 
-export interface Paused {
+export interface PauseDetails {
   /** the name of this host */
   host: string;
   volumes: readonly string[];
@@ -27,8 +27,8 @@ export interface Paused {
 /** Thrice the data, in steps of 10 GB: standbys and backups need room too. */
 const roomFor = (bytes: number): string => `${Math.max(1, Math.ceil((3 * bytes) / 1e10)) * 10}G`;
 
-export function pauseAdvice(
-  { host, volumes, folders, bytes, lookMs, isStandby }: Paused,
+export function shorterPauseAdvice(
+  { host, volumes, folders, bytes, lookMs, isStandby }: PauseDetails,
   ms: number,
 ): string {
   const or = isStandby ? ', or raise `max_pause`' : '';
@@ -37,8 +37,8 @@ export function pauseAdvice(
   const [volume, folder] = [volumes[at], folders[at]];
   if (volume === undefined || folder === undefined)
     return `the pause lasts until the latest writes are flushed to disk, so use a faster disk${or}`;
-  const cause = `on ${mountOf(folder).type} each changed file is read in full`;
-  return isFolder(volume)
+  const cause = `on ${mountContaining(folder).type} each changed file is read in full`;
+  return isBindPath(volume)
     ? `${cause}, so put ${volume} on xfs or btrfs`
-    : `${cause}, so move the volumes to xfs with \`shoal host volumes ${shellWord(host)} ${roomFor(bytes)}\`${or}`;
+    : `${cause}, so move the volumes to xfs with \`shoal host volumes ${shellQuote(host)} ${roomFor(bytes)}\`${or}`;
 }

@@ -4,22 +4,22 @@ import { basename, dirname, join } from 'node:path';
 import { syncFolder } from '../../base/state-file.ts';
 import { folderBytes } from '../../base/system/folder-size.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
-import { freshFolder, useFolder } from '../../drivers/engine/replace-folder.ts';
-import type { Arrivals } from '../volumes/arrivals.ts';
-import { dataIn } from './home.ts';
+import { stagingFolder, prepareTaskFolder } from '../../drivers/engine/replace-folder.ts';
+import type { VolumeArrivals } from '../volumes/arrivals.ts';
+import { mirrorDataPath } from './paths.ts';
 import {
   applyJournals,
-  catchUp,
+  catchUpMirror,
   catchUpSoon,
-  findStore,
-  homeOf,
-  type Purpose,
+  findMirrorStore,
+  mirrorFolder,
+  type MirrorPurpose,
   readCatalog,
-  record,
+  updateCatalog,
   removeFolder,
   runTool,
-  type Store,
-  storedOf,
+  type MirrorStore,
+  catalogEntry,
 } from './store.ts';
 
 interface Holding {
@@ -27,10 +27,10 @@ interface Holding {
 }
 
 interface Installer {
-  engine: Engine & Arrivals;
+  engine: Engine & VolumeArrivals;
 }
 
-export interface Taken {
+export interface MirrorCopyInfo {
   /** the moment of the copy: Unix ms, by the sender's clock */
   takenAtMs: number;
   note: string | undefined;
@@ -38,14 +38,14 @@ export interface Taken {
 
 export interface ListedMirror {
   volume: string;
-  purpose: Purpose;
+  purpose: MirrorPurpose;
   /** the time of the newest complete copy; null: there is none */
   takenAtMs: number | null;
   note: string | undefined;
   touchedAtMs: number;
 }
 
-export interface WholeMirror extends Taken {
+export interface MirrorCopy extends MirrorCopyInfo {
   /** Must only be read. No sync changes the folder before `release`. */
   folder: string;
   /** aborts if the copy is installed or removed meanwhile */
@@ -56,11 +56,11 @@ export interface WholeMirror extends Taken {
 const noCopy = (volume: string): Error => new Error(`this host has no complete copy of ${volume}`);
 
 export async function listMirrors({ engine }: Holding): Promise<ListedMirror[]> {
-  const store = await findStore(engine);
+  const store = await findMirrorStore(engine);
   if (!store) return [];
   return readCatalog(store).map(({ volume, purpose, copies, touchedAtMs: recordedAtMs }) => {
     const newest = copies.at(-1);
-    const touchedAtMs = store.sessions.has(homeOf(store, volume, purpose)) ? Date.now() : recordedAtMs;
+    const touchedAtMs = store.sessions.has(mirrorFolder(store, volume, purpose)) ? Date.now() : recordedAtMs;
     return { volume, purpose, takenAtMs: newest?.takenAtMs ?? null, note: newest?.note, touchedAtMs };
   });
 }
@@ -69,25 +69,25 @@ export async function listMirrors({ engine }: Holding): Promise<ListedMirror[]> 
 export async function mirrorBytes(
   { engine }: Holding,
   volume: string,
-  purpose: Purpose,
+  purpose: MirrorPurpose,
 ): Promise<number | null> {
-  const store = await findStore(engine);
-  return store ? folderBytes(homeOf(store, volume, purpose)) : null;
+  const store = await findMirrorStore(engine);
+  return store ? folderBytes(mirrorFolder(store, volume, purpose)) : null;
 }
 
 /** Locks the mirror's complete copy for reading. Returns null if there is none. */
-export async function wholeMirror(
+export async function acquireMirrorCopy(
   { engine }: Holding,
   volume: string,
-  purpose: Purpose,
-): Promise<WholeMirror | null> {
-  const store = await findStore(engine);
+  purpose: MirrorPurpose,
+): Promise<MirrorCopy | null> {
+  const store = await findMirrorStore(engine);
   if (!store) return null;
   return store.inTurn(async () => {
-    await catchUp(store, volume, purpose);
-    const [copy] = storedOf(store, volume, purpose)?.copies ?? [];
+    await catchUpMirror(store, volume, purpose);
+    const [copy] = catalogEntry(store, volume, purpose)?.copies ?? [];
     if (!copy) return null;
-    const home = homeOf(store, volume, purpose);
+    const home = mirrorFolder(store, volume, purpose);
     const reader = new AbortController();
     const readers = store.readers.get(home) ?? new Set();
     store.readers.set(home, readers.add(reader));
@@ -96,13 +96,13 @@ export async function wholeMirror(
       store.readers.delete(home);
       catchUpSoon(store, volume, purpose);
     };
-    return { folder: dataIn(home), takenAtMs: copy.takenAtMs, note: copy.note, lost: reader.signal, release };
+    return { folder: mirrorDataPath(home), takenAtMs: copy.takenAtMs, note: copy.note, lost: reader.signal, release };
   });
 }
 
 /** Ends the session and the readers of a mirror. */
-async function seize(store: Store, volume: string, purpose: Purpose): Promise<void> {
-  const home = homeOf(store, volume, purpose);
+async function seize(store: MirrorStore, volume: string, purpose: MirrorPurpose): Promise<void> {
+  const home = mirrorFolder(store, volume, purpose);
   const session = store.sessions.get(home);
   session?.close();
   await session?.ended;
@@ -114,18 +114,18 @@ async function seize(store: Store, volume: string, purpose: Purpose): Promise<vo
 }
 
 /** The record goes last, so that a crash leaves no files that nothing lists. */
-async function discard(store: Store, volume: string, purpose: Purpose): Promise<void> {
+async function discard(store: MirrorStore, volume: string, purpose: MirrorPurpose): Promise<void> {
   // Avoid a needless write to the catalog: an incomplete copy may have filled the disk.
-  if (storedOf(store, volume, purpose)?.copies.length)
-    await record(store, [volume], purpose, () => ({ copies: [] }));
-  await removeFolder(homeOf(store, volume, purpose));
-  await record(store, [volume], purpose, () => null);
+  if (catalogEntry(store, volume, purpose)?.copies.length)
+    await updateCatalog(store, [volume], purpose, () => ({ copies: [] }));
+  await removeFolder(mirrorFolder(store, volume, purpose));
+  await updateCatalog(store, [volume], purpose, () => null);
 }
 
-export async function removeMirror({ engine }: Holding, volume: string, purpose: Purpose): Promise<void> {
-  const store = await findStore(engine);
+export async function removeMirror({ engine }: Holding, volume: string, purpose: MirrorPurpose): Promise<void> {
+  const store = await findMirrorStore(engine);
   await store?.inTurn(async () => {
-    if (!storedOf(store, volume, purpose)) return;
+    if (!catalogEntry(store, volume, purpose)) return;
     await seize(store, volume, purpose);
     await discard(store, volume, purpose);
   });
@@ -135,17 +135,17 @@ export async function removeMirror({ engine }: Holding, volume: string, purpose:
 async function consume(
   engine: Engine,
   volume: string,
-  purpose: Purpose,
+  purpose: MirrorPurpose,
   use: (folder: string) => Promise<void>,
-): Promise<Taken> {
-  const store = await findStore(engine);
+): Promise<MirrorCopyInfo> {
+  const store = await findMirrorStore(engine);
   if (!store) throw noCopy(volume);
   return store.inTurn(async () => {
     await seize(store, volume, purpose);
     await applyJournals(store, volume, purpose);
-    const [copy] = storedOf(store, volume, purpose)?.copies ?? [];
+    const [copy] = catalogEntry(store, volume, purpose)?.copies ?? [];
     if (!copy) throw noCopy(volume);
-    await use(dataIn(homeOf(store, volume, purpose)));
+    await use(mirrorDataPath(mirrorFolder(store, volume, purpose)));
     // The data is in its place, whatever becomes of the index.
     await discard(store, volume, purpose).catch(() => undefined);
     return { takenAtMs: copy.takenAtMs, note: copy.note };
@@ -160,12 +160,12 @@ async function copyFolder(from: string, to: string): Promise<void> {
 const isOtherDisk = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === 'EXDEV';
 
 /** Moves the newest complete copy to a path that does not exist. */
-export const takeMirror = (
+export const moveMirrorTo = (
   { engine }: Holding,
   volume: string,
-  purpose: Purpose,
+  purpose: MirrorPurpose,
   into: string,
-): Promise<Taken> =>
+): Promise<MirrorCopyInfo> =>
   consume(engine, volume, purpose, async (folder) => {
     try {
       renameSync(folder, into);
@@ -180,12 +180,12 @@ export const takeMirror = (
 export async function installMirror(
   context: Installer,
   volume: string,
-  purpose: Purpose,
+  purpose: MirrorPurpose,
   { as = volume, keep = false }: { as?: string | undefined; keep?: boolean | undefined } = {},
-): Promise<Taken & { aside: string | null }> {
+): Promise<MirrorCopyInfo & { aside: string | null }> {
   const { engine } = context;
   const arrival = await engine.arrive(as);
-  const fresh = freshFolder(arrival.real);
+  const fresh = stagingFolder(arrival.real);
   let aside: string | null = null;
   let isWhole = false;
 
@@ -195,7 +195,7 @@ export async function installMirror(
       await freeze.commit();
       aside = replace(arrival.real, folder);
       isWhole = true;
-      useFolder(arrival.folder);
+      prepareTaskFolder(arrival.folder);
       await syncFolder(dirname(arrival.real));
     } finally {
       await freeze.release();
@@ -209,8 +209,8 @@ export async function installMirror(
     await put(fresh);
   }
 
-  async function copyHeld(): Promise<Taken> {
-    const whole = await wholeMirror(context, volume, purpose);
+  async function copyHeld(): Promise<MirrorCopyInfo> {
+    const whole = await acquireMirrorCopy(context, volume, purpose);
     if (!whole) throw noCopy(volume);
     await putCopy(whole.folder, whole.lost).finally(whole.release);
     return { takenAtMs: whole.takenAtMs, note: whole.note };

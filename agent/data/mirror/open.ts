@@ -3,24 +3,24 @@
 import { realpathSync } from 'node:fs';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { hostName } from '../../../protocol/membership/verdict/view.ts';
-import { type Channel, localChannel, openChannel } from '../../between/bulk/channel.ts';
-import { begin, CallRefused } from '../../between/calls/opening.ts';
-import { peerOf, type Reaching, reach } from '../../between/calls/reach.ts';
+import { type BulkChannel, openLocalChannel, openBulkChannel } from '../../between/bulk/channel.ts';
+import { beginCall, CallRefused } from '../../between/calls/opening.ts';
+import { calledHostOf, type CallerContext, openCallTo } from '../../between/calls/reach.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
-import { missingVolume } from '../../drivers/engine/missing-volume.ts';
-import { pauseAdvice } from './advice.ts';
-import type { Progress } from './blocks/sender.ts';
-import { tooLong, whileFrozen } from './pause.ts';
-import type { Program } from './program.ts';
-import { isAble, receiveMirror, UNABLE } from './serve.ts';
-import { PROGRAM, type Purpose } from './store.ts';
+import { missingVolumeError } from '../../drivers/engine/missing-volume.ts';
+import { shorterPauseAdvice } from './advice.ts';
+import type { SyncProgress } from './blocks/sender.ts';
+import { pauseTooLongError, whileFrozen } from './pause.ts';
+import type { MirrorProgram } from './program.ts';
+import { canMirror, receiveMirror, CANNOT_MIRROR_MESSAGE } from './serve.ts';
+import { MIRROR_PROGRAM_URL, type MirrorPurpose } from './store.ts';
 
 export { PauseTooLong } from './pause.ts';
 
 /** One of the two hosts cannot copy by blocks, since its system is not supported. */
 export class NoMirror extends Error {}
 
-export interface Mirroring extends Reaching {
+export interface MirrorContext extends CallerContext {
   engine: Engine;
 }
 
@@ -28,9 +28,9 @@ export interface MirrorOptions {
   volumes: readonly string[];
   /** may be this host */
   host: HostId;
-  purpose: Purpose;
+  purpose: MirrorPurpose;
   bytesPerSecond?: number | undefined;
-  onProgress?: ((progress: Progress) => void) | undefined;
+  onProgress?: ((progress: SyncProgress) => void) | undefined;
   /** closes the mirror */
   signal?: AbortSignal | undefined;
   /** is stored with each complete copy */
@@ -43,7 +43,7 @@ export interface MirrorOptions {
 /** `running` sends while the tasks write, and makes no complete copy. `frozen` does the same, and then takes the rest in one short freeze. For `stopped` the caller keeps the writers stopped, and checks its freeze afterwards (rule M4). */
 export type SyncKind = 'running' | 'frozen' | 'stopped';
 
-export interface Sync {
+export interface SyncResult {
   /** The copy has all that was written before this moment: Unix ms. */
   takenAtMs: number;
   /** sent by this sync */
@@ -57,7 +57,7 @@ export interface Mirror {
   /** false: the data goes through both agents, which is slow */
   isDirect: boolean;
   /** Resolves when the other host has the changes on its disk. One sync at a time; a failed sync closes the mirror. */
-  sync(kind: SyncKind): Promise<Sync>;
+  sync(kind: SyncKind): Promise<SyncResult>;
   close(): Promise<void>;
 }
 
@@ -66,12 +66,12 @@ const MAX_PAUSE_MS = 2_000;
 const LONG_SYNC_MS = 5_000;
 
 /** Throws a one-line error if a volume is missing, or if the other host has no room. */
-export async function openMirror(context: Mirroring, options: MirrorOptions): Promise<Mirror> {
+export async function openMirror(context: MirrorContext, options: MirrorOptions): Promise<Mirror> {
   const { engine } = context;
   const { volumes, signal, bytesPerSecond, pauseLimitMs: limitMs = MAX_PAUSE_MS } = options;
   const host = context.loop.read((state) => hostName(state, state.self));
-  if (!(await isAble())) throw new NoMirror(`this host ${UNABLE}`);
-  const folders = await foldersOf(engine, volumes);
+  if (!(await canMirror())) throw new NoMirror(`this host ${CANNOT_MIRROR_MESSAGE}`);
+  const folders = await volumeFolders(engine, volumes);
   signal?.throwIfAborted();
   const channel = await connect(context, options);
   const { child } = channel;
@@ -89,7 +89,7 @@ export async function openMirror(context: Mirroring, options: MirrorOptions): Pr
   if (signal?.aborted) void close();
   let sent = 0;
 
-  async function takeFrozen(): Promise<Omit<Sync, 'bytes'>> {
+  async function takeFrozen(): Promise<Omit<SyncResult, 'bytes'>> {
     const began = performance.now();
     const run = async (): Promise<number> => {
       const ms = await child.send(false);
@@ -105,13 +105,13 @@ export async function openMirror(context: Mirroring, options: MirrorOptions): Pr
       lookMs,
       isStandby: options.purpose === 'standby',
     };
-    const pause = { volumes, limitMs, advice: (ms: number) => pauseAdvice(paused, ms) };
+    const pause = { volumes, limitMs, advice: (ms: number) => shorterPauseAdvice(paused, ms) };
     // A busy host may slow one scan down, but hardly by this much.
-    if (lookMs > 1.5 * limitMs) throw tooLong(pause);
+    if (lookMs > 1.5 * limitMs) throw pauseTooLongError(pause);
     return whileFrozen(engine, pause, (leftMs) => child.capture(leftMs));
   }
 
-  async function sync(kind: SyncKind): Promise<Sync> {
+  async function sync(kind: SyncKind): Promise<SyncResult> {
     const before = sent;
     let taken = { takenAtMs: Date.now(), pauseMs: 0 };
     if (kind === 'frozen') taken = await takeFrozen();
@@ -125,38 +125,38 @@ export async function openMirror(context: Mirroring, options: MirrorOptions): Pr
 }
 
 /** Throws if a volume is missing. The engine would create it, and its copy would be empty (rule M7). */
-export async function foldersOf(engine: Engine, volumes: readonly string[]): Promise<string[]> {
+export async function volumeFolders(engine: Engine, volumes: readonly string[]): Promise<string[]> {
   const found = await engine.volumes(volumes, false);
   const missing = volumes.find((volume) => !found.some(({ name }) => name === volume));
-  if (missing !== undefined) throw new Error(missingVolume(missing));
+  if (missing !== undefined) throw new Error(missingVolumeError(missing));
   const folders: string[] = [];
   for (const volume of volumes) folders.push(realpathSync(await engine.volumeFolder(volume)));
   return folders;
 }
 
-async function connect(context: Mirroring, options: MirrorOptions): Promise<Channel<Program>> {
+async function connect(context: MirrorContext, options: MirrorOptions): Promise<BulkChannel<MirrorProgram>> {
   const { host, purpose, note, onProgress, call = 'mirror', signal = new AbortController().signal } = options;
   const request = { volumes: [...options.volumes], purpose, note };
-  const agent = { progress: (progress: Progress): void => onProgress?.(progress) };
+  const agent = { progress: (progress: SyncProgress): void => onProgress?.(progress) };
   if (context.loop.read(({ self }) => self === host)) {
-    const sender = Promise.withResolvers<Channel<Program>>();
+    const sender = Promise.withResolvers<BulkChannel<MirrorProgram>>();
     const session = await receiveMirror(context, request, {}, async (catalog) => {
-      const [sending, receiving] = localChannel<Program>(PROGRAM, agent, catalog);
+      const [sending, receiving] = openLocalChannel<MirrorProgram>(MIRROR_PROGRAM_URL, agent, catalog);
       sender.resolve(sending);
       return receiving;
     });
     const channel = await sender.promise;
     return { ...channel, ended: channel.ended.then(() => session.ended) };
   }
-  const peer = peerOf(context, host);
-  const stream = await reach(context, host, signal);
+  const peer = calledHostOf(context, host);
+  const stream = await openCallTo(context, host, signal);
   try {
-    await begin(stream, call, request, peer);
+    await beginCall(stream, call, request, peer);
   } catch (error) {
     stream.abort('the copy was refused');
     if (!(error instanceof CallRefused)) throw error;
     if (error.kind === 'no-mirror') throw new NoMirror(error.message);
     throw new CallRefused(error.code, `${peer.name}: ${error.message}`);
   }
-  return openChannel<Program>(stream, PROGRAM, agent);
+  return openBulkChannel<MirrorProgram>(stream, MIRROR_PROGRAM_URL, agent);
 }

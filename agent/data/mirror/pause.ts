@@ -1,13 +1,13 @@
 /** Freezes all writers of some volumes for a moment (rules M3, M5). */
 
 import type { BriefFreeze, Engine, VolumeFreeze } from '../../drivers/engine/engine.ts';
-import { notePause } from '../volumes/last-pause.ts';
-import { type InTurn, inTurns } from './turns.ts';
+import { recordLastPause } from '../volumes/last-pause.ts';
+import { type SerialQueue, createSerialQueue } from './turns.ts';
 
 /** The changes of a sync could not be captured within the limit of the pause. */
 export class PauseTooLong extends Error {}
 
-export interface Pause {
+export interface PauseRequest {
   volumes: readonly string[];
   limitMs: number;
   /** says how to make a pause of this length shorter */
@@ -15,9 +15,9 @@ export interface Pause {
 }
 
 /** One freeze at a time: two may concern one container, and the first thaw would end both. */
-const turns = new WeakMap<Engine, InTurn>();
+const turns = new WeakMap<Engine, SerialQueue>();
 
-export const tooLong = ({ volumes, limitMs, advice }: Pause): PauseTooLong =>
+export const pauseTooLongError = ({ volumes, limitMs, advice }: PauseRequest): PauseTooLong =>
   new PauseTooLong(
     `the tasks would pause for more than ${limitMs / 1_000} s to copy ${volumes.join(', ')}: ${advice(limitMs)}`,
   );
@@ -25,11 +25,11 @@ export const tooLong = ({ volumes, limitMs, advice }: Pause): PauseTooLong =>
 /** Runs `capture` during one freeze. `capture` gets the time that is left, and returns false if that was too short. */
 export function whileFrozen(
   engine: Engine,
-  pause: Pause,
+  pause: PauseRequest,
   capture: (leftMs: number) => Promise<boolean>,
 ): Promise<{ takenAtMs: number; pauseMs: number }> {
   const { volumes, limitMs } = pause;
-  const inTurn = turns.get(engine) ?? inTurns();
+  const inTurn = turns.get(engine) ?? createSerialQueue();
   turns.set(engine, inTurn);
   return inTurn(async () => {
     const freeze = (await engine.freezeWriters?.(volumes, limitMs)) ?? (await pauseAll(engine, volumes));
@@ -44,8 +44,8 @@ export function whileFrozen(
     });
     const pauseMs = passedMs();
     const advice = (!isCaptured || 2 * pauseMs >= limitMs) && { advice: pause.advice(pauseMs) };
-    for (const volume of volumes) notePause(engine, volume, { ms: pauseMs, limitMs, ...advice });
-    if (!isCaptured) throw tooLong(pause);
+    for (const volume of volumes) recordLastPause(engine, volume, { ms: pauseMs, limitMs, ...advice });
+    if (!isCaptured) throw pauseTooLongError(pause);
     await freeze.check();
     return { takenAtMs: freeze.sinceMs, pauseMs };
   });

@@ -6,56 +6,56 @@ import { list, object, oneOf, optional, text } from '../../../protocol/base/wire
 import { hostName } from '../../../protocol/membership/verdict/view.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { settledWithin } from '../../base/waiting.ts';
-import { type Channel, openChannel } from '../../between/bulk/channel.ts';
-import { accept, CallRefused, kindOfError, refuse } from '../../between/calls/opening.ts';
+import { type BulkChannel, openBulkChannel } from '../../between/bulk/channel.ts';
+import { acceptCall, CallRefused, kindOfError, refuseCall } from '../../between/calls/opening.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import type { Loop } from '../../loop/loop.ts';
-import { volumeName } from '../volumes/call-volumes.ts';
-import type { Catalog, Target } from './blocks/receiver.ts';
-import { dataIn } from './home.ts';
-import type { Program } from './program.ts';
-import { seed } from './seed.ts';
+import { volumeNameShape } from '../volumes/call-volumes.ts';
+import type { CatalogWriter, MirrorTarget } from './blocks/receiver.ts';
+import { mirrorDataPath } from './paths.ts';
+import type { MirrorProgram } from './program.ts';
+import { seedMirror } from './seed.ts';
 import {
-  catchUp,
+  catchUpMirror,
   catchUpSoon,
-  homeOf,
-  isRead,
-  openStore,
-  PROGRAM,
-  PURPOSES,
-  record,
+  mirrorFolder,
+  hasReaders,
+  openMirrorStore,
+  MIRROR_PROGRAM_URL,
+  MIRROR_PURPOSES,
+  updateCatalog,
   removeFolder,
-  type Session,
-  type Store,
-  storedOf,
-  sweep,
+  type MirrorSession,
+  type MirrorStore,
+  catalogEntry,
+  sweepMirror,
 } from './store.ts';
 
-export const mirrorRequest = object({
-  volumes: list(volumeName),
-  purpose: oneOf(...PURPOSES),
+export const mirrorRequestShape = object({
+  volumes: list(volumeNameShape),
+  purpose: oneOf(...MIRROR_PURPOSES),
   note: optional(text(10_000)),
 });
-export type MirrorRequest = ReturnType<typeof mirrorRequest>;
+export type MirrorRequest = ReturnType<typeof mirrorRequestShape>;
 
-export interface Receiving {
+export interface ReceiverContext {
   engine: Engine;
   loop: Pick<Loop, 'read'>;
 }
 
-export interface Hooks {
+export interface MirrorHooks {
   onWhole?: ((whole: { volumes: string[]; takenAtMs: number; note: string | undefined }) => void) | undefined;
   /** called before each sync and before its commit; returns the reason to refuse the sync, or null */
   whyNot?: (() => string | null) | undefined;
 }
 
 /** Other hosts look for this exact text in a refusal. */
-export const UNABLE = 'cannot copy by blocks: that needs Linux on amd64 or arm64, and the package koffi';
+export const CANNOT_MIRROR_MESSAGE = 'cannot copy by blocks: that needs Linux on amd64 or arm64, and the package koffi';
 /** A session that was just closed takes a moment to end. */
 const ENDING_MS = 5_000;
 
-export async function isAble(): Promise<boolean> {
+export async function canMirror(): Promise<boolean> {
   if (process.platform !== 'linux' || !['x64', 'arm64'].includes(process.arch)) return false;
   return import('koffi').then(
     () => true,
@@ -64,57 +64,57 @@ export async function isAble(): Promise<boolean> {
 }
 
 /** Standbys have a call of their own, which checks who sends. */
-export function serveMirrorCall(context: Receiving, request: unknown, stream: CallStream): Promise<void> {
-  if (mirrorRequest(request, 'request').purpose !== 'standby') return serveMirror(context, request, stream);
-  return refuse(stream, 'BAD_REQUEST', 'a standby copy cannot be sent with the `mirror` call');
+export function serveMirrorCall(context: ReceiverContext, request: unknown, stream: CallStream): Promise<void> {
+  if (mirrorRequestShape(request, 'request').purpose !== 'standby') return serveMirror(context, request, stream);
+  return refuseCall(stream, 'BAD_REQUEST', 'a standby copy cannot be sent with the `mirror` call');
 }
 
 /** Takes syncs until the sender closes. */
 export async function serveMirror(
-  context: Receiving,
+  context: ReceiverContext,
   request: unknown,
   stream: CallStream,
-  onWhole?: Hooks['onWhole'],
-  whyNot?: Hooks['whyNot'],
+  onWhole?: MirrorHooks['onWhole'],
+  whyNot?: MirrorHooks['whyNot'],
 ): Promise<void> {
-  const wanted = mirrorRequest(request, 'request');
+  const wanted = mirrorRequestShape(request, 'request');
   let isAccepted = false;
   try {
     const session = await receiveMirror(context, wanted, { onWhole, whyNot }, async (catalog) => {
-      await accept(stream);
+      await acceptCall(stream);
       isAccepted = true;
-      return openChannel<Program>(stream, PROGRAM, catalog);
+      return openBulkChannel<MirrorProgram>(stream, MIRROR_PROGRAM_URL, catalog);
     });
     await session.ended;
   } catch (error) {
     if (isAccepted) throw error;
-    await refuse(stream, 'BUSY', firstLineOf(error), kindOfError(error));
+    await refuseCall(stream, 'BUSY', firstLineOf(error), kindOfError(error));
   }
 }
 
 /** Prepares the mirrors, and lets the child that `connect` starts receive into them. */
 export async function receiveMirror(
-  { engine, loop }: Receiving,
+  { engine, loop }: ReceiverContext,
   request: MirrorRequest,
-  hooks: Hooks,
-  connect: (catalog: Catalog) => Promise<Channel<Program>>,
-): Promise<Session> {
+  hooks: MirrorHooks,
+  connect: (catalog: CatalogWriter) => Promise<BulkChannel<MirrorProgram>>,
+): Promise<MirrorSession> {
   const { volumes, purpose } = request;
   const host = loop.read((state) => hostName(state, state.self));
-  if (!(await isAble())) throw new CallRefused('BUSY', `${host} ${UNABLE}`, 'no-mirror');
+  if (!(await canMirror())) throw new CallRefused('BUSY', `${host} ${CANNOT_MIRROR_MESSAGE}`, 'no-mirror');
   if (volumes.length === 0 || new Set(volumes).size < volumes.length)
     throw new Error('name each volume once');
-  const store = await openStore(engine);
-  const homes = volumes.map((volume) => homeOf(store, volume, purpose));
+  const store = await openMirrorStore(engine);
+  const homes = volumes.map((volume) => mirrorFolder(store, volume, purpose));
   const over = new AbortController();
   const { promise: ended, resolve: markEnded } = Promise.withResolvers<void>();
-  const session: Session = { close: () => over.abort(), ended };
+  const session: MirrorSession = { close: () => over.abort(), ended };
   const newest = (volume: string): number | null =>
-    storedOf(store, volume, purpose)?.copies.at(-1)?.number ?? null;
+    catalogEntry(store, volume, purpose)?.copies.at(-1)?.number ?? null;
 
   async function finish(): Promise<void> {
     over.abort();
-    for (const volume of volumes) await sweep(store, volume, purpose, true);
+    for (const volume of volumes) await sweepMirror(store, volume, purpose, true);
     for (const home of homes) store.sessions.delete(home);
     markEnded();
   }
@@ -124,13 +124,13 @@ export async function receiveMirror(
     for (const home of homes) store.sessions.set(home, session);
   });
   try {
-    const targets: Target[] = volumes.map((volume, at) => ({
+    const targets: MirrorTarget[] = volumes.map((volume, at) => ({
       volume,
       home: homes[at]!,
       number: newest(volume),
     }));
     for (const target of targets)
-      if (target.number === null && (await seed(engine, store, target.volume, purpose)))
+      if (target.number === null && (await seedMirror(engine, store, target.volume, purpose)))
         target.needsAllRoom = purpose === 'move';
     const channel = await connect(catalogOf(store, request, hooks, over.signal));
     over.signal.addEventListener('abort', () => channel.close(), { once: true });
@@ -149,34 +149,34 @@ export async function receiveMirror(
   }
 }
 
-async function prepare(store: Store, volume: string, { purpose }: MirrorRequest): Promise<void> {
-  const home = homeOf(store, volume, purpose);
+async function prepare(store: MirrorStore, volume: string, { purpose }: MirrorRequest): Promise<void> {
+  const home = mirrorFolder(store, volume, purpose);
   const former = store.sessions.get(home);
   // A sender that connects again has lost its earlier connection, which this host may not have noticed.
   if (purpose === 'move' || purpose === 'standby') former?.close();
   if (former && !(await settledWithin(former.ended, ENDING_MS, { ref: false })))
     throw new Error(`another copy of ${volume} has not finished yet: try again`);
-  await catchUp(store, volume, purpose);
-  await record(store, [volume], purpose, () => ({}));
-  if (existsSync(dataIn(home))) return;
+  await catchUpMirror(store, volume, purpose);
+  await updateCatalog(store, [volume], purpose, () => ({}));
+  if (existsSync(mirrorDataPath(home))) return;
   await removeFolder(home);
   mkdirSync(dirname(home), { recursive: true });
   // Only the agent may reach the files, which may be devices or setuid programs (rule M8).
-  mkdirSync(dataIn(home), { recursive: true, mode: 0o700 });
+  mkdirSync(mirrorDataPath(home), { recursive: true, mode: 0o700 });
 }
 
 function catalogOf(
-  store: Store,
+  store: MirrorStore,
   { volumes, purpose, note }: MirrorRequest,
-  hooks: Hooks,
+  hooks: MirrorHooks,
   over: AbortSignal,
-): Catalog {
+): CatalogWriter {
   function expectAccepted(): void {
     const why = over.aborted ? 'the copy was stopped' : hooks.whyNot?.();
     if (why) throw new Error(why);
   }
   function expectUnread(): void {
-    const read = volumes.find((volume) => isRead(store, volume, purpose));
+    const read = volumes.find((volume) => hasReaders(store, volume, purpose));
     if (read !== undefined) throw new Error(`the last copy of ${read} is still being read: try again later`);
   }
   return {
@@ -184,14 +184,14 @@ function catalogOf(
       expectAccepted();
       if (purpose === 'standby') return;
       expectUnread();
-      if (volumes.some((volume) => storedOf(store, volume, purpose)?.copies.length))
-        await record(store, volumes, purpose, () => ({ copies: [] }));
+      if (volumes.some((volume) => catalogEntry(store, volume, purpose)?.copies.length))
+        await updateCatalog(store, volumes, purpose, () => ({ copies: [] }));
       // A reader may have come while the record was written.
       expectUnread();
     },
     async commit(takenAtMs) {
       expectAccepted();
-      await record(store, volumes, purpose, ({ copies }) => ({
+      await updateCatalog(store, volumes, purpose, ({ copies }) => ({
         copies: [...copies, { number: (copies.at(-1)?.number ?? 0) + 1, takenAtMs, note }],
         together: volumes,
       }));

@@ -1,33 +1,33 @@
 /** Snapshots: short-lived copies of volumes on their own host, so that the tasks pause only for a moment. */
-import { homeOf } from '../../../protocol/model/volumes/home.ts';
+import { volumeHome } from '../../../protocol/model/volumes/home.ts';
 import { retry } from '../../base/waiting.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
-import type { Locks } from '../volumes/locks.ts';
-import { listMirrors, removeMirror, type WholeMirror, wholeMirror } from './copies.ts';
-import { type Mirroring, type MirrorOptions, openMirror } from './open.ts';
+import type { DataLocks } from '../volumes/locks.ts';
+import { listMirrors, removeMirror, type MirrorCopy, acquireMirrorCopy } from './copies.ts';
+import { type MirrorContext, type MirrorOptions, openMirror } from './open.ts';
 
 const RETRY_MS = 30_000;
 /** Far above the limit of a standby: a snapshot is rare, and a long pause is better than none. */
-export const MAX_PAUSE_MS = 60_000;
+export const MAX_SNAPSHOT_PAUSE_MS = 60_000;
 
 /** The mirrors that live no longer than the command that made them. */
 const SHORT_LIVED = ['export', 'snapshot', 'clone'] as const;
 
-export interface Snapshot {
+export interface VolumeSnapshot {
   /** Copies most files while the tasks run. */
   prepare(): Promise<unknown>;
   /** Completes the copies in one pause, and holds them for reading, in the order of the volumes. */
-  take(): Promise<{ copies: WholeMirror[]; pauseMs: number }>;
+  take(): Promise<{ copies: MirrorCopy[]; pauseMs: number }>;
   /** Deletes the copies. Never throws. */
   remove(): Promise<void>;
 }
 
-export type Snapshotting = Mirroring & { locks: Pick<Locks, 'snapshots'> };
+export type SnapshotContext = MirrorContext & { locks: Pick<DataLocks, 'snapshots'> };
 
 type Options = Omit<MirrorOptions, 'host' | 'purpose'> & { purpose: (typeof SHORT_LIVED)[number] };
 
 /** Rejects with a one-line error, for example if the disk has no room for the copies. */
-export async function openSnapshot(context: Snapshotting, options: Options): Promise<Snapshot> {
+export async function openSnapshot(context: SnapshotContext, options: Options): Promise<VolumeSnapshot> {
   const { volumes, purpose } = options;
   const { snapshots } = context.locks;
   const busy = volumes.find((volume) => snapshots.has(`${purpose} ${volume}`));
@@ -38,16 +38,16 @@ export async function openSnapshot(context: Snapshotting, options: Options): Pro
     for (const volume of volumes) snapshots.delete(`${purpose} ${volume}`);
   }
   const host = context.loop.read(({ self }) => self);
-  const mirror = await openMirror(context, { pauseLimitMs: MAX_PAUSE_MS, ...options, host }).catch((error) =>
+  const mirror = await openMirror(context, { pauseLimitMs: MAX_SNAPSHOT_PAUSE_MS, ...options, host }).catch((error) =>
     remove().then(() => Promise.reject(error)),
   );
   return {
     prepare: () => mirror.sync('running'),
     async take() {
       const { pauseMs } = await mirror.sync('frozen').finally(mirror.close);
-      const copies: WholeMirror[] = [];
+      const copies: MirrorCopy[] = [];
       for (const volume of volumes) {
-        const copy = await wholeMirror(context, volume, purpose);
+        const copy = await acquireMirrorCopy(context, volume, purpose);
         if (!copy) throw new Error(`the copy of ${volume} was removed in the meantime`);
         copies.push(copy);
       }
@@ -58,8 +58,8 @@ export async function openSnapshot(context: Snapshotting, options: Options): Pro
 }
 
 /** Throws if a volume has moved to another host while its snapshot was taken. The snapshot would have outdated data. */
-export function expectHome({ loop }: Mirroring, volumes: readonly string[]): void {
-  const moved = loop.read((state) => volumes.find((name) => homeOf(state, name) !== state.self));
+export function expectVolumesHere({ loop }: MirrorContext, volumes: readonly string[]): void {
+  const moved = loop.read((state) => volumes.find((name) => volumeHome(state, name) !== state.self));
   if (moved !== undefined) throw new Error(`${moved} has moved to another host in the meantime`);
 }
 

@@ -3,67 +3,67 @@ import { execFile } from 'node:child_process';
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { isFolder } from '../../../protocol/base/formats/folder.ts';
-import { saveStateFile } from '../../base/state-file.ts';
+import { isBindPath } from '../../../protocol/base/formats/folder.ts';
+import { writeStateFileAsync } from '../../base/state-file.ts';
 import { firstLineOf, oneLine } from '../../base/system/error-text.ts';
-import { loneChannel } from '../../between/bulk/channel.ts';
+import { openPeerlessChannel } from '../../between/bulk/channel.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
-import { dataIn, journalIn } from './home.ts';
-import type { Program } from './program.ts';
-import { type InTurn, inTurns } from './turns.ts';
+import { mirrorDataPath, mirrorJournalFile } from './paths.ts';
+import type { MirrorProgram } from './program.ts';
+import { type SerialQueue, createSerialQueue } from './turns.ts';
 
-export const PURPOSES = ['move', 'standby', 'snapshot', 'clone', 'export'] as const;
-export type Purpose = (typeof PURPOSES)[number];
+export const MIRROR_PURPOSES = ['move', 'standby', 'snapshot', 'clone', 'export'] as const;
+export type MirrorPurpose = (typeof MIRROR_PURPOSES)[number];
 
-export const PROGRAM = new URL('./program.ts', import.meta.url);
+export const MIRROR_PROGRAM_URL = new URL('./program.ts', import.meta.url);
 const STORE_VOLUME = 'shoal-mirrors';
 
-export interface Whole {
+export interface CompleteCopy {
   number: number;
   /** by the sender's clock */
   takenAtMs: number;
   note: string | undefined;
 }
 
-export interface Stored {
+export interface CatalogEntry {
   volume: string;
-  purpose: Purpose;
+  purpose: MirrorPurpose;
   /** The first copy is in the folder, and the others wait in journals. Empty: the folder has no complete copy. */
-  copies: Whole[];
+  copies: CompleteCopy[];
   /** the volumes that were taken in the same freeze as the newest copy, with this one */
   together: string[];
   touchedAtMs: number;
 }
 
-export interface Session {
+export interface MirrorSession {
   close(): void;
   /** resolves when no child writes any more */
   ended: Promise<void>;
 }
 
-export interface Store {
+export interface MirrorStore {
   root: string;
   /** the senders that are connected, by the mirror's folder */
-  sessions: Map<string, Session>;
+  sessions: Map<string, MirrorSession>;
   /** the readers, by the mirror's folder; a reader's controller aborts when its copy is taken away */
   readers: Map<string, Set<AbortController>>;
   /** Opening, patching, taking and removing happen one after the other. */
-  inTurn: InTurn;
+  inTurn: SerialQueue;
   /** Writes of the catalog happen one after the other. */
-  inCatalog: InTurn;
+  inCatalog: SerialQueue;
 }
 
-const stores = new WeakMap<Engine, Store>();
+const stores = new WeakMap<Engine, MirrorStore>();
 
 /** Creates the engine's volume if it does not exist. */
-export async function openStore(engine: Engine): Promise<Store> {
+export async function openMirrorStore(engine: Engine): Promise<MirrorStore> {
   const root = realpathSync(await engine.volumeFolder(STORE_VOLUME));
   const store = stores.get(engine) ?? {
     root,
     sessions: new Map(),
     readers: new Map(),
-    inTurn: inTurns(),
-    inCatalog: inTurns(),
+    inTurn: createSerialQueue(),
+    inCatalog: createSerialQueue(),
   };
   stores.set(engine, store);
   store.root = root;
@@ -71,70 +71,70 @@ export async function openStore(engine: Engine): Promise<Store> {
 }
 
 /** Null if this host has never had a mirror. */
-export const findStore = async (engine: Engine): Promise<Store | null> =>
-  (await engine.volumes([STORE_VOLUME], false)).length > 0 ? openStore(engine) : null;
+export const findMirrorStore = async (engine: Engine): Promise<MirrorStore | null> =>
+  (await engine.volumes([STORE_VOLUME], false)).length > 0 ? openMirrorStore(engine) : null;
 
-export function homeOf({ root }: Store, volume: string, purpose: Purpose): string {
-  if (!isFolder(volume)) return join(root, purpose, volume);
+export function mirrorFolder({ root }: MirrorStore, volume: string, purpose: MirrorPurpose): string {
+  if (!isBindPath(volume)) return join(root, purpose, volume);
   const real = existsSync(volume) ? realpathSync(volume) : volume;
   return join(dirname(real), `.${basename(real)}.shoal-${purpose}`);
 }
 
-const catalogOf = ({ root }: Store): string => join(root, 'catalog.json');
+const catalogOf = ({ root }: MirrorStore): string => join(root, 'catalog.json');
 
 /** A mirror without its folder has no copy: the folder was installed just before a crash, or deleted by hand. */
-export function readCatalog(store: Store): Stored[] {
+export function readCatalog(store: MirrorStore): CatalogEntry[] {
   const file = catalogOf(store);
-  const all: Stored[] = existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : [];
+  const all: CatalogEntry[] = existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : [];
   return all.map((one) =>
-    existsSync(dataIn(homeOf(store, one.volume, one.purpose))) ? one : { ...one, copies: [] },
+    existsSync(mirrorDataPath(mirrorFolder(store, one.volume, one.purpose))) ? one : { ...one, copies: [] },
   );
 }
 
-export const storedOf = (store: Store, volume: string, purpose: Purpose): Stored | undefined =>
+export const catalogEntry = (store: MirrorStore, volume: string, purpose: MirrorPurpose): CatalogEntry | undefined =>
   readCatalog(store).find((one) => one.volume === volume && one.purpose === purpose);
 
 /**
  * Changes the records of some volumes in one step that outlasts a loss of power. Null deletes a record. The agent goes
  * on meanwhile, since a flush may take seconds on a disk that receives a copy.
  */
-export const record = (
-  store: Store,
+export const updateCatalog = (
+  store: MirrorStore,
   volumes: readonly string[],
-  purpose: Purpose,
-  change: (stored: Stored) => Partial<Stored> | null,
+  purpose: MirrorPurpose,
+  change: (stored: CatalogEntry) => Partial<CatalogEntry> | null,
 ): Promise<void> =>
   store.inCatalog(async () => {
     const all = readCatalog(store);
-    const isMeant = (one: Stored): boolean => one.purpose === purpose && volumes.includes(one.volume);
+    const isMeant = (one: CatalogEntry): boolean => one.purpose === purpose && volumes.includes(one.volume);
     const changed = volumes.flatMap((volume) => {
       const blank = { volume, purpose, copies: [], together: [volume], touchedAtMs: 0 };
       const stored = all.find((one) => isMeant(one) && one.volume === volume) ?? blank;
       const fields = change(stored);
       return fields ? { ...stored, touchedAtMs: Date.now(), ...fields } : [];
     });
-    await saveStateFile(
+    await writeStateFileAsync(
       catalogOf(store),
       JSON.stringify([...all.filter((one) => !isMeant(one)), ...changed]),
     );
   });
 
 /** Returns the complete copies, once all pending writes of the catalog are on the disk. */
-const syncedCopies = (store: Store, volume: string, purpose: Purpose): Promise<Whole[]> =>
-  store.inCatalog(async () => storedOf(store, volume, purpose)?.copies ?? []);
+const syncedCopies = (store: MirrorStore, volume: string, purpose: MirrorPurpose): Promise<CompleteCopy[]> =>
+  store.inCatalog(async () => catalogEntry(store, volume, purpose)?.copies ?? []);
 
-export const isRead = (store: Store, volume: string, purpose: Purpose): boolean =>
-  store.readers.has(homeOf(store, volume, purpose));
+export const hasReaders = (store: MirrorStore, volume: string, purpose: MirrorPurpose): boolean =>
+  store.readers.has(mirrorFolder(store, volume, purpose));
 
 /** Deletes the indexes and journals of copies that are applied. `isIdle`: no sender is connected, so the files of an unfinished sync are deleted too. */
-export async function sweep(store: Store, volume: string, purpose: Purpose, isIdle: boolean): Promise<void> {
+export async function sweepMirror(store: MirrorStore, volume: string, purpose: MirrorPurpose, isIdle: boolean): Promise<void> {
   try {
-    const home = homeOf(store, volume, purpose);
+    const home = mirrorFolder(store, volume, purpose);
     const numbers = (await syncedCopies(store, volume, purpose)).map(({ number }) => number);
     const [first = 0, last = 0] = [numbers[0], numbers.at(-1)];
     for (const name of await readdir(home)) {
       const number = Number(/-(\d+)$/.exec(name)?.[1]);
-      const isApplied = number < first || join(home, name) === journalIn(home, first);
+      const isApplied = number < first || join(home, name) === mirrorJournalFile(home, first);
       if (isApplied || (isIdle && number > last)) await rm(join(home, name), { force: true });
     }
   } catch {
@@ -143,18 +143,18 @@ export async function sweep(store: Store, volume: string, purpose: Purpose, isId
 }
 
 /** Applies the journals of a mirror, oldest first. Call this within `store.inTurn`, and only if the mirror has no reader. */
-export async function applyJournals(store: Store, volume: string, purpose: Purpose): Promise<void> {
+export async function applyJournals(store: MirrorStore, volume: string, purpose: MirrorPurpose): Promise<void> {
   const [, ...waiting] = await syncedCopies(store, volume, purpose);
   if (waiting.length === 0) return;
-  const home = homeOf(store, volume, purpose);
-  const channel = loneChannel<Program>(PROGRAM, {});
+  const home = mirrorFolder(store, volume, purpose);
+  const channel = openPeerlessChannel<MirrorProgram>(MIRROR_PROGRAM_URL, {});
   try {
     for (const { number } of waiting) {
       await channel.child.applyJournal(home, number);
-      await record(store, [volume], purpose, ({ copies }) => ({
+      await updateCatalog(store, [volume], purpose, ({ copies }) => ({
         copies: copies.filter((one) => one.number >= number),
       }));
-      await sweep(store, volume, purpose, false);
+      await sweepMirror(store, volume, purpose, false);
     }
   } catch (error) {
     throw new Error(`the copy of ${volume} cannot be brought up to date: ${firstLineOf(error)}`);
@@ -165,15 +165,15 @@ export async function applyJournals(store: Store, volume: string, purpose: Purpo
 }
 
 /** Brings the folders of volumes that were taken together up to date, unless one of them is being read (rule M3). */
-export async function catchUp(store: Store, volume: string, purpose: Purpose): Promise<void> {
-  const together = storedOf(store, volume, purpose)?.together ?? [];
-  if (together.some((one) => isRead(store, one, purpose))) return;
+export async function catchUpMirror(store: MirrorStore, volume: string, purpose: MirrorPurpose): Promise<void> {
+  const together = catalogEntry(store, volume, purpose)?.together ?? [];
+  if (together.some((one) => hasReaders(store, one, purpose))) return;
   for (const one of together) await applyJournals(store, one, purpose);
 }
 
 /** The journals stay if this fails, so the next reader or sync tries again, and reports the reason. */
-export const catchUpSoon = (store: Store, volume: string, purpose: Purpose): void =>
-  void store.inTurn(() => catchUp(store, volume, purpose)).catch(() => undefined);
+export const catchUpSoon = (store: MirrorStore, volume: string, purpose: MirrorPurpose): void =>
+  void store.inTurn(() => catchUpMirror(store, volume, purpose)).catch(() => undefined);
 
 /** Runs a program such as `cp` or `rm`. Node's own file functions fail on names that are not UTF-8, and would keep the agent busy. */
 export const runTool = (program: string, ...args: string[]): Promise<void> =>

@@ -1,14 +1,14 @@
 /** Moves volumes by a mirror: syncs while the tasks run, and a last one for what has changed since (rule M10). */
 
 import type { MoveProgress } from '../../../protocol/base/contract/moves.ts';
-import { bytes as size } from '../../../protocol/base/text/bytes.ts';
-import { isNoSpace } from '../../../protocol/base/words/moves.ts';
+import { formatBytes as size } from '../../../protocol/base/text/bytes.ts';
+import { isNoSpaceError } from '../../../protocol/base/words/moves.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import type { Progress } from '../mirror/blocks/sender.ts';
+import type { SyncProgress } from '../mirror/blocks/sender.ts';
 import { type Mirror, openMirror } from '../mirror/open.ts';
 import { dropPartialMove } from './call-partial.ts';
-import { reserveTarget } from './target.ts';
-import { type Moving, progressOf, type Way } from './way.ts';
+import { reserveMoveTarget } from './target.ts';
+import { type ActiveMove, moveProgressReporter, type MoveTransfer } from './way.ts';
 
 /** So little changes during a sync this short that another one would gain nothing. */
 const SHORT_SYNC_MS = 1_000;
@@ -23,7 +23,7 @@ const slowNote = (host: string): string =>
   `no second connection to ${host} could be made, so the copy is several times slower: allow new connections to the agents' port in your firewalls`;
 
 /** Copies until the syncs are short or stop getting shorter. Returns how long the last one took. */
-export async function catchUp(sync: (isFirst: boolean) => Promise<number>): Promise<number> {
+export async function syncUntilShort(sync: (isFirst: boolean) => Promise<number>): Promise<number> {
   for (let before = Number.POSITIVE_INFINITY; ; ) {
     const ms = await sync(before === Number.POSITIVE_INFINITY);
     if (ms <= SHORT_SYNC_MS || ms > SHRINKING * before) return ms;
@@ -32,14 +32,14 @@ export async function catchUp(sync: (isFirst: boolean) => Promise<number>): Prom
 }
 
 /** Throws `NoMirror` if one of the hosts cannot copy blocks, and a one-line error if the target lacks room or refuses. */
-export async function byBlocks(moving: Moving): Promise<Way> {
+export async function openBlockTransfer(moving: ActiveMove): Promise<MoveTransfer> {
   const { member, host, name, volumes, bytesPerSecond, over } = moving;
-  const progress = progressOf(moving);
+  const progress = moveProgressReporter(moving);
   /** null before the first sync: a move that is refused has left nothing on the target */
   let stage: MoveProgress['stage'] | null = null;
   let [sent, lastMs] = [0, 0];
   let stall: NodeJS.Timeout | undefined;
-  const target = await reserveTarget(member, host, volumes, over.signal).catch((error) => {
+  const target = await reserveMoveTarget(member, host, volumes, over.signal).catch((error) => {
     throw new Error(`${name}: ${firstLineOf(error)}`);
   });
   target.answered.catch((error) => over.abort(error));
@@ -47,7 +47,7 @@ export async function byBlocks(moving: Moving): Promise<Way> {
     await target.release();
     for (const volume of dropped) await dropPartialMove(member, { volume, host }, [member.identity.host]);
   };
-  const onProgress = (now: Progress): void => {
+  const onProgress = (now: SyncProgress): void => {
     sent = now.bytes;
     stall?.refresh();
     if (stage !== null) progress({ ...now, stage, isKept: true });
@@ -85,24 +85,24 @@ export async function byBlocks(moving: Moving): Promise<Way> {
       await mirror.close().catch(() => undefined);
       endPartial(fault === undefined);
       // Files that have filled the target's disk would hurt its other tasks for a day.
-      if (fault !== undefined && isNoSpace(firstLineOf(fault))) await drop(volumes);
+      if (fault !== undefined && isNoSpaceError(firstLineOf(fault))) await drop(volumes);
     },
   };
 }
 
 /** Aborts the move after `ms`. Otherwise the tasks would stay down for as long as a disk or the data connection hangs (rule M10). */
-function abortLater({ name, over }: Moving, ms: number): NodeJS.Timeout {
+function abortLater({ name, over }: ActiveMove, ms: number): NodeJS.Timeout {
   const why = `the last sync made no progress for ${Math.round(ms / 1_000)} s, so the tasks are starting again: check the disks and the network of ${name} and of their host`;
   return setTimeout(() => over.abort(new Error(why)), ms);
 }
 
 async function whileRunning(
-  { name, services, bytesPerSecond, tell }: Moving,
+  { name, services, bytesPerSecond, tell }: ActiveMove,
   { totalBytes }: Mirror,
   sync: (stage: MoveProgress['stage']) => Promise<number>,
 ): Promise<void> {
   tell({ message: `copying ${size(totalBytes)} to ${name}${services && ` without stopping ${services}`}` });
-  const lastMs = await catchUp((isFirst) => sync(isFirst ? 'first' : 'changes'));
+  const lastMs = await syncUntilShort((isFirst) => sync(isFirst ? 'first' : 'changes'));
   if (lastMs < LONG_STOP_MS || !services) return;
   const advice = bytesPerSecond
     ? 'use a higher bandwidth limit'

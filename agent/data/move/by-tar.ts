@@ -1,21 +1,21 @@
 /** Moves volumes as one tar each, where a host cannot copy blocks. The tasks are down for the whole copy. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import { peerOf, reach } from '../../between/calls/reach.ts';
-import { expectDone } from '../../drivers/engine/copy.ts';
+import { calledHostOf, openCallTo } from '../../between/calls/reach.ts';
+import { awaitSessionSuccess } from '../../drivers/engine/copy.ts';
 import type { ExecSession } from '../../drivers/engine/engine.ts';
 import { remoteVolumeData } from '../tar/call-data.ts';
 import { packVolume } from '../tar/pack.ts';
-import { type Moving, progressOf, type Way } from './way.ts';
+import { type ActiveMove, moveProgressReporter, type MoveTransfer } from './way.ts';
 
 /** The target agrees to all volumes before a task stops, and installs none before all have arrived. */
-export async function byTar(moving: Moving): Promise<Way> {
+export async function openTarTransfer(moving: ActiveMove): Promise<MoveTransfer> {
   const { member, name, volumes, bytesPerSecond, over } = moving;
   const targets: ExecSession[] = [];
   for (const volume of volumes) targets.push(await open(moving, volume));
-  const installed = Promise.all(targets.map((target) => expectDone(target, name)));
+  const installed = Promise.all(targets.map((target) => awaitSessionSuccess(target, name)));
   installed.catch((error) => over.abort(error));
-  const progress = progressOf(moving);
+  const progress = moveProgressReporter(moving);
   let bytes = 0;
   return {
     whileRunning: async () => undefined,
@@ -42,10 +42,10 @@ export async function byTar(moving: Moving): Promise<Way> {
   };
 }
 
-async function open({ member, host, name, over }: Moving, volume: string): Promise<ExecSession> {
+async function open({ member, host, name, over }: ActiveMove, volume: string): Promise<ExecSession> {
   const request = { volume, action: 'write', mayReplace: false, commands: undefined } as const;
-  const stream = await reach(member, host, over.signal);
-  const session = await remoteVolumeData(stream, request, peerOf(member, host)).catch((error) => {
+  const stream = await openCallTo(member, host, over.signal);
+  const session = await remoteVolumeData(stream, request, calledHostOf(member, host)).catch((error) => {
     throw new Error(`${name}: ${firstLineOf(error)}`);
   });
   over.signal.addEventListener('abort', () => session.close(), { once: true });

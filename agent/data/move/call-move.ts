@@ -1,18 +1,18 @@
 /** The call `moveLive`, which asks the host with a volume to move it. Each piece of its output is one report as JSON. */
 import { z } from 'zod';
 import { integer, object, optional, text } from '../../../protocol/base/wire/shape.ts';
-import { Unsure } from '../../base/api-error.ts';
+import { OutcomeUnknown } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { remoteSession, SessionFailed, serveSession } from '../../between/calls/exec.ts';
-import type { Peer } from '../../between/calls/opening.ts';
-import { OUTPUT_ALONE } from '../../drivers/engine/copy.ts';
+import type { CalledHost } from '../../between/calls/opening.ts';
+import { OUTPUT_ONLY_SESSION } from '../../drivers/engine/copy.ts';
 import type { ExecOutput, ExecSession } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import { volumeName } from '../volumes/call-volumes.ts';
+import { volumeNameShape } from '../volumes/call-volumes.ts';
 import type { MoveRequest, MoveSession } from './move.ts';
-import type { MoveNews } from './way.ts';
+import type { MoveReport } from './way.ts';
 
-const wanted = object({ volume: volumeName, to: optional(text(300)), bytesPerSecond: optional(integer(1)) });
+const wanted = object({ volume: volumeNameShape, to: optional(text(300)), bytesPerSecond: optional(integer(1)) });
 
 const count = z.number().exactOptional();
 const knownNews = z.union([
@@ -32,9 +32,9 @@ const knownNews = z.union([
   }),
 ]);
 
-type Format = (news: MoveNews) => string;
+type Format = (news: MoveReport) => string;
 const AS_JSON: Format = (news) => JSON.stringify(news);
-export const AS_COUNTS: Format = (news) => ('copied' in news ? `${news.copied.bytes}\n` : '');
+export const formatAsByteCount: Format = (news) => ('copied' in news ? `${news.copied.bytes}\n` : '');
 
 export function asExecSession({ news, close }: MoveSession, format: Format): ExecSession {
   async function* output(): AsyncIterable<ExecOutput> {
@@ -43,7 +43,7 @@ export function asExecSession({ news, close }: MoveSession, format: Format): Exe
       if (bytes.length > 0) yield { stream: 'stdout', bytes };
     }
   }
-  return { ...OUTPUT_ALONE, output: output(), close };
+  return { ...OUTPUT_ONLY_SESSION, output: output(), close };
 }
 
 export function serveMove(
@@ -58,11 +58,11 @@ export function serveMove(
 /** Throws CallRefused when the other host cannot move the volume. */
 export async function remoteMove(
   stream: CallStream,
-  peer: Peer,
+  peer: CalledHost,
   request: MoveRequest & { caller: string | null },
 ): Promise<MoveSession> {
   const session = await remoteSession(stream, 'moveLive', request, peer);
-  async function* news(): AsyncIterable<MoveNews> {
+  async function* news(): AsyncIterable<MoveReport> {
     try {
       for await (const { bytes } of session.output) {
         const one = knownNews.safeParse(JSON.parse(Buffer.from(bytes).toString())).data;
@@ -70,7 +70,7 @@ export async function remoteMove(
       }
       await session.exitCode();
     } catch (error) {
-      throw error instanceof SessionFailed ? error : new Unsure('UNREACHABLE', firstLineOf(error));
+      throw error instanceof SessionFailed ? error : new OutcomeUnknown('UNREACHABLE', firstLineOf(error));
     }
   }
   return { news: news(), close: () => session.close() };

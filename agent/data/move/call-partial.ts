@@ -3,19 +3,19 @@ import type { VolumeInfo } from '../../../protocol/base/contract/volume-info.ts'
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { integer, list, object, optional, text } from '../../../protocol/base/wire/shape.ts';
 import { hostName } from '../../../protocol/membership/verdict/view.ts';
-import { type Asked, type Asking, answersOf } from '../../between/calls/ask-hosts.ts';
-import { question } from '../../between/calls/question.ts';
-import { volumeName } from '../volumes/call-volumes.ts';
+import { type HostAnswer, type AskContext, answeredOnly } from '../../between/calls/ask-hosts.ts';
+import { queryCall } from '../../between/calls/question.ts';
+import { volumeNameShape } from '../volumes/call-volumes.ts';
 import type { PartialMove, PartialMoves } from './partial-moves.ts';
 
 const LOOK_MS = 2_000;
 /** Many files take long to delete. */
 const DROP_MS = 30_000;
 
-const move = { volume: volumeName, host: text(300) };
+const move = { volume: volumeNameShape, host: text(300) };
 const request = object({ drop: optional(object(move)) });
 
-export const partialMovesCall = question({
+export const partialMovesCall = queryCall({
   call: 'partialMoves',
   wanted: request,
   key: 'moves',
@@ -26,25 +26,25 @@ export const partialMovesCall = question({
   },
 });
 
-export type Listing = Asking & { partialMoves: PartialMoves };
+export type PartialsContext = AskContext & { partialMoves: PartialMoves };
 
-const ask = (member: Listing, hosts: Iterable<HostId>, drop?: { volume: string; host: HostId }) =>
+const ask = (member: PartialsContext, hosts: Iterable<HostId>, drop?: { volume: string; host: HostId }) =>
   partialMovesCall.ask(member, [...new Set(hosts)], drop ? DROP_MS : LOOK_MS, { drop });
 
 const holdersOf = (volumes: readonly VolumeInfo[]): HostId[] =>
   volumes.flatMap(({ copies }) => copies.map(({ hostId }) => hostId));
 
 /** A target's own answer overrides what sources say about it: it may have got the whole volume since, or from another source. */
-export function believed(asked: readonly Asked<PartialMove[]>[]): PartialMove[] {
-  const answers = answersOf(asked);
+export function mergePartialMoves(asked: readonly HostAnswer<PartialMove[]>[]): PartialMove[] {
+  const answers = answeredOnly(asked);
   return answers.flatMap(({ host: teller, answer: moves }) =>
     moves.filter(({ host }) => host === teller || !answers.some((one) => one.host === host)),
   );
 }
 
 /** Adds to each volume the interrupted moves that the hosts with its copies know of. */
-export async function withPartialMoves(member: Listing, volumes: VolumeInfo[]): Promise<VolumeInfo[]> {
-  const moves = believed(await ask(member, holdersOf(volumes)));
+export async function withPartialMoves(member: PartialsContext, volumes: VolumeInfo[]): Promise<VolumeInfo[]> {
+  const moves = mergePartialMoves(await ask(member, holdersOf(volumes)));
   return volumes.map((volume) => {
     const byHost = new Map(moves.flatMap((one) => (one.volume === volume.name ? [[one.host, one]] : [])));
     const partialMoves = [...byHost.values()].map(({ host, untilMs }) => ({
@@ -58,7 +58,7 @@ export async function withPartialMoves(member: Listing, volumes: VolumeInfo[]): 
 
 /** Has the target delete what has arrived, and then has `sources` forget the move. Returns the reason if the target did not delete it. */
 export async function dropPartialMove(
-  member: Listing,
+  member: PartialsContext,
   drop: { volume: string; host: HostId },
   sources: readonly HostId[],
 ): Promise<string | null> {

@@ -1,31 +1,31 @@
 /** Moves volumes from this host to another host, with the tasks that need them. */
 import { PassThrough } from 'node:stream';
 import { pullOf } from '../../../protocol/auction/images/pull.ts';
-import { movingWith } from '../../../protocol/auction/placement/volume-users.ts';
+import { tasksMovingWith } from '../../../protocol/auction/placement/volume-users.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import { isFolder } from '../../../protocol/base/formats/folder.ts';
+import { isBindPath } from '../../../protocol/base/formats/folder.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { State } from '../../../protocol/base/state.ts';
-import { bytes } from '../../../protocol/base/text/bytes.ts';
+import { formatBytes } from '../../../protocol/base/text/bytes.ts';
 import {
-  bestHostFor,
-  isStartingInVain,
-  type Move,
-  planMove,
+  bestMoveTarget,
+  isStartingWithoutData,
+  type VolumeMove,
+  checkVolumeMove,
 } from '../../../protocol/control/commands/volumes/move.ts';
 import { hostName } from '../../../protocol/membership/verdict/view.ts';
 import { findHost, isFailure } from '../../../protocol/model/services/find.ts';
-import { until, within } from '../../base/waiting.ts';
+import { until, withTimeout } from '../../base/waiting.ts';
 import { CallRefused } from '../../between/calls/opening.ts';
 import type { VolumeFreeze } from '../../drivers/engine/engine.ts';
-import { prepareAt } from '../../features/images/prepare.ts';
+import { prepareImageOn } from '../../features/images/prepare.ts';
 import { NoMirror } from '../mirror/open.ts';
-import { decide } from '../volumes/decide.ts';
+import { runCoreCommand } from '../volumes/decide.ts';
 import { prepareSpareMark } from '../volumes/spare.ts';
-import { byBlocks } from './by-blocks.ts';
-import { byTar } from './by-tar.ts';
-import { prepareSource, readerNotes } from './source.ts';
-import type { MoveNews, Mover, Moving, Way } from './way.ts';
+import { openBlockTransfer } from './by-blocks.ts';
+import { openTarTransfer } from './by-tar.ts';
+import { prepareMoveSource, readOnlyMountNotes } from './source.ts';
+import type { MoveReport, MoveContext, ActiveMove, MoveTransfer } from './way.ts';
 
 export interface MoveRequest {
   volume: string;
@@ -35,19 +35,19 @@ export interface MoveRequest {
 }
 
 /** The host that took the command, and the name that its client gave. */
-export interface Asker {
+export interface MoveRequester {
   by: HostId;
   caller: string | null;
 }
 
 /** A move runs while `news` is read. `news` ends when the move is done, or throws a one-line error. */
 export interface MoveSession {
-  news: AsyncIterable<MoveNews>;
+  news: AsyncIterable<MoveReport>;
   /** gives the move up */
   close(): void;
 }
 
-const movesOf = ({ locks }: Mover, volume: string): AbortSignal[] =>
+const movesOf = ({ locks }: MoveContext, volume: string): AbortSignal[] =>
   [...locks.moved].flatMap(([over, volumes]) => (volumes.includes(volume) ? over : []));
 
 const LOOK_MS = 50;
@@ -58,7 +58,7 @@ const HELD_MS = 15_000;
  * Moves a volume. The tasks stop before the last sync, so the copy has what they write while they stop. If the move
  * fails, they go on or start again on this host.
  */
-export async function moveVolume(member: Mover, request: MoveRequest, asker: Asker): Promise<MoveSession> {
+export async function moveVolume(member: MoveContext, request: MoveRequest, asker: MoveRequester): Promise<MoveSession> {
   const { loop } = member;
   const { volume, bytesPerSecond } = request;
   // A move that was given up holds its volumes until their tasks have stopped.
@@ -68,10 +68,10 @@ export async function moveVolume(member: Mover, request: MoveRequest, asker: Ask
   });
   const host = loop.read((state) => targetOf(member, state, request));
   const plan = planOf(member, volume, host);
-  for (const each of plan.filled) await prepareSource(member, each);
+  for (const each of plan.filled) await prepareMoveSource(member, each);
   const over = new AbortController();
   const told = new PassThrough({ objectMode: true });
-  const moving: Moving = {
+  const moving: ActiveMove = {
     member,
     host,
     bytesPerSecond,
@@ -81,7 +81,7 @@ export async function moveVolume(member: Mover, request: MoveRequest, asker: Ask
     services: [...servicesOf(member, volume).keys()].join(', '),
     tell: (news) => void (told.writable && told.write(news)),
   };
-  async function* news(): AsyncIterable<MoveNews> {
+  async function* news(): AsyncIterable<MoveReport> {
     const moved = carry(moving, volume, plan, asker).finally(() => told.end());
     moved.catch(() => undefined);
     yield* told;
@@ -90,34 +90,34 @@ export async function moveVolume(member: Mover, request: MoveRequest, asker: Ask
   return { news: news(), close: () => over.abort(new Error('the caller is gone')) };
 }
 
-function targetOf({ partialMoves }: Mover, state: State, { volume, to }: MoveRequest): HostId {
+function targetOf({ partialMoves }: MoveContext, state: State, { volume, to }: MoveRequest): HostId {
   const begun = partialMoves
     .list()
-    .findLast((move) => move.volume === volume && !isFailure(planMove(state, volume, move.host)));
-  const found = to === undefined ? (begun?.host ?? bestHostFor(state, volume)) : findHost(state, to);
+    .findLast((move) => move.volume === volume && !isFailure(checkVolumeMove(state, volume, move.host)));
+  const found = to === undefined ? (begun?.host ?? bestMoveTarget(state, volume)) : findHost(state, to);
   if (isFailure(found)) throw new CallRefused(found.code, found.message);
   return found;
 }
 
-function planOf({ loop }: Mover, volume: string, host: HostId): Move {
-  const plan = loop.read((state) => planMove(state, volume, host));
+function planOf({ loop }: MoveContext, volume: string, host: HostId): VolumeMove {
+  const plan = loop.read((state) => checkVolumeMove(state, volume, host));
   if (isFailure(plan)) throw new CallRefused(plan.code, plan.message);
   return plan;
 }
 
 /** The specifications of the services whose tasks move, by name. */
-const servicesOf = ({ loop }: Mover, volume: string) =>
-  new Map(loop.read((state) => movingWith(state, volume)).map(({ service }) => [service.name, service.spec]));
+const servicesOf = ({ loop }: MoveContext, volume: string) =>
+  new Map(loop.read((state) => tasksMovingWith(state, volume)).map(({ service }) => [service.name, service.spec]));
 
-async function carry(moving: Moving, volume: string, plan: Move, asker: Asker): Promise<void> {
+async function carry(moving: ActiveMove, volume: string, plan: VolumeMove, asker: MoveRequester): Promise<void> {
   const { member, host, over } = moving;
   const busy = plan.volumes.find((each) => movesOf(member, each).length > 0);
   if (busy !== undefined) throw new Error(`${busy} is already being moved: wait for that move, or cancel it`);
   member.locks.moved.set(over.signal, plan.volumes);
-  let way: Way | undefined;
+  let way: MoveTransfer | undefined;
   let fault: unknown;
   try {
-    for (const note of readerNotes(moving, [...servicesOf(member, volume).values()])) moving.tell({ note });
+    for (const note of readOnlyMountNotes(moving, [...servicesOf(member, volume).values()])) moving.tell({ note });
     await bringImages(moving, volume);
     way = await openWay(moving);
     await way.whileRunning();
@@ -137,33 +137,33 @@ async function carry(moving: Moving, volume: string, plan: Move, asker: Asker): 
 }
 
 /** Has the target fetch the images now. Otherwise it would pull them while the tasks are down. */
-async function bringImages({ member, host, name, over, tell }: Moving, volume: string): Promise<void> {
+async function bringImages({ member, host, name, over, tell }: ActiveMove, volume: string): Promise<void> {
   const pulls = [...servicesOf(member, volume).values()].map(pullOf);
   const brought = Promise.all(
     [...new Map(pulls.map((pull) => [JSON.stringify(pull), pull])).values()].map((pull) =>
-      prepareAt(member, host, pull, (news) => {
+      prepareImageOn(member, host, pull, (news) => {
         const [text] = 'progress' in news ? news.progress : [];
         if (text) tell({ progress: [`${name} is fetching the image: ${text}`] });
       }),
     ),
   );
-  await within(brought, over.signal);
+  await withTimeout(brought, over.signal);
   over.signal.throwIfAborted();
 }
 
-async function openWay(moving: Moving): Promise<Way> {
-  if (moving.volumes.length === 0) return byTar(moving);
-  return byBlocks(moving).catch((error) => {
+async function openWay(moving: ActiveMove): Promise<MoveTransfer> {
+  if (moving.volumes.length === 0) return openTarTransfer(moving);
+  return openBlockTransfer(moving).catch((error) => {
     if (!(error instanceof NoMirror)) throw error;
     moving.tell({
       note: `the tasks are down for the whole copy, and free disk space is not checked: ${error.message}`,
     });
-    return byTar(moving);
+    return openTarTransfer(moving);
   });
 }
 
 /** Stops the tasks, copies the rest and gives the target the data (rule D14). */
-async function handOver(moving: Moving, way: Way, { volumes, filled }: Move, asker: Asker): Promise<void> {
+async function handOver(moving: ActiveMove, way: MoveTransfer, { volumes, filled }: VolumeMove, asker: MoveRequester): Promise<void> {
   const { member, host, services, over, tell } = moving;
   const { engine, loop } = member;
   const freezes: VolumeFreeze[] = [];
@@ -173,24 +173,24 @@ async function handOver(moving: Moving, way: Way, { volumes, filled }: Move, ask
     for (const each of filled) freezes.push(await engine.freezeVolume(each, 'stop'));
     const [stoppedAt, before] = [performance.now(), way.sent()];
     // Errors are ignored: without the spare mark, only a move back to this host would be refused.
-    const named = filled.filter((name) => !isFolder(name));
+    const named = filled.filter((name) => !isBindPath(name));
     const marks = await Promise.allSettled(
       named.map((name) => engine.volumeFolder(name).then(prepareSpareMark)),
     );
     await way.whileStopped(freezes);
     for (const freeze of freezes) await freeze.commit();
-    await decide(loop, { command: 'moveVolumes', moved: volumes, filled, host, ...asker });
+    await runCoreCommand(loop, { command: 'moveVolumes', moved: volumes, filled, host, ...asker });
     const seconds = ((performance.now() - stoppedAt) / 1_000).toFixed(1);
     const last =
-      services && `; the last ${bytes(way.sent() - before)} took ${seconds} s after the tasks had stopped`;
+      services && `; the last ${formatBytes(way.sent() - before)} took ${seconds} s after the tasks had stopped`;
     tell({ copied: { stage: 'stopped', bytes: way.sent() } });
-    tell({ message: `sent ${bytes(way.sent())}${last}` });
+    tell({ message: `sent ${formatBytes(way.sent())}${last}` });
     const from = loop.read((state) => hostName(state, state.self));
-    for (const folder of filled.filter(isFolder))
+    for (const folder of filled.filter(isBindPath))
       tell({ note: `the old folder ${folder} stays on ${from}, where changes no longer reach the tasks` });
     for (const mark of marks) if (mark.status === 'fulfilled') tryOr(undefined, mark.value);
     // Keep the freeze until the starts that began before the handover have ended. Otherwise a container would run on the former copy.
-    await until(() => !loop.read(isStartingInVain), { everyMs: LOOK_MS, forMs: STARTING_MS });
+    await until(() => !loop.read(isStartingWithoutData), { everyMs: LOOK_MS, forMs: STARTING_MS });
   } finally {
     await Promise.all(freezes.map((freeze) => freeze.release()));
   }

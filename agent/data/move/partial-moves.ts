@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
-import { PARTIAL_HOURS } from '../../../protocol/base/words/moves.ts';
+import { PARTIAL_MOVE_KEPT_HOURS } from '../../../protocol/base/words/moves.ts';
 import { writePrivateFile } from '../../base/keys/keys.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 
@@ -27,7 +27,7 @@ export interface PartialMoves {
 /** `untilMs` is null while the move is under way. */
 type Entry = Omit<PartialMove, 'untilMs'> & { untilMs: number | null };
 
-const KEPT_MS = PARTIAL_HOURS * 3_600_000;
+const KEPT_MS = PARTIAL_MOVE_KEPT_HOURS * 3_600_000;
 const LOOK_EVERY_S = 60;
 
 const keyOf = (volume: string, host: HostId): string => `${host} ${volume}`;

@@ -2,17 +2,17 @@
 import type { VolumeInfo } from '../../../protocol/base/contract/volume-info.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { RouteRequest } from '../../between/operations/own-routes.ts';
-import { dropPartialMove, type Listing, withPartialMoves } from './call-partial.ts';
+import { dropPartialMove, type PartialsContext, withPartialMoves } from './call-partial.ts';
 
 type PartialMove = NonNullable<VolumeInfo['partialMoves']>[number];
 
-async function movesOf(member: Listing, volume: VolumeInfo): Promise<PartialMove[]> {
+async function movesOf(member: PartialsContext, volume: VolumeInfo): Promise<PartialMove[]> {
   const [found] = await withPartialMoves(member, [volume]);
   return found?.partialMoves ?? [];
 }
 
 /** Returns a note if the files stay. */
-async function drop(member: Listing, { name, copies }: VolumeInfo, move: PartialMove): Promise<string[]> {
+async function drop(member: PartialsContext, { name, copies }: VolumeInfo, move: PartialMove): Promise<string[]> {
   const holders = copies.map(({ hostId }) => hostId);
   const why = await dropPartialMove(member, { volume: name, host: move.hostId }, holders);
   return why === null
@@ -21,7 +21,7 @@ async function drop(member: Listing, { name, copies }: VolumeInfo, move: Partial
 }
 
 /** Deletes the interrupted move to the host that the request names; null if there is none. A complete copy on the same host is spared, since the error of an interrupted move recommends this command. */
-export async function removeNamedPartial(member: Listing, request: RouteRequest, volume: VolumeInfo) {
+export async function removeNamedPartialMove(member: PartialsContext, request: RouteRequest, volume: VolumeInfo) {
   const named = request.query.get('host');
   if (named === null) return null;
   const move = (await movesOf(member, volume)).find(({ host, hostId }) => [host, hostId].includes(named));
@@ -38,8 +38,8 @@ export async function removeNamedPartial(member: Listing, request: RouteRequest,
 }
 
 /** Deletes all interrupted moves of a volume, unless the request names a host. Returns notes on those that stay. */
-export async function removeAllPartial(
-  member: Listing,
+export async function removeAllPartialMoves(
+  member: PartialsContext,
   request: RouteRequest,
   volume: VolumeInfo,
 ): Promise<string[]> {

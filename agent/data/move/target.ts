@@ -8,37 +8,37 @@ import { encode } from '../../../protocol/base/wire/codec.ts';
 import { flag, list, object, optional, text } from '../../../protocol/base/wire/shape.ts';
 import { syncFolder } from '../../base/state-file.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import { accept, begin, receive, refuse } from '../../between/calls/opening.ts';
-import { peerOf, reach } from '../../between/calls/reach.ts';
-import { freshFolder } from '../../drivers/engine/replace-folder.ts';
+import { acceptCall, beginCall, receiveMessage, refuseCall } from '../../between/calls/opening.ts';
+import { calledHostOf, openCallTo } from '../../between/calls/reach.ts';
+import { stagingFolder } from '../../drivers/engine/replace-folder.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import { takeMirror } from '../mirror/copies.ts';
-import { beginArrival, swap } from '../tar/write.ts';
-import type { Arrival } from '../volumes/arrivals.ts';
-import { volumeName } from '../volumes/call-volumes.ts';
-import { noteArrival } from '../volumes/decide.ts';
-import type { Mover } from './way.ts';
+import { moveMirrorTo } from '../mirror/copies.ts';
+import { beginVolumeArrival, swapInStaged } from '../tar/write.ts';
+import type { VolumeArrival } from '../volumes/arrivals.ts';
+import { volumeNameShape } from '../volumes/call-volumes.ts';
+import { recordVolumeArrival } from '../volumes/decide.ts';
+import type { MoveContext } from './way.ts';
 
-const wanted = object({ volumes: list(volumeName, 1_000) });
+const wanted = object({ volumes: list(volumeNameShape, 1_000) });
 const order = object({ install: flag });
 const outcome = object({ failed: optional(text(2_000)) });
 
-export async function serveTakeVolumes(member: Mover, request: unknown, stream: CallStream): Promise<void> {
+export async function serveTakeVolumes(member: MoveContext, request: unknown, stream: CallStream): Promise<void> {
   const { volumes } = wanted(request, 'request');
-  const arrivals = new Map<string, Arrival>();
+  const arrivals = new Map<string, VolumeArrival>();
   const endAll = () => Promise.all([...arrivals.values()].map((arrival) => arrival.end(false)));
   try {
     for (const volume of volumes)
-      arrivals.set(volume, await beginArrival(member.engine, volume, false, member.loop));
+      arrivals.set(volume, await beginVolumeArrival(member.engine, volume, false, member.loop));
   } catch (error) {
     await endAll();
-    return refuse(stream, 'NOT_RUNNING', firstLineOf(error));
+    return refuseCall(stream, 'NOT_RUNNING', firstLineOf(error));
   }
   const endPartial = member.partialMoves.begin(volumes, member.identity.host);
   let failed: string | undefined;
   try {
-    await accept(stream);
-    if (order(await receive(stream), 'order').install)
+    await acceptCall(stream);
+    if (order(await receiveMessage(stream), 'order').install)
       failed = await install(member, arrivals).then(() => undefined, firstLineOf);
   } finally {
     endPartial(arrivals.size === 0);
@@ -49,20 +49,20 @@ export async function serveTakeVolumes(member: Mover, request: unknown, stream: 
 }
 
 /** Removes each volume from `arrivals` once its files are in place. */
-async function install(member: Mover, arrivals: Map<string, Arrival>): Promise<void> {
+async function install(member: MoveContext, arrivals: Map<string, VolumeArrival>): Promise<void> {
   for (const [volume, arrival] of arrivals) {
-    await takeMirror(member, volume, 'move', freshFolder(arrival.real));
-    await swap(member.engine, volume, arrival, { isRestore: false, loop: member.loop });
+    await moveMirrorTo(member, volume, 'move', stagingFolder(arrival.real));
+    await swapInStaged(member.engine, volume, arrival, { isRestore: false, loop: member.loop });
     arrivals.delete(volume);
     // The tasks are down, so they do not wait while the files of a former copy are deleted.
     void arrival.end(true);
     // The source gives its copy up after the answer, so the rename must outlast a loss of power.
     await syncFolder(dirname(arrival.real));
-    await noteArrival(member.loop, volume);
+    await recordVolumeArrival(member.loop, volume);
   }
 }
 
-export interface Target {
+export interface MoveTarget {
   /** Resolves when the target has the volumes in place and on its disk. */
   install(): Promise<void>;
   /** Tells the target to end its reservation without installing anything. Never throws. */
@@ -72,16 +72,16 @@ export interface Target {
 }
 
 /** The target holds the volumes until `over` aborts. Throws CallRefused. */
-export async function reserveTarget(
-  member: Mover,
+export async function reserveMoveTarget(
+  member: MoveContext,
   host: HostId,
   volumes: readonly string[],
   over: AbortSignal,
-): Promise<Target> {
-  const peer = peerOf(member, host);
-  const stream = await reach(member, host, over);
-  await begin(stream, 'takeVolumes', { volumes }, peer);
-  const answered = receive(stream).then(
+): Promise<MoveTarget> {
+  const peer = calledHostOf(member, host);
+  const stream = await openCallTo(member, host, over);
+  await beginCall(stream, 'takeVolumes', { volumes }, peer);
+  const answered = receiveMessage(stream).then(
     (answer) => {
       const { failed } = outcome(answer, 'answer');
       if (failed !== undefined) throw new Error(`${peer.name}: ${failed}`);

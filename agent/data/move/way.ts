@@ -2,20 +2,20 @@
 import type { MoveProgress } from '../../../protocol/base/contract/moves.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { Engine, VolumeFreeze } from '../../drivers/engine/engine.ts';
-import type { Preparing } from '../../features/images/prepare.ts';
+import type { ImagePullContext } from '../../features/images/prepare.ts';
 import type { Core } from '../../loop/core.ts';
-import type { Arrivals } from '../volumes/arrivals.ts';
-import type { Locks } from '../volumes/locks.ts';
-import type { Listing } from './call-partial.ts';
+import type { VolumeArrivals } from '../volumes/arrivals.ts';
+import type { DataLocks } from '../volumes/locks.ts';
+import type { PartialsContext } from './call-partial.ts';
 
-export type Mover = Core & Listing & Preparing & { engine: Engine & Arrivals; locks: Pick<Locks, 'moved'> };
+export type MoveContext = Core & PartialsContext & ImagePullContext & { engine: Engine & VolumeArrivals; locks: Pick<DataLocks, 'moved'> };
 
-export type MoveNews =
+export type MoveReport =
   { message: string } | { note: string } | { progress: string[] } | { copied: MoveProgress };
 
 /** One move, on the host that has the data. */
-export interface Moving {
-  member: Mover;
+export interface ActiveMove {
+  member: MoveContext;
   /** the target, and its name */
   host: HostId;
   name: string;
@@ -26,10 +26,10 @@ export interface Moving {
   bytesPerSecond: number | undefined;
   /** aborts when the move is given up or has ended */
   over: AbortController;
-  tell(news: MoveNews): void;
+  tell(news: MoveReport): void;
 }
 
-export interface Way {
+export interface MoveTransfer {
   /** Copies as much as can be copied while the tasks run. */
   whileRunning(): Promise<void>;
   /** Copies the rest, and resolves when the target has the volumes in place. `freezes`: one for each volume. */
@@ -43,10 +43,10 @@ export interface Way {
 const PROGRESS_MS = 500;
 
 /** Returns a function that passes progress on with its speed, twice a second at most and at each new stage. */
-export function progressOf({
+export function moveProgressReporter({
   name,
   tell,
-}: Moving): (now: Omit<MoveProgress, 'to' | 'bytesPerSecond'>) => void {
+}: ActiveMove): (now: Omit<MoveProgress, 'to' | 'bytesPerSecond'>) => void {
   let last = { at: 0, bytes: 0, stage: '' };
   return (now) => {
     const at = performance.now();

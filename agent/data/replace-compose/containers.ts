@@ -3,8 +3,8 @@ import type { Container } from 'dockerode';
 import { CLAIM_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import type { ComposeContainer } from '../../../protocol/model/volumes/compose-project.ts';
-import { type Connection, isStatus } from '../../drivers/engine/docker/connection.ts';
-import { TIMING } from '../../drivers/engine/timing.ts';
+import { type DockerApi, isStatus } from '../../drivers/engine/docker/connection.ts';
+import { ENGINE_TIMING } from '../../drivers/engine/timing.ts';
 
 const LABEL = 'com.docker.compose';
 /** Docker's default for the time between the stop signal and the kill. */
@@ -27,7 +27,7 @@ interface Inspected {
 }
 
 /** Counts containers on one host: the project's running ones, all of the project's, and the tasks of the stack that have not ended. */
-export interface Presence {
+export interface ComposeCounts {
   running: number;
   all: number;
   tasks: number;
@@ -36,18 +36,18 @@ export interface Presence {
 /** Two labels are needed: an image that Compose has built gives the project's label to all its containers. */
 const ofProject = (stack: string): string[] => [`${LABEL}.project=${stack}`, `${LABEL}.oneoff`];
 
-const list = (docker: Connection, label: string[]): Promise<Listed[]> =>
-  docker.call('list containers', TIMING.callMs, (docker) =>
+const list = (docker: DockerApi, label: string[]): Promise<Listed[]> =>
+  docker.call('list containers', ENGINE_TIMING.callMs, (docker) =>
     docker.listContainers({ all: true, filters: JSON.stringify({ label }) }),
   );
 
 /** Leaves out shoal's tasks, which may inherit both labels from their image. */
-const listProject = async (docker: Connection, stack: string): Promise<Listed[]> =>
+const listProject = async (docker: DockerApi, stack: string): Promise<Listed[]> =>
   (await list(docker, ofProject(stack))).filter((one) => !(CLAIM_LABEL in Object(Object(one).Labels)));
 
 const isRunning = ({ State }: Listed): boolean => ['running', 'paused', 'restarting'].includes(State);
 
-export async function presenceOf(docker: Connection | null, stack: string): Promise<Presence> {
+export async function composeCounts(docker: DockerApi | null, stack: string): Promise<ComposeCounts> {
   if (!docker) return { running: 0, all: 0, tasks: 0 };
   const [own, tasks] = await Promise.all([
     listProject(docker, stack),
@@ -61,12 +61,12 @@ export async function presenceOf(docker: Connection | null, stack: string): Prom
 }
 
 /** Null: the container is gone. */
-const inspect = (docker: Connection, id: string): Promise<Inspected | null> =>
+const inspect = (docker: DockerApi, id: string): Promise<Inspected | null> =>
   docker
-    .call<Inspected>('show a container', TIMING.callMs, (docker) => docker.getContainer(id).inspect())
+    .call<Inspected>('show a container', ENGINE_TIMING.callMs, (docker) => docker.getContainer(id).inspect())
     .catch((error) => (isStatus(error, 404) ? null : Promise.reject(error)));
 
-export async function readProject(docker: Connection, stack: string): Promise<ComposeContainer[]> {
+export async function readProject(docker: DockerApi, stack: string): Promise<ComposeContainer[]> {
   const listed = await listProject(docker, stack);
   const found = await Promise.all(listed.map(({ Id }) => inspect(docker, Id)));
   return found.flatMap((one) => (one ? containerOf(one) : [])).sort((a, b) => a.name.localeCompare(b.name));
@@ -100,7 +100,7 @@ type Target = Pick<ComposeContainer, 'id' | 'name'>;
 
 /** Status 304 says that the container is in that state already. */
 const change = (
-  connection: Connection,
+  connection: DockerApi,
   what: string,
   { id, name }: Target,
   ms: number,
@@ -110,25 +110,25 @@ const change = (
     .call(`${what} container ${name}`, ms, (docker) => act(docker.getContainer(id)))
     .catch((error) => (isStatus(error, 304) ? null : Promise.reject(error)));
 
-export const setPolicy = (docker: Connection, container: Target, policy: ComposeContainer['policy']) =>
-  change(docker, 'update', container, TIMING.createMs, (one) =>
+export const setRestartPolicy = (docker: DockerApi, container: Target, policy: ComposeContainer['policy']) =>
+  change(docker, 'update', container, ENGINE_TIMING.createMs, (one) =>
     one.update({
       RestartPolicy: { ...policy, Name: policy.Name || 'no' },
     }),
   );
 
 /** The engine uses the container's own stop signal and grace period. */
-export const stopContainer = (docker: Connection, container: ComposeContainer) =>
+export const stopComposeContainer = (docker: DockerApi, container: ComposeContainer) =>
   change(
     docker,
     'stop',
     container,
-    Math.max(0, container.stopSeconds ?? STOP_SECONDS) * 1000 + TIMING.removeMs,
+    Math.max(0, container.stopSeconds ?? STOP_SECONDS) * 1000 + ENGINE_TIMING.removeMs,
     (one) => one.stop(),
   );
 
-export const startContainer = (docker: Connection, container: Target) =>
-  change(docker, 'start', container, TIMING.startMs, (one) => one.start());
+export const startComposeContainer = (docker: DockerApi, container: Target) =>
+  change(docker, 'start', container, ENGINE_TIMING.startMs, (one) => one.start());
 
-export const isStarting = async (docker: Connection, { id }: Target): Promise<boolean> =>
+export const isHealthStarting = async (docker: DockerApi, { id }: Target): Promise<boolean> =>
   (await inspect(docker, id))?.State.Health?.Status === 'starting';

@@ -1,39 +1,39 @@
 /** Makes the images of a replacement present on the hosts that will run them, while the Compose project still serves. */
 
 import { pullOf } from '../../../protocol/auction/images/pull.ts';
-import type { WaitRow } from '../../../protocol/base/contract/operations.ts';
+import type { ProgressRow } from '../../../protocol/base/contract/operations.ts';
 import { withoutDigest } from '../../../protocol/base/formats/image-name.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
-import { DEFAULT_TIMEOUT_MS, type WaitLimits } from '../../../protocol/base/wait/waiting.ts';
-import { settleTag } from '../../../protocol/control/commands/deploy/pin.ts';
-import type { ReplacePlan } from '../../../protocol/control/commands/deploy/replace-compose.ts';
+import { DEFAULT_WAIT_TIMEOUT_MS, type WaitLimits } from '../../../protocol/base/wait/waiting.ts';
+import { pinImageDigest } from '../../../protocol/control/commands/deploy/pin.ts';
+import type { ComposeReplacePlan } from '../../../protocol/control/commands/deploy/replace-compose.ts';
 import { findHost, isFailure, serviceNamed } from '../../../protocol/model/services/find.ts';
-import { specsAfter } from '../../../protocol/model/volumes/search.ts';
+import { specsAfterCommand } from '../../../protocol/model/volumes/search.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { MAX_TIMER_MS } from '../../base/waiting.ts';
-import { peerOf } from '../../between/calls/reach.ts';
-import type { Report } from '../../between/operations/operation.ts';
-import { type Image, type Pull, prepareAt } from '../../features/images/prepare.ts';
-import type { Replacing } from './journal.ts';
+import { calledHostOf } from '../../between/calls/reach.ts';
+import type { OnProgress } from '../../between/operations/operation.ts';
+import { type PreparedImage, type ImagePull, prepareImageOn } from '../../features/images/prepare.ts';
+import type { ReplaceContext } from './journal.ts';
 
-/** Throws a one-line error if a host cannot get an image, or if no bytes move for `DEFAULT_TIMEOUT_MS` or a longer `timeoutMs`. */
+/** Throws a one-line error if a host cannot get an image, or if no bytes move for `DEFAULT_WAIT_TIMEOUT_MS` or a longer `timeoutMs`. */
 export async function prepareImages(
-  member: Replacing,
-  plan: ReplacePlan,
+  member: ReplaceContext,
+  plan: ComposeReplacePlan,
   { timeoutMs = 0 }: WaitLimits,
-  report: Report,
+  report: OnProgress,
 ): Promise<void> {
   const { command, services } = plan;
   const needed = member.loop.read((state) =>
-    specsAfter(state, command).flatMap((given) => {
-      const { spec } = settleTag(state, serviceNamed(state, given.Name), given, command.tags ?? {});
+    specsAfterCommand(state, command).flatMap((given) => {
+      const { spec } = pinImageDigest(state, serviceNamed(state, given.Name), given, command.tags ?? {});
       const tasks = services.find(({ service }) => service === spec.Name)?.tasks ?? [];
       const hosts = [...new Set(tasks.flatMap(({ to }) => to ?? []))].map((name) => findHost(state, name));
       return hosts.flatMap((host) => (isFailure(host) ? [] : { name: spec.Name, host, pull: pullOf(spec) }));
     }),
   );
-  const begun = new Map<string, Promise<Partial<Image>>>();
-  const pulls = watchPulls(member, Math.max(timeoutMs, DEFAULT_TIMEOUT_MS), report);
+  const begun = new Map<string, Promise<Partial<PreparedImage>>>();
+  const pulls = watchPulls(member, Math.max(timeoutMs, DEFAULT_WAIT_TIMEOUT_MS), report);
   const all = Promise.all(
     needed.map(async ({ name, host, pull }) => {
       const key = JSON.stringify([host, pull]);
@@ -46,9 +46,9 @@ export async function prepareImages(
 }
 
 /** Reports the bytes of all pulls as one table. `stalled` rejects when none has moved for `stallMs`. */
-function watchPulls(member: Replacing, stallMs: number, report: Report) {
-  const rows: WaitRow[] = [];
-  const lineOf = ({ name, host, detail, state }: WaitRow): string => `${name} on ${host}: ${detail ?? state}`;
+function watchPulls(member: ReplaceContext, stallMs: number, report: OnProgress) {
+  const rows: ProgressRow[] = [];
+  const lineOf = ({ name, host, detail, state }: ProgressRow): string => `${name} on ${host}: ${detail ?? state}`;
   const { promise: stalled, reject } = Promise.withResolvers<never>();
   let isOver = false;
   const timer = setTimeout(
@@ -59,18 +59,18 @@ function watchPulls(member: Replacing, stallMs: number, report: Report) {
     },
     Math.min(stallMs, MAX_TIMER_MS),
   );
-  async function prepare(host: HostId, pull: Pull): Promise<Partial<Image>> {
-    const about = { name: withoutDigest(pull.image), host: peerOf(member, host).name, message: null };
+  async function prepare(host: HostId, pull: ImagePull): Promise<Partial<PreparedImage>> {
+    const about = { name: withoutDigest(pull.image), host: calledHostOf(member, host).name, message: null };
     const at = rows.push({ ...about, state: 'pulling', detail: null, kind: 'wait' }) - 1;
     let lastMoves = '0';
-    const show = (kind: WaitRow['kind'], [text, moves = '0']: string[]): void => {
+    const show = (kind: ProgressRow['kind'], [text, moves = '0']: string[]): void => {
       if (isOver) return;
       if (kind === 'done' || moves !== lastMoves) timer.refresh();
       lastMoves = moves;
       rows[at] = { ...about, state: kind === 'done' ? 'pulled' : 'pulling', detail: text || null, kind };
       report({ progress: rows.map(lineOf), rows: [...rows] });
     };
-    const image = await prepareAt(member, host, pull, (news) =>
+    const image = await prepareImageOn(member, host, pull, (news) =>
       'progress' in news ? show('wait', news.progress) : report(news),
     );
     show('done', []);
@@ -85,10 +85,10 @@ function watchPulls(member: Replacing, stallMs: number, report: Report) {
 
 /** Compares the image of a service with what its containers have under Compose. */
 function compare(
-  { command, containers, handovers }: ReplacePlan,
+  { command, containers, handovers }: ComposeReplacePlan,
   name: string,
-  { id, volumes = [] }: Partial<Image>,
-  report: Report,
+  { id, volumes = [] }: Partial<PreparedImage>,
+  report: OnProgress,
 ): void {
   const lost = handovers.find(
     ({ service, path, isInFile }) => service === name && !isInFile && !volumes.includes(path),

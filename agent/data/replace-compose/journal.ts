@@ -2,21 +2,21 @@
 
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Wanted } from '../../../protocol/base/contract/results.ts';
+import type { DeployedService } from '../../../protocol/base/contract/results.ts';
 import type { MeshId } from '../../../protocol/base/identity.ts';
 import type { WaitLimits } from '../../../protocol/base/wait/waiting.ts';
 import type { ComposeContainer } from '../../../protocol/model/volumes/compose-project.ts';
 import { writePrivateFile } from '../../base/keys/keys.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
-import type { Inspecting } from '../../features/gather/platforms.ts';
-import type { Preparing } from '../../features/images/prepare.ts';
+import type { PlatformsContext } from '../../features/gather/platforms.ts';
+import type { ImagePullContext } from '../../features/images/prepare.ts';
 import type { Core } from '../../loop/core.ts';
-import type { Locks } from '../volumes/locks.ts';
-import type { Waiting } from './watch.ts';
+import type { DataLocks } from '../volumes/locks.ts';
+import type { WaitContext } from './watch.ts';
 
 /** A replacement that is under way, with all that is needed to finish it or to undo it. */
-export interface Entry {
+export interface ComposeJournalEntry {
   stack: string;
   /** the containers as they were before the first change */
   containers: ComposeContainer[];
@@ -24,23 +24,23 @@ export interface Entry {
   stopping: string[];
   limits: WaitLimits;
   /** the deployed services; null before the deploy, and once the replacement is being undone */
-  wanted: Wanted[] | null;
+  wanted: DeployedService[] | null;
 }
 
 interface Journal {
-  entries(): Entry[];
-  write(entry: Entry): void;
+  entries(): ComposeJournalEntry[];
+  write(entry: ComposeJournalEntry): void;
   remove(stack: string): void;
 }
 
-export type Replacing = Core &
-  Inspecting &
-  Preparing &
-  Waiting & { identity: { mesh: MeshId }; journal: Journal; locks: Pick<Locks, 'replaced'>; log: Log };
+export type ReplaceContext = Core &
+  PlatformsContext &
+  ImagePullContext &
+  WaitContext & { identity: { mesh: MeshId }; journal: Journal; locks: Pick<DataLocks, 'replaced'>; log: Log };
 
 /** Once `closing` has aborted, the journal belongs to the next agent. */
 export function openJournal(folder: string, log: Log, closing: AbortSignal): Journal {
-  const read = (file: string): Entry[] => {
+  const read = (file: string): ComposeJournalEntry[] => {
     try {
       return [JSON.parse(readFileSync(join(folder, file), 'utf8'))];
     } catch (error) {

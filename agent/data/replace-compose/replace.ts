@@ -1,53 +1,53 @@
 /** Replaces a Compose project on this host by a stack, or leaves the project as it was (rule D17). */
 
 import { realpath } from 'node:fs/promises';
-import type { Replacement } from '../../../protocol/base/contract/operations.ts';
+import type { ReplaceResult } from '../../../protocol/base/contract/operations.ts';
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import type { Caller } from '../../../protocol/base/contract/rights.ts';
-import { isFolder } from '../../../protocol/base/formats/folder.ts';
-import { wantedOf } from '../../../protocol/base/wait/standing.ts';
+import { isBindPath } from '../../../protocol/base/formats/folder.ts';
+import { pairResults } from '../../../protocol/base/wait/standing.ts';
 import type { WaitLimits } from '../../../protocol/base/wait/waiting.ts';
 import {
   planReplacement,
-  type ReplacePlan,
-  type StackDeploy,
+  type ComposeReplacePlan,
+  type StackDeployCommand,
 } from '../../../protocol/control/commands/deploy/replace-compose.ts';
 import {
   type ComposeContainer,
-  isAnonymousName,
-  namesOf,
-  runningInOrder,
+  isAnonymousVolumeName,
+  containerNamesText,
+  runningInStartOrder,
 } from '../../../protocol/model/volumes/compose-project.ts';
-import { sourcesOf } from '../../../protocol/model/volumes/of-slot.ts';
-import { specsAfter } from '../../../protocol/model/volumes/search.ts';
+import { volumeSources } from '../../../protocol/model/volumes/of-slot.ts';
+import { specsAfterCommand } from '../../../protocol/model/volumes/search.ts';
 import { isVolumeName } from '../../../protocol/rows/records/volume.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import type { Operation, Report } from '../../between/operations/operation.ts';
-import type { Connection } from '../../drivers/engine/docker/connection.ts';
-import { isKeptPath } from '../../drivers/engine/docker/image-files.ts';
+import type { Operation, OnProgress } from '../../between/operations/operation.ts';
+import type { DockerApi } from '../../drivers/engine/docker/connection.ts';
+import { isPersistentPath } from '../../drivers/engine/docker/image-files.ts';
 import { findPlatforms } from '../../features/gather/platforms.ts';
-import { findTags } from '../../features/gather/tags.ts';
+import { resolveImageTags } from '../../features/gather/tags.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
-import { type Answer, commandAt } from '../../loop/core.ts';
+import { type ApiAnswer, submit } from '../../loop/core.ts';
 import { findVolumes } from '../volumes/find.ts';
-import { readProject, setPolicy, stopContainer } from './containers.ts';
-import { hostNames } from './find.ts';
+import { readProject, setRestartPolicy, stopComposeContainer } from './containers.ts';
+import { hostNamesText } from './find.ts';
 import { prepareImages } from './images.ts';
-import type { Entry, Replacing } from './journal.ts';
-import { readRequest } from './request.ts';
-import { undo } from './undo.ts';
+import type { ComposeJournalEntry, ReplaceContext } from './journal.ts';
+import { readReplaceRequest } from './request.ts';
+import { undoReplacement } from './undo.ts';
 import { untilRunning } from './watch.ts';
 
 export const replaceCompose =
-  (member: Replacing, body: unknown, caller: Caller): Operation<Answer<Replacement>> =>
+  (member: ReplaceContext, body: unknown, caller: Caller): Operation<ApiAnswer<ReplaceResult>> =>
   async (report) => {
-    const { deploy, limits, dryRun } = readRequest(body);
+    const { deploy, limits, dryRun } = readReplaceRequest(body);
     const { docker } = member;
     if (!docker)
       throw new ApiError('NOT_FOUND', 'this host has no Docker, so it cannot be running a Compose project');
     return alone(member, deploy.stack, async () => {
-      const tags = await findTags(member, deploy);
+      const tags = await resolveImageTags(member, deploy);
       const given = {
         ...deploy,
         caller: caller.name,
@@ -65,13 +65,13 @@ export const replaceCompose =
   };
 
 /** Goes on with the replacements that an earlier agent has left: it waits for a stack that was deployed, and undoes all others. */
-export function resumeReplacements(member: Replacing): void {
+export function resumeReplacements(member: ReplaceContext): void {
   const { docker, journal, log } = member;
   if (!docker) return;
   for (const entry of journal.entries()) {
     const { stack, wanted, limits } = entry;
     log('info', `resuming the replacement of the Compose project ${stack}`);
-    const silent: Report = () => undefined;
+    const silent: OnProgress = () => undefined;
     const rest = async (): Promise<void> => {
       if (!wanted) throw new Error('the agent stopped before the stack was running');
       await untilRunning(member, wanted, limits, silent);
@@ -80,7 +80,7 @@ export function resumeReplacements(member: Replacing): void {
   }
 }
 
-async function alone<T>(member: Replacing, stack: string, action: () => Promise<T>): Promise<T> {
+async function alone<T>(member: ReplaceContext, stack: string, action: () => Promise<T>): Promise<T> {
   const busy = member.locks.replaced;
   if (busy.has(stack))
     throw new ApiError(
@@ -91,7 +91,7 @@ async function alone<T>(member: Replacing, stack: string, action: () => Promise<
   return action().finally(() => busy.delete(stack));
 }
 
-async function plan(member: Replacing, docker: Connection, deploy: StackDeploy): Promise<ReplacePlan> {
+async function plan(member: ReplaceContext, docker: DockerApi, deploy: StackDeployCommand): Promise<ComposeReplacePlan> {
   const [containers, volumes] = await Promise.all([
     readProject(docker, deploy.stack),
     findVolumes(member, deploy),
@@ -103,8 +103,8 @@ async function plan(member: Replacing, docker: Connection, deploy: StackDeploy):
     );
   const folders = [
     ...containers.flatMap(({ data }) => data.map(({ source }) => source)),
-    ...member.loop.read((state) => specsAfter(state, deploy)).flatMap(sourcesOf),
-  ].filter(isFolder);
+    ...member.loop.read((state) => specsAfterCommand(state, deploy)).flatMap(volumeSources),
+  ].filter(isBindPath);
   const realPaths = Object.fromEntries(
     await Promise.all(folders.map(async (path) => [path, await realpath(path).catch(() => path)])),
   );
@@ -117,8 +117,8 @@ async function plan(member: Replacing, docker: Connection, deploy: StackDeploy):
 }
 
 async function scratchOf(
-  { identity }: Replacing,
-  connection: Connection,
+  { identity }: ReplaceContext,
+  connection: DockerApi,
   containers: ComposeContainer[],
 ): Promise<string[]> {
   // The probe's container is named after its owner, so this owner must differ from the engine's to avoid a clash.
@@ -126,45 +126,45 @@ async function scratchOf(
   const scratch: string[] = [];
   for (const { imageId, data } of containers)
     for (const { source, target } of data)
-      if (isAnonymousName(source) && !(await isKeptPath({ connection, owner }, imageId, target)))
+      if (isAnonymousVolumeName(source) && !(await isPersistentPath({ connection, owner }, imageId, target)))
         scratch.push(source);
   return scratch;
 }
 
 async function carryOut(
-  member: Replacing,
-  docker: Connection,
-  planned: ReplacePlan,
+  member: ReplaceContext,
+  docker: DockerApi,
+  planned: ComposeReplacePlan,
   limits: WaitLimits,
-  report: Report,
-): Promise<Answer<Replacement>> {
+  report: OnProgress,
+): Promise<ApiAnswer<ReplaceResult>> {
   const { command: deploy, containers } = planned;
   const { journal } = member;
-  const entry: Entry = { stack: deploy.stack, containers, stopping: [], limits, wanted: null };
-  const update = (change: Partial<Entry>): void => journal.write(Object.assign(entry, change));
+  const entry: ComposeJournalEntry = { stack: deploy.stack, containers, stopping: [], limits, wanted: null };
+  const update = (change: Partial<ComposeJournalEntry>): void => journal.write(Object.assign(entry, change));
   journal.write(entry);
   return orUndo(member, docker, entry, report, async () => {
     // Stopped containers need the policy too: the engine starts those with `always` when it restarts.
     for (const container of containers)
-      await setPolicy(docker, container, { Name: 'no', MaximumRetryCount: 0 });
-    for (const group of runningInOrder(containers).reverse()) {
-      report({ step: `stopping ${namesOf(group)}` });
+      await setRestartPolicy(docker, container, { Name: 'no', MaximumRetryCount: 0 });
+    for (const group of runningInStartOrder(containers).reverse()) {
+      report({ step: `stopping ${containerNamesText(group)}` });
       update({ stopping: group.map(({ id }) => id) });
-      await Promise.all(group.map((container) => stopContainer(docker, container)));
+      await Promise.all(group.map((container) => stopComposeContainer(docker, container)));
     }
     const running = (await readProject(docker, deploy.stack)).filter(({ isRunning }) => isRunning);
-    if (running.length > 0) throw new Error(`something has started ${namesOf(running)} in the meantime`);
+    if (running.length > 0) throw new Error(`something has started ${containerNamesText(running)} in the meantime`);
     for (const { service, number, hostname, data, isOneOff } of containers)
       for (const { source: volume } of hostname && !isOneOff ? data : [])
         if (isVolumeName(volume))
-          await commandAt(member, {
+          await submit(member, {
             command: 'nameTasks',
             volume,
             hostnames: [[`${service}.${number}`, hostname ?? '']],
           });
     report({ step: `starting the stack ${deploy.stack}` });
-    const answer = await commandAt<DeployResult[]>(member, deploy);
-    const wanted = wantedOf(deploy.services, answer.data);
+    const answer = await submit<DeployResult[]>(member, deploy);
+    const wanted = pairResults(deploy.services, answer.data);
     update({ stopping: [], wanted });
     for (const note of answer.data.flatMap(({ notes = [] }) => notes)) report({ note });
     await untilRunning(member, wanted, limits, report);
@@ -174,10 +174,10 @@ async function carryOut(
 
 /** Runs the rest of a replacement, and undoes all of it if that fails. The log has the outcome, since the client may be gone. */
 async function orUndo<T>(
-  member: Replacing,
-  docker: Connection,
-  entry: Entry,
-  report: Report,
+  member: ReplaceContext,
+  docker: DockerApi,
+  entry: ComposeJournalEntry,
+  report: OnProgress,
   rest: () => Promise<T>,
 ): Promise<T> {
   const { journal, log, closing } = member;
@@ -194,7 +194,7 @@ async function orUndo<T>(
       // A full disk may be why the tasks failed, and must not keep the project down.
       log('warn', firstLineOf(fault));
     }
-    const outcome = await undo(member, docker, entry, report);
+    const outcome = await undoReplacement(member, docker, entry, report);
     const line = `${stack} was not replaced: ${firstLineOf(error)}; ${outcome}`;
     log('warn', line);
     throw new ApiError('NOT_RUNNING', line);
@@ -204,12 +204,12 @@ async function orUndo<T>(
 }
 
 const resultOf = (
-  member: Replacing,
-  { containers, handovers }: ReplacePlan,
-  services: Replacement['services'],
-): Replacement => ({
-  host: hostNames(member, [member.identity.host]),
-  stopped: runningInOrder(containers)
+  member: ReplaceContext,
+  { containers, handovers }: ComposeReplacePlan,
+  services: ReplaceResult['services'],
+): ReplaceResult => ({
+  host: hostNamesText(member, [member.identity.host]),
+  stopped: runningInStartOrder(containers)
     .reverse()
     .flatMap((group) => group.map(({ name }) => name)),
   unnamed: handovers.map(({ service, replica, path, volume }) => ({

@@ -1,10 +1,10 @@
 /** Reads the body of `POST /deploy/replace-compose`, from a client or from another agent. */
 import { z } from 'zod';
 import type { WaitLimits } from '../../../protocol/base/wait/waiting.ts';
-import type { StackDeploy } from '../../../protocol/control/commands/deploy/replace-compose.ts';
+import type { StackDeployCommand } from '../../../protocol/control/commands/deploy/replace-compose.ts';
 import { readBody } from '../../features/inputs/body.ts';
 import { deployBody } from '../../features/inputs/deploy-body.ts';
-import { contentOf } from '../../features/inputs/file-input.ts';
+import { decodeFileInput } from '../../features/inputs/file-input.ts';
 
 const replaceBody = deployBody
   .omit({
@@ -23,10 +23,10 @@ const replaceBody = deployBody
     dryRun: z.boolean().default(false),
   });
 
-export function readRequest(body: unknown): { deploy: StackDeploy; limits: WaitLimits; dryRun: boolean } {
+export function readReplaceRequest(body: unknown): { deploy: StackDeployCommand; limits: WaitLimits; dryRun: boolean } {
   const { timeoutMs, monitorMs, dryRun, files = [], ...wanted } = readBody(replaceBody, body);
   return {
-    deploy: { command: 'deploy', ...wanted, files: files.map(contentOf) },
+    deploy: { command: 'deploy', ...wanted, files: files.map(decodeFileInput) },
     limits: { timeoutMs, monitorMs },
     dryRun,
   };

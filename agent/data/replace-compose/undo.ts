@@ -4,28 +4,28 @@ import { slotService } from '../../../protocol/base/slot.ts';
 import { liveHosts } from '../../../protocol/membership/verdict/view.ts';
 import {
   type ComposeContainer,
-  namesOf,
-  runningInOrder,
+  containerNamesText,
+  runningInStartOrder,
 } from '../../../protocol/model/volumes/compose-project.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import { retry } from '../../base/waiting.ts';
-import type { Report } from '../../between/operations/operation.ts';
-import type { Connection } from '../../drivers/engine/docker/connection.ts';
-import { commandAt } from '../../loop/core.ts';
-import { isStarting, readProject, setPolicy, startContainer, stopContainer } from './containers.ts';
-import { askForProject, hostNames, hostsWith } from './find.ts';
-import type { Entry, Replacing } from './journal.ts';
+import type { OnProgress } from '../../between/operations/operation.ts';
+import type { DockerApi } from '../../drivers/engine/docker/connection.ts';
+import { submit } from '../../loop/core.ts';
+import { isHealthStarting, readProject, setRestartPolicy, startComposeContainer, stopComposeContainer } from './containers.ts';
+import { askForComposeCounts, hostNamesText, hostsWithContainers } from './find.ts';
+import type { ComposeJournalEntry, ReplaceContext } from './journal.ts';
 
 const AGAIN_MS = 500;
 /** Timeout for a host that does not say whether its tasks have ended, for the start of a container, and for its first health check. */
 const TIMEOUT_MS = 60_000;
 
 /** Returns the state in which it leaves the project, in words. Rejects only if the agent ends. */
-export async function undo(
-  member: Replacing,
-  docker: Connection,
-  entry: Entry,
-  report: Report,
+export async function undoReplacement(
+  member: ReplaceContext,
+  docker: DockerApi,
+  entry: ComposeJournalEntry,
+  report: OnProgress,
 ): Promise<string> {
   const { stack } = entry;
   const when = (error: unknown): boolean => {
@@ -51,11 +51,11 @@ export async function undo(
     });
   // The engine goes on with a stop that an earlier agent has asked for, and would end a container that looks as if it still ran.
   const stopping = containers.filter(({ id }) => entry.stopping.includes(id));
-  await Promise.all(stopping.map((one) => attempt(one, () => stopContainer(docker, one))));
-  await Promise.all(containers.map((one) => attempt(one, () => setPolicy(docker, one, one.policy))));
-  for (const group of runningInOrder(containers)) {
-    report({ step: `starting ${namesOf(group)}` });
-    await Promise.all(group.map((one) => attempt(one, () => startContainer(docker, one))));
+  await Promise.all(stopping.map((one) => attempt(one, () => stopComposeContainer(docker, one))));
+  await Promise.all(containers.map((one) => attempt(one, () => setRestartPolicy(docker, one, one.policy))));
+  for (const group of runningInStartOrder(containers)) {
+    report({ step: `starting ${containerNamesText(group)}` });
+    await Promise.all(group.map((one) => attempt(one, () => startComposeContainer(docker, one))));
     await Promise.all(
       group.map((one) => insist(() => expectChecked(docker, one), TIMEOUT_MS).catch(() => null)),
     );
@@ -67,16 +67,16 @@ export async function undo(
     : `the stack was removed, but not all of the Compose project is running again: run \`docker compose up -d\` (${faults.join('; ')})`;
 }
 
-async function removeStack(member: Replacing, stack: string): Promise<void> {
+async function removeStack(member: ReplaceContext, stack: string): Promise<void> {
   if (!member.loop.read(({ local }) => local.hasInventory)) throw new Error('the agent is still starting');
   const isThere = member.loop.read(({ services }) =>
     [...services.values()].some((one) => one.stack === stack),
   );
-  if (isThere) await commandAt(member, { command: 'removeStack', stack });
+  if (isThere) await submit(member, { command: 'removeStack', stack });
 }
 
 /** Throws while a task of the stack may run. This host has the data, so it must answer. Other hosts must answer only if `awaitsAll` is true. */
-async function expectEnded(member: Replacing, stack: string, awaitsAll: boolean): Promise<void> {
+async function expectEnded(member: ReplaceContext, stack: string, awaitsAll: boolean): Promise<void> {
   const { self, live, isStartingOne } = member.loop.read((state) => ({
     self: state.self,
     live: liveHosts(state),
@@ -85,18 +85,18 @@ async function expectEnded(member: Replacing, stack: string, awaitsAll: boolean)
       ({ phase, slot }) => phase === 'starting' && !state.services.has(slotService(slot)),
     ),
   }));
-  const asked = await askForProject(member, stack, [...new Set([self, ...live])]);
+  const asked = await askForComposeCounts(member, stack, [...new Set([self, ...live])]);
   const silent = asked.filter((one) => 'reason' in one && (awaitsAll || one.host === self));
   const hosts = [
-    ...hostsWith(asked, 'tasks'),
+    ...hostsWithContainers(asked, 'tasks'),
     ...silent.map(({ host }) => host),
     ...(isStartingOne ? [self] : []),
   ];
   if (hosts.length > 0)
-    throw new Error(`waiting for the tasks to stop on ${hostNames(member, [...new Set(hosts)])}`);
+    throw new Error(`waiting for the tasks to stop on ${hostNamesText(member, [...new Set(hosts)])}`);
 }
 
-async function expectChecked(docker: Connection, container: ComposeContainer): Promise<void> {
-  if (await isStarting(docker, container))
+async function expectChecked(docker: DockerApi, container: ComposeContainer): Promise<void> {
+  if (await isHealthStarting(docker, container))
     throw new Error(`waiting for the health check of ${container.name}`);
 }

@@ -1,45 +1,45 @@
 /** Waits until the tasks that replace a Compose project, or those of a drill, run. */
 
 import type { LogLine } from '../../../protocol/base/contract/api.ts';
-import type { Wanted } from '../../../protocol/base/contract/results.ts';
+import type { DeployedService } from '../../../protocol/base/contract/results.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { shorten } from '../../../protocol/base/text/shorten.ts';
-import { createJobOutput } from '../../../protocol/base/wait/job-output.ts';
-import type { Standing } from '../../../protocol/base/wait/standing.ts';
-import { rowsOf, taskText } from '../../../protocol/base/wait/wait-rows.ts';
-import { createWait, type Look, type WaitLimits } from '../../../protocol/base/wait/waiting.ts';
+import { createJobLogTracker } from '../../../protocol/base/wait/job-output.ts';
+import type { ServiceProgress } from '../../../protocol/base/wait/standing.ts';
+import { progressRowsOf, taskMessage } from '../../../protocol/base/wait/wait-rows.ts';
+import { createDeployWait, type WaitSnapshot, type WaitLimits } from '../../../protocol/base/wait/waiting.ts';
 import { serviceInfo } from '../../../protocol/views/queries/services.ts';
-import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
-import { withOutcome } from '../../../protocol/views/release/outcome.ts';
+import { serviceTasks } from '../../../protocol/views/queries/tasks.ts';
+import { withReleaseOutcome } from '../../../protocol/views/release/outcome.ts';
 import { delay } from '../../base/waiting.ts';
-import type { Report } from '../../between/operations/operation.ts';
-import { type Watching, withActivity } from '../../features/gather/activity.ts';
+import type { OnProgress } from '../../between/operations/operation.ts';
+import { type ActivityContext, withActivity } from '../../features/gather/activity.ts';
 import { followLogs } from '../../features/gather/follow-logs.ts';
-import type { Logging } from '../../features/gather/log-reader.ts';
+import type { LogsContext } from '../../features/gather/log-reader.ts';
 
-export type Waiting = Logging & Watching & { closing: AbortSignal };
+export type WaitContext = LogsContext & ActivityContext & { closing: AbortSignal };
 
 const LOOK_MS = 250;
 
 /** A message between hosts has a size limit. */
 const MAX_CHARACTERS = 16_000;
 
-function look(state: State, wanted: readonly Wanted[]): Look {
+function look(state: State, wanted: readonly DeployedService[]): WaitSnapshot {
   const services = wanted.flatMap(({ result }) => state.services.get(result.id) ?? []);
   return {
     ageOf: (time) => Date.now() - Date.parse(time),
-    services: services.map((service) => withOutcome(state, serviceInfo(state, service))),
-    tasks: services.flatMap((service) => tasksOf(state, service)),
+    services: services.map((service) => withReleaseOutcome(state, serviceInfo(state, service))),
+    tasks: services.flatMap((service) => serviceTasks(state, service)),
   };
 }
 
 /** Tasks that merely wait for others come last, since the cause is elsewhere. */
-const problems = (standings: readonly Standing[]): string[] => [
+const problems = (standings: readonly ServiceProgress[]): string[] => [
   ...standings
     .flatMap(({ troubled }) => troubled)
     .toSorted((a, b) => Number(a.state === 'pending') - Number(b.state === 'pending'))
     .map((task) =>
-      [`${task.name}: ${task.state}`, taskText(task), task.activity?.detail]
+      [`${task.name}: ${task.state}`, taskMessage(task), task.activity?.detail]
         .filter((text) => text)
         .join(', '),
     ),
@@ -52,16 +52,16 @@ const problems = (standings: readonly Standing[]): string[] => [
 
 /** Resolves when all tasks run steadily. Throws a one-line error if a task has failed for good, or the time is up. */
 export async function untilRunning(
-  member: Waiting,
-  wanted: readonly Wanted[],
+  member: WaitContext,
+  wanted: readonly DeployedService[],
   limits: WaitLimits,
-  report: Report,
+  report: OnProgress,
   stop: AbortSignal = member.closing,
 ): Promise<void> {
   const over = new AbortController();
   const write = async ({ task, line }: LogLine): Promise<void> =>
     report({ output: `${task} | ${shorten(line, MAX_CHARACTERS)}` });
-  const jobs = createJobOutput();
+  const jobs = createJobLogTracker();
   const follow = (id: string): Promise<void> =>
     followLogs(member, id, { ...WHOLE_RUN, silent: new Set() }, over.signal, write).then(
       () => jobs.close(id, 'whole'),
@@ -70,7 +70,7 @@ export async function untilRunning(
   try {
     await watch(member, wanted, limits, stop, (standings) => {
       for (const id of jobs.begun(standings)) void follow(id);
-      report({ progress: problems(standings), rows: standings.flatMap(rowsOf) });
+      report({ progress: problems(standings), rows: standings.flatMap(progressRowsOf) });
     });
   } finally {
     // Undoing the replacement removes the containers, and with them the output of a failed job.
@@ -93,14 +93,14 @@ const WHOLE_RUN = {
 };
 
 async function watch(
-  member: Waiting,
-  wanted: readonly Wanted[],
+  member: WaitContext,
+  wanted: readonly DeployedService[],
   limits: WaitLimits,
   stop: AbortSignal,
-  see: (standings: Standing[]) => void,
+  see: (standings: ServiceProgress[]) => void,
 ): Promise<void> {
   // Watch all tasks for a while: the replacement can be undone only now, so one passed health check is not enough.
-  const judgeNow = createWait(wanted, { watchesAll: true, domains: [], ...limits });
+  const judgeNow = createDeployWait(wanted, { watchesAll: true, domains: [], ...limits });
   const start = performance.now();
   let last: string | undefined;
   for (;;) {

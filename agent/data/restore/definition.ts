@@ -2,34 +2,34 @@
 
 import { z } from 'zod';
 import type { Backup } from '../../../protocol/base/contract/api.ts';
-import type { RestoredStack, StackItem } from '../../../protocol/base/contract/recover.ts';
+import type { RestoredStack, RecoveredItem } from '../../../protocol/base/contract/recover.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import type { State } from '../../../protocol/base/state.ts';
-import { wantedOf } from '../../../protocol/base/wait/standing.ts';
+import { pairResults } from '../../../protocol/base/wait/standing.ts';
 import { ENCRYPT_COMMAND } from '../../../protocol/base/words/encryption.ts';
-import { usesOf } from '../../../protocol/model/files/uses.ts';
-import { read } from '../../../protocol/model/objects/store.ts';
-import { encryption, OVERLAY } from '../../../protocol/model/objects/types/encryption.ts';
-import { stackDeploys } from '../../../protocol/model/objects/types/stack-deploys.ts';
+import { fileUses } from '../../../protocol/model/files/uses.ts';
+import { loadObject } from '../../../protocol/model/objects/store.ts';
+import { encryptionType, ENCRYPTION_NAME } from '../../../protocol/model/objects/types/encryption.ts';
+import { stackDeploysType } from '../../../protocol/model/objects/types/stack-deploys.ts';
 import { temporaryStacks } from '../../../protocol/views/backups/plans.ts';
-import { membersOf } from '../../../protocol/views/queries/stacks.ts';
+import { stackServices } from '../../../protocol/views/queries/stacks.ts';
 import { ApiError } from '../../base/api-error.ts';
-import type { OwnRoutes } from '../../between/operations/own-routes.ts';
+import type { LocalApi } from '../../between/operations/own-routes.ts';
 import type { Core } from '../../loop/core.ts';
-import type { Manifest } from '../backups/layout.ts';
-import { carryOut, deployStored, type Result } from '../mesh-backup/carry-out.ts';
-import type { Change } from '../mesh-backup/change.ts';
-import { differences } from '../mesh-backup/difference.ts';
+import type { BackupManifest } from '../backups/layout.ts';
+import { applyRestore, deployFromBackup, type RestoreResult } from '../mesh-backup/carry-out.ts';
+import type { RestoreChange } from '../mesh-backup/change.ts';
+import { planRestoreChanges } from '../mesh-backup/difference.ts';
 import { backupShape, type StoredBackup } from '../mesh-backup/request.ts';
-import { sparingOtherSites } from './domain-rules.ts';
+import { narrowWildcardRule } from './domain-rules.ts';
 
 const definitionShape = backupShape.extend({
   isEncrypted: z.boolean().default(false),
   expires: z.boolean().optional(),
 });
 
-export interface Definition {
+export interface SavedStack {
   stack: string;
   stored: StoredBackup;
   /** names of the volumes whose files the restore brings */
@@ -39,10 +39,10 @@ export interface Definition {
   expires?: boolean | undefined;
 }
 
-export const presentIn = async (routes: OwnRoutes) =>
+export const currentHosts = async (routes: LocalApi) =>
   (await routes.call('GET /hosts')).data.filter(({ state }) => state !== 'left');
 
-export function readDefinition(manifest: Manifest): Definition {
+export function readSavedStack(manifest: BackupManifest): SavedStack {
   const { data } = definitionShape.safeParse(manifest.stack);
   if (!data)
     throw new ApiError(
@@ -61,17 +61,17 @@ export function readDefinition(manifest: Manifest): Definition {
   return { stack: manifest.name, stored: { ...rest, volumes }, saved, isEncrypted, expires };
 }
 
-export function withSpecs(definition: Definition, change: (spec: ServiceSpec) => ServiceSpec): Definition {
+export function mapSavedSpecs(definition: SavedStack, change: (spec: ServiceSpec) => ServiceSpec): SavedStack {
   const services = definition.stored.services.map((one) => ({ ...one, spec: change(one.spec) }));
   return { ...definition, stored: { ...definition.stored, services } };
 }
 
 /** Leaves out the services that a deploy has removed, since they are not lost. A renamed one would run beside its successor. */
-export function withoutPruned(state: State, definition: Definition): Definition {
+export function withoutPrunedServices(state: State, definition: SavedStack): SavedStack {
   const { stack, stored } = definition;
-  const present = membersOf(state, stack).map(({ name }) => name);
+  const present = stackServices(state, stack).map(({ name }) => name);
   if (present.length === 0) return definition;
-  const touched = (read(state, stackDeploys, stack) ?? []).flatMap(({ services }) => services);
+  const touched = (loadObject(state, stackDeploysType, stack) ?? []).flatMap(({ services }) => services);
   const services = stored.services.filter(
     ({ name }) =>
       present.includes(name) || touched.findLast(({ service }) => service === name)?.result !== 'removed',
@@ -80,7 +80,7 @@ export function withoutPruned(state: State, definition: Definition): Definition 
 }
 
 /** Lists the changes for everything but the files of volumes. Throws if another stack has the name of a service. */
-export async function changesOf(routes: OwnRoutes, { stack, stored, saved }: Definition): Promise<Change[]> {
+export async function planStackChanges(routes: LocalApi, { stack, stored, saved }: SavedStack): Promise<RestoreChange[]> {
   const { data: held } = await routes.call('GET /backup', { query: { keys: 'true' } });
   const stranger = held.services.find(
     ({ name, spec }) =>
@@ -92,21 +92,21 @@ export async function changesOf(routes: OwnRoutes, { stack, stored, saved }: Def
       `a service ${stranger.name} exists outside the stack ${stack}: remove it, or restore in another mesh`,
     );
   const policy = { isSameMesh: stored.mesh === held.mesh, overwrite: false };
-  return differences(stored, held, await presentIn(routes), policy)
+  return planRestoreChanges(stored, held, await currentHosts(routes), policy)
     .filter(({ type, name }) => type !== 'volume' || !saved.includes(name))
-    .flatMap((change) => sparingOtherSites(change, stack, stored, held))
+    .flatMap((change) => narrowWildcardRule(change, stack, stored, held))
     .map((change) => withoutOverwrite(change, stack, held));
 }
 
 /** Whatever exists stays as it is (rule G7), except the configs and secrets that a removed stack has left behind. */
-function withoutOverwrite(change: Change, stack: string, { files = [], services }: Backup): Change {
+function withoutOverwrite(change: RestoreChange, stack: string, { files = [], services }: Backup): RestoreChange {
   const { type, name, action } = change;
   if (type === 'volume' || action === 'create') return change;
   const isOwn = files.some((file) => file.kind === type && file.name === name && file.stack === stack);
   const isUsed = services.some(
     ({ spec }) =>
       spec.Labels?.[STACK_LABEL] === stack ||
-      usesOf(spec).some((use) => use.kind === type && use.name === name),
+      fileUses(spec).some((use) => use.kind === type && use.name === name),
   );
   // The mesh is about to delete such a file, so even equal content is written again.
   if (isOwn && !isUsed) return { ...change, action: 'create' };
@@ -114,7 +114,7 @@ function withoutOverwrite(change: Change, stack: string, { files = [], services 
   return { ...change, action: 'newer', detail: 'it differs from the backup' };
 }
 
-export const specsToCreate = ({ services }: StoredBackup, changes: readonly Change[]): ServiceSpec[] =>
+export const specsToCreate = ({ services }: StoredBackup, changes: readonly RestoreChange[]): ServiceSpec[] =>
   changes.flatMap(({ type, action, at }) =>
     type === 'service' && action === 'create' ? services[at]!.spec : [],
   );
@@ -127,7 +127,7 @@ const RESULTS = {
   impossible: 'missing',
 } as const;
 
-export function itemOf({ type, name, action, detail }: Result | Change): StackItem {
+export function toStackItem({ type, name, action, detail }: RestoreResult | RestoreChange): RecoveredItem {
   if (type === 'object') {
     const [kind = type, ...words] = name.split(' ');
     return { type: kind, name: words.join(' '), result: RESULTS[action], detail };
@@ -139,13 +139,13 @@ export function itemOf({ type, name, action, detail }: Result | Change): StackIt
 }
 
 /** Makes changes that services depend on, and throws if one fails. */
-export async function carryOutAll(
-  routes: OwnRoutes,
+export async function applyChangesOrThrow(
+  routes: LocalApi,
   stored: StoredBackup,
-  changes: readonly Change[],
+  changes: readonly RestoreChange[],
   dryRun: boolean,
-): Promise<Result[]> {
-  const { results } = await carryOut(routes, stored, changes, dryRun, () => undefined);
+): Promise<RestoreResult[]> {
+  const { results } = await applyRestore(routes, stored, changes, dryRun, () => undefined);
   const failed = results.find(({ error }) => error !== null);
   if (failed)
     throw new ApiError('BAD_REQUEST', `cannot restore the ${failed.type} ${failed.name}: ${failed.error}`);
@@ -153,21 +153,21 @@ export async function carryOutAll(
 }
 
 /** Creates the files and networks, and then all services at once, so that `depends_on` holds from the start. */
-export async function restoreDefinition(
-  routes: OwnRoutes,
-  definition: Definition,
+export async function restoreSavedStack(
+  routes: LocalApi,
+  definition: SavedStack,
   dryRun: boolean,
 ): Promise<Pick<RestoredStack, 'items' | 'services'>> {
   const { stack, stored } = definition;
-  const changes = await changesOf(routes, definition);
+  const changes = await planStackChanges(routes, definition);
   const [ofServices = [], others = []] = [true, false].map((is) =>
     changes.filter(({ type }) => (type === 'service') === is),
   );
-  const results = await carryOutAll(routes, stored, others, dryRun);
-  const items = [...results, ...ofServices].map(itemOf);
+  const results = await applyChangesOrThrow(routes, stored, others, dryRun);
+  const items = [...results, ...ofServices].map(toStackItem);
   if (dryRun) return { items, services: [] };
   const specs = specsToCreate(stored, changes);
-  const created = specs.length > 0 ? (await deployStored(routes, stored, specs)).data : [];
+  const created = specs.length > 0 ? (await deployFromBackup(routes, stored, specs)).data : [];
   const present = (await routes.call('GET /services', { query: { stack } })).data.map(
     ({ id, name }) =>
       created.find((one) => one.id === id) ?? {
@@ -179,7 +179,7 @@ export async function restoreDefinition(
   );
   return {
     items,
-    services: wantedOf(
+    services: pairResults(
       stored.services.map(({ spec }) => spec),
       present,
     ),
@@ -187,8 +187,8 @@ export async function restoreDefinition(
 }
 
 /** Refuses a stack from an encrypted mesh until the operator has turned encryption on or off here. Encryption is a setting of the whole mesh. */
-export function refusePlain(member: Core, definition: Definition): void {
-  if (!definition.isEncrypted || member.loop.read((state) => read(state, encryption, OVERLAY))) return;
+export function refusePlainRestore(member: Core, definition: SavedStack): void {
+  if (!definition.isEncrypted || member.loop.read((state) => loadObject(state, encryptionType, ENCRYPTION_NAME))) return;
   throw new ApiError(
     'NOT_ALLOWED',
     `${definition.stack} ran in a mesh that encrypted its traffic: run \`${ENCRYPT_COMMAND}\` first, or \`shoal network encrypt off\` to restore without encryption`,
@@ -196,7 +196,7 @@ export function refusePlain(member: Core, definition: Definition): void {
 }
 
 /** `filled` has the volumes whose data is restored. */
-export function expiryNotes(state: State, { stack, expires }: Definition, filled: string[]): string[] {
+export function expiryNotes(state: State, { stack, expires }: SavedStack, filled: string[]): string[] {
   const stillExpires = filled.length === 0 && temporaryStacks(state).has(stack);
   if (!expires || stillExpires) return [];
   return [

@@ -3,18 +3,18 @@
 import type { Backup } from '../../../protocol/base/contract/api.ts';
 import { isWildcard } from '../../../protocol/base/formats/route.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
-import { fewOf } from '../../../protocol/base/text/few-of.ts';
+import { shortList } from '../../../protocol/base/text/few-of.ts';
 import { decode } from '../../../protocol/base/wire/codec.ts';
 import type { ObjectType } from '../../../protocol/model/objects/type.ts';
-import { domainRule, publishedConsole } from '../../../protocol/model/objects/types/access.ts';
+import { domainRuleType, publishedConsoleType } from '../../../protocol/model/objects/types/access.ts';
 import {
-  accessRulesOver,
-  covers,
+  accessRulesCovering,
+  domainCovers,
   type DomainAccessRule,
-  servedRoutes,
+  nonRedirectRoutes,
 } from '../../../protocol/network/domains/access/names.ts';
 import { ApiError } from '../../base/api-error.ts';
-import { type Change, protectedDomain } from '../mesh-backup/change.ts';
+import { type RestoreChange, accessRuleDomain } from '../mesh-backup/change.ts';
 import type { StoredBackup } from '../mesh-backup/request.ts';
 
 type Contents = Pick<Backup | StoredBackup, 'services' | 'objects'>;
@@ -27,39 +27,39 @@ function objectsIn<Value>({ objects = [] }: Contents, wanted: ObjectType<Value>)
 }
 
 const accessRulesIn = (contents: Contents): DomainAccessRule[] =>
-  objectsIn(contents, domainRule).map(({ name, value }) => ({ ...value, domain: name, stamp: 0 }));
+  objectsIn(contents, domainRuleType).map(({ name, value }) => ({ ...value, domain: name, stamp: 0 }));
 
 const namesIn = (services: Contents['services']): string[] => [
-  ...new Set(services.flatMap(({ spec }) => servedRoutes(spec).map(({ name }) => name))),
+  ...new Set(services.flatMap(({ spec }) => nonRedirectRoutes(spec).map(({ name }) => name))),
 ];
 
 const namesOfOthers = (held: Contents, stack: string): string[] => [
   ...namesIn(held.services.filter(({ spec }) => spec.Labels?.[STACK_LABEL] !== stack)),
-  ...objectsIn(held, publishedConsole).map(({ value }) => value.domain),
+  ...objectsIn(held, publishedConsoleType).map(({ value }) => value.domain),
 ];
 
 /** Replaces a new wildcard rule that would cover other stacks' domains by rules on the stack's own domains. Throws if those cannot stand in for it. */
-export function sparingOtherSites(change: Change, stack: string, stored: Contents, held: Contents): Change[] {
-  const domain = protectedDomain(change);
+export function narrowWildcardRule(change: RestoreChange, stack: string, stored: Contents, held: Contents): RestoreChange[] {
+  const domain = accessRuleDomain(change);
   if (domain === null || change.action !== 'create' || !isWildcard(domain)) return [change];
-  const others = namesOfOthers(held, stack).filter((name) => covers(domain, name));
+  const others = namesOfOthers(held, stack).filter((name) => domainCovers(domain, name));
   if (others.length === 0) return [change];
   const present = accessRulesIn(held);
   const missing = accessRulesIn(stored).filter((accessRule) =>
     present.every((one) => one.domain !== accessRule.domain),
   );
   return namesIn(stored.services).flatMap((name) => {
-    const over = accessRulesOver([...present, ...missing], name);
+    const over = accessRulesCovering([...present, ...missing], name);
     const accessRule = over.find((one) => one.domain === domain);
     if (!accessRule) return [];
     // Only one rule can be attached to the name itself.
     const isTaken = over.some((one) => one !== accessRule && (one.domain === name || missing.includes(one)));
-    if (isTaken || others.some((other) => covers(name, other)))
+    if (isTaken || others.some((other) => domainCovers(name, other)))
       throw new ApiError(
         'NOT_ALLOWED',
-        `${stack} needs the access rule ${accessRule.rule} on ${domain}, which would also cover ${fewOf(others)}: move those sites, or attach the rule first with \`shoal access set ${accessRule.rule} --domain '${domain}'\``,
+        `${stack} needs the access rule ${accessRule.rule} on ${domain}, which would also cover ${shortList(others)}: move those sites, or attach the rule first with \`shoal access set ${accessRule.rule} --domain '${domain}'\``,
       );
-    const detail = `instead of ${domain}, which would also cover ${fewOf(others)}`;
-    return { ...change, name: `${domainRule.type} ${name}`, detail };
+    const detail = `instead of ${domain}, which would also cover ${shortList(others)}`;
+    return { ...change, name: `${domainRuleType.type} ${name}`, detail };
   });
 }

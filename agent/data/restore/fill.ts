@@ -1,23 +1,23 @@
 /** Brings a volume or an image from a backup to a host. That host reads the repository itself, so no data passes through the mesh. */
 
-import type { Repository } from '../../../protocol/base/contract/backups.ts';
-import { unknownOutcome } from '../../../protocol/base/formats/backups.ts';
+import type { ResticRepo } from '../../../protocol/base/contract/backups.ts';
+import { unknownRestoreMessage } from '../../../protocol/base/formats/backups.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
-import { homeOf } from '../../../protocol/model/volumes/home.ts';
-import { usersOf } from '../../../protocol/model/volumes/of-slot.ts';
-import { ApiError, Unsure } from '../../base/api-error.ts';
+import { volumeHome } from '../../../protocol/model/volumes/home.ts';
+import { volumeUsers } from '../../../protocol/model/volumes/of-slot.ts';
+import { ApiError, OutcomeUnknown } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import { type Report, withOutcome } from '../../between/operations/operation.ts';
-import { stepAt } from '../../between/operations/step.ts';
-import { commandAt } from '../../loop/core.ts';
-import type { Manifest } from '../backups/layout.ts';
-import { expectMayOpen, noteMoment } from '../backups/mesh-settings.ts';
-import type { SavedVolume } from './find.ts';
-import { type Restoring, type Wanted, writeFromBackup } from './write.ts';
+import { type OnProgress, appendToError } from '../../between/operations/operation.ts';
+import { runStepOnHost } from '../../between/operations/step.ts';
+import { submit } from '../../loop/core.ts';
+import type { BackupManifest } from '../backups/layout.ts';
+import { expectRepoAccess, recordRestoredTime } from '../backups/mesh-settings.ts';
+import type { ManifestVolume } from './find.ts';
+import { type RestoreContext, type BackupWriteRequest, writeFromBackup } from './write.ts';
 
-export interface Fill {
-  repository: Repository;
-  saved: SavedVolume;
+export interface VolumeFill {
+  repository: ResticRepo;
+  saved: ManifestVolume;
   /** the volume or folder that gets the files */
   volume: string;
   host: HostId;
@@ -33,7 +33,7 @@ export interface Fill {
 
 /** Writes the files, and makes their host the volume's home. Returns the note on the former files. Throws a one-line error. The volume is then unchanged, unless the error says otherwise. */
 export async function fillVolume(
-  member: Restoring,
+  member: RestoreContext,
   {
     repository,
     saved,
@@ -44,23 +44,23 @@ export async function fillVolume(
     rejectsNothing,
     isInner = false,
     mayReplace = isInner,
-  }: Fill,
-  report: Report,
+  }: VolumeFill,
+  report: OnProgress,
   signal: AbortSignal,
 ): Promise<string[]> {
   const { snapshot, path, bytes, isFile = false, hostnames } = saved;
   const target = { volume, bytes, isFile, mayReplace, isInner, batch, hostnames };
   const written = await writeAt(member, host, { repository, snapshot, path, target }, report, signal).catch(
     (error) => {
-      if (error instanceof Unsure) throw withOutcome(error, unknownOutcome(volume));
-      throw signal.aborted ? withOutcome(error, `${volume} is unchanged`) : error;
+      if (error instanceof OutcomeUnknown) throw appendToError(error, unknownRestoreMessage(volume));
+      throw signal.aborted ? appendToError(error, `${volume} is unchanged`) : error;
     },
   );
-  const isInPlace = member.loop.read((state) => homeOf(state, volume) === host);
-  await commandAt(member, { command: 'useVolume', volume, host, isThere: true, isShared, isImplied: true });
+  const isInPlace = member.loop.read((state) => volumeHome(state, volume) === host);
+  await submit(member, { command: 'useVolume', volume, host, isThere: true, isShared, isImplied: true });
   // A new volume beside the original, as that of a clone, has no past to record.
-  if (volume === saved.name || mayReplace || member.loop.read((state) => usersOf(state, volume).length > 0))
-    await commandAt(member, {
+  if (volume === saved.name || mayReplace || member.loop.read((state) => volumeUsers(state, volume).length > 0))
+    await submit(member, {
       command: 'volumeRestored',
       volume,
       since: saved.takenAt,
@@ -68,28 +68,28 @@ export async function fillVolume(
       at: isInPlace ? written?.at : undefined,
       rejectsNothing,
     });
-  await noteMoment(member, volume, Math.floor(saved.takenAt));
+  await recordRestoredTime(member, volume, Math.floor(saved.takenAt));
   return written?.note ? [written.note] : [];
 }
 
 /** A host that has an image of this name keeps its own. */
 export const loadImage = (
-  member: Restoring,
-  { repository, saved, host }: { repository: Repository; saved: Manifest['images'][number]; host: HostId },
-  report: Report,
+  member: RestoreContext,
+  { repository, saved, host }: { repository: ResticRepo; saved: BackupManifest['images'][number]; host: HostId },
+  report: OnProgress,
   signal: AbortSignal,
 ): Promise<{ isKept?: boolean } | undefined> => {
   const { image, snapshot, path } = saved;
   return writeAt(member, host, { repository, snapshot, path, target: { image } }, report, signal);
 };
 
-async function writeAt(member: Restoring, host: HostId, body: Wanted, report: Report, signal: AbortSignal) {
-  expectMayOpen(member, body.repository, host);
+async function writeAt(member: RestoreContext, host: HostId, body: BackupWriteRequest, report: OnProgress, signal: AbortSignal) {
+  expectRepoAccess(member, body.repository, host);
   const name = 'image' in body.target ? body.target.image : body.target.volume;
   const failure = (on: string, error: unknown) =>
     new ApiError('NOT_RUNNING', `cannot restore ${name} on ${on}: ${firstLineOf(error)}`);
   const step = { call: 'readBackup', body, here: writeFromBackup(member, body, signal), failure };
-  return stepAt<{ note?: string; at?: number; isKept?: boolean } | undefined>(
+  return runStepOnHost<{ note?: string; at?: number; isKept?: boolean } | undefined>(
     member,
     host,
     step,

@@ -1,25 +1,25 @@
 /** Reads all that one mesh has saved in a repository, and in the repositories that it names (rule D37). */
-import type { Repository } from '../../../protocol/base/contract/backups.ts';
+import type { ResticRepo } from '../../../protocol/base/contract/backups.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import type { Snapshot } from '../backups/layout.ts';
+import type { ResticSnapshot } from '../backups/layout.ts';
 import { type MeshManifest, readMeshManifest } from '../backups/mesh-manifest.ts';
-import { readDefinition } from './definition.ts';
+import { readSavedStack } from './definition.ts';
 import {
-  choose,
+  chooseBackup,
   type FoundBackup,
-  floored,
-  hasMesh,
-  refuseUnknownOrder,
-  secondOf,
+  floorToSecond,
+  hasMeshBackup,
+  refuseFutureBackups,
+  toIsoSecond,
   snapshotsIn,
 } from './find.ts';
-import type { StackBackup, Work } from './steps.ts';
+import type { StackBackup, RestoreRun } from './steps.ts';
 
 interface Subject {
   name: string;
   kind: string;
-  repository: Repository | null;
+  repository: ResticRepo | null;
 }
 
 export interface FoundMesh {
@@ -35,7 +35,7 @@ export interface FoundMesh {
 }
 
 /** A stack that was removed before the mesh's last backup still has backups, and must not return. */
-function subjectsOf(from: Repository, own: readonly Snapshot[], whole: MeshManifest | null): Subject[] {
+function subjectsOf(from: ResticRepo, own: readonly ResticSnapshot[], whole: MeshManifest | null): Subject[] {
   const later = own.filter(({ kind, at }) => kind !== 'mesh' && at > (whole?.at ?? 0));
   const all = [
     ...(whole?.repositories ?? []),
@@ -46,12 +46,12 @@ function subjectsOf(from: Repository, own: readonly Snapshot[], whole: MeshManif
 }
 
 /** An empty or partly saved mesh must not hide the complete one before it. */
-function refuseHiding(all: readonly Snapshot[], hasStacks: boolean, hasSettings: boolean): void {
+function refuseHiding(all: readonly ResticSnapshot[], hasStacks: boolean, hasSettings: boolean): void {
   const newest = all.at(-1)!;
   const earlier = all.filter(({ mesh }) => mesh !== newest.mesh);
   const before = earlier.at(-1);
-  if (!before || (hasStacks && (hasSettings || !hasMesh(earlier)))) return;
-  const flag = ({ at, dataAt = at }: Snapshot): string => `--at ${secondOf(Math.max(at, dataAt))}`;
+  if (!before || (hasStacks && (hasSettings || !hasMeshBackup(earlier)))) return;
+  const flag = ({ at, dataAt = at }: ResticSnapshot): string => `--at ${toIsoSecond(Math.max(at, dataAt))}`;
   throw new ApiError(
     'BAD_REQUEST',
     `the newest backups are of a mesh that has saved ${hasStacks ? 'only single stacks' : 'no stacks'}: add ${flag(before)} to restore the mesh before it, or ${flag(newest)} to restore them anyway`,
@@ -59,23 +59,23 @@ function refuseHiding(all: readonly Snapshot[], hasStacks: boolean, hasSettings:
 }
 
 /** Chooses the mesh that has made the newest backup up to `atMs`. */
-export async function findMesh(
-  { member, report, cancelled }: Work,
-  from: Repository,
+export async function findMeshBackup(
+  { member, report, cancelled }: RestoreRun,
+  from: ResticRepo,
   atMs = Number.POSITIVE_INFINITY,
 ): Promise<FoundMesh> {
   report({ step: `reading the backups in ${from.to}` });
   const all = (await snapshotsIn(member, from, cancelled)).filter(({ isManifest }) => isManifest);
-  if (!Number.isFinite(atMs)) refuseUnknownOrder(all, Date.now());
-  const early = all.filter(({ at }) => floored(at) <= atMs);
+  if (!Number.isFinite(atMs)) refuseFutureBackups(all, Date.now());
+  const early = all.filter(({ at }) => floorToSecond(at) <= atMs);
   const mesh = early.at(-1)?.mesh;
   if (mesh === undefined) {
     const why = all[0]
-      ? `no backup before ${secondOf(all[0].at)}: choose a later time`
+      ? `no backup before ${toIsoSecond(all[0].at)}: choose a later time`
       : 'no backups of shoal: check the address';
     throw new ApiError('NOT_FOUND', `${from.to} has ${why}`);
   }
-  const isWhole = (one: Snapshot): boolean => one.kind === 'mesh' && one.mesh === mesh;
+  const isWhole = (one: ResticSnapshot): boolean => one.kind === 'mesh' && one.mesh === mesh;
   // The settings are saved after the stacks, so those of the first night may be later than `atMs`.
   const snapshot = early.findLast(isWhole) ?? all.find(isWhole);
   const whole = snapshot ? await readMeshManifest(member, from, snapshot.id, cancelled) : null;
@@ -95,7 +95,7 @@ export async function findMesh(
     const own = list.filter(
       (one) => one.isManifest && one.mesh === mesh && one.kind === kind && one.name === name,
     );
-    const chosen = await choose(
+    const chosen = await chooseBackup(
       member,
       own.map((one) => ({ ...one, repository })),
       { atMs, from },
@@ -106,8 +106,8 @@ export async function findMesh(
         `${repository.to} has no backup of the ${kind} ${name} from that mesh and time`,
       );
     found.notes.push(...chosen.notes.map((note) => `${name}: ${note}`));
-    const backup = { repository, isOfMesh: hasMesh(list), manifest: chosen.manifest };
-    if (kind === 'stack') found.stacks.push({ ...backup, definition: readDefinition(chosen.manifest) });
+    const backup = { repository, isOfMesh: hasMeshBackup(list), manifest: chosen.manifest };
+    if (kind === 'stack') found.stacks.push({ ...backup, definition: readSavedStack(chosen.manifest) });
     else found.volumes.push(backup);
   }
   for (const subject of subjects) {
@@ -117,7 +117,7 @@ export async function findMesh(
   const other = early.findLast((one) => one.mesh !== mesh);
   if (other)
     found.notes.push(
-      `another mesh has made earlier backups here: --at ${secondOf(other.dataAt ?? other.at)} chooses the latest of those`,
+      `another mesh has made earlier backups here: --at ${toIsoSecond(other.dataAt ?? other.at)} chooses the latest of those`,
     );
   if (!whole)
     found.notes.push('this repository has no users, access rules, DNS zones or host labels: add them again');

@@ -2,16 +2,16 @@
 import { z } from 'zod';
 import type { RepositoryEntry } from '../../../protocol/base/contract/recover.ts';
 import type { RouteRequest } from '../../between/operations/own-routes.ts';
-import type { Planned } from '../../between/operations/registry.ts';
+import type { PlannedOperation } from '../../between/operations/registry.ts';
 import { readBody } from '../../features/inputs/body.ts';
 import { refuseWorker } from '../../features/inputs/worker.ts';
-import type { Answer } from '../../loop/core.ts';
-import { repositoryBody } from '../backups/request.ts';
-import { secondOf, snapshotsIn } from './find.ts';
-import type { Restoring } from './write.ts';
+import type { ApiAnswer } from '../../loop/core.ts';
+import { repositoryShape } from '../backups/request.ts';
+import { toIsoSecond, snapshotsIn } from './find.ts';
+import type { RestoreContext } from './write.ts';
 
-export function beginListing(member: Restoring, request: RouteRequest): Planned<Answer<RepositoryEntry[]>> {
-  const { from } = readBody(z.strictObject({ from: repositoryBody }), request.body ?? {});
+export function beginRepositoryListing(member: RestoreContext, request: RouteRequest): PlannedOperation<ApiAnswer<RepositoryEntry[]>> {
+  const { from } = readBody(z.strictObject({ from: repositoryShape }), request.body ?? {});
   refuseWorker(member);
   return {
     title: 'list the backups in a repository',
@@ -23,7 +23,7 @@ export function beginListing(member: Restoring, request: RouteRequest): Planned<
         name,
         kind,
         mesh,
-        at: secondOf(dataAt),
+        at: toIsoSecond(dataAt),
       }));
       return { data: data.reverse() };
     },

@@ -1,49 +1,49 @@
 /** The operation that brings a whole mesh back: settings, volumes, services, DNS names, and last its backups (rules D37 to D39). */
 
 import { z } from 'zod';
-import type { RestoredMesh, StackItem } from '../../../protocol/base/contract/recover.ts';
-import type { Wanted } from '../../../protocol/base/contract/results.ts';
+import type { RestoredMesh, RecoveredItem } from '../../../protocol/base/contract/recover.ts';
+import type { DeployedService } from '../../../protocol/base/contract/results.ts';
 import { refuseWhileTooOld } from '../../../protocol/membership/verdict/level.ts';
 import { liveHosts } from '../../../protocol/membership/verdict/view.ts';
-import { holdsOf, isHoldOf, meshBackupOf } from '../../../protocol/model/objects/mesh-backup.ts';
+import { backupHoldsOf, isHoldFrom, meshBackupOf } from '../../../protocol/model/objects/mesh-backup.ts';
 import { isOperator } from '../../../protocol/model/objects/readers.ts';
-import { dnsZone } from '../../../protocol/model/objects/types/dns-zone.ts';
-import type { Hold } from '../../../protocol/model/objects/types/mesh-backup.ts';
-import { target } from '../../../protocol/model/objects/types/target.ts';
+import { dnsZoneType } from '../../../protocol/model/objects/types/dns-zone.ts';
+import type { BackupHold } from '../../../protocol/model/objects/types/mesh-backup.ts';
+import { alertTargetType } from '../../../protocol/model/objects/types/target.ts';
 import { backupSettingsOf } from '../../../protocol/model/services/backups.ts';
 import { serviceNamed } from '../../../protocol/model/services/find.ts';
-import { backupPlans, repositoryOf } from '../../../protocol/views/backups/plans.ts';
+import { backupPlans, checkedRepositoryOf } from '../../../protocol/views/backups/plans.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import { withOutcome } from '../../between/operations/operation.ts';
-import type { OwnRoutes, RouteRequest } from '../../between/operations/own-routes.ts';
-import type { Planned } from '../../between/operations/registry.ts';
+import { appendToError } from '../../between/operations/operation.ts';
+import type { LocalApi, RouteRequest } from '../../between/operations/own-routes.ts';
+import type { PlannedOperation } from '../../between/operations/registry.ts';
 import { readBody } from '../../features/inputs/body.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
 import { refuseWorker } from '../../features/inputs/worker.ts';
-import type { Answer } from '../../loop/core.ts';
+import type { ApiAnswer } from '../../loop/core.ts';
 import { initCommand } from '../backups/ask.ts';
-import { dataAtOf } from '../backups/layout.ts';
-import { holdBackups, resumeBackups, storeMeshBackup } from '../backups/mesh-settings.ts';
-import { type BackingUp, repositoryBody } from '../backups/request.ts';
+import { newestDataTime } from '../backups/layout.ts';
+import { addBackupHold, resumeBackups, storeMeshBackup } from '../backups/mesh-settings.ts';
+import { type BackupContext, repositoryShape } from '../backups/request.ts';
 import { tryRepository } from '../backups/trial.ts';
-import { carryOut, type Result } from '../mesh-backup/carry-out.ts';
-import type { Change } from '../mesh-backup/change.ts';
-import { isSetting } from '../mesh-backup/encryption.ts';
+import { applyRestore, type RestoreResult } from '../mesh-backup/carry-out.ts';
+import type { RestoreChange } from '../mesh-backup/change.ts';
+import { isEncryptionChange } from '../mesh-backup/encryption.ts';
 import type { StoredBackup } from '../mesh-backup/request.ts';
-import { untilRunning, type Waiting } from '../replace-compose/watch.ts';
-import { choiceBody, lostJobNotes } from './data.ts';
-import { carryOutAll, itemOf, restoreDefinition } from './definition.ts';
-import { secondOf } from './find.ts';
-import { type FoundMesh, findMesh } from './find-mesh.ts';
-import { domainsIn, lookAtNames, takeName } from './names.ts';
-import { type MeshPlan, planMesh } from './plan-mesh.ts';
-import { forRehearsal, planMoments, unsafeServices } from './rehearsal.ts';
-import { replaceWaitingRelease } from './release.ts';
-import { newerDataNotes, restoreImages, restoreVolumes, shortfall, volumeItem, type Work } from './steps.ts';
-import type { Restoring } from './write.ts';
+import { untilRunning, type WaitContext } from '../replace-compose/watch.ts';
+import { backupChoiceShape, lostJobNotes } from './data.ts';
+import { applyChangesOrThrow, toStackItem, restoreSavedStack } from './definition.ts';
+import { toIsoSecond } from './find.ts';
+import { type FoundMesh, findMeshBackup } from './find-mesh.ts';
+import { domainsIn, checkOldDomains, takeOverOldDomain } from './names.ts';
+import { type MeshRestorePlan, planMeshRestore } from './plan-mesh.ts';
+import { forRehearsal, planRestoredTimes, unsafeForRehearsal } from './rehearsal.ts';
+import { restoreWaitingRelease } from './release.ts';
+import { newerDataNotes, restoreImages, restoreVolumes, restoreShortfall, restoredVolumeItem, type RestoreRun } from './steps.ts';
+import type { RestoreContext } from './write.ts';
 
-const restoreBody = choiceBody.extend({
-  from: repositoryBody,
+const restoreBody = backupChoiceShape.extend({
+  from: repositoryShape,
   hosts: z.array(z.string()).default([]),
   users: z.boolean().default(false),
   force: z.boolean().default(false),
@@ -51,14 +51,14 @@ const restoreBody = choiceBody.extend({
   dryRun: z.boolean().default(false),
 });
 
-type MeshWork = Work & z.infer<typeof restoreBody> & { member: Waiting & BackingUp };
+type MeshWork = RestoreRun & z.infer<typeof restoreBody> & { member: WaitContext & BackupContext };
 
 /** Services that are awaited together. `head` is their line in the result. */
 interface Group {
-  head: StackItem;
+  head: RecoveredItem;
   stored: StoredBackup;
-  items: StackItem[];
-  services: Wanted[];
+  items: RecoveredItem[];
+  services: DeployedService[];
 }
 
 const STOPPED = {
@@ -68,48 +68,48 @@ const STOPPED = {
 const REHEARSAL = { result: 'skipped', detail: 'the old mesh still uses it' } as const;
 
 export function beginMeshRestore(
-  member: Restoring & Waiting & BackingUp,
+  member: RestoreContext & WaitContext & BackupContext,
   request: RouteRequest,
-  routes: OwnRoutes,
-): Planned<Answer<RestoredMesh>> {
+  routes: LocalApi,
+): PlannedOperation<ApiAnswer<RestoredMesh>> {
   const options = readBody(restoreBody, request.body ?? {});
   refuseWorker(member);
   orFail(member.loop.read((state) => refuseWhileTooOld(state, 'the mesh cannot be restored')));
   return {
     title: `${options.dryRun ? 'plan to ' : ''}restore the mesh`,
     isCancellable: true,
-    shortfall,
+    shortfall: restoreShortfall,
     async run(report, cancelled) {
       const work = { ...options, member, routes, report, cancelled };
       let outcome = 'nothing was changed';
       try {
-        const found = await findMesh(work, options.from, options.atMs);
-        const plan = await planMesh(work, found);
-        const held = member.loop.read(holdsOf).find((one) => isHoldOf(one, options.from.to));
+        const found = await findMeshBackup(work, options.from, options.atMs);
+        const plan = await planMeshRestore(work, found);
+        const held = member.loop.read(backupHoldsOf).find((one) => isHoldFrom(one, options.from.to));
         const hold = {
           addresses: [],
           answersAt: null,
           ...held,
-          moments: planMoments(work, plan, held?.moments),
+          moments: planRestoredTimes(work, plan, held?.moments),
         };
         if (!options.dryRun) outcome = 'to continue, repeat the command';
         return { data: await restore(work, found, plan, hold) };
       } catch (error) {
-        throw withOutcome(error, outcome);
+        throw appendToError(error, outcome);
       }
     },
   };
 }
 
-async function restore(work: MeshWork, found: FoundMesh, plan: MeshPlan, hold: Hold): Promise<RestoredMesh> {
+async function restore(work: MeshWork, found: FoundMesh, plan: MeshRestorePlan, hold: BackupHold): Promise<RestoredMesh> {
   const { member, dryRun, force, report } = work;
   const isForeign = found.mesh !== member.identity.mesh;
   const stored = plan.stacks.map(({ definition }) => definition.stored);
-  const names = isForeign ? await lookAtNames(work, plan.whole, stored, found.writers) : [];
+  const names = isForeign ? await checkOldDomains(work, plan.whole, stored, found.writers) : [];
   const answersAt = work.answersAt ?? names.find(({ answers }) => answers)?.name ?? hold.answersAt;
   const isRehearsal = answersAt !== null && !force;
   if (isForeign && !dryRun) await pauseBackups(work, found, [plan.whole, ...stored], { ...hold, answersAt });
-  const unsafe = [plan.rest, ...stored].flatMap(unsafeServices);
+  const unsafe = [plan.rest, ...stored].flatMap(unsafeForRehearsal);
   if (isRehearsal) {
     plan.rest = forRehearsal(plan.rest);
     for (const { definition } of plan.stacks) definition.stored = forRehearsal(definition.stored);
@@ -128,7 +128,7 @@ async function restore(work: MeshWork, found: FoundMesh, plan: MeshPlan, hold: H
   if (!dryRun) report({ step: 'waiting for the tasks' });
   const heads = await Promise.all(groups.map((group) => awaitGroup(work, group, empty)));
   const unread = found.unread.map(
-    ({ kind, name, why }): StackItem => ({ type: kind, name, result: 'missing', detail: why }),
+    ({ kind, name, why }): RecoveredItem => ({ type: kind, name, result: 'missing', detail: why }),
   );
   items.push(...groups.flatMap((group) => group.items), ...heads, ...unread);
 
@@ -139,10 +139,10 @@ async function restore(work: MeshWork, found: FoundMesh, plan: MeshPlan, hold: H
   if (!dryRun && !isRehearsal && names.some(({ records }) => records === 'old'))
     report({ step: 'taking the DNS names' });
   const taken = names.map(
-    async (one): Promise<StackItem> =>
+    async (one): Promise<RecoveredItem> =>
       isRehearsal
         ? { type: 'domain', name: one.name, ...REHEARSAL }
-        : takeName(work, one, served.includes(one.name) || !ofServices.includes(one.name)),
+        : takeOverOldDomain(work, one, served.includes(one.name) || !ofServices.includes(one.name)),
   );
   items.push(...(await Promise.all(taken)));
   if (isForeign) items.push(await finishBackups(work, unread.length + empty.length === 0, isRehearsal));
@@ -159,18 +159,18 @@ async function pauseBackups(
   { member, from }: MeshWork,
   { whole }: FoundMesh,
   all: StoredBackup[],
-  hold: Hold,
+  hold: BackupHold,
 ): Promise<void> {
   const settings = all.flatMap(({ services }) => services).flatMap(({ spec }) => backupSettingsOf(spec));
   const addresses = [...new Set([from.to, ...hold.addresses, ...settings.map(({ to }) => to)])];
-  await holdBackups(member, { ...hold, addresses });
+  await addBackupHold(member, { ...hold, addresses });
   const own = member.loop.read(meshBackupOf);
   if (whole && (own === null || own.to === from.to))
     await storeMeshBackup(member, own ?? whole.settings, from);
 }
 
 /** While data is missing, a new backup would hide the old one from the next try. */
-async function finishBackups(work: MeshWork, isComplete: boolean, isRehearsal: boolean): Promise<StackItem> {
+async function finishBackups(work: MeshWork, isComplete: boolean, isRehearsal: boolean): Promise<RecoveredItem> {
   const { member, from, force, dryRun } = work;
   const item = { type: 'backups', name: from.to };
   if (isRehearsal) return { ...item, ...REHEARSAL };
@@ -191,7 +191,7 @@ async function whyUnwritable({ member, from, cancelled }: MeshWork): Promise<str
   const { read } = member.loop;
   const plan = read(backupPlans).find(({ kind }) => kind === 'mesh');
   if (plan?.settings.to !== from.to) return null;
-  const repository = read((state) => repositoryOf(state, plan));
+  const repository = read((state) => checkedRepositoryOf(state, plan));
   if (typeof repository === 'string') return repository;
   const hosts = read((state) => liveHosts(state).filter((host) => isOperator(state, host)));
   const trial = { name: plan.name, repository, hosts, mayInit: false, init: initCommand(plan.name) };
@@ -200,64 +200,64 @@ async function whyUnwritable({ member, from, cancelled }: MeshWork): Promise<str
   return fault && `no backup can be written: ${fault}`;
 }
 
-const resultItem = (result: Result): StackItem =>
-  result.error === null ? itemOf(result) : { ...itemOf(result), result: 'missing', detail: result.error };
+const resultItem = (result: RestoreResult): RecoveredItem =>
+  result.error === null ? toStackItem(result) : { ...toStackItem(result), result: 'missing', detail: result.error };
 
 async function change(
-  { routes, dryRun, cancelled }: Work,
+  { routes, dryRun, cancelled }: RestoreRun,
   stored: StoredBackup,
-  changes: Change[],
-): Promise<StackItem[]> {
-  const { results } = await carryOut(routes, stored, changes, dryRun, () => cancelled.throwIfAborted());
+  changes: RestoreChange[],
+): Promise<RecoveredItem[]> {
+  const { results } = await applyRestore(routes, stored, changes, dryRun, () => cancelled.throwIfAborted());
   return results.map(resultItem);
 }
 
 /** A rehearsal gets no key to a zone. It gets no alert target either, since its heartbeats would hide an outage of the old mesh. */
 async function restoreSettings(
-  work: Work,
-  { rest, settings }: MeshPlan,
+  work: RestoreRun,
+  { rest, settings }: MeshRestorePlan,
   isRehearsal: boolean,
-): Promise<StackItem[]> {
+): Promise<RecoveredItem[]> {
   const left = settings.filter(
-    (one) => isRehearsal && [dnsZone.type, target.type].includes(itemOf(one).type),
+    (one) => isRehearsal && [dnsZoneType.type, alertTargetType.type].includes(toStackItem(one).type),
   );
-  const others = settings.filter((one) => !left.includes(one) && !isSetting(one));
+  const others = settings.filter((one) => !left.includes(one) && !isEncryptionChange(one));
   // No service of an encrypted mesh may start without encryption, so only this failure ends the restore.
-  const encryption = await carryOutAll(work.routes, rest, settings.filter(isSetting), work.dryRun);
+  const encryption = await applyChangesOrThrow(work.routes, rest, settings.filter(isEncryptionChange), work.dryRun);
   return [
-    ...encryption.map(itemOf),
+    ...encryption.map(toStackItem),
     ...(await change(work, rest, others)),
-    ...left.map((one) => ({ ...itemOf(one), ...REHEARSAL })),
+    ...left.map((one) => ({ ...toStackItem(one), ...REHEARSAL })),
   ];
 }
 
 async function restoreData(
-  work: Work,
-  { stacks, steps }: MeshPlan,
+  work: RestoreRun,
+  { stacks, steps }: MeshRestorePlan,
   isForeign: boolean,
-): Promise<StackItem[]> {
-  const images = new Map<string, StackItem>();
+): Promise<RecoveredItem[]> {
+  const images = new Map<string, RecoveredItem>();
   for (const backup of stacks) {
     const manifest = {
       ...backup.manifest,
       images: backup.manifest.images.filter(({ image }) => !images.has(image)),
     };
     for (const item of await restoreImages(work, { ...backup, manifest })) images.set(item.name, item);
-    await replaceWaitingRelease(work, backup.definition);
+    await restoreWaitingRelease(work, backup.definition);
   }
   if (!work.dryRun) await restoreVolumes(work, steps);
-  return [...images.values(), ...steps.map((step) => volumeItem(work.member, step, isForeign))];
+  return [...images.values(), ...steps.map((step) => restoredVolumeItem(work.member, step, isForeign))];
 }
 
-async function restoreServices(work: Work, { stacks, rest, services: changes }: MeshPlan): Promise<Group[]> {
+async function restoreServices(work: RestoreRun, { stacks, rest, services: changes }: MeshRestorePlan): Promise<Group[]> {
   const { member, routes, dryRun, cancelled } = work;
   const groups: Group[] = [];
   for (const { definition, manifest } of stacks) {
     cancelled.throwIfAborted();
-    const { items, services } = await restoreDefinition(routes, definition, dryRun);
+    const { items, services } = await restoreSavedStack(routes, definition, dryRun);
     const isNew = items.some(({ result }) => result === 'restored');
-    const detail = isNew ? `from ${secondOf(dataAtOf(manifest))}` : 'it exists already';
-    const head: StackItem = {
+    const detail = isNew ? `from ${toIsoSecond(newestDataTime(manifest))}` : 'it exists already';
+    const head: RecoveredItem = {
       type: 'stack',
       name: definition.stack,
       result: isNew ? 'restored' : 'kept',
@@ -267,11 +267,11 @@ async function restoreServices(work: Work, { stacks, rest, services: changes }: 
   }
   if (changes.length === 0) return groups;
   const items = await change(work, rest, changes);
-  const services = rest.services.flatMap(({ name, spec }): Wanted[] => {
+  const services = rest.services.flatMap(({ name, spec }): DeployedService[] => {
     const id = member.loop.read((state) => serviceNamed(state, name)?.id);
     return id ? [{ spec, result: { service: name, id, result: 'unchanged', changed: [] } }] : [];
   });
-  const head: StackItem = { type: 'services', name: 'all others', result: 'restored', detail: null };
+  const head: RecoveredItem = { type: 'services', name: 'all others', result: 'restored', detail: null };
   return [...groups, { head, stored: rest, items, services }];
 }
 
@@ -279,8 +279,8 @@ async function restoreServices(work: Work, { stacks, rest, services: changes }: 
 async function awaitGroup(
   { member, dryRun, cancelled }: MeshWork,
   { head, stored, items, services }: Group,
-  empty: StackItem[],
-): Promise<StackItem> {
+  empty: RecoveredItem[],
+): Promise<RecoveredItem> {
   const lacking =
     items.find(({ result }) => result === 'missing') ??
     empty.find(({ name }) => stored.volumes?.some((one) => one.name === name));
@@ -295,7 +295,7 @@ async function awaitGroup(
   }
 }
 
-function notesOf(work: Work, { stacks, steps }: MeshPlan, groups: readonly Group[]): string[] {
+function notesOf(work: RestoreRun, { stacks, steps }: MeshRestorePlan, groups: readonly Group[]): string[] {
   const notes = stacks.flatMap(({ definition, manifest }) =>
     newerDataNotes(
       work,

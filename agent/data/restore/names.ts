@@ -1,27 +1,27 @@
 /** Finds out whether the old mesh still serves its domains, and points them to this one (rules D38, D39). */
 
-import type { StackItem } from '../../../protocol/base/contract/recover.ts';
-import { sampleName } from '../../../protocol/base/formats/route.ts';
-import { shellWord } from '../../../protocol/base/text/shell-word.ts';
+import type { RecoveredItem } from '../../../protocol/base/contract/recover.ts';
+import { sampleDomainName } from '../../../protocol/base/formats/route.ts';
+import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
 import { decode } from '../../../protocol/base/wire/codec.ts';
 import type { ObjectType } from '../../../protocol/model/objects/type.ts';
-import { publishedConsole } from '../../../protocol/model/objects/types/access.ts';
-import { dnsZone } from '../../../protocol/model/objects/types/dns-zone.ts';
-import { givenRoutes } from '../../../protocol/model/services/routes.ts';
-import { isBelow, isMarked } from '../../../protocol/network/domains/zones/records.ts';
-import { type OpenZone, openZoneOf } from '../../../protocol/network/domains/zones/zone.ts';
+import { publishedConsoleType } from '../../../protocol/model/objects/types/access.ts';
+import { dnsZoneType } from '../../../protocol/model/objects/types/dns-zone.ts';
+import { declaredRoutes } from '../../../protocol/model/services/routes.ts';
+import { isWithinDomain, hasOwnershipMark } from '../../../protocol/network/domains/zones/records.ts';
+import { type UnsealedZone, unsealedZoneOf } from '../../../protocol/network/domains/zones/zone.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { retry } from '../../base/waiting.ts';
-import { addressesOf, askForMesh } from '../../features/domains/public-dns.ts';
-import { find, openProvider } from '../../features/domains/zones/provider.ts';
+import { resolveAddresses, askForMeshId } from '../../features/domains/public-dns.ts';
+import { findZoneRecords, openDnsProvider } from '../../features/domains/zones/provider.ts';
 import type { StoredBackup } from '../mesh-backup/request.ts';
-import type { Work } from './steps.ts';
+import type { RestoreRun } from './steps.ts';
 
 const ASK_MS = 3_000;
 /** New hosts must first start their proxies, and reach each other at their public addresses. */
 const TAKE = { everyMs: 1_000, forMs: 90_000 };
 
-export interface OldName {
+export interface OldMeshDomain {
   name: string;
   /** the old mesh answers at this name */
   answers: boolean;
@@ -40,47 +40,47 @@ const objectsIn = <T>(
   );
 
 export const domainsIn = ({ services }: StoredBackup): string[] =>
-  services.flatMap(({ spec }) => givenRoutes(spec).map(({ name }) => name));
+  services.flatMap(({ spec }) => declaredRoutes(spec).map(({ name }) => name));
 
 async function readZone(
-  zone: OpenZone | undefined,
+  zone: UnsealedZone | undefined,
   name: string,
   old: readonly string[],
   own: string,
-): Promise<[OldName['records'], string[]]> {
+): Promise<[OldMeshDomain['records'], string[]]> {
   if (!zone || zone.isCertificatesOnly) return ['manual', []];
-  const found = await openProvider(zone)
-    .then((provider) => find(provider, name))
+  const found = await openDnsProvider(zone)
+    .then((provider) => findZoneRecords(provider, name))
     .catch(() => null);
   if (!found) return ['unread', []];
   const addresses = found.records.flatMap(({ type, value }) =>
     type === 'A' || type === 'AAAA' ? value : [],
   );
   if (found.isOfWildcard) return ['manual', addresses];
-  if (old.some((mesh) => isMarked(found, mesh))) return ['old', addresses];
+  if (old.some((mesh) => hasOwnershipMark(found, mesh))) return ['old', addresses];
   return [
-    isMarked(found, own) || found.records.length + found.marks.length === 0 ? 'own' : 'manual',
+    hasOwnershipMark(found, own) || found.records.length + found.marks.length === 0 ? 'own' : 'manual',
     addresses,
   ];
 }
 
 /** Asks the zone as well as this host's resolver, which may not know a private zone. It changes nothing. */
-export function lookAtNames(
-  { member }: Work,
+export function checkOldDomains(
+  { member }: RestoreRun,
   whole: StoredBackup,
   stacks: readonly StoredBackup[],
   oldMeshes: readonly string[],
-): Promise<OldName[]> {
-  const zones = objectsIn(whole, dnsZone).sort((a, b) => b.name.length - a.name.length);
-  const consoles = objectsIn(whole, publishedConsole).map(({ domain }) => domain);
+): Promise<OldMeshDomain[]> {
+  const zones = objectsIn(whole, dnsZoneType).sort((a, b) => b.name.length - a.name.length);
+  const consoles = objectsIn(whole, publishedConsoleType).map(({ domain }) => domain);
   const names = new Set([...[whole, ...stacks].flatMap(domainsIn), ...consoles]);
-  async function look(name: string): Promise<OldName> {
+  async function look(name: string): Promise<OldMeshDomain> {
     const zone =
-      member.loop.read((state) => openZoneOf(state, name)) ?? zones.find((one) => isBelow(name, one.name));
+      member.loop.read((state) => unsealedZoneOf(state, name)) ?? zones.find((one) => isWithinDomain(name, one.name));
     const [records, written] = await readZone(zone, name, oldMeshes, member.identity.mesh);
-    const visited = sampleName(name);
-    const addresses = new Set([...written, ...((await addressesOf(visited, ASK_MS)) ?? [])]);
-    const asked = await Promise.all([...addresses].map((address) => askForMesh(address, visited, ASK_MS)));
+    const visited = sampleDomainName(name);
+    const addresses = new Set([...written, ...((await resolveAddresses(visited, ASK_MS)) ?? [])]);
+    const asked = await Promise.all([...addresses].map((address) => askForMeshId(address, visited, ASK_MS)));
     const answers = asked
       .flatMap(({ http, https }) => [http, https])
       .some((one) => typeof one === 'object' && oldMeshes.includes(one.text));
@@ -90,18 +90,18 @@ export function lookAtNames(
 }
 
 /** Replaces only records that the old mesh has written. `isServed`: the services of the name run. */
-export async function takeName(
-  { routes, dryRun, cancelled }: Work,
-  { name, records }: OldName,
+export async function takeOverOldDomain(
+  { routes, dryRun, cancelled }: RestoreRun,
+  { name, records }: OldMeshDomain,
   isServed: boolean,
-): Promise<StackItem> {
-  const item = (result: StackItem['result'], detail: string | null): StackItem => ({
+): Promise<RecoveredItem> {
+  const item = (result: RecoveredItem['result'], detail: string | null): RecoveredItem => ({
     type: 'domain',
     name,
     result,
     detail,
   });
-  const later = `\`shoal domain zone take ${shellWord(name)}\` takes it later`;
+  const later = `\`shoal domain zone take ${shellQuote(name)}\` takes it later`;
   if (records === 'own') return item('unchanged', null);
   if (records === 'manual')
     return item(

@@ -1,35 +1,35 @@
 /** Takes an existing stack back to a backup. It stays stopped until all its data and its release are those of the backup (rule D36). */
 
 import { isStopping, stopAllowanceMs } from '../../../protocol/auction/start-order/stopping.ts';
-import type { StackItem } from '../../../protocol/base/contract/recover.ts';
-import type { Wanted } from '../../../protocol/base/contract/results.ts';
+import type { RecoveredItem } from '../../../protocol/base/contract/recover.ts';
+import type { DeployedService } from '../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { isFolder } from '../../../protocol/base/formats/folder.ts';
+import { isBindPath } from '../../../protocol/base/formats/folder.ts';
 import { STOPPED_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { STOP } from '../../../protocol/base/formats/stop.ts';
+import { STOP_MODES } from '../../../protocol/base/formats/stop.ts';
 import type { State } from '../../../protocol/base/state.ts';
-import { newestOf } from '../../../protocol/model/objects/files/versions.ts';
-import { isAtStop, isGlobal, type Service } from '../../../protocol/model/services/read.ts';
-import { withLabels } from '../../../protocol/model/services/write.ts';
-import { runsOnce } from '../../../protocol/views/queries/runs-once.ts';
-import { membersOf } from '../../../protocol/views/queries/stacks.ts';
-import { ApiError, Unsure } from '../../base/api-error.ts';
+import { newestVersion } from '../../../protocol/model/objects/files/versions.ts';
+import { isStopped, isGlobal, type Service } from '../../../protocol/model/services/read.ts';
+import { withSpecLabels } from '../../../protocol/model/services/write.ts';
+import { isJobOrHasEnded } from '../../../protocol/views/queries/runs-once.ts';
+import { stackServices } from '../../../protocol/views/queries/stacks.ts';
+import { ApiError, OutcomeUnknown } from '../../base/api-error.ts';
 import { until } from '../../base/waiting.ts';
-import { withOutcome } from '../../between/operations/operation.ts';
-import { commandAt } from '../../loop/core.ts';
-import { declares, writes } from '../mesh-backup/volumes.ts';
-import { offersRename, offersRevert } from '../tar/former.ts';
-import { type Definition, withSpecs } from './definition.ts';
-import { secondOf } from './find.ts';
+import { appendToError } from '../../between/operations/operation.ts';
+import { submit } from '../../loop/core.ts';
+import { declaresVolume, writesVolume } from '../mesh-backup/volumes.ts';
+import { noteOffersRename, noteOffersRevert } from '../tar/former.ts';
+import { type SavedStack, mapSavedSpecs } from './definition.ts';
+import { toIsoSecond } from './find.ts';
 import { withPresentProtection } from './protection.ts';
-import { replaceRelease } from './release.ts';
+import { restoreRelease } from './release.ts';
 import {
-  planSteps,
+  planRestoreSteps,
   restoreImages,
   restoreVolumes,
   type StackBackup,
-  type Supply,
-  type Work,
+  type VolumeBackup,
+  type RestoreRun,
 } from './steps.ts';
 
 const LOOK_MS = 100;
@@ -37,27 +37,27 @@ const LOOK_MS = 100;
 const namesOf = (all: readonly { name: string }[]): string[] => all.map(({ name }) => name);
 
 function jobsOf(state: State, stack: string): Service[] {
-  const members = membersOf(state, stack);
-  return members.filter((one) => runsOnce(state, one, members));
+  const members = stackServices(state, stack);
+  return members.filter((one) => isJobOrHasEnded(state, one, members));
 }
 
 /** A global job keeps its present specification, since no host can finish it for another. */
-function specToRestore(state: State, { stack, stored }: Definition, saved: ServiceSpec): ServiceSpec {
+function specToRestore(state: State, { stack, stored }: SavedStack, saved: ServiceSpec): ServiceSpec {
   const job = jobsOf(state, stack).find(({ name, spec }) => name === saved.Name && isGlobal(spec));
-  if (job) return withLabels(job.spec, { [STOPPED_LABEL]: saved.Labels?.[STOPPED_LABEL] });
-  const present = membersOf(state, stack).map(({ spec }) => spec);
+  if (job) return withSpecLabels(job.spec, { [STOPPED_LABEL]: saved.Labels?.[STOPPED_LABEL] });
+  const present = stackServices(state, stack).map(({ spec }) => spec);
   const after = stored.services.map(({ spec }) => spec);
   return withPresentProtection(saved, present, after);
 }
 
 /** Throws if another stack writes one of the volumes. The confirmation names only this stack, so no other may lose its writes unnoticed. */
-function refuseShared({ member }: Work, { stack, stored, saved }: Definition): void {
+function refuseShared({ member }: RestoreRun, { stack, stored, saved }: SavedStack): void {
   const others = member.loop.read(({ services }) =>
-    [...services.values()].filter((one) => one.stack !== stack && !isAtStop(one)),
+    [...services.values()].filter((one) => one.stack !== stack && !isStopped(one)),
   );
   for (const volume of saved) {
-    const writer = others.find(({ spec }) => writes(spec, volume));
-    if (writer && !stored.services.some(({ spec }) => declares(spec, volume)))
+    const writer = others.find(({ spec }) => writesVolume(spec, volume));
+    if (writer && !stored.services.some(({ spec }) => declaresVolume(spec, volume)))
       throw new ApiError(
         'BAD_REQUEST',
         `${writer.name} writes ${volume} too, and would lose its writes: to accept that, run \`shoal stop ${writer.name}\` first`,
@@ -65,38 +65,38 @@ function refuseShared({ member }: Work, { stack, stored, saved }: Definition): v
   }
 }
 
-async function stop({ member, routes, report, cancelled }: Work, stack: string): Promise<void> {
+async function stop({ member, routes, report, cancelled }: RestoreRun, stack: string): Promise<void> {
   const { read } = member.loop;
   report({ step: `stopping ${stack}` });
   await routes.call('POST /stop', { body: { names: [`stack:${stack}`] } });
-  const forMs = read((state) => stopAllowanceMs(state, membersOf(state, stack)));
-  const hasEnded = () => read((state) => !membersOf(state, stack).some((one) => isStopping(state, one)));
+  const forMs = read((state) => stopAllowanceMs(state, stackServices(state, stack)));
+  const hasEnded = () => read((state) => !stackServices(state, stack).some((one) => isStopping(state, one)));
   const isInTime = await until(hasEnded, { everyMs: LOOK_MS, forMs, signal: cancelled });
   cancelled.throwIfAborted();
   if (!isInTime) throw new ApiError('TIMED_OUT', `the containers of ${stack} have not stopped in time`);
 }
 
-const start = async ({ routes }: Work, names: string[]): Promise<Wanted[]> =>
+const start = async ({ routes }: RestoreRun, names: string[]): Promise<DeployedService[]> =>
   names.length === 0 ? [] : (await routes.call('POST /start', { body: { names } })).data;
 
 /** Replaces the release of the stopped stack, and starts what ran at the time of the backup. */
-async function startRelease(work: Work, definition: Definition, added: string[], backupAt: number) {
+async function startRelease(work: RestoreRun, definition: SavedStack, added: string[], backupAt: number) {
   const { member, routes } = work;
   const { stack, stored } = definition;
   const { read } = member.loop;
-  if (!read((state) => membersOf(state, stack).every(isAtStop)))
+  if (!read((state) => stackServices(state, stack).every(isStopped)))
     throw new ApiError('CANCELLED', `${stack} was deployed or started in the meantime`);
   const jobsNow = () => namesOf(read((state) => jobsOf(state, stack)).filter(({ spec }) => !isGlobal(spec)));
   const before = jobsNow();
-  await commandAt(member, { command: 'settleRestore', stack, jobs: [] });
-  await replaceRelease(
+  await submit(member, { command: 'settleRestore', stack, jobs: [] });
+  await restoreRelease(
     routes,
-    withSpecs(definition, (spec) => withLabels(spec, { [STOPPED_LABEL]: STOP.restored })),
+    mapSavedSpecs(definition, (spec) => withSpecLabels(spec, { [STOPPED_LABEL]: STOP_MODES.restored })),
     false,
   );
-  if (added.length > 0) await commandAt(member, { command: 'removeServices', services: added });
+  if (added.length > 0) await submit(member, { command: 'removeServices', services: added });
   const jobs = [...new Set([...before, ...jobsNow()])].filter((name) => !added.includes(name));
-  await commandAt(member, { command: 'settleRestore', stack, jobs, endedAt: Math.floor(backupAt) });
+  await submit(member, { command: 'settleRestore', stack, jobs, endedAt: Math.floor(backupAt) });
   const running = stored.services.filter(({ spec }) => !spec.Labels?.[STOPPED_LABEL]);
   const notes = jobs.map(
     (job) =>
@@ -106,16 +106,16 @@ async function startRelease(work: Work, definition: Definition, added: string[],
 }
 
 /** Lists the commands that have set content which this restore replaces. No deploy brings that content back. */
-function commandsToRepeat({ table }: State, items: readonly StackItem[]): string[] {
+function commandsToRepeat({ table }: State, items: readonly RecoveredItem[]): string[] {
   return items.flatMap(({ type, name, result }) => {
     if (result !== 'restored' || (type !== 'config' && type !== 'secret')) return [];
-    return newestOf(table, type, name)?.stack === null ? `\`shoal ${type} set ${name}\`` : [];
+    return newestVersion(table, type, name)?.stack === null ? `\`shoal ${type} set ${name}\`` : [];
   });
 }
 
 function undoNote(stack: string, filled: string[], reported: string[], commands: string[]): string {
-  const isKept = (folder: string): boolean => reported.some((note) => offersRename(note, folder));
-  const folders = filled.filter(isFolder).filter(isKept).join(', ');
+  const isKept = (folder: string): boolean => reported.some((note) => noteOffersRename(note, folder));
+  const folders = filled.filter(isBindPath).filter(isKept).join(', ');
   const revert = 'run one of the `shoal volume revert` commands above';
   const back = folders
     ? `move the restored ${folders} away and rename the previous files back, ${revert}, which takes back all named volumes but no bind mounts`
@@ -127,21 +127,21 @@ function undoNote(stack: string, filled: string[], reported: string[], commands:
   return `to undo this restore, run \`shoal stop stack:${stack}\`, ${back}${set}, and deploy the newer version again`;
 }
 
-export async function overwriteStack(work: Work, backup: StackBackup, supplies: Supply[]) {
+export async function overwriteStack(work: RestoreRun, backup: StackBackup, supplies: VolumeBackup[]) {
   const { member, routes, dryRun } = work;
   const { stack, stored } = backup.definition;
-  const members = member.loop.read((state) => membersOf(state, stack));
-  const definition = withSpecs(backup.definition, (spec) =>
+  const members = member.loop.read((state) => stackServices(state, stack));
+  const definition = mapSavedSpecs(backup.definition, (spec) =>
     member.loop.read((state) => specToRestore(state, backup.definition, spec)),
   );
   const added = namesOf(members).filter((name) => !namesOf(stored.services).includes(name));
   const removals = added.map(
-    (name): StackItem => ({ type: 'service', name, result: 'removed', detail: 'not in this backup' }),
+    (name): RecoveredItem => ({ type: 'service', name, result: 'removed', detail: 'not in this backup' }),
   );
   const specs = definition.stored.services.map(({ spec }) => spec);
   refuseShared(work, definition);
-  const steps = await planSteps(work, specs, supplies);
-  const release = await replaceRelease(routes, definition, true);
+  const steps = await planRestoreSteps(work, specs, supplies);
+  const release = await restoreRelease(routes, definition, true);
   const items = [...(await restoreImages(work, backup)), ...release, ...removals];
   if (dryRun) return { steps, items, notes: [], services: [] };
   const commands = member.loop.read((state) => commandsToRepeat(state, release));
@@ -150,14 +150,14 @@ export async function overwriteStack(work: Work, backup: StackBackup, supplies: 
     await stop(work, stack);
     const reported = await restoreVolumes(work, steps, filled);
     const { notes, services } = await startRelease(work, definition, added, backup.manifest.at);
-    if (reported.some(offersRevert)) notes.push(undoNote(stack, filled, reported, commands));
+    if (reported.some(noteOffersRevert)) notes.push(undoNote(stack, filled, reported, commands));
     return { steps, items, notes, services };
   } catch (error) {
-    if (filled.length > 0 || steps.length === 0 || members.every(isAtStop) || error instanceof Unsure) {
-      const advice = `to continue, repeat the command with --at ${secondOf(backup.manifest.at)}`;
-      throw withOutcome(error, `${stack} may be partly restored, so it was not started: ${advice}`);
+    if (filled.length > 0 || steps.length === 0 || members.every(isStopped) || error instanceof OutcomeUnknown) {
+      const advice = `to continue, repeat the command with --at ${toIsoSecond(backup.manifest.at)}`;
+      throw appendToError(error, `${stack} may be partly restored, so it was not started: ${advice}`);
     }
-    await start(work, namesOf(members.filter((one) => !isAtStop(one))));
-    throw withOutcome(error, `${stack} is unchanged`);
+    await start(work, namesOf(members.filter((one) => !isStopped(one))));
+    throw appendToError(error, `${stack} is unchanged`);
   }
 }

@@ -1,30 +1,30 @@
 /** Decides which backup supplies each part of a mesh, and checks all of it before the first change (rule D37). */
 
-import type { StackItem } from '../../../protocol/base/contract/recover.ts';
+import type { RecoveredItem } from '../../../protocol/base/contract/recover.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
-import { usesOf } from '../../../protocol/model/files/uses.ts';
-import { user } from '../../../protocol/model/objects/types/user.ts';
+import { fileUses } from '../../../protocol/model/files/uses.ts';
+import { meshUserType } from '../../../protocol/model/objects/types/user.ts';
 import { ApiError } from '../../base/api-error.ts';
-import type { Change } from '../mesh-backup/change.ts';
-import { differences, labelsToSet } from '../mesh-backup/difference.ts';
-import { forMesh, withRenamedHosts } from '../mesh-backup/renamed.ts';
+import type { RestoreChange } from '../mesh-backup/change.ts';
+import { planRestoreChanges, labelsToSet } from '../mesh-backup/difference.ts';
+import { adaptToMesh, withRenamedHosts } from '../mesh-backup/renamed.ts';
 import { backupShape, type StoredBackup } from '../mesh-backup/request.ts';
-import { checkMesh } from '../mesh-backup/restore.ts';
-import { isBorrowed, volumeOf } from '../mesh-backup/volumes.ts';
-import { changesOf, itemOf, presentIn, refusePlain, specsToCreate } from './definition.ts';
+import { refuseForeignBackup } from '../mesh-backup/restore.ts';
+import { isBorrowed, firstMountedVolume } from '../mesh-backup/volumes.ts';
+import { planStackChanges, toStackItem, currentHosts, refusePlainRestore, specsToCreate } from './definition.ts';
 import type { FoundMesh } from './find-mesh.ts';
-import { planSteps, type StackBackup, type Step, type Supply, suppliesOf, type Work } from './steps.ts';
+import { planRestoreSteps, type StackBackup, type RestoreStep, type VolumeBackup, volumeBackupsOf, type RestoreRun } from './steps.ts';
 
-export interface MeshPlan {
+export interface MeshRestorePlan {
   stacks: StackBackup[];
-  steps: Step[];
+  steps: RestoreStep[];
   /** `whole` is the mesh's own backup, and `rest` is the part of it that no stack's backup has */
   whole: StoredBackup;
   rest: StoredBackup;
   /** the changes for `rest` that come before the volumes, and after them */
-  settings: Change[];
-  services: Change[];
-  skipped: StackItem[];
+  settings: RestoreChange[];
+  services: RestoreChange[];
+  skipped: RecoveredItem[];
 }
 
 function wholeOf({ mesh, whole }: FoundMesh): StoredBackup {
@@ -55,7 +55,7 @@ function restOf(
   );
   const taken = [
     ...stacks.flatMap(({ definition }) => definition.stored.files ?? []),
-    ...waiting.flatMap(({ spec }) => usesOf(spec)),
+    ...waiting.flatMap(({ spec }) => fileUses(spec)),
   ];
   const files = whole.files?.filter(
     ({ kind, name, stack }) =>
@@ -63,7 +63,7 @@ function restOf(
   );
   // The volumes of an unread stack are recorded as lost, so that a deploy does not start it empty.
   const isUsed = (name: string): boolean =>
-    [...services, ...waiting].some(({ spec }) => volumeOf(spec, [name]));
+    [...services, ...waiting].some(({ spec }) => firstMountedVolume(spec, [name]));
   const volumes = whole.volumes?.filter(({ name }) => !supplied.includes(name) && isUsed(name));
   return { ...whole, services, files, volumes };
 }
@@ -73,11 +73,11 @@ function chooseSupplies(
   whole: StoredBackup,
   stacks: readonly StackBackup[],
   { volumes, unread }: FoundMesh,
-): Supply[] {
-  const [named, written, read]: [Supply[], Supply[], Supply[]] = [[], [], []];
+): VolumeBackup[] {
+  const [named, written, read]: [VolumeBackup[], VolumeBackup[], VolumeBackup[]] = [[], [], []];
   for (const backup of stacks) {
     const { stack, stored } = backup.definition;
-    for (const supply of suppliesOf(backup, stored.volumes)) {
+    for (const supply of volumeBackupsOf(backup, stored.volumes)) {
       if (supply.name.startsWith(`${stack}_`)) named.push(supply);
       else if (!isBorrowed(stored, supply.name)) written.push(supply);
       else if (unread.length === 0 && isBorrowed(whole, supply.name)) read.push(supply);
@@ -86,24 +86,24 @@ function chooseSupplies(
   const known = [...stacks.map(({ definition }) => definition.stored), whole].flatMap(
     (one) => one.volumes ?? [],
   );
-  const all = [...named, ...written, ...volumes.flatMap((one) => suppliesOf(one, known)), ...read];
+  const all = [...named, ...written, ...volumes.flatMap((one) => volumeBackupsOf(one, known)), ...read];
   return all.filter((one) => one === all.find(({ name }) => name === one.name));
 }
 
 /** Users need `--users`, and an old host needs no successor unless a constraint asks for one. */
-const isSkipped = ({ type, at, action }: Change, { objects }: StoredBackup): boolean =>
-  action === 'impossible' && (type === 'host' || (type === 'object' && objects?.[at]?.type === user.type));
+const isSkipped = ({ type, at, action }: RestoreChange, { objects }: StoredBackup): boolean =>
+  action === 'impossible' && (type === 'host' || (type === 'object' && objects?.[at]?.type === meshUserType.type));
 
-export async function planMesh(
-  work: Work & { hosts: string[]; users: boolean; force: boolean },
+export async function planMeshRestore(
+  work: RestoreRun & { hosts: string[]; users: boolean; force: boolean },
   found: FoundMesh,
-): Promise<MeshPlan> {
+): Promise<MeshRestorePlan> {
   const { member, routes, hosts, users } = work;
-  const present = await presentIn(routes);
+  const present = await currentHosts(routes);
   const saved = wholeOf(found);
   const all = [...(found.whole ? [saved] : []), ...found.stacks.map(({ definition }) => definition.stored)];
   const adapt = (stored: StoredBackup) =>
-    forMesh(withRenamedHosts(stored, hosts, present, all), member.identity.mesh);
+    adaptToMesh(withRenamedHosts(stored, hosts, present, all), member.identity.mesh);
   const whole = adapt(saved);
   const stacks = found.stacks.map((one) => ({
     ...one,
@@ -114,30 +114,30 @@ export async function planMesh(
   const rest = restOf(whole, found, supplied);
   const { data: held } = await routes.call('GET /backup', { query: { keys: 'true' } });
   if (found.whole && !work.force)
-    checkMesh({ ...whole, services: all.flatMap(({ services }) => services) }, held);
-  const changes = differences(rest, held, present, {
+    refuseForeignBackup({ ...whole, services: all.flatMap(({ services }) => services) }, held);
+  const changes = planRestoreChanges(rest, held, present, {
     isSameMesh: found.mesh === held.mesh,
     overwrite: false,
     users,
   });
   const specs = specsToCreate(rest, changes);
   for (const { definition } of stacks) {
-    if (!found.whole) refusePlain(member, definition);
+    if (!found.whole) refusePlainRestore(member, definition);
     definition.saved = (definition.stored.volumes ?? [])
       .map(({ name }) => name)
       .filter((name) => supplied.includes(name));
-    specs.push(...specsToCreate(definition.stored, await changesOf(routes, definition)));
+    specs.push(...specsToCreate(definition.stored, await planStackChanges(routes, definition)));
   }
   const labels = changes.flatMap(({ type, action, host, at }) =>
     type === 'host' && action === 'update' && host ? { host, set: labelsToSet(rest.hosts[at]!).set } : [],
   );
-  const steps = await planSteps(work, specs, supplies, labels);
+  const steps = await planRestoreSteps(work, specs, supplies, labels);
   const made = changes.filter((change) => !isSkipped(change, rest));
   const { settings = [], services = [] } = Object.groupBy(made, ({ type }) =>
     type === 'service' || type === 'volume' ? 'services' : 'settings',
   );
   const skipped = changes
     .filter((change) => isSkipped(change, rest))
-    .map((change): StackItem => ({ ...itemOf(change), result: 'skipped' }));
+    .map((change): RecoveredItem => ({ ...toStackItem(change), result: 'skipped' }));
   return { stacks, steps, whole, rest, settings, services, skipped };
 }

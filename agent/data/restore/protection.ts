@@ -5,15 +5,15 @@ import { labelsOfClass } from '../../../protocol/base/formats/label-classes.ts';
 import * as label from '../../../protocol/base/formats/labels.ts';
 import { sameValue } from '../../../protocol/base/wire/same.ts';
 import { backupSettingsOf } from '../../../protocol/model/services/backups.ts';
-import { isGlobal, isJob } from '../../../protocol/model/services/read.ts';
-import { withLabels } from '../../../protocol/model/services/write.ts';
-import { mountedBy } from '../../../protocol/views/backups/contents.ts';
+import { isGlobal, hasJobMode } from '../../../protocol/model/services/read.ts';
+import { withSpecLabels } from '../../../protocol/model/services/write.ts';
+import { dataMountsOf } from '../../../protocol/views/backups/contents.ts';
 
 /** These labels have one entry for each volume, in which `nameEnd` follows the volume's name. */
 const OF_VOLUMES: Record<string, { separator: string; nameEnd: string }> = {
   [label.STANDBY_LABEL]: { separator: ';', nameEnd: ':' },
   [label.FENCED_LABEL]: { separator: ',', nameEnd: ',' },
-  [label.MAX_PAUSE_LABEL]: { separator: ',', nameEnd: '=' },
+  [label.MAX_SYNC_PAUSE_LABEL]: { separator: ',', nameEnd: '=' },
 };
 const OF_STACK: string[] = [label.DRILL_LABEL, label.STACK_SITE_LABEL];
 const OF_ACCESS: string[] = [label.ACCESS_LABEL, label.ACCESS_RULE_LABEL];
@@ -26,7 +26,7 @@ interface Services {
   after: readonly ServiceSpec[];
 }
 
-const mounts = (spec: ServiceSpec, volume: string): boolean => mountedBy(spec).includes(volume);
+const mounts = (spec: ServiceSpec, volume: string): boolean => dataMountsOf(spec).includes(volume);
 
 /** Lists the services whose settings apply to a volume, in order of precedence. */
 function holdersOf({ saved, held, present, after }: Services, volume: string): ServiceSpec[] {
@@ -44,7 +44,7 @@ function ofVolumes<Entry>(
   volumeOf: (entry: Entry) => string | undefined,
 ): Entry[] {
   const { saved, held = saved } = services;
-  const volumes = new Set([...entriesOf(held).flatMap((one) => volumeOf(one) ?? []), ...mountedBy(saved)]);
+  const volumes = new Set([...entriesOf(held).flatMap((one) => volumeOf(one) ?? []), ...dataMountsOf(saved)]);
   return [...volumes].flatMap((volume) => {
     if (!mounts(saved, volume) || isGlobal(saved)) return [];
     const entries = holdersOf(services, volume).flatMap(entriesOf);
@@ -55,7 +55,7 @@ function ofVolumes<Entry>(
 /** The commands of a backup run in the tasks of one service, so no other service gets them. */
 function backupLabel(services: Services): string | undefined {
   const { saved, held, present } = services;
-  const canRunCommands = !isJob(saved) && mountedBy(saved).length > 0;
+  const canRunCommands = !hasJobMode(saved) && dataMountsOf(saved).length > 0;
   const settingsOf = (spec: ServiceSpec) =>
     canRunCommands && (spec === held || spec === saved)
       ? backupSettingsOf(spec)
@@ -86,7 +86,7 @@ function presentValue(services: Services, key: string): string | undefined {
 function isAlike(one: ServiceSpec, other: ServiceSpec): boolean {
   const domains = one.Labels?.[label.DOMAINS_LABEL];
   if (domains !== undefined && domains === other.Labels?.[label.DOMAINS_LABEL]) return true;
-  return mountedBy(one).length > 0 && sameValue(mountedBy(one).sort(), mountedBy(other).sort());
+  return dataMountsOf(one).length > 0 && sameValue(dataMountsOf(one).sort(), dataMountsOf(other).sort());
 }
 
 const missingFrom = (others: readonly ServiceSpec[], all: readonly ServiceSpec[]): ServiceSpec[] =>
@@ -105,5 +105,5 @@ export function withPresentProtection(
   const held = present.find(({ Name }) => Name === saved.Name) ?? renamed;
   const keys = [...labelsOfClass('protection'), ...labelsOfClass('data-protection')];
   const services = { saved, held, present, after };
-  return withLabels(saved, Object.fromEntries(keys.map((key) => [key, presentValue(services, key)])));
+  return withSpecLabels(saved, Object.fromEntries(keys.map((key) => [key, presentValue(services, key)])));
 }

@@ -1,47 +1,47 @@
 /** Keeps a rehearsal away from the old mesh's file servers, and its stale data away from a later restore (rule D39). */
 import { STOPPED_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
-import { shellWord } from '../../../protocol/base/text/shell-word.ts';
-import type { Hold } from '../../../protocol/model/objects/types/mesh-backup.ts';
-import { withLabels } from '../../../protocol/model/services/write.ts';
-import { membersOf } from '../../../protocol/views/queries/stacks.ts';
+import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
+import type { BackupHold } from '../../../protocol/model/objects/types/mesh-backup.ts';
+import { withSpecLabels } from '../../../protocol/model/services/write.ts';
+import { stackServices } from '../../../protocol/views/queries/stacks.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { StoredBackup } from '../mesh-backup/request.ts';
 import { writesFileServer } from '../mesh-backup/volumes.ts';
-import type { MeshPlan } from './plan-mesh.ts';
-import type { Work } from './steps.ts';
+import type { MeshRestorePlan } from './plan-mesh.ts';
+import type { RestoreRun } from './steps.ts';
 
 /** Names the running services of each stack that writes to a file server. */
-export function unsafeServices({ services }: StoredBackup): string[] {
+export function unsafeForRehearsal({ services }: StoredBackup): string[] {
   const stacks = Map.groupBy(services, ({ name, spec }) => spec.Labels?.[STACK_LABEL] ?? name);
   const unsafe = [...stacks.values()].filter((members) => members.some(({ spec }) => writesFileServer(spec)));
   return unsafe.flat().flatMap(({ name, spec }) => (spec.Labels?.[STOPPED_LABEL] ? [] : name));
 }
 
 export function forRehearsal(stored: StoredBackup): StoredBackup {
-  const unsafe = unsafeServices(stored);
+  const unsafe = unsafeForRehearsal(stored);
   const services = stored.services.map((one) =>
-    unsafe.includes(one.name) ? { ...one, spec: withLabels(one.spec, { [STOPPED_LABEL]: 'true' }) } : one,
+    unsafe.includes(one.name) ? { ...one, spec: withSpecLabels(one.spec, { [STOPPED_LABEL]: 'true' }) } : one,
   );
   return { ...stored, services };
 }
 
 /** Returns the backup time of each stack and volume after this restore. Throws if the restore would keep one that an earlier try has taken from another backup. */
-export function planMoments(
-  { member }: Work,
-  { stacks, steps }: MeshPlan,
-  held: Hold['moments'] = [],
-): Hold['moments'] {
+export function planRestoredTimes(
+  { member }: RestoreRun,
+  { stacks, steps }: MeshRestorePlan,
+  held: BackupHold['moments'] = [],
+): BackupHold['moments'] {
   const overwrite = (stack: string): string => `shoal restore ${stack} --overwrite`;
   const ofStacks = stacks.map(({ manifest: { name, at } }) => {
-    const isKept = member.loop.read((state) => membersOf(state, name).length > 0);
+    const isKept = member.loop.read((state) => stackServices(state, name).length > 0);
     return { part: `stack:${name}`, at, isKept, command: overwrite(name) };
   });
   const ofVolumes = steps.map(({ name, saved, action }) => {
     const stack = stacks.find(({ manifest }) => manifest.volumes.includes(saved))?.manifest.name;
     const command = stack
       ? overwrite(stack)
-      : `shoal volume restore ${shellWord(name)} --at latest --overwrite`;
+      : `shoal volume restore ${shellQuote(name)} --at latest --overwrite`;
     return { part: name, at: saved.takenAt, isKept: action === 'keep', command };
   });
   const moments = new Map(held);

@@ -1,32 +1,32 @@
 /** Gives the existing services, configs and secrets of a stack the versions that belong to the data of a backup (rule D36). */
 
 import type { Backup } from '../../../protocol/base/contract/api.ts';
-import type { StackItem } from '../../../protocol/base/contract/recover.ts';
+import type { RecoveredItem } from '../../../protocol/base/contract/recover.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
-import { usesOf } from '../../../protocol/model/files/uses.ts';
+import { fileUses } from '../../../protocol/model/files/uses.ts';
 import { backupSecretsOf } from '../../../protocol/model/services/backups.ts';
 import { listChanges } from '../../../protocol/model/services/changes.ts';
-import { lostOn } from '../../../protocol/model/volumes/lost.ts';
-import { backupVolumes } from '../../../protocol/views/queries/backup.ts';
-import { membersOf } from '../../../protocol/views/queries/stacks.ts';
-import type { OwnRoutes } from '../../between/operations/own-routes.ts';
-import { commandAt } from '../../loop/core.ts';
-import { deployStored } from '../mesh-backup/carry-out.ts';
-import type { Change } from '../mesh-backup/change.ts';
-import { carryOutAll, changesOf, type Definition, itemOf } from './definition.ts';
-import type { Work } from './steps.ts';
+import { lostHostName } from '../../../protocol/model/volumes/lost.ts';
+import { volumesForBackup } from '../../../protocol/views/queries/backup.ts';
+import { stackServices } from '../../../protocol/views/queries/stacks.ts';
+import type { LocalApi } from '../../between/operations/own-routes.ts';
+import { submit } from '../../loop/core.ts';
+import { deployFromBackup } from '../mesh-backup/carry-out.ts';
+import type { RestoreChange } from '../mesh-backup/change.ts';
+import { applyChangesOrThrow, planStackChanges, type SavedStack, toStackItem } from './definition.ts';
+import type { RestoreRun } from './steps.ts';
 
 /** True if the restore takes this item back to the backup's version. Logins, the keys of repositories, and files that another stack uses must go on working, so they keep their present content. */
-function goesBack({ type, name }: Change, stack: string, { services }: Backup): boolean {
+function goesBack({ type, name }: RestoreChange, stack: string, { services }: Backup): boolean {
   if (type !== 'config' && type !== 'secret') return type === 'service';
   const specs = services.map(({ spec }) => spec);
   if (type === 'secret' && specs.flatMap(backupSecretsOf).includes(name)) return false;
   const others = specs.filter(({ Labels }) => Labels?.[STACK_LABEL] !== stack);
-  return !others.flatMap(usesOf).some((use) => use.kind === type && use.name === name);
+  return !others.flatMap(fileUses).some((use) => use.kind === type && use.name === name);
 }
 
 /** Describes the changes of a service as a deploy does. A file counts only if its content is restored, whichever version the backup names. */
-function withDetail(change: Change, { stored }: Definition, held: Backup, files: readonly Change[]): Change {
+function withDetail(change: RestoreChange, { stored }: SavedStack, held: Backup, files: readonly RestoreChange[]): RestoreChange {
   const present = held.services.find(({ name }) => name === change.name);
   if (!present || change.action === 'impossible') return change;
   const texts = listChanges(present.spec, stored.services[change.at]!.spec).flatMap((one) => {
@@ -39,15 +39,15 @@ function withDetail(change: Change, { stored }: Definition, held: Backup, files:
 }
 
 /** Writes all services in one command, after their files. */
-export async function replaceRelease(
-  routes: OwnRoutes,
-  definition: Definition,
+export async function restoreRelease(
+  routes: LocalApi,
+  definition: SavedStack,
   dryRun: boolean,
-): Promise<StackItem[]> {
+): Promise<RecoveredItem[]> {
   const { stack, stored } = definition;
   const { data: held } = await routes.call('GET /backup');
-  const changes = (await changesOf(routes, definition)).map(
-    (change): Change =>
+  const changes = (await planStackChanges(routes, definition)).map(
+    (change): RestoreChange =>
       change.action === 'newer' && goesBack(change, stack, held)
         ? { ...change, action: 'update', detail: null }
         : change,
@@ -55,32 +55,32 @@ export async function replaceRelease(
   const { services = [], others = [] } = Object.groupBy(changes, ({ type }) =>
     type === 'service' ? 'services' : 'others',
   );
-  const results = await carryOutAll(routes, stored, others, dryRun);
+  const results = await applyChangesOrThrow(routes, stored, others, dryRun);
   const specs = services.flatMap(({ action, at }) =>
     action === 'impossible' ? [] : stored.services[at]!.spec,
   );
-  if (!dryRun) await deployStored(routes, stored, specs);
-  return [...results, ...services.map((one) => withDetail(one, definition, held, others))].map(itemOf);
+  if (!dryRun) await deployFromBackup(routes, stored, specs);
+  return [...results, ...services.map((one) => withDetail(one, definition, held, others))].map(toStackItem);
 }
 
 /** Services that were restored from a backup file wait for their data, and must not start on the data of another release. So this restores their release too. Returns null if the stack is not waiting. */
-export async function replaceWaitingRelease(
-  { member, routes, dryRun }: Work,
-  definition: Definition,
-): Promise<StackItem[] | null> {
+export async function restoreWaitingRelease(
+  { member, routes, dryRun }: RestoreRun,
+  definition: SavedStack,
+): Promise<RecoveredItem[] | null> {
   const { stack, saved, stored } = definition;
   const [exists, lost, hasData] = member.loop.read(
     (state) =>
       [
-        membersOf(state, stack).length > 0,
-        saved.filter((name) => lostOn(state, name) !== null),
-        backupVolumes(state).some(({ name, isLost }) => !isLost && saved.includes(name)),
+        stackServices(state, stack).length > 0,
+        saved.filter((name) => lostHostName(state, name) !== null),
+        volumesForBackup(state).some(({ name, isLost }) => !isLost && saved.includes(name)),
       ] as const,
   );
   if (!exists || lost.length === 0 || hasData) return null;
   // A volume that only the backup's release has would otherwise start empty.
   const added = (stored.volumes ?? []).filter(({ name }) => saved.includes(name) && !lost.includes(name));
   for (const { name: volume, hostName, isShared } of dryRun ? [] : added)
-    await commandAt(member, { command: 'loseVolume', volume, hostName, isShared });
-  return replaceRelease(routes, definition, dryRun);
+    await submit(member, { command: 'loseVolume', volume, hostName, isShared });
+  return restoreRelease(routes, definition, dryRun);
 }

@@ -1,53 +1,53 @@
 /** The operation that brings a stack back from a scheduled backup. Data comes first, so that no task starts on an empty volume (rule G8). */
 
 import { z } from 'zod';
-import type { RestoredStack, StackItem } from '../../../protocol/base/contract/recover.ts';
-import { holdsOf } from '../../../protocol/model/objects/mesh-backup.ts';
-import { membersOf } from '../../../protocol/views/queries/stacks.ts';
+import type { RestoredStack, RecoveredItem } from '../../../protocol/base/contract/recover.ts';
+import { backupHoldsOf } from '../../../protocol/model/objects/mesh-backup.ts';
+import { stackServices } from '../../../protocol/views/queries/stacks.ts';
 import { ApiError } from '../../base/api-error.ts';
-import { withOutcome } from '../../between/operations/operation.ts';
-import type { OwnRoutes, RouteRequest } from '../../between/operations/own-routes.ts';
-import type { Planned } from '../../between/operations/registry.ts';
+import { appendToError } from '../../between/operations/operation.ts';
+import type { LocalApi, RouteRequest } from '../../between/operations/own-routes.ts';
+import type { PlannedOperation } from '../../between/operations/registry.ts';
 import { readBody } from '../../features/inputs/body.ts';
 import { refuseWorker } from '../../features/inputs/worker.ts';
-import { type Answer, commandAt } from '../../loop/core.ts';
-import { dataAtOf } from '../backups/layout.ts';
-import { noteMoment } from '../backups/mesh-settings.ts';
+import { type ApiAnswer, submit } from '../../loop/core.ts';
+import { newestDataTime } from '../backups/layout.ts';
+import { recordRestoredTime } from '../backups/mesh-settings.ts';
 import { withRenamedHosts } from '../mesh-backup/renamed.ts';
 import { isBorrowed } from '../mesh-backup/volumes.ts';
-import { choiceBody, keptText, lostJobNotes } from './data.ts';
+import { backupChoiceShape, keptDataNote, lostJobNotes } from './data.ts';
 import {
-  changesOf,
+  planStackChanges,
   expiryNotes,
-  presentIn,
-  readDefinition,
-  refusePlain,
-  restoreDefinition,
+  currentHosts,
+  readSavedStack,
+  refusePlainRestore,
+  restoreSavedStack,
   specsToCreate,
-  withoutPruned,
-  withSpecs,
+  withoutPrunedServices,
+  mapSavedSpecs,
 } from './definition.ts';
-import { findStackBackup, secondOf } from './find.ts';
+import { findStackBackup, toIsoSecond } from './find.ts';
 import { overwriteStack } from './overwrite.ts';
 import { withPresentProtection } from './protection.ts';
 import { forRehearsal } from './rehearsal.ts';
-import { replaceWaitingRelease } from './release.ts';
+import { restoreWaitingRelease } from './release.ts';
 import {
   newerDataNotes,
-  planSteps,
+  planRestoreSteps,
   restoreImages,
   restoreVolumes,
   type StackBackup,
-  type Step,
-  type Supply,
-  shortfall,
-  suppliesOf,
-  volumeItem,
-  type Work,
+  type RestoreStep,
+  type VolumeBackup,
+  restoreShortfall,
+  volumeBackupsOf,
+  restoredVolumeItem,
+  type RestoreRun,
 } from './steps.ts';
-import type { Restoring } from './write.ts';
+import type { RestoreContext } from './write.ts';
 
-const restoreBody = choiceBody.extend({
+const restoreBody = backupChoiceShape.extend({
   keepData: z.boolean().default(false),
   resume: z.boolean().default(false),
   overwrite: z.boolean().default(false),
@@ -55,14 +55,14 @@ const restoreBody = choiceBody.extend({
   dryRun: z.boolean().default(false),
 });
 
-type StackWork = Work & z.infer<typeof restoreBody>;
+type StackWork = RestoreRun & z.infer<typeof restoreBody>;
 type Found = StackBackup & Awaited<ReturnType<typeof findStackBackup>>;
 
 export function beginStackRestore(
-  member: Restoring,
+  member: RestoreContext,
   request: RouteRequest,
-  routes: OwnRoutes,
-): Planned<Answer<RestoredStack>> {
+  routes: LocalApi,
+): PlannedOperation<ApiAnswer<RestoredStack>> {
   const options = readBody(restoreBody, request.body ?? {});
   const stack = request.params['stack'] ?? '';
   refuseWorker(member);
@@ -74,16 +74,16 @@ export function beginStackRestore(
   return {
     title: `${options.dryRun ? 'plan to ' : ''}restore the stack ${stack}`,
     isCancellable: true,
-    shortfall,
+    shortfall: restoreShortfall,
     async run(report, cancelled) {
       report({ step: `reading the backups of ${stack}` });
       const found = await findStackBackup(member, stack, options, cancelled).catch((error) => {
-        throw cancelled.aborted ? withOutcome(error, `${stack} is unchanged`) : error;
+        throw cancelled.aborted ? appendToError(error, `${stack} is unchanged`) : error;
       });
-      const definition = readDefinition(found.manifest);
-      definition.stored = withRenamedHosts(definition.stored, options.hosts, await presentIn(routes));
+      const definition = readSavedStack(found.manifest);
+      definition.stored = withRenamedHosts(definition.stored, options.hosts, await currentHosts(routes));
       if (
-        member.loop.read(holdsOf).some(({ answersAt }) => answersAt !== null) &&
+        member.loop.read(backupHoldsOf).some(({ answersAt }) => answersAt !== null) &&
         definition.stored.mesh !== member.identity.mesh
       )
         definition.stored = forRehearsal(definition.stored);
@@ -101,23 +101,23 @@ async function restore(work: StackWork, backup: Found): Promise<RestoredStack> {
   const { member, dryRun, report } = work;
   const { definition, manifest } = backup;
   const { stack, stored, saved } = definition;
-  refusePlain(member, definition);
-  const supplies = suppliesOf(backup, stored.volumes).filter(({ name }) => saved.includes(name));
-  const exists = member.loop.read((state) => membersOf(state, stack).length > 0);
+  refusePlainRestore(member, definition);
+  const supplies = volumeBackupsOf(backup, stored.volumes).filter(({ name }) => saved.includes(name));
+  const exists = member.loop.read((state) => stackServices(state, stack).length > 0);
   if (work.overwrite) refuseMixed(backup);
-  if (!dryRun) report({ message: `the backup is from ${secondOf(dataAtOf(manifest))}` });
+  if (!dryRun) report({ message: `the backup is from ${toIsoSecond(newestDataTime(manifest))}` });
   const way = work.overwrite && exists ? overwriteStack : completeStack;
   const { steps, items, notes, services } = await way(work, backup, supplies);
   if (!dryRun && (work.overwrite || !exists))
-    await noteMoment(member, `stack:${stack}`, Math.floor(manifest.at));
-  if (!dryRun) await commandAt(member, { command: 'renewBackups', restored: namesOf(steps, 'fill') });
+    await recordRestoredTime(member, `stack:${stack}`, Math.floor(manifest.at));
+  if (!dryRun) await submit(member, { command: 'renewBackups', restored: namesOf(steps, 'fill') });
   const isForeign = work.resume && stored.mesh !== member.identity.mesh;
   return {
     stack,
-    at: secondOf(manifest.at),
-    dataAt: secondOf(dataAtOf(manifest)),
+    at: toIsoSecond(manifest.at),
+    dataAt: toIsoSecond(newestDataTime(manifest)),
     items: [
-      ...steps.map((step) => volumeItem(member, step, isForeign)),
+      ...steps.map((step) => restoredVolumeItem(member, step, isForeign)),
       ...items.map((item) => withLender(item, backup)),
     ],
     notes: [
@@ -136,7 +136,7 @@ function refuseMixed({ earlier = [], manifest, definition: { stack, saved } }: F
   if (own.length === 0) return;
   const names = own.map(({ name }) => name).join(', ');
   const oldest = Math.min(...own.map(({ at }) => at));
-  const command = (at: number): string => `\`shoal restore ${stack} --at ${secondOf(at)} --overwrite\``;
+  const command = (at: number): string => `\`shoal restore ${stack} --at ${toIsoSecond(at)} --overwrite\``;
   throw new ApiError(
     'BAD_REQUEST',
     `no backup is the latest for all of ${stack}, since only ${names} went back in time: ${command(oldest)} takes the other volumes back that far too, ${command(manifest.at)} brings the replaced data back, and \`shoal volume restore\` restores a single volume`,
@@ -144,41 +144,41 @@ function refuseMixed({ earlier = [], manifest, definition: { stack, saved } }: F
 }
 
 /** Brings back what the mesh lacks. */
-async function completeStack(work: StackWork, backup: Found, supplies: Supply[]) {
+async function completeStack(work: StackWork, backup: Found, supplies: VolumeBackup[]) {
   const { member, routes, dryRun, cancelled } = work;
   const { definition: whole, manifest } = backup;
-  const wanted = work.resume ? member.loop.read((state) => withoutPruned(state, whole)) : whole;
-  const present = member.loop.read((state) => membersOf(state, whole.stack)).map(({ spec }) => spec);
-  const definition = withSpecs(wanted, (spec) => withPresentProtection(spec, present, present));
-  const specs = specsToCreate(definition.stored, await changesOf(routes, definition));
-  const steps = await planSteps(work, specs, supplies);
+  const wanted = work.resume ? member.loop.read((state) => withoutPrunedServices(state, whole)) : whole;
+  const present = member.loop.read((state) => stackServices(state, whole.stack)).map(({ spec }) => spec);
+  const definition = mapSavedSpecs(wanted, (spec) => withPresentProtection(spec, present, present));
+  const specs = specsToCreate(definition.stored, await planStackChanges(routes, definition));
+  const steps = await planRestoreSteps(work, specs, supplies);
   if (!work.keepData && !work.resume) refuseKept(member, definition.stack, steps);
   const moments = steps.flatMap(({ action, saved }) => (action === 'fill' ? saved.takenAt : []));
-  const notes = lostJobNotes(member, namesOf(steps, 'fill'), Math.min(dataAtOf(manifest), ...moments));
+  const notes = lostJobNotes(member, namesOf(steps, 'fill'), Math.min(newestDataTime(manifest), ...moments));
   const filled: string[] = [];
   try {
     const images = await restoreImages(work, backup);
-    const replaced = await replaceWaitingRelease(work, whole);
+    const replaced = await restoreWaitingRelease(work, whole);
     if (!dryRun) await restoreVolumes(work, steps, filled);
     cancelled.throwIfAborted();
-    const { items, services } = await restoreDefinition(routes, definition, dryRun);
+    const { items, services } = await restoreSavedStack(routes, definition, dryRun);
     return { steps, items: [...images, ...(replaced ?? items)], notes, services };
   } catch (error) {
     if (filled.length === 0) throw error;
-    const at = backup.earlier?.length ? 'latest' : secondOf(manifest.at);
+    const at = backup.earlier?.length ? 'latest' : toIsoSecond(manifest.at);
     const flags = `${work.resume || work.overwrite ? '' : '--keep-data '}--at ${at}`;
-    throw withOutcome(
+    throw appendToError(
       error,
       `${filled.join(', ')} restored completely: to continue, repeat the command with ${flags}`,
     );
   }
 }
 
-const namesOf = (steps: readonly Step[], wanted: Step['action']): string[] =>
+const namesOf = (steps: readonly RestoreStep[], wanted: RestoreStep['action']): string[] =>
   steps.flatMap(({ action, name }) => (action === wanted ? name : []));
 
-function refuseKept(member: Restoring, stack: string, steps: readonly Step[]): void {
-  const kept = steps.flatMap((step) => (step.action === 'keep' ? keptText(member, step.name, step) : []));
+function refuseKept(member: RestoreContext, stack: string, steps: readonly RestoreStep[]): void {
+  const kept = steps.flatMap((step) => (step.action === 'keep' ? keptDataNote(member, step.name, step) : []));
   if (kept.length === 0) return;
   throw new ApiError(
     'BAD_REQUEST',
@@ -187,14 +187,14 @@ function refuseKept(member: Restoring, stack: string, steps: readonly Step[]): v
 }
 
 /** Explains a volume that is in the backup, and yet was not restored from it. */
-function withLender(item: StackItem, { manifest }: Found): StackItem {
+function withLender(item: RecoveredItem, { manifest }: Found): RecoveredItem {
   if (item.type !== 'volume' || !manifest.volumes.some(({ name }) => name === item.name)) return item;
   const why = `it is an external volume of ${manifest.name}`;
   const advice = `restore the stack that writes it, or run \`shoal volume restore ${item.name} --at latest\``;
   return { ...item, detail: item.result === 'missing' ? `${why}: ${advice}` : why };
 }
 
-function notesOf(work: Work, { definition, foreign }: Found, steps: readonly Step[]): string[] {
+function notesOf(work: RestoreRun, { definition, foreign }: Found, steps: readonly RestoreStep[]): string[] {
   const { stack, stored } = definition;
   const { member } = work;
   const notes = newerDataNotes(work, definition, steps);
@@ -210,7 +210,7 @@ function notesOf(work: Work, { definition, foreign }: Found, steps: readonly Ste
   notes.push(...member.loop.read((state) => expiryNotes(state, definition, filled)));
   if (foreign)
     notes.push(
-      `another mesh has made earlier backups of ${stack}: --at ${secondOf(foreign.at)} chooses the latest of those`,
+      `another mesh has made earlier backups of ${stack}: --at ${toIsoSecond(foreign.at)} chooses the latest of those`,
     );
   return notes;
 }

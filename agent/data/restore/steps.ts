@@ -1,84 +1,84 @@
 /** Plans and restores the volumes and images of one stack or of several. */
 
-import type { Repository } from '../../../protocol/base/contract/backups.ts';
-import type { StackItem } from '../../../protocol/base/contract/recover.ts';
+import type { ResticRepo } from '../../../protocol/base/contract/backups.ts';
+import type { RecoveredItem } from '../../../protocol/base/contract/recover.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { failure } from '../../../protocol/base/failures/errors.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
-import { bytes } from '../../../protocol/base/text/bytes.ts';
-import { shellWord } from '../../../protocol/base/text/shell-word.ts';
-import type { Labelling, Refill, SavedData } from '../../../protocol/control/commands/volumes/refill.ts';
+import { formatBytes } from '../../../protocol/base/text/bytes.ts';
+import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
+import type { RestoredHostLabels, RestoreDecision, BackedUpVolume } from '../../../protocol/control/commands/volumes/refill.ts';
 import { backupSettingsOf } from '../../../protocol/model/services/backups.ts';
-import { isBuilt } from '../../../protocol/model/services/options/built.ts';
-import { repairOrRemove } from '../../../protocol/model/volumes/handover.ts';
-import { homeOf, isCreated } from '../../../protocol/model/volumes/home.ts';
-import { lostOn } from '../../../protocol/model/volumes/lost.ts';
+import { hasBuiltImage } from '../../../protocol/model/services/options/built.ts';
+import { repairOrRemoveAdvice } from '../../../protocol/model/volumes/handover.ts';
+import { volumeHome, volumeExists } from '../../../protocol/model/volumes/home.ts';
+import { lostHostName } from '../../../protocol/model/volumes/lost.ts';
 import { isOfSource } from '../../../protocol/model/volumes/of-slot.ts';
-import { lastReturnAt } from '../../../protocol/model/volumes/returns.ts';
-import { backupVolumes } from '../../../protocol/views/queries/backup.ts';
+import { lastRewindAt } from '../../../protocol/model/volumes/rewinds.ts';
+import { volumesForBackup } from '../../../protocol/views/queries/backup.ts';
 import { ApiError } from '../../base/api-error.ts';
-import { peerOf } from '../../between/calls/reach.ts';
-import type { Report } from '../../between/operations/operation.ts';
-import type { OwnRoutes } from '../../between/operations/own-routes.ts';
-import { type Answer, commandAt } from '../../loop/core.ts';
+import { calledHostOf } from '../../between/calls/reach.ts';
+import type { OnProgress } from '../../between/operations/operation.ts';
+import type { LocalApi } from '../../between/operations/own-routes.ts';
+import { type ApiAnswer, submit } from '../../loop/core.ts';
 import type { StoredBackup } from '../mesh-backup/request.ts';
-import { findData, formerNote, keptText, planData, refuseTarget, type Source, warnBefore } from './data.ts';
-import type { Definition } from './definition.ts';
+import { findDataHosts, formerCopyNote, keptDataNote, planRefills, checkRestoreHost, type RestoreSource, warnOfRestore } from './data.ts';
+import type { SavedStack } from './definition.ts';
 import { fillVolume, loadImage } from './fill.ts';
-import { type FoundBackup, type SavedVolume, secondOf } from './find.ts';
-import { type FoundFiles, foundFilesError } from './found-files.ts';
-import type { Restoring } from './write.ts';
+import { type FoundBackup, type ManifestVolume, toIsoSecond } from './find.ts';
+import { type ExistingFiles, existingFilesError } from './found-files.ts';
+import type { RestoreContext } from './write.ts';
 
-export interface Work {
-  member: Restoring;
-  routes: OwnRoutes;
+export interface RestoreRun {
+  member: RestoreContext;
+  routes: LocalApi;
   dryRun: boolean;
   /** volumes with data are replaced */
   overwrite?: boolean;
   /** files that the mesh has no record of are kept */
   keepData?: boolean;
   /** the repository that a person has named */
-  from?: Repository | undefined;
+  from?: ResticRepo | undefined;
   /** the time that a person has named */
   atMs?: number | undefined;
-  report: Report;
+  report: OnProgress;
   cancelled: AbortSignal;
 }
 
-export type StackBackup = FoundBackup & { definition: Definition };
+export type StackBackup = FoundBackup & { definition: SavedStack };
 
 /** A volume, and the backup that has its files. */
-export type Supply = SavedData & Source & { saved: SavedVolume };
+export type VolumeBackup = BackedUpVolume & RestoreSource & { saved: ManifestVolume };
 
 /** One volume of the backup, and what becomes of it. */
-export type Step = Extract<Refill, { host: HostId }> & Supply;
+export type RestoreStep = Extract<RestoreDecision, { host: HostId }> & VolumeBackup;
 
-export function shortfall({ data: { items } }: Answer<{ items: StackItem[] }>) {
+export function restoreShortfall({ data: { items } }: ApiAnswer<{ items: RecoveredItem[] }>) {
   const missing = items.filter(({ result }) => result === 'missing').length;
   return missing === 0 ? null : failure('NOT_RUNNING', `${missing} of ${items.length} not restored yet`);
 }
 
 /** `known`: the volumes with the new names of their hosts */
-export const suppliesOf = (
+export const volumeBackupsOf = (
   { repository, isOfMesh, manifest }: FoundBackup,
   known: StoredBackup['volumes'],
-): Supply[] =>
+): VolumeBackup[] =>
   manifest.volumes.map((saved) => {
     const { hostName = saved.host, isShared } = known?.find(({ name }) => name === saved.name) ?? {};
     return { name: saved.name, hostName, isShared, repository, isOfMesh, saved };
   });
 
 /** Throws before anything is changed if a volume has no host, or has files that a person must decide about (rule G7). */
-export async function planSteps(
-  work: Work,
+export async function planRestoreSteps(
+  work: RestoreRun,
   specs: ServiceSpec[],
-  supplies: readonly Supply[],
-  labels?: readonly Labelling[],
-): Promise<Step[]> {
+  supplies: readonly VolumeBackup[],
+  labels?: readonly RestoredHostLabels[],
+): Promise<RestoreStep[]> {
   const { member, overwrite, keepData, report } = work;
-  const plan = await planData(member, specs, supplies, labels);
-  const undecided: FoundFiles[] = [];
-  const steps = plan.flatMap((refill, at): Step | [] => {
+  const plan = await planRefills(member, specs, supplies, labels);
+  const undecided: ExistingFiles[] = [];
+  const steps = plan.flatMap((refill, at): RestoreStep | [] => {
     const supply = supplies[at]!;
     const isUnknown = refill.action === 'keep' && refill.isUnknown && !overwrite && !keepData;
     if (refill.action === 'choose' || isUnknown) {
@@ -90,25 +90,25 @@ export async function planSteps(
     if (refill.action === 'keep' && !refill.isSeen)
       throw new ApiError(
         'NOT_RUNNING',
-        `${keptText(member, supply.name, refill)}: ${member.loop.read((state) => repairOrRemove(state, [refill.host]))}`,
+        `${keptDataNote(member, supply.name, refill)}: ${member.loop.read((state) => repairOrRemoveAdvice(state, [refill.host]))}`,
       );
-    refuseTarget(member, supply, supply.name, refill.host);
+    checkRestoreHost(member, supply, supply.name, refill.host);
     return { ...supply, ...refill, action: 'fill' };
   });
-  if (undecided.length > 0) throw await foundFilesError(member, undecided, work);
+  if (undecided.length > 0) throw await existingFilesError(member, undecided, work);
   const fills = steps.flatMap((step, at) =>
     step.action === 'fill' ? { ...step, isReplacing: plan[at]?.action === 'keep' } : [],
   );
-  warnBefore(member, fills, report);
+  warnOfRestore(member, fills, report);
   return steps;
 }
 
-const goesBack = ({ overwrite, atMs }: Work): boolean => overwrite || atMs !== undefined;
+const goesBack = ({ overwrite, atMs }: RestoreRun): boolean => overwrite || atMs !== undefined;
 
 /** Adds each volume to `filled` once it is whole. Returns the notes on the previous files, which it has reported already. */
 export async function restoreVolumes(
-  work: Work,
-  steps: readonly Step[],
+  work: RestoreRun,
+  steps: readonly RestoreStep[],
   filled: string[] = [],
 ): Promise<string[]> {
   const { member, overwrite, report, cancelled } = work;
@@ -120,14 +120,14 @@ export async function restoreVolumes(
   for (const { action, name: volume, hostName, isShared } of steps)
     if (
       action === 'fill' &&
-      member.loop.read((state) => !isCreated(state, volume) && lostOn(state, volume) === null)
+      member.loop.read((state) => !volumeExists(state, volume) && lostHostName(state, volume) === null)
     )
-      await commandAt(member, { command: 'loseVolume', volume, hostName, isShared });
+      await submit(member, { command: 'loseVolume', volume, hostName, isShared });
   // A bind mount that lies in another one comes after it, and replaces the files that came with it.
   for (const step of steps.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
     const { name: volume, host, isShared } = step;
     if (step.action === 'fill') {
-      report({ step: `restoring ${volume} on ${peerOf(member, host).name}` });
+      report({ step: `restoring ${volume} on ${calledHostOf(member, host).name}` });
       const isInner = filled.some((outer) => volume.startsWith(`${outer}/`) && hosts.get(outer) === host);
       const fill = { ...step, volume, isInner, batch, rejectsNothing, mayReplace: overwrite || isInner };
       for (const note of await fillVolume(member, fill, report, cancelled)) {
@@ -136,8 +136,8 @@ export async function restoreVolumes(
       }
       hosts.set(volume, host);
       filled.push(volume);
-    } else if (member.loop.read((state) => homeOf(state, volume) !== host))
-      await commandAt(member, {
+    } else if (member.loop.read((state) => volumeHome(state, volume) !== host))
+      await submit(member, {
         command: 'useVolume',
         volume,
         host,
@@ -150,64 +150,64 @@ export async function restoreVolumes(
 }
 
 /** Hosts fetch a built image from each other. They would ask a registry for any other, so each host loads that itself. */
-export async function restoreImages(work: Work, backup: StackBackup): Promise<StackItem[]> {
+export async function restoreImages(work: RestoreRun, backup: StackBackup): Promise<RecoveredItem[]> {
   const { member, dryRun, report, cancelled } = work;
   const { repository, manifest, definition } = backup;
   if (dryRun || manifest.images.length === 0)
     return manifest.images.map(({ image }) => ({ ...imageItem(image), detail: 'only where it is missing' }));
-  const able = (await findData(member, [backup])).readers(backup);
+  const able = (await findDataHosts(member, [backup])).readers(backup);
   const built = definition.stored.services.flatMap(({ spec }) =>
-    isBuilt(spec) ? spec.TaskTemplate.ContainerSpec.Image : [],
+    hasBuiltImage(spec) ? spec.TaskTemplate.ContainerSpec.Image : [],
   );
-  const items: StackItem[] = [];
+  const items: RecoveredItem[] = [];
   for (const saved of manifest.images) {
     report({ step: `restoring the image ${saved.image} where it is missing` });
     const hosts = built.includes(saved.image) ? [member.identity.host] : able;
     const loads = hosts.map((host) => loadImage(member, { repository, saved, host }, report, cancelled));
     await Promise.allSettled(loads);
     const answers = await Promise.all(loads);
-    const keepers = hosts.filter((_, at) => answers[at]?.isKept).map((host) => peerOf(member, host).name);
+    const keepers = hosts.filter((_, at) => answers[at]?.isKept).map((host) => calledHostOf(member, host).name);
     items.push(imageItem(saved.image, keepers, keepers.length > 0 && keepers.length === hosts.length));
   }
   return items;
 }
 
 /** `keepers`: the hosts that had an image of this name, which may differ from the saved one */
-function imageItem(name: string, keepers: readonly string[] = [], isKept = false): StackItem {
+function imageItem(name: string, keepers: readonly string[] = [], isKept = false): RecoveredItem {
   const detail = keepers.length > 0 ? `the current image is kept on ${keepers.join(', ')}` : null;
   return { type: 'image', name, result: isKept ? 'kept' : 'restored', detail };
 }
 
 /** `isForeign`: the backup is of another mesh, so a volume that a deploy has created here is no later state of it. */
-export function volumeItem(member: Restoring, step: Step, isForeign: boolean): StackItem {
+export function restoredVolumeItem(member: RestoreContext, step: RestoreStep, isForeign: boolean): RecoveredItem {
   const { action, name, host, saved } = step;
-  const on = peerOf(member, host).name;
+  const on = calledHostOf(member, host).name;
   const item = { type: 'volume', name };
-  if (action === 'fill') return { ...item, result: 'restored', detail: `${bytes(saved.bytes)} on ${on}` };
+  if (action === 'fill') return { ...item, result: 'restored', detail: `${formatBytes(saved.bytes)} on ${on}` };
   if (step.action === 'keep' && !step.isSeen)
     return {
       ...item,
       result: 'missing',
       detail: `${on} has it, but does not answer: try again once that host is back or has failed`,
     };
-  if (!isForeign || !member.loop.read(backupVolumes).some((one) => one.name === name && one.beganEmpty))
+  if (!isForeign || !member.loop.read(volumesForBackup).some((one) => one.name === name && one.beganEmpty))
     return { ...item, result: 'kept', detail: `the current files on ${on}` };
-  const detail = `a deploy has created it empty: restore its stack with --overwrite, or keep its files with \`shoal volume use ${shellWord(name)} ${on}\``;
+  const detail = `a deploy has created it empty: restore its stack with --overwrite, or keep its files with \`shoal volume use ${shellQuote(name)} ${on}\``;
   return { ...item, result: 'missing', detail };
 }
 
 /** The value of `--at` for the newest backup from before this restore. `latest` skips those that the restore supersedes (rule G12). */
-function timeBefore(work: Work, volume: string): string {
+function timeBefore(work: RestoreRun, volume: string): string {
   if (!goesBack(work)) return 'latest';
-  const restoredAt = work.dryRun ? 0 : work.member.loop.read((state) => lastReturnAt(state, volume));
+  const restoredAt = work.dryRun ? 0 : work.member.loop.read((state) => lastRewindAt(state, volume));
   // The backup of the restored data may begin within the same second.
-  return secondOf((restoredAt || Date.now()) - 1_000);
+  return toIsoSecond((restoredAt || Date.now()) - 1_000);
 }
 
 /** Names the data that may be newer than what a stack's backup brings. */
-export function newerDataNotes(work: Work, { stored }: Definition, steps: readonly Step[]): string[] {
+export function newerDataNotes(work: RestoreRun, { stored }: SavedStack, steps: readonly RestoreStep[]): string[] {
   const notes = steps.flatMap((step) =>
-    step.action === 'fill' && step.former ? formerNote(work.member, step.saved.name, step.former) : [],
+    step.action === 'fill' && step.former ? formerCopyNote(work.member, step.saved.name, step.former) : [],
   );
   const withOwn = stored.services.flatMap(({ spec }) =>
     backupSettingsOf(spec).flatMap(({ volume }) => volume ?? []),

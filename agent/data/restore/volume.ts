@@ -1,47 +1,47 @@
 /** The operation that fills one volume from a scheduled backup. */
 
 import { z } from 'zod';
-import type { BackupChoice, RestoredVolume } from '../../../protocol/base/contract/recover.ts';
+import type { BackupSelector, RestoredVolume } from '../../../protocol/base/contract/recover.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
-import type { Refill } from '../../../protocol/control/commands/volumes/refill.ts';
+import type { RestoreDecision } from '../../../protocol/control/commands/volumes/refill.ts';
 import { refuseAnonymous } from '../../../protocol/control/commands/volumes/volumes.ts';
 import { findHost } from '../../../protocol/model/services/find.ts';
 import { refuseHandover } from '../../../protocol/model/volumes/handover.ts';
 import { isVolumeName } from '../../../protocol/rows/records/volume.ts';
-import { lostWorkWarnings } from '../../../protocol/views/queries/lost-jobs.ts';
+import { lostJobWorkWarnings } from '../../../protocol/views/queries/lost-jobs.ts';
 import { ApiError } from '../../base/api-error.ts';
-import { peerOf } from '../../between/calls/reach.ts';
+import { calledHostOf } from '../../between/calls/reach.ts';
 import type { RouteRequest } from '../../between/operations/own-routes.ts';
-import type { Planned } from '../../between/operations/registry.ts';
+import type { PlannedOperation } from '../../between/operations/registry.ts';
 import { readBody } from '../../features/inputs/body.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
 import { refuseWorker } from '../../features/inputs/worker.ts';
-import { type Answer, commandAt } from '../../loop/core.ts';
+import { type ApiAnswer, submit } from '../../loop/core.ts';
 import { tasksToRestart } from '../volumes/users.ts';
 import {
-  choiceBody,
-  formerNote,
-  keptText,
+  backupChoiceShape,
+  formerCopyNote,
+  keptDataNote,
   lostJobNotes,
-  planData,
-  refuseTarget,
-  warnBefore,
+  planRefills,
+  checkRestoreHost,
+  warnOfRestore,
 } from './data.ts';
 import { fillVolume } from './fill.ts';
-import { findVolumeBackup, secondOf } from './find.ts';
-import { type FoundFiles, foundFilesError } from './found-files.ts';
-import type { Restoring } from './write.ts';
+import { findVolumeBackup, toIsoSecond } from './find.ts';
+import { type ExistingFiles, existingFilesError } from './found-files.ts';
+import type { RestoreContext } from './write.ts';
 
-const restoreBody = choiceBody.extend({
+const restoreBody = backupChoiceShape.extend({
   host: z.string().min(1).optional(),
   as: z.string().refine(isVolumeName, 'this is not a valid volume name').optional(),
   overwrite: z.boolean().default(false),
 });
 
 export function beginVolumeRestore(
-  member: Restoring,
+  member: RestoreContext,
   request: RouteRequest,
-): Planned<Answer<RestoredVolume>> {
+): PlannedOperation<ApiAnswer<RestoredVolume>> {
   const { host: named, as, overwrite, ...choice } = readBody(restoreBody, request.body ?? {});
   const original = request.params['volume'] ?? '';
   const volume = as ?? original;
@@ -59,19 +59,19 @@ export function beginVolumeRestore(
       const found = await findVolumeBackup(member, original, choice, cancelled);
       const { repository, isOfMesh, saved, unread } = found;
       const wanted = { name: volume, hostName: saved.host, repository, isOfMesh };
-      const plan = await planData(member, [], [wanted]);
+      const plan = await planRefills(member, [], [wanted]);
       const refill = plan[0]!;
       if (refill.action === 'keep' && !overwrite) throw keptError(member, volume, refill);
       const host = given ?? (await plannedHost(member, refill, { name: volume, saved }, choice));
-      refuseTarget(member, wanted, volume, host);
+      checkRestoreHost(member, wanted, volume, host);
       orFail(member.loop.read((state) => refuseHandover(state, volume, host)));
-      warnBefore(member, [{ name: volume, host, saved, isReplacing: refill.action === 'keep' }], report);
+      warnOfRestore(member, [{ name: volume, host, saved, isReplacing: refill.action === 'keep' }], report);
       const jobs = lostJobNotes(member, [volume], saved.takenAt);
-      const { name } = peerOf(member, host);
-      const at = secondOf(saved.takenAt);
+      const { name } = calledHostOf(member, host);
+      const at = toIsoSecond(saved.takenAt);
       report({ step: `restoring ${volume} of ${at} on ${name}` });
       const data = [{ volume, since: saved.takenAt }];
-      for (const note of member.loop.read((state) => lostWorkWarnings(state, data))) report({ note });
+      for (const note of member.loop.read((state) => lostJobWorkWarnings(state, data))) report({ note });
       const tasks = member.loop.read((state) => tasksToRestart(state, volume, host));
       // If the data in use is lost, `overwrite` only replaces an older copy.
       const rejectsNothing = refill.action !== 'keep' && choice.atMs === undefined;
@@ -81,9 +81,9 @@ export function beginVolumeRestore(
         report,
         cancelled,
       );
-      await commandAt(member, { command: 'renewBackups', restored: [volume] });
+      await submit(member, { command: 'renewBackups', restored: [volume] });
       const former = refill.action === 'fill' ? refill.former : refill.action === 'keep' && refill.host;
-      const notes = former && former !== host ? [formerNote(member, volume, former)] : [];
+      const notes = former && former !== host ? [formerCopyNote(member, volume, former)] : [];
       notes.push(
         ...found.notes,
         ...kept,
@@ -95,19 +95,19 @@ export function beginVolumeRestore(
   };
 }
 
-function keptError(member: Restoring, volume: string, kept: Refill & { action: 'keep' }): ApiError {
+function keptError(member: RestoreContext, volume: string, kept: RestoreDecision & { action: 'keep' }): ApiError {
   const advice = 'add --as NAME to restore it alongside the current files, or --overwrite to replace them';
-  return new ApiError('BAD_REQUEST', `${keptText(member, volume, kept)}: ${advice}`);
+  return new ApiError('BAD_REQUEST', `${keptDataNote(member, volume, kept)}: ${advice}`);
 }
 
 async function plannedHost(
-  member: Restoring,
-  refill: Refill,
-  volume: Omit<FoundFiles, 'hosts'>,
-  choice: BackupChoice,
+  member: RestoreContext,
+  refill: RestoreDecision,
+  volume: Omit<ExistingFiles, 'hosts'>,
+  choice: BackupSelector,
 ): Promise<HostId> {
   if (refill.action === 'refuse') throw new ApiError('BAD_REQUEST', refill.why);
   if (refill.action === 'choose')
-    throw await foundFilesError(member, [{ ...volume, hosts: refill.hosts }], choice);
+    throw await existingFilesError(member, [{ ...volume, hosts: refill.hosts }], choice);
   return refill.host;
 }

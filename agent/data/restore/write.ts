@@ -17,27 +17,27 @@ import { basename, dirname, join, relative } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { z } from 'zod';
 import { isEmptyFolder } from '../../../protocol/base/formats/empty-folder.ts';
-import { isFolder } from '../../../protocol/base/formats/folder.ts';
+import { isBindPath } from '../../../protocol/base/formats/folder.ts';
 import type { MeshId } from '../../../protocol/base/identity.ts';
-import { averageRate, bytes as size } from '../../../protocol/base/text/bytes.ts';
+import { formatRate, formatBytes as size } from '../../../protocol/base/text/bytes.ts';
 import { isVolumeName } from '../../../protocol/rows/records/volume.ts';
-import type { Operation, Report } from '../../between/operations/operation.ts';
-import { freshFolder } from '../../drivers/engine/replace-folder.ts';
-import { roomIn } from '../../drivers/engine/writing.ts';
-import type { Checking } from '../../features/gather/lacks.ts';
-import type { Images } from '../../features/images/open.ts';
+import type { Operation, OnProgress } from '../../between/operations/operation.ts';
+import { stagingFolder } from '../../drivers/engine/replace-folder.ts';
+import { waitForDrain } from '../../drivers/engine/writing.ts';
+import type { RequirementsContext } from '../../features/gather/lacks.ts';
+import type { ImageManager } from '../../features/images/open.ts';
 import { readBody } from '../../features/inputs/body.ts';
 import type { Core } from '../../loop/core.ts';
-import { hostnamesBody } from '../backups/layout.ts';
-import { repositoryBody } from '../backups/request.ts';
+import { hostnamesShape } from '../backups/layout.ts';
+import { repositoryShape } from '../backups/request.ts';
 import { type ResticHost, runRestic, stopRestic } from '../backups/restic.ts';
-import { keptAtNote, pathBeside } from '../tar/former.ts';
+import { formerFilesNote, freePathBeside } from '../tar/former.ts';
 import { syncDisk } from '../tar/tar.ts';
-import { beginArrival, makeFresh, swap } from '../tar/write.ts';
-import type { Arrivals } from '../volumes/arrivals.ts';
-import type { Looking } from '../volumes/call-volumes.ts';
-import { decide } from '../volumes/decide.ts';
-import { stopUsers } from '../volumes/stop-users.ts';
+import { beginVolumeArrival, createStagingFolder, swapInStaged } from '../tar/write.ts';
+import type { VolumeArrivals } from '../volumes/arrivals.ts';
+import type { VolumeContext } from '../volumes/call-volumes.ts';
+import { runCoreCommand } from '../volumes/decide.ts';
+import { stopVolumeUsers } from '../volumes/stop-users.ts';
 
 const volumeTarget = z.object({
   volume: z.string().refine(isVolumeName, 'this is not a valid volume name'),
@@ -47,29 +47,29 @@ const volumeTarget = z.object({
   /** the present files have just come from the same backup, with an outer bind mount */
   isInner: z.boolean().optional(),
   batch: z.number().int().nonnegative().optional(),
-  hostnames: hostnamesBody.optional(),
+  hostnames: hostnamesShape.optional(),
 });
 type VolumeTarget = z.infer<typeof volumeTarget>;
 const wantedBody = z.object({
-  repository: repositoryBody,
+  repository: repositoryShape,
   snapshot: z.string().regex(/^[0-9a-f]{8,64}$/),
   path: z.string().startsWith('/'),
   target: z.union([volumeTarget, z.object({ image: z.string().min(1) })]),
 });
-export type Wanted = z.infer<typeof wantedBody>;
+export type BackupWriteRequest = z.infer<typeof wantedBody>;
 
-export type Restoring = Core &
-  Looking &
-  Checking &
-  ResticHost & { engine: Arrivals; identity: { mesh: MeshId }; images: Pick<Images, 'hold'> };
+export type RestoreContext = Core &
+  VolumeContext &
+  RequirementsContext &
+  ResticHost & { engine: VolumeArrivals; identity: { mesh: MeshId }; images: Pick<ImageManager, 'hold'> };
 
-type Writing = { member: Restoring; wanted: Wanted; report: Report; signal: AbortSignal };
+type Writing = { member: RestoreContext; wanted: BackupWriteRequest; report: OnProgress; signal: AbortSignal };
 
 const TARGET = '/target';
 const PROGRESS_MS = 500;
 
 export const writeFromBackup =
-  (member: Restoring, body: unknown, signal: AbortSignal): Operation<object> =>
+  (member: RestoreContext, body: unknown, signal: AbortSignal): Operation<object> =>
   async (report) => {
     const wanted = readBody(wantedBody, body);
     const [writing, { target }] = [{ member, wanted, report, signal }, wanted];
@@ -82,13 +82,13 @@ export const writeFromBackup =
   };
 
 /** Returns a function that shows the restored bytes and their rate, at most twice a second. */
-function pacedLine(report: Report): (done: number, whole: string) => void {
+function pacedLine(report: OnProgress): (done: number, whole: string) => void {
   const begunAt = performance.now();
   let shownAt = Number.NEGATIVE_INFINITY;
   return (done, whole) => {
     if (performance.now() - shownAt < PROGRESS_MS) return;
     shownAt = performance.now();
-    report({ progress: [`restored ${size(done)} of ${whole}, ${averageRate(done, shownAt - begunAt)}`] });
+    report({ progress: [`restored ${size(done)} of ${whole}, ${formatRate(done, shownAt - begunAt)}`] });
   };
 }
 
@@ -126,17 +126,17 @@ async function restore(
 async function writeFolder(writing: Writing, into: VolumeTarget): Promise<string | undefined> {
   const { member, wanted } = writing;
   const { volume, mayReplace, batch, hostnames = [] } = into;
-  const arrival = await beginArrival(member.engine, volume, true);
+  const arrival = await beginVolumeArrival(member.engine, volume, true);
   const { real } = arrival;
   let isWhole = false;
   try {
     if (!mayReplace) refuseData(real);
     await stopRestic(member, ownerOf(volume));
-    await makeFresh(real);
+    await createStagingFolder(real);
     // restic gives the top folder its owner and mode only if that folder lies below the target.
     const target = join(TARGET, basename(wanted.path));
-    await restore(writing, { ...into, source: freshFolder(real), target });
-    const note = await swap(member.engine, volume, arrival, {
+    await restore(writing, { ...into, source: stagingFolder(real), target });
+    const note = await swapInStaged(member.engine, volume, arrival, {
       isRestore: true,
       // Without `mayReplace` the folder has only placeholders, which stay in it.
       keeper:
@@ -151,7 +151,7 @@ async function writeFolder(writing: Writing, into: VolumeTarget): Promise<string
       },
       async beforeStart() {
         isWhole = true;
-        await decide(member.loop, { command: 'nameTasks', volume, hostnames }).catch(() => undefined);
+        await runCoreCommand(member.loop, { command: 'nameTasks', volume, hostnames }).catch(() => undefined);
       },
     });
     await syncDisk(real);
@@ -165,12 +165,12 @@ async function writeFolder(writing: Writing, into: VolumeTarget): Promise<string
 async function writeFile(writing: Writing, into: VolumeTarget): Promise<string | undefined> {
   const { member, wanted } = writing;
   const { volume, mayReplace } = into;
-  if (!isFolder(volume))
+  if (!isBindPath(volume))
     throw new Error(
       'the backup is a single file, which cannot be restored into a named volume: specify a path, or mount the folder that contains the file',
     );
   const real = existsSync(volume) ? realpathSync(volume) : volume;
-  const source = freshFolder(real);
+  const source = stagingFolder(real);
   await stopRestic(member, ownerOf(volume));
   rmSync(source, { recursive: true, force: true });
   mkdirSync(dirname(real), { recursive: true });
@@ -178,16 +178,16 @@ async function writeFile(writing: Writing, into: VolumeTarget): Promise<string |
   let note: string | undefined;
   try {
     await restore(writing, { ...into, source, target: TARGET });
-    const freeze = await stopUsers(member.engine, volume);
+    const freeze = await stopVolumeUsers(member.engine, volume);
     try {
       const found = statSync(real, { throwIfNoEntry: false });
       if (found && (found.isDirectory() || !mayReplace)) refuseData(real);
       await freeze.commit();
       if (found?.isDirectory()) rmdirSync(real);
-      const kept = found?.isFile() && !isJustRestored(real, into) ? pathBeside(member, real) : null;
+      const kept = found?.isFile() && !isJustRestored(real, into) ? freePathBeside(member, real) : null;
       if (kept !== null) linkSync(real, kept);
       renameSync(join(source, basename(wanted.path)), real);
-      if (kept !== null) note = keptAtNote(volume, kept);
+      if (kept !== null) note = formerFilesNote(volume, kept);
     } finally {
       await freeze.release();
     }
@@ -212,7 +212,7 @@ function keepPlaceholders(folder: string): void {
   for (const entry of readdirSync(folder, { recursive: true, withFileTypes: true })) {
     if (entry.isDirectory()) continue;
     const file = join(entry.parentPath, entry.name);
-    const kept = join(freshFolder(folder), relative(folder, file));
+    const kept = join(stagingFolder(folder), relative(folder, file));
     mkdirSync(dirname(kept), { recursive: true });
     rmSync(kept, { force: true });
     linkSync(file, kept);
@@ -238,7 +238,7 @@ async function writeImage({ member, wanted, report, signal }: Writing, image: st
       length += output.length;
       show(length, image);
       if (archive.destroyed) throw new Error('Docker has stopped reading the archive');
-      if (!archive.write(output)) await roomIn(archive);
+      if (!archive.write(output)) await waitForDrain(archive);
     },
     signal,
   }).then(

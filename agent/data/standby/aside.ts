@@ -14,7 +14,7 @@ export const hasVolume = async (engine: Pick<Engine, 'volumes'>, name: string): 
  * Gives the files of `volume` to the volume `as`, and deletes the emptied one. Can be repeated after a crash at any point.
  * Returns false if neither volume exists.
  */
-export async function setAside(engine: Volumes, volume: string, as: string): Promise<boolean> {
+export async function setVolumeAside(engine: Volumes, volume: string, as: string): Promise<boolean> {
   if (!(await hasVolume(engine, volume))) return hasVolume(engine, as);
   const freeze = await engine.freezeVolume(volume, 'stop');
   try {

@@ -3,29 +3,29 @@
 import { standbyOf, volumesWithStandby } from '../../../protocol/auction/standby/info.ts';
 import type { VolumeInfo } from '../../../protocol/base/contract/volume-info.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
-import { isoText, LAST_DATE_MS } from '../../../protocol/base/time.ts';
+import { isoText, MAX_DATE_MS } from '../../../protocol/base/time.ts';
 import { flag, integer, list, nullable, object, optional } from '../../../protocol/base/wire/shape.ts';
-import type { StandbyTimes } from '../../../protocol/model/volumes/standbys.ts';
-import { answersOf } from '../../between/calls/ask-hosts.ts';
-import { question } from '../../between/calls/question.ts';
+import type { StandbySyncTimes } from '../../../protocol/model/volumes/standbys.ts';
+import { answeredOnly } from '../../between/calls/ask-hosts.ts';
+import { queryCall } from '../../between/calls/question.ts';
 import { mirrorBytes } from '../mirror/copies.ts';
-import { MAX_VOLUMES, volumeName } from '../volumes/call-volumes.ts';
-import { reportHeld } from './held.ts';
-import type { Keeping } from './open.ts';
+import { MAX_CALL_VOLUMES, volumeNameShape } from '../volumes/call-volumes.ts';
+import { reportStandbys } from './stored.ts';
+import type { StandbyContext } from './open.ts';
 
 const ASK_MS = 2_000;
 
-export const standbysCall = question({
+export const standbysCall = queryCall({
   call: 'standbys',
   wanted: object({ isMeasured: optional(flag) }),
   key: 'copies',
   answer: list(
-    object({ volume: volumeName, takenAt: integer(0, LAST_DATE_MS), bytes: optional(nullable(integer())) }),
-    MAX_VOLUMES,
+    object({ volume: volumeNameShape, takenAt: integer(0, MAX_DATE_MS), bytes: optional(nullable(integer())) }),
+    MAX_CALL_VOLUMES,
   ),
-  async here(member: Keeping, { isMeasured }: { isMeasured?: boolean | undefined }) {
+  async here(member: StandbyContext, { isMeasured }: { isMeasured?: boolean | undefined }) {
     const copies = [];
-    for (const copy of await reportHeld(member))
+    for (const copy of await reportStandbys(member))
       copies.push({ ...copy, bytes: isMeasured ? await mirrorBytes(member, copy.volume, 'standby') : null });
     return copies;
   },
@@ -33,12 +33,12 @@ export const standbysCall = question({
 
 /** Adds the sizes of the standbys. A host of release 0.5 reports none. */
 export async function withStandbySizes(
-  member: Keeping,
+  member: StandbyContext,
   volumes: VolumeInfo[],
   ms: number,
 ): Promise<VolumeInfo[]> {
   const hosts = new Set(volumes.flatMap(({ standby }) => standby?.copies.map(({ hostId }) => hostId) ?? []));
-  const answers = answersOf(await standbysCall.ask(member, [...hosts], ms, { isMeasured: true }));
+  const answers = answeredOnly(await standbysCall.ask(member, [...hosts], ms, { isMeasured: true }));
   return volumes.map((volume) => {
     if (!volume.standby) return volume;
     const copies = volume.standby.copies.map((copy) => {
@@ -50,13 +50,13 @@ export async function withStandbySizes(
 }
 
 /** Hosts that do not answer are left out. */
-export async function askStandbys(member: Keeping): Promise<StandbyTimes> {
+export async function askStandbyTimes(member: StandbyContext): Promise<StandbySyncTimes> {
   const hosts = member.loop.read((state) =>
     volumesWithStandby(state).flatMap(
       (volume) => standbyOf(state, volume)?.copies.map(({ hostId }): HostId => hostId) ?? [],
     ),
   );
-  const answers = answersOf(
+  const answers = answeredOnly(
     await standbysCall.ask(member, [...new Set(hosts)], ASK_MS, { isMeasured: false }),
   );
   return new Map(
@@ -65,7 +65,7 @@ export async function askStandbys(member: Keeping): Promise<StandbyTimes> {
 }
 
 /** Replaces the recorded times of the standby copies with those that their hosts have reported. */
-export function withTimes(volume: VolumeInfo, times: StandbyTimes): VolumeInfo {
+export function withStandbyTimes(volume: VolumeInfo, times: StandbySyncTimes): VolumeInfo {
   const { name, standby } = volume;
   if (!standby) return volume;
   const copies = standby.copies.map((copy) => {

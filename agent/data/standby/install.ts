@@ -3,9 +3,9 @@ import { existsSync, readFileSync } from 'node:fs';
 import type { StandbyAction } from '../../../protocol/base/contract/standby.ts';
 import { writePrivateFile } from '../../base/keys/keys.ts';
 import { installMirror } from '../mirror/copies.ts';
-import { hasVolume, setAside } from './aside.ts';
-import { listHeld } from './held.ts';
-import type { Keeping } from './open.ts';
+import { hasVolume, setVolumeAside } from './aside.ts';
+import { listStandbys } from './stored.ts';
+import type { StandbyContext } from './open.ts';
 
 /** A failover whose former volume is out of the way. */
 interface Cleared {
@@ -17,26 +17,26 @@ interface Cleared {
  * Can be repeated after a crash at any point. A note on disk tells that the former volume is set aside; otherwise a second
  * try would take an installed standby for former data.
  */
-export async function install(
-  member: Pick<Keeping, 'engine' | 'standby'>,
+export async function installStandby(
+  member: Pick<StandbyContext, 'engine' | 'standby'>,
   { id, volume, aside, labels, from }: Extract<StandbyAction, { do: 'install' }>,
 ): Promise<{ isKept: boolean }> {
   const { engine, standby } = member;
   const gone = new Error(`${from ?? `the standby copy of ${volume}`} is missing from this host's disk`);
   const isHeld = from
     ? await hasVolume(engine, from)
-    : (await listHeld(member)).some((one) => one.volume === volume);
+    : (await listStandbys(member)).some((one) => one.volume === volume);
   let cleared = readFailovers(standby.takeoversFile).get(volume);
   if (cleared?.id !== id) {
     if (!isHeld) throw gone;
-    cleared = { id, isKept: await setAside(engine, volume, aside) };
+    cleared = { id, isKept: await setVolumeAside(engine, volume, aside) };
     const failovers = readFailovers(standby.takeoversFile).set(volume, cleared);
     writePrivateFile(standby.takeoversFile, JSON.stringify([...failovers]));
   }
   if (isHeld) {
     // Docker takes the labels of a volume only when it creates that.
     if (labels) await engine.volumeFolder(volume, labels);
-    await (from ? setAside(engine, from, volume) : installMirror(member, volume, 'standby'));
+    await (from ? setVolumeAside(engine, from, volume) : installMirror(member, volume, 'standby'));
   } else {
     // An earlier try has installed the standby, or has only created the volume.
     const [found] = await engine.volumes([volume], false);

@@ -1,10 +1,10 @@
 /** The note that is stored with a standby: the host and the folders that it was made from, and the `line` number that tells this data from earlier volumes of the same names (rule F6). */
 
 import { type BigIntStats, lstatSync, readFileSync } from 'node:fs';
-import type { HeldCopy } from '../../../protocol/base/contract/standby.ts';
+import type { LocalStandby } from '../../../protocol/base/contract/standby.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import { emptiness } from '../../drivers/engine/folders.ts';
-import { beside, formerOf } from '../../drivers/engine/replace-folder.ts';
+import { emptyFolderFlag } from '../../drivers/engine/folders.ts';
+import { hiddenSiblingPath, replacedFolderStats } from '../../drivers/engine/replace-folder.ts';
 
 interface Source {
   id: string;
@@ -14,7 +14,7 @@ interface Source {
   finalMark?: number | undefined;
 }
 
-export interface Origin extends Pick<HeldCopy, 'from' | 'line'> {
+export interface StandbyOrigin extends Pick<LocalStandby, 'from' | 'line'> {
   /** by volume */
   sources: ReadonlyMap<string, Source>;
 }
@@ -36,29 +36,29 @@ const fits = (rough = '', exact = ''): boolean =>
 
 /** `cli/install/volumes.sh` notes the id of each folder that it has made, and then the id of the original. */
 function originalOf(folder: string, id: string): string {
-  const note = tryOr('', () => readFileSync(beside(folder, 'was'), 'latin1'));
+  const note = tryOr('', () => readFileSync(hiddenSiblingPath(folder, 'was'), 'latin1'));
   const [copy, original = ''] = note.split('\n').map((one) => one.replace(/:0+$/, ':0'));
   return copy && isSame(copy, id) ? original : '';
 }
 
-export function sourceAt(folder: string): Source {
-  const former = formerOf(folder);
+export function identifyFolder(folder: string): Source {
+  const former = replacedFolderStats(folder);
   const id = idOf(lstatSync(folder, { bigint: true }));
   return {
     id,
     formerId: originalOf(folder, id) || (former ? idOf(former) : ''),
-    isEmpty: emptiness(folder).isEmpty === true,
+    isEmpty: emptyFolderFlag(folder).isEmpty === true,
   };
 }
 
-export function noteOf({ from, line, sources }: Origin): string {
+export function encodeOrigin({ from, line, sources }: StandbyOrigin): string {
   const words = [...sources].map(([volume, one]) =>
     [volume, one.id, one.formerId, Number(one.isEmpty), one.finalMark ?? []].flat().join(),
   );
   return [from, line, ...words].join(' ');
 }
 
-export function originIn(note: string | undefined): Origin | null {
+export function decodeOrigin(note: string | undefined): StandbyOrigin | null {
   const [from = '', line = '', ...words] = (note ?? '').split(' ');
   if (!/^\d+$/.test(line)) return null;
   const sources = words.map((word) => {
@@ -70,7 +70,7 @@ export function originIn(note: string | undefined): Origin | null {
 }
 
 /** True if a sync comes from the same host as the standby but from another folder, and no restore has replaced the standby's folder by that one. */
-export function isOtherFolder(standby: Origin | null, sync: Origin, volume: string): boolean {
+export function isSourceReplaced(standby: StandbyOrigin | null, sync: StandbyOrigin, volume: string): boolean {
   const [before, now] = [standby?.sources.get(volume), sync.sources.get(volume)];
   if (!before || !now || standby?.from !== sync.from) return false;
   return !isSame(before.id, now.id) && !isSame(before.id, now.formerId);

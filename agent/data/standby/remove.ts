@@ -1,13 +1,13 @@
 /** Deletes the standby copies of a volume, for `volume rm`. */
 import type { StandbyCopy, VolumeInfo } from '../../../protocol/base/contract/volume-info.ts';
-import { failoverAdvice, planOf } from '../../../protocol/model/volumes/standbys.ts';
+import { failoverAdvice, standbyPlan } from '../../../protocol/model/volumes/standbys.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { until } from '../../base/waiting.ts';
-import type { Asked } from '../../between/calls/ask-hosts.ts';
-import { isAnswering } from '../../between/calls/reach.ts';
+import type { HostAnswer } from '../../between/calls/ask-hosts.ts';
+import { shouldHostAnswer } from '../../between/calls/reach.ts';
 import type { StoredVolume } from '../../drivers/engine/engine.ts';
 import { removeStandbyCall } from './calls.ts';
-import type { Keeping } from './open.ts';
+import type { StandbyContext } from './open.ts';
 
 const LOOK_MS = 100;
 const SENT_MS = 5_000;
@@ -24,10 +24,10 @@ export function standbysToRemove({ copies, standby }: VolumeInfo, host: string |
  * `asked`: the hosts of the volume's copies. Returns the hosts that have deleted theirs, and a note for each other one.
  */
 export async function removeStandbys(
-  member: Keeping,
+  member: StandbyContext,
   volume: VolumeInfo,
   doomed: readonly StandbyCopy[],
-  asked: readonly Asked<StoredVolume[]>[],
+  asked: readonly HostAnswer<StoredVolume[]>[],
 ): Promise<{ hosts: string[]; notes: string[] }> {
   const { name, services, hostId: home } = volume;
   const isAtHome = asked.some((one) => one.host === home && 'answer' in one && one.answer.length > 0);
@@ -48,10 +48,10 @@ export async function removeStandbys(
   // Just after `shoal rm` the primary still sends, and its next sync would begin a new standby.
   const isSent = (): boolean =>
     member.loop
-      .read((state) => planOf(state, name)?.keepers ?? [])
+      .read((state) => standbyPlan(state, name)?.keepers ?? [])
       .some((host) => doomed.some(({ hostId }) => hostId === host));
   if (isAtHome) await until(() => !isSent(), { everyMs: LOOK_MS, forMs: SENT_MS });
-  const here = doomed.filter(({ hostId }) => isAnswering(member, hostId));
+  const here = doomed.filter(({ hostId }) => shouldHostAnswer(member, hostId));
   for (const { hostId } of here)
     await removeStandbyCall.give(member, hostId, { volume: name }, `the standby of ${name}`);
   const notes = doomed

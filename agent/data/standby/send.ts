@@ -1,13 +1,13 @@
 /** Copies this host's volumes to the hosts of their standbys, again and again. */
 
-import type { StandbySend } from '../../../protocol/base/contract/standby.ts';
+import type { StandbySyncPlan } from '../../../protocol/base/contract/standby.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import { delay } from '../../base/waiting.ts';
-import { peerOf } from '../../between/calls/reach.ts';
-import { foldersOf, type Mirror, openMirror, PauseTooLong } from '../mirror/open.ts';
+import { calledHostOf } from '../../between/calls/reach.ts';
+import { volumeFolders, type Mirror, openMirror, PauseTooLong } from '../mirror/open.ts';
 import { lastPauseOf } from '../volumes/last-pause.ts';
-import type { Keeping, Sending } from './open.ts';
-import { noteOf, sourceAt } from './origin.ts';
+import type { StandbyContext, StandbySender } from './open.ts';
+import { encodeOrigin, identifyFolder } from './origin.ts';
 
 /** An open mirror costs a child process on both hosts. It stays open only if syncs are at least this frequent, or the volumes reach `OPEN_FROM_BYTES`. */
 const OPEN_UP_TO_MS = 10_000;
@@ -19,9 +19,9 @@ const AFTER_LONG_PAUSE = { firstMs: 8_000, mostMs: 3_600_000 };
 /** The tasks run at least this many times as long as they were paused. */
 const RUN_PER_PAUSE = 4;
 /** Begins the syncs that are new in `sends`, and ends those that it lacks. */
-export function follow(member: Keeping, sends: readonly StandbySend[]): void {
+export function updateStandbySenders(member: StandbyContext, sends: readonly StandbySyncPlan[]): void {
   const { sendings } = member.standby;
-  const wanted = new Map<string, Omit<Sending, 'stop' | 'hurry' | 'error'>>(
+  const wanted = new Map<string, Omit<StandbySender, 'stop' | 'hurry' | 'error'>>(
     sends.flatMap(({ volumes, to: hosts, everyMs, maxPauseMs, line, isStill, jobEndedAt, finalMarks }) =>
       hosts.map(
         (to) =>
@@ -51,7 +51,7 @@ export function follow(member: Keeping, sends: readonly StandbySend[]): void {
   }
 }
 
-async function keepSending(member: Keeping, sending: Sending): Promise<void> {
+async function keepSending(member: StandbyContext, sending: StandbySender): Promise<void> {
   const { volumes, to: host, everyMs, stop } = sending;
   const { closing, log } = member;
   const signal = AbortSignal.any([stop.signal, closing]);
@@ -97,10 +97,10 @@ async function keepSending(member: Keeping, sending: Sending): Promise<void> {
       waitMs = Math.max(everyMs - (performance.now() - began), RUN_PER_PAUSE * pauseMs);
     } catch (error) {
       await close();
-      const why = `the copy to ${peerOf(member, host).name} has failed: ${oneLineOf(error)}`;
+      const why = `the copy to ${calledHostOf(member, host).name} has failed: ${oneLineOf(error)}`;
       const isTooLong = error instanceof PauseTooLong;
       tell(member, sending, why, isTooLong && longPauses > 0);
-      if (isTooLong) restsUntil = performance.now() + restAfter(++longPauses, sending);
+      if (isTooLong) restsUntil = performance.now() + longPauseBackoffMs(++longPauses, sending);
       waitMs = Math.min(everyMs, RETRY_MS * 2 ** failures++);
     }
     await delay(waitMs, AbortSignal.any([signal, sending.hurry.signal]), false);
@@ -109,16 +109,16 @@ async function keepSending(member: Keeping, sending: Sending): Promise<void> {
 }
 
 /** Returns the wait after `longPauses` pauses in a row were aborted for taking too long. */
-export function restAfter(
+export function longPauseBackoffMs(
   longPauses: number,
-  { everyMs, maxPauseMs = 0 }: Pick<Sending, 'everyMs' | 'maxPauseMs'>,
+  { everyMs, maxPauseMs = 0 }: Pick<StandbySender, 'everyMs' | 'maxPauseMs'>,
 ): number {
   const firstMs = Math.max(everyMs, AFTER_LONG_PAUSE.firstMs, RUN_PER_PAUSE * maxPauseMs);
   return Math.min(firstMs * 2 ** (longPauses - 1), Math.max(firstMs, AFTER_LONG_PAUSE.mostMs));
 }
 
 /** Returns a function to call after each sync. Its warning begins and ends only when two pauses in a row agree, so that one slow moment is no alert. */
-function pauseWatch({ engine }: Keeping, [volume = '']: string[]): () => string | undefined {
+function pauseWatch({ engine }: StandbyContext, [volume = '']: string[]): () => string | undefined {
   let wasLong = false;
   let warning: string | undefined;
   return () => {
@@ -131,23 +131,23 @@ function pauseWatch({ engine }: Keeping, [volume = '']: string[]): () => string 
 }
 
 async function describeOrigin(
-  { engine, identity }: Keeping,
-  { volumes, line, finalMarks }: Sending,
+  { engine, identity }: StandbyContext,
+  { volumes, line, finalMarks }: StandbySender,
 ): Promise<string> {
-  const folders = await foldersOf(engine, volumes);
+  const folders = await volumeFolders(engine, volumes);
   const sources = new Map(
     folders.map((folder, at) => [
       volumes[at]!,
-      { ...sourceAt(folder), finalMark: finalMarks?.[at] ?? undefined },
+      { ...identifyFolder(folder), finalMark: finalMarks?.[at] ?? undefined },
     ]),
   );
-  return noteOf({ from: identity.host, line, sources });
+  return encodeOrigin({ from: identity.host, line, sources });
 }
 
 /** The core has one error for a set of volumes, so a sync to one host must not clear the error of another. */
 function tell(
-  { standby, loop, log, closing }: Keeping,
-  sending: Sending,
+  { standby, loop, log, closing }: StandbyContext,
+  sending: StandbySender,
   error: string | null,
   isTooLong = false,
 ): void {

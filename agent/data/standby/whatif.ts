@@ -1,16 +1,16 @@
 /** Asks the core what the loss or the drain of hosts would do. The hosts first tell which images and standby copies they have. */
 import { setImmediate } from 'node:timers/promises';
-import type { WhatIf } from '../../../protocol/base/contract/whatif.ts';
+import type { WhatIfReport } from '../../../protocol/base/contract/whatif.ts';
 import { whatIf } from '../../../protocol/control/whatif/answer.ts';
-import { type ImageCopies, imagesToFind } from '../../../protocol/control/whatif/images.ts';
-import type { Steps } from '../../../protocol/control/whatif/place.ts';
-import type { Question } from '../../../protocol/control/whatif/trial.ts';
+import { type ImageCopies, possiblyLocalImages } from '../../../protocol/control/whatif/images.ts';
+import type { Pausable } from '../../../protocol/control/whatif/place.ts';
+import type { WhatIfScenario } from '../../../protocol/control/whatif/scenario.ts';
 import { hostName, liveHosts } from '../../../protocol/membership/verdict/view.ts';
-import { MAX_IMAGES, platformsCall } from '../../features/images/call-platforms.ts';
-import type { Images } from '../../features/images/open.ts';
+import { MAX_IMAGES_PER_CALL, platformsCall } from '../../features/images/call-platforms.ts';
+import type { ImageManager } from '../../features/images/open.ts';
 import { isFromRegistry } from '../../features/images/platforms.ts';
-import { askStandbys } from './ask.ts';
-import type { Keeping } from './open.ts';
+import { askStandbyTimes } from './ask.ts';
+import type { StandbyContext } from './open.ts';
 
 const HOSTS_MS = 4_000;
 /** The computation lets the agent do its other work after this time. */
@@ -19,25 +19,25 @@ const SLICE_MS = 5;
 /** Computations run one after the other, so that many clients cannot stall the agent together. */
 let last: Promise<unknown> = Promise.resolve();
 
-export type Supposing = Keeping & { images: Pick<Images, 'platforms'> };
+export type WhatIfContext = StandbyContext & { images: Pick<ImageManager, 'platforms'> };
 
 /** `isForAlert`: if a host does not list its images, all images count as available, since an alert cannot carry a note about that gap. */
 export async function askWhatIf(
-  member: Supposing,
-  questions: readonly Question[],
+  member: WhatIfContext,
+  questions: readonly WhatIfScenario[],
   { isForAlert = false } = {},
-): Promise<WhatIf> {
-  const [{ copies, notes }, times] = await Promise.all([findCopies(member), askStandbys(member)]);
+): Promise<WhatIfReport> {
+  const [{ copies, notes }, times] = await Promise.all([findCopies(member), askStandbyTimes(member)]);
   const known: ImageCopies = isForAlert && notes.length > 0 ? new Map() : copies;
   const computing = last.then(() =>
-    inSlices(member.loop.read((state) => whatIf(state, questions, known, times))),
+    runInTimeSlices(member.loop.read((state) => whatIf(state, questions, known, times))),
   );
   last = computing.catch(() => undefined);
   const answer = await computing;
   return { ...answer, notes: [...answer.notes, ...notes] };
 }
 
-export async function inSlices<T>(steps: Steps<T>): Promise<T> {
+export async function runInTimeSlices<T>(steps: Pausable<T>): Promise<T> {
   for (;;) {
     await setImmediate();
     const until = performance.now() + SLICE_MS;
@@ -49,12 +49,12 @@ export async function inSlices<T>(steps: Steps<T>): Promise<T> {
 }
 
 /** A host that does not answer counts as having none of the images. */
-async function findCopies(member: Supposing): Promise<{ copies: ImageCopies; notes: string[] }> {
-  const images = member.loop.read(imagesToFind);
+async function findCopies(member: WhatIfContext): Promise<{ copies: ImageCopies; notes: string[] }> {
+  const images = member.loop.read(possiblyLocalImages);
   const copies = new Map(images.map((image) => [image, [] as { host: string; hasDigest: boolean }[]]));
   const silent = new Set<string>();
-  for (let at = 0; at < images.length; at += MAX_IMAGES) {
-    const some = images.slice(at, at + MAX_IMAGES);
+  for (let at = 0; at < images.length; at += MAX_IMAGES_PER_CALL) {
+    const some = images.slice(at, at + MAX_IMAGES_PER_CALL);
     const asked = await platformsCall.ask(member, [...member.loop.read(liveHosts)], HOSTS_MS, {
       images: some,
     });

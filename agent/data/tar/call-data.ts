@@ -1,46 +1,46 @@
 /** The call `volumeData`: reads or writes the files of a volume on another host. */
 
 import { flag, object, oneOf, optional, text } from '../../../protocol/base/wire/shape.ts';
-import { type Carrier, serveBulkSession } from '../../between/bulk/session.ts';
+import { type BulkCarrier, serveBulkSession } from '../../between/bulk/session.ts';
 import { remoteSession } from '../../between/calls/exec.ts';
-import type { Peer } from '../../between/calls/opening.ts';
+import type { CalledHost } from '../../between/calls/opening.ts';
 import type { ExecSession } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import type { Snapshotting } from '../mirror/snapshot.ts';
-import type { Arrivals } from '../volumes/arrivals.ts';
-import { volumeName } from '../volumes/call-volumes.ts';
+import type { SnapshotContext } from '../mirror/snapshot.ts';
+import type { VolumeArrivals } from '../volumes/arrivals.ts';
+import { volumeNameShape } from '../volumes/call-volumes.ts';
 import type { VolumeCarrier } from './carrier.ts';
-import type { Keeper } from './former.ts';
-import { readVolume, takeSnapshot } from './read.ts';
+import type { SetAsideContext } from './former.ts';
+import { readVolume, takeExportSnapshot } from './read.ts';
 import { writeVolume } from './write.ts';
 
 const PROGRAM = new URL('./carrier.ts', import.meta.url);
 
 const command = optional(text(100_000));
 const wanted = object({
-  volume: volumeName,
+  volume: volumeNameShape,
   action: oneOf('read', 'write'),
   mayReplace: flag,
   commands: optional(object({ container: text(300), before: command, after: command })),
 });
 export type VolumeRequest = ReturnType<typeof wanted>;
 
-type Holder = Snapshotting & Keeper & { engine: Arrivals };
+type Holder = SnapshotContext & SetAsideContext & { engine: VolumeArrivals };
 
-export function volumeSession(
+export function openVolumeSession(
   holder: Holder,
   { volume, action, mayReplace, commands }: VolumeRequest,
-  carrier: Carrier<VolumeCarrier> | null = null,
+  carrier: BulkCarrier<VolumeCarrier> | null = null,
 ): Promise<ExecSession> {
   if (action === 'write') return writeVolume(holder.engine, volume, mayReplace, carrier, holder);
-  const snapshot = (over: AbortSignal) => takeSnapshot(holder, volume, over);
+  const snapshot = (over: AbortSignal) => takeExportSnapshot(holder, volume, over);
   return readVolume(holder.engine, volume, { commands, snapshot, carrier });
 }
 
 export function serveVolumeData(holder: Holder, request: unknown, stream: CallStream): Promise<void> {
   const options = wanted(request, 'request');
   return serveBulkSession<VolumeCarrier>(request, stream, PROGRAM, (carrier) =>
-    volumeSession(holder, options, carrier),
+    openVolumeSession(holder, options, carrier),
   );
 }
 
@@ -48,5 +48,5 @@ export function serveVolumeData(holder: Holder, request: unknown, stream: CallSt
 export const remoteVolumeData = (
   stream: CallStream,
   request: VolumeRequest,
-  peer: Peer,
+  peer: CalledHost,
 ): Promise<ExecSession> => remoteSession(stream, 'volumeData', request, peer);

@@ -1,14 +1,14 @@
 /** The carrier: a child process that streams the files of a volume to or from another host. It runs `tar`, and makes or checks the checksum. */
 import type { Duplex } from 'node:stream';
-import { serveChannel } from '../../between/bulk/child.ts';
-import { linkMethods, receivePayload, sendPayload } from '../../between/bulk/payload.ts';
-import type { Remote } from '../../between/bulk/remote.ts';
+import { runAsBulkChild } from '../../between/bulk/child.ts';
+import { bulkLinkMethods, receivePayload, sendPayload } from '../../between/bulk/payload.ts';
+import type { RpcProxy } from '../../between/bulk/remote.ts';
 import type { VolumeFreeze } from '../../drivers/engine/engine.ts';
 import { packFiles } from './pack.ts';
-import { unpack } from './unpack.ts';
+import { unpackArchive } from './unpack.ts';
 
-const methodsOf = (link: Duplex, { check, release }: Remote<Pick<VolumeFreeze, 'check' | 'release'>>) => ({
-  ...linkMethods(link),
+const methodsOf = (link: Duplex, { check, release }: RpcProxy<Pick<VolumeFreeze, 'check' | 'release'>>) => ({
+  ...bulkLinkMethods(link),
   pack: (folder: string, isLoose: boolean, timeoutMs?: number) =>
     sendPayload(
       link,
@@ -19,8 +19,8 @@ const methodsOf = (link: Duplex, { check, release }: Remote<Pick<VolumeFreeze, '
         timeoutMs,
       ),
     ),
-  unpack: (folder: string, mayBePlain: boolean) => unpack(receivePayload(link), folder, mayBePlain),
+  unpack: (folder: string, mayBePlain: boolean) => unpackArchive(receivePayload(link), folder, mayBePlain),
 });
 export type VolumeCarrier = ReturnType<typeof methodsOf>;
 
-serveChannel(methodsOf);
+runAsBulkChild(methodsOf);

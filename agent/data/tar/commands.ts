@@ -6,7 +6,7 @@
 import { oneLine } from '../../base/system/error-text.ts';
 import type { Engine, ExecSession, VolumeFreeze } from '../../drivers/engine/engine.ts';
 
-export interface Commands {
+export interface BackupHooks {
   /** name of the container */
   container: string;
   /** runs before the first file is read; if it fails, nothing is read */
@@ -22,7 +22,7 @@ const begin = (engine: Engine, container: string, script: string[], input: boole
   engine.exec(container, { command: ['sh', '-c', ...script], env: [], tty: false, input });
 
 /** Runs the commands instead of pausing the task. */
-export async function freezeByCommands(engine: Engine, commands: Commands): Promise<VolumeFreeze> {
+export async function freezeByHooks(engine: Engine, commands: BackupHooks): Promise<VolumeFreeze> {
   const { container, before, after } = commands;
   const waiting =
     after === undefined ? undefined : await begin(engine, container, [AT_THE_END, 'sh', after], true);

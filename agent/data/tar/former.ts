@@ -1,34 +1,34 @@
 /** Keeps the files that a restore replaces (rule G10). */
 import { existsSync, statfsSync } from 'node:fs';
-import { isFolder } from '../../../protocol/base/formats/folder.ts';
-import { bytes } from '../../../protocol/base/text/bytes.ts';
-import { shellWord } from '../../../protocol/base/text/shell-word.ts';
-import { hostWord } from '../../../protocol/membership/verdict/view.ts';
-import { asideName, copyBack } from '../../../protocol/model/volumes/aside.ts';
+import { isBindPath } from '../../../protocol/base/formats/folder.ts';
+import { formatBytes } from '../../../protocol/base/text/bytes.ts';
+import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
+import { hostArgument } from '../../../protocol/membership/verdict/view.ts';
+import { setAsideName, copyBackAdvice } from '../../../protocol/model/volumes/aside.ts';
 import { isOnEachHost } from '../../../protocol/model/volumes/known.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
-import { replaceFolder } from '../../drivers/engine/replace-folder.ts';
+import { swapInStagingFolder } from '../../drivers/engine/replace-folder.ts';
 import type { Loop } from '../../loop/loop.ts';
-import type { Arrival } from '../volumes/arrivals.ts';
-import { decide } from '../volumes/decide.ts';
+import type { VolumeArrival } from '../volumes/arrivals.ts';
+import { runCoreCommand } from '../volumes/decide.ts';
 
 /** `batch` is the same for all volumes of one restore, which a revert takes back together. */
-export type Keeper = { engine: Engine; loop: Pick<Loop, 'read' | 'command'>; batch?: number | undefined };
+export type SetAsideContext = { engine: Engine; loop: Pick<Loop, 'read' | 'command'>; batch?: number | undefined };
 
 const MIN_FREE_BYTES = 5 * 1024 ** 3;
 
 /** True if a restore's note suggests `shoal volume revert`. Notes on bind mounts and on volumes of global services do not. */
-export const offersRevert = (note: string): boolean => note.includes('`shoal volume revert ');
+export const noteOffersRevert = (note: string): boolean => note.includes('`shoal volume revert ');
 
 /** True if a restore's note says that the former files of this bind mount were kept. */
-export const offersRename = (note: string, folder: string): boolean =>
+export const noteOffersRename = (note: string, folder: string): boolean =>
   note.includes(` files of ${folder} are now `);
 
-const stamped = ({ loop }: Keeper, stem: string): string =>
-  loop.read((state) => asideName(state, stem, Date.now(), () => false));
+const stamped = ({ loop }: SetAsideContext, stem: string): string =>
+  loop.read((state) => setAsideName(state, stem, Date.now(), () => false));
 
 /** Returns a free path beside the file or folder `real`. */
-export function pathBeside(keeper: Keeper, real: string): string {
+export function freePathBeside(keeper: SetAsideContext, real: string): string {
   let path = real + stamped(keeper, '');
   while (existsSync(path)) path += '+';
   return path;
@@ -38,12 +38,12 @@ export function pathBeside(keeper: Keeper, real: string): string {
 function roomWarning(path: string, remedy: string): string {
   const { bavail, blocks, bsize } = statfsSync(path);
   if (bavail * 10 >= blocks || bavail * bsize >= MIN_FREE_BYTES) return '';
-  return `. Only ${bytes(bavail * bsize)} are free on that disk, so ${remedy} once you have checked the restored data`;
+  return `. Only ${formatBytes(bavail * bsize)} are free on that disk, so ${remedy} once you have checked the restored data`;
 }
 
 /** Returns the note that says where the previous files are, if they are not in a set-aside volume. */
-export function keptAtNote(volume: string, path: string): string {
-  const word = shellWord(path);
+export function formerFilesNote(volume: string, path: string): string {
+  const word = shellQuote(path);
   const warning = roomWarning(path, `run \`rm -r ${word}\` there`);
   return `the previous files of ${volume} are now at ${word} on that host: to revert, stop the tasks that use it and rename the previous files back${warning}`;
 }
@@ -52,13 +52,13 @@ export function keptAtNote(volume: string, path: string): string {
  * Puts the staging folder in the volume's place, and returns a note on the previous files. One rename takes them to
  * their final place, so no crash leaves them where a cleanup would delete them.
  */
-export async function replaceAndKeep(keeper: Keeper, volume: string, arrival: Arrival): Promise<string> {
+export async function replaceKeepingFormer(keeper: SetAsideContext, volume: string, arrival: VolumeArrival): Promise<string> {
   async function replaceKeepingAt(path: string, name?: string): Promise<string> {
     arrival.willKeepAt({ path, name });
-    await replaceFolder(arrival.real, path);
+    await swapInStagingFolder(arrival.real, path);
     return path;
   }
-  if (!isFolder(volume)) {
+  if (!isBindPath(volume)) {
     const name = stamped(keeper, volume);
     arrival.willKeepAt({ name });
     // This fails if the volume's folder is a link to another disk.
@@ -68,19 +68,19 @@ export async function replaceAndKeep(keeper: Keeper, volume: string, arrival: Ar
       .catch(() => null);
     if (path !== null) return recordAside(keeper, volume, name, path);
   }
-  return keptAtNote(volume, await replaceKeepingAt(pathBeside(keeper, arrival.real)));
+  return formerFilesNote(volume, await replaceKeepingAt(freePathBeside(keeper, arrival.real)));
 }
 
-function recordAside({ loop, batch }: Keeper, volume: string, name: string, path: string): Promise<string> {
+function recordAside({ loop, batch }: SetAsideContext, volume: string, name: string, path: string): Promise<string> {
   const back = loop.read((state) =>
     isOnEachHost(state, volume)
-      ? copyBack(name, volume, hostWord(state, state.self))
+      ? copyBackAdvice(name, volume, hostArgument(state, state.self))
       : `\`shoal volume revert ${name}\` goes back to them`,
   );
   const warning = roomWarning(path, 'delete them');
-  return decide(loop, { command: 'volumeAside', volume: name, of: volume, batch }).then(
+  return runCoreCommand(loop, { command: 'volumeAside', volume: name, of: volume, batch }).then(
     () =>
       `the previous files of ${volume} are set aside: ${back}, and \`shoal volume rm ${name}\` deletes them${warning}`,
-    () => keptAtNote(volume, path),
+    () => formerFilesNote(volume, path),
   );
 }

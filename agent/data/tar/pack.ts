@@ -1,6 +1,6 @@
-import { FAILED_TRAILER, startSum } from '../../between/bulk/trailer.ts';
+import { FAILED_BACKUP_TRAILER, createTrailerBuilder } from '../../between/bulk/trailer.ts';
 import type { Engine, VolumeFreeze } from '../../drivers/engine/engine.ts';
-import { packFolder } from './tar.ts';
+import { spawnTarCreate } from './tar.ts';
 
 /** Timeout for a reader that takes no data, such as a suspended program. After that the paused tasks resume. */
 const TIMEOUT_MS = 60_000;
@@ -27,10 +27,10 @@ export async function* packFiles(
   over: AbortSignal,
   timeoutMs = TIMEOUT_MS,
 ): AsyncGenerator<Buffer> {
-  const { child, done } = packFolder(folder, freeze.isLoose);
+  const { child, done } = spawnTarCreate(folder, freeze.isLoose);
   const kill = (): void => void child.kill('SIGKILL');
   let isLate = false;
-  const sum = startSum();
+  const sum = createTrailerBuilder();
   over.addEventListener('abort', kill, { once: true });
   if (over.aborted) kill();
   try {
@@ -50,7 +50,7 @@ export async function* packFiles(
     await done;
     await freeze.check();
   } catch (error) {
-    if (!over.aborted) yield FAILED_TRAILER;
+    if (!over.aborted) yield FAILED_BACKUP_TRAILER;
     throw isLate
       ? new Error('the client did not read any data for a minute, so the tasks were resumed')
       : error;

@@ -1,18 +1,18 @@
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { MAX_TIMER_MS } from '../../base/waiting.ts';
-import type { Carrier } from '../../between/bulk/session.ts';
-import { OUTPUT_ALONE } from '../../drivers/engine/copy.ts';
+import type { BulkCarrier } from '../../between/bulk/session.ts';
+import { OUTPUT_ONLY_SESSION } from '../../drivers/engine/copy.ts';
 import type { Engine, ExecOutput, ExecSession, VolumeFreeze } from '../../drivers/engine/engine.ts';
-import { openSnapshot, type Snapshotting } from '../mirror/snapshot.ts';
+import { openSnapshot, type SnapshotContext } from '../mirror/snapshot.ts';
 import type { VolumeCarrier } from './carrier.ts';
-import { type Commands, freezeByCommands } from './commands.ts';
+import { type BackupHooks, freezeByHooks } from './commands.ts';
 import { expectVolume, packFiles } from './pack.ts';
 
 interface ReadOptions {
-  commands?: Commands | undefined;
-  snapshot?: (over: AbortSignal) => Promise<HeldFiles>;
+  commands?: BackupHooks | undefined;
+  snapshot?: (over: AbortSignal) => Promise<FrozenFiles>;
   /** sends the files in place of the session's output */
-  carrier?: Carrier<VolumeCarrier> | null;
+  carrier?: BulkCarrier<VolumeCarrier> | null;
   timeoutMs?: number;
 }
 
@@ -41,7 +41,7 @@ export async function readVolume(
     }
     if (note) yield { stream: 'stderr', bytes: Buffer.from(note) };
   }
-  return { ...OUTPUT_ALONE, output: output(), close: () => over.abort() };
+  return { ...OUTPUT_ONLY_SESSION, output: output(), close: () => over.abort() };
 }
 
 /** `note` tells the user why there is no snapshot. */
@@ -50,7 +50,7 @@ async function holdFiles(
   volume: string,
   { commands, snapshot, timeoutMs }: ReadOptions,
   over: AbortSignal,
-): Promise<HeldFiles & { note?: string | undefined }> {
+): Promise<FrozenFiles & { note?: string | undefined }> {
   const folder = await engine.volumeFolder(volume);
   let note: string | undefined;
   if (snapshot && !commands && (await engine.writers?.([volume]))?.length)
@@ -60,12 +60,12 @@ async function holdFiles(
       over.throwIfAborted();
       note = `the tasks that use ${volume} were paused for the whole backup, since no snapshot could be taken (${firstLineOf(error)})`;
     }
-  const freeze = commands ? await freezeByCommands(engine, commands) : await engine.freezeVolume(volume);
+  const freeze = commands ? await freezeByHooks(engine, commands) : await engine.freezeVolume(volume);
   return { ...freeze, folder, timeoutMs, note };
 }
 
 /** The files of a volume, kept from changing until `release`. */
-export interface HeldFiles extends Omit<VolumeFreeze, 'commit'> {
+export interface FrozenFiles extends Omit<VolumeFreeze, 'commit'> {
   folder: string;
   /** timeout for a reader that takes no data */
   timeoutMs?: number | undefined;
@@ -74,11 +74,11 @@ export interface HeldFiles extends Omit<VolumeFreeze, 'commit'> {
 /** Without a snapshot the tasks pause for the whole backup, so even a pause this long is better. */
 const MAX_PAUSE_MS = 10_000;
 /** Rejects with a one-line error, for example if the disk has no room for the copy. */
-export async function takeSnapshot(
-  context: Snapshotting,
+export async function takeExportSnapshot(
+  context: SnapshotContext,
   volume: string,
   signal: AbortSignal,
-): Promise<HeldFiles> {
+): Promise<FrozenFiles> {
   const options = { volumes: [volume], purpose: 'export', signal, pauseLimitMs: MAX_PAUSE_MS } as const;
   const { take, remove: release } = await openSnapshot(context, options);
   const { copies } = await take().catch((error) => release().then(() => Promise.reject(error)));

@@ -2,34 +2,34 @@
 
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { oneLine } from '../../base/system/error-text.ts';
-import { unspared } from '../../base/system/oom.ts';
+import { resetOomScore } from '../../base/system/oom.ts';
 
 const KEPT = ['--numeric-owner', '--xattrs', '--xattrs-include=*'];
 /** `tar` otherwise reads and writes 10 KiB at a time. */
 const LARGE_READS = '--blocking-factor=256';
 
-export interface Running {
+export interface TarProcess {
   child: ChildProcessWithoutNullStreams;
   /** rejects with a one-line error if the program fails */
   done: Promise<void>;
 }
 
 /** `mayChange`: files may change while they are read, which `tar` reports by the code 1. */
-export const packFolder = (folder: string, mayChange = false): Running =>
+export const spawnTarCreate = (folder: string, mayChange = false): TarProcess =>
   run('tar', ['-C', folder, ...KEPT, '--sparse', '-cf', '-', '.'], mayChange ? 1 : 0);
 
 /**
  * Lists each entry with its block number on standard output. GNU tar keeps all files inside an empty folder: it drops a
  * leading slash, refuses `..`, and makes the links that lead out only at the end.
  */
-export const unpackInto = (folder: string): Running =>
+export const spawnTarExtract = (folder: string): TarProcess =>
   run('tar', ['-C', folder, ...KEPT, LARGE_READS, '--block-number', '-xvpf', '-']);
 
 /** Syncs the folder's file system. Otherwise a power cut could lose files that were reported as saved. */
 export const syncDisk = (folder: string): Promise<void> => run('sync', ['-f', folder]).done;
 
-function run(program: string, args: string[], highestCode = 0): Running {
-  const child = unspared(spawn(program, args, { env: { ...process.env, LC_ALL: 'C' } }));
+function run(program: string, args: string[], highestCode = 0): TarProcess {
+  const child = resetOomScore(spawn(program, args, { env: { ...process.env, LC_ALL: 'C' } }));
   // `done` reports why the program stopped reading.
   child.stdin.on('error', () => undefined);
   let said = '';

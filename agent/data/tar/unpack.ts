@@ -2,9 +2,9 @@
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { decompressed } from '../../base/decompress.ts';
-import { startTail } from '../../between/bulk/trailer.ts';
-import { roomIn } from '../../drivers/engine/writing.ts';
-import { unpackInto } from './tar.ts';
+import { createTrailerVerifier } from '../../between/bulk/trailer.ts';
+import { waitForDrain } from '../../drivers/engine/writing.ts';
+import { spawnTarExtract } from './tar.ts';
 
 const DAMAGED = 'the data is truncated or damaged';
 
@@ -16,14 +16,14 @@ interface Listing {
 }
 
 /** Throws a one-line error unless all files have arrived. A backup proves that by its trailer. Any other tar proves it by its end-of-archive marker, and is taken only with `mayBePlain`. */
-export async function unpack(
+export async function unpackArchive(
   input: AsyncIterable<Buffer>,
   folder: string,
   mayBePlain: boolean,
 ): Promise<Listing> {
-  const { child, done } = unpackInto(folder);
+  const { child, done } = spawnTarExtract(folder);
   const listing = readListing(child.stdout);
-  const tail = startTail();
+  const tail = createTrailerVerifier();
   let hasFailed = false;
   const ended = done.catch(() => {
     hasFailed = true;
@@ -32,7 +32,7 @@ export async function unpack(
     for await (const bytes of decompressed(input)) {
       if (hasFailed) break;
       tail.add(bytes);
-      if (child.stdin.writable && !child.stdin.write(bytes)) await roomIn(child.stdin);
+      if (child.stdin.writable && !child.stdin.write(bytes)) await waitForDrain(child.stdin);
     }
     child.stdin.end();
     await done.catch((error: Error) => {

@@ -2,23 +2,23 @@ import { chmodSync, chownSync, existsSync, mkdirSync, readdirSync, readFileSync,
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
-import { isFolder } from '../../../protocol/base/formats/folder.ts';
-import { saveFirstText } from '../../../protocol/base/words/volume-info.ts';
-import { hostOfCopy, mustKeepFiles } from '../../../protocol/model/volumes/advice.ts';
+import { isBindPath } from '../../../protocol/base/formats/folder.ts';
+import { saveFirstAdvice } from '../../../protocol/base/words/volume-info.ts';
+import { hostArgForCopy, mayHaveUnsavedFiles } from '../../../protocol/model/volumes/advice.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import type { Carrier } from '../../between/bulk/session.ts';
-import { resultOf } from '../../drivers/engine/copy.ts';
+import type { BulkCarrier } from '../../between/bulk/session.ts';
+import { resultSession } from '../../drivers/engine/copy.ts';
 import type { Engine, ExecSession } from '../../drivers/engine/engine.ts';
-import { freshFolder, replaceFolder } from '../../drivers/engine/replace-folder.ts';
-import { roomIn } from '../../drivers/engine/writing.ts';
-import type { Arrival, Arrivals } from '../volumes/arrivals.ts';
-import { expectOnHost, expectPlainFolder } from '../volumes/bind-mounts.ts';
-import { isUnchangedSpare, markOwnCopy } from '../volumes/spare.ts';
-import { stopUsers } from '../volumes/stop-users.ts';
+import { stagingFolder, swapInStagingFolder } from '../../drivers/engine/replace-folder.ts';
+import { waitForDrain } from '../../drivers/engine/writing.ts';
+import type { VolumeArrival, VolumeArrivals } from '../volumes/arrivals.ts';
+import { expectMountVisible, expectMovableFolder } from '../volumes/bind-mounts.ts';
+import { isUnchangedSpare, markStagedSpare } from '../volumes/spare.ts';
+import { stopVolumeUsers } from '../volumes/stop-users.ts';
 import type { VolumeCarrier } from './carrier.ts';
-import { type Keeper, replaceAndKeep } from './former.ts';
+import { type SetAsideContext, replaceKeepingFormer } from './former.ts';
 import { syncDisk } from './tar.ts';
-import { unpack } from './unpack.ts';
+import { unpackArchive } from './unpack.ts';
 
 /**
  * Writes a volume from an archive. The files are unpacked beside the volume, and replace it only when all have
@@ -26,16 +26,16 @@ import { unpack } from './unpack.ts';
  * receives the archive in place of the session's input.
  */
 export async function writeVolume(
-  engine: Engine & Arrivals,
+  engine: Engine & VolumeArrivals,
   volume: string,
   mayReplace: boolean,
-  carrier: Carrier<VolumeCarrier> | null = null,
-  keeper?: Keeper,
+  carrier: BulkCarrier<VolumeCarrier> | null = null,
+  keeper?: SetAsideContext,
 ): Promise<ExecSession> {
   let note: string | undefined;
-  const arrival = await beginArrival(engine, volume, mayReplace, keeper?.loop);
+  const arrival = await beginVolumeArrival(engine, volume, mayReplace, keeper?.loop);
   const { real } = arrival;
-  await makeFresh(real).catch(async (error) => {
+  await createStagingFolder(real).catch(async (error) => {
     await arrival.end(false);
     throw error;
   });
@@ -44,11 +44,11 @@ export async function writeVolume(
 
   async function install(): Promise<void> {
     const { hasRoot } = await (carrier
-      ? unpackBy(carrier, freshFolder(real), mayReplace)
-      : unpack(input, freshFolder(real), mayReplace));
+      ? unpackBy(carrier, stagingFolder(real), mayReplace)
+      : unpackArchive(input, stagingFolder(real), mayReplace));
     if (!hasRoot) refuseNested(real);
-    await syncDisk(freshFolder(real));
-    note = await swap(engine, volume, arrival, { isRestore: mayReplace, keeper, loop: keeper?.loop });
+    await syncDisk(stagingFolder(real));
+    note = await swapInStaged(engine, volume, arrival, { isRestore: mayReplace, keeper, loop: keeper?.loop });
   }
 
   const failure = install()
@@ -64,9 +64,9 @@ export async function writeVolume(
       return unsaved;
     });
   return {
-    ...resultOf(failure, () => note),
+    ...resultSession(failure, () => note),
     async write(bytes) {
-      if (input.writable && !input.write(bytes)) await roomIn(input);
+      if (input.writable && !input.write(bytes)) await waitForDrain(input);
     },
     endInput: () => void input.end(),
     close() {
@@ -76,17 +76,17 @@ export async function writeVolume(
 }
 
 /** Rejects with a one-line error if the volume's folder cannot, or must not, be replaced. */
-export async function beginArrival(
-  engine: Engine & Arrivals,
+export async function beginVolumeArrival(
+  engine: Engine & VolumeArrivals,
   volume: string,
   mayReplace: boolean,
-  loop?: Keeper['loop'],
-): Promise<Arrival> {
+  loop?: SetAsideContext['loop'],
+): Promise<VolumeArrival> {
   const arrival = await engine.arrive(volume);
   try {
-    if (!mayReplace && isFolder(volume)) {
-      await expectOnHost(engine, volume);
-      expectPlainFolder(volume, arrival.real);
+    if (!mayReplace && isBindPath(volume)) {
+      await expectMountVisible(engine, volume);
+      expectMovableFolder(volume, arrival.real);
     }
     refuseMounts(arrival.real);
     if (!mayReplace) await expectReplaceable(volume, arrival, loop);
@@ -98,21 +98,21 @@ export async function beginArrival(
 }
 
 /** Throws unless the target of a move is empty, or has a copy of an earlier move that nobody has used or changed. */
-async function expectReplaceable(volume: string, arrival: Arrival, loop?: Keeper['loop']): Promise<void> {
+async function expectReplaceable(volume: string, arrival: VolumeArrival, loop?: SetAsideContext['loop']): Promise<void> {
   if (readdirSync(arrival.real).length === 0) return;
   // After a restore or a `volume use` since the move, the files must stay although they have the spare mark (rule D20).
-  const mustKeep = loop?.read((state) => mustKeepFiles(state, volume));
+  const mustKeep = loop?.read((state) => mayHaveUnsavedFiles(state, volume));
   if (!mustKeep && (await isUnchangedSpare(volume, arrival))) return;
-  if (isFolder(volume))
+  if (isBindPath(volume))
     throw new Error(
       `${volume} already has files on this host, and a move never replaces them: rename that folder, then try again`,
     );
-  const host = loop?.read((state) => hostOfCopy(state, volume, state.self));
-  throw new Error(`this host has another volume ${volume}, which ${saveFirstText(volume, host)}`);
+  const host = loop?.read((state) => hostArgForCopy(state, volume, state.self));
+  throw new Error(`this host has another volume ${volume}, which ${saveFirstAdvice(volume, host)}`);
 }
 
 /** Settles only when the carrier's `tar` has stopped writing, since the folder may be deleted next. */
-const unpackBy = (carrier: Carrier<VolumeCarrier>, folder: string, mayBePlain: boolean) =>
+const unpackBy = (carrier: BulkCarrier<VolumeCarrier>, folder: string, mayBePlain: boolean) =>
   carrier.remote.unpack(folder, mayBePlain).finally(() => {
     carrier.end('the archive has ended');
     return carrier.ended;
@@ -120,9 +120,9 @@ const unpackBy = (carrier: Carrier<VolumeCarrier>, folder: string, mayBePlain: b
 
 interface Swap {
   isRestore: boolean;
-  loop?: Keeper['loop'] | undefined;
+  loop?: SetAsideContext['loop'] | undefined;
   /** sets the files aside that a restore replaces; otherwise they are deleted */
-  keeper?: Keeper | undefined;
+  keeper?: SetAsideContext | undefined;
   /** runs once the tasks have stopped; if it throws, the former files stay */
   whileStopped?(): void;
   /** runs once the new files are in place, before any task starts */
@@ -130,24 +130,24 @@ interface Swap {
 }
 
 /** Returns a note on the files that a restore has replaced. */
-export async function swap(
+export async function swapInStaged(
   engine: Engine,
   volume: string,
-  arrival: Arrival,
+  arrival: VolumeArrival,
   { isRestore, loop, keeper, whileStopped, beforeStart }: Swap,
 ): Promise<string | undefined> {
-  const freeze = await stopUsers(engine, volume);
+  const freeze = await stopVolumeUsers(engine, volume);
   try {
     whileStopped?.();
     await freeze.commit();
     if (!isRestore) {
       // Somebody may have put files there during the copy.
       await expectReplaceable(volume, arrival, loop);
-      markOwnCopy(arrival);
+      markStagedSpare(arrival);
     }
     let note: string | undefined;
-    if (isRestore && keeper && hasFiles(arrival.real)) note = await replaceAndKeep(keeper, volume, arrival);
-    else await replaceFolder(arrival.real);
+    if (isRestore && keeper && hasFiles(arrival.real)) note = await replaceKeepingFormer(keeper, volume, arrival);
+    else await swapInStagingFolder(arrival.real);
     await beforeStart?.();
     return note;
   } finally {
@@ -162,10 +162,10 @@ function hasFiles(folder: string): boolean {
 }
 
 /** Makes the staging folder. An archive without an entry for its top folder leaves the volume's owner and mode. */
-export async function makeFresh(folder: string): Promise<void> {
+export async function createStagingFolder(folder: string): Promise<void> {
   const found = statSync(folder);
   if (!found.isDirectory()) throw new Error(`${folder} is not a folder: copy the file to its host yourself`);
-  const fresh = freshFolder(folder);
+  const fresh = stagingFolder(folder);
   await rm(fresh, { recursive: true, force: true });
   mkdirSync(fresh);
   if (process.getuid?.() === 0) chownSync(fresh, found.uid, found.gid);
@@ -192,7 +192,7 @@ function refuseMounts(folder: string): void {
 
 /** Refuses the result of `tar -cf - data`, which would put the files one folder too deep. A database would start empty. */
 function refuseNested(folder: string): void {
-  const [only, ...others] = readdirSync(freshFolder(folder), { withFileTypes: true });
+  const [only, ...others] = readdirSync(stagingFolder(folder), { withFileTypes: true });
   if (!only?.isDirectory() || others.length > 0) return;
   if (readdirSync(folder).length === 0 || existsSync(join(folder, only.name))) return;
   throw new Error(

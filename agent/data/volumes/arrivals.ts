@@ -8,11 +8,11 @@ import { rm } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { EngineEvent } from '../../../protocol/base/engine.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import { isFolder } from '../../../protocol/base/formats/folder.ts';
-import { shellWord } from '../../../protocol/base/text/shell-word.ts';
+import { isBindPath } from '../../../protocol/base/formats/folder.ts';
+import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
 import { writePrivateFile } from '../../base/keys/keys.ts';
 import { type Engine, VolumeInUse } from '../../drivers/engine/engine.ts';
-import { freshFolder, isSpare, mendFolder, removeFormer } from '../../drivers/engine/replace-folder.ts';
+import { stagingFolder, hasSpareMarker, recoverFolderSwap, removeReplacedFolder } from '../../drivers/engine/replace-folder.ts';
 import { isUnchangedSpare } from './spare.ts';
 
 /** Where the files go that a restore replaces. `name` is their set-aside volume, if any. `path` is missing until that volume exists. */
@@ -21,7 +21,7 @@ interface Place {
   name?: string | undefined;
 }
 
-export interface Arrival {
+export interface VolumeArrival {
   /** the volume's folder as the engine names it */
   folder: string;
   /** the same folder with symbolic links resolved */
@@ -32,9 +32,9 @@ export interface Arrival {
   end(isWhole: boolean): Promise<void>;
 }
 
-export interface Arrivals {
+export interface VolumeArrivals {
   /** Begins a copy into a volume, which is created if it does not exist. Rejects with a one-line error. */
-  arrive(volume: string): Promise<Arrival>;
+  arrive(volume: string): Promise<VolumeArrival>;
 }
 
 interface Entry {
@@ -52,7 +52,7 @@ const RETRY_MS = 1_000;
 /** timeout for the cleanup after a copy that has just been given up */
 const CLEANUP_MS = 5_000;
 
-export function withArrivals<E extends Engine>(engine: E, file: string, note: Note): E & Arrivals {
+export function withArrivals<E extends Engine>(engine: E, file: string, note: Note): E & VolumeArrivals {
   const list = arrivalList(engine, file, note);
   let listener: (event: EngineEvent) => void = () => undefined;
   const wrapped: Pick<Engine, 'start' | 'perform' | 'volumes' | 'close'> = {
@@ -115,7 +115,7 @@ function arrivalList(engine: Engine, file: string, note: Note) {
     for (const [volume, entry] of entries) if (!isClosed && !busy.has(volume)) void tidy(volume, entry);
   }
 
-  async function arrive(volume: string): Promise<Arrival> {
+  async function arrive(volume: string): Promise<VolumeArrival> {
     // Never start right after a copy that has completed: its source may be about to give its own files up.
     const end = ends.get(volume);
     const isTaken = end && (await Promise.race([end, sleep(CLEANUP_MS, true, { ref: false })]));
@@ -125,7 +125,7 @@ function arrivalList(engine: Engine, file: string, note: Note) {
     // The disk would hide the new files when it comes back (rule D25).
     if (book?.isBare(volume))
       throw new Error(
-        `${volume} is on a mount point with nothing mounted: mount its disk, or run \`shoal volume accept ${shellWord(volume)}\` first`,
+        `${volume} is on a mount point with nothing mounted: mount its disk, or run \`shoal volume accept ${shellQuote(volume)}\` first`,
       );
     busy.add(volume);
     try {
@@ -166,18 +166,18 @@ async function cleanUp(engine: Engine, volume: string, { stage, real, places }: 
     // An agent that dies between the two renames of a restore leaves the volume without a folder.
     const kept = places?.findLast(({ path }) => path !== undefined && existsSync(path))?.path;
     if (kept !== undefined && !existsSync(real)) renameSync(kept, real);
-    mendFolder(real);
-    await rm(freshFolder(real), { recursive: true, force: true });
-    await removeFormer(real);
+    recoverFolderSwap(real);
+    await rm(stagingFolder(real), { recursive: true, force: true });
+    await removeReplacedFolder(real);
   }
-  if (stage !== 'new') return stage === 'whole' || (real !== undefined && isSpare(real));
+  if (stage !== 'new') return stage === 'whole' || (real !== undefined && hasSpareMarker(real));
   if ((await engine.volumes([volume], false)).length === 0) return false;
   const folder = await engine.volumeFolder(volume);
   // Files with the spare mark come from a move whose source has not heard that they arrived. Those of a bind mount stay.
-  const isSpareCopy = !isFolder(volume) && (await isUnchangedSpare(volume, { folder, real: folder }));
+  const isSpareCopy = !isBindPath(volume) && (await isUnchangedSpare(volume, { folder, real: folder }));
   if (readdirSync(folder).length > 0 && !isSpareCopy) return true;
   try {
-    if (isFolder(volume)) rmdirSync(folder);
+    if (isBindPath(volume)) rmdirSync(folder);
     else await engine.removeVolume(volume);
     return false;
   } catch (error) {

@@ -2,17 +2,17 @@
 import { lstatSync } from 'node:fs';
 import { join } from 'node:path';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import { cleanPath, isBelow } from '../../../protocol/base/formats/folder.ts';
+import { cleanPath, isWithin } from '../../../protocol/base/formats/folder.ts';
 import { list, object, text } from '../../../protocol/base/wire/shape.ts';
-import { question } from '../../between/calls/question.ts';
-import { MAX_VOLUMES } from './call-volumes.ts';
+import { queryCall } from '../../between/calls/question.ts';
+import { MAX_CALL_VOLUMES } from './call-volumes.ts';
 
-const pathList = list(text(4096), MAX_VOLUMES);
+const pathList = list(text(4096), MAX_CALL_VOLUMES);
 const request = object({ folders: pathList, paths: pathList });
 
 /** A symbolic link counts as present wherever it leads, since a container may have made it. */
 function isPresentIn(folder: string, path: string): boolean {
-  if (path !== cleanPath(path) || !isBelow(path, folder)) return false;
+  if (path !== cleanPath(path) || !isWithin(path, folder)) return false;
   let reached = folder;
   for (const name of path.slice(folder.length).split('/').filter(Boolean)) {
     reached = join(reached, name);
@@ -23,7 +23,7 @@ function isPresentIn(folder: string, path: string): boolean {
   return true;
 }
 
-export const presentFilesCall = question({
+export const presentFilesCall = queryCall({
   call: 'presentFiles',
   wanted: request,
   key: 'paths',

@@ -2,24 +2,24 @@
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { flag, list, object, oneOf, text } from '../../../protocol/base/wire/shape.ts';
 import { ApiError } from '../../base/api-error.ts';
-import { answers } from '../../base/system/mounts.ts';
-import { answersOf, presentHosts } from '../../between/calls/ask-hosts.ts';
-import { question } from '../../between/calls/question.ts';
-import { peerOf } from '../../between/calls/reach.ts';
+import { isResponsive } from '../../base/system/mounts.ts';
+import { answeredOnly, hostsNotLeft } from '../../between/calls/ask-hosts.ts';
+import { queryCall } from '../../between/calls/question.ts';
+import { calledHostOf } from '../../between/calls/reach.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
-import { type Looking, MAX_VOLUMES } from './call-volumes.ts';
+import { type VolumeContext, MAX_CALL_VOLUMES } from './call-volumes.ts';
 
 const ASK_MS = 10_000;
 const path = text(4_096);
 
-const ofDeploy = object({ paths: list(path, MAX_VOLUMES), services: list(text(), MAX_VOLUMES) });
+const ofDeploy = object({ paths: list(path, MAX_CALL_VOLUMES), services: list(text(), MAX_CALL_VOLUMES) });
 const onePath = object({ path, isDry: flag });
 
-export const foldersCall = question({
+export const bindMountsCall = queryCall({
   call: 'folders',
   wanted: ofDeploy,
   answer: object({
-    mounts: list(object({ path, point: path, type: text() }), MAX_VOLUMES),
+    mounts: list(object({ path, point: path, type: text() }), MAX_CALL_VOLUMES),
     stale: list(
       object({
         claim: text(),
@@ -27,21 +27,21 @@ export const foldersCall = question({
         isWritten: flag,
         change: oneOf('replaced', 'accepted', 'gone', 'bare'),
       }),
-      MAX_VOLUMES,
+      MAX_CALL_VOLUMES,
     ),
   }),
   here: async ({ engine }: { engine: Engine }, { paths, services }) =>
     (await engine.folders?.find(paths, services)) ?? { mounts: [], stale: [] },
 });
 
-export const acceptFolderCall = question({
+export const acceptFolderCall = queryCall({
   call: 'acceptFolder',
   wanted: onePath,
   answer: object({ isKnown: flag, isBare: flag }),
   async here({ engine }: { engine: Engine }, { path, isDry }) {
     const book = engine.folders?.book;
     if (!book?.knows(path)) return { isKnown: false, isBare: false };
-    if (!(await answers(path))) throw new Error('its file server does not answer');
+    if (!(await isResponsive(path))) throw new Error('its file server does not answer');
     const isBare = book.isBare(path);
     if (!isDry) book.accept(path);
     return { isKnown: true, isBare };
@@ -49,12 +49,12 @@ export const acceptFolderCall = question({
 });
 
 /** Accepts a path on one host, or on all whose tasks have mounted it. Returns the notes for the operator. */
-export async function acceptFolder(member: Looking, path: string, only: HostId | null): Promise<string[]> {
+export async function acceptFolder(member: VolumeContext, path: string, only: HostId | null): Promise<string[]> {
   const ask = (hosts: HostId[], isDry: boolean) =>
     acceptFolderCall.ask(member, hosts, ASK_MS, { path, isDry });
-  const nameOf = (host: HostId): string => peerOf(member, host).name;
-  const asked = await ask(only === null ? presentHosts(member) : [only], true);
-  const found = answersOf(asked).filter(({ answer }) => answer.isKnown);
+  const nameOf = (host: HostId): string => calledHostOf(member, host).name;
+  const asked = await ask(only === null ? hostsNotLeft(member) : [only], true);
+  const found = answeredOnly(asked).filter(({ answer }) => answer.isKnown);
   const bare = found.find(({ answer }) => answer.isBare);
   if (bare && found.length > 1)
     throw new ApiError(

@@ -2,7 +2,7 @@
 import type { VolumePause } from '../../../protocol/base/contract/volume-info.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import {
-  type Check,
+  type Validator,
   flag,
   integer,
   list,
@@ -16,23 +16,23 @@ import { isVolumeName } from '../../../protocol/rows/records/volume.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { retry } from '../../base/waiting.ts';
-import type { Asked, Asking } from '../../between/calls/ask-hosts.ts';
-import { order } from '../../between/calls/order.ts';
-import { question } from '../../between/calls/question.ts';
+import type { HostAnswer, AskContext } from '../../between/calls/ask-hosts.ts';
+import { commandCall } from '../../between/calls/order.ts';
+import { queryCall } from '../../between/calls/question.ts';
 import { type Engine, type StoredVolume, VolumeInUse } from '../../drivers/engine/engine.ts';
-import { type Core, commandAt } from '../../loop/core.ts';
-import { lastPauseOf, notePause } from './last-pause.ts';
+import { type Core, submit } from '../../loop/core.ts';
+import { lastPauseOf, recordLastPause } from './last-pause.ts';
 
 /** Most volumes in one request: a message has a size limit. */
-export const MAX_VOLUMES = 10_000;
-export const volumeName: Check<string> = (value, path) => {
+export const MAX_CALL_VOLUMES = 10_000;
+export const volumeNameShape: Validator<string> = (value, path) => {
   const read = text()(value, path);
   // Names become parts of paths.
   if (isVolumeName(read)) return read;
   throw new ShapeError(`${path}: expected the name of a volume`);
 };
 const stored = object({
-  name: volumeName,
+  name: volumeNameShape,
   bytes: nullable(integer()),
   isEmpty: optional(flag),
   device: optional(text(4096)),
@@ -42,18 +42,18 @@ const stored = object({
 const ENDING_MS = 15_000;
 const RETRY_MS = 200;
 const request = object({
-  names: list(volumeName, MAX_VOLUMES),
+  names: list(volumeNameShape, MAX_CALL_VOLUMES),
   isMeasured: flag,
-  keys: optional(list(text(), MAX_VOLUMES)),
+  keys: optional(list(text(), MAX_CALL_VOLUMES)),
 });
 
 export type FoundVolume = StoredVolume & { pause?: VolumePause };
 
-export const volumesCall = question({
+export const volumesCall = queryCall({
   call: 'volumes',
   wanted: request,
   key: 'volumes',
-  answer: list<FoundVolume>(stored, MAX_VOLUMES),
+  answer: list<FoundVolume>(stored, MAX_CALL_VOLUMES),
   here: async ({ engine }: { engine: Engine }, { names, isMeasured, keys }) =>
     (await engine.volumes(names, isMeasured, keys)).map((volume) => {
       const pause = lastPauseOf(engine, volume.name);
@@ -61,16 +61,16 @@ export const volumesCall = question({
     }),
 });
 
-export type Looking = Asking & { engine: Engine };
+export type VolumeContext = AskContext & { engine: Engine };
 
 /** Asks hosts which of these volumes they have. `keys` adds those with such a key in a Compose project. */
 export const askVolumes = (
-  member: Looking,
+  member: VolumeContext,
   hosts: HostId[],
   ms: number,
   names: readonly string[],
   { isMeasured = false, keys = [] }: { isMeasured?: boolean; keys?: string[] } = {},
-): Promise<Asked<FoundVolume[]>[]> =>
+): Promise<HostAnswer<FoundVolume[]>[]> =>
   volumesCall.ask(member, hosts, ms, { names: [...names], isMeasured, keys });
 
 /** Deletes a volume of this host, then records the deletion. Throws ApiError. */
@@ -84,12 +84,12 @@ export async function removeVolumeHere(member: Core & { engine: Engine }, volume
   await retry(() => member.engine.removeVolume(volume), pace).catch((error) => {
     throw new ApiError('BUSY', firstLineOf(error));
   });
-  notePause(member.engine, volume, undefined);
-  await commandAt(member, { command: 'volumeGone', volume });
+  recordLastPause(member.engine, volume, undefined);
+  await submit(member, { command: 'volumeGone', volume });
 }
 
-export const oneVolume = object({ volume: volumeName });
+export const oneVolumeShape = object({ volume: volumeNameShape });
 
-export const removeVolumeCall = order('removeVolume', oneVolume, (member: Core & Looking, { volume }) =>
+export const removeVolumeCall = commandCall('removeVolume', oneVolumeShape, (member: Core & VolumeContext, { volume }) =>
   removeVolumeHere(member, volume),
 );

@@ -1,8 +1,8 @@
 /** The call `writers`: the running containers of another host that write some volumes. */
 import { flag, list, nullable, object, text } from '../../../protocol/base/wire/shape.ts';
-import { question } from '../../between/calls/question.ts';
+import { queryCall } from '../../between/calls/question.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
-import { MAX_VOLUMES, volumeName } from './call-volumes.ts';
+import { MAX_CALL_VOLUMES, volumeNameShape } from './call-volumes.ts';
 
 const MAX_WRITERS = 1_000;
 
@@ -11,15 +11,15 @@ const label = nullable(text());
 const writer = object({
   container: text(),
   image: text(),
-  volumes: list(volumeName, MAX_VOLUMES),
+  volumes: list(volumeNameShape, MAX_CALL_VOLUMES),
   claim: label,
   service: label,
   stack: label,
   isOneOff: flag,
 });
-const request = object({ names: list(volumeName, MAX_VOLUMES) });
+const request = object({ names: list(volumeNameShape, MAX_CALL_VOLUMES) });
 
-export const writersCall = question({
+export const volumeWritersCall = queryCall({
   call: 'writers',
   wanted: request,
   answer: list(writer, MAX_WRITERS),

@@ -7,23 +7,23 @@ import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import type { Command } from '../../../protocol/base/input.ts';
 import { liveHosts } from '../../../protocol/membership/verdict/view.ts';
 import { serviceNamed } from '../../../protocol/model/services/find.ts';
-import { foldersOf } from '../../../protocol/model/volumes/folders.ts';
+import { folderPlansOf } from '../../../protocol/model/volumes/folders.ts';
 import {
-  externalToFind,
-  specsAfter,
+  externalVolumesToFind,
+  specsAfterCommand,
   type VolumeFindings,
-  volumesDeployed,
+  volumesOfDeploy,
   volumesToFind,
 } from '../../../protocol/model/volumes/search.ts';
-import { answersOf, presentHosts } from '../../between/calls/ask-hosts.ts';
-import { foldersCall } from './call-folders.ts';
-import { askVolumes, type Looking } from './call-volumes.ts';
-import { writersCall } from './call-writers.ts';
+import { answeredOnly, hostsNotLeft } from '../../between/calls/ask-hosts.ts';
+import { bindMountsCall } from './call-folders.ts';
+import { askVolumes, type VolumeContext } from './call-volumes.ts';
+import { volumeWritersCall } from './call-writers.ts';
 
 /** Timeout for a host's answer. A deploy names the hosts that timed out. */
 const SEARCH_MS = 2_000;
 
-export async function findVolumes(member: Looking, wanted: Command): Promise<VolumeFindings> {
+export async function findVolumes(member: VolumeContext, wanted: Command): Promise<VolumeFindings> {
   const [findings, writers, folders] = await Promise.all([
     findCopies(member, wanted),
     findWriters(member, wanted),
@@ -33,56 +33,56 @@ export async function findVolumes(member: Looking, wanted: Command): Promise<Vol
 }
 
 async function findFolders(
-  member: Looking,
+  member: VolumeContext,
   wanted: Command,
 ): Promise<Pick<VolumeFindings, 'folders' | 'unjudged'>> {
   const { paths, services, hosts } = member.loop.read((state) => {
-    const specs = wanted.command === 'deploy' ? specsAfter(state, wanted) : [];
+    const specs = wanted.command === 'deploy' ? specsAfterCommand(state, wanted) : [];
     return {
-      paths: [...new Set(specs.flatMap(foldersOf).map(({ path }) => path))],
+      paths: [...new Set(specs.flatMap(folderPlansOf).map(({ path }) => path))],
       services: specs.flatMap(({ Name }) => serviceNamed(state, Name)?.id ?? []),
       hosts: [...liveHosts(state)],
     };
   });
   if (paths.length === 0) return {};
-  const asked = await foldersCall.ask(member, hosts, SEARCH_MS, { paths, services });
+  const asked = await bindMountsCall.ask(member, hosts, SEARCH_MS, { paths, services });
   return {
-    folders: answersOf(asked).map(({ host, answer }) => ({ ...answer, host })),
+    folders: answeredOnly(asked).map(({ host, answer }) => ({ ...answer, host })),
     unjudged: asked.flatMap((one) => ('reason' in one ? one.host : [])),
   };
 }
 
 /** A host that does not answer is left out: its engine is asked again before each start. */
 async function findWriters(
-  member: Looking,
+  member: VolumeContext,
   wanted: Command,
 ): Promise<NonNullable<VolumeFindings['writers']>> {
-  const names = member.loop.read((state) => volumesDeployed(state, wanted));
+  const names = member.loop.read((state) => volumesOfDeploy(state, wanted));
   if (names.length === 0) return [];
-  const asked = await writersCall.ask(
+  const asked = await volumeWritersCall.ask(
     member,
     [...member.loop.read(liveHosts)],
     SEARCH_MS,
     { names },
     { isOptional: true },
   );
-  return answersOf(asked).flatMap(({ host, answer }) => answer.map((writer) => ({ ...writer, host })));
+  return answeredOnly(asked).flatMap(({ host, answer }) => answer.map((writer) => ({ ...writer, host })));
 }
 
-async function findCopies(member: Looking, wanted: Command): Promise<VolumeFindings> {
+async function findCopies(member: VolumeContext, wanted: Command): Promise<VolumeFindings> {
   const names = member.loop.read((state) => volumesToFind(state, wanted));
-  const external = member.loop.read((state) => externalToFind(state, wanted));
+  const external = member.loop.read((state) => externalVolumesToFind(state, wanted));
   const all = [...new Set([...names, ...external])];
   if (all.length === 0) return { found: {}, silent: [] };
   const keys = keysOf(wanted, names);
-  const asked = await askVolumes(member, presentHosts(member), SEARCH_MS, all, { keys });
-  const copies = answersOf(asked).flatMap(({ host, answer }) => answer.map((one) => ({ ...one, host })));
+  const asked = await askVolumes(member, hostsNotLeft(member), SEARCH_MS, all, { keys });
+  const copies = answeredOnly(asked).flatMap(({ host, answer }) => answer.map((one) => ({ ...one, host })));
   const hostsOf = (some: typeof copies): Record<string, string[]> =>
     Object.fromEntries(
       names.map((name) => [name, some.filter((copy) => copy.name === name).map(({ host }) => host)]),
     );
   const without = (name: string): string[] =>
-    answersOf(asked).flatMap(({ host, answer }) => (answer.some((copy) => copy.name === name) ? [] : host));
+    answeredOnly(asked).flatMap(({ host, answer }) => (answer.some((copy) => copy.name === name) ? [] : host));
   return {
     found: hostsOf(copies),
     lacking: Object.fromEntries(external.map((name) => [name, without(name)])),

@@ -7,7 +7,7 @@ const pauses = new WeakMap<Engine, Map<string, VolumePause>>();
 export const lastPauseOf = (engine: Engine, volume: string): VolumePause | undefined =>
   pauses.get(engine)?.get(volume);
 
-export function notePause(engine: Engine, volume: string, pause: VolumePause | undefined): void {
+export function recordLastPause(engine: Engine, volume: string, pause: VolumePause | undefined): void {
   const known = pauses.get(engine) ?? new Map<string, VolumePause>();
   pauses.set(engine, known);
   if (pause) known.set(volume, pause);

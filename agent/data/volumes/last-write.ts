@@ -2,11 +2,11 @@
 import { realpathSync } from 'node:fs';
 import { lstat, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isFolder } from '../../../protocol/base/formats/folder.ts';
+import { isBindPath } from '../../../protocol/base/formats/folder.ts';
 import { integer, object } from '../../../protocol/base/wire/shape.ts';
-import { question } from '../../between/calls/question.ts';
+import { queryCall } from '../../between/calls/question.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
-import { oneVolume } from './call-volumes.ts';
+import { oneVolumeShape } from './call-volumes.ts';
 
 async function lastChangeBelow(folder: string): Promise<number> {
   let last = 0;
@@ -16,7 +16,7 @@ async function lastChangeBelow(folder: string): Promise<number> {
 }
 
 /** Ignores the top folder, which the rename of a set-aside volume has changed. Returns 0 if the time is unknown, and the core then uses a time of its own. */
-export const lastWriteIn = (engine: Pick<Engine, 'volumeFolder'>, volume: string): Promise<number> =>
+export const lastWriteOfAside = (engine: Pick<Engine, 'volumeFolder'>, volume: string): Promise<number> =>
   engine
     .volumeFolder(volume)
     .then(lastChangeBelow)
@@ -25,14 +25,14 @@ export const lastWriteIn = (engine: Pick<Engine, 'volumeFolder'>, volume: string
 /** Returns 0 for a volume that is missing, and creates none. Throws if its files cannot be read. */
 export async function lastWriteOf(engine: Engine, volume: string): Promise<number> {
   if ((await engine.volumes([volume], false)).length === 0) return 0;
-  const path = isFolder(volume) ? realpathSync(volume) : await engine.volumeFolder(volume);
+  const path = isBindPath(volume) ? realpathSync(volume) : await engine.volumeFolder(volume);
   const top = await lstat(path);
   return Math.max(top.ctimeMs, top.isDirectory() ? await lastChangeBelow(path) : 0);
 }
 
-export const lastWriteCall = question({
+export const lastWriteCall = queryCall({
   call: 'lastWrite',
-  wanted: oneVolume,
+  wanted: oneVolumeShape,
   answer: object({ at: integer() }),
   here: async ({ engine }: { engine: Engine }, { volume }) => ({
     at: Math.floor(await lastWriteOf(engine, volume)),

@@ -1,17 +1,17 @@
 /** Looks for the files of a volume that a backup names. If they are not there, its tasks wait for them (rule D22). */
 import { z } from 'zod';
 import { allowedHosts } from '../../../protocol/auction/placement/lost-data.ts';
-import type { Located } from '../../../protocol/base/contract/backup.ts';
+import type { LocateResult } from '../../../protocol/base/contract/backup.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { State } from '../../../protocol/base/state.ts';
-import { isGivenUpSince, lostOn } from '../../../protocol/model/volumes/lost.ts';
-import { isUsedBy, usersOf } from '../../../protocol/model/volumes/of-slot.ts';
+import { isLostGivenUpSince, lostHostName } from '../../../protocol/model/volumes/lost.ts';
+import { isVolumeUsedBy, volumeUsers } from '../../../protocol/model/volumes/of-slot.ts';
 import { isVolumeName } from '../../../protocol/rows/records/volume.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { RouteRequest } from '../../between/operations/own-routes.ts';
 import { readBody } from '../../features/inputs/body.ts';
-import { type Answer, type Core, commandAt } from '../../loop/core.ts';
-import { askVolumes, type Looking } from './call-volumes.ts';
+import { type ApiAnswer, type Core, submit } from '../../loop/core.ts';
+import { askVolumes, type VolumeContext } from './call-volumes.ts';
 
 const LOOK_MS = 5_000;
 
@@ -25,7 +25,7 @@ const locateBody = z.strictObject({
   hostnames: z.array(z.tuple([z.string(), z.string()])).optional(),
 });
 
-export async function locateVolume(member: Core & Looking, request: RouteRequest): Promise<Answer<Located>> {
+export async function locateVolume(member: Core & VolumeContext, request: RouteRequest): Promise<ApiAnswer<LocateResult>> {
   const { hostName, host, isShared, isGlobal, at, dryRun, hostnames } = readBody(locateBody, request.body);
   const volume = request.params['volume'] ?? '';
   if (!isVolumeName(volume)) throw new ApiError('BAD_REQUEST', `'${volume}' is not a valid volume name`);
@@ -34,19 +34,19 @@ export async function locateVolume(member: Core & Looking, request: RouteRequest
   const hosts = isGlobal ? member.loop.read((state) => allowedHosts(state, volume)) : [host ?? []].flat();
   const isThere = hosts.length > 0 && (await haveFiles(member, hosts, volume));
   // Read the state after the wait: a `volume restore` may have ended meanwhile.
-  const isLost = member.loop.read((state) => lostOn(state, volume) !== null);
+  const isLost = member.loop.read((state) => lostHostName(state, volume) !== null);
   if (!isLost && member.loop.read((state) => isSettled(state, volume, Date.parse(at))))
     return { data: 'settled' };
-  if (hostnames && !dryRun) await commandAt(member, { command: 'nameTasks', volume, hostnames });
+  if (hostnames && !dryRun) await submit(member, { command: 'nameTasks', volume, hostnames });
   if (!isThere) {
     const kept =
       isLost || dryRun
         ? {}
-        : await commandAt(member, { command: 'loseVolume', caller, volume, hostName, ...sharing });
+        : await submit(member, { command: 'loseVolume', caller, volume, hostName, ...sharing });
     return { ...kept, data: 'lost' };
   }
   if (dryRun || (isGlobal && !isLost)) return { data: 'found' };
-  const kept = await commandAt(
+  const kept = await submit(
     member,
     isGlobal
       ? { command: 'forgetVolume', caller, volume }
@@ -57,11 +57,11 @@ export async function locateVolume(member: Core & Looking, request: RouteRequest
 
 /** True if tasks have the volume already, or an operator has let them start empty. */
 const isSettled = (state: State, volume: string, backupAt: number): boolean =>
-  isGivenUpSince(state, volume, backupAt) ||
-  usersOf(state, volume).some((service) => isUsedBy(state, service, volume));
+  isLostGivenUpSince(state, volume, backupAt) ||
+  volumeUsers(state, volume).some((service) => isVolumeUsedBy(state, service, volume));
 
 /** An empty volume or folder does not count: operators often create those when they set up a new host. */
-async function haveFiles(member: Core & Looking, hosts: HostId[], volume: string): Promise<boolean> {
+async function haveFiles(member: Core & VolumeContext, hosts: HostId[], volume: string): Promise<boolean> {
   const asked = await askVolumes(member, hosts, LOOK_MS, [volume]);
   return asked.every((one) => 'answer' in one && one.answer.some(({ isEmpty }) => !isEmpty));
 }

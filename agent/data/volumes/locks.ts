@@ -1,5 +1,5 @@
 /** The work on data that this agent does now, so that it does none twice at once. A lock ends with its agent. */
-export const createLocks = () => ({
+export const createDataLocks = () => ({
   /** the volumes of each move, by the signal that aborts when the move is given up or ends */
   moved: new Map<AbortSignal, readonly string[]>(),
   /** the snapshots that exist, by purpose and volume */
@@ -12,4 +12,4 @@ export const createLocks = () => ({
   replaced: new Set<string>(),
 });
 
-export type Locks = ReturnType<typeof createLocks>;
+export type DataLocks = ReturnType<typeof createDataLocks>;

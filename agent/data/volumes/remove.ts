@@ -2,9 +2,9 @@
 import type { VolumeInfo } from '../../../protocol/base/contract/api.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { State } from '../../../protocol/base/state.ts';
-import { olderCopies, unusedSince } from '../../../protocol/model/volumes/advice.ts';
+import { olderCopiesAdvice, unusedSinceText } from '../../../protocol/model/volumes/advice.ts';
 import { ApiError } from '../../base/api-error.ts';
-import type { Asked } from '../../between/calls/ask-hosts.ts';
+import type { HostAnswer } from '../../between/calls/ask-hosts.ts';
 import type { StoredVolume } from '../../drivers/engine/engine.ts';
 
 type Copies = VolumeInfo['copies'];
@@ -13,11 +13,11 @@ type Copies = VolumeInfo['copies'];
  * Throws before anything is deleted if a service uses the data, a host does not answer, or older data would take the place of the
  * present one. A volume that is missing on its host may be removed even while a service names it. `asked`: the hosts of all copies.
  */
-export function refuseRemoval(
+export function refuseUnsafeRemoval(
   state: State,
   volume: VolumeInfo,
   doomed: Copies,
-  asked: readonly Asked<StoredVolume[]>[],
+  asked: readonly HostAnswer<StoredVolume[]>[],
 ): void {
   const { name, usedBy, services, hostId: home } = volume;
   if (doomed.length === 0) throw new ApiError('NOT_FOUND', `${name} has no data yet`);
@@ -35,7 +35,7 @@ export function refuseRemoval(
     if (isUsed && usedBy.length > 0 && has(hostId))
       throw new ApiError('BUSY', `${usedBy.join(', ')} uses ${name}: remove the service first`);
   }
-  const older = home === null ? null : olderCopies(state, name, home);
+  const older = home === null ? null : olderCopiesAdvice(state, name, home);
   if (older === null) return;
   const left = volume.copies.filter((copy) => !doomed.includes(copy) && has(copy.hostId) !== false);
   const isHomeDoomed = doomed.some(({ hostId }) => hostId === home);
@@ -53,13 +53,13 @@ export function refuseRemoval(
 }
 
 /** Returns a function that says what tasks lose if another host becomes the home. Call this while the records have the former home. */
-export function goingBackNotes(state: State, volume: VolumeInfo): (next: HostId) => string[] {
+export function olderCopyNotes(state: State, volume: VolumeInfo): (next: HostId) => string[] {
   const { name, hostId: home, copies, isRemote } = volume;
   const others = home === null || isRemote ? [] : copies.filter(({ hostId }) => hostId !== home);
   const notes = new Map(
     others.map(({ host, hostId }) => [
       hostId,
-      `tasks now use the older copy of ${name} on ${host}, which is missing everything written on ${volume.host} since ${unusedSince(state, name, hostId)}`,
+      `tasks now use the older copy of ${name} on ${host}, which is missing everything written on ${volume.host} since ${unusedSinceText(state, name, hostId)}`,
     ]),
   );
   return (next) => [notes.get(next) ?? []].flat();

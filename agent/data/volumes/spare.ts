@@ -3,11 +3,11 @@ import { lstatSync, readFileSync, renameSync, statSync, writeFileSync } from 'no
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setImmediate as yieldTurn } from 'node:timers/promises';
-import { isFolder } from '../../../protocol/base/formats/folder.ts';
-import { beside, freshFolder, isSpare, spareMark } from '../../drivers/engine/replace-folder.ts';
-import type { Arrival } from './arrivals.ts';
+import { isBindPath } from '../../../protocol/base/formats/folder.ts';
+import { hiddenSiblingPath, stagingFolder, hasSpareMarker, spareMarkerPath } from '../../drivers/engine/replace-folder.ts';
+import type { VolumeArrival } from './arrivals.ts';
 
-type Folder = Pick<Arrival, 'folder' | 'real'>;
+type Folder = Pick<VolumeArrival, 'folder' | 'real'>;
 
 /** A scan lets the agent do its other work after this many files of one folder. */
 const MAX_FILES_AT_ONCE = 1_000;
@@ -19,14 +19,14 @@ function stampOf(folder: string): string {
 }
 
 /** Marks the copy that is about to be installed, and the folder that it replaces, since the agent may die before the rename. */
-export const markOwnCopy = ({ folder, real }: Folder): void =>
-  writeFileSync(spareMark(folder), [real, freshFolder(real)].map(stampOf).join(' '));
+export const markStagedSpare = ({ folder, real }: Folder): void =>
+  writeFileSync(spareMarkerPath(folder), [real, stagingFolder(real)].map(stampOf).join(' '));
 
 /** Prepares the spare mark of a move's source before the last sync, so that each write which the target may lack is newer than the mark. Returns the function that sets the mark. */
 export function prepareSpareMark(folder: string): () => void {
-  const draft = beside(folder, 'stopped');
+  const draft = hiddenSiblingPath(folder, 'stopped');
   writeFileSync(draft, stampOf(folder));
-  return () => renameSync(draft, spareMark(folder));
+  return () => renameSync(draft, spareMarkerPath(folder));
 }
 
 async function hasChangedSince(folder: string, ms: number): Promise<boolean> {
@@ -42,10 +42,10 @@ async function hasChangedSince(folder: string, ms: number): Promise<boolean> {
 
 /** True for a copy that a move has brought or left, and that nobody has used or changed since. */
 export async function isUnchangedSpare(volume: string, { folder, real }: Folder): Promise<boolean> {
-  if (!isSpare(folder)) return false;
-  const mark = spareMark(folder);
+  if (!hasSpareMarker(folder)) return false;
+  const mark = spareMarkerPath(folder);
   const stamps = readFileSync(mark, 'utf8');
-  const isEmptyMarkOf07 = stamps === '' && !isFolder(volume);
+  const isEmptyMarkOf07 = stamps === '' && !isBindPath(volume);
   // The files of another folder keep their times if that is renamed to this path.
   if (!isEmptyMarkOf07 && !stamps.split(' ').includes(stampOf(real))) return false;
   return !(await hasChangedSince(real, statSync(mark).mtimeMs));

@@ -2,28 +2,28 @@
 
 import { isWantedIn } from '../../../protocol/auction/slots/rollout-rows.ts';
 import { desiredSlots, onceHealthyClaim } from '../../../protocol/auction/slots/slots.ts';
-import type { RestoredTask } from '../../../protocol/base/contract/sessions.ts';
+import type { RestartedTask } from '../../../protocol/base/contract/sessions.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { type Slot, slotIndex, slotService } from '../../../protocol/base/slot.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { isGlobal, isOneOff } from '../../../protocol/model/services/read.ts';
 import { lostVolumesOf } from '../../../protocol/model/volumes/lost.ts';
-import { anonymousUseOf, usersOf, volumesOf } from '../../../protocol/model/volumes/of-slot.ts';
+import { anonymousUseOf, volumeUsers, slotVolumes } from '../../../protocol/model/volumes/of-slot.ts';
 import { entriesOf } from '../../../protocol/rows/records/table.ts';
 
 /** The slots that have the volume. A global service has other data on each host, so only its slot on `host` counts. */
 export const slotsWithVolume = (state: State, volume: string, host: HostId): Slot[] =>
-  usersOf(state, volume).flatMap((service) =>
+  volumeUsers(state, volume).flatMap((service) =>
     desiredSlots(state, service).filter(
       (slot) =>
         (!isGlobal(service.spec) || slotIndex(slot) === host) &&
         (anonymousUseOf(state, volume)?.slot === slot ||
-          volumesOf(state, service, slot).some(({ name }) => name === volume)),
+          slotVolumes(state, service, slot).some(({ name }) => name === volume)),
     ),
   );
 
 /** Leaves out the tasks that have ended for good, and the commands of `shoal run`, since neither starts again. */
-export const tasksToRestart = (state: State, volume: string, host: HostId): RestoredTask[] =>
+export const tasksToRestart = (state: State, volume: string, host: HostId): RestartedTask[] =>
   slotsWithVolume(state, volume, host).flatMap((slot) => {
     const service = state.services.get(slotService(slot));
     const hasEnded = entriesOf(state.table, 'claim', slot).some(
@@ -38,7 +38,7 @@ export const tasksToRestart = (state: State, volume: string, host: HostId): Rest
   });
 
 /** Lists the tasks that get new containers when these volumes move or go back. Global and scheduled ones do not follow. */
-export function tasksToFollow(state: State, volumes: readonly string[]): RestoredTask[] {
+export function tasksFollowingVolumes(state: State, volumes: readonly string[]): RestartedTask[] {
   const tasks = volumes
     .flatMap((volume) => tasksToRestart(state, volume, ''))
     .filter(({ serviceId }) => !state.services.get(serviceId)?.schedule);

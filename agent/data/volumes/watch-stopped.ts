@@ -1,5 +1,5 @@
 /** Looks whether this host has the volumes that no running task would miss, and tells the core (rules C50, U16). */
-import { stoppedDataHere } from '../../../protocol/auction/slots/stopped-data.ts';
+import { stoppedVolumesHere } from '../../../protocol/auction/slots/stopped-data.ts';
 import { sameValue } from '../../../protocol/base/wire/same.ts';
 import { formerVolumesHere } from '../../../protocol/model/volumes/advice.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
@@ -10,7 +10,7 @@ type Volumes = Pick<Engine, 'volumes'>;
 type Core = Pick<Loop, 'read' | 'post'>;
 
 export async function lookForMissing(engine: Volumes, loop: Core): Promise<void> {
-  const wanted = loop.read((state) => [...stoppedDataHere(state), ...formerVolumesHere(state)]);
+  const wanted = loop.read((state) => [...stoppedVolumesHere(state), ...formerVolumesHere(state)]);
   const found = wanted.length === 0 ? [] : await engine.volumes(wanted, false);
   const names = wanted.filter((name) => !found.some((one) => one.name === name)).sort();
   const known = loop.read(({ local }) => local.missingVolumes);
@@ -18,7 +18,7 @@ export async function lookForMissing(engine: Volumes, loop: Core): Promise<void>
 }
 
 /** Returns the function that ends the watch. */
-export function watchStopped(engine: Volumes, loop: Core): () => void {
+export function watchStoppedVolumes(engine: Volumes, loop: Core): () => void {
   // An engine that does not answer is a problem of its own.
   return everySeconds(15, () => void lookForMissing(engine, loop).catch(() => undefined));
 }

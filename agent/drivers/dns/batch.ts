@@ -4,7 +4,7 @@
  */
 import { getSystemErrorName } from 'node:util';
 import { MAX_UDP_BYTES } from '../../../protocol/network/dns/wire.ts';
-import { AF_INET, Datagrams, HEADER, nameOf } from './datagrams.ts';
+import { IPV4_FAMILY, DatagramBuffers, MMSGHDR, toSockaddr } from './datagrams.ts';
 import type { DnsAddress } from './messages.ts';
 
 /** Most datagrams in one system call. The thread's other sockets wait until the batch is answered. */
@@ -26,9 +26,9 @@ const OFF = Buffer.alloc(4);
  */
 type SendAlong = (reply: Uint8Array) => boolean;
 
-export type Take = (packet: Buffer, from: DnsAddress, sendAlong?: SendAlong) => void;
+export type DatagramHandler = (packet: Buffer, from: DnsAddress, sendAlong?: SendAlong) => void;
 
-export interface Batch {
+export interface DatagramBatcher {
   /** Opens an IPv4 socket and returns its descriptor. Throws the system's error with its code. */
   open(at: DnsAddress): number;
   /**
@@ -40,11 +40,11 @@ export interface Batch {
    * Takes the datagrams that wait at a socket, up to a limit, and sends the replies together. A packet is valid until
    * `take` returns.
    */
-  exchange(descriptor: number, take: Take): void;
+  exchange(descriptor: number, take: DatagramHandler): void;
 }
 
 /** Returns undefined if this machine does not support batching. */
-export async function createBatch(): Promise<Batch | undefined> {
+export async function createDatagramBatcher(): Promise<DatagramBatcher | undefined> {
   if (process.platform !== 'linux' || !['x64', 'arm64'].includes(process.arch)) return undefined;
   try {
     return batchBy((await import('koffi')).default);
@@ -53,7 +53,7 @@ export async function createBatch(): Promise<Batch | undefined> {
   }
 }
 
-function batchBy(koffi: typeof import('koffi').default): Batch {
+function batchBy(koffi: typeof import('koffi').default): DatagramBatcher {
   const libc = koffi.load(null);
   const socket = libc.func('int socket(int, int, int)');
   const bind = libc.func('int bind(int, uint8_t *, unsigned int)');
@@ -63,13 +63,13 @@ function batchBy(koffi: typeof import('koffi').default): Batch {
   const sendmmsg = libc.func('int sendmmsg(int, uintptr_t, unsigned int, int)');
 
   const addressOf = (memory: ArrayBuffer): number => Number(koffi.address(memory));
-  const questions = new Datagrams(MAX_DATAGRAMS, MAX_QUESTION_BYTES, addressOf);
-  const replies = new Datagrams(MAX_DATAGRAMS, MAX_UDP_BYTES, addressOf);
+  const questions = new DatagramBuffers(MAX_DATAGRAMS, MAX_QUESTION_BYTES, addressOf);
+  const replies = new DatagramBuffers(MAX_DATAGRAMS, MAX_UDP_BYTES, addressOf);
 
   return {
     open(at) {
-      const descriptor: number = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-      const name = nameOf(at);
+      const descriptor: number = socket(IPV4_FAMILY, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+      const name = toSockaddr(at);
       if (descriptor >= 0 && bind(descriptor, name, name.length) === 0) return descriptor;
       const code = getSystemErrorName(-koffi.errno());
       if (descriptor >= 0) close(descriptor);
@@ -92,7 +92,7 @@ function batchBy(koffi: typeof import('koffi').default): Batch {
       for (let sent = 0; sent < ready; )
         sent += Math.max(
           1,
-          sendmmsg(descriptor, replies.at + sent * HEADER.bytes, ready - sent, MSG_DONTWAIT),
+          sendmmsg(descriptor, replies.at + sent * MMSGHDR.bytes, ready - sent, MSG_DONTWAIT),
         );
     },
   };

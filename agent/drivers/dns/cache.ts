@@ -1,5 +1,5 @@
 /** Caches the upstreams' answers for their TTL, and a little longer in case no upstream answers. */
-import type { Finding } from '../../../protocol/network/dns/finding.ts';
+import type { UpstreamAnswer } from '../../../protocol/network/dns/upstream-answer.ts';
 
 /** An old answer is better than none, but only for a short time (RFC 8767). */
 const MAX_STALE_SECONDS = 30;
@@ -7,19 +7,19 @@ const MAX_BYTES = 8 * 1024 * 1024;
 /** estimated memory of a cache entry, without its records */
 const OVERHEAD_BYTES = 300;
 
-export interface Kept {
-  finding: Finding;
+export interface CachedAnswer {
+  finding: UpstreamAnswer;
   ageSeconds: number;
   isFresh: boolean;
 }
 
-export interface Cache {
-  find(key: string): Kept | undefined;
-  keep(key: string, finding: Finding): void;
+export interface DnsCache {
+  find(key: string): CachedAnswer | undefined;
+  keep(key: string, finding: UpstreamAnswer): void;
 }
 
 interface Entry {
-  finding: Finding;
+  finding: UpstreamAnswer;
   sinceMs: number;
 }
 
@@ -27,7 +27,7 @@ const bytesOf = (key: string, { finding }: Entry): number =>
   key.length + finding.records.length + OVERHEAD_BYTES;
 
 /** Makes a cache. When it is full, the entry that was unused for the longest time goes first. */
-export function createCache(nowMs: () => number): Cache {
+export function createDnsCache(nowMs: () => number): DnsCache {
   const entries = new Map<string, Entry>();
   let bytes = 0;
   const remove = (key: string, entry: Entry | undefined) => {

@@ -4,31 +4,31 @@
  */
 
 const OUTCOMES = ['reply', 'forward', 'drop'] as const;
-export type Outcome = (typeof OUTCOMES)[number];
+export type CountedQueryOutcome = (typeof OUTCOMES)[number];
 
 /** The shared counters, one for each outcome. */
-export type DnsWords = Float64Array<SharedArrayBuffer>;
+export type DnsCounters = Float64Array<SharedArrayBuffer>;
 
-export const createDnsWords = (): DnsWords =>
+export const createDnsCounters = (): DnsCounters =>
   new Float64Array(new SharedArrayBuffer(OUTCOMES.length * Float64Array.BYTES_PER_ELEMENT));
 
-export const countOutcome = (words: DnsWords, outcome: Outcome): void => {
+export const countQuery = (words: DnsCounters, outcome: CountedQueryOutcome): void => {
   words[OUTCOMES.indexOf(outcome)]! += 1;
 };
 
-export interface DnsNumbers {
+export interface DnsMetrics {
   /** greatest age of the zone since the last call: the DNS thread goes on answering while the main thread stalls */
   staleSeconds: number;
-  questions: Record<Outcome, number>;
+  questions: Record<CountedQueryOutcome, number>;
 }
 
-export function questionsIn(words: DnsWords): DnsNumbers['questions'] {
+export function readQueryCounts(words: DnsCounters): DnsMetrics['questions'] {
   const [reply = 0, forward = 0, drop = 0] = words;
   return { reply, forward, drop };
 }
 
 /** Measures the longest time between two calls of `note` by the main thread. `take` returns that time in seconds and resets it. */
-export function createStaleness(): { note(): void; take(): number } {
+export function createStallMeter(): { note(): void; take(): number } {
   let notedAt = performance.now();
   let longestMs = 0;
   const note = (): void => {

@@ -2,26 +2,26 @@
 import type { DnsAddress } from './messages.ts';
 
 /** Positions in bytes on every 64-bit architecture, in struct mmsghdr, struct iovec and struct sockaddr_in. */
-export const HEADER = { bytes: 64, name: 0, nameBytes: 8, vector: 16, vectors: 24, length: 56 } as const;
+export const MMSGHDR = { bytes: 64, name: 0, nameBytes: 8, vector: 16, vectors: 24, length: 56 } as const;
 const VECTOR = { bytes: 16, data: 0, length: 8 } as const;
 const NAME = { bytes: 16, port: 2, address: 4 } as const;
 const WORD = 4;
 
-export const AF_INET = 2;
+export const IPV4_FAMILY = 2;
 
 /** Most addresses whose text is cached, since most clients ask again. */
 const MAX_TEXTS = 4_096;
 
 /** Makes the sockaddr_in for bind, connect and similar calls. */
-export function nameOf({ address, port }: DnsAddress): Buffer {
+export function toSockaddr({ address, port }: DnsAddress): Buffer {
   const name = Buffer.alloc(NAME.bytes);
-  name.writeUInt16LE(AF_INET);
+  name.writeUInt16LE(IPV4_FAMILY);
   name.writeUInt16BE(port, NAME.port);
   name.set(address.split('.').map(Number), NAME.address);
   return name;
 }
 
-export class Datagrams {
+export class DatagramBuffers {
   /** address of the first header in memory */
   readonly at: number;
   readonly #bytes: Buffer;
@@ -35,7 +35,7 @@ export class Datagrams {
   /** `addressOf` returns where a buffer lies in memory. The buffer never moves. */
   constructor(count: number, longest: number, addressOf: (memory: ArrayBuffer) => number) {
     this.#longest = longest;
-    this.#vectorsAt = count * HEADER.bytes;
+    this.#vectorsAt = count * MMSGHDR.bytes;
     this.#namesAt = this.#vectorsAt + count * VECTOR.bytes;
     this.#dataAt = this.#namesAt + count * NAME.bytes;
     const memory = new ArrayBuffer(this.#dataAt + count * longest);
@@ -46,22 +46,22 @@ export class Datagrams {
   }
 
   #layOut(index: number): void {
-    const header = index * HEADER.bytes;
+    const header = index * MMSGHDR.bytes;
     const vector = this.#vectorsAt + index * VECTOR.bytes;
     const name = this.#namesAt + index * NAME.bytes;
     const point = (from: number, to: number) => this.#bytes.writeBigUInt64LE(BigInt(this.at + to), from);
-    point(header + HEADER.name, name);
-    point(header + HEADER.vector, vector);
+    point(header + MMSGHDR.name, name);
+    point(header + MMSGHDR.vector, vector);
     point(vector + VECTOR.data, this.#dataAt + index * this.#longest);
-    this.#words[(header + HEADER.nameBytes) / WORD] = NAME.bytes;
-    this.#words[(header + HEADER.vectors) / WORD] = 1;
+    this.#words[(header + MMSGHDR.nameBytes) / WORD] = NAME.bytes;
+    this.#words[(header + MMSGHDR.vectors) / WORD] = 1;
     this.#words[(vector + VECTOR.length) / WORD] = this.#longest;
   }
 
   /** Returns a received datagram. The buffer is valid until the next batch is received. */
   data(index: number): Buffer {
     const at = this.#dataAt + index * this.#longest;
-    return this.#bytes.subarray(at, at + this.#words[(index * HEADER.bytes + HEADER.length) / WORD]!);
+    return this.#bytes.subarray(at, at + this.#words[(index * MMSGHDR.bytes + MMSGHDR.length) / WORD]!);
   }
 
   /** Returns the sender of a received datagram. */
@@ -82,7 +82,7 @@ export class Datagrams {
   }
 
   /** Adds a reply, addressed to the sender of the received datagram number `of`. */
-  put(index: number, data: Uint8Array, received: Datagrams, of: number): void {
+  put(index: number, data: Uint8Array, received: DatagramBuffers, of: number): void {
     this.#bytes.set(data, this.#dataAt + index * this.#longest);
     this.#words[(this.#vectorsAt + index * VECTOR.bytes + VECTOR.length) / WORD] = data.length;
     const to = (this.#namesAt + index * NAME.bytes) / WORD;

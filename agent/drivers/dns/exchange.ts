@@ -3,14 +3,14 @@ import { randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { connect, isIPv6 } from 'node:net';
 import { HEADER_BYTES, RCODE, readUint16 } from '../../../protocol/network/dns/wire.ts';
-import { createDeframer, frame } from './framing.ts';
+import { createDeframer, frameDnsMessage } from './framing.ts';
 import type { DnsAddress } from './messages.ts';
 
 const RESPONSE_BIT = 0x80;
 const ONE_QUESTION = Buffer.from('000100000000', 'hex');
 
 /** A query, and its question: name, type and class as sent over the wire. */
-export interface Outgoing {
+export interface OutgoingQuery {
   packet: Buffer;
   question: Buffer;
 }
@@ -19,7 +19,7 @@ export interface Outgoing {
  * Makes a query with a random id, which a forger has to guess together with the random source port (RFC 5452).
  * `flags` are the client's flags that also go upstream; `opt` describes EDNS and is empty for servers without EDNS.
  */
-export function outgoing(question: Buffer, flags: number, opt: Uint8Array): Outgoing {
+export function buildDnsQuery(question: Buffer, flags: number, opt: Uint8Array): OutgoingQuery {
   const head = Buffer.alloc(4);
   head.writeUInt16BE(randomInt(0x10000));
   head.writeUInt16BE(flags, 2);
@@ -31,7 +31,7 @@ export function outgoing(question: Buffer, flags: number, opt: Uint8Array): Outg
  * True if the reply has the id and question of the query. Other replies are late or forged; some servers leave the
  * question out of errors.
  */
-function answers({ packet, question }: Outgoing, reply: Buffer): boolean {
+function answers({ packet, question }: OutgoingQuery, reply: Buffer): boolean {
   if (reply.length < HEADER_BYTES || (reply[2]! & RESPONSE_BIT) === 0) return false;
   if (reply.readUInt16BE(0) !== packet.readUInt16BE(0)) return false;
   const questions = readUint16(reply, 4);
@@ -46,7 +46,7 @@ export const rcodeOf = (reply: Uint8Array): number => reply[3]! & 0x0f;
 export const isTruncated = (reply: Uint8Array): boolean => (reply[2]! & 0x02) !== 0;
 
 export function exchangeUdp(
-  asked: Outgoing,
+  asked: OutgoingQuery,
   upstream: DnsAddress,
   timeoutMs: number,
 ): Promise<Buffer | undefined> {
@@ -69,12 +69,12 @@ export function exchangeUdp(
 }
 
 export function exchangeTcp(
-  asked: Outgoing,
+  asked: OutgoingQuery,
   upstream: DnsAddress,
   timeoutMs: number,
 ): Promise<Buffer | undefined> {
   const { promise, resolve } = Promise.withResolvers<Buffer | undefined>();
-  const socket = connect(upstream.port, upstream.address, () => socket.write(frame(asked.packet)));
+  const socket = connect(upstream.port, upstream.address, () => socket.write(frameDnsMessage(asked.packet)));
   const take = createDeframer((reply) => answers(asked, reply) && resolve(Buffer.from(reply)));
   const timer = setTimeout(() => resolve(undefined), timeoutMs);
   socket.on('data', (chunk) => take(chunk) || resolve(undefined));

@@ -1,18 +1,18 @@
 /** Answers names outside the mesh from the cache, else from the upstreams. Equal questions are asked once. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
-  type Finding,
-  questionEndOf,
-  REASON,
-  tell,
-  tellFailure,
-} from '../../../protocol/network/dns/finding.ts';
+  type UpstreamAnswer,
+  questionEndOffset,
+  EXTENDED_DNS_ERROR,
+  upstreamReply,
+  servfailReply,
+} from '../../../protocol/network/dns/upstream-answer.ts';
 import { lowerCase } from '../../../protocol/network/dns/name.ts';
-import { FLAG, HEADER_BYTES, readEdns } from '../../../protocol/network/dns/wire.ts';
-import { type Asked, answersAtAll, askInTurn, isFinal } from './ask.ts';
-import { createCache } from './cache.ts';
+import { DNS_FLAG, HEADER_BYTES, readEdns } from '../../../protocol/network/dns/wire.ts';
+import { type DnsQuestion, isUpstreamAlive, askUpstreams, isFinalAnswer } from './ask.ts';
+import { createDnsCache } from './cache.ts';
 import type { DnsAddress } from './messages.ts';
-import { createSilences } from './silences.ts';
+import { trackSilentUpstreams } from './silences.ts';
 
 /** Limits on outstanding queries, in total and for one client, so that no client can block the other clients. */
 const MAX_OUTSTANDING = 512;
@@ -40,27 +40,27 @@ export interface Forwarder {
 
 interface Flight {
   sinceMs: number;
-  finding: Promise<Finding | undefined>;
+  finding: Promise<UpstreamAnswer | undefined>;
 }
 
 export function createForwarder(
   upstreams: () => DnsAddress[],
   nowMs: () => number = () => performance.now(),
 ): Forwarder {
-  const cache = createCache(nowMs);
+  const cache = createDnsCache(nowMs);
   const flights = new Map<string, Flight>();
-  const silences = createSilences(answersAtAll, nowMs);
+  const silences = trackSilentUpstreams(isUpstreamAlive, nowMs);
   const waiting = createShares(MAX_OUTSTANDING_PER_CLIENT);
 
-  function take(key: string, asked: Asked, from: DnsAddress[]): Flight | undefined {
+  function take(key: string, asked: DnsQuestion, from: DnsAddress[]): Flight | undefined {
     const known = flights.get(key);
     if (known !== undefined || flights.size >= MAX_OUTSTANDING) return known;
-    const finding = askInTurn(asked, silences.order(from), silences.note);
+    const finding = askUpstreams(asked, silences.order(from), silences.note);
     const flight = { sinceMs: nowMs(), finding };
     flights.set(key, flight);
     void finding.then((found) => {
       if (found === undefined) return setTimeout(() => flights.delete(key), FAILURE_MS).unref();
-      if (isFinal(found)) cache.keep(key, found);
+      if (isFinalAnswer(found)) cache.keep(key, found);
       return flights.delete(key);
     });
     return flight;
@@ -73,18 +73,18 @@ export function createForwarder(
       const from = resolvers?.map((address) => ({ address, port: DNS_PORT })) ?? upstreams();
       const key = keyOf(asked, from);
       const kept = cache.find(key);
-      const old = kept && tell(kept.finding, refusal, kept.ageSeconds, limit);
+      const old = kept && upstreamReply(kept.finding, refusal, kept.ageSeconds, limit);
       if (old !== undefined && kept?.isFresh) return old;
-      if (!waiting.add(client)) return old ?? tellFailure(refusal, REASON.other);
+      if (!waiting.add(client)) return old ?? servfailReply(refusal, EXTENDED_DNS_ERROR.other);
       try {
         const flight = take(key, asked, from);
-        if (flight === undefined) return old ?? tellFailure(refusal, REASON.other);
+        if (flight === undefined) return old ?? servfailReply(refusal, EXTENDED_DNS_ERROR.other);
         const timeoutMs = Math.max(0, flight.sinceMs + TIMEOUT_MS - nowMs());
         const found = await (old === undefined
           ? flight.finding
           : Promise.race([flight.finding, sleep(timeoutMs, undefined, { ref: false })]));
-        if (old !== undefined && (found === undefined || !isFinal(found))) return old;
-        return found ? tell(found, refusal, 0, limit) : tellFailure(refusal, REASON.noReachableAuthority);
+        if (old !== undefined && (found === undefined || !isFinalAnswer(found))) return old;
+        return found ? upstreamReply(found, refusal, 0, limit) : servfailReply(refusal, EXTENDED_DNS_ERROR.noReachableAuthority);
       } finally {
         waiting.remove(client);
       }
@@ -92,11 +92,11 @@ export function createForwarder(
   };
 }
 
-function askedBy(refusal: Uint8Array): Asked {
-  const questionEnd = questionEndOf(refusal);
+function askedBy(refusal: Uint8Array): DnsQuestion {
+  const questionEnd = questionEndOffset(refusal);
   return {
     question: Buffer.from(refusal.subarray(HEADER_BYTES, questionEnd)),
-    flags: FLAG.recursionDesired | (refusal[3]! & FLAG.checkingDisabled),
+    flags: DNS_FLAG.recursionDesired | (refusal[3]! & DNS_FLAG.checkingDisabled),
     dnssecOk: questionEnd < refusal.length && readEdns(refusal, questionEnd + 1)?.dnssecOk === true,
   };
 }
@@ -105,7 +105,7 @@ function askedBy(refusal: Uint8Array): Asked {
  * Makes the cache key. Only the name becomes lower case: type and class are numbers. The key includes the
  * upstreams, since a host may change networks.
  */
-function keyOf({ question, flags, dnssecOk }: Asked, from: DnsAddress[]): string {
+function keyOf({ question, flags, dnssecOk }: DnsQuestion, from: DnsAddress[]): string {
   const text = question.toString('latin1');
   const servers = from.map(({ address, port }) => `${address} ${port}`).join();
   return `${lowerCase(text.slice(0, -4))}${text.slice(-4)}${flags}${dnssecOk}${servers}`;

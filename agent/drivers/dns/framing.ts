@@ -2,7 +2,7 @@
 
 const LENGTH_BYTES = 2;
 
-export function frame(message: Uint8Array): Buffer {
+export function frameDnsMessage(message: Uint8Array): Buffer {
   const framed = Buffer.allocUnsafe(LENGTH_BYTES + message.length);
   framed.writeUInt16BE(message.length);
   framed.set(message, LENGTH_BYTES);

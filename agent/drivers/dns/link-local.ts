@@ -5,17 +5,17 @@
 import { CONNREFUSED, Resolver, TIMEOUT } from 'node:dns/promises';
 import { readFile } from 'node:fs/promises';
 import { networkInterfaces } from 'node:os';
-import { textOf } from '../../base/system/error-text.ts';
-import { bringOpenings, openingsOfNames } from '../../base/system/firewall-openings.ts';
-import { run } from '../../base/system/tools.ts';
+import { errorText } from '../../base/system/error-text.ts';
+import { syncAcceptRules, dnsAcceptRules } from '../../base/system/accept-rules.ts';
+import { execTool } from '../../base/system/tools.ts';
 
-export const LINK_LOCAL = '169.254.20.10';
+export const LINK_LOCAL_DNS = '169.254.20.10';
 
 /**
  * The address for this host's own programs. It always exists, so without an agent a question is refused at once and
  * the next resolver is asked.
  */
-export const HOST_ONLY = '127.0.20.10';
+export const LOOPBACK_DNS = '127.0.20.10';
 
 /** comment that marks our firewall rules for DNS queries from containers */
 const MARK = 'shoal-names';
@@ -23,16 +23,16 @@ const MARK = 'shoal-names';
 const isPresent = (): boolean =>
   Object.values(networkInterfaces())
     .flat()
-    .some((entry) => entry?.address === LINK_LOCAL);
+    .some((entry) => entry?.address === LINK_LOCAL_DNS);
 
 /** Adds the address if it is missing. Returns null, or one line with the reason of the failure. */
 export async function ensureLinkLocal(): Promise<string | null> {
   if (isPresent()) return null;
   try {
-    await run('ip', ['address', 'replace', `${LINK_LOCAL}/32`, 'dev', 'lo']);
+    await execTool('ip', ['address', 'replace', `${LINK_LOCAL_DNS}/32`, 'dev', 'lo']);
     return null;
   } catch (error) {
-    return `cannot add ${LINK_LOCAL} to the loopback device: ${textOf(error)} (containers then cannot resolve mesh names; run as root with iproute2 installed)`;
+    return `cannot add ${LINK_LOCAL_DNS} to the loopback device: ${errorText(error)} (containers then cannot resolve mesh names; run as root with iproute2 installed)`;
   }
 }
 
@@ -40,8 +40,8 @@ export async function ensureLinkLocal(): Promise<string | null> {
  * Adds firewall rules that allow DNS queries from containers. Otherwise a default-deny firewall would block all
  * their lookups, also of internet names.
  */
-export async function openNames(): Promise<void> {
-  if (isPresent()) await bringOpenings(MARK, openingsOfNames(LINK_LOCAL), false);
+export async function openDnsFirewall(): Promise<void> {
+  if (isPresent()) await syncAcceptRules(MARK, dnsAcceptRules(LINK_LOCAL_DNS), false);
 }
 
 /** Matches a socket on port 53 of the link-local address in /proc/net/udp, on x64 or arm64. */
@@ -55,21 +55,21 @@ const isServed = async (): Promise<boolean> =>
 const NO_SUCH_NAME = 'doctor.invalid';
 
 /** Asks for a name as a task on the host's network does. Returns one line if no answer comes. */
-export async function checkHostNames(): Promise<string[]> {
+export async function checkHostNetworkDns(): Promise<string[]> {
   if (!isPresent() || !(await isServed())) return [];
   const resolver = new Resolver({ timeout: 1_000, tries: 2 });
-  resolver.setServers([LINK_LOCAL]);
+  resolver.setServers([LINK_LOCAL_DNS]);
   const outcome = await resolver.resolve4(NO_SUCH_NAME).catch(({ code }: NodeJS.ErrnoException) => code);
   if (outcome !== CONNREFUSED && outcome !== TIMEOUT) return [];
   return [
-    `tasks with \`network_mode: host\` cannot resolve names, because ${LINK_LOCAL}:53 does not answer on the host's own network: ` +
-      `allow packets to ${LINK_LOCAL} on the device lo in the firewall's output and input chains`,
+    `tasks with \`network_mode: host\` cannot resolve names, because ${LINK_LOCAL_DNS}:53 does not answer on the host's own network: ` +
+      `allow packets to ${LINK_LOCAL_DNS} on the device lo in the firewall's output and input chains`,
   ];
 }
 
 /** Removes the address and its firewall rules unless an agent still answers there. Never rejects. */
 export async function removeLinkLocal(): Promise<void> {
   if (!isPresent() || (await isServed())) return;
-  await bringOpenings(MARK, []).catch(() => undefined);
-  await run('ip', ['address', 'delete', `${LINK_LOCAL}/32`, 'dev', 'lo']).catch(() => undefined);
+  await syncAcceptRules(MARK, []).catch(() => undefined);
+  await execTool('ip', ['address', 'delete', `${LINK_LOCAL_DNS}/32`, 'dev', 'lo']).catch(() => undefined);
 }

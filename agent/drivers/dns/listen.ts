@@ -2,12 +2,12 @@
  * Opens every address that DNS listens on, for UDP and TCP on the same port. If port 53 is taken, another port is
  * used; each failure is returned with its reason.
  */
-import { holderText } from '../../base/system/port-holder.ts';
-import type { Batch } from './batch.ts';
+import { portHolderText } from '../../base/system/port-holder.ts';
+import type { DatagramBatcher } from './batch.ts';
 import type { DnsAddress, FailedAddress } from './messages.ts';
-import type { Respond } from './respond.ts';
-import { openTcp } from './tcp.ts';
-import { openUdp } from './udp.ts';
+import type { DnsResponder } from './respond.ts';
+import { listenDnsTcp } from './tcp.ts';
+import { listenDnsUdp } from './udp.ts';
 
 /** Attempts with port 0: the port that UDP got may be taken for TCP. */
 const PORT_ATTEMPTS = 5;
@@ -16,10 +16,10 @@ const DNS_PORT = 53;
 /** Port to use when port 53 is taken, for resolvers that accept a port. */
 const OTHER_PORT = 8653;
 
-export async function listenAll(
+export async function openDnsListeners(
   listen: DnsAddress[],
-  respond: Respond,
-  batch?: Batch,
+  respond: DnsResponder,
+  batch?: DatagramBatcher,
 ): Promise<{ bound: DnsAddress[]; failed: FailedAddress[] }> {
   const bound: DnsAddress[] = [];
   const failed: FailedAddress[] = [];
@@ -41,19 +41,19 @@ const codeOf = (error: unknown): string =>
 async function listenElsewhere(
   error: unknown,
   wanted: DnsAddress,
-  respond: Respond,
-  batch?: Batch,
+  respond: DnsResponder,
+  batch?: DatagramBatcher,
 ): Promise<DnsAddress | undefined> {
   if (codeOf(error) !== 'EADDRINUSE' || wanted.port !== DNS_PORT) return undefined;
   return listenOn({ ...wanted, port: OTHER_PORT }, respond, batch).catch(() => undefined);
 }
 
-async function listenOn(wanted: DnsAddress, respond: Respond, batch?: Batch): Promise<DnsAddress> {
+async function listenOn(wanted: DnsAddress, respond: DnsResponder, batch?: DatagramBatcher): Promise<DnsAddress> {
   for (let attempt = 1; ; attempt++) {
-    const udp = await openUdp(wanted, respond, batch);
+    const udp = await listenDnsUdp(wanted, respond, batch);
     const { port } = udp.address();
     try {
-      await openTcp({ ...wanted, port }, respond);
+      await listenDnsTcp({ ...wanted, port }, respond);
       return { ...wanted, port };
     } catch (error) {
       udp.close();
@@ -67,7 +67,7 @@ async function reasonOf(error: unknown, port: number, instead?: number): Promise
   const code = codeOf(error);
   if (code === 'EADDRINUSE') {
     const isUdp = error instanceof Error && 'syscall' in error && error.syscall === 'bind';
-    const taken = `the port is taken by ${await holderText(isUdp ? 'udp' : 'tcp', port)}`;
+    const taken = `the port is taken by ${await portHolderText(isUdp ? 'udp' : 'tcp', port)}`;
     if (port !== DNS_PORT) return `${taken}: stop it, or choose another port`;
     const meanwhile = instead === undefined ? '' : `; until then DNS answers on port ${instead}`;
     return `${taken}: configure that program to listen on specific addresses instead of all, then restart the agent${meanwhile}`;

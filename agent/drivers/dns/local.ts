@@ -5,23 +5,23 @@ import { networkInterfaces } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Identity } from '../../base/keys/keys.ts';
 import type { Settings } from '../../base/settings.ts';
-import { isForContainers } from '../../base/system/link-names.ts';
+import { isContainerDevice } from '../../base/system/link-names.ts';
 import type { Log } from '../../base/system/log.ts';
-import { ensureLinkLocal, LINK_LOCAL, openNames } from './link-local.ts';
+import { ensureLinkLocal, LINK_LOCAL_DNS, openDnsFirewall } from './link-local.ts';
 import { type Dns, startDns } from './server.ts';
-import { readPatient } from './waiting.ts';
+import { readWaitingDnsClients } from './waiting.ts';
 
 export async function openDns(
   settings: Pick<Settings, 'dns' | 'domain'>,
   identity: Pick<Identity, 'host'>,
   log: Log,
 ): Promise<Dns> {
-  const isLinkLocal = settings.dns.some(({ address }) => address === LINK_LOCAL);
-  const patient = isLinkLocal ? readPatient() : [];
+  const isLinkLocal = settings.dns.some(({ address }) => address === LINK_LOCAL_DNS);
+  const patient = isLinkLocal ? readWaitingDnsClients() : [];
   if (isLinkLocal) {
     const why = await ensureLinkLocal();
     if (why) log('warn', why);
-    await openNames().catch((error: Error) =>
+    await openDnsFirewall().catch((error: Error) =>
       log(
         'warn',
         `cannot open the firewall for DNS, so containers may not be able to resolve names: ${error.message}`,
@@ -36,7 +36,7 @@ export async function openDns(
     patient: await patient,
     log: (line) => log('warn', line),
   });
-  if (settings.dns.length > 0 && !resolverOfContainers(dns))
+  if (settings.dns.length > 0 && !containerDnsAddress(dns))
     log('warn', 'DNS is not listening on port 53, so containers that start now cannot resolve mesh names');
   return dns;
 }
@@ -45,7 +45,7 @@ export async function openDns(
  * Returns the address that containers of this host ask, if there is one. The link-local address is preferred: it is
  * the same on every host.
  */
-export function resolverOfContainers({ bound }: Dns): string | undefined {
+export function containerDnsAddress({ bound }: Dns): string | undefined {
   const usable = bound.filter(({ address, port }) => port === 53 && !address.startsWith('127.'));
   return (usable.find(({ address }) => address.startsWith('169.254.')) ?? usable[0])?.address;
 }
@@ -72,7 +72,7 @@ export function localSubnets(devices = networkInterfaces(), kernel = KERNEL_DEVI
     for (const { family, address, cidr } of entries ?? []) {
       if (family !== 'IPv4') continue;
       found.push(address);
-      if (cidr !== null && (isForContainers(name) || hasOnlyContainers(name, kernel))) found.push(cidr);
+      if (cidr !== null && (isContainerDevice(name) || hasOnlyContainers(name, kernel))) found.push(cidr);
     }
   }
   return found;
@@ -85,14 +85,14 @@ const OPEN_EVERY_MS = 60_000;
  * Restores the firewall rules for DNS after a reload of the firewall, on hosts without the overlay network.
  * Elsewhere the overlay's own check restores them. The returned function stops the checks.
  */
-export function keepNamesOpen({ bound }: Dns, everyMs = OPEN_EVERY_MS): () => Promise<void> {
-  if (!bound.some(({ address }) => address === LINK_LOCAL)) return async () => undefined;
+export function keepDnsFirewallOpen({ bound }: Dns, everyMs = OPEN_EVERY_MS): () => Promise<void> {
+  if (!bound.some(({ address }) => address === LINK_LOCAL_DNS)) return async () => undefined;
   const closing = new AbortController();
   const keep = async (): Promise<never> => {
     // Check again only after the last check has ended: two at once would add rules twice.
     for (;;) {
       await sleep(everyMs, undefined, { signal: closing.signal });
-      await openNames().catch(() => undefined);
+      await openDnsFirewall().catch(() => undefined);
     }
   };
   const kept = keep().catch(() => undefined);
@@ -103,13 +103,13 @@ export function keepNamesOpen({ bound }: Dns, everyMs = OPEN_EVERY_MS): () => Pr
 }
 
 /** Returns a function that tells DNS when the local subnets have changed; DNS then rebuilds its answers. The function does nothing if it is given the address of a container in a known subnet, because listing network devices is slow while the engine adds some. */
-export function subnetFollower(dns: Dns): (started?: string) => void {
+export function createSubnetUpdater(dns: Dns): (started?: string) => void {
   let told = '';
   let known = new BlockList();
   return (started) => {
     if (started !== undefined && known.check(started)) return;
     // Add the link-local address again: a program that configures the loopback device may have removed it.
-    if (dns.bound.some(({ address }) => address === LINK_LOCAL)) void ensureLinkLocal();
+    if (dns.bound.some(({ address }) => address === LINK_LOCAL_DNS)) void ensureLinkLocal();
     const subnets = localSubnets();
     if (subnets.join() === told) return;
     told = subnets.join();

@@ -1,7 +1,7 @@
 /** Messages between the main thread and the DNS thread. */
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { ZoneDelta } from '../../../protocol/network/dns/zone-view.ts';
-import type { DnsWords } from './counters.ts';
+import type { DnsCounters } from './counters.ts';
 
 export interface DnsAddress {
   address: string;
@@ -13,7 +13,7 @@ export interface FailedAddress extends DnsAddress {
 }
 
 /** The first message to a DNS thread. */
-export interface WorkerSettings {
+export interface DnsWorkerSettings {
   listen: DnsAddress[];
   domain: string;
   self: HostId;
@@ -24,20 +24,20 @@ export interface WorkerSettings {
   zone: ZoneDelta | undefined;
   /** clients whose questions wait for the first view */
   patient: string[];
-  words: DnsWords;
+  words: DnsCounters;
   /** true: take many datagrams with one system call, if this machine supports it */
   batch: boolean;
 }
 
 /** All later messages to a DNS thread. */
-export type ToWorker =
+export type ToDnsWorker =
   | { kind: 'delta'; delta: ZoneDelta }
   | { kind: 'localSubnets'; subnets: string[] }
   /** listen on one more address */
   | { kind: 'listen'; at: DnsAddress };
 
 /** The DNS thread's answer once every requested address is bound or has failed. */
-export interface FromWorker {
+export interface FromDnsWorker {
   bound: DnsAddress[];
   failed: FailedAddress[];
 }

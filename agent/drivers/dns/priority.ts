@@ -9,7 +9,7 @@ const THREAD_PRIORITY = -10;
  * Raises the priority of this thread alone, which Linux allows. Without permission the thread keeps its normal
  * priority.
  */
-export function raisePriority(): void {
+export function raiseDnsPriority(): void {
   try {
     setPriority(Number(basename(readlinkSync('/proc/thread-self'))), THREAD_PRIORITY);
   } catch {
@@ -32,7 +32,7 @@ const SLICE_NS = 100_000n;
  * Shortens this thread's time slice, so that Linux 6.12 and later runs it sooner; its share of the CPU stays the
  * same. Returns the present slice, or undefined if it cannot be read.
  */
-export async function shortenSlice(): Promise<bigint | undefined> {
+export async function shortenTimeSlice(): Promise<bigint | undefined> {
   const [set, get] = (process.platform === 'linux' && CALLS[process.arch]) || [];
   if (set === undefined || get === undefined) return undefined;
   try {

@@ -1,25 +1,25 @@
 /** Answers a packet of any socket, from the zone or by the forwarder. */
 
 import { isLoopback } from '../../../protocol/model/services/options/dns.ts';
-import { answer, type Transport } from '../../../protocol/network/dns/answer.ts';
-import { searchFor } from '../../../protocol/network/dns/search.ts';
-import { emptied, MAX_TCP_BYTES, RCODE, setRcode } from '../../../protocol/network/dns/wire.ts';
-import type { Zone } from '../../../protocol/network/dns/zone.ts';
-import { countOutcome, type Outcome } from './counters.ts';
+import { answerDnsQuery, type Transport } from '../../../protocol/network/dns/answer.ts';
+import { planSearch } from '../../../protocol/network/dns/search.ts';
+import { truncatedReply, MAX_TCP_BYTES, RCODE, setRcode } from '../../../protocol/network/dns/wire.ts';
+import type { MeshZone } from '../../../protocol/network/dns/zone.ts';
+import { countQuery, type CountedQueryOutcome } from './counters.ts';
 import { createForwarder, type Forwarder } from './forward.ts';
-import type { DnsAddress, WorkerSettings } from './messages.ts';
-import { type Forward, searchHost } from './search.ts';
-import { createStrangers } from './strangers.ts';
-import { createUpstreamSource, isAtSite, type Resolving } from './upstreams.ts';
+import type { DnsAddress, DnsWorkerSettings } from './messages.ts';
+import { type ForwardQuery, trySearchDomains } from './search.ts';
+import { createDnsRateLimiter } from './rate-limit.ts';
+import { createUpstreamSource, isPrivateResolver, type ResolverConfig } from './upstreams.ts';
 
 /** Sends the reply. True: the reply is still being sent, so its buffer must not be reused yet. */
 type Send = (reply: Uint8Array) => boolean;
 
 /** Answers one packet. The packet is valid until this returns. */
-export type Respond = (packet: Buffer, transport: Transport, client: string, send: Send) => void;
+export type DnsResponder = (packet: Buffer, transport: Transport, client: string, send: Send) => void;
 
 /** The forwarders and search domains for names outside the mesh. */
-export interface Outside {
+export interface ExternalDns {
   /** asks any upstream */
   world: Forwarder;
   /** asks the upstreams that may know private names */
@@ -31,17 +31,17 @@ export interface Outside {
 
 /** Makes the responder. `count` gets the outcome of each packet. */
 export function createResponder(
-  zone: Zone,
-  outside: Outside,
-  count: (outcome: Outcome) => void = () => {},
-): Respond {
+  zone: MeshZone,
+  outside: ExternalDns,
+  count: (outcome: CountedQueryOutcome) => void = () => {},
+): DnsResponder {
   let out = Buffer.alloc(MAX_TCP_BYTES);
-  const admit = createStrangers(() => performance.now());
+  const admit = createDnsRateLimiter(() => performance.now());
   return (packet, transport, client, send) => {
     zone.recursive = outside.world.available();
     // A number below 2^30 is an integer for V8, which is faster.
     const rotation = Math.floor(Math.random() * 2 ** 30);
-    const { verdict, length, limit, isOfMesh, resolvers } = answer(
+    const { verdict, length, limit, isOfMesh, resolvers } = answerDnsQuery(
       packet,
       transport,
       client,
@@ -60,17 +60,17 @@ export function createResponder(
     // resolv.conf.
     if (isOfSite && !isAvailable && isLoopback(client)) setRcode(reply, RCODE.REFUSED);
     const search =
-      verdict === 'reply' ? undefined : searchFor(zone, packet, client, reply, outside.searchDomains());
+      verdict === 'reply' ? undefined : planSearch(zone, packet, client, reply, outside.searchDomains());
     if (!isAvailable && !search?.names.length) {
       count('reply');
-      if (send(treatment === 'truncate' ? emptied(reply) : reply)) out = Buffer.alloc(MAX_TCP_BYTES);
+      if (send(treatment === 'truncate' ? truncatedReply(reply) : reply)) out = Buffer.alloc(MAX_TCP_BYTES);
       return;
     }
     count('forward');
-    const forward: Forward = async (asked, isPrivate, most) =>
+    const forward: ForwardQuery = async (asked, isPrivate, most) =>
       forwarderFor(outside, client, resolvers, isPrivate)?.forward(asked, client, most, resolvers) ?? asked;
     const refusal = Buffer.from(reply);
-    void (search ? searchHost(search, refusal, limit, forward) : forward(refusal, isOfSite, limit)).then(
+    void (search ? trySearchDomains(search, refusal, limit, forward) : forward(refusal, isOfSite, limit)).then(
       send,
     );
   };
@@ -78,7 +78,7 @@ export function createResponder(
 
 /** Chooses the forwarder for a query. Returns undefined if no resolver may be asked for this name. */
 function forwarderFor(
-  { world, site, siteBeyondHost }: Outside,
+  { world, site, siteBeyondHost }: ExternalDns,
   client: string,
   resolvers: readonly string[] | undefined,
   isOfSite: boolean,
@@ -91,17 +91,17 @@ function forwarderFor(
 }
 
 /** Makes a responder with the upstreams of the settings. `bound`: our own addresses, which must not be upstreams. */
-export function answeringFrom(
-  zone: Zone,
-  { upstreams, words }: Pick<WorkerSettings, 'upstreams' | 'words'>,
+export function createZoneResponder(
+  zone: MeshZone,
+  { upstreams, words }: Pick<DnsWorkerSettings, 'upstreams' | 'words'>,
   bound: () => DnsAddress[],
-): Respond {
-  const outside = outsideBy(createUpstreamSource(upstreams, bound));
-  return createResponder(zone, outside, (outcome) => countOutcome(words, outcome));
+): DnsResponder {
+  const outside = createExternalDns(createUpstreamSource(upstreams, bound));
+  return createResponder(zone, outside, (outcome) => countQuery(words, outcome));
 }
 
-export function outsideBy(resolving: () => Resolving): Outside {
-  const atSite = () => resolving().upstreams.filter(isAtSite);
+export function createExternalDns(resolving: () => ResolverConfig): ExternalDns {
+  const atSite = () => resolving().upstreams.filter(isPrivateResolver);
   return {
     world: createForwarder(() => resolving().upstreams),
     site: createForwarder(atSite),

@@ -1,6 +1,6 @@
 /** Looks up a container's short name both unchanged and with the host's search domains (rule N10). */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Search, tellAlias } from '../../../protocol/network/dns/search.ts';
+import { type DomainSearch, cnameReply } from '../../../protocol/network/dns/search.ts';
 import { MAX_TCP_BYTES, RCODE, setRcode } from '../../../protocol/network/dns/wire.ts';
 import { rcodeOf } from './exchange.ts';
 
@@ -8,14 +8,14 @@ import { rcodeOf } from './exchange.ts';
 const SEARCH_MS = 2_000;
 
 /** Forwards one query. `refusal` is the prepared negative reply, which is returned if there is no resolver to ask. */
-export type Forward = (refusal: Uint8Array, isOfSite: boolean, limit: number) => Promise<Uint8Array>;
+export type ForwardQuery = (refusal: Uint8Array, isOfSite: boolean, limit: number) => Promise<Uint8Array>;
 
 /** Chooses the reply. A failing resolver never makes it SERVFAIL: musl would then wait for 5 s, and the name is most often a service that is not deployed. */
-export async function searchHost(
-  { isSingleLabel, names }: Search,
+export async function trySearchDomains(
+  { isSingleLabel, names }: DomainSearch,
   refusal: Uint8Array,
   limit: number,
-  forward: Forward,
+  forward: ForwardQuery,
 ): Promise<Uint8Array> {
   const asItStands = forward(refusal, isSingleLabel, limit);
   const missing = isSingleLabel ? refusal : await asItStands;
@@ -26,7 +26,7 @@ export async function searchHost(
   let exists = false;
   for (const [at, completed] of names.entries()) {
     const reply = await replies[at];
-    const alias = reply && tellAlias(completed, reply, refusal, limit);
+    const alias = reply && cnameReply(completed, reply, refusal, limit);
     if (alias) return alias;
     exists ||= reply !== undefined && rcodeOf(reply) === RCODE.NOERROR;
   }

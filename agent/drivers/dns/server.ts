@@ -3,17 +3,17 @@
 import type { HostId } from '../../../protocol/base/identity.ts';
 import {
   applyDelta,
-  createZone,
+  createMeshZone,
   setLocalSubnets,
-  wholeZone,
-  type Zone,
+  zoneAsDelta,
+  type MeshZone,
 } from '../../../protocol/network/dns/zone.ts';
 import type { ZoneDelta } from '../../../protocol/network/dns/zone-view.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
-import { doubled } from '../../base/waiting.ts';
-import { createDnsWords, createStaleness, type DnsNumbers, questionsIn } from './counters.ts';
-import type { DnsAddress, FailedAddress, FromWorker, WorkerSettings } from './messages.ts';
-import { startThread } from './thread.ts';
+import { backoffMs } from '../../base/waiting.ts';
+import { createDnsCounters, createStallMeter, type DnsMetrics, readQueryCounts } from './counters.ts';
+import type { DnsAddress, FailedAddress, FromDnsWorker, DnsWorkerSettings } from './messages.ts';
+import { startDnsThread } from './thread.ts';
 
 /**
  * A thread that twice in a row dies within this time of its start is restarted with backoff. Otherwise the restart
@@ -50,9 +50,9 @@ export interface Dns {
   bound: DnsAddress[];
   failed: FailedAddress[];
   /** counts since the last call, or since the start */
-  numbers(): DnsNumbers;
+  numbers(): DnsMetrics;
   /** the main thread's copy of the zone, for `explain` */
-  readonly zone: Zone;
+  readonly zone: MeshZone;
 }
 
 /** Resolves once every address is bound or has failed. Rejects only when the thread cannot run at all. */
@@ -67,14 +67,14 @@ export async function startDns(options: DnsOptions): Promise<Dns> {
     batch = true,
     log = () => {},
   } = options;
-  const words = createDnsWords();
+  const words = createDnsCounters();
   const given = { listen, domain, self, localSubnets, upstreams, patient, batch };
-  const settings: WorkerSettings = { ...given, zone: undefined, words };
-  const zone = createZone(domain, self, localSubnets);
+  const settings: DnsWorkerSettings = { ...given, zone: undefined, words };
+  const zone = createMeshZone(domain, self, localSubnets);
   let closing = false;
   let youngDeaths = 0;
   const events = { listened: onListened, ended: onEnd };
-  let active = startThread(events);
+  let active = startDnsThread(events);
 
   /** every address that a thread has listened on, or failed to listen on */
   const places: DnsAddress[] = [];
@@ -87,15 +87,15 @@ export async function startDns(options: DnsOptions): Promise<Dns> {
     log(`the DNS thread died (${cause}) and is being restarted`);
     // Answer from the main thread until the new thread is ready.
     deputy ??= import('./stand-in.ts')
-      .then(({ standIn }) => standIn(zone, [...places], settings))
+      .then(({ serveDnsOnMainThread: standIn }) => standIn(zone, [...places], settings))
       .catch(() => () => {});
     // If the new thread dies too, this function runs again.
-    const pauseMs = youngDeaths <= 1 ? 0 : doubled(25, MAX_PAUSE_MS, youngDeaths);
+    const pauseMs = youngDeaths <= 1 ? 0 : backoffMs(25, MAX_PAUSE_MS, youngDeaths);
     setTimeout(() => replaceActive().catch(() => {}), pauseMs);
   }
   async function replaceActive(): Promise<void> {
     if (closing) return;
-    active = startThread(events);
+    active = startDnsThread(events);
     settings.listen = [];
     await serve();
     // The new thread is ready: free the ports for it.
@@ -109,7 +109,7 @@ export async function startDns(options: DnsOptions): Promise<Dns> {
     deputy = null;
     end?.();
   }
-  function onListened({ bound, failed }: FromWorker): void {
+  function onListened({ bound, failed }: FromDnsWorker): void {
     for (const { address, port, reason } of failed) log(`DNS cannot listen on ${address}:${port}: ${reason}`);
     dns.bound.push(...bound);
     dns.failed.push(...failed);
@@ -117,9 +117,9 @@ export async function startDns(options: DnsOptions): Promise<Dns> {
       if (!places.some((at) => at.address === address && at.port === port)) places.push({ address, port });
   }
   const serve = (): Promise<void> =>
-    active.serve({ ...settings, zone: zone.loaded ? wholeZone(zone) : undefined });
+    active.serve({ ...settings, zone: zone.loaded ? zoneAsDelta(zone) : undefined });
 
-  const staleness = createStaleness();
+  const staleness = createStallMeter();
   const stopNoting = everySeconds(1, staleness.note);
   const dns: Dns = {
     zone,
@@ -134,7 +134,7 @@ export async function startDns(options: DnsOptions): Promise<Dns> {
       setLocalSubnets(zone, subnets);
       active.tell({ kind: 'localSubnets', subnets });
     },
-    numbers: () => ({ staleSeconds: staleness.take(), questions: questionsIn(words) }),
+    numbers: () => ({ staleSeconds: staleness.take(), questions: readQueryCounts(words) }),
     listenAt(address) {
       if ([...dns.bound, ...dns.failed].some((at) => at.address === address)) return;
       active.tell({ kind: 'listen', at: { address, port: 53 } });

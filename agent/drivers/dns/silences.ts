@@ -7,7 +7,7 @@ import type { DnsAddress } from './messages.ts';
 /** Time until a silent upstream is checked again, if there are questions at all. */
 const AGAIN_MS = 3_000;
 
-export interface Silences {
+export interface SilentUpstreams {
   /** Returns the upstreams with silent ones last, else in their order. */
   order(upstreams: readonly DnsAddress[]): DnsAddress[];
   /**
@@ -17,10 +17,10 @@ export interface Silences {
   note(upstream: DnsAddress): void;
 }
 
-export function createSilences(
+export function trackSilentUpstreams(
   answers: (upstream: DnsAddress) => Promise<boolean>,
   nowMs: () => number,
-): Silences {
+): SilentUpstreams {
   /** silent upstreams, with the time of their next check */
   const silent = new Map<string, number>();
   const keyOf = ({ address, port }: DnsAddress): string => `${address} ${port}`;

@@ -3,10 +3,10 @@
  * are closed.
  */
 import { createServer, type Server, type Socket } from 'node:net';
-import { keepRoom } from '../../base/system/room.ts';
-import { createDeframer, frame } from './framing.ts';
+import { limitConnections } from '../../base/system/connection-limit.ts';
+import { createDeframer, frameDnsMessage } from './framing.ts';
 import type { DnsAddress } from './messages.ts';
-import type { Respond } from './respond.ts';
+import type { DnsResponder } from './respond.ts';
 
 /** Connection limits. At the limit, the client with the most connections loses its oldest connection. */
 const LIMITS = { most: 256, mostOfOne: 64 };
@@ -20,10 +20,10 @@ const MAX_UNREAD_BYTES = 64 * 1024;
 const MAX_QUESTION_BYTES = 4 * 1024;
 
 /** Opens the listener. Rejects with the system's error. */
-export async function openTcp({ address, port }: DnsAddress, respond: Respond): Promise<Server> {
+export async function listenDnsTcp({ address, port }: DnsAddress, respond: DnsResponder): Promise<Server> {
   const { promise, resolve, reject } = Promise.withResolvers<void>();
   const server = createServer((socket) => serve(socket, respond));
-  keepRoom(server, LIMITS);
+  limitConnections(server, LIMITS);
   server.once('error', reject);
   server.listen({ host: address, port, exclusive: true }, resolve);
   await promise;
@@ -32,7 +32,7 @@ export async function openTcp({ address, port }: DnsAddress, respond: Respond): 
   return server;
 }
 
-function serve(socket: Socket, respond: Respond): void {
+function serve(socket: Socket, respond: DnsResponder): void {
   const client = socket.remoteAddress;
   if (client === undefined) {
     socket.destroy();
@@ -40,7 +40,7 @@ function serve(socket: Socket, respond: Respond): void {
   }
   const isFull = (): boolean => socket.writableLength > MAX_UNREAD_BYTES;
   const send = (reply: Uint8Array): boolean => {
-    if (socket.writable) socket.write(frame(reply));
+    if (socket.writable) socket.write(frameDnsMessage(reply));
     return false;
   };
   const take = createDeframer((message) => respond(message, 'tcp', client, send), {

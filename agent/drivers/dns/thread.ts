@@ -1,27 +1,27 @@
 /** The main thread's handle of a DNS thread. The thread loads at once, and listens only after `serve`. */
 import { Worker } from 'node:worker_threads';
-import type { FromWorker, ToWorker, WorkerSettings } from './messages.ts';
+import type { FromDnsWorker, ToDnsWorker, DnsWorkerSettings } from './messages.ts';
 
 export interface DnsThread {
   /** Call this first, and once. Resolves when every address is bound or has failed, and rejects when the thread ends before. */
-  serve(settings: WorkerSettings): Promise<void>;
-  tell(message: ToWorker): void;
+  serve(settings: DnsWorkerSettings): Promise<void>;
+  tell(message: ToDnsWorker): void;
   end(): Promise<unknown>;
 }
 
-export interface ThreadEvents {
+export interface DnsThreadEvents {
   /** called after each request to listen, with all its addresses */
-  listened(ready: FromWorker): void;
+  listened(ready: FromDnsWorker): void;
   /** called once, with the error of the thread if there was one, and its age */
   ended(cause: string, ageMs: number): void;
 }
 
-export function startThread({ listened, ended }: ThreadEvents): DnsThread {
+export function startDnsThread({ listened, ended }: DnsThreadEvents): DnsThread {
   const startMs = performance.now();
   const { promise, resolve, reject } = Promise.withResolvers<void>();
   const worker = new Worker(new URL('./worker.ts', import.meta.url));
   let cause = 'no error was given';
-  worker.on('message', (ready: FromWorker) => {
+  worker.on('message', (ready: FromDnsWorker) => {
     listened(ready);
     resolve();
   });

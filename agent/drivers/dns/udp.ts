@@ -1,9 +1,9 @@
 /** A UDP socket of the DNS server. */
 import { createSocket, type Socket } from 'node:dgram';
 import { isIPv4 } from 'node:net';
-import type { Batch, Take } from './batch.ts';
+import type { DatagramBatcher, DatagramHandler } from './batch.ts';
 import type { DnsAddress } from './messages.ts';
-import type { Respond } from './respond.ts';
+import type { DnsResponder } from './respond.ts';
 
 /** Most answers in the send queue. Further answers are dropped. */
 const MAX_QUEUED = 1_024;
@@ -12,10 +12,10 @@ const MAX_QUEUED = 1_024;
  * Opens the socket, or rejects with the system's error. With `batch` (IPv4 only), each received datagram also
  * drains the socket's other waiting datagrams.
  */
-export async function openUdp(
+export async function listenDnsUdp(
   { address, port }: DnsAddress,
-  respond: Respond,
-  batch?: Batch,
+  respond: DnsResponder,
+  batch?: DatagramBatcher,
 ): Promise<Socket> {
   const { promise, resolve, reject } = Promise.withResolvers<void>();
   const family = isIPv4(address) ? 4 : 6;
@@ -35,7 +35,7 @@ export async function openUdp(
   // Ignore errors caused by single clients that are gone or unreachable.
   socket.removeAllListeners('error').on('error', () => {});
   const send = createSend(socket);
-  const take: Take = (packet, from, sendAlong) => {
+  const take: DatagramHandler = (packet, from, sendAlong) => {
     if (from.port === 0) return;
     respond(packet, 'udp', from.address, (reply) => !sendAlong?.(reply) && send(reply, from));
   };

@@ -28,7 +28,7 @@ SITE.addSubnet('fc00::', 7, 'ipv6');
 SITE.addSubnet('fe80::', 10, 'ipv6');
 
 /** True if the resolver is on this host or has a private address, so that it may be asked for private names. */
-export const isAtSite = ({ address }: DnsAddress): boolean =>
+export const isPrivateResolver = ({ address }: DnsAddress): boolean =>
   SITE.check(address.replace(/%.*$/, ''), isIPv6(address) ? 'ipv6' : 'ipv4');
 
 /** Returns the addresses after `nameserver`, in order. Other text is ignored. */
@@ -46,7 +46,7 @@ export function searchDomainsIn(text: string): string[] {
   return [...new Set(domains)].filter((domain) => domain !== '').slice(0, MAX_SEARCH_DOMAINS);
 }
 
-export interface Resolving {
+export interface ResolverConfig {
   upstreams: DnsAddress[];
   searchDomains: string[];
 }
@@ -58,8 +58,8 @@ export interface Resolving {
 export function createUpstreamSource(
   fixed: DnsAddress[] | undefined,
   bound: () => DnsAddress[],
-): () => Resolving {
-  let resolving: Resolving = { upstreams: fixed ?? [], searchDomains: [] };
+): () => ResolverConfig {
+  let resolving: ResolverConfig = { upstreams: fixed ?? [], searchDomains: [] };
   if (fixed !== undefined) return () => resolving;
   let checkedMs = Number.NEGATIVE_INFINITY;
   let version = '';

@@ -1,6 +1,6 @@
 /** Delays the start of a one-off command until its client has attached, so that no output is lost (rule D13). */
 import type { ContainerPlan } from '../../../protocol/base/engine.ts';
-import { ATTACH_LABEL, ONE_OFF_LABEL, SERVICE_ID_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { AWAITS_ATTACH_LABEL, ONE_OFF_LABEL, SERVICE_ID_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { until } from '../../base/waiting.ts';
 import type { ExecSession, TerminalSize } from './exec.ts';
 
@@ -9,29 +9,29 @@ const START_WAITS_MS = 20_000;
 const CALLER_WAITS_MS = 1_000;
 const LOOK_MS = 20;
 
-export interface Caller {
+export interface AttachedClient {
   size: TerminalSize | undefined;
   /** Gives the caller its session, once the command has started. */
   resolve(session: ExecSession): void;
   reject(error: unknown): void;
 }
 
-export interface Callers {
+export interface AttachWaiters {
   /** See `Engine.attach`. */
   attach(service: string, size?: TerminalSize): Promise<ExecSession>;
   /** Runs `start`: with the caller if the plan asks for one, and otherwise at once with null. */
   meet<T>(
     plan: ContainerPlan,
     unwanted: () => boolean,
-    start: (caller: Caller | null) => Promise<T>,
+    start: (caller: AttachedClient | null) => Promise<T>,
   ): Promise<T>;
 }
 
-export function openCallers(): Callers {
+export function createAttachWaiters(): AttachWaiters {
   /** the starts that wait, by the id of their service; null until the caller has come */
-  const waiting = new Map<string, Caller | null>();
+  const waiting = new Map<string, AttachedClient | null>();
 
-  async function callerOf(service: string, unwanted: () => boolean): Promise<Caller> {
+  async function callerOf(service: string, unwanted: () => boolean): Promise<AttachedClient> {
     waiting.set(service, null);
     await until(() => waiting.get(service) || unwanted(), { everyMs: LOOK_MS, forMs: START_WAITS_MS });
     const caller = waiting.get(service);
@@ -48,7 +48,7 @@ export function openCallers(): Callers {
       return new Promise((resolve, reject) => waiting.set(service, { size, resolve, reject }));
     },
     async meet({ labels }, unwanted, start) {
-      if (labels[ONE_OFF_LABEL] === undefined || labels[ATTACH_LABEL] === undefined) return start(null);
+      if (labels[ONE_OFF_LABEL] === undefined || labels[AWAITS_ATTACH_LABEL] === undefined) return start(null);
       const caller = await callerOf(labels[SERVICE_ID_LABEL] ?? '', unwanted);
       return start(caller).catch((error: unknown) => {
         caller.reject(error);

@@ -3,30 +3,30 @@ import type {
   ContainerOptions,
   EngineEvent,
   EngineOp,
-  FolderFindings,
-  FolderPlan,
-  Requirement,
-  Writer,
+  BindMountFindings,
+  BindMountPlan,
+  HostRequirement,
+  VolumeWriter,
 } from '../../../protocol/base/engine.ts';
-import type { TagFinding, TagQuery } from '../../../protocol/views/queries/tags.ts';
+import type { TagLookup, TagQuery } from '../../../protocol/views/queries/tags.ts';
 import type { CopyOptions } from './copy.ts';
-import type { Counters } from './counters.ts';
+import type { ContainerCounters } from './counters.ts';
 import type { DockerTarget } from './docker/connection.ts';
-import type { Dial } from './docker/dial.ts';
-import type { WatchArrival } from './docker/pull.ts';
+import type { DialEngine } from './docker/dial.ts';
+import type { TrackImageArrival } from './docker/pull.ts';
 import type { ExecOptions, ExecSession, TerminalSize } from './exec.ts';
-import type { Usage } from './host-usage.ts';
-import type { Piece } from './lines.ts';
-import type { Owner } from './owner.ts';
-import type { Timing } from './timing.ts';
+import type { HostUsage } from './host-usage.ts';
+import type { LinePiece } from './lines.ts';
+import type { ContainerOwner } from './owner.ts';
+import type { EngineTiming } from './timing.ts';
 
 /** `description`: the engine's answer about the image, for clients of Docker's API */
-export type TagAnswer = TagFinding & { description?: unknown };
+export type TagAnswer = TagLookup & { description?: unknown };
 
 /** A container uses the volume that was to be deleted. */
 export class VolumeInUse extends Error {}
 
-export interface LogLine extends Piece {
+export interface EngineLogLine extends LinePiece {
   stream: 'stdout' | 'stderr';
   /**
    * when the line was written: ISO in UTC, by the host's clock, with the engine's precision; '' if the engine
@@ -63,7 +63,7 @@ export interface StoredVolume {
 }
 
 /** `pause` halts the containers that write a volume. `stop` ends all containers with the volume, as `docker stop` does. */
-export type FreezeMeans = 'pause' | 'stop';
+export type FreezeMethod = 'pause' | 'stop';
 
 /** Docker's grace period for a container that sets none. */
 export const DEFAULT_GRACE_MS = 10_000;
@@ -115,7 +115,7 @@ export interface Engine {
    */
   perform(op: EngineOp): void;
   /** Output of one of our containers, oldest line first. Throws one line if there is no such container. */
-  logs(containerName: string, options: LogOptions): AsyncIterable<LogLine>;
+  logs(containerName: string, options: LogOptions): AsyncIterable<EngineLogLine>;
   /** Where this host reaches a TCP port of one of our running containers now. Rejects with one line if it can't. */
   endpoint(containerName: string, port: number): Promise<{ host: string; port: number }>;
   /** Runs a command in one of our running containers. Rejects with one line if it cannot start. */
@@ -145,11 +145,11 @@ export interface Engine {
   /** Chain keys of the layers that this engine has, see `image-archive.ts`. Empty if the engine does not answer. */
   layerChains(): Promise<string[]>;
   /** Load of this host, 0 to 1000. */
-  usage(): Promise<Usage>;
+  usage(): Promise<HostUsage>;
   /** Load of each of our running containers, measured for a moment. Rejects with one line if the engine is down. */
   containerUsage(): Promise<ContainerUsage[]>;
   /** The counters of these running containers, by id; cheap enough for every few seconds. Leaves out those that cannot be read. */
-  counters?(containers: readonly { id: string; name: string }[]): Promise<Map<string, Counters>>;
+  counters?(containers: readonly { id: string; name: string }[]): Promise<Map<string, ContainerCounters>>;
   /**
    * Lists the named volumes that exist, even if shoal did not create them. Measuring sizes may take minutes.
    * `keys` adds the volumes that have one of these keys in a Compose project. Rejects with one line if the engine is down.
@@ -163,7 +163,7 @@ export interface Engine {
   /** The folder of this host with the files of a volume, which is created, with `labels`, if it does not exist. Rejects with one line. */
   volumeFolder(name: string, labels?: Record<string, string>): Promise<string>;
   /** Pauses (by default) or stops the containers of a volume. Rejects with one line if that is impossible. */
-  freezeVolume(name: string, means?: FreezeMeans): Promise<VolumeFreeze>;
+  freezeVolume(name: string, means?: FreezeMethod): Promise<VolumeFreeze>;
   /**
    * Freezes the cgroups of the containers that write these volumes; they thaw soon after `limitMs` even if the agent
    * dies (rule M6). One such freeze at a time. Null or absent: the cgroups are out of reach, so use `freezeVolume`.
@@ -174,27 +174,27 @@ export interface Engine {
   /** True while this agent keeps the container with this id paused. */
   isFrozen?(id: string): boolean;
   /** Lists the running containers that write these volumes, of any owner. Absent: the engine cannot tell. */
-  writers?(volumes: readonly string[]): Promise<Writer[]>;
+  writers?(volumes: readonly string[]): Promise<VolumeWriter[]>;
   /** The bind mounts of this host. `find` describes these paths, and the running containers of these services. Absent: the engine mounts nothing. */
   folders?: {
     book: {
       knows(path: string): boolean;
       isBare(path: string): boolean;
       accept(path: string): void;
-      expectMeant(folders: readonly FolderPlan[], host: string): Promise<void>;
+      expectMeant(folders: readonly BindMountPlan[], host: string): Promise<void>;
     };
-    find(paths: readonly string[], services: readonly string[]): Promise<FolderFindings>;
+    find(paths: readonly string[], services: readonly string[]): Promise<BindMountFindings>;
     /** False if the agent runs in a container, and this existing path is only that container's. */
     isOnHost(path: string): Promise<boolean>;
   };
   /** Tells for each path at which a container would get an anonymous volume whether that outlives updates. Empty if the image is not here. */
   unnamedPaths?(image: string, options: ContainerOptions): Promise<Map<string, boolean>>;
   /** Lists the requirements that this host does not meet. Absent: the engine runs no tasks. */
-  lacks?(requirements: readonly Requirement[]): Promise<Requirement[]>;
+  lacks?(requirements: readonly HostRequirement[]): Promise<HostRequirement[]>;
   /** Faults of the engine's installation, one line each, for `shoal doctor`. */
   faults?(): string[];
   /** Connects to the engine's Docker API. Absent: the engine has none. */
-  dial?: Dial;
+  dial?: DialEngine;
   /** For a child process that reaches Docker itself. `containerFor` returns the container's id, and rejects as `copy` does. */
   docker?: { target: DockerTarget; containerFor(name: string, copy: CopyOptions): Promise<string> };
   /** Closes connections and watchers, and leaves all containers alone. */
@@ -214,20 +214,20 @@ export interface EngineOptions {
   logins?: (registry: string) => string | null;
   /** writes a line for operators to the agent's log, without creating an event */
   log?: (line: string) => void;
-  watchArrival?: WatchArrival;
-  timing?: Partial<Timing>;
+  watchArrival?: TrackImageArrival;
+  timing?: Partial<EngineTiming>;
 }
 
 /** The arguments with which every engine is opened. */
 export interface EngineSetup {
-  owner: Owner;
+  owner: ContainerOwner;
   log: (line: string) => void;
-  timing: Timing;
+  timing: EngineTiming;
   pausedFile: string | undefined;
   foldersFile?: string | undefined;
   agentSocket: string | undefined;
   logins: EngineOptions['logins'];
-  watchArrival?: WatchArrival | undefined;
+  watchArrival?: TrackImageArrival | undefined;
 }
 
 /** A container cannot start yet: one of its volumes is written by another container, is being copied, or is not the folder that has its data (rules D16, D14, D25). */

@@ -13,7 +13,7 @@ export interface CopyOptions {
 }
 
 /** Default methods for a session that has only output. */
-export const OUTPUT_ALONE: Omit<ExecSession, 'output'> = {
+export const OUTPUT_ONLY_SESSION: Omit<ExecSession, 'output'> = {
   exitCode: async () => 0,
   write: async () => undefined,
   endInput: () => undefined,
@@ -22,11 +22,11 @@ export const OUTPUT_ALONE: Omit<ExecSession, 'output'> = {
 };
 
 /** Returns a session that only reports the result of a write. `failure` resolves to a one-line error, or null. `noteOf` returns a line for the user after a success. */
-export const resultOf = (
+export const resultSession = (
   failure: Promise<string | null>,
   noteOf?: () => string | undefined,
 ): ExecSession => ({
-  ...OUTPUT_ALONE,
+  ...OUTPUT_ONLY_SESSION,
   output: (async function* () {
     const why = (await failure) ?? noteOf?.();
     if (why) yield { stream: 'stderr', bytes: Buffer.from(why) } as const;
@@ -35,13 +35,13 @@ export const resultOf = (
 });
 
 /** Wraps work as a session without output, for data that travels by another connection. The work begins when the output is read. */
-export const sessionOf = (work: () => Promise<void>): ExecSession => ({
-  ...OUTPUT_ALONE,
+export const workSession = (work: () => Promise<void>): ExecSession => ({
+  ...OUTPUT_ONLY_SESSION,
   output: { [Symbol.asyncIterator]: () => ({ next: async () => ({ done: true, value: await work() }) }) },
 });
 
 /** Yields the output of a session that only gives data. Throws one line if it breaks off. */
-export async function* bytesOf(session: ExecSession): AsyncIterable<Uint8Array> {
+export async function* readSessionOutput(session: ExecSession): AsyncIterable<Uint8Array> {
   for await (const { bytes } of session.output) yield bytes;
   await session.exitCode();
 }
@@ -50,7 +50,7 @@ export async function* bytesOf(session: ExecSession): AsyncIterable<Uint8Array> 
  * Gives all of `source` to a session that only takes data, and waits for its result. Rejects as soon as either
  * fails. `count` gets the bytes so far.
  */
-export async function feed(
+export async function feedSession(
   target: ExecSession,
   source: AsyncIterable<Uint8Array>,
   count?: (bytes: number) => void,
@@ -64,22 +64,22 @@ export async function feed(
     }
     target.endInput();
   }
-  await Promise.all([pour(), expectDone(target)]).catch((error) => {
+  await Promise.all([pour(), awaitSessionSuccess(target)]).catch((error) => {
     target.close();
     throw error;
   });
 }
 
 /** Waits for a session that only takes data. Rejects with the session's error line, prefixed by `host` if given. */
-export async function expectDone(session: ExecSession, host?: string): Promise<void> {
+export async function awaitSessionSuccess(session: ExecSession, host?: string): Promise<void> {
   let why = '';
   for await (const { bytes } of session.output) why += Buffer.from(bytes).toString();
   if ((await session.exitCode()) !== 0) throw new Error(host === undefined ? why : `${host}: ${why}`);
 }
 
 /** The session for a file that `look` has found; null if the path does not exist. */
-export const foundFile = (found: FileInfo | null): ExecSession => ({
-  ...OUTPUT_ALONE,
+export const fileInfoSession = (found: FileInfo | null): ExecSession => ({
+  ...OUTPUT_ONLY_SESSION,
   output: (async function* () {
     yield { stream: 'stdout', bytes: Buffer.from(JSON.stringify(found)) } as const;
   })(),

@@ -2,7 +2,7 @@
 import { closeSync, openSync, readSync } from 'node:fs';
 
 /** Totals since the container started, and its present memory. Null: this figure cannot be read. */
-export interface Counters {
+export interface ContainerCounters {
   /** Unix time by the engine's clock; changes when the counters begin anew */
   startedMs: number;
   cpuMs: number | null;
@@ -11,7 +11,7 @@ export interface Counters {
   sentBytes: number | null;
 }
 
-export interface Traffic {
+export interface DeviceTraffic {
   receivedBytes: number;
   sentBytes: number;
 }
@@ -36,17 +36,17 @@ export function readKernelFile(path: string): string {
 }
 
 /** Reads a file like /proc/net/dev: the traffic of each device but the loopback. */
-export function readTraffic(path: string): Map<string, Traffic> {
+export function readTraffic(path: string): Map<string, DeviceTraffic> {
   const lines = readKernelFile(path).matchAll(/^ *([^\s:]+): *(\d+)(?: +\d+){7} +(\d+)/gm);
-  const devices = new Map<string, Traffic>();
+  const devices = new Map<string, DeviceTraffic>();
   for (const [, name = '', received, sent] of lines)
     if (name !== 'lo') devices.set(name, { receivedBytes: Number(received), sentBytes: Number(sent) });
   return devices;
 }
 
 /** Adds up the devices of a container. One without a device has no network of its own, and so no figures. */
-export function totalOf(devices: Traffic[]): Pick<Counters, keyof Traffic> {
-  const total = (key: keyof Traffic) =>
+export function sumTraffic(devices: DeviceTraffic[]): Pick<ContainerCounters, keyof DeviceTraffic> {
+  const total = (key: keyof DeviceTraffic) =>
     devices.length === 0 ? null : devices.reduce((sum, device) => sum + device[key], 0);
   return { receivedBytes: total('receivedBytes'), sentBytes: total('sentBytes') };
 }

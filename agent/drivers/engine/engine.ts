@@ -1,11 +1,11 @@
 import type { Engine, EngineOptions, EngineSetup } from './contract.ts';
 import type { DockerTarget } from './docker/connection.ts';
-import { type Dial, dialDocker, dialNothing } from './docker/dial.ts';
+import { type DialEngine, dialDocker, dialWithoutDocker } from './docker/dial.ts';
 import { openDocker } from './docker.ts';
-import { openNone } from './none.ts';
-import type { Owner } from './owner.ts';
-import { openProcess } from './process.ts';
-import { TIMING } from './timing.ts';
+import { openNullEngine } from './none.ts';
+import type { ContainerOwner } from './owner.ts';
+import { openProcessEngine } from './process.ts';
+import { ENGINE_TIMING } from './timing.ts';
 import { readEngineUrl } from './url.ts';
 
 export type {
@@ -13,25 +13,25 @@ export type {
   ContainerUsage,
   Engine,
   EngineOptions,
-  LogLine,
+  EngineLogLine,
   LogOptions,
   StoredVolume,
   VolumeFreeze,
 } from './contract.ts';
 export { VolumeInUse } from './contract.ts';
 export type { ExecOptions, ExecOutput, ExecSession, TerminalSize } from './exec.ts';
-export type { Usage } from './host-usage.ts';
-export type { Owner } from './owner.ts';
+export type { HostUsage } from './host-usage.ts';
+export type { ContainerOwner } from './owner.ts';
 
 /**
  * Opens the engine with this URL: `unix:///path`, `tcp://host:port`, `process:DIR` or `none`. Throws one line for any other URL.
  * An engine that does not answer is no error here; it is reported as `down`.
  */
-export function openEngine(url: string, owner: Owner, options: EngineOptions = {}): Engine {
+export function openEngine(url: string, owner: ContainerOwner, options: EngineOptions = {}): Engine {
   const setup: EngineSetup = {
     owner,
     log: options.log ?? (() => undefined),
-    timing: { ...TIMING, ...options.timing },
+    timing: { ...ENGINE_TIMING, ...options.timing },
     pausedFile: options.pausedFile,
     foldersFile: options.foldersFile,
     agentSocket: options.agentSocket,
@@ -39,19 +39,19 @@ export function openEngine(url: string, owner: Owner, options: EngineOptions = {
     watchArrival: options.watchArrival,
   };
   const address = readEngineUrl(url);
-  if (address.kind === 'none') return openNone();
+  if (address.kind === 'none') return openNullEngine();
   if (address.kind === 'docker') return openDocker(address.target, setup);
   const dir = address.dir || options.processDir;
-  if (dir) return openProcess(dir, setup);
+  if (dir) return openProcessEngine(dir, setup);
   throw new Error(
     '--engine process: needs a folder for its containers, for example process:/var/lib/shoal/containers',
   );
 }
 
 /** Connects to the Docker API of the engine with this URL. */
-export function dialOf(url: string): Dial {
+export function engineDialer(url: string): DialEngine {
   const address = readEngineUrl(url);
-  return address.kind === 'docker' ? dialDocker(address.target) : dialNothing;
+  return address.kind === 'docker' ? dialDocker(address.target) : dialWithoutDocker;
 }
 
 /** Address of a Docker engine on this machine, whose networks belong to this kernel. Null for other engines. */

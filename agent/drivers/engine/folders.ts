@@ -3,11 +3,11 @@ import { existsSync, mkdirSync, opendirSync, statSync } from 'node:fs';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { isEmptyFolder } from '../../../protocol/base/formats/empty-folder.ts';
 import type { StoredVolume } from './contract.ts';
-import { missingVolume } from './missing-volume.ts';
-import { mendFolder } from './replace-folder.ts';
+import { missingVolumeError } from './missing-volume.ts';
+import { recoverFolderSwap } from './replace-folder.ts';
 
 /** True if the path does not exist. False if this agent may not access it: the engine may have more permissions. */
-export const isMissing = (path: string): boolean =>
+export const isPathMissing = (path: string): boolean =>
   tryOr(false, () => statSync(path, { throwIfNoEntry: false }) === undefined);
 
 /**
@@ -16,15 +16,15 @@ export const isMissing = (path: string): boolean =>
  * message.
  */
 export function ensureFolder(path: string, mayCreate: boolean, name = path): void {
-  mendFolder(path);
-  if (!isMissing(path)) return;
-  if (!mayCreate) throw new Error(missingVolume(name));
+  recoverFolderSwap(path);
+  if (!isPathMissing(path)) return;
+  if (!mayCreate) throw new Error(missingVolumeError(name));
   mkdirSync(path, { recursive: true });
 }
 
-export const listFolders = (paths: readonly string[]): StoredVolume[] =>
-  paths.filter((path) => existsSync(path)).map((name) => ({ name, bytes: null, ...emptiness(name) }));
+export const listFolderVolumes = (paths: readonly string[]): StoredVolume[] =>
+  paths.filter((path) => existsSync(path)).map((name) => ({ name, bytes: null, ...emptyFolderFlag(name) }));
 
 /** Marks a listed volume whose folder holds no data. */
-export const emptiness = (folder: string): Pick<StoredVolume, 'isEmpty'> =>
+export const emptyFolderFlag = (folder: string): Pick<StoredVolume, 'isEmpty'> =>
   isEmptyFolder(folder, opendirSync) ? { isEmpty: true } : {};

@@ -3,7 +3,7 @@ import { cpus, freemem, totalmem } from 'node:os';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 
 /** Load of the whole host, 0 to 1000 each: CPU of all cores since the last call, and memory that is not available. */
-export interface Usage {
+export interface HostUsage {
   cpuMille: number;
   memoryMille: number;
 }
@@ -17,7 +17,7 @@ interface CpuTicks {
 const MIN_TICKS = 20;
 
 /** Each reader remembers its own last reading, so that two readers do not shorten each other's interval. */
-export function usageReader(): () => Promise<Usage> {
+export function hostUsageReader(): () => Promise<HostUsage> {
   // The first interval begins here. An earlier answer is the average since boot.
   let last = cpuTicks();
   let cpuMille = mille(last.busy, last.total);
@@ -28,7 +28,7 @@ export function usageReader(): () => Promise<Usage> {
       cpuMille = mille(now.busy - last.busy, total);
       last = now;
     }
-    const memoryMille = memoryMilleIn(readProc('meminfo'), readProc('spl/kstat/zfs/arcstats'));
+    const memoryMille = parseMemoryMille(readProc('meminfo'), readProc('spl/kstat/zfs/arcstats'));
     return { cpuMille, memoryMille };
   };
 }
@@ -63,10 +63,10 @@ function ticksOfOs(): CpuTicks {
 const figureIn = (text: string, pattern: RegExp): number => Number(pattern.exec(text)?.[1] ?? 0);
 
 /** Counts the processes that the kernel has killed for memory since it booted. */
-export const oomKills = (): number => figureIn(readProc('vmstat'), /^oom_kill (\d+)/m);
+export const oomKillCount = (): number => figureIn(readProc('vmstat'), /^oom_kill (\d+)/m);
 
 /** ZFS gives its cache back on demand, down to `c_min`, but the kernel does not count it as available. */
-export function memoryMilleIn(meminfo: string, arcstats: string): number {
+export function parseMemoryMille(meminfo: string, arcstats: string): number {
   const total = 1024 * figureIn(meminfo, /^MemTotal:\s+(\d+)/m);
   if (total === 0) return mille(totalmem() - freemem(), totalmem());
   const used = total - 1024 * figureIn(meminfo, /^MemAvailable:\s+(\d+)/m);

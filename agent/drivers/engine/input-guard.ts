@@ -2,9 +2,9 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Writable } from 'node:stream';
-import { roomIn } from './writing.ts';
+import { waitForDrain } from './writing.ts';
 
-export interface GuardedInput {
+export interface GuardedStdin {
   write(bytes: Uint8Array): Promise<void>;
   /** The input is complete. */
   end(): void;
@@ -15,7 +15,7 @@ export interface GuardedInput {
 }
 
 /** `kill`: the command line that kills the command. It runs when the shell's own input closes without a line. */
-export async function guardInput(socket: Writable, kill: string[]): Promise<GuardedInput> {
+export async function killOnBrokenStdin(socket: Writable, kill: string[]): Promise<GuardedStdin> {
   // A command may stop reading its input. What is written afterwards is dropped.
   socket.on('error', () => undefined);
   // The socket of a command that has already ended has no descriptor.
@@ -34,7 +34,7 @@ export async function guardInput(socket: Writable, kill: string[]): Promise<Guar
   };
   return {
     async write(bytes) {
-      if (socket.writable && !socket.write(bytes)) await roomIn(socket);
+      if (socket.writable && !socket.write(bytes)) await waitForDrain(socket);
     },
     end: () => void socket.end(),
     close: () => letGo(''),

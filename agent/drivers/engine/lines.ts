@@ -2,7 +2,7 @@
 export const MAX_LINE_BYTES = 64 * 1024;
 const NEWLINE = 10;
 
-export interface Piece {
+export interface LinePiece {
   line: string;
   /** the line goes on in the next piece of its stream */
   isPartial?: true;
@@ -10,18 +10,18 @@ export interface Piece {
 
 /** Splits a byte stream into lines. No character is cut, neither between two chunks nor between two pieces. */
 export interface LineSplitter {
-  push(chunk: Buffer): Piece[];
+  push(chunk: Buffer): LinePiece[];
   /** bytes after the last newline, kept for the next chunk */
   pendingBytes(): number;
   /** the unfinished last line, if any */
-  end(): Piece[];
+  end(): LinePiece[];
 }
 
 export function lineSplitter(longestBytes = MAX_LINE_BYTES): LineSplitter {
   let rest: Buffer = Buffer.alloc(0);
 
-  function push(chunk: Buffer): Piece[] {
-    const pieces: Piece[] = [];
+  function push(chunk: Buffer): LinePiece[] {
+    const pieces: LinePiece[] = [];
     rest = rest.length > 0 ? Buffer.concat([rest, chunk]) : chunk;
     for (;;) {
       const at = rest.indexOf(NEWLINE);
@@ -33,7 +33,7 @@ export function lineSplitter(longestBytes = MAX_LINE_BYTES): LineSplitter {
     }
   }
 
-  function end(): Piece[] {
+  function end(): LinePiece[] {
     const last = rest;
     rest = Buffer.alloc(0);
     return last.length > 0 ? [{ line: last.toString() }] : [];

@@ -1,13 +1,13 @@
 import { platform } from 'node:os';
 import type { EngineEvent, EngineOp } from '../../../protocol/base/engine.ts';
 import type { Engine } from './contract.ts';
-import { usageReader } from './host-usage.ts';
+import { hostUsageReader } from './host-usage.ts';
 import { dockerArch } from './process/identity.ts';
 
 const REASON = 'this host runs no containers (it was started with --engine none)';
 
 /** The engine of a host that runs nothing. It has no memory and no cores, and every start fails. */
-export function openNone(): Engine {
+export function openNullEngine(): Engine {
   let listener: (event: EngineEvent) => void = () => undefined;
   // Report later, because the caller of `perform` may be in the middle of a step.
   const report = (event: EngineEvent) => void setImmediate(() => listener(event));
@@ -45,7 +45,7 @@ export function openNone(): Engine {
     loadImage: async () => {
       throw new Error(REASON);
     },
-    usage: usageReader(),
+    usage: hostUsageReader(),
     containerUsage: async () => [],
     volumes: async () => [],
     removeVolume: async () => undefined,

@@ -4,21 +4,21 @@ import type {
   EngineOp,
   ObservedContainer,
   PullPolicy,
-  Requirement,
+  HostRequirement,
 } from '../../../protocol/base/engine.ts';
 import { type Semaphore, semaphore } from '../../base/semaphore.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import { backOff, delay } from '../../base/waiting.ts';
 import { StartBlocked } from './contract.ts';
-import { type Lanes, lanes } from './lanes.ts';
-import type { Reporter } from './reporter.ts';
-import { requirementChecker, type Traits } from './requirements.ts';
-import type { Timing } from './timing.ts';
+import { type KeyedQueue, createKeyedQueue } from './keyed-queue.ts';
+import type { EngineEventReporter } from './reporter.ts';
+import { requirementChecker, type EngineTraits } from './requirements.ts';
+import type { EngineTiming } from './timing.ts';
 
 export type StopOp = Omit<Extract<EngineOp, { op: 'stop' }>, 'op'>;
 
 /** The operations of an engine. Each function throws one line if it fails. */
-export interface Driver {
+export interface EngineDriver {
   /** why the engine cannot be used now, or null */
   outage(): string | null;
   /** makes an image present; an engine without images does nothing */
@@ -32,10 +32,10 @@ export interface Driver {
   list(): Promise<ObservedContainer[]>;
   /** our container with that name, or null */
   look(name: string): Promise<ObservedContainer | null>;
-  traits(): Promise<Traits>;
+  traits(): Promise<EngineTraits>;
 }
 
-export interface Operations {
+export interface EngineOpRunner {
   perform(op: EngineOp): void;
   /**
    * Inspects a container after its queued operations are done, and reports what changed. `started` is the
@@ -44,7 +44,7 @@ export interface Operations {
    */
   observe(name: string, started?: string): void;
   /** Lists the requirements that this host does not meet, without an event. */
-  lacks(requirements: readonly Requirement[]): Promise<Requirement[]>;
+  lacks(requirements: readonly HostRequirement[]): Promise<HostRequirement[]>;
 }
 
 /** More parallel starts only make each start slower. A start that hangs frees its place after `releaseAfterMs`. */
@@ -57,14 +57,14 @@ const PULLS = { width: 3, releaseAfterMs: 60_000 };
 const FILLED_MS = [1_000, 4_000, 15_000];
 
 interface OperationContext {
-  driver: Driver;
-  events: Reporter;
+  driver: EngineDriver;
+  events: EngineEventReporter;
   log: (line: string) => void;
-  timing: Timing;
+  timing: EngineTiming;
   closing: AbortSignal;
-  byName: Lanes;
+  byName: KeyedQueue;
   /** a separate queue, so that pausing a container never waits for a start or stop */
-  fences: Lanes;
+  fences: KeyedQueue;
   starts: Semaphore;
   stops: Semaphore;
   pulls: Semaphore;
@@ -82,21 +82,21 @@ interface OperationContext {
  * Turns operations into events. Operations on one container run in order; operations on different containers run in
  * parallel. A stop is retried until the container is gone. `closing` ends everything without further events.
  */
-export function operations(
-  driver: Driver,
-  events: Reporter,
+export function createEngineOpRunner(
+  driver: EngineDriver,
+  events: EngineEventReporter,
   log: (line: string) => void,
-  timing: Timing,
+  timing: EngineTiming,
   closing: AbortSignal,
-): Operations {
+): EngineOpRunner {
   const context: OperationContext = {
     driver,
     events,
     log,
     timing,
     closing,
-    byName: lanes(),
-    fences: lanes(),
+    byName: createKeyedQueue(),
+    fences: createKeyedQueue(),
     starts: semaphore(STARTS.width, STARTS.releaseAfterMs),
     stops: semaphore(STOPS.width, STOPS.releaseAfterMs),
     pulls: semaphore(PULLS.width, PULLS.releaseAfterMs),
@@ -113,7 +113,7 @@ export function operations(
   };
 }
 
-const hasImage = (driver: Driver, image: string): Promise<boolean> =>
+const hasImage = (driver: EngineDriver, image: string): Promise<boolean> =>
   driver.pull(image, 'never').then(
     () => true,
     () => false,
@@ -158,14 +158,14 @@ async function pull(context: OperationContext, op: Extract<EngineOp, { op: 'pull
 
 const lacks = async (
   context: OperationContext,
-  requirements: readonly Requirement[],
-): Promise<Requirement[]> => context.missingOf(requirements, await context.driver.traits().catch(() => null));
+  requirements: readonly HostRequirement[],
+): Promise<HostRequirement[]> => context.missingOf(requirements, await context.driver.traits().catch(() => null));
 
 /**
  * Checks host requirements, one request at a time: each check may hang for as long as a file server does not
  * answer.
  */
-const look = (context: OperationContext, requirements: Requirement[]): Promise<void> =>
+const look = (context: OperationContext, requirements: HostRequirement[]): Promise<void> =>
   context.byName.run(LOOKS, async () => {
     context.events.tell({ event: 'looked', requirements, missing: await lacks(context, requirements) });
   });

@@ -3,46 +3,46 @@ import { resolve } from 'node:path';
 import type { EngineEvent } from '../../../protocol/base/engine.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import { backOff, delay } from '../../base/waiting.ts';
-import { openCallers } from './callers.ts';
-import type { Engine, EngineSetup, LogLine, LogOptions } from './contract.ts';
-import { usageReader } from './host-usage.ts';
-import { type Driver, operations } from './operations.ts';
+import { createAttachWaiters } from './callers.ts';
+import type { Engine, EngineSetup, EngineLogLine, LogOptions } from './contract.ts';
+import { hostUsageReader } from './host-usage.ts';
+import { type EngineDriver, createEngineOpRunner } from './operations.ts';
 import { processCopy } from './process/copy.ts';
 import { processEndpoint } from './process/endpoint.ts';
 import { processExec } from './process/exec.ts';
-import { processFreezes, resumeProcess, signalAll } from './process/freezes.ts';
-import { adoptAll, findOurs, listOurs, type ProcessHost, startProcess, stopProcess } from './process/host.ts';
-import { dockerArch, processInfo } from './process/identity.ts';
+import { createProcessFreezer, resumeProcess, signalContainer } from './process/freezes.ts';
+import { adoptProcesses, findOwnProcess, listOwnProcesses, type ProcessTable, startProcess, stopProcess } from './process/host.ts';
+import { dockerArch, processEngineInfo } from './process/identity.ts';
 import { processLogs } from './process/logs.ts';
-import { portBook } from './process/ports.ts';
-import type { Supervised } from './process/supervise.ts';
+import { createPortAllocator } from './process/ports.ts';
+import type { SupervisedProcess } from './process/supervise.ts';
 import { processCounters, processUsage } from './process/usage.ts';
-import { listVolumes, removeVolume, volumeFolder } from './process/volumes.ts';
-import { reporter } from './reporter.ts';
+import { listProcessVolumes, removeProcessVolume, ensureVolumeFolder } from './process/volumes.ts';
+import { createEventReporter } from './reporter.ts';
 
 /**
  * The built-in engine. A container is a process of this host with its own folder below `dir`. Images are only labels, and limits,
  * resolvers and networks have no effect.
  */
-export function openProcess(dir: string, { owner, log, timing }: EngineSetup): Engine {
+export function openProcessEngine(dir: string, { owner, log, timing }: EngineSetup): Engine {
   const closing = new AbortController();
   let listener: (event: EngineEvent) => void = () => undefined;
   let down: string | null = 'it was not started yet';
   let poll: NodeJS.Timeout | undefined;
-  const events = reporter((event) => {
+  const events = createEventReporter((event) => {
     if (!closing.signal.aborted) listener(event);
   });
-  const host: ProcessHost = {
+  const host: ProcessTable = {
     root: resolve(dir),
     owner,
     timing,
     containers: new Map(),
-    ports: portBook(),
-    callers: openCallers(),
+    ports: createPortAllocator(),
+    callers: createAttachWaiters(),
     changed: (name) => observe(name),
   };
-  const freezes = processFreezes(host);
-  const driver: Driver = {
+  const freezes = createProcessFreezer(host);
+  const driver: EngineDriver = {
     outage: () => down,
     pull: async () => undefined,
     async start(plan, unwanted) {
@@ -51,14 +51,14 @@ export function openProcess(dir: string, { owner, log, timing }: EngineSetup): E
     },
     stop: (op) => stopProcess(host, op),
     async fence(name, isFrozen) {
-      const found = findOurs(host, name);
-      if (found) signalAll(found, isFrozen ? 'SIGSTOP' : 'SIGCONT');
+      const found = findOwnProcess(host, name);
+      if (found) signalContainer(found, isFrozen ? 'SIGSTOP' : 'SIGCONT');
     },
-    list: async () => (await listOurs(host)).map(freezes.mark),
-    look: async (name) => findOurs(host, name)?.described().then(freezes.mark) ?? null,
+    list: async () => (await listOwnProcesses(host)).map(freezes.mark),
+    look: async (name) => findOwnProcess(host, name)?.described().then(freezes.mark) ?? null,
     traits: async () => ({ runtimes: [], os: platform(), arch: dockerArch() }),
   };
-  const { perform, observe, lacks } = operations(driver, events, log, timing, closing.signal);
+  const { perform, observe, lacks } = createEngineOpRunner(driver, events, log, timing, closing.signal);
 
   /** Opens the folder, and tries again while that fails. Then adopts the containers that run there. */
   async function open(): Promise<void> {
@@ -68,8 +68,8 @@ export function openProcess(dir: string, { owner, log, timing }: EngineSetup): E
     await delay(0, closing.signal);
     while (!closing.signal.aborted) {
       try {
-        const info = processInfo(host.root);
-        adoptAll(host);
+        const info = processEngineInfo(host.root);
+        adoptProcesses(host);
         for (const container of host.containers.values()) resumeProcess(container);
         down = null;
         poll = setInterval(checkAdopted, timing.adoptedPollMs).unref();
@@ -89,13 +89,13 @@ export function openProcess(dir: string, { owner, log, timing }: EngineSetup): E
     if (adopted.length === 0) clearInterval(poll);
   }
 
-  const oursOf = (name: string): Supervised => {
-    const container = findOurs(host, name);
+  const oursOf = (name: string): SupervisedProcess => {
+    const container = findOwnProcess(host, name);
     if (container) return container;
     throw new Error(`there is no container ${name} of this mesh on this host`);
   };
 
-  async function* logs(name: string, options: LogOptions): AsyncIterable<LogLine> {
+  async function* logs(name: string, options: LogOptions): AsyncIterable<EngineLogLine> {
     const container = oursOf(name);
     yield* processLogs(container.folder, container.output, options);
   }
@@ -123,15 +123,15 @@ export function openProcess(dir: string, { owner, log, timing }: EngineSetup): E
     loadImage: async () => {
       throw new Error('this engine has no images');
     },
-    usage: usageReader(),
+    usage: hostUsageReader(),
     containerUsage: () => processUsage(host),
     counters: (containers) => processCounters(host, containers),
-    volumes: async (names) => listVolumes(host.root, names),
+    volumes: async (names) => listProcessVolumes(host.root, names),
     async removeVolume(name) {
       freezes.refuseUsed(name);
-      removeVolume(host.root, name);
+      removeProcessVolume(host.root, name);
     },
-    volumeFolder: async (name) => volumeFolder(host.root, name),
+    volumeFolder: async (name) => ensureVolumeFolder(host.root, name),
     freezeVolume: freezes.freeze,
     async close() {
       closing.abort();

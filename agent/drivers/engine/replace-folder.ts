@@ -4,56 +4,56 @@ import { rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 
 /** The path of a hidden file or folder that belongs to a folder. */
-export const beside = (folder: string, what: string): string =>
+export const hiddenSiblingPath = (folder: string, what: string): string =>
   join(dirname(folder), `.${basename(folder)}.shoal-${what}`);
 
 /** The staging folder for new files. It is on the same file system, so that a rename can replace the folder. */
-export const freshFolder = (folder: string): string => beside(folder, 'new');
+export const stagingFolder = (folder: string): string => hiddenSiblingPath(folder, 'new');
 
-const formerFolder = (folder: string): string => beside(folder, 'old');
+const formerFolder = (folder: string): string => hiddenSiblingPath(folder, 'old');
 
 const replaced = new Map<string, BigIntStats>();
 
 /** Returns the stats of the old folder that this process has last replaced at this path. */
-export const formerOf = (folder: string): BigIntStats | undefined => replaced.get(folder);
+export const replacedFolderStats = (folder: string): BigIntStats | undefined => replaced.get(folder);
 
-/** Replaces the folder by its staging folder. The old files move to `former`; `removeFormer` deletes the default one. */
-export async function replaceFolder(folder: string, former = formerFolder(folder)): Promise<void> {
-  await removeFormer(folder);
+/** Replaces the folder by its staging folder. The old files move to `former`; `removeReplacedFolder` deletes the default one. */
+export async function swapInStagingFolder(folder: string, former = formerFolder(folder)): Promise<void> {
+  await removeReplacedFolder(folder);
   replaced.set(folder, lstatSync(folder, { bigint: true }));
   renameSync(folder, former);
   try {
-    renameSync(freshFolder(folder), folder);
+    renameSync(stagingFolder(folder), folder);
   } catch (error) {
     renameSync(former, folder);
     throw error;
   }
 }
 
-export const removeFormer = (folder: string): Promise<void> =>
+export const removeReplacedFolder = (folder: string): Promise<void> =>
   rm(formerFolder(folder), { recursive: true, force: true });
 
-/** Puts the folder in the place of the empty folder `to`, and leaves an empty one behind. `mendFolder` completes that after a crash. */
+/** Puts the folder in the place of the empty folder `to`, and leaves an empty one behind. `recoverFolderSwap` completes that after a crash. */
 export async function moveFolder(folder: string, to: string): Promise<void> {
-  await removeFormer(folder);
+  await removeReplacedFolder(folder);
   mkdirSync(formerFolder(folder));
   renameSync(folder, to);
-  mendFolder(folder);
+  recoverFolderSwap(folder);
 }
 
 /** Returns the path of the file that marks a folder as a copy of data whose home is another host. A move may replace the copy until somebody uses or changes it. */
-export const spareMark = (folder: string): string => beside(folder, 'spare');
+export const spareMarkerPath = (folder: string): string => hiddenSiblingPath(folder, 'spare');
 
-export const isSpare = (folder: string): boolean => existsSync(spareMark(folder));
+export const hasSpareMarker = (folder: string): boolean => existsSync(spareMarkerPath(folder));
 
 /** Prepares a folder for a task: recovers from an interrupted replacement, and removes the spare mark. */
-export function useFolder(folder: string): void {
-  mendFolder(folder);
-  if (isSpare(folder)) rmSync(spareMark(folder));
+export function prepareTaskFolder(folder: string): void {
+  recoverFolderSwap(folder);
+  if (hasSpareMarker(folder)) rmSync(spareMarkerPath(folder));
 }
 
 /** Puts the former folder back if the agent was killed while it was replaced. */
-export function mendFolder(folder: string): void {
+export function recoverFolderSwap(folder: string): void {
   const former = formerFolder(folder);
   if (!existsSync(folder) && existsSync(former)) renameSync(former, folder);
 }

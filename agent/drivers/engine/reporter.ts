@@ -4,7 +4,7 @@ import type { ClaimId, EngineEvent, ObservedContainer } from '../../../protocol/
  * Puts events in order and drops duplicates. While an inventory is taken, all other events wait. Otherwise a
  * container that starts meanwhile would seem to be gone again.
  */
-export interface Reporter {
+export interface EngineEventReporter {
   /** Lists all containers and reports them. It never uses a list that began before the call. */
   inventory(list: () => Promise<ObservedContainer[]>): Promise<void>;
   /** drops the inventory that is being made, because its connection is lost */
@@ -21,7 +21,7 @@ export interface Reporter {
   tell(event: EngineEvent): void;
 }
 
-export function reporter(report: (event: EngineEvent) => void): Reporter {
+export function createEventReporter(report: (event: EngineEvent) => void): EngineEventReporter {
   const told = new Map<string, { container: ObservedContainer; text: string }>();
   let held: (() => void)[] = [];
   let underWay: Promise<void> | null = null;

@@ -1,15 +1,15 @@
 /** Finds the host requirements of services that this host does not meet: paths, shared folders, GPUs, runtimes, platforms and images. */
 
 import { stat } from 'node:fs/promises';
-import type { Requirement } from '../../../protocol/base/engine.ts';
-import { emulatorNames, type Machine, runsOn } from '../../../protocol/base/formats/platform.ts';
-import { partsOfMount } from '../../../protocol/model/services/shared-folders.ts';
-import { answers } from '../../base/system/mounts.ts';
+import type { HostRequirement } from '../../../protocol/base/engine.ts';
+import { emulatorNames, type MachineType, runsNatively } from '../../../protocol/base/formats/platform.ts';
+import { parseMountRequirement } from '../../../protocol/model/services/shared-folders.ts';
+import { isResponsive } from '../../base/system/mounts.ts';
 import { settledWithin } from '../../base/waiting.ts';
 import { hasSharedFolder } from './shared-folder.ts';
 
 /** Facts that only the engine knows. */
-export interface Traits extends Machine {
+export interface EngineTraits extends MachineType {
   runtimes: readonly string[];
 }
 
@@ -21,8 +21,8 @@ type Look = (path: string) => Promise<boolean>;
  */
 export function requirementChecker(look: Look = isThere, hasImage: Look = async () => true) {
   const exists = unlessHanging(look);
-  return async (requirements: readonly Requirement[], traits: Traits | null): Promise<Requirement[]> => {
-    const missing: Requirement[] = [];
+  return async (requirements: readonly HostRequirement[], traits: EngineTraits | null): Promise<HostRequirement[]> => {
+    const missing: HostRequirement[] = [];
     for (const requirement of requirements)
       if (!(await isHere(requirement, traits, exists, hasImage))) missing.push(requirement);
     return missing;
@@ -30,8 +30,8 @@ export function requirementChecker(look: Look = isThere, hasImage: Look = async 
 }
 
 async function isHere(
-  requirement: Requirement,
-  traits: Traits | null,
+  requirement: HostRequirement,
+  traits: EngineTraits | null,
   exists: Look,
   hasImage: Look,
 ): Promise<boolean> {
@@ -39,8 +39,8 @@ async function isHere(
   const [kind, name] = [requirement.slice(0, at), requirement.slice(at + 1)];
   if (kind === 'path') return exists(name);
   if (kind === 'mount') {
-    const { path, point } = partsOfMount(name);
-    return (await answers(path)) && hasSharedFolder(path, point);
+    const { path, point } = parseMountRequirement(name);
+    return (await isResponsive(path)) && hasSharedFolder(path, point);
   }
   if (kind === 'image') return hasImage(name);
   if (kind === 'gpu') return hasGpu(exists);
@@ -89,8 +89,8 @@ async function hasGpu(exists: Look): Promise<boolean> {
 }
 
 /** Another architecture counts if this CPU runs its programs natively, or if QEMU emulates it through binfmt_misc. */
-async function canRun(platform: string, traits: Traits, exists: Look): Promise<boolean> {
-  if (runsOn(platform, traits)) return true;
+async function canRun(platform: string, traits: EngineTraits, exists: Look): Promise<boolean> {
+  if (runsNatively(platform, traits)) return true;
   for (const name of emulatorNames(platform, traits))
     if (await exists(`/proc/sys/fs/binfmt_misc/qemu-${name}`)) return true;
   return false;

@@ -2,7 +2,7 @@
  * Timeouts and intervals of the engines. They are not among the core's tunables because only this host's IO depends
  * on them.
  */
-export const TIMING = {
+export const ENGINE_TIMING = {
   /** interval of pings; an engine that does not answer a ping within the timeout is reported as `down` */
   pingEveryMs: 3_000,
   pingDeadlineMs: 10_000,
@@ -51,4 +51,4 @@ export const TIMING = {
   collectMs: 50,
 } as const;
 
-export type Timing = { [K in keyof typeof TIMING]: number };
+export type EngineTiming = { [K in keyof typeof ENGINE_TIMING]: number };

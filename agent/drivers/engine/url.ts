@@ -1,6 +1,6 @@
 /** Reads the engine's address as operators write it. */
 import type { DockerTarget } from './docker/connection.ts';
-import { certificatesFolder, readCertificates } from './docker/tls.ts';
+import { dockerCertFolder, readCertificates } from './docker/tls.ts';
 
 export type EngineAddress =
   | { kind: 'none' }
@@ -17,7 +17,7 @@ export function readEngineUrl(url: string, env = process.env): EngineAddress {
   if (unix?.[1]) return { kind: 'docker', target: { url, socketPath: unix[1] } };
   const tcp = url.match(/^tcp:\/\/(\[[0-9a-fA-F:]+\]|[^:/[\]]+):(\d{1,5})\/?$/);
   if (tcp?.[1] && tcp[2]) {
-    const certificates = certificatesFolder(env);
+    const certificates = dockerCertFolder(env);
     if (certificates !== undefined) readCertificates(certificates);
     const target = { url, host: tcp[1].replace(/[[\]]/g, ''), port: Number(tcp[2]) };
     return { kind: 'docker', target: certificates === undefined ? target : { ...target, certificates } };

@@ -5,13 +5,13 @@ import { join } from 'node:path';
 import type {
   Confinement,
   EngineEvent,
-  FilePlan,
-  LivePath,
+  FileMountPlan,
+  LiveMount,
   ObservedContainer,
 } from '../../../protocol/base/engine.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import { lookAt } from '../engine/folder-book.ts';
-import { identityOf, isMountable } from './project-path.ts';
+import { identifyPath } from '../engine/bind-mount-ledger.ts';
+import { inodeIdOf, isMountable } from './project-path.ts';
 import type { FileContent } from './write.ts';
 
 const RECORD = 'live.json';
@@ -19,26 +19,26 @@ const RECORD = 'live.json';
 /** Creates the symlink to the project's path, unless that path cannot be mounted. Returns null if the plan has no project path. */
 export function linkLivePath(
   place: string,
-  { version, livePath: path }: FilePlan,
+  { version, livePath: path }: FileMountPlan,
   { isFolder }: FileContent,
   confinement: Confinement,
-): LivePath | null {
+): LiveMount | null {
   if (path === undefined) return null;
   const stats = isMountable(path, confinement) ? statSync(path) : null;
   const isAlike = isFolder ? stats?.isDirectory() : stats?.isFile();
   if (!stats || !isAlike) return { version, path, inode: null };
   symlinkSync(path, place);
-  return { version, path, inode: lookAt(path)?.id === '' ? '' : identityOf(stats) };
+  return { version, path, inode: identifyPath(path)?.id === '' ? '' : inodeIdOf(stats) };
 }
 
-export const recordLivePaths = (folder: string, paths: LivePath[]): void =>
+export const recordLivePaths = (folder: string, paths: LiveMount[]): void =>
   writeFileSync(join(folder, RECORD), JSON.stringify(paths), { mode: 0o600 });
 
 /** Adds to each container of an event which project paths it has mounted. `roots` lists the folders that have a subfolder for each container. */
-export function withLivePaths(event: EngineEvent, roots: () => string[]): EngineEvent {
+export function withLivePathRecords(event: EngineEvent, roots: () => string[]): EngineEvent {
   function completed(container: ObservedContainer): ObservedContainer {
     const records = roots().flatMap((root) =>
-      tryOr<LivePath[][]>([], () => [JSON.parse(readFileSync(join(root, container.name, RECORD), 'utf8'))]),
+      tryOr<LiveMount[][]>([], () => [JSON.parse(readFileSync(join(root, container.name, RECORD), 'utf8'))]),
     );
     return records.length > 0 ? { ...container, livePaths: records.flat() } : container;
   }

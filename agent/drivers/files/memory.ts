@@ -9,7 +9,7 @@ const isMemory = (folder: string): boolean =>
   tryOr(false, () => [TMPFS, RAMFS].includes(statfsSync(folder).type));
 
 /** Finds a folder on a tmpfs or ramfs for secrets in plain text. Throws one line if there is none: secrets are never written to a disk. */
-export function memoryFolder(runDir: string, host: string): string {
+export function secretsTmpfsFolder(runDir: string, host: string): string {
   if (isMemory(runDir)) return join(runDir, 'secrets');
   if (isMemory('/dev/shm')) return join('/dev/shm', `shoal-${host}`);
   throw new Error(`secrets need a tmpfs, and neither ${runDir} nor /dev/shm is one: mount one of them`);

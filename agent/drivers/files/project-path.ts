@@ -4,42 +4,42 @@ import { lstatSync, readdirSync, readFileSync, realpathSync, type Stats, statSyn
 import { join } from 'node:path';
 import type { Confinement } from '../../../protocol/base/engine.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import { isBelow } from '../../../protocol/base/formats/folder.ts';
-import { inodeOf, withoutDevice } from '../../../protocol/base/formats/local-files.ts';
-import { MAX_FILES, unpackFolder } from '../../../protocol/model/files/folder.ts';
+import { isWithin } from '../../../protocol/base/formats/folder.ts';
+import { fileIdentity, identityWithoutDevice } from '../../../protocol/base/formats/local-files.ts';
+import { MAX_PACKED_FILES, unpackFolder } from '../../../protocol/model/files/folder.ts';
 import type { FileContent } from './write.ts';
 
 /** Metadata by absolute path. */
-export type Listing = Map<string, Stats>;
+export type TreeStats = Map<string, Stats>;
 
 /** Lists a path with all that is below it, but not much more than a copy can have. Links are followed, as for the copy. */
-export function listPath(root: string): Listing {
-  const listing: Listing = new Map();
+export function statTree(root: string): TreeStats {
+  const listing: TreeStats = new Map();
   const add = (path: string): void => {
-    const stats = listing.size > MAX_FILES ? null : tryOr(null, () => statSync(path));
+    const stats = listing.size > MAX_PACKED_FILES ? null : tryOr(null, () => statSync(path));
     if (!stats) return;
     listing.set(path, stats);
     const names = stats.isDirectory() ? tryOr([], () => readdirSync(path)) : [];
-    for (const name of names.slice(0, MAX_FILES)) add(join(path, name));
+    for (const name of names.slice(0, MAX_PACKED_FILES)) add(join(path, name));
   };
   add(root);
   return listing;
 }
 
-export const identityOf = (stats: Stats): string => withoutDevice(inodeOf(stats));
+export const inodeIdOf = (stats: Stats): string => identityWithoutDevice(fileIdentity(stats));
 
 /** True if a project's path may be mounted directly. It may not with SELinux, where Docker would relabel the user's files, nor with a snap, which sees only parts of its host, nor if the path has become a symlink, which may lead anywhere. */
 export const isMountable = (path: string, { hasSelinux, isSnap }: Confinement): boolean =>
   !hasSelinux && !isSnap && tryOr(false, () => realpathSync(path) === path);
 
 /** True if a symlink below `root` points outside it. That link would be broken in a container, whereas the copy contains its target. */
-export const hasOutsideLink = (root: string): boolean =>
-  [...listPath(root).keys()].some((path) =>
-    tryOr(false, () => lstatSync(path).isSymbolicLink() && !isBelow(realpathSync(path), root)),
+export const hasEscapingSymlink = (root: string): boolean =>
+  [...statTree(root).keys()].some((path) =>
+    tryOr(false, () => lstatSync(path).isSymbolicLink() && !isWithin(realpathSync(path), root)),
   );
 
 /** Compares names and content. Only files of the expected size are read. */
-export function equalsCopy(root: string, listing: Listing, { bytes, isFolder }: FileContent): boolean {
+export function matchesStoredCopy(root: string, listing: TreeStats, { bytes, isFolder }: FileContent): boolean {
   const entries = isFolder
     ? [{ path: '', content: undefined }, ...unpackFolder(bytes)]
     : [{ path: '', content: bytes }];

@@ -2,33 +2,33 @@
 
 import { type FSWatcher, watch } from 'node:fs';
 import { basename, dirname } from 'node:path';
-import type { PathLook } from '../../../protocol/base/engine.ts';
+import type { PathStatus } from '../../../protocol/base/engine.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import type { Event } from '../../../protocol/base/input.ts';
-import type { ReadState } from '../../../protocol/base/state.ts';
+import type { CoreEvent } from '../../../protocol/base/input.ts';
+import type { StateReader } from '../../../protocol/base/state.ts';
 import { sameValue } from '../../../protocol/base/wire/same.ts';
-import { readContent } from '../../../protocol/model/objects/files/content.ts';
-import { watchedPaths } from '../../../protocol/reconcile/containers/project-paths.ts';
-import { answers } from '../../base/system/mounts.ts';
+import { readFileContent } from '../../../protocol/model/objects/files/content.ts';
+import { watchedProjectPaths } from '../../../protocol/reconcile/containers/project-paths.ts';
+import { isResponsive } from '../../base/system/mounts.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
-import { equalsCopy, identityOf, type Listing, listPath } from './project-path.ts';
+import { matchesStoredCopy, inodeIdOf, type TreeStats, statTree } from './project-path.ts';
 
 interface Core {
-  read: ReadState;
-  post(event: Event): void;
+  read: StateReader;
+  post(event: CoreEvent): void;
 }
 
 /** Interval of polling, since the kernel reports no change that is made on a file server or in a parent folder. */
 const CHECK_MS = 60_000;
 
 interface Watched {
-  look: PathLook;
+  look: PathStatus;
   /** the versions and the metadata from which `look` was computed */
   mark: string;
   watchers: FSWatcher[];
 }
 
-function watchAll(path: string, listing: Listing, onChange: () => void): FSWatcher[] {
+function watchAll(path: string, listing: TreeStats, onChange: () => void): FSWatcher[] {
   const open = (folder: string, only?: string): FSWatcher[] =>
     tryOr([], () => {
       const watcher = watch(folder, { persistent: false }, (_, name) => {
@@ -44,24 +44,24 @@ function close(watched: Watched | undefined): void {
   for (const watcher of watched?.watchers ?? []) watcher.close();
 }
 
-function compare(core: Core, path: string, listing: Listing, versions: string[]): PathLook {
+function compare(core: Core, path: string, listing: TreeStats, versions: string[]): PathStatus {
   const differsFrom = versions.filter((id) => {
-    const copy = core.read((state) => readContent(state, id));
-    return copy !== null && !tryOr(false, () => equalsCopy(path, listing, copy));
+    const copy = core.read((state) => readFileContent(state, id));
+    return copy !== null && !tryOr(false, () => matchesStoredCopy(path, listing, copy));
   });
   const stats = listing.get(path);
-  return { path, inode: stats ? identityOf(stats) : null, differsFrom };
+  return { path, inode: stats ? inodeIdOf(stats) : null, differsFrom };
 }
 
 /** Returns the function that ends the watch. */
-export function watchPaths(core: Core): () => void {
+export function watchProjectPaths(core: Core): () => void {
   const all = new Map<string, Watched>();
   let last = { at: 0, news: '' };
   let events = 0;
   let isBusy = false;
 
   function lookAt(path: string, versions: string[]): void {
-    const listing = listPath(path);
+    const listing = statTree(path);
     const metadata = [...listing].map(([one, { ino, size, ctimeMs }]) => [one, ino, size, ctimeMs]);
     const mark = JSON.stringify([versions, metadata]);
     if (mark === all.get(path)?.mark) return;
@@ -73,9 +73,9 @@ export function watchPaths(core: Core): () => void {
   }
 
   async function review(): Promise<void> {
-    const wanted = new Map(core.read(watchedPaths));
+    const wanted = new Map(core.read(watchedProjectPaths));
     for (const [path, watched] of all) if (!wanted.has(path) && all.delete(path)) close(watched);
-    for (const [path, versions] of wanted) if (await answers(path)) lookAt(path, versions);
+    for (const [path, versions] of wanted) if (await isResponsive(path)) lookAt(path, versions);
     const looks = [...all.values()].map(({ look }) => look);
     const known = core.read(({ local }) => [...local.paths.values()].map(({ since: _, ...look }) => look));
     if (!sameValue(looks, known)) core.post({ kind: 'paths', looks });

@@ -8,12 +8,12 @@ import { dirname, join } from 'node:path';
 import type { Confinement, ContainerPlan, EngineEvent } from '../../../protocol/base/engine.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
-import { rootOf, snapText } from '../engine/docker/confinement.ts';
+import { remappedRootIds, snapMountError } from '../engine/docker/confinement.ts';
 import type { Engine } from '../engine/engine.ts';
-import { linkLivePath, recordLivePaths, withLivePaths } from './live-paths.ts';
-import { type FileContent, writeFile } from './write.ts';
+import { linkLivePath, recordLivePaths, withLivePathRecords } from './live-paths.ts';
+import { type FileContent, writeConfigFile } from './write.ts';
 
-export interface FilePlaces {
+export interface ConfigFileStorage {
   /** folder on the disk for configs, which may contain programs */
   configs: string;
   /** folder in memory; throws one line if there is none */
@@ -25,7 +25,7 @@ export interface FilePlaces {
 /** Docker from snap can mount a data folder below this one. */
 const OF_SNAP = '/var/snap/docker/';
 
-export function withFiles(engine: Engine, places: FilePlaces): Engine {
+export function withConfigsAndSecrets(engine: Engine, places: ConfigFileStorage): Engine {
   let report: (event: EngineEvent) => void = () => undefined;
   /** names of containers that are being started, by claim: an inventory may not list them yet */
   const starting = new Map<string, string>();
@@ -45,14 +45,14 @@ export function withFiles(engine: Engine, places: FilePlaces): Engine {
       const running = event.containers.filter(({ state }) => state !== 'exited').map(({ name }) => name);
       keepOnly(places, new Set([...running, ...starting.values()]));
     }
-    report(withLivePaths(event, () => foldersOf(places)));
+    report(withLivePathRecords(event, () => foldersOf(places)));
   }
 
   return {
     ...engine,
     faults: () =>
       confinement.isSnap && !places.configs.startsWith(OF_SNAP)
-        ? [`configs and domains do not work here. ${snapText(dirname(places.configs))}`]
+        ? [`configs and domains do not work here. ${snapMountError(dirname(places.configs))}`]
         : [],
     start(listener) {
       report = listener;
@@ -71,7 +71,7 @@ export function withFiles(engine: Engine, places: FilePlaces): Engine {
   };
 }
 
-function withMounts(plan: ContainerPlan, places: FilePlaces, confinement: Confinement): ContainerPlan {
+function withMounts(plan: ContainerPlan, places: ConfigFileStorage, confinement: Confinement): ContainerPlan {
   const { files = [], options } = plan;
   const all = files.map((file, at) => ({ file, name: String(at) }));
   const Mounts = [true, false].flatMap((isSecret) => {
@@ -84,7 +84,7 @@ function withMounts(plan: ContainerPlan, places: FilePlaces, confinement: Confin
         if (!content) throw new Error(`this host cannot read the content of ${file.target} any more`);
         const live = linkLivePath(join(into, name), file, content, confinement);
         if (!live || live.inode === null)
-          writeFile(join(into, name), file, content, rootOf(plan, confinement));
+          writeConfigFile(join(into, name), file, content, remappedRootIds(plan, confinement));
         return live ?? [];
       });
       recordLivePaths(into, livePaths);
@@ -119,14 +119,14 @@ function fill(folder: string, write: (into: string) => void): void {
   }
 }
 
-const foldersOf = ({ configs, secrets }: FilePlaces): string[] =>
+const foldersOf = ({ configs, secrets }: ConfigFileStorage): string[] =>
   tryOr([configs], () => [configs, secrets()]);
 
 /**
  * Removes a container's files, and the parent folder once it is empty, so that a host that leaves keeps nothing in
  * memory.
  */
-function forget(places: FilePlaces, container: string | undefined): void {
+function forget(places: ConfigFileStorage, container: string | undefined): void {
   if (container === undefined) return;
   for (const folder of foldersOf(places).filter((path) => existsSync(path))) {
     rmSync(join(folder, container), { recursive: true, force: true });
@@ -135,7 +135,7 @@ function forget(places: FilePlaces, container: string | undefined): void {
 }
 
 /** Removes the files of containers that ended while no agent ran. */
-function keepOnly(places: FilePlaces, containers: ReadonlySet<string>): void {
+function keepOnly(places: ConfigFileStorage, containers: ReadonlySet<string>): void {
   // List both folders first, since `forget` removes those that become empty.
   const names = foldersOf(places).flatMap((folder) => (existsSync(folder) ? readdirSync(folder) : []));
   for (const name of names) if (!containers.has(name)) forget(places, name);

@@ -1,7 +1,7 @@
 /** Writes a config or secret to the folder of one container. */
 import { chmodSync, chownSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { FilePlan } from '../../../protocol/base/engine.ts';
+import type { FileMountPlan } from '../../../protocol/base/engine.ts';
 import { unpackFolder } from '../../../protocol/model/files/folder.ts';
 
 export interface FileContent {
@@ -10,9 +10,9 @@ export interface FileContent {
 }
 
 /** `root`: the host's ids of the container's root. With `userns-remap` all owners are shifted by them. */
-export function writeFile(
+export function writeConfigFile(
   path: string,
-  { uid, gid, mode }: FilePlan,
+  { uid, gid, mode }: FileMountPlan,
   { bytes, isFolder }: FileContent,
   root = { uid: 0, gid: 0 },
 ): void {

@@ -11,7 +11,7 @@
 import { createCipheriv, createDecipheriv, type KeyObject, randomBytes } from 'node:crypto';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
-import { idPrefix, MAX_PACKET_BYTES } from '../../../protocol/membership/heartbeat/packet.ts';
+import { hostIdPrefix, MAX_HEARTBEAT_BYTES } from '../../../protocol/membership/heartbeat/packet.ts';
 
 const VERSION = 2;
 const CIPHER = 'chacha20-poly1305';
@@ -20,16 +20,16 @@ const NONCE_BYTES = 12;
 const BODY_OFFSET = NONCE_OFFSET + NONCE_BYTES;
 const TAG_BYTES = 16;
 
-export function encrypt(datagram: Uint8Array, sender: HostId, key: KeyObject): Uint8Array {
+export function encryptHeartbeat(datagram: Uint8Array, sender: HostId, key: KeyObject): Uint8Array {
   const nonce = randomBytes(NONCE_BYTES);
   const cipher = createCipheriv(CIPHER, key, nonce);
-  const header = [Buffer.of(VERSION), Buffer.from(idPrefix(sender), 'latin1'), nonce];
+  const header = [Buffer.of(VERSION), Buffer.from(hostIdPrefix(sender), 'latin1'), nonce];
   return Buffer.concat([...header, cipher.update(datagram), cipher.final(), cipher.getAuthTag()]);
 }
 
 /** Returns undefined unless the bytes were encrypted with one of the keys that `keysOf` finds for their sender. */
-export function decrypt(bytes: Uint8Array, keysOf: (prefix: string) => KeyObject[]): Uint8Array | undefined {
-  if (bytes[0] !== VERSION || bytes.length > BODY_OFFSET + MAX_PACKET_BYTES + TAG_BYTES) return undefined;
+export function decryptHeartbeat(bytes: Uint8Array, keysOf: (prefix: string) => KeyObject[]): Uint8Array | undefined {
+  if (bytes[0] !== VERSION || bytes.length > BODY_OFFSET + MAX_HEARTBEAT_BYTES + TAG_BYTES) return undefined;
   const prefix = String.fromCharCode(...bytes.subarray(1, NONCE_OFFSET));
   return keysOf(prefix)
     .map((key) => tryOr(undefined, () => decryptWith(key, bytes)))

@@ -5,18 +5,18 @@
 
 import { sameValue } from '../../../protocol/base/wire/same.ts';
 import type { HeartbeatFeed, HeartbeatPeer } from '../../../protocol/membership/heartbeat/types.ts';
-import type { WorkerFeed } from './messages.ts';
+import type { ToHeartbeatWorker } from './messages.ts';
 
-export interface FeedDiff {
+export interface HeartbeatFeedDiff {
   /** undefined if only the digest has changed */
-  next(feed: HeartbeatFeed): WorkerFeed | undefined;
+  next(feed: HeartbeatFeed): ToHeartbeatWorker | undefined;
   /** the last feed with its peers, for a new worker */
-  whole(): WorkerFeed | undefined;
+  whole(): ToHeartbeatWorker | undefined;
 }
 
-export function createFeedDiff(): FeedDiff {
-  let last: { own: WorkerFeed; peers: readonly HeartbeatPeer[] } | undefined;
-  const whole = (): WorkerFeed | undefined => last && { ...last.own, peers: last.peers };
+export function createFeedDiff(): HeartbeatFeedDiff {
+  let last: { own: ToHeartbeatWorker; peers: readonly HeartbeatPeer[] } | undefined;
+  const whole = (): ToHeartbeatWorker | undefined => last && { ...last.own, peers: last.peers };
   return {
     next({ peers, digest: _, ...own }) {
       if (last === undefined || !samePeers(last.peers, peers)) {

@@ -2,8 +2,8 @@
 
 import { isIP } from 'node:net';
 import { Worker } from 'node:worker_threads';
-import { DEFAULTS } from '../../../protocol/base/config.ts';
-import type { Address } from '../../../protocol/base/identity.ts';
+import { DEFAULT_TUNABLES } from '../../../protocol/base/config.ts';
+import type { SocketAddress } from '../../../protocol/base/identity.ts';
 import type { HeartbeatCounters, HeartbeatTunables } from '../../../protocol/membership/heartbeat/machine.ts';
 import type {
   HeartbeatFeed,
@@ -12,13 +12,13 @@ import type {
 } from '../../../protocol/membership/heartbeat/types.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import { createFeedDiff } from './feed-diff.ts';
-import type { FromWorker, WorkerStart } from './messages.ts';
-import { createSharedWords, loadCounters, noteMainTurn, storeDigest } from './shared.ts';
-import { supervise } from './supervise.ts';
+import type { FromHeartbeatWorker, HeartbeatWorkerData } from './messages.ts';
+import { createHeartbeatMemory, loadCounters, markMainLoopAlive, storeDigest } from './shared.ts';
+import { superviseWorker } from './supervise.ts';
 
 export interface HeartbeatOptions {
   /** numeric address; port 0: the system picks one */
-  listen: Address;
+  listen: SocketAddress;
   identity: HeartbeatIdentity;
   /** raw X25519 private key, 32 bytes */
   dhPrivateKey: Uint8Array;
@@ -29,7 +29,7 @@ export interface HeartbeatOptions {
   /** gets one line when the thread has died */
   warn?(line: string): void;
   /** creates the thread; tests use this hook to kill a thread */
-  spawn?(start: WorkerStart): Worker;
+  spawn?(start: HeartbeatWorkerData): Worker;
 }
 
 export interface Heartbeat {
@@ -46,17 +46,17 @@ export interface Heartbeat {
 export async function startHeartbeat(options: HeartbeatOptions): Promise<Heartbeat> {
   checkOptions(options);
   const { identity, dhPrivateKey, report } = options;
-  const words = createSharedWords();
-  const tunables = { ...DEFAULTS, ...options.tunables };
-  const spawn = options.spawn ?? spawnWorker;
+  const words = createHeartbeatMemory();
+  const tunables = { ...DEFAULT_TUNABLES, ...options.tunables };
+  const spawn = options.spawn ?? spawnHeartbeatWorker;
   const diff = createFeedDiff();
   const bound = Promise.withResolvers<void>();
   let port = options.listen.port;
   let isBound = false;
   let isClosed = false;
 
-  const alive = (): void => noteMainTurn(words, options.waitedMs?.());
-  const hear = (message: FromWorker): void => {
+  const alive = (): void => markMainLoopAlive(words, options.waitedMs?.());
+  const hear = (message: FromHeartbeatWorker): void => {
     if (isClosed) return;
     if (message.kind === 'report') report(message.report);
     else if (message.kind === 'listening') {
@@ -79,7 +79,7 @@ export async function startHeartbeat(options: HeartbeatOptions): Promise<Heartbe
   };
 
   alive();
-  const supervised = supervise(start, (reason) => {
+  const supervised = superviseWorker(start, (reason) => {
     options.warn?.(`the heartbeat thread died and is being restarted: ${reason}`);
     bound.reject(new Error(`the heartbeat thread died at startup: ${reason}`));
   });
@@ -111,7 +111,7 @@ export async function startHeartbeat(options: HeartbeatOptions): Promise<Heartbe
   };
 }
 
-export function spawnWorker(start: WorkerStart): Worker {
+export function spawnHeartbeatWorker(start: HeartbeatWorkerData): Worker {
   // A small young generation saves memory: this thread makes little garbage.
   const resourceLimits = { maxYoungGenerationSizeMb: 2 };
   const file = new URL('./worker.ts', import.meta.url);
@@ -127,5 +127,5 @@ function checkOptions({ listen, dhPrivateKey }: HeartbeatOptions): void {
   }
 }
 
-const cannotListen = ({ address, port }: Address, code: string): string =>
+const cannotListen = ({ address, port }: SocketAddress, code: string): string =>
   `heartbeats cannot listen on UDP ${address}:${port} (${code}): stop what uses it or choose another --listen`;

@@ -5,7 +5,7 @@
 
 import type { Millis } from '../../../protocol/base/time.ts';
 import type { HeartbeatCounters } from '../../../protocol/membership/heartbeat/machine.ts';
-import type { Digest } from '../../../protocol/membership/heartbeat/types.ts';
+import type { HeartbeatDigest } from '../../../protocol/membership/heartbeat/types.ts';
 
 const COUNTERS = [
   'sent',
@@ -22,36 +22,36 @@ const LAST_COUNTER = 1;
 const DIGEST = 2;
 const FIRST_COUNTER = 4;
 
-export type SharedWords = Int32Array<SharedArrayBuffer>;
+export type HeartbeatMemory = Int32Array<SharedArrayBuffer>;
 
-export const createSharedWords = (): SharedWords =>
+export const createHeartbeatMemory = (): HeartbeatMemory =>
   new Int32Array(new SharedArrayBuffer((FIRST_COUNTER + COUNTERS.length) * Int32Array.BYTES_PER_ELEMENT));
 
 /** Milliseconds since the start of the process, the same in all its threads. 32 bits hold differences of up to 24 days. */
 const clockWord = (): number => performance.now() | 0;
 
-export const noteMainTurn = (words: SharedWords, agoMs: Millis = 0): void => {
+export const markMainLoopAlive = (words: HeartbeatMemory, agoMs: Millis = 0): void => {
   Atomics.store(words, MAIN_TURN, (clockWord() - agoMs) | 0);
 };
 
-export const mainAgeMs = (words: SharedWords): Millis =>
+export const mainLoopStallMs = (words: HeartbeatMemory): Millis =>
   Math.max(0, (clockWord() - Atomics.load(words, MAIN_TURN)) | 0);
 
 /**
  * Stores the counter of the last datagram. A new worker continues from this value, since peers reject a reused
  * counter as a replay.
  */
-export const storeLastCounter = (words: SharedWords, counter: number): void => {
+export const storeLastCounter = (words: HeartbeatMemory, counter: number): void => {
   Atomics.store(words, LAST_COUNTER, counter | 0);
 };
 
-export const loadLastCounter = (words: SharedWords): number => Atomics.load(words, LAST_COUNTER) >>> 0;
+export const loadLastCounter = (words: HeartbeatMemory): number => Atomics.load(words, LAST_COUNTER) >>> 0;
 
 /**
  * Stores the digest of the rows in shared memory. The digest changes with each row, and a message would wake the
  * worker each time.
  */
-export function storeDigest(words: SharedWords, [high, low]: Digest): void {
+export function storeDigest(words: HeartbeatMemory, [high, low]: HeartbeatDigest): void {
   Atomics.store(words, DIGEST, high | 0);
   Atomics.store(words, DIGEST + 1, low | 0);
 }
@@ -60,20 +60,20 @@ export function storeDigest(words: SharedWords, [high, low]: Digest): void {
  * The two halves may come from different digests. That is harmless: a repair starts only when digests differ for a
  * while.
  */
-export const loadDigest = (words: SharedWords): Digest => [
+export const loadDigest = (words: HeartbeatMemory): HeartbeatDigest => [
   Atomics.load(words, DIGEST) >>> 0,
   Atomics.load(words, DIGEST + 1) >>> 0,
 ];
 
 /** Adds this worker's counts since the last call to the shared totals of all workers so far. */
-export function addCounters(words: SharedWords, counters: HeartbeatCounters): void {
+export function addCounters(words: HeartbeatMemory, counters: HeartbeatCounters): void {
   COUNTERS.forEach((name, i) => {
     Atomics.add(words, FIRST_COUNTER + i, counters[name]);
     counters[name] = 0;
   });
 }
 
-export function loadCounters(words: SharedWords): HeartbeatCounters {
+export function loadCounters(words: HeartbeatMemory): HeartbeatCounters {
   const at = (name: (typeof COUNTERS)[number]): number =>
     Atomics.load(words, FIRST_COUNTER + COUNTERS.indexOf(name)) >>> 0;
   return {

@@ -1,23 +1,23 @@
 /** Opens a UDP socket for numeric addresses. On an IPv6 wildcard address it also serves IPv4. */
 import { createSocket, type SocketOptions } from 'node:dgram';
 import { isIP, isIPv4 } from 'node:net';
-import type { Address } from '../../../protocol/base/identity.ts';
+import type { SocketAddress } from '../../../protocol/base/identity.ts';
 
 const MAPPED = '::ffff:';
 
 export interface DatagramSocket {
   /** `failed` gets the error code if our own kernel refuses to send */
-  send(bytes: Uint8Array, to: Address, failed: (code: string) => void): void;
+  send(bytes: Uint8Array, to: SocketAddress, failed: (code: string) => void): void;
 }
 
-export interface SocketEvents {
+export interface DatagramSocketEvents {
   listening(port: number): void;
   cannotListen(code: string): void;
-  datagram(bytes: Uint8Array, from: Address): void;
+  datagram(bytes: Uint8Array, from: SocketAddress): void;
 }
 
 /** Opens the socket. An error after binding is thrown, so that the worker dies and is replaced. */
-export function openSocket(listen: Address, events: SocketEvents): DatagramSocket {
+export function openDatagramSocket(listen: SocketAddress, events: DatagramSocketEvents): DatagramSocket {
   const isV6 = isIP(listen.address) === 6;
   const socket = createSocket({ type: isV6 ? 'udp6' : 'udp4', lookup: numericOnly });
   const failedToBind = (error: NodeJS.ErrnoException): void => events.cannotListen(codeOf(error));

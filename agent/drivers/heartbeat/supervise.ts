@@ -9,14 +9,14 @@ const YOUNG_MS = 1_000;
 const FIRST_PAUSE_MS = 100;
 const MAX_PAUSE_MS = 5_000;
 
-export interface Supervised {
+export interface SupervisedWorker {
   /** the running worker, or the dead worker until its successor starts */
   worker(): Worker;
   close(): Promise<void>;
 }
 
 /** Starts the thread. `died` gets the reason in a few words before each replacement. */
-export function supervise(spawn: () => Worker, died: (reason: string) => void): Supervised {
+export function superviseWorker(spawn: () => Worker, died: (reason: string) => void): SupervisedWorker {
   let closed = false;
   let timer: NodeJS.Timeout | undefined;
   let pauseMs = 0;

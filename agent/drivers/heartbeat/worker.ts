@@ -5,31 +5,31 @@ import { parentPort, workerData } from 'node:worker_threads';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { createHeartbeat, stepHeartbeat } from '../../../protocol/membership/heartbeat/machine.ts';
 import type { HeartbeatInput, HeartbeatPeer } from '../../../protocol/membership/heartbeat/types.ts';
-import { decrypt, encrypt } from './encryption.ts';
+import { decryptHeartbeat, encryptHeartbeat } from './encryption.ts';
 import { createPairKeys } from './keys.ts';
-import type { FromWorker, WorkerFeed, WorkerStart } from './messages.ts';
+import type { FromHeartbeatWorker, ToHeartbeatWorker, HeartbeatWorkerData } from './messages.ts';
 import { raiseThreadPriority } from './priority.ts';
-import { addCounters, loadDigest, loadLastCounter, mainAgeMs, storeLastCounter } from './shared.ts';
-import { openSocket } from './socket.ts';
+import { addCounters, loadDigest, loadLastCounter, mainLoopStallMs, storeLastCounter } from './shared.ts';
+import { openDatagramSocket } from './socket.ts';
 
-const { listen, identity, dhPrivateKey, tunables, words }: WorkerStart = workerData;
-const tell = (message: FromWorker): void => parentPort?.postMessage(message);
+const { listen, identity, dhPrivateKey, tunables, words }: HeartbeatWorkerData = workerData;
+const tell = (message: FromHeartbeatWorker): void => parentPort?.postMessage(message);
 
 raiseThreadPriority();
 const keys = createPairKeys(identity, dhPrivateKey);
 const machine = createHeartbeat(identity, keys.mac, tunables, loadLastCounter(words));
-const socket = openSocket(listen, {
+const socket = openDatagramSocket(listen, {
   listening: (port) => tell({ kind: 'listening', port }),
   cannotListen: (code) => tell({ kind: 'cannotListen', code }),
   datagram(bytes, from) {
     feedDigest();
-    step({ ...clocks(), kind: 'datagram', bytes: decrypt(bytes, cipherKeysOf) ?? bytes, ...from });
+    step({ ...clocks(), kind: 'datagram', bytes: decryptHeartbeat(bytes, cipherKeysOf) ?? bytes, ...from });
   },
 });
 let peers: readonly HeartbeatPeer[] = [];
 let planned: { at: number; timer: NodeJS.Timeout } | undefined;
 
-parentPort?.on('message', ({ peers: changed, ...own }: WorkerFeed) => {
+parentPort?.on('message', ({ peers: changed, ...own }: ToHeartbeatWorker) => {
   if (changed !== undefined) {
     peers = changed;
     keys.know(peers);
@@ -38,7 +38,7 @@ parentPort?.on('message', ({ peers: changed, ...own }: WorkerFeed) => {
 });
 planTick();
 
-function feed(own: WorkerFeed): void {
+function feed(own: ToHeartbeatWorker): void {
   step({ ...clocks(), kind: 'feed', feed: { ...own, peers, digest: loadDigest(words) } });
 }
 
@@ -65,7 +65,7 @@ function tick(): void {
   feedDigest();
   clearTimeout(planned?.timer);
   planned = undefined;
-  step({ ...clocks(), kind: 'tick', mainAgeMs: mainAgeMs(words) });
+  step({ ...clocks(), kind: 'tick', mainAgeMs: mainLoopStallMs(words) });
   addCounters(words, machine.counters);
 }
 
@@ -93,7 +93,7 @@ function cipherKeysOf(prefix: string): KeyObject[] {
 
 function forPeer(host: HostId, datagram: Uint8Array): Uint8Array {
   const key = machine.links.all.get(host)?.peer.isEncrypted && keys.cipherKey(host);
-  return key ? encrypt(datagram, identity.self, key) : datagram;
+  return key ? encryptHeartbeat(datagram, identity.self, key) : datagram;
 }
 
 function clocks(): { now: number; wall: number } {

@@ -20,7 +20,7 @@ const peerIdOf = (publicKey: Uint8Array): string =>
  * Returns the remote address of a connection. For an inbound connection the port is the peer's source port, not its
  * listening port.
  */
-export function remoteEnd(connection: Connection): { address: string; port: number } {
+export function remoteAddress(connection: Connection): { address: string; port: number } {
   const parts = connection.remoteAddr.getComponents();
   const value = (...names: string[]): string => parts.find((part) => names.includes(part.name))?.value ?? '';
   return { address: value('ip4', 'ip6', 'dns', 'dns4', 'dns6'), port: Number(value('tcp')) };

@@ -1,17 +1,17 @@
 /** Makes the streams of calls, and counts them and their unread bytes for each link. */
 import type { Stream } from '@libp2p/interface';
 import { type CallStream, createCallStream, type ReadLimits } from './frame-stream.ts';
-import type { Link } from './links.ts';
-import { type Expected, secondConnection } from './second-connection.ts';
+import type { MeshLink } from './links.ts';
+import { type PendingBulkTickets, bulkConnector } from './second-connection.ts';
 
 /** unread bytes of all calls that one member has opened here */
 const MAX_UNREAD_BYTES = 32 * 1024 * 1024;
 /** Small messages of a call are coalesced up to this size. */
 const JOINED_BYTES = 16 * 1024;
 
-export function countedCall(
-  expected: Expected,
-  link: Link,
+export function trackedCallStream(
+  expected: PendingBulkTickets,
+  link: MeshLink,
   stream: Stream,
   limits: ReadLimits = {},
 ): CallStream {
@@ -20,14 +20,14 @@ export function countedCall(
     link.calls -= 1;
     link.usedAt = performance.now();
   });
-  return { ...createCallStream(stream, limits, JOINED_BYTES), second: secondConnection(expected, link) };
+  return { ...createCallStream(stream, limits, JOINED_BYTES), second: bulkConnector(expected, link) };
 }
 
 /**
  * Limits the unread bytes of all calls that a member has opened. Calls that this host opened do not count: the logs
  * of a hundred tasks may all wait for one slow reader.
  */
-export function boundUnread(link: Link, stream: Stream): ReadLimits {
+export function limitUnreadBytes(link: MeshLink, stream: Stream): ReadLimits {
   let unread = 0;
   let isOver = false;
   stream.addEventListener('close', () => {

@@ -1,11 +1,11 @@
 /** Dials a member whose id is not known yet, as that of an invite, and says in one line why that has failed. */
 import type { Connection } from '@libp2p/interface';
 import type { HostId } from '../../../protocol/base/identity.ts';
-import { doubled } from '../../base/waiting.ts';
+import { backoffMs } from '../../base/waiting.ts';
 import { toMultiaddr } from './address.ts';
-import { GreetingRefused } from './greeting.ts';
-import { FIRST_MS, MAX_MS } from './limits.ts';
-import { hostBehind, type LinkTable, waitForLink } from './links.ts';
+import { HandshakeRefused } from './handshake.ts';
+import { MIN_HANDSHAKE_MS, MAX_HANDSHAKE_MS } from './limits.ts';
+import { awaitPeerHostId, type LinkTable, waitForLink } from './links.ts';
 import { probeTcp } from './probe.ts';
 
 const DIAL_MS = 5_000;
@@ -18,15 +18,15 @@ export function addressDialler(table: LinkTable, connect: Connect) {
   return async (address: string, port: number): Promise<HostId> => {
     const [where, since] = [`${address}:${port}`, performance.now()];
     const lateDials = late.get(where) ?? 0;
-    const signal = AbortSignal.timeout(doubled(DIAL_MS, MAX_MS, lateDials));
+    const signal = AbortSignal.timeout(backoffMs(DIAL_MS, MAX_HANDSHAKE_MS, lateDials));
     late.delete(where);
     try {
-      const host = await hostBehind(table, await connect(toMultiaddr(address, port), signal));
+      const host = await awaitPeerHostId(table, await connect(toMultiaddr(address, port), signal));
       await waitForLink(table, host, signal);
       return host;
     } catch (error) {
       // The other end may have given up first. A refusal is an answer, however late.
-      const isLate = performance.now() - since >= FIRST_MS && !(error instanceof GreetingRefused);
+      const isLate = performance.now() - since >= MIN_HANDSHAKE_MS && !(error instanceof HandshakeRefused);
       if (!isLate) throw new Error(`${where}: ${faultOf(error)}`);
       // The kernel of a slow host still accepts a connection at once.
       if ((await probeTcp(address, port, 500)) !== 'open')

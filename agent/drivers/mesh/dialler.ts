@@ -3,10 +3,10 @@
 import type { Connection, Stream } from '@libp2p/interface';
 import type { LinkTarget } from '../../../protocol/base/effect.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
-import { textOf } from '../../base/system/error-text.ts';
-import { doubled } from '../../base/waiting.ts';
-import { FIRST_MS, MAX_MS } from './limits.ts';
-import { activeLink, hostBehind, type Link, type LinkTable, waitForLink } from './links.ts';
+import { errorText } from '../../base/system/error-text.ts';
+import { backoffMs } from '../../base/waiting.ts';
+import { MIN_HANDSHAKE_MS, MAX_HANDSHAKE_MS } from './limits.ts';
+import { activeLink, awaitPeerHostId, type MeshLink, type LinkTable, waitForLink } from './links.ts';
 
 export interface Dialler {
   readonly table: LinkTable;
@@ -16,7 +16,7 @@ export interface Dialler {
   readonly log: (line: string) => void;
   readonly neighbours: Map<HostId, Neighbour>;
   readonly known: Map<HostId, LinkTarget>;
-  readonly onDemand: Map<HostId, Promise<Link>>;
+  readonly onDemand: Map<HostId, Promise<MeshLink>>;
   /** members that did not answer, each with the monotonic time until which it is not dialled on demand */
   readonly quietUntil: Map<HostId, number>;
   /** hosts whose last dials have run out of time, each with the number of those dials */
@@ -74,7 +74,7 @@ export function setNeighbours(
   return { added, removed };
 }
 
-export function setKnown(dialler: Dialler, targets: readonly LinkTarget[]): void {
+export function setKnownHosts(dialler: Dialler, targets: readonly LinkTarget[]): void {
   dialler.known.clear();
   for (const target of targets) dialler.known.set(target.host, target);
 }
@@ -88,7 +88,7 @@ export function redial(dialler: Dialler, host: HostId): void {
 }
 
 /** Returns the current link or opens a new link. Rejects with one line when the host is unknown or does not answer. */
-function linkTo(dialler: Dialler, host: HostId): Promise<Link> {
+function linkTo(dialler: Dialler, host: HostId): Promise<MeshLink> {
   const current = activeLink(dialler.table, host);
   if (current) return Promise.resolve(current);
   const under = dialler.onDemand.get(host);
@@ -107,7 +107,7 @@ export async function openStreamTo(
   host: HostId,
   protocol: string,
   signal: AbortSignal,
-): Promise<{ link: Link; stream: Stream }> {
+): Promise<{ link: MeshLink; stream: Stream }> {
   const link = await linkTo(dialler, host);
   try {
     return { link, stream: await link.connection.newStream([protocol], { signal }) };
@@ -151,7 +151,7 @@ async function attempt(dialler: Dialler, host: HostId, neighbour: Neighbour): Pr
     neighbour.failures = 0;
   } catch (error) {
     neighbour.failures += 1;
-    if (neighbour.failures === 1) dialler.log(`host ${host} does not answer: ${textOf(error)}`);
+    if (neighbour.failures === 1) dialler.log(`host ${host} does not answer: ${errorText(error)}`);
   } finally {
     neighbour.dialling = false;
   }
@@ -164,9 +164,9 @@ async function attempt(dialler: Dialler, host: HostId, neighbour: Neighbour): Pr
  * once.
  */
 const retryDelay = (failures: number): number =>
-  doubled(FIRST_RETRY_MS, LAST_RETRY_MS, failures - 1) * (0.5 + Math.random() / 2);
+  backoffMs(FIRST_RETRY_MS, LAST_RETRY_MS, failures - 1) * (0.5 + Math.random() / 2);
 
-async function openLink(dialler: Dialler, host: HostId): Promise<Link> {
+async function openLink(dialler: Dialler, host: HostId): Promise<MeshLink> {
   const target = dialler.neighbours.get(host)?.target ?? dialler.known.get(host);
   if (!target) throw new Error(`host ${host} is not known to this host`);
   if (performance.now() < (dialler.quietUntil.get(host) ?? 0))
@@ -179,20 +179,20 @@ async function openLink(dialler: Dialler, host: HostId): Promise<Link> {
     dialler.quietUntil.set(host, performance.now() + ON_DEMAND_PAUSE_MS);
     if (target.address === '') throw new Error('it is behind NAT, and has not connected to this host');
     const where = `${target.address}:${target.port}`;
-    const why = textOf(error);
+    const why = errorText(error);
     // Callers put the host's name in front of this text.
     throw new Error(`it does not answer${why.includes(where) ? '' : ` at ${where}`}: ${why}`);
   }
 }
 
 /** Dials and waits for a link. The peer may reach us first while our dial hangs: the first link counts. For a host that is alive, the timeout doubles after each dial that has timed out. */
-async function dialAndWait({ table, connect, late }: Dialler, target: LinkTarget): Promise<Link> {
+async function dialAndWait({ table, connect, late }: Dialler, target: LinkTarget): Promise<MeshLink> {
   const lateDials = table.lives(target.address) ? (late.get(target.host) ?? 0) : 0;
-  const signal = AbortSignal.timeout(doubled(FIRST_MS, MAX_MS, lateDials));
+  const signal = AbortSignal.timeout(backoffMs(MIN_HANDSHAKE_MS, MAX_HANDSHAKE_MS, lateDials));
   const waiting = waitForLink(table, target.host, signal);
   if (target.address === '') return waiting;
   const dialled = connect(target, signal)
-    .then((connection) => hostBehind(table, connection))
+    .then((connection) => awaitPeerHostId(table, connection))
     .then(() => waiting);
   try {
     const link = await Promise.race([waiting, dialled]);

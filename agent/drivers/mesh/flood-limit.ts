@@ -3,27 +3,27 @@
  * about ten times a busy mesh's needs (rule R16). Excess messages are neither read nor relayed; repair delivers
  * their rows later.
  */
-import { type Allowance, type Budget, spend } from '../../../protocol/base/budget.ts';
+import { type RateLimit, type Budget, spendBudget } from '../../../protocol/base/budget.ts';
 
-const BYTES: Allowance = { perSecond: 2 * 1024 * 1024, atOnce: 8 * 1024 * 1024 };
-const MESSAGES: Allowance = { perSecond: 400, atOnce: 2_000 };
+const BYTES: RateLimit = { perSecond: 2 * 1024 * 1024, atOnce: 8 * 1024 * 1024 };
+const MESSAGES: RateLimit = { perSecond: 400, atOnce: 2_000 };
 /**
  * Allowance for messages above the limits. Receiving them costs time too, so a neighbour that sends still more is
  * refused for a while.
  */
-const EXCESS: Allowance = { perSecond: 50, atOnce: 1_000 };
+const EXCESS: RateLimit = { perSecond: 50, atOnce: 1_000 };
 
-export type Verdict = 'take' | 'leave' | 'flooder';
+export type FloodLimitVerdict = 'take' | 'leave' | 'flooder';
 
 /** `now` returns monotonic ms. */
-export function createFloodLimit(now: () => number): (from: string, bytes: number) => Verdict {
+export function createFloodLimit(now: () => number): (from: string, bytes: number) => FloodLimitVerdict {
   const budgets = new Map<string, Budget>();
   return (from, bytes) => {
     const at = now();
     const isWithin =
-      spend(budgets, `messages ${from}`, 1, at, MESSAGES) &&
-      spend(budgets, `bytes ${from}`, bytes, at, BYTES);
+      spendBudget(budgets, `messages ${from}`, 1, at, MESSAGES) &&
+      spendBudget(budgets, `bytes ${from}`, bytes, at, BYTES);
     if (isWithin) return 'take';
-    return spend(budgets, `excess ${from}`, 1, at, EXCESS) ? 'leave' : 'flooder';
+    return spendBudget(budgets, `excess ${from}`, 1, at, EXCESS) ? 'leave' : 'flooder';
   };
 }

@@ -1,6 +1,6 @@
 /** Sends and receives whole messages over a libp2p stream: 4 bytes of length (big-endian), then that many bytes. */
 import type { Stream } from '@libp2p/interface';
-import type { SecondConnection } from './second-connection.ts';
+import type { BulkConnector } from './second-connection.ts';
 
 /** Largest message in either direction. It bounds the memory that a hostile member can make us use at once. */
 export const MAX_FRAME_BYTES = 1024 * 1024;
@@ -25,10 +25,10 @@ export interface CallStream {
   /** Aborts when both directions of the stream have ended, for whatever reason. */
   readonly closed: AbortSignal;
   /** opens another connection to the same host, for bulk data */
-  readonly second?: SecondConnection;
+  readonly second?: BulkConnector;
 }
 
-export function frame(message: Uint8Array): Uint8Array {
+export function encodeFrame(message: Uint8Array): Uint8Array {
   if (message.length > MAX_FRAME_BYTES) {
     throw new Error(`message of ${message.length} bytes is over the limit of ${MAX_FRAME_BYTES}`);
   }
@@ -93,7 +93,7 @@ export function readFrames(
 }
 
 /** Resolves when the stream can take more. Throws if it closes before. */
-export async function roomFor(stream: Stream): Promise<void> {
+export async function waitUntilWritable(stream: Stream): Promise<void> {
   // Do not use libp2p's onDrain(): its promise stays resolved after the first time, so writers would no longer wait.
   if (stream.writeBufferLength < WRITE_AHEAD_BYTES) return;
   const { promise, resolve } = Promise.withResolvers<void>();
@@ -147,8 +147,8 @@ export function createCallStream(stream: Stream, limits: ReadLimits = {}, joined
     },
     async write(message) {
       if (stream.writeStatus !== 'writable') throw new Error('connection was lost');
-      sending.add(frame(message));
-      await roomFor(stream);
+      sending.add(encodeFrame(message));
+      await waitUntilWritable(stream);
     },
     end() {
       sending.flush();

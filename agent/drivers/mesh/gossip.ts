@@ -15,7 +15,7 @@ import {
   type Topology,
 } from '@libp2p/interface';
 import { MAX_FRAME_BYTES } from './frame-stream.ts';
-import type { Link } from './links.ts';
+import type { MeshLink } from './links.ts';
 
 export const FLOOD_TOPIC = 'shoal/1';
 
@@ -29,11 +29,11 @@ const OPEN_STREAM_MS = 10_000;
 const LOOKS_BEFORE_REBUILD = 3;
 const LOOKS_BEFORE_CLOSING = 15;
 
-export interface Gossip {
+export interface FloodPubsub {
   readonly service: (components: GossipSubComponents) => GossipSub;
-  readonly streams: Map<Link, GossipStreams>;
-  readonly attached: Set<Link>;
-  readonly admit: (connection: Connection) => Promise<Link>;
+  readonly streams: Map<MeshLink, GossipStreams>;
+  readonly attached: Set<MeshLink>;
+  readonly admit: (connection: Connection) => Promise<MeshLink>;
   pubsub?: GossipSub;
   topology?: Topology;
 }
@@ -48,8 +48,8 @@ interface GossipStreams {
 }
 
 /** `admit` resolves once the connection has passed the handshake. */
-export function createGossip(admit: (connection: Connection) => Promise<Link>): Gossip {
-  const gossip: Gossip = {
+export function createFloodPubsub(admit: (connection: Connection) => Promise<MeshLink>): FloodPubsub {
+  const gossip: FloodPubsub = {
     service: (components) => {
       const pubsub = gossipsub(OPTIONS)({
         ...parts(components),
@@ -66,14 +66,14 @@ export function createGossip(admit: (connection: Connection) => Promise<Link>): 
 }
 
 /** Replaces libp2p's identify service, which gossipsub requires. Here our own handshake introduces peers. */
-export const introduction = (): object => ({ [serviceCapabilities]: ['@libp2p/identify'] });
+export const identifyServiceStub = (): object => ({ [serviceCapabilities]: ['@libp2p/identify'] });
 
 /**
  * Starts the flood. `isTaken` decides once for each new message; false: the message is neither reported nor
  * relayed.
  */
 export function startFlood(
-  gossip: Gossip,
+  gossip: FloodPubsub,
   isTaken: (peerId: string, bytes: number) => boolean,
   onFlood: (peerId: string, bytes: Uint8Array) => void,
 ): void {
@@ -88,32 +88,32 @@ export function startFlood(
   pubsub.subscribe(FLOOD_TOPIC);
 }
 
-export async function flood(gossip: Gossip, bytes: Uint8Array): Promise<void> {
+export async function publishFlood(gossip: FloodPubsub, bytes: Uint8Array): Promise<void> {
   if (bytes.length > MAX_FLOOD_BYTES)
     throw new Error(`flood of ${bytes.length} bytes is over ${MAX_FLOOD_BYTES}`);
   await gossip.pubsub?.publish(FLOOD_TOPIC, bytes);
 }
 
 /** Lets the flood use this link. The peer becomes a direct peer, which gets every message and is never pruned. */
-export function attach(gossip: Gossip, link: Link): void {
+export function addFloodLink(gossip: FloodPubsub, link: MeshLink): void {
   gossip.attached.add(link);
   directPeers(gossip)?.add(peerOf(link));
   introduce(gossip, link);
 }
 
 /** Takes the link out of the flood. Its connection stays open. */
-export function detach(gossip: Gossip, link: Link): void {
+export function removeFloodLink(gossip: FloodPubsub, link: MeshLink): void {
   gossip.attached.delete(link);
   directPeers(gossip)?.delete(peerOf(link));
   dismiss(gossip, link);
 }
 
 /** True if the peer counts this host among its neighbours, even if this host does not count the peer. */
-export const carriesFlood = (gossip: Gossip, link: Link): boolean =>
+export const isPeerFlooding = (gossip: FloodPubsub, link: MeshLink): boolean =>
   (gossip.streams.get(link)?.inbound.size ?? 0) > 0;
 
 /** Repairs the flood; call it once a second. gossipsub does not replace a lost stream of an open connection. */
-export function mendFlood(gossip: Gossip): void {
+export function repairFloodStreams(gossip: FloodPubsub): void {
   const subscribed = new Set(gossip.pubsub?.getSubscribers(FLOOD_TOPIC).map((peer) => peer.toString()));
   for (const link of gossip.attached) {
     const streams = streamsOf(gossip, link);
@@ -137,21 +137,21 @@ export function mendFlood(gossip: Gossip): void {
   }
 }
 
-const peerOf = (link: Link): string => link.connection.remotePeer.toString();
+const peerOf = (link: MeshLink): string => link.connection.remotePeer.toString();
 
 /** Returns gossipsub's set of direct peers, which its type does not show. */
-function directPeers(gossip: Gossip): Set<unknown> | undefined {
+function directPeers(gossip: FloodPubsub): Set<unknown> | undefined {
   const { pubsub } = gossip;
   return pubsub && 'direct' in pubsub && pubsub.direct instanceof Set ? pubsub.direct : undefined;
 }
 
-function streamsOf(gossip: Gossip, link: Link): GossipStreams {
+function streamsOf(gossip: FloodPubsub, link: MeshLink): GossipStreams {
   const known = gossip.streams.get(link) ?? { inbound: new Set(), missed: 0 };
   gossip.streams.set(link, known);
   return known;
 }
 
-function introduce(gossip: Gossip, link: Link): void {
+function introduce(gossip: FloodPubsub, link: MeshLink): void {
   const opening = openOutbound(gossip, link);
   const tell = (stream: Stream): void => {
     const wanted = gossip.attached.has(link) && gossip.streams.get(link)?.outbound === opening;
@@ -161,7 +161,7 @@ function introduce(gossip: Gossip, link: Link): void {
   opening.then(tell, () => {});
 }
 
-function dismiss(gossip: Gossip, link: Link): void {
+function dismiss(gossip: FloodPubsub, link: MeshLink): void {
   const streams = gossip.streams.get(link);
   gossip.streams.delete(link);
   const why = new Error('no neighbours any more');
@@ -174,7 +174,7 @@ function dismiss(gossip: Gossip, link: Link): void {
  * Opens the stream to a peer. gossipsub would open the streams of all peers in turn, so a frozen neighbour would
  * block the other neighbours.
  */
-function openOutbound(gossip: Gossip, link: Link): Promise<Stream> {
+function openOutbound(gossip: FloodPubsub, link: MeshLink): Promise<Stream> {
   const streams = streamsOf(gossip, link);
   if (streams.outbound) return streams.outbound;
   const protocols = gossip.pubsub?.protocols ?? [];
@@ -200,7 +200,7 @@ function carrying(connection: Connection, stream: Stream): Connection {
 }
 
 async function receive(
-  gossip: Gossip,
+  gossip: FloodPubsub,
   stream: Stream,
   connection: Connection,
   handler: StreamHandler,
@@ -219,7 +219,7 @@ async function receive(
 
 type Registrar = GossipSubComponents['registrar'];
 
-function guarded(gossip: Gossip, registrar: Registrar): Registrar {
+function guarded(gossip: FloodPubsub, registrar: Registrar): Registrar {
   return {
     handle: (protocol, handler, options) =>
       registrar.handle(

@@ -2,14 +2,14 @@
 
 import type { Connection } from '@libp2p/interface';
 import type { HostId } from '../../../protocol/base/identity.ts';
-import type { Certificate } from '../../../protocol/rows/trust/certificate.ts';
-import type { Outcome } from './greeting.ts';
-import { handshakeMs, type Lives } from './limits.ts';
+import type { MeshCertificate } from '../../../protocol/rows/trust/certificate.ts';
+import type { HandshakeResult } from './handshake.ts';
+import { handshakeTimeoutMs, type IsMemberAliveAt } from './limits.ts';
 
 /** The connection in use between this host and a member. */
-export interface Link {
+export interface MeshLink {
   readonly host: HostId;
-  readonly chain: Certificate[];
+  readonly chain: MeshCertificate[];
   readonly connection: Connection;
   readonly inbound: boolean;
   /** monotonic ms when it came into use, and of the last message or call outside of the flood */
@@ -22,33 +22,33 @@ export interface Link {
 }
 
 export interface LinkEvents {
-  up(link: Link): void;
+  up(link: MeshLink): void;
   /** a newer connection to the same host is used now; the old connection is still open */
-  replaced(old: Link, link: Link): void;
-  down(link: Link): void;
+  replaced(old: MeshLink, link: MeshLink): void;
+  down(link: MeshLink): void;
 }
 
 /** A connection with the state of its handshake. It belongs to no member until it has passed the handshake. */
-export interface Guest {
+export interface TrackedConnection {
   readonly connection: Connection;
-  readonly link: PromiseWithResolvers<Link>;
+  readonly link: PromiseWithResolvers<MeshLink>;
   readonly greeted: PromiseWithResolvers<HostId>;
   readonly deadline: NodeJS.Timeout;
   host?: HostId;
-  chain: Certificate[];
+  chain: MeshCertificate[];
   greeting: boolean;
   /** streams that wait for the end of the handshake */
   waiting: number;
 }
 
 export interface LinkTable {
-  readonly guests: Set<Guest>;
+  readonly guests: Set<TrackedConnection>;
   /** all connections, also closed connections, so that a dial that was refused at once still learns the reason */
-  readonly seen: WeakMap<Connection, Guest>;
-  readonly active: Map<HostId, Link>;
-  readonly waiting: Map<HostId, Set<(link: Link) => void>>;
+  readonly seen: WeakMap<Connection, TrackedConnection>;
+  readonly active: Map<HostId, MeshLink>;
+  readonly waiting: Map<HostId, Set<(link: MeshLink) => void>>;
   readonly events: LinkEvents;
-  readonly lives: Lives;
+  readonly lives: IsMemberAliveAt;
 }
 
 /** Most streams that may wait for the handshake. Each stream may buffer up to one window of data. */
@@ -59,7 +59,7 @@ const MAX_WAITING = 16;
  */
 const CROSSING_MS = 1_000;
 
-export const createLinkTable = (events: LinkEvents, lives: Lives): LinkTable => ({
+export const createLinkTable = (events: LinkEvents, lives: IsMemberAliveAt): LinkTable => ({
   guests: new Set(),
   seen: new WeakMap(),
   active: new Map(),
@@ -68,11 +68,11 @@ export const createLinkTable = (events: LinkEvents, lives: Lives): LinkTable => 
   lives,
 });
 
-export const activeLink = (table: LinkTable, host: HostId): Link | undefined => table.active.get(host);
+export const activeLink = (table: LinkTable, host: HostId): MeshLink | undefined => table.active.get(host);
 
 /** Resolves when the connection is in use. Rejects if it is refused, spare, late or gone, or if too many streams wait for it. */
-export function linkOf(table: LinkTable, connection: Connection): Promise<Link> {
-  const guest = guestOf(table, connection);
+export function awaitVerifiedLink(table: LinkTable, connection: Connection): Promise<MeshLink> {
+  const guest = trackConnection(table, connection);
   if (guest.host !== undefined) return guest.link.promise;
   guest.waiting += 1;
   if (guest.waiting <= MAX_WAITING) return guest.link.promise;
@@ -80,18 +80,18 @@ export function linkOf(table: LinkTable, connection: Connection): Promise<Link> 
 }
 
 /** Resolves to the host behind a connection, once both sides have shown their chains. */
-export const hostBehind = (table: LinkTable, connection: Connection): Promise<HostId> =>
-  guestOf(table, connection).greeted.promise;
+export const awaitPeerHostId = (table: LinkTable, connection: Connection): Promise<HostId> =>
+  trackConnection(table, connection).greeted.promise;
 
-export function guestOf(table: LinkTable, connection: Connection): Guest {
+export function trackConnection(table: LinkTable, connection: Connection): TrackedConnection {
   const known = table.seen.get(connection);
   if (known) return known;
   const late = (): void => connection.abort(new Error('no certificate in time'));
-  const guest: Guest = {
+  const guest: TrackedConnection = {
     connection,
     link: Promise.withResolvers(),
     greeted: Promise.withResolvers(),
-    deadline: setTimeout(late, handshakeMs(table.lives, connection)),
+    deadline: setTimeout(late, handshakeTimeoutMs(table.lives, connection)),
     chain: [],
     greeting: false,
     waiting: 0,
@@ -101,11 +101,11 @@ export function guestOf(table: LinkTable, connection: Connection): Guest {
   guest.greeted.promise.catch(() => {});
   table.seen.set(connection, guest);
   if (connection.status === 'open') table.guests.add(guest);
-  else rejectGuest(guest, new Error('connection was lost'));
+  else failHandshake(guest, new Error('connection was lost'));
   return guest;
 }
 
-export function rejectGuest(guest: Guest, why: Error): void {
+export function failHandshake(guest: TrackedConnection, why: Error): void {
   clearTimeout(guest.deadline);
   guest.link.reject(why);
   guest.greeted.reject(why);
@@ -118,7 +118,7 @@ export function wantsConnection(table: LinkTable, host: HostId): boolean {
 }
 
 /** Records a successful handshake, and puts the connection into use or closes it as spare. */
-export function settleGuest(table: LinkTable, guest: Guest, outcome: Outcome): void {
+export function completeHandshake(table: LinkTable, guest: TrackedConnection, outcome: HandshakeResult): void {
   clearTimeout(guest.deadline);
   guest.host = outcome.host;
   guest.greeted.resolve(outcome.host);
@@ -130,11 +130,11 @@ export function settleGuest(table: LinkTable, guest: Guest, outcome: Outcome): v
   guest.connection.close().catch(() => guest.connection.abort(new Error('spare connection')));
 }
 
-function activate(table: LinkTable, guest: Guest, host: HostId): void {
+function activate(table: LinkTable, guest: TrackedConnection, host: HostId): void {
   const { connection, chain } = guest;
   const now = performance.now();
   const inbound = connection.direction === 'inbound';
-  const link: Link = { host, chain, connection, inbound, since: now, usedAt: now, calls: 0, unread: 0 };
+  const link: MeshLink = { host, chain, connection, inbound, since: now, usedAt: now, calls: 0, unread: 0 };
   const old = table.active.get(host);
   table.active.set(host, link);
   if (old) {
@@ -151,7 +151,7 @@ export function connectionClosed(table: LinkTable, connection: Connection): void
   const guest = table.seen.get(connection);
   if (!guest || !table.guests.delete(guest)) return;
   // Reject later: the peer's last message, such as the reason of a refusal, may still be in the same packet.
-  setImmediate(() => rejectGuest(guest, new Error('connection was lost')));
+  setImmediate(() => failHandshake(guest, new Error('connection was lost')));
   const link = guest.host === undefined ? undefined : table.active.get(guest.host);
   if (link?.connection !== connection) return;
   table.active.delete(link.host);
@@ -159,7 +159,7 @@ export function connectionClosed(table: LinkTable, connection: Connection): void
 }
 
 /** Resolves when any connection to the host is in use, whichever side dialled. */
-export function waitForLink(table: LinkTable, host: HostId, signal: AbortSignal): Promise<Link> {
+export function waitForLink(table: LinkTable, host: HostId, signal: AbortSignal): Promise<MeshLink> {
   const current = table.active.get(host);
   if (current) return Promise.resolve(current);
   return new Promise((resolve, reject) => {

@@ -5,14 +5,14 @@
 
 import type { Connection, Libp2p, Stream } from '@libp2p/interface';
 import type { LinkTarget } from '../../../protocol/base/effect.ts';
-import type { Address, HostId, MeshId } from '../../../protocol/base/identity.ts';
-import type { Certificate } from '../../../protocol/rows/trust/certificate.ts';
+import type { SocketAddress, HostId, MeshId } from '../../../protocol/base/identity.ts';
+import type { MeshCertificate } from '../../../protocol/rows/trust/certificate.ts';
 import type { Crypto } from '../../../protocol/rows/trust/crypto.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
-import { remoteEnd, toMultiaddr } from './address.ts';
-import { boundUnread, countedCall } from './call-streams.ts';
-import { type Cutoff, checkNewLink, endRevoked, ofMember, type Standing } from './cutoff.ts';
-import { isDead, overdueMs, probeWhenIdle } from './dead-links.ts';
+import { remoteAddress, toMultiaddr } from './address.ts';
+import { limitUnreadBytes, trackedCallStream } from './call-streams.ts';
+import { type RevocationState, screenNewLink, closeRevokedLinks, requireMemberLink, type MembershipStatus } from './cutoff.ts';
+import { isLinkDead, ackOverdueMs, enableTcpKeepalive } from './dead-links.ts';
 import { addressDialler } from './dial-address.ts';
 import {
   createDialler,
@@ -20,39 +20,39 @@ import {
   isNeighbour,
   openStreamTo,
   redial,
-  setKnown,
+  setKnownHosts,
   setNeighbours,
   stopDialling,
 } from './dialler.ts';
 import { createFloodLimit } from './flood-limit.ts';
 import { type CallStream, readFrames } from './frame-stream.ts';
 import {
-  attach,
-  carriesFlood,
-  createGossip,
-  detach,
-  flood,
-  type Gossip,
-  mendFlood,
+  addFloodLink,
+  isPeerFlooding,
+  createFloodPubsub,
+  removeFloodLink,
+  publishFlood,
+  type FloodPubsub,
+  repairFloodStreams,
   startFlood,
 } from './gossip.ts';
-import { GREETING_PROTOCOL } from './greeting.ts';
-import type { Lives } from './limits.ts';
+import { HANDSHAKE_PROTOCOL } from './handshake.ts';
+import type { IsMemberAliveAt } from './limits.ts';
 import {
   activeLink,
   connectionClosed,
   createLinkTable,
   dropHost,
-  type Link,
+  type MeshLink,
   type LinkTable,
-  linkOf,
+  awaitVerifiedLink,
 } from './links.ts';
-import { createNode, listeningPort, startNode } from './node.ts';
-import { createOutbox, FRAMES_PROTOCOL, forgetStream, type Outbox, post } from './outbox.ts';
-import { endReplaced } from './replaced.ts';
-import type { Expected } from './second-connection.ts';
-import { loadTcpInfo } from './tcp-info.ts';
-import { answerGreeting, type Welcoming, welcome } from './welcome.ts';
+import { createLibp2pNode, listeningPort, startLibp2pNode } from './node.ts';
+import { createOutbox, FRAMES_PROTOCOL, dropOutboxStream, type Outbox, enqueueMessage } from './outbox.ts';
+import { closeReplacedLink } from './replaced.ts';
+import type { PendingBulkTickets } from './second-connection.ts';
+import { loadTcpInfoBinding } from './tcp-info.ts';
+import { answerHandshake, type HandshakeContext, beginHandshake } from './welcome.ts';
 
 export type { CallStream } from './frame-stream.ts';
 
@@ -61,7 +61,7 @@ export interface MeshEvents {
    * A host is connected: certificates are verified, and the link works both ways. For an inbound link, `port` is
    * the peer's source port.
    */
-  peerUp(host: HostId, link: { chain: Certificate[]; address: string; port: number; inbound: boolean }): void;
+  peerUp(host: HostId, link: { chain: MeshCertificate[]; address: string; port: number; inbound: boolean }): void;
   /** The last connection to a host has ended. */
   peerDown(host: HostId): void;
   /** A host sent a message with send(). If this returns a promise, no more is read from that host until it resolves. */
@@ -106,15 +106,15 @@ export interface MeshOptions {
   identity: { host: HostId; signing: { seed: Uint8Array } };
   mesh: MeshId;
   /** this host's own certificate first */
-  chain: Certificate[];
+  chain: MeshCertificate[];
   crypto: Pick<Crypto, 'verify' | 'hash'>;
   /** port 0: the system chooses */
-  listen: Address;
+  listen: SocketAddress;
   events: MeshEvents;
-  admitter?: Welcoming['admitter'];
+  admitter?: HandshakeContext['admitter'];
   /** returns a peer's membership; called for each call, and for all connections once a second and when the members change */
-  standing?: (chain: Certificate[]) => Standing;
-  lives?: Lives;
+  standing?: (chain: MeshCertificate[]) => MembershipStatus;
+  lives?: IsMemberAliveAt;
   /** Unix ms */
   wall?: () => number;
   /** idle timeout of on-demand links */
@@ -135,14 +135,14 @@ interface Parts {
   options: MeshOptions;
   log: (line: string) => void;
   table: LinkTable;
-  welcoming: Welcoming;
-  cutoff: Cutoff;
-  gossip: Gossip;
+  welcoming: HandshakeContext;
+  cutoff: RevocationState;
+  gossip: FloodPubsub;
   dialler: Dialler;
   outbox: Outbox;
   /** hosts that sent far too much, each with the monotonic time until which it is refused */
   shunned: Map<HostId, number>;
-  expected: Expected;
+  expected: PendingBulkTickets;
   node?: Libp2p;
   stopMending?: () => void;
   port: number;
@@ -154,12 +154,12 @@ export function createMesh(options: MeshOptions): Mesh {
   return {
     start: () => start(parts),
     setLinks: (targets) => setLinks(parts, targets),
-    know: (targets) => setKnown(parts.dialler, targets),
+    know: (targets) => setKnownHosts(parts.dialler, targets),
     dial: addressDialler(parts.table, (address, signal) => dialNode(parts, address, signal)),
     visit: (target) => void parts.dialler.connect(target, AbortSignal.timeout(VISIT_MS)).catch(() => {}),
-    send: (host, bytes) => post(parts.outbox, host, bytes),
+    send: (host, bytes) => enqueueMessage(parts.outbox, host, bytes),
     broadcast: (bytes) => {
-      flood(parts.gossip, bytes).catch((error) =>
+      publishFlood(parts.gossip, bytes).catch((error) =>
         parts.log(`a message could not be broadcast: ${String(error)}`),
       );
     },
@@ -167,7 +167,7 @@ export function createMesh(options: MeshOptions): Mesh {
     drop: (host) => dropHost(parts.table, host),
     overdueMs: (host) => {
       const link = activeLink(parts.table, host);
-      return link ? overdueMs(link) : 0;
+      return link ? ackOverdueMs(link) : 0;
     },
     close: () => close(parts),
     address: {
@@ -189,14 +189,14 @@ function assemble(options: MeshOptions): Parts {
     },
     options.lives ?? (() => false),
   );
-  const cutoff: Cutoff = { table, standing: options.standing ?? (() => 'member'), short: new WeakSet() };
-  const gossip = createGossip(async (connection) => ofMember(cutoff, await linkOf(table, connection)));
+  const cutoff: RevocationState = { table, standing: options.standing ?? (() => 'member'), short: new WeakSet() };
+  const gossip = createFloodPubsub(async (connection) => requireMemberLink(cutoff, await awaitVerifiedLink(table, connection)));
   const connect = (target: LinkTarget, signal: AbortSignal): Promise<Connection> =>
     dialNode(parts, toMultiaddr(target.address, target.port, target.publicKey), signal);
   const dialler = createDialler({ table, ownHost, connect, log });
   const open: Outbox['open'] = (host, signal) => openStreamTo(dialler, host, FRAMES_PROTOCOL, signal);
   const outbox = createOutbox({ open, log });
-  const welcoming: Welcoming = {
+  const welcoming: HandshakeContext = {
     table,
     ownHost,
     mesh: options.mesh,
@@ -228,8 +228,8 @@ function assemble(options: MeshOptions): Parts {
 async function start(parts: Parts): Promise<void> {
   const { options, gossip, welcoming, table, expected } = parts;
   const { seed } = options.identity.signing;
-  await loadTcpInfo();
-  const node = await createNode({
+  await loadTcpInfoBinding();
+  const node = await createLibp2pNode({
     seed,
     mesh: options.mesh,
     listen: options.listen,
@@ -238,21 +238,21 @@ async function start(parts: Parts): Promise<void> {
     lives: table.lives,
   });
   parts.node = node;
-  node.addEventListener('connection:open', (event) => welcome(welcoming, event.detail));
+  node.addEventListener('connection:open', (event) => beginHandshake(welcoming, event.detail));
   node.addEventListener('connection:close', ({ detail }) => {
     connectionClosed(table, detail);
     // Remove non-members from the peer store at once: they can make any number of keys.
     if (table.seen.get(detail)?.host === undefined) node.peerStore.delete(detail.remotePeer).catch(() => {});
   });
-  await node.handle(GREETING_PROTOCOL, (stream, connection) => answerGreeting(welcoming, stream, connection));
+  await node.handle(HANDSHAKE_PROTOCOL, (stream, connection) => answerHandshake(welcoming, stream, connection));
   await node.handle(FRAMES_PROTOCOL, (stream, connection) => receiveFrames(parts, stream, connection));
   await node.handle(CALL_PROTOCOL, (stream, connection) => receiveCall(parts, stream, connection), {
     maxInboundStreams: MAX_CALLS_PER_LINK,
     maxOutboundStreams: MAX_CALLS_PER_LINK,
   });
-  await startNode(node, options.listen);
+  await startLibp2pNode(node, options.listen);
   parts.port = listeningPort(node);
-  const linkOfPeer = (peerId: string): Link | undefined =>
+  const linkOfPeer = (peerId: string): MeshLink | undefined =>
     [...gossip.streams.keys()].find((known) => known.connection.remotePeer.toString() === peerId);
   const limit = createFloodLimit(() => performance.now());
   const isTaken = (peerId: string, bytes: number): boolean => {
@@ -283,42 +283,42 @@ async function close(parts: Parts): Promise<void> {
 
 function setLinks(parts: Parts, targets: readonly LinkTarget[]): void {
   const { added, removed } = setNeighbours(parts.dialler, targets);
-  endRevoked(parts.cutoff);
+  closeRevokedLinks(parts.cutoff);
   for (const host of removed) {
     const link = activeLink(parts.table, host);
-    if (link) detach(parts.gossip, link);
+    if (link) removeFloodLink(parts.gossip, link);
   }
   for (const host of added) {
     const link = activeLink(parts.table, host);
-    if (link) attach(parts.gossip, link);
+    if (link) addFloodLink(parts.gossip, link);
   }
 }
 
-function linkUp(parts: Parts, link: Link): void {
-  probeWhenIdle(link);
-  if (isNeighbour(parts.dialler, link.host)) attach(parts.gossip, link);
+function linkUp(parts: Parts, link: MeshLink): void {
+  enableTcpKeepalive(link);
+  if (isNeighbour(parts.dialler, link.host)) addFloodLink(parts.gossip, link);
   tellUp(parts, link);
 }
 
-function tellUp({ options, cutoff }: Parts, link: Link): void {
-  if (!checkNewLink(cutoff, link)) return;
-  const { address, port } = remoteEnd(link.connection);
+function tellUp({ options, cutoff }: Parts, link: MeshLink): void {
+  if (!screenNewLink(cutoff, link)) return;
+  const { address, port } = remoteAddress(link.connection);
   options.events.peerUp(link.host, { chain: link.chain, address, port, inbound: link.inbound });
 }
 
-function linkReplaced(parts: Parts, old: Link, link: Link): void {
-  probeWhenIdle(link);
-  detach(parts.gossip, old);
-  forgetStream(parts.outbox, old);
-  void endReplaced(old);
-  if (isNeighbour(parts.dialler, link.host)) attach(parts.gossip, link);
+function linkReplaced(parts: Parts, old: MeshLink, link: MeshLink): void {
+  enableTcpKeepalive(link);
+  removeFloodLink(parts.gossip, old);
+  dropOutboxStream(parts.outbox, old);
+  void closeReplacedLink(old);
+  if (isNeighbour(parts.dialler, link.host)) addFloodLink(parts.gossip, link);
   // Report the host again: it may have a new address, or a cloned machine may be using its key.
   tellUp(parts, link);
 }
 
-function linkDown(parts: Parts, link: Link): void {
-  detach(parts.gossip, link);
-  forgetStream(parts.outbox, link);
+function linkDown(parts: Parts, link: MeshLink): void {
+  removeFloodLink(parts.gossip, link);
+  dropOutboxStream(parts.outbox, link);
   redial(parts.dialler, link.host);
   // Do not report lost hosts while this host is closing the mesh itself.
   if (!parts.closed) parts.options.events.peerDown(link.host);
@@ -326,17 +326,17 @@ function linkDown(parts: Parts, link: Link): void {
 
 /** Repairs the flood, and closes revoked links, dead links and idle on-demand links. */
 function mend(parts: Parts): void {
-  endRevoked(parts.cutoff);
-  mendFlood(parts.gossip);
+  closeRevokedLinks(parts.cutoff);
+  repairFloodStreams(parts.gossip);
   const now = performance.now();
   for (const link of parts.table.active.values()) {
-    if (isDead(link)) {
+    if (isLinkDead(link)) {
       parts.log(`the connection to host ${link.host} carries nothing: it is replaced`);
       link.connection.abort(new Error('the connection to the host was lost'));
       continue;
     }
     const needed =
-      isNeighbour(parts.dialler, link.host) || carriesFlood(parts.gossip, link) || link.calls > 0;
+      isNeighbour(parts.dialler, link.host) || isPeerFlooding(parts.gossip, link) || link.calls > 0;
     if (needed || now - link.usedAt < (parts.options.idleMs ?? IDLE_MS)) continue;
     link.connection.close().catch(() => link.connection.abort(new Error('idle')));
   }
@@ -352,7 +352,7 @@ async function dialNode(
 }
 
 async function receiveFrames(parts: Parts, stream: Stream, connection: Connection): Promise<void> {
-  const link = await admitted(stream, linkOf(parts.table, connection));
+  const link = await admitted(stream, awaitVerifiedLink(parts.table, connection));
   if (!link) return;
   const receive = (message: Uint8Array): Promise<void> | undefined => {
     link.usedAt = performance.now();
@@ -362,14 +362,14 @@ async function receiveFrames(parts: Parts, stream: Stream, connection: Connectio
 }
 
 async function receiveCall(parts: Parts, stream: Stream, connection: Connection): Promise<void> {
-  const ofCaller = linkOf(parts.table, connection).then((link) => ofMember(parts.cutoff, link));
+  const ofCaller = awaitVerifiedLink(parts.table, connection).then((link) => requireMemberLink(parts.cutoff, link));
   const link = await admitted(stream, ofCaller);
   if (!link) return;
-  parts.options.events.call(link.host, countedCall(parts.expected, link, stream, boundUnread(link, stream)));
+  parts.options.events.call(link.host, trackedCallStream(parts.expected, link, stream, limitUnreadBytes(link, stream)));
 }
 
 /** Returns the link behind a stream. If the connection belongs to no member, the stream is closed and the result is undefined. */
-async function admitted(stream: Stream, link: Promise<Link>): Promise<Link | undefined> {
+async function admitted(stream: Stream, link: Promise<MeshLink>): Promise<MeshLink | undefined> {
   try {
     return await link;
   } catch (error) {
@@ -381,7 +381,7 @@ async function admitted(stream: Stream, link: Promise<Link>): Promise<Link | und
 async function openCall(parts: Parts, host: HostId, signal: AbortSignal): Promise<CallStream> {
   const within = AbortSignal.any([signal, AbortSignal.timeout(OPEN_STREAM_MS)]);
   const { link, stream } = await openStreamTo(parts.dialler, host, CALL_PROTOCOL, within);
-  const call = countedCall(parts.expected, ofMember(parts.cutoff, link), stream);
+  const call = trackedCallStream(parts.expected, requireMemberLink(parts.cutoff, link), stream);
   signal.addEventListener('abort', () => call.abort('cancelled'), { once: true });
   return call;
 }

@@ -3,13 +3,13 @@
  * does not work.
  */
 import { createSocket, type Socket } from 'node:dgram';
-import { type Budget, spend } from '../../../protocol/base/budget.ts';
+import { type Budget, spendBudget } from '../../../protocol/base/budget.ts';
 
 /**
  * A multicast address for private use (RFC 2365). The port belongs to no single agent, so agents that share a kernel
  * can share it.
  */
-export const GROUP = { address: '239.255.79.46', port: 7947 };
+export const MULTICAST_GROUP = { address: '239.255.79.46', port: 7947 };
 /** Rate limit for received announcements, since non-members may send any number. */
 const HEARD = { perSecond: 20, atOnce: 100 };
 const MAX_BYTES = 24 * 1024;
@@ -51,17 +51,17 @@ export function openMulticast(
   };
   socket.on('error', complain);
   socket.on('message', (bytes, { address }) => {
-    if (bytes.length <= MAX_BYTES && spend(budgets, 'heard', 1, performance.now(), HEARD))
+    if (bytes.length <= MAX_BYTES && spendBudget(budgets, 'heard', 1, performance.now(), HEARD))
       heard(bytes, address);
   });
-  socket.bind(GROUP.port, () => {
+  socket.bind(MULTICAST_GROUP.port, () => {
     isOpen = true;
     join();
   });
   return {
     say: (bytes) => {
       join();
-      if (joined !== '') socket.send(bytes, GROUP.port, GROUP.address, (error) => error && complain(error));
+      if (joined !== '') socket.send(bytes, MULTICAST_GROUP.port, MULTICAST_GROUP.address, (error) => error && complain(error));
     },
     close: () => new Promise((resolve) => socket.close(() => resolve())),
   };
@@ -69,7 +69,7 @@ export function openMulticast(
 
 function joinOn(socket: Socket, address: string): void {
   try {
-    socket.addMembership(GROUP.address, address);
+    socket.addMembership(MULTICAST_GROUP.address, address);
   } catch (error) {
     // The socket has already joined through another address of the same network card.
     if ((error as NodeJS.ErrnoException).code !== 'EADDRINUSE') throw error;

@@ -6,10 +6,10 @@
 import { noise } from '@chainsafe/libp2p-noise';
 import { yamux } from '@chainsafe/libp2p-yamux';
 import type { ConnectionEncrypter, ConnectionProtector, StreamMuxerFactory } from '@libp2p/interface';
-import { before } from './before.ts';
-import { dropLateFrames } from './closed.ts';
-import { joinPackets } from './packets.ts';
-import { updateWindowRarely } from './window.ts';
+import { interceptMethod } from './before.ts';
+import { dropFramesAfterClose } from './closed.ts';
+import { coalesceWrites } from './packets.ts';
+import { batchWindowUpdates } from './window.ts';
 
 type Encryption = ReturnType<typeof noise>;
 type Multiplexing = ReturnType<typeof yamux>;
@@ -19,10 +19,10 @@ const MAX_LENGTH_BYTES = 2;
 const NOISE_LINE = '/noise\n';
 
 /** Checks the negotiation lines of every connection, up to the line that starts the Noise handshake. */
-export const guardConnections = (): ConnectionProtector => ({
+export const limitNegotiationLines = (): ConnectionProtector => ({
   protect: (connection) => {
     guard(connection, (line) => line === NOISE_LINE);
-    joinPackets(connection);
+    coalesceWrites(connection);
     return Promise.resolve(connection);
   },
 });
@@ -55,11 +55,11 @@ export const guardedYamux =
       protocol: inner.protocol,
       createStreamMuxer: (connection) => {
         const muxer = inner.createStreamMuxer(connection);
-        dropLateFrames(muxer, connection);
-        before(muxer, 'onRemoteStream', (stream) => {
+        dropFramesAfterClose(muxer, connection);
+        interceptMethod(muxer, 'onRemoteStream', (stream) => {
           if (!isGuarded(stream)) return true;
           guard(stream, () => stream.protocol !== '');
-          updateWindowRarely(stream);
+          batchWindowUpdates(stream);
           return true;
         });
         return muxer;
@@ -78,7 +78,7 @@ const isGuarded = (value: unknown): value is Guarded =>
 /** Checks what a stream receives. `isLast` is called after each line. */
 function guard(stream: Guarded, isLast: (line: string) => boolean): void {
   const isShort = createLineCheck(isLast);
-  before(stream, 'onData', (data) => {
+  interceptMethod(stream, 'onData', (data) => {
     const bytes = data instanceof Uint8Array ? data : subarrayOf(data);
     // An open stream may carry anything.
     if (stream.protocol || isShort(bytes)) return true;

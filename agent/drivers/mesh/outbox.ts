@@ -4,15 +4,15 @@
  */
 import type { Stream } from '@libp2p/interface';
 import type { HostId } from '../../../protocol/base/identity.ts';
-import { textOf } from '../../base/system/error-text.ts';
-import { frame, MAX_FRAME_BYTES, roomFor } from './frame-stream.ts';
-import type { Link } from './links.ts';
+import { errorText } from '../../base/system/error-text.ts';
+import { encodeFrame, MAX_FRAME_BYTES, waitUntilWritable } from './frame-stream.ts';
+import type { MeshLink } from './links.ts';
 
 export const FRAMES_PROTOCOL = '/shoal/frames/1';
 
 export interface Outbox {
   /** opens a stream of `FRAMES_PROTOCOL`, and dials first if there is no link */
-  readonly open: (host: HostId, signal: AbortSignal) => Promise<{ link: Link; stream: Stream }>;
+  readonly open: (host: HostId, signal: AbortSignal) => Promise<{ link: MeshLink; stream: Stream }>;
   readonly log: (line: string) => void;
   readonly queues: Map<HostId, Queue>;
 }
@@ -25,7 +25,7 @@ interface Queue {
   overflowed: boolean;
   /** the stream and its link */
   stream?: Stream;
-  link?: Link;
+  link?: MeshLink;
 }
 
 const MAX_QUEUE_BYTES = 16 * 1024 * 1024;
@@ -40,7 +40,7 @@ export const createOutbox = (options: Pick<Outbox, 'open' | 'log'>): Outbox => (
  * Queues a message. Never throws: messages that cannot be delivered are dropped and logged, and repair brings their
  * rows later.
  */
-export function post(outbox: Outbox, host: HostId, message: Uint8Array): void {
+export function enqueueMessage(outbox: Outbox, host: HostId, message: Uint8Array): void {
   if (message.length > MAX_FRAME_BYTES) {
     outbox.log(
       `dropped a message of ${message.length} bytes for ${host}: it is over the limit of ${MAX_FRAME_BYTES}`,
@@ -65,7 +65,7 @@ export function post(outbox: Outbox, host: HostId, message: Uint8Array): void {
  * Drops the stream of a link that has ended or was replaced. The next message opens a new stream on the current
  * link.
  */
-export function forgetStream(outbox: Outbox, link: Link): void {
+export function dropOutboxStream(outbox: Outbox, link: MeshLink): void {
   const queue = outbox.queues.get(link.host);
   if (queue?.link !== link) return;
   queue.stream?.close().catch(() => {});
@@ -85,7 +85,7 @@ async function drain(outbox: Outbox, host: HostId, queue: Queue): Promise<void> 
       await sendOver(stream, message);
     }
   } catch (error) {
-    const why = textOf(error);
+    const why = errorText(error);
     outbox.log(`dropped ${queue.messages.length} messages for ${host}: ${why}`);
     queue.messages.length = 0;
     queue.bytes = 0;
@@ -98,8 +98,8 @@ async function drain(outbox: Outbox, host: HostId, queue: Queue): Promise<void> 
 /** Sends over a stream. If the stream breaks, its messages are lost, and the next message gets a new stream. */
 async function sendOver(stream: Stream, message: Uint8Array): Promise<void> {
   try {
-    stream.send(frame(message));
-    await roomFor(stream);
+    stream.send(encodeFrame(message));
+    await waitUntilWritable(stream);
   } catch {
     stream.abort(new Error('could not send'));
   }

@@ -1,13 +1,13 @@
 /** Checks by a plain TCP connect whether anything answers on a port (rule V10). */
 import { connect } from 'node:net';
 
-export type Probe = 'open' | 'refused' | 'timeout' | 'unreachable';
+export type TcpProbeResult = 'open' | 'refused' | 'timeout' | 'unreachable';
 
 /** Connects and closes at once without sending anything. Never throws; a name that does not resolve is `unreachable`. */
-export function probeTcp(address: string, port: number, timeoutMs: number): Promise<Probe> {
+export function probeTcp(address: string, port: number, timeoutMs: number): Promise<TcpProbeResult> {
   return new Promise((resolve) => {
     const socket = connect({ host: address, port });
-    const done = (result: Probe): void => {
+    const done = (result: TcpProbeResult): void => {
       clearTimeout(timer);
       // Close in an orderly way: a service that treats ECONNRESET as fatal must survive being probed.
       socket.destroy();
@@ -20,7 +20,7 @@ export function probeTcp(address: string, port: number, timeoutMs: number): Prom
   });
 }
 
-function verdictOf(code: string | undefined): Probe {
+function verdictOf(code: string | undefined): TcpProbeResult {
   if (code === 'ECONNREFUSED' || code === 'ECONNRESET') return 'refused';
   return code === 'ETIMEDOUT' ? 'timeout' : 'unreachable';
 }

@@ -5,17 +5,17 @@
  */
 import { connect, Server, type Socket } from 'node:net';
 import type { Transport } from '@libp2p/interface';
-import { remoteEnd } from './address.ts';
-import type { Link } from './links.ts';
+import { remoteAddress } from './address.ts';
+import type { MeshLink } from './links.ts';
 
-export type SecondConnection =
+export type BulkConnector =
   /** Null: no connection could be made. The socket does not read. */
   | { dial(ticket: Uint8Array): Promise<Socket | null> }
   /** `arrival` resolves to the connection that shows the ticket, unless `forget` was called before. */
   | { expect(ticket: Uint8Array): { arrival: Promise<Socket>; forget(): void } };
 
 /** The connections that this host expects, by their first bytes in hex. */
-export type Expected = Map<string, (socket: Socket) => void>;
+export type PendingBulkTickets = Map<string, (socket: Socket) => void>;
 
 export const TICKET_BYTES = 16;
 export const SOCKET_OPTIONS = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 15_000 };
@@ -30,8 +30,8 @@ const MAX_WAITING = 64;
 
 const helloOf = (ticket: Uint8Array): Buffer => Buffer.concat([MARK, ticket]);
 
-export function secondConnection(expected: Expected, link: Link): SecondConnection {
-  if (!link.inbound) return { dial: (ticket) => dial(remoteEnd(link.connection), ticket) };
+export function bulkConnector(expected: PendingBulkTickets, link: MeshLink): BulkConnector {
+  if (!link.inbound) return { dial: (ticket) => dial(remoteAddress(link.connection), ticket) };
   return {
     expect(ticket) {
       const hello = helloOf(ticket).toString('hex');
@@ -41,7 +41,7 @@ export function secondConnection(expected: Expected, link: Link): SecondConnecti
   };
 }
 
-function dial({ address, port }: ReturnType<typeof remoteEnd>, ticket: Uint8Array): Promise<Socket | null> {
+function dial({ address, port }: ReturnType<typeof remoteAddress>, ticket: Uint8Array): Promise<Socket | null> {
   return new Promise((resolve) => {
     const socket = connect({ host: address, port, ...SOCKET_OPTIONS }).pause();
     const timer = setTimeout(() => socket.destroy(), DIAL_MS);
@@ -54,7 +54,7 @@ function dial({ address, port }: ReturnType<typeof remoteEnd>, ticket: Uint8Arra
 }
 
 /** Intercepts the expected bulk connections at the transport's listeners. All other connections go to libp2p. */
-export function sharePort(transport: Transport, expected: Expected): Transport {
+export function acceptBulkConnections(transport: Transport, expected: PendingBulkTickets): Transport {
   const createListener = transport.createListener.bind(transport);
   transport.createListener = (options) => {
     const listener = createListener(options);
@@ -66,7 +66,7 @@ export function sharePort(transport: Transport, expected: Expected): Transport {
   return transport;
 }
 
-function sortConnections(server: Server, expected: Expected): void {
+function sortConnections(server: Server, expected: PendingBulkTickets): void {
   const handlers = server.listeners('connection');
   let waiting = 0;
   const toLibp2p = (socket: Socket): void => {

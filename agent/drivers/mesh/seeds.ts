@@ -1,15 +1,15 @@
 /** Resolves the names given with `--seed`, and dials the members at their current addresses. */
 import { lookup } from 'node:dns/promises';
-import type { Address } from '../../../protocol/base/identity.ts';
-import { textOf } from '../../base/system/error-text.ts';
-import { within } from '../../base/waiting.ts';
+import type { SocketAddress } from '../../../protocol/base/identity.ts';
+import { errorText } from '../../base/system/error-text.ts';
+import { withTimeout } from '../../base/waiting.ts';
 
 const LOOKUP_MS = 5_000;
 
 /** Returns the present addresses of the seeds. A name that fails is left out, since `createSeeds` logs it. */
-export async function resolveSeeds(seeds: Address[]): Promise<Address[]> {
+export async function resolveSeeds(seeds: SocketAddress[]): Promise<SocketAddress[]> {
   const lookups = seeds.map(async ({ address: name, port }) => {
-    const found = await within(lookup(name, { all: true }), LOOKUP_MS).catch(() => []);
+    const found = await withTimeout(lookup(name, { all: true }), LOOKUP_MS).catch(() => []);
     return found.map(({ address }) => ({ address, port }));
   });
   return (await Promise.all(lookups)).flat();
@@ -17,22 +17,22 @@ export async function resolveSeeds(seeds: Address[]): Promise<Address[]> {
 
 export interface Seeds {
   /** dials all addresses of all names, except the addresses in `linked`; a name that is still being tried is skipped */
-  dial(linked: Address[]): void;
+  dial(linked: SocketAddress[]): void;
 }
 
 export function createSeeds(
-  seeds: Address[],
-  dial: (at: Address) => Promise<unknown>,
+  seeds: SocketAddress[],
+  dial: (at: SocketAddress) => Promise<unknown>,
   log: (line: string) => void,
 ): Seeds {
-  const trying = new Set<Address>();
-  const complaints = new Map<Address, string>();
-  const complain = (seed: Address, why: string): void => {
+  const trying = new Set<SocketAddress>();
+  const complaints = new Map<SocketAddress, string>();
+  const complain = (seed: SocketAddress, why: string): void => {
     if (complaints.get(seed) === why) return;
     complaints.set(seed, why);
     log(`cannot reach the seed ${seed.address}: ${why}`);
   };
-  const tryOne = async (seed: Address, linked: Address[]): Promise<void> => {
+  const tryOne = async (seed: SocketAddress, linked: SocketAddress[]): Promise<void> => {
     const found = await lookup(seed.address, { all: true });
     const fresh = found.filter(
       ({ address }) => !linked.some((at) => at.address === address && at.port === seed.port),
@@ -46,7 +46,7 @@ export function createSeeds(
         if (trying.has(seed)) continue;
         trying.add(seed);
         tryOne(seed, linked)
-          .catch((error) => complain(seed, textOf(error)))
+          .catch((error) => complain(seed, errorText(error)))
           .finally(() => trying.delete(seed));
       }
     },

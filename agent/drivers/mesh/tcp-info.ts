@@ -20,7 +20,7 @@ const length = new Uint32Array(1);
 
 let getOption: ((...parameters: unknown[]) => number) | undefined;
 
-export async function loadTcpInfo(): Promise<void> {
+export async function loadTcpInfoBinding(): Promise<void> {
   if (getOption || process.platform !== 'linux') return;
   try {
     const { default: koffi } = await import('koffi');
@@ -30,7 +30,7 @@ export async function loadTcpInfo(): Promise<void> {
   }
 }
 
-/** Returns null if the socket is closed, or `loadTcpInfo` has not succeeded. */
+/** Returns null if the socket is closed, or `loadTcpInfoBinding` has not succeeded. */
 export function tcpInfo(socket: Socket): TcpInfo | null {
   const descriptor: unknown = Reflect.get(socket, '_handle')?.fd;
   if (!getOption || typeof descriptor !== 'number') return null;

@@ -1,10 +1,10 @@
 /** Runs the handshake on every new connection and checks the peer's certificate. */
 
 import type { Connection, Stream } from '@libp2p/interface';
-import { type Budget, spend } from '../../../protocol/base/budget.ts';
+import { type Budget, spendBudget } from '../../../protocol/base/budget.ts';
 import type { HostId, MeshId } from '../../../protocol/base/identity.ts';
 import {
-  type Certificate,
+  type MeshCertificate,
   decodeChain,
   encodeChain,
   sameBytes,
@@ -12,15 +12,15 @@ import {
 } from '../../../protocol/rows/trust/certificate.ts';
 import type { Crypto } from '../../../protocol/rows/trust/crypto.ts';
 import { createCallStream } from './frame-stream.ts';
-import { GREETING_PROTOCOL, type Greeting, greetAsDialer, greetAsListener, type Judge } from './greeting.ts';
-import { handshakeMs } from './limits.ts';
-import { type Guest, guestOf, type LinkTable, rejectGuest, settleGuest, wantsConnection } from './links.ts';
+import { HANDSHAKE_PROTOCOL, type HandshakeOptions, handshakeAsDialer, handshakeAsListener, type CheckPeerChain } from './handshake.ts';
+import { handshakeTimeoutMs } from './limits.ts';
+import { type TrackedConnection, trackConnection, type LinkTable, failHandshake, completeHandshake, wantsConnection } from './links.ts';
 
 /** Decides about hosts whose certificates are valid. */
-export interface Admitter {
+export interface AdmissionPolicy {
   admit(
     host: HostId,
-    chain: Certificate[],
+    chain: MeshCertificate[],
     admissions: readonly Uint8Array[],
   ): { refused: string } | { admission?: Uint8Array };
   /** the admissions that this host shows */
@@ -28,14 +28,14 @@ export interface Admitter {
   keep(admission: Uint8Array): void;
 }
 
-export interface Welcoming {
+export interface HandshakeContext {
   table: LinkTable;
   ownHost: HostId;
   mesh: MeshId;
-  chain: Certificate[];
+  chain: MeshCertificate[];
   crypto: Pick<Crypto, 'verify' | 'hash'>;
   /** absent: every valid certificate is enough */
-  admitter: Admitter | undefined;
+  admitter: AdmissionPolicy | undefined;
   /** true: this host has flooded us and is refused for a while */
   shunned: (host: HostId) => boolean;
   /** Unix ms */
@@ -51,33 +51,33 @@ const REPORTS = { perSecond: 0.1, atOnce: 10 };
 const GREETING_BYTES = 96 * 1024;
 
 /** Handles a new connection. The dialler starts the handshake; the listener closes the connection if none comes in time. */
-export function welcome(welcoming: Welcoming, connection: Connection): void {
-  const guest = guestOf(welcoming.table, connection);
+export function beginHandshake(welcoming: HandshakeContext, connection: Connection): void {
+  const guest = trackConnection(welcoming.table, connection);
   if (connection.direction === 'inbound') return;
-  const signal = AbortSignal.timeout(handshakeMs(welcoming.table.lives, connection));
+  const signal = AbortSignal.timeout(handshakeTimeoutMs(welcoming.table.lives, connection));
   const run = async (): Promise<void> => {
-    const stream = await connection.newStream([GREETING_PROTOCOL], { signal });
-    await greet(welcoming, guest, stream, greetAsDialer);
+    const stream = await connection.newStream([HANDSHAKE_PROTOCOL], { signal });
+    await greet(welcoming, guest, stream, handshakeAsDialer);
   };
   run().catch((error) => refuse(welcoming, guest, error));
 }
 
 /** Handles the protocol of the handshake. */
-export function answerGreeting(welcoming: Welcoming, stream: Stream, connection: Connection): void {
-  const guest = guestOf(welcoming.table, connection);
-  greet(welcoming, guest, stream, greetAsListener).catch((error) => refuse(welcoming, guest, error));
+export function answerHandshake(welcoming: HandshakeContext, stream: Stream, connection: Connection): void {
+  const guest = trackConnection(welcoming.table, connection);
+  greet(welcoming, guest, stream, handshakeAsListener).catch((error) => refuse(welcoming, guest, error));
 }
 
 async function greet(
-  welcoming: Welcoming,
-  guest: Guest,
+  welcoming: HandshakeContext,
+  guest: TrackedConnection,
   raw: Stream,
-  role: typeof greetAsDialer,
+  role: typeof handshakeAsDialer,
 ): Promise<void> {
   if (guest.greeting) throw new Error('it began a second handshake');
   guest.greeting = true;
   const stream = createCallStream(raw, { maxFrameBytes: GREETING_BYTES });
-  const greeting: Greeting = {
+  const greeting: HandshakeOptions = {
     ownHost: welcoming.ownHost,
     ownChain: encodeChain(welcoming.chain),
     ownAdmissions: welcoming.admitter?.admissions ?? [],
@@ -86,17 +86,17 @@ async function greet(
     choose: (host) => wantsConnection(welcoming.table, host),
   };
   try {
-    settleGuest(welcoming.table, guest, await role(stream, greeting));
+    completeHandshake(welcoming.table, guest, await role(stream, greeting));
   } finally {
     await stream.end();
   }
 }
 
 function judge(
-  welcoming: Welcoming,
-  guest: Guest,
-  ...[encoded, admissions]: Parameters<Judge>
-): ReturnType<Judge> {
+  welcoming: HandshakeContext,
+  guest: TrackedConnection,
+  ...[encoded, admissions]: Parameters<CheckPeerChain>
+): ReturnType<CheckPeerChain> {
   const publicKey = guest.connection.remotePeer.publicKey?.raw;
   if (!publicKey) return { refused: 'its connection has no key' };
   try {
@@ -123,14 +123,14 @@ function judge(
  * Returns the time for checking certificates: this host's clock, unless a certificate is from the future. A machine
  * without a clock battery starts in 1970, and a peer may have joined while the clocks were ahead (rule R20).
  */
-const judgedAt = (welcoming: Welcoming, chain: Certificate[]): number =>
+const judgedAt = (welcoming: HandshakeContext, chain: MeshCertificate[]): number =>
   Math.max(welcoming.wall(), welcoming.chain[0]?.notBefore ?? 0, chain[0]?.notBefore ?? 0);
 
-function refuse(welcoming: Welcoming, guest: Guest, error: unknown): void {
+function refuse(welcoming: HandshakeContext, guest: TrackedConnection, error: unknown): void {
   const why = error instanceof Error ? error : new Error(String(error));
-  if (spend(welcoming.budgets, 'reports', 1, performance.now(), REPORTS))
+  if (spendBudget(welcoming.budgets, 'reports', 1, performance.now(), REPORTS))
     welcoming.log(`refused a connection from ${guest.connection.remoteAddr.toString()}: ${why.message}`);
-  rejectGuest(guest, why);
+  failHandshake(guest, why);
   // Close the connection instead of resetting it, so that the peer still gets the reason.
   guest.connection.close().catch(() => guest.connection.abort(why));
 }

@@ -1,8 +1,8 @@
 /** Finds which firewall of this host drops packets, and the command that lets them pass. It ignores the chains of iptables, since `../system/firewall-openings.ts` has added accept rules there. Those rules do not affect other tables. */
-import { isOurs, readChains } from './ruleset.ts';
+import { isOurChain, readNftChains } from './ruleset.ts';
 
 /** Packets that must pass, in the syntax of each firewall. */
-export interface Passage {
+export interface RequiredTraffic {
   hook: 'input' | 'forward';
   /** matches for nftables, one rule each */
   nft: readonly string[];
@@ -15,9 +15,9 @@ const FIREWALLD = 'firewalld';
 const OF_IPTABLES = /^ip6? (?:filter|raw|mangle|nat|security) [A-Z]+$/;
 
 /** Returns the commands that let the packets pass. Empty: no firewall was found that could be the cause. */
-export async function lineToOpen(passage: Passage): Promise<string> {
-  const here = (await readChains().catch(() => []))
-    .filter((chain) => chain.hook === passage.hook && /^(?:ip|inet) /.test(chain.table) && !isOurs(chain))
+export async function firewallFixCommand(passage: RequiredTraffic): Promise<string> {
+  const here = (await readNftChains().catch(() => []))
+    .filter((chain) => chain.hook === passage.hook && /^(?:ip|inet) /.test(chain.table) && !isOurChain(chain))
     .map((chain) => ({ ...chain, name: `${chain.table} ${chain.name}` }))
     .filter(({ name }) => !OF_IPTABLES.test(name));
   if (here.some(({ name }) => name.startsWith(`inet ${FIREWALLD} `)))

@@ -1,12 +1,12 @@
 /** Keeps the Docker network of this host's block, to which the mesh's containers are attached. */
 
 import { readFile } from 'node:fs/promises';
-import { addressIn, type Block, blockText, blockWith } from '../../../protocol/base/addresses/range.ts';
-import { BRIDGE_LABEL } from '../../../protocol/base/formats/labels.ts';
-import type { HostNetwork } from '../../../protocol/network/overlay/state.ts';
+import { addressIn, type IpBlock, blockCidr, ipBlockOf } from '../../../protocol/base/addresses/range.ts';
+import { BRIDGE_NETWORK_LABEL } from '../../../protocol/base/formats/labels.ts';
+import type { HostOverlay } from '../../../protocol/network/overlay/state.ts';
 import { BRIDGES } from '../../base/system/link-names.ts';
-import { withBody } from '../engine/docker/client.ts';
-import { CallFailed, type Connection, isStatus } from '../engine/docker/connection.ts';
+import { dockerodeOptions } from '../engine/docker/client.ts';
+import { CallFailed, type DockerApi, isStatus } from '../engine/docker/connection.ts';
 
 const CALL_MS = 10_000;
 const NAME = 'shoal';
@@ -23,23 +23,23 @@ interface Network {
 
 /** Finds or makes the network of a block. Networks of earlier blocks are removed once no container uses them. */
 export async function ensureBridge(
-  connection: Connection,
-  block: Block,
+  connection: DockerApi,
+  block: IpBlock,
   mtu: number,
-): Promise<Omit<HostNetwork, 'lost'>> {
+): Promise<Omit<HostOverlay, 'lost'>> {
   const found = await listNetworks(connection);
-  const wanted = found.find((network) => network.Labels[BRIDGE_LABEL] === blockText(block));
+  const wanted = found.find((network) => network.Labels[BRIDGE_NETWORK_LABEL] === blockCidr(block));
   const left: Network[] = [];
   for (const other of found)
     if (other !== wanted && !(await removeNetwork(connection, other))) left.push(other);
   if (!wanted) await checkOwnKernel(connection);
   const name = wanted?.Name ?? (await createNetwork(connection, block, mtu, left));
-  const former = left.flatMap(({ Labels }) => blockWith(Labels[BRIDGE_LABEL]?.split('/')[0] ?? '') ?? []);
+  const former = left.flatMap(({ Labels }) => ipBlockOf(Labels[BRIDGE_NETWORK_LABEL]?.split('/')[0] ?? '') ?? []);
   return { name, block, former };
 }
 
 /** Throws if Docker's bridges are not on this machine, as with rootless engines, virtual machines or an agent in a container. */
-async function checkOwnKernel(connection: Connection): Promise<void> {
+async function checkOwnKernel(connection: DockerApi): Promise<void> {
   const query = { filters: JSON.stringify({ driver: ['bridge'] }) };
   const found = await listNetworks(connection, query);
   const device = found.find(({ Name }) => Name === 'bridge')?.Options[BRIDGE_OPTION];
@@ -49,20 +49,20 @@ async function checkOwnKernel(connection: Connection): Promise<void> {
 }
 
 /** Removes our networks. True: none is left. False: containers still use one. */
-export async function removeBridges(connection: Connection): Promise<boolean> {
+export async function removeBridges(connection: DockerApi): Promise<boolean> {
   let isLeft = false;
   for (const network of await listNetworks(connection))
     if (!(await removeNetwork(connection, network))) isLeft = true;
   return !isLeft;
 }
 
-const OURS = { filters: JSON.stringify({ label: [BRIDGE_LABEL] }) };
+const OURS = { filters: JSON.stringify({ label: [BRIDGE_NETWORK_LABEL] }) };
 
-const listNetworks = (connection: Connection, query = OURS): Promise<Network[]> =>
+const listNetworks = (connection: DockerApi, query = OURS): Promise<Network[]> =>
   connection.call('list networks', CALL_MS, (docker) => docker.listNetworks(query));
 
 /** False: containers still use it. */
-async function removeNetwork(connection: Connection, { Id, Name }: Network): Promise<boolean> {
+async function removeNetwork(connection: DockerApi, { Id, Name }: Network): Promise<boolean> {
   try {
     await connection.call(`remove network ${Name}`, CALL_MS, (docker) => docker.getNetwork(Id).remove());
     return true;
@@ -74,8 +74,8 @@ async function removeNetwork(connection: Connection, { Id, Name }: Network): Pro
 }
 
 async function createNetwork(
-  connection: Connection,
-  block: Block,
+  connection: DockerApi,
+  block: IpBlock,
   mtu: number,
   others: Network[],
 ): Promise<string> {
@@ -86,12 +86,12 @@ async function createNetwork(
     Name: name,
     CheckDuplicate: true,
     Driver: 'bridge',
-    Labels: { [BRIDGE_LABEL]: blockText(block) },
+    Labels: { [BRIDGE_NETWORK_LABEL]: blockCidr(block) },
     // Docker gives the last 16 addresses to containers that are attached by hand. The mesh chooses the addresses
     // below.
     IPAM: {
       Config: [
-        { Subnet: blockText(block), Gateway: addressIn(block, 1), IPRange: `${addressIn(block, 240)}/28` },
+        { Subnet: blockCidr(block), Gateway: addressIn(block, 1), IPRange: `${addressIn(block, 240)}/28` },
       ],
     },
     Options: {
@@ -114,10 +114,10 @@ interface NetworkRequest {
  * Creates the network so that other hosts' packets get in: Docker 28 drops them without this mode, and our firewall
  * decides who may reach whom. Docker 27 refuses the mode but does not need it; older ones ignore it.
  */
-async function createOpen(connection: Connection, request: NetworkRequest): Promise<void> {
+async function createOpen(connection: DockerApi, request: NetworkRequest): Promise<void> {
   const create = (body: NetworkRequest) =>
     connection.call(`create network ${request.Name}`, CALL_MS, (docker) =>
-      docker.createNetwork(withBody(body)),
+      docker.createNetwork(dockerodeOptions(body)),
     );
   try {
     await create({ ...request, Options: { ...request.Options, [MODE_OPTION]: 'nat-unprotected' } });

@@ -4,20 +4,20 @@ import { readFileSync } from 'node:fs';
 import { addressIn } from '../../../protocol/base/addresses/range.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { State } from '../../../protocol/base/state.ts';
-import { dialAddressOf } from '../../../protocol/membership/verdict/way.ts';
-import { blockOf } from '../../../protocol/model/leases.ts';
-import { textOf } from '../../base/system/error-text.ts';
-import { checkHostNames } from '../dns/link-local.ts';
+import { dialAddressOf } from '../../../protocol/membership/verdict/reachability.ts';
+import { blockOfHost } from '../../../protocol/model/leases.ts';
+import { errorText } from '../../base/system/error-text.ts';
+import { checkHostNetworkDns } from '../dns/link-local.ts';
 import { probeTcp } from '../mesh/probe.ts';
-import { askEcho, type Echo, type Echoed, openEcho } from './echo.ts';
+import { askEcho, type EchoServer, type EchoResult, openEchoServer } from './echo.ts';
 import type { FirewallCheck } from './firewall-check.ts';
-import { checkLinkWatch } from './link-watch.ts';
-import type { Network } from './network.ts';
-import { checkTcpFlows } from './tcp-flows.ts';
+import { checkVethLookup } from './link-watch.ts';
+import type { OverlayDriver } from './network.ts';
+import { checkTcpCleanupSupport } from './tcp-flows.ts';
 
 const REACH_MS = 2_000;
 
-export interface Opened {
+export interface LocalCheckupReport {
   /** one line for each fault, with what to do */
   faults: string[];
   /** why this host does not use the fast path; absent if it does, or if its version does not report this */
@@ -26,45 +26,45 @@ export interface Opened {
   echo: { address: string; port: number } | null;
 }
 
-export interface Target {
+export interface CheckupTarget {
   host: string;
   address: string;
   port: number;
-  echo: Opened['echo'];
+  echo: LocalCheckupReport['echo'];
 }
 
 /** Returns the addresses that this host's rows give for another host, or null if they have none. */
-export function targetOf(state: State, host: HostId, echoPort: number | null): Target | null {
+export function checkupTargetOf(state: State, host: HostId, echoPort: number | null): CheckupTarget | null {
   const at = dialAddressOf(state, host);
-  const block = blockOf(state, host);
+  const block = blockOfHost(state, host);
   if (!at) return null;
   const echo =
     echoPort === null || block === undefined ? null : { address: addressIn(block, 1), port: echoPort };
   return { host, ...at, echo };
 }
 
-export interface Reached {
+export interface HostReachResult {
   host: string;
   /** round trip over the hosts' own network; null: not reached */
   underlayMicros: number | null;
   /** result over the containers' network; null: one of the two hosts is not on it */
-  overlay: Echoed | null;
+  overlay: EchoResult | null;
 }
 
-export interface Checkup extends Opened {
-  reach(targets: readonly Target[]): Promise<Reached[]>;
+export interface NetworkCheckup extends LocalCheckupReport {
+  reach(targets: readonly CheckupTarget[]): Promise<HostReachResult[]>;
   close(): void;
 }
 
-export async function openCheckup(
-  network: Network | null,
+export async function openNetworkCheckup(
+  network: OverlayDriver | null,
   firewall: FirewallCheck,
   engineFaults: readonly string[] = [],
-): Promise<Checkup> {
+): Promise<NetworkCheckup> {
   const block = network?.status().plan?.block;
-  const blocked = await Promise.all([firewall.look(), checkHostNames()]);
+  const blocked = await Promise.all([firewall.look(), checkHostNetworkDns()]);
   const faults = [...(network ? faultsOf(network) : []), ...blocked.flat(), ...engineFaults];
-  if (block !== undefined) faults.push(...(await checkTcpFlows()), ...(await checkLinkWatch()));
+  if (block !== undefined) faults.push(...(await checkTcpCleanupSupport()), ...(await checkVethLookup()));
   const address = block === undefined ? null : addressIn(block, 1);
   const echo = address === null ? null : await echoAt(address, faults);
   return {
@@ -76,16 +76,16 @@ export async function openCheckup(
   };
 }
 
-async function echoAt(address: string, faults: string[]): Promise<Echo | null> {
+async function echoAt(address: string, faults: string[]): Promise<EchoServer | null> {
   try {
-    return await openEcho(address);
+    return await openEchoServer(address);
   } catch (error) {
-    faults.push(`cannot listen at ${address} for the check: ${textOf(error)}`);
+    faults.push(`cannot listen at ${address} for the check: ${errorText(error)}`);
     return null;
   }
 }
 
-function faultsOf(network: Network): string[] {
+function faultsOf(network: OverlayDriver): string[] {
   const { plan, trouble, blocked } = network.status();
   const faults = [...(trouble === '' ? [] : [trouble]), ...blocked];
   if (!plan && trouble === '')
@@ -96,7 +96,7 @@ function faultsOf(network: Network): string[] {
 }
 
 /** Tries both networks, and a failed one once more: one missed answer shows no cause. */
-async function reach({ host, address, port, echo }: Target, isFlat: boolean): Promise<Reached> {
+async function reach({ host, address, port, echo }: CheckupTarget, isFlat: boolean): Promise<HostReachResult> {
   const direct = async (): Promise<number | null> => {
     const started = performance.now();
     const outcome = await probeTcp(address, port, REACH_MS);

@@ -1,19 +1,19 @@
 /** The firewall rules that let the containers of clones reach only their own networks and DNS. The rules match these containers by MAC address, so they also apply before a plan lists a container and after it has dropped it (rule Q2). */
-import { CLONE_MAC } from '../../../protocol/network/overlay/address.ts';
-import { BRIDGES, quoted } from '../../base/system/link-names.ts';
-import { BLOCK } from './nft-text.ts';
+import { CLONE_MAC_PREFIX } from '../../../protocol/network/overlay/address.ts';
+import { BRIDGES, quotedList } from '../../base/system/link-names.ts';
+import { BLOCK_MASK } from './nft-text.ts';
 
 /** Matches the first five bytes of a frame's source. */
-const OF_CLONES = `@ll,48,40 0x${CLONE_MAC.replaceAll(':', '')}`;
+const OF_CLONES = `@ll,48,40 0x${CLONE_MAC_PREFIX.replaceAll(':', '')}`;
 const DNS = 'meta l4proto { tcp, udp } th dport 53';
 
-export const FROM_CLONES = `iifname { ${quoted(BRIDGES)} } ${OF_CLONES}`;
+export const MATCH_FROM_CLONES = `iifname { ${quotedList(BRIDGES)} } ${OF_CLONES}`;
 
 /**
  * Connections are refused at once, so that programs need not wait for a timeout. The host itself may connect to a clone. A published
  * port leads to an address of the mesh, so translated connections are refused too.
  */
-export const CLONES_IN_ROUTING = `chain clone_input {
+export const CLONE_ROUTING_CHAINS = `chain clone_input {
     ct direction reply accept
     ${DNS} accept
     goto refuse
@@ -21,12 +21,12 @@ export const CLONES_IN_ROUTING = `chain clone_input {
   chain clone_forward {
     ct status dnat goto refuse
     ip daddr @resolvers ${DNS} accept
-    ip daddr ${BLOCK} != @blocks goto refuse
+    ip daddr ${BLOCK_MASK} != @blocks goto refuse
     goto within
   }`;
 
 /** Stops IPv6, by which a container reaches the link-local address of its host, and broadcasts to other containers. */
-export const CLONES_IN_BRIDGE = `chain clone_arriving {
+export const CLONE_BRIDGE_CHAINS = `chain clone_arriving {
     type filter hook prerouting priority -300; policy accept;
     ${OF_CLONES} meta protocol != { ip, arp } drop
   }

@@ -6,13 +6,13 @@ import { ECHO_PORTS } from '../../base/system/link-names.ts';
 const BYTES = 32 * 1024;
 const MAX_GUESTS = 100;
 
-export interface Echo {
+export interface EchoServer {
   port: number;
   close(): void;
 }
 
 /** Listens at this address only, on the first free of the ports that host firewalls are told to open. */
-export async function openEcho(address: string, port = ECHO_PORTS.first): Promise<Echo> {
+export async function openEchoServer(address: string, port = ECHO_PORTS.first): Promise<EchoServer> {
   const guests = new Set<Socket>();
   const server = createServer((guest) => {
     guests.add(guest);
@@ -27,7 +27,7 @@ export async function openEcho(address: string, port = ECHO_PORTS.first): Promis
     await promise;
   } catch (error) {
     const isTaken = error instanceof Error && 'code' in error && error.code === 'EADDRINUSE';
-    if (isTaken && port < ECHO_PORTS.last) return openEcho(address, port + 1);
+    if (isTaken && port < ECHO_PORTS.last) return openEchoServer(address, port + 1);
     throw error;
   }
   return {
@@ -40,10 +40,10 @@ export async function openEcho(address: string, port = ECHO_PORTS.first): Promis
 }
 
 /** The result. `silent`: the connection opened, but not even one byte came back. `lost`: only large packets did not get through. */
-export type Echoed = { micros: number } | { fault: 'closed' | 'silent' | 'lost' };
+export type EchoResult = { micros: number } | { fault: 'closed' | 'silent' | 'lost' };
 
-export function askEcho(address: string, port: number, timeoutMs: number): Promise<Echoed> {
-  const { promise, resolve } = Promise.withResolvers<Echoed>();
+export function askEcho(address: string, port: number, timeoutMs: number): Promise<EchoResult> {
+  const { promise, resolve } = Promise.withResolvers<EchoResult>();
   const started = performance.now();
   let micros: number | null = null;
   let back = 0;

@@ -2,15 +2,15 @@
 import { isIPv4 } from 'node:net';
 import { addressIn } from '../../../protocol/base/addresses/range.ts';
 import type { NetworkPeer, NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
-import { isEverywhere } from '../../base/system/address.ts';
-import { DEVICES, quoted, TUNNEL, TUNNEL_PORT, WIREGUARD } from '../../base/system/link-names.ts';
-import { BLOCK, setOf } from './nft-text.ts';
+import { isWildcardAddress } from '../../base/system/address.ts';
+import { OVERLAY_DEVICES, quotedList, VXLAN_DEVICE, VXLAN_PORT, WIREGUARD_DEVICE } from '../../base/system/link-names.ts';
+import { BLOCK_MASK, nftAddressSet } from './nft-text.ts';
 
 export const usesWireGuard = ({ isEncrypted, peers }: NetworkPlan): boolean =>
   isEncrypted === true || peers.some(({ encryption }) => encryption !== undefined);
 
 /** Lists the addresses from which other hosts' tunnel packets come out of WireGuard. */
-export const endsOf = (peers: readonly NetworkPeer[]): string[] =>
+export const wireGuardSources = (peers: readonly NetworkPeer[]): string[] =>
   peers.flatMap(({ block, encryption }) => (encryption ? addressIn(block, 0) : []));
 
 /**
@@ -23,7 +23,7 @@ export const endsOf = (peers: readonly NetworkPeer[]): string[] =>
  * so every packet that still has an address of the mesh is one of them. It also lowers TCP's segment size, since a client outside may get no ICMP (rule X4).
  * And it drops this host's errors about a client's packet from the tunnel, which would quote that packet outside.
  */
-export function encryptedOf(plan: NetworkPlan, links: readonly string[]): string {
+export function encryptionRules(plan: NetworkPlan, links: readonly string[]): string {
   if (!usesWireGuard(plan)) return '';
   const { block, peers } = plan;
   const own = addressIn(block, 0);
@@ -31,32 +31,32 @@ export function encryptedOf(plan: NetworkPlan, links: readonly string[]): string
     encryption?.takesPlain === false ? address : [],
   );
   const agents = agentsOf(plan);
-  const outside = `oifname != { ${quoted(['lo', ...DEVICES, ...links])} }`;
-  return `${setOf('ends', endsOf(peers))}
-  ${setOf('encrypted', changed)}
+  const outside = `oifname != { ${quotedList(['lo', ...OVERLAY_DEVICES, ...links])} }`;
+  return `${nftAddressSet('ends', wireGuardSources(peers))}
+  ${nftAddressSet('encrypted', changed)}
   ${agents}
   chain decrypted {
     type filter hook prerouting priority -302; policy accept;
-    iifname "${WIREGUARD}" ip daddr ${own} udp dport ${TUNNEL_PORT} udp checksum set 0 accept
-    ${agents && `iifname "${WIREGUARD}" ip saddr @agents ip daddr ${own} meta l4proto tcp accept`}
-    iifname "${WIREGUARD}" drop
-    udp dport ${TUNNEL_PORT} ip saddr @ends drop
-    udp dport ${TUNNEL_PORT} ip saddr @encrypted drop
+    iifname "${WIREGUARD_DEVICE}" ip daddr ${own} udp dport ${VXLAN_PORT} udp checksum set 0 accept
+    ${agents && `iifname "${WIREGUARD_DEVICE}" ip saddr @agents ip daddr ${own} meta l4proto tcp accept`}
+    iifname "${WIREGUARD_DEVICE}" drop
+    udp dport ${VXLAN_PORT} ip saddr @ends drop
+    udp dport ${VXLAN_PORT} ip saddr @encrypted drop
   }
   chain encrypting {
     type filter hook output priority -300; policy accept;
-    oifname "${WIREGUARD}" udp dport ${TUNNEL_PORT} ip saddr != ${own} ip saddr set ${own}
+    oifname "${WIREGUARD_DEVICE}" udp dport ${VXLAN_PORT} ip saddr != ${own} ip saddr set ${own}
   }
   chain passing {
     type filter hook forward priority -11; policy accept;
-    oifname "${WIREGUARD}" drop
+    oifname "${WIREGUARD_DEVICE}" drop
   }
   chain leaving {
     type filter hook postrouting priority 110; policy accept;
-    oifname "${TUNNEL}" tcp flags & syn == syn tcp option maxseg size set rt mtu
-    ${outside} ip saddr ${BLOCK} == @blocks drop
-    ${outside} ip daddr ${BLOCK} == @blocks drop
-    ${outside} meta l4proto icmp ct state related ct original ip daddr ${BLOCK} == @blocks drop
+    oifname "${VXLAN_DEVICE}" tcp flags & syn == syn tcp option maxseg size set rt mtu
+    ${outside} ip saddr ${BLOCK_MASK} == @blocks drop
+    ${outside} ip daddr ${BLOCK_MASK} == @blocks drop
+    ${outside} meta l4proto icmp ct state related ct original ip daddr ${BLOCK_MASK} == @blocks drop
   }`;
 }
 
@@ -65,12 +65,12 @@ export function encryptedOf(plan: NetworkPlan, links: readonly string[]): string
  * on one address gets these connections too, since a refusal would mean that it is down.
  */
 function agentsOf({ peers, listen }: NetworkPlan): string {
-  const ends = endsOf(peers.filter(({ way }) => way !== undefined));
+  const ends = wireGuardSources(peers.filter(({ way }) => way !== undefined));
   if (ends.length === 0 || !listen) return '';
   const toListener = `chain agent_address {
     type nat hook prerouting priority -120; policy accept;
-    iifname "${WIREGUARD}" tcp dport ${listen.port} dnat to ${listen.address}
+    iifname "${WIREGUARD_DEVICE}" tcp dport ${listen.port} dnat to ${listen.address}
   }`;
-  return `${setOf('agents', ends)}
-  ${isIPv4(listen.address) && !isEverywhere(listen.address) ? toListener : ''}`;
+  return `${nftAddressSet('agents', ends)}
+  ${isIPv4(listen.address) && !isWildcardAddress(listen.address) ? toListener : ''}`;
 }

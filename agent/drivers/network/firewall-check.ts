@@ -1,25 +1,25 @@
 /** Finds what this host's firewall blocks, by sending DNS queries as a container would: at the start, after changes of the firewall, and periodically. Each fault is one line with the command that fixes it. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { addressIn, type Block } from '../../../protocol/base/addresses/range.ts';
+import { addressIn, type IpBlock } from '../../../protocol/base/addresses/range.ts';
 import { WIREGUARD_PORT } from '../../../protocol/base/words/encryption.ts';
 import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 import type { Settings } from '../../base/settings.ts';
-import { hasLegacyTables } from '../../base/system/firewall-openings.ts';
-import { BRIDGES, ECHO_PORTS, TUNNEL, TUNNEL_PORT, WIREGUARD } from '../../base/system/link-names.ts';
+import { hasLegacyTables } from '../../base/system/accept-rules.ts';
+import { BRIDGES, ECHO_PORTS, VXLAN_DEVICE, VXLAN_PORT, WIREGUARD_DEVICE } from '../../base/system/link-names.ts';
 import type { Log } from '../../base/system/log.ts';
 import { TimedOut } from '../../base/system/tools.ts';
-import { answersAtAll } from '../dns/ask.ts';
-import { chainsGoneText, noChainsText } from '../engine/docker/chains-gone.ts';
+import { isUpstreamAlive } from '../dns/ask.ts';
+import { describeLostChains, lostChainsError } from '../engine/docker/chains-gone.ts';
 import { connectDocker, type DockerTarget } from '../engine/docker/connection.ts';
 import { localDocker } from '../engine/engine.ts';
-import { lineToOpen, type Passage } from './blocked-by.ts';
+import { firewallFixCommand, type RequiredTraffic } from './blocked-by.ts';
 import { type BridgeAddress, findBridge } from './bridge-address.ts';
-import { dropsForwarded, missingChains, usesIptables } from './docker-chains.ts';
+import { isForwardingDropped, findLostDockerChains, usesIptables } from './docker-chains.ts';
 import { usesWireGuard } from './encrypted-rules.ts';
-import { askFromContainer } from './from-container.ts';
-import type { Network } from './network.ts';
-import type { RuleChanges } from './rule-changes.ts';
+import { probeDnsFromBridge } from './from-container.ts';
+import type { OverlayDriver } from './network.ts';
+import type { FirewallMonitor } from './rule-changes.ts';
 
 /** Pauses between checks. The kernel reports no changes of iptables-legacy, so the check is also repeated by time. */
 const LOOK_EVERY_MS = 60 * 60_000;
@@ -47,10 +47,10 @@ export interface FirewallCheck {
 interface Options {
   /** address that containers ask for names; undefined: none */
   resolver: string | undefined;
-  network: Network | null;
+  network: OverlayDriver | null;
   /** port of the agent, where other hosts check whether this one is reached */
   port: number;
-  changes: RuleChanges;
+  changes: FirewallMonitor;
   log: Log;
 }
 
@@ -82,14 +82,14 @@ function watchFirewall(docker: DockerTarget, options: Options): FirewallCheck {
 
   /** True if Docker's chains are gone. False while a starting Docker still creates them, or if Docker does not use iptables. */
   const areChainsGone = async (): Promise<boolean> => {
-    if ((await missingChains()) === null) {
+    if ((await findLostDockerChains()) === null) {
       hadChains = true;
       return false;
     }
-    return ((await usesIptables(connection)) || hadChains) && (await missingChains()) !== null;
+    return ((await usesIptables(connection)) || hadChains) && (await findLostDockerChains()) !== null;
   };
   const chainsFaults = async (): Promise<string[]> =>
-    (await areChainsGone()) ? [await chainsGoneText(connection, await dropsForwarded())] : [];
+    (await areChainsGone()) ? [await describeLostChains(connection, await isForwardingDropped())] : [];
   const lookOnce = async (): Promise<void> => {
     lookedAt = performance.now();
     isUnsure = false;
@@ -139,7 +139,7 @@ function watchFirewall(docker: DockerTarget, options: Options): FirewallCheck {
   void watch().catch(() => undefined);
   return {
     known: () => faults,
-    chainsFault: async () => ((await areChainsGone().catch(() => false)) ? noChainsText(connection) : null),
+    chainsFault: async () => ((await areChainsGone().catch(() => false)) ? lostChainsError(connection) : null),
     look: async () => {
       await Promise.race([look(), sleep(TIMEOUT_MS, undefined, { ref: false })]);
       return faults;
@@ -160,7 +160,7 @@ function watchFirewall(docker: DockerTarget, options: Options): FirewallCheck {
 async function blockedFaults({ resolver, network, port }: Options): Promise<string[]> {
   const bridge = await findBridge();
   if (resolver === undefined || !bridge) return [];
-  const { plan, lost } = network?.status() ?? { plan: null, lost: [] as Block[] };
+  const { plan, lost } = network?.status() ?? { plan: null, lost: [] as IpBlock[] };
   // Containers of other hosts ask at this host's own address on the overlay network.
   const own = plan ? [resolver, addressIn(plan.block, 1)] : [resolver];
   const peers = (plan?.peers ?? []).filter(({ block }) => !lost.includes(block)).slice(0, NEIGHBOURS);
@@ -175,7 +175,7 @@ async function blockedFaults({ resolver, network, port }: Options): Promise<stri
   const found: string[] = [];
   if (own.some(isBlocked)) found.push(`${WHAT.questions}; ${await opened(inputOf(resolver, plan, port))}`);
   else if (isCutOff) {
-    const line = await lineToOpen(inputOf(resolver, plan, port));
+    const line = await firewallFixCommand(inputOf(resolver, plan, port));
     // If no command was found that would open this host's firewall, the fault may be at the other end.
     if (line !== '') found.push(`${WHAT.tunnel(plan)}; to allow it: ${line}`);
   }
@@ -187,26 +187,26 @@ async function blockedFaults({ resolver, network, port }: Options): Promise<stri
 async function tryResolvers(bridge: BridgeAddress, resolvers: string[]) {
   const since = performance.now();
   const [first, heard] = await Promise.all([
-    askFromContainer(bridge, resolvers, ANSWER_MS),
+    probeDnsFromBridge(bridge, resolvers, ANSWER_MS),
     answering(resolvers),
   ]);
   const missed = heard.filter((address) => !first?.includes(address));
   if (first === null || missed.length === 0) return first && { answered: first, heard };
   const slownessMs = performance.now() - since - ANSWER_MS;
-  const second = await askFromContainer(bridge, missed, Math.min(MAX_ANSWER_MS, ANSWER_MS + 4 * slownessMs));
+  const second = await probeDnsFromBridge(bridge, missed, Math.min(MAX_ANSWER_MS, ANSWER_MS + 4 * slownessMs));
   // The agent there may have stopped meanwhile.
   return second && { answered: [...first, ...second], heard: await answering(heard) };
 }
 
 /** Returns the resolvers that answer this host itself. */
 async function answering(resolvers: string[]): Promise<string[]> {
-  const heard = await Promise.all(resolvers.map((address) => answersAtAll({ address, port: 53 })));
+  const heard = await Promise.all(resolvers.map((address) => isUpstreamAlive({ address, port: 53 })));
   return resolvers.filter((_, at) => heard[at]);
 }
 
 /** With encryption, the tunnel's own packets still pass the firewall, after WireGuard has decrypted them. */
 const tunnelPorts = (plan: NetworkPlan | null): number[] =>
-  plan && usesWireGuard(plan) ? [TUNNEL_PORT, WIREGUARD_PORT] : [TUNNEL_PORT];
+  plan && usesWireGuard(plan) ? [VXLAN_PORT, WIREGUARD_PORT] : [VXLAN_PORT];
 
 const WHAT = {
   questions: 'the firewall of this host blocks DNS queries from containers, so they cannot resolve names',
@@ -215,16 +215,16 @@ const WHAT = {
   ways: 'the firewall of this host blocks packets from its containers to those of other hosts',
 };
 
-const opened = async (passage: Passage): Promise<string> =>
-  `to allow it: ${(await lineToOpen(passage)) || `accept ${passage.nft.join(', and ')}`}`;
+const opened = async (passage: RequiredTraffic): Promise<string> =>
+  `to allow it: ${(await firewallFixCommand(passage)) || `accept ${passage.nft.join(', and ')}`}`;
 
 /** Lists the packets to this host that agent and tunnel need, as `../system/firewall-openings.ts` does for iptables. */
-function inputOf(resolver: string, plan: NetworkPlan | null, port: number): Passage {
+function inputOf(resolver: string, plan: NetworkPlan | null, port: number): RequiredTraffic {
   const names = `ip daddr ${resolver} meta l4proto { tcp, udp } th dport 53`;
   if (!plan) return { hook: 'input', nft: [names], firewalld: ['--zone=docker --add-interface=docker0'] };
   const ports = `{ 53, ${port}, ${ECHO_PORTS.first}-${ECHO_PORTS.last} }`;
   const inside = `ip saddr ${plan.range} ip daddr ${plan.range} meta l4proto { tcp, udp } th dport ${ports}`;
-  const devices = [TUNNEL, BRIDGES[0], ...(usesWireGuard(plan) ? [WIREGUARD] : [])];
+  const devices = [VXLAN_DEVICE, BRIDGES[0], ...(usesWireGuard(plan) ? [WIREGUARD_DEVICE] : [])];
   const firewalld = devices.map((device) => `--zone=docker --add-interface=${device}`);
   return {
     hook: 'input',
@@ -233,7 +233,7 @@ function inputOf(resolver: string, plan: NetworkPlan | null, port: number): Pass
   };
 }
 
-const forwardOf = ({ device }: BridgeAddress): Passage => ({
+const forwardOf = ({ device }: BridgeAddress): RequiredTraffic => ({
   hook: 'forward',
   nft: [`iifname ${device}`, `oifname ${device}`],
   firewalld: [`--zone=docker --add-interface=${device}`],

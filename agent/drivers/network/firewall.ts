@@ -1,90 +1,90 @@
 /**
  * Firewall rules that decide who may reach containers, and how containers reach out. These rules drop, and a drop in
- * any chain is final; `base/system/firewall-openings.ts` accepts packets that other rules would drop.
+ * any chain is final; `base/system/accept-rules.ts` accepts packets that other rules would drop.
  */
 
-import { addressIn, blockText } from '../../../protocol/base/addresses/range.ts';
+import { addressIn, blockCidr } from '../../../protocol/base/addresses/range.ts';
 import { METRICS_PORT } from '../../../protocol/base/contract/names.ts';
 import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 import {
   BRIDGES,
-  DEVICES,
-  PORT_MARK,
-  quoted,
-  TABLE,
-  TUNNEL,
-  TUNNEL_PORT,
+  OVERLAY_DEVICES,
+  PORT_FWMARK,
+  quotedList,
+  NFT_TABLE,
+  VXLAN_DEVICE,
+  VXLAN_PORT,
 } from '../../base/system/link-names.ts';
-import { waitingLookupsOf } from '../dns/waiting.ts';
-import { CLONES_IN_BRIDGE, CLONES_IN_ROUTING, FROM_CLONES } from './clones.ts';
-import { encryptedOf, endsOf } from './encrypted-rules.ts';
-import { BRIDGED_TO_GROUP, fromBlockToGroup, hearingOf, OTHER_FRAMES } from './hearing.ts';
-import { KEEPALIVE_PROBE } from './keepalive.ts';
-import type { LinkAddresses } from './link-addresses.ts';
-import { directLinks } from './links.ts';
-import { BLOCK, blockSetOf, byResident, emptied, setOf } from './nft-text.ts';
-import { clientPorts, routedRepliesOf, strayReplies, TO_SERVICES, translatedOf } from './translated.ts';
+import { waitingLookupRules } from '../dns/waiting.ts';
+import { CLONE_BRIDGE_CHAINS, CLONE_ROUTING_CHAINS, MATCH_FROM_CLONES } from './clones.ts';
+import { encryptionRules, wireGuardSources } from './encrypted-rules.ts';
+import { MATCH_BRIDGED_MULTICAST, matchLocalMulticast, multicastRules, NON_IPV4_FRAME_RULES } from './multicast-rules.ts';
+import { MATCH_KEEPALIVE_PROBE } from './keepalive.ts';
+import type { VethAddresses } from './link-addresses.ts';
+import { directRouteDevices } from './links.ts';
+import { BLOCK_MASK, nftBlockSet, nftVerdictMap, nftDeleteTable, nftAddressSet } from './nft-text.ts';
+import { clientSnatRules, localReplyRoutingRules, matchOutOfWindow, MATCH_TO_SERVICE_IPS, serviceIpFilterRules } from './translated.ts';
 
 /** Deletes the tables of these rules. */
-export const NO_RULES = emptied('ip', TABLE) + emptied('bridge', TABLE);
+export const NFT_DELETE_FIREWALL = nftDeleteTable('ip', NFT_TABLE) + nftDeleteTable('bridge', NFT_TABLE);
 
 /** Makes one transaction that replaces all rules, so that no packet meets half of them. `mac`: of this host's bridge; '': unknown. */
-export const rulesOf = (
+export const firewallRules = (
   plan: NetworkPlan,
-  links = directLinks(plan),
+  links = directRouteDevices(plan),
   mac = '',
-  addresses: LinkAddresses = new Map(),
-): string => NO_RULES + routingRulesOf(plan, links) + bridgeRulesOf(plan, mac, addresses);
+  addresses: VethAddresses = new Map(),
+): string => NFT_DELETE_FIREWALL + routingRulesOf(plan, links) + bridgeRulesOf(plan, mac, addresses);
 
 const routingRulesOf = (plan: NetworkPlan, links: string[]): string => `
-table ip ${TABLE} {
-  ${setOf('hosts', [...plan.peers.flatMap(({ address, way }) => (way ? [] : address)), ...endsOf(plan.peers)])}
-  ${setOf(
+table ip ${NFT_TABLE} {
+  ${nftAddressSet('hosts', [...plan.peers.flatMap(({ address, way }) => (way ? [] : address)), ...wireGuardSources(plan.peers)])}
+  ${nftAddressSet(
     'resolvers',
     plan.peers.map(({ block }) => addressIn(block, 1)),
   )}
-  ${setOf(
+  ${nftAddressSet(
     'enclosed',
     plan.residents.flatMap(({ address, isEnclosed }) => (isEnclosed ? address : [])),
   )}
   ${blocksOf(plan)}
-  ${circlesOf(plan)}
-  ${translatedOf(plan)}
-  ${encryptedOf(plan, links)}
-  ${CLONES_IN_ROUTING}
-  ${waitingLookupsOf(plan.patient ?? [])}
-  ${setOf('nameless', plan.leaving ?? [])}
+  ${memberSetRules(plan)}
+  ${serviceIpFilterRules(plan)}
+  ${encryptionRules(plan, links)}
+  ${CLONE_ROUTING_CHAINS}
+  ${waitingLookupRules(plan.patient ?? [])}
+  ${nftAddressSet('nameless', plan.leaving ?? [])}
   chain arriving {
     type filter hook prerouting priority -301; policy accept;
     ${byWrongDevice} drop
-    udp dport ${TUNNEL_PORT} ip saddr @hosts notrack accept
-    ip daddr 127.0.0.0/8 iifname { ${quoted(DEVICES)} } drop
+    udp dport ${VXLAN_PORT} ip saddr @hosts notrack accept
+    ip daddr 127.0.0.0/8 iifname { ${quotedList(OVERLAY_DEVICES)} } drop
   }
   chain departing {
     type filter hook output priority -301; policy accept;
-    udp dport ${TUNNEL_PORT} ip daddr @hosts notrack
-    ${KEEPALIVE_PROBE} notrack
+    udp dport ${VXLAN_PORT} ip daddr @hosts notrack
+    ${MATCH_KEEPALIVE_PROBE} notrack
   }
   chain input {
     type filter hook input priority -10; policy accept;
     ${ofStrangers} drop
-    ${FROM_CLONES} goto clone_input
+    ${MATCH_FROM_CLONES} goto clone_input
   }
   chain forward {
     type filter hook forward priority -10; policy accept;
     ${ofStrangers} ip daddr @hosts drop
     ct direction reply accept
-    ${TO_SERVICES} goto translated
+    ${MATCH_TO_SERVICE_IPS} goto translated
     ${repeatedToLeaving} goto refuse
     ${openToFailed} goto refuse
-    ${strayReplies(plan)} drop
-    ${FROM_CLONES} goto clone_forward
-    ${BRIDGED_TO_GROUP} accept
-    ip saddr @enclosed ip daddr ${BLOCK} != @blocks drop
+    ${matchOutOfWindow(plan)} drop
+    ${MATCH_FROM_CLONES} goto clone_forward
+    ${MATCH_BRIDGED_MULTICAST} accept
+    ip saddr @enclosed ip daddr ${BLOCK_MASK} != @blocks drop
     ${shortWays(plan, links)}
     ct status dnat accept
-    ct mark ${PORT_MARK}-${PORT_MARK + 0xffff} accept
-    ip daddr ${BLOCK} == @blocks ip saddr ${BLOCK} != @blocks drop
+    ct mark ${PORT_FWMARK}-${PORT_FWMARK + 0xffff} accept
+    ip daddr ${BLOCK_MASK} == @blocks ip saddr ${BLOCK_MASK} != @blocks drop
     ${waysOf(links)}
     ip daddr @resolvers meta l4proto { tcp, udp } th dport 53 accept
     ${plan.metricsReaders ? `ip daddr @resolvers tcp dport ${METRICS_PORT} accept` : ''}
@@ -92,48 +92,48 @@ table ip ${TABLE} {
   }
   chain postrouting {
     type nat hook postrouting priority 90; policy accept;
-    oifname != { ${quoted(DEVICES)} } ip saddr ${BLOCK} == @blocks ip daddr ${BLOCK} != @blocks masquerade
-    ${clientPorts(plan)}
+    oifname != { ${quotedList(OVERLAY_DEVICES)} } ip saddr ${BLOCK_MASK} == @blocks ip daddr ${BLOCK_MASK} != @blocks masquerade
+    ${clientSnatRules(plan)}
   }
 }`;
 
-const bridgeRulesOf = (plan: NetworkPlan, mac: string, addresses: LinkAddresses): string => `
-table bridge ${TABLE} {
+const bridgeRulesOf = (plan: NetworkPlan, mac: string, addresses: VethAddresses): string => `
+table bridge ${NFT_TABLE} {
   ${blocksOf(plan)}
-  ${circlesOf(plan)}
-  ${routedRepliesOf(plan, mac)}
-  ${CLONES_IN_BRIDGE}
-  ${hearingOf(plan, addresses)}
+  ${memberSetRules(plan)}
+  ${localReplyRoutingRules(plan, mac)}
+  ${CLONE_BRIDGE_CHAINS}
+  ${multicastRules(plan, addresses)}
   chain forward {
     type filter hook forward priority 0; policy accept;
-    ${fromBlockToGroup(plan)} goto hearing
+    ${matchLocalMulticast(plan)} goto hearing
     ${WITHIN(plan)}
-    ${OTHER_FRAMES}
+    ${NON_IPV4_FRAME_RULES}
   }
 }
 `;
 
 /** Matches tunnel packets from non-members; the source address is the only proof of a packet's sender. Containers' packets are caught before they are masqueraded to their host's address. Hosts' packets skip connection tracking, as each would add an entry. */
-const ofStrangers = `udp dport ${TUNNEL_PORT} ip saddr != @hosts`;
+const ofStrangers = `udp dport ${VXLAN_PORT} ip saddr != @hosts`;
 
 /** Matches tunnel packets with a member's address on a device that does not lead to that member. Anybody there could have forged them. */
-const byWrongDevice = `udp dport ${TUNNEL_PORT} ip saddr @hosts fib saddr . iif oif missing`;
+const byWrongDevice = `udp dport ${VXLAN_PORT} ip saddr @hosts fib saddr . iif oif missing`;
 
 /** Matches a retransmitted SYN to the address of a container that DNS no longer lists. That container has most likely ended, and its host would not refuse the connection (rule L10). */
 const repeatedToLeaving =
   'ct state new ct status & (confirmed | dnat) == confirmed meta l4proto tcp ip daddr @nameless';
 
 /** Matches open connections to containers of failed hosts. TCP treats an ICMP error as temporary, so only a reset ends them (rule L11). */
-const openToFailed = `ip daddr ${BLOCK} != @present ip daddr ${BLOCK} == @blocks oifname != { ${quoted(BRIDGES)} } meta l4proto tcp ct state established`;
+const openToFailed = `ip daddr ${BLOCK_MASK} != @present ip daddr ${BLOCK_MASK} == @blocks oifname != { ${quotedList(BRIDGES)} } meta l4proto tcp ct state established`;
 
 /**
  * Accepts nearly all packets between hosts early, and only those that later rules would accept too. The sender's host
  * checks the networks; the receiver's host checks that the sender is in the mesh.
  */
 function shortWays({ block }: NetworkPlan, links: readonly string[]): string {
-  const [own, others] = [quoted(BRIDGES), quoted([TUNNEL, ...links])];
+  const [own, others] = [quotedList(BRIDGES), quotedList([VXLAN_DEVICE, ...links])];
   return `iifname { ${own} } oifname { ${others} } ip saddr vmap @residents
-    iifname { ${others} } oifname { ${own} } ip saddr != ${blockText(block)} ip saddr ${BLOCK} == @blocks accept`;
+    iifname { ${others} } oifname { ${own} } ip saddr != ${blockCidr(block)} ip saddr ${BLOCK_MASK} == @blocks accept`;
 }
 
 /**
@@ -141,9 +141,9 @@ function shortWays({ block }: NetworkPlan, links: readonly string[]): string {
  * would otherwise leave by the default route.
  */
 function waysOf(links: readonly string[]): string {
-  const ways = quoted([...DEVICES, ...links]);
-  return `ip saddr ${BLOCK} == @blocks iifname != { ${ways} } drop
-    ip saddr ${BLOCK} == @blocks ip daddr ${BLOCK} == @blocks oifname != { ${ways} } reject with icmp type host-unreachable`;
+  const ways = quotedList([...OVERLAY_DEVICES, ...links]);
+  return `ip saddr ${BLOCK_MASK} == @blocks iifname != { ${ways} } drop
+    ip saddr ${BLOCK_MASK} == @blocks ip daddr ${BLOCK_MASK} == @blocks oifname != { ${ways} } reject with icmp type host-unreachable`;
 }
 
 /**
@@ -151,16 +151,16 @@ function waysOf(links: readonly string[]): string {
  * connections and needs none, since both ends are on this host.
  */
 const WITHIN = ({ block }: NetworkPlan): string =>
-  `ip saddr ${blockText(block)} ip daddr ${BLOCK} == @blocks goto within`;
+  `ip saddr ${blockCidr(block)} ip daddr ${BLOCK_MASK} == @blocks goto within`;
 
 /** Lists the mesh's blocks. Other addresses of its range are not ours to filter. */
-const blocksOf = ({ leased }: NetworkPlan): string => blockSetOf('blocks', leased);
+const blocksOf = ({ leased }: NetworkPlan): string => nftBlockSet('blocks', leased);
 
-function circlesOf({ circles, residents }: NetworkPlan): string {
+function memberSetRules({ circles, residents }: NetworkPlan): string {
   const used = new Set(residents.flatMap((resident) => resident.circles));
   return [
-    ...[...used].map((at) => setOf(`circle${at}`, circles[at]?.members ?? [])),
-    byResident('residents', residents, (at) => `ip daddr @circle${at} accept`),
+    ...[...used].map((at) => nftAddressSet(`circle${at}`, circles[at]?.members ?? [])),
+    nftVerdictMap('residents', residents, (at) => `ip daddr @circle${at} accept`),
     'chain within { ip saddr vmap @residents; drop; }',
   ].join('\n  ');
 }

@@ -4,10 +4,10 @@
  */
 
 import { type ChildProcess, spawn } from 'node:child_process';
-import { PROBE_LINK } from '../../base/system/link-names.ts';
-import { unspared } from '../../base/system/oom.ts';
-import { run, TimedOut } from '../../base/system/tools.ts';
-import { addressAfter, type BridgeAddress } from './bridge-address.ts';
+import { PROBE_VETH_PREFIX } from '../../base/system/link-names.ts';
+import { resetOomScore } from '../../base/system/oom.ts';
+import { execTool, TimedOut } from '../../base/system/tools.ts';
+import { lastAddressOfSubnet, type BridgeAddress } from './bridge-address.ts';
 
 /** A program may take long to start on a busy host. */
 const START_MS = 30_000;
@@ -34,7 +34,7 @@ console.log('ready');
 `;
 
 /** Returns the resolvers that answered a container's question. Null: the question could not be asked. Rejects with TimedOut on a host that is too slow. */
-export async function askFromContainer(
+export async function probeDnsFromBridge(
   bridge: BridgeAddress,
   resolvers: readonly string[],
   answerMs: number,
@@ -45,7 +45,7 @@ export async function askFromContainer(
     killSignal: 'SIGKILL',
   });
   try {
-    const lines = linesOf(unspared(child));
+    const lines = linesOf(resetOomScore(child));
     const { value } = await lines.next();
     if (value !== 'ready') throw new Error('the program did not start');
     await attach(child, bridge);
@@ -78,12 +78,12 @@ async function* linesOf(child: ChildProcess): AsyncGenerator<string> {
 /** Attaches the process to the bridge, as Docker attaches a container. */
 async function attach({ pid }: ChildProcess, bridge: BridgeAddress): Promise<void> {
   // `dns/local.ts` recognises links of containers by the beginning `veth`.
-  const outer = `${PROBE_LINK}${pid}`;
-  await run(
+  const outer = `${PROBE_VETH_PREFIX}${pid}`;
+  await execTool(
     'ip',
     ['-batch', '-'],
     `link add ${outer} type veth peer name eth0 netns ${pid}\nlink set ${outer} master ${bridge.device} up\n`,
   );
-  const inner = `address add ${addressAfter(bridge)} dev eth0\nlink set eth0 up\nroute add default via ${bridge.address}\n`;
-  await run('nsenter', [`--net=/proc/${pid}/ns/net`, 'ip', '-batch', '-'], inner);
+  const inner = `address add ${lastAddressOfSubnet(bridge)} dev eth0\nlink set eth0 up\nroute add default via ${bridge.address}\n`;
+  await execTool('nsenter', [`--net=/proc/${pid}/ns/net`, 'ip', '-batch', '-'], inner);
 }

@@ -1,9 +1,9 @@
 /** Checks whether a packet of full size reaches the port of another agent (rule V31). */
 import { connect } from 'node:net';
-import { loadTcpInfo, tcpInfo } from '../mesh/tcp-info.ts';
+import { loadTcpInfoBinding, tcpInfo } from '../mesh/tcp-info.ts';
 
 /** `narrow`: the connection opened, but the packet was not acknowledged. A refusal counts as `reached`. */
-export type Passage = 'reached' | 'narrow' | 'silent';
+export type MtuProbeResult = 'reached' | 'narrow' | 'silent';
 
 /** An agent closes a connection at once if it begins with these bytes. */
 const FILLER = 0xff;
@@ -11,9 +11,9 @@ const FILLER = 0xff;
 export async function sendFullPacket(
   { address, port, mtu }: { address: string; port: number; mtu: number },
   timeoutMs: number,
-): Promise<Passage> {
-  await loadTcpInfo();
-  const { promise, resolve } = Promise.withResolvers<Passage>();
+): Promise<MtuProbeResult> {
+  await loadTcpInfoBinding();
+  const { promise, resolve } = Promise.withResolvers<MtuProbeResult>();
   const socket = connect({ host: address, port }).resume();
   let isOpen = false;
   const judge = (): void => {

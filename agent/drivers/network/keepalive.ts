@@ -7,18 +7,18 @@
 import { randomInt } from 'node:crypto';
 import { setImmediate as yieldToOthers } from 'node:timers/promises';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import type { Tuple } from './conntrack.ts';
+import type { FlowTuple } from './conntrack.ts';
 import { AF_INET, openRawSocket } from './raw-socket.ts';
 
 /** Matches the probes in nftables. They must pass connection tracking by, which would take them for new connections and change their ports. */
-export const KEEPALIVE_PROBE = 'tcp flags == ack tcp ackseq 0 tcp window 0';
+export const MATCH_KEEPALIVE_PROBE = 'tcp flags == ack tcp ackseq 0 tcp window 0';
 
 const [IPPROTO_TCP, IPPROTO_RAW, ACK, HEADER_BYTES] = [6, 255, 0x10, 20];
 /** The socket's buffer takes this many probes at once. */
 const AT_ONCE = 64;
 
 /** `clients`: connections as their clients have opened them. Rejects with one line if this host allows no probes. */
-export async function probeClients(clients: readonly Tuple[]): Promise<void> {
+export async function sendKeepaliveProbes(clients: readonly FlowTuple[]): Promise<void> {
   const socket = await openRawSocket('raw socket', AF_INET, IPPROTO_RAW);
   for (const [at, client] of clients.entries()) {
     if (at % AT_ONCE === 0) await yieldToOthers();
@@ -32,7 +32,7 @@ export async function probeClients(clients: readonly Tuple[]): Promise<void> {
 const bytesOf = (address: string): number[] => address.split('.').map(Number);
 
 /** The sequence number lies outside the client's window, which makes it answer. The kernel fills in the IP header's length and checksum. */
-function probeOf({ source, sourcePort, destination, destinationPort }: Tuple): Buffer {
+function probeOf({ source, sourcePort, destination, destinationPort }: FlowTuple): Buffer {
   const addresses = [...bytesOf(destination), ...bytesOf(source)];
   const tcp = Buffer.alloc(HEADER_BYTES);
   tcp.writeUInt16BE(destinationPort);

@@ -3,25 +3,25 @@ import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 import {
-  bringLegacyOpenings,
-  bringOpenings,
-  MARK,
-  openingForSites,
-  openingsOf,
-  WIREGUARD_OPENING,
-} from '../../base/system/firewall-openings.ts';
+  syncLegacyAcceptRules,
+  syncAcceptRules,
+  RULE_COMMENT,
+  siteAcceptRule,
+  overlayAcceptRules,
+  WIREGUARD_ACCEPT_RULE,
+} from '../../base/system/accept-rules.ts';
 import type { Log } from '../../base/system/log.ts';
-import { openNames } from '../dns/link-local.ts';
+import { openDnsFirewall } from '../dns/link-local.ts';
 import { usesWireGuard } from './encrypted-rules.ts';
-import { directLinks, programLinks } from './links.ts';
-import type { RuleChanges } from './rule-changes.ts';
-import { openTables } from './tables.ts';
-import { type Touched, watchTouches } from './touched.ts';
+import { directRouteDevices, programTunnel } from './links.ts';
+import type { FirewallMonitor } from './rule-changes.ts';
+import { openNftTables } from './tables.ts';
+import { type KernelChanges, watchKernelChanges } from './touched.ts';
 import type { Underlay } from './underlay.ts';
-import { openReflector } from './ways-back.ts';
+import { createHairpinEnabler } from './return-routes.ts';
 import type { WireGuard } from './wireguard.ts';
 
-export interface Kernel {
+export interface KernelNetwork {
   /** true if everything is programmed except the list of containers, which changes all the time */
   isProgrammed(plan: NetworkPlan): boolean;
   /** programs the rules only, when the rest is in place */
@@ -29,9 +29,9 @@ export interface Kernel {
   /** why this host does not use the fast path; null if nothing prevents it */
   hindrance(): string | null;
   /** what may have changed since the last call */
-  touched(): Touched;
+  touched(): KernelChanges;
   /** Brings the kernel in line with the plan. Docker's bridge must exist, since routes name its address as their source. Returns true if everything was programmed again, as after a failure. */
-  lookOver(plan: NetworkPlan, touched: Touched): Promise<boolean>;
+  lookOver(plan: NetworkPlan, touched: KernelChanges): Promise<boolean>;
 }
 
 const FORWARDS = '/proc/sys/net/ipv4/ip_forward';
@@ -55,16 +55,16 @@ function keyOf({ circles: _circles, residents: _residents, ...rest }: NetworkPla
 }
 
 /** `again`: asks for another call of `programRules`. */
-export function openKernel(
+export function openKernelNetwork(
   underlay: Underlay,
-  changes: RuleChanges,
+  changes: FirewallMonitor,
   wireGuard: WireGuard,
   log: Log,
   again: () => void,
-): Kernel {
-  const touches = watchTouches(changes, underlay);
-  const tables = openTables(again);
-  const reflect = openReflector();
+): KernelNetwork {
+  const touches = watchKernelChanges(changes, underlay);
+  const tables = openNftTables(again);
+  const reflect = createHairpinEnabler();
   let programmed = '';
   /** the plan whose containers the tables know */
   let ruled: NetworkPlan | null = null;
@@ -100,16 +100,16 @@ export function openKernel(
       if (isCleared || isRewired || touched.rules || plan !== ruled || tables.isBehind()) await rule(plan);
       // Docker changes its own table with every container. Check the other tables only after somebody has deleted
       // rules.
-      if (isCleared) await openNames();
+      if (isCleared) await openDnsFirewall();
       const servesMetrics = plan.metricsReaders !== undefined;
-      const openings = openingsOf(plan.range, underlay.listen.port, servesMetrics, directLinks(plan));
-      if (usesWireGuard(plan)) openings.push(WIREGUARD_OPENING);
-      if (plan.peers.some(({ way }) => way)) openings.push(openingForSites(underlay.listen.port));
-      if (isCleared || touched.rules) await bringOpenings(MARK, openings, isCleared);
-      else await bringLegacyOpenings(MARK, openings);
+      const openings = overlayAcceptRules(plan.range, underlay.listen.port, servesMetrics, directRouteDevices(plan));
+      if (usesWireGuard(plan)) openings.push(WIREGUARD_ACCEPT_RULE);
+      if (plan.peers.some(({ way }) => way)) openings.push(siteAcceptRule(underlay.listen.port));
+      if (isCleared || touched.rules) await syncAcceptRules(RULE_COMMENT, openings, isCleared);
+      else await syncLegacyAcceptRules(RULE_COMMENT, openings);
       await forward();
       await wireGuard.program(plan, touched.links);
-      const hasNewTunnel = (isNew || touched.links) && (await programLinks(plan, underlay, isNew));
+      const hasNewTunnel = (isNew || touched.links) && (await programTunnel(plan, underlay, isNew));
       if (hasNewTunnel) {
         await tables.rewire(plan.block);
         await rule(plan);

@@ -3,11 +3,11 @@
  * containers that have sent something lately. The numbers are from linux/rtnetlink.h, linux/if_link.h and linux/if_addr.h.
  */
 import { BRIDGES } from '../../base/system/link-names.ts';
-import { askKernel, attribute, FLAG, type Question } from './netlink.ts';
+import { queryNetlink, encodeAttribute, NETLINK_FLAG, type NetlinkRequest } from './netlink.ts';
 import { AF_INET } from './raw-socket.ts';
 
 /** The address of each container, by the name of its link on the host. */
-export type LinkAddresses = ReadonlyMap<string, string>;
+export type VethAddresses = ReadonlyMap<string, string>;
 
 const [NETLINK_ROUTE, RTM_GETLINK, RTM_GETADDR] = [0, 18, 22];
 const IFLA = { name: 3, otherEnd: 5, master: 10, otherNamespace: 37 };
@@ -15,9 +15,9 @@ const IFA = { local: 2, namespace: 10 };
 /** where struct ifinfomsg and struct ifaddrmsg have the number of the device */
 const INDEX_AT = 4;
 
-const DUMP = { protocol: NETLINK_ROUTE, flags: FLAG.dump, isStrict: true } as const;
-const LINKS: Question = { ...DUMP, type: RTM_GETLINK, head: new Uint8Array(16) };
-const ADDRESSES: Question = { ...DUMP, type: RTM_GETADDR, head: Uint8Array.of(AF_INET, 0, 0, 0, 0, 0, 0, 0) };
+const DUMP = { protocol: NETLINK_ROUTE, flags: NETLINK_FLAG.dump, isStrict: true } as const;
+const LINKS: NetlinkRequest = { ...DUMP, type: RTM_GETLINK, head: new Uint8Array(16) };
+const ADDRESSES: NetlinkRequest = { ...DUMP, type: RTM_GETADDR, head: Uint8Array.of(AF_INET, 0, 0, 0, 0, 0, 0, 0) };
 
 interface Link {
   name: string;
@@ -28,7 +28,7 @@ interface Link {
 }
 
 /** Reads the address behind each veth. Veths in `known` are not looked up again. Rejects with one line. */
-export async function readLinkAddresses(known: LinkAddresses): Promise<LinkAddresses> {
+export async function readVethAddresses(known: VethAddresses): Promise<VethAddresses> {
   const links = await listLinks();
   const bridges = links.filter(({ name }) => BRIDGES.some((bridge) => bridge === name));
   const found = new Map<string, string>();
@@ -43,7 +43,7 @@ export async function readLinkAddresses(known: LinkAddresses): Promise<LinkAddre
 
 async function listLinks(): Promise<Link[]> {
   const links: Link[] = [];
-  await askKernel(LINKS, [Buffer.alloc(0)], (attributes, head) => {
+  await queryNetlink(LINKS, [Buffer.alloc(0)], (attributes, head) => {
     links.push({
       name: attributes.get(IFLA.name)?.subarray(0, -1).toString() ?? '',
       index: head.readUInt32LE(INDEX_AT),
@@ -59,7 +59,7 @@ async function listLinks(): Promise<Link[]> {
 /** Returns the first address of the link's other end, which is the one that Docker gave it. */
 async function addressBehind({ otherEnd, otherNamespace }: Link): Promise<string | undefined> {
   let address: string | undefined;
-  await askKernel(ADDRESSES, [attribute(IFA.namespace, otherNamespace)], (attributes, head) => {
+  await queryNetlink(ADDRESSES, [encodeAttribute(IFA.namespace, otherNamespace)], (attributes, head) => {
     if (head.readUInt32LE(INDEX_AT) === otherEnd) address ??= attributes.get(IFA.local)?.join('.');
   });
   return address;

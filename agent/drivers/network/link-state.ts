@@ -1,9 +1,9 @@
 /** Reads the kernel's entries for the overlay network, in the syntax of the commands that create them. */
 import { z } from 'zod';
-import { ROUTE_PROTOCOL, TUNNEL } from '../../base/system/link-names.ts';
-import { run } from '../../base/system/tools.ts';
+import { IP_ROUTE_PROTO, VXLAN_DEVICE } from '../../base/system/link-names.ts';
+import { execTool } from '../../base/system/tools.ts';
 
-export interface LinkState {
+export interface TunnelState {
   /** null: there is no tunnel */
   tunnel: { alias: string; isUp: boolean } | null;
   neighbours: string[];
@@ -34,18 +34,18 @@ const routes = z.array(
 /** One process answers all questions, since they are asked every few seconds. */
 const QUESTIONS = `link show type vxlan
 neigh show nud permanent
-route show proto ${ROUTE_PROTOCOL}
+route show proto ${IP_ROUTE_PROTO}
 `;
 
-export async function readLinkState(): Promise<LinkState> {
-  const answers = (await run('ip', ['-json', '-4', '-batch', '-'], QUESTIONS)).trim().split('\n');
+export async function readTunnelState(): Promise<TunnelState> {
+  const answers = (await execTool('ip', ['-json', '-4', '-batch', '-'], QUESTIONS)).trim().split('\n');
   const [links, neighs, ways] = answers.map((line): unknown => JSON.parse(line));
-  const tunnel = tunnels.parse(links).find(({ ifname }) => ifname === TUNNEL);
+  const tunnel = tunnels.parse(links).find(({ ifname }) => ifname === VXLAN_DEVICE);
   return {
     tunnel: tunnel ? { alias: tunnel.ifalias ?? '', isUp: tunnel.flags.includes('UP') } : null,
     neighbours: neighbours
       .parse(neighs)
-      .filter(({ dev }) => dev === TUNNEL)
+      .filter(({ dev }) => dev === VXLAN_DEVICE)
       .map(({ dst, lladdr }) => `${dst} lladdr ${lladdr}`),
     routes: routes.parse(ways).map(routeText),
   };
@@ -57,7 +57,7 @@ function routeText({ dst, gateway, dev, prefsrc, flags, metrics }: z.infer<typeo
 }
 
 /** Reads the forwarding entries of the tunnel, which must exist. */
-export async function readForwarding(): Promise<string[]> {
-  const text = await run('bridge', ['-json', 'fdb', 'show', 'dev', TUNNEL]);
+export async function readTunnelFdb(): Promise<string[]> {
+  const text = await execTool('bridge', ['-json', 'fdb', 'show', 'dev', VXLAN_DEVICE]);
   return forwarding.parse(JSON.parse(text)).map(({ mac, dst }) => `${mac} dst ${dst}`);
 }

@@ -1,41 +1,41 @@
 /** Learns the links of new containers in the background, once for a batch of starts, so that no start waits for it (rule L12). */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Resident } from '../../../protocol/network/overlay/circles.ts';
-import { textOf } from '../../base/system/error-text.ts';
-import { type LinkAddresses, readLinkAddresses } from './link-addresses.ts';
-import { containerLinks } from './wiring.ts';
+import type { LocalMember } from '../../../protocol/network/overlay/member-sets.ts';
+import { errorText } from '../../base/system/error-text.ts';
+import { type VethAddresses, readVethAddresses } from './link-addresses.ts';
+import { listContainerVeths } from './wiring.ts';
 
 const GATHER_MS = 1_000;
 /** Most attempts to find a new container's veth. The regular check of the devices finds one that appears later. */
 const MAX_LOOKS = 30;
 
-export interface LinkWatch {
+export interface VethWatch {
   /** reads the links now; never throws */
   read(): Promise<void>;
   /** returns the links that are known, and begins to look for those that are missing */
-  follow(residents: readonly Resident[]): LinkAddresses;
+  follow(residents: readonly LocalMember[]): VethAddresses;
   /** true if a lookup has finished since the last call of `follow` */
   hasLooked(): boolean;
 }
 
 /** Returns one line if this host cannot read the links. */
-export const checkLinkWatch = (): Promise<string[]> =>
-  readLinkAddresses(new Map()).then(
+export const checkVethLookup = (): Promise<string[]> =>
+  readVethAddresses(new Map()).then(
     () => [],
     (error) => [
-      `containers on this host get no multicast or broadcast (${textOf(error)}): the agent needs Linux 4.20 or later and the package koffi`,
+      `containers on this host get no multicast or broadcast (${errorText(error)}): the agent needs Linux 4.20 or later and the package koffi`,
     ],
   );
 
 /** Lists the containers that share a network with another container of this host. Only they can receive multicast or broadcast. */
-const withNeighbours = (residents: readonly Resident[]): Resident[] =>
+const withNeighbours = (residents: readonly LocalMember[]): LocalMember[] =>
   residents.filter((one) =>
     residents.some((other) => other !== one && other.circles.some((at) => one.circles.includes(at))),
   );
 
 /** `again` is called after each lookup, to request another call of `follow`. */
-export function watchLinks(again: () => void): LinkWatch {
-  let known: LinkAddresses = new Map();
+export function watchVeths(again: () => void): VethWatch {
+  let known: VethAddresses = new Map();
   let missing: string[] = [];
   let looks = 0;
   let hasLooked = false;
@@ -43,7 +43,7 @@ export function watchLinks(again: () => void): LinkWatch {
 
   const read = async (): Promise<void> => {
     // `shoal doctor` reports a lasting failure.
-    known = await readLinkAddresses(known).catch(() => known);
+    known = await readVethAddresses(known).catch(() => known);
   };
   const look = async (): Promise<void> => {
     isLooking = true;
@@ -54,9 +54,9 @@ export function watchLinks(again: () => void): LinkWatch {
     hasLooked = true;
     again();
   };
-  const follow = (residents: readonly Resident[]): LinkAddresses => {
+  const follow = (residents: readonly LocalMember[]): VethAddresses => {
     hasLooked = false;
-    const found = new Set(containerLinks().map((link) => known.get(link)));
+    const found = new Set(listContainerVeths().map((link) => known.get(link)));
     const before = missing;
     missing = withNeighbours(residents).flatMap(({ address }) => (found.has(address) ? [] : address));
     if (missing.some((address) => !before.includes(address))) looks = 0;

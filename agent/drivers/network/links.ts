@@ -1,27 +1,27 @@
 /** Brings the tunnel, neighbours, forwarding entries and routes to the plan, and changes only entries that differ. */
 import { readdir, readlink } from 'node:fs/promises';
 import { networkInterfaces } from 'node:os';
-import { addressIn, type Block, blockText, touchesBlock } from '../../../protocol/base/addresses/range.ts';
+import { addressIn, type IpBlock, blockCidr, overlapsBlock } from '../../../protocol/base/addresses/range.ts';
 import { contains, parseIpv4, parseSubnet, type Subnet } from '../../../protocol/base/addresses/subnet.ts';
 import type { NetworkPeer, NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
-import { isEverywhere } from '../../base/system/address.ts';
+import { isWildcardAddress } from '../../base/system/address.ts';
 import {
-  DEVICES,
-  ROUTE_PROTOCOL,
-  TUNNEL,
-  TUNNEL_BYTES,
-  TUNNEL_ID,
-  TUNNEL_PORT,
+  OVERLAY_DEVICES,
+  IP_ROUTE_PROTO,
+  VXLAN_DEVICE,
+  VXLAN_OVERHEAD,
+  VXLAN_ID,
+  VXLAN_PORT,
 } from '../../base/system/link-names.ts';
-import { run } from '../../base/system/tools.ts';
-import { type LinkState, readForwarding, readLinkState } from './link-state.ts';
+import { execTool } from '../../base/system/tools.ts';
+import { type TunnelState, readTunnelFdb, readTunnelState } from './link-state.ts';
 import type { Underlay } from './underlay.ts';
 
 /** The kernel's folder with one entry for each device. */
 const DEVICES_DIR = '/sys/class/net';
 
 /** Entries that the kernel has or should have, as arguments of the commands `replace` and `delete`. */
-export interface Links {
+export interface TunnelEntries {
   neighbours: string[];
   forwarding: string[];
   routes: string[];
@@ -31,21 +31,21 @@ export interface Links {
  * Programs the entries, and returns true if it has made a new tunnel. `isChanged`: the plan is new, so check the forwarding
  * entries too, which no other program changes.
  */
-export async function programLinks(
+export async function programTunnel(
   plan: NetworkPlan,
   underlay: Underlay,
   isChanged: boolean,
 ): Promise<boolean> {
-  const found = await readLinkState();
+  const found = await readTunnelState();
   const isNew = await raiseTunnel(plan, underlay, found.tunnel);
-  const wanted = linksOf(plan);
+  const wanted = wantedTunnelEntries(plan);
   // The neighbours and routes of a tunnel are deleted with it.
-  const held: Omit<Links, 'forwarding'> = isNew ? { neighbours: [], routes: [] } : found;
-  await batch('ip', changes(held.neighbours, wanted.neighbours, firstWord, neighbourCommand));
+  const held: Omit<TunnelEntries, 'forwarding'> = isNew ? { neighbours: [], routes: [] } : found;
+  await runIpBatch('ip', changes(held.neighbours, wanted.neighbours, firstWord, neighbourCommand));
   if (isNew || isChanged)
-    await batch('bridge', changes(await readForwarding(), wanted.forwarding, whole, forwardingCommand));
+    await runIpBatch('bridge', changes(await readTunnelFdb(), wanted.forwarding, whole, forwardingCommand));
   const ways = changes(held.routes, wanted.routes, firstWord, routeCommand);
-  await batch('ip', ways);
+  await runIpBatch('ip', ways);
   if (ways.length > 0) await forgetDetours(wanted.routes.filter((route) => !held.routes.includes(route)));
   return isNew;
 }
@@ -55,15 +55,15 @@ export async function programLinks(
  * connections out by the default route; without `conntrack` they must pause for a while.
  */
 async function forgetDetours(routes: readonly string[]): Promise<void> {
-  const forget = (block: string) => run('conntrack', ['--delete', '--src-nat', '--orig-dst', block]);
+  const forget = (block: string) => execTool('conntrack', ['--delete', '--src-nat', '--orig-dst', block]);
   // `conntrack` fails when it finds no entry.
   await Promise.allSettled(routes.map((route) => forget(firstWord(route))));
 }
 
-/** Deletes everything that `programLinks` makes. Missing entries are no error. */
-export async function removeLinks(): Promise<void> {
-  if ((await readLinkState()).tunnel) await run('ip', ['link', 'delete', TUNNEL]);
-  await batch('ip', changes((await readLinkState()).routes, [], firstWord, routeCommand));
+/** Deletes everything that `programTunnel` makes. Missing entries are no error. */
+export async function removeTunnel(): Promise<void> {
+  if ((await readTunnelState()).tunnel) await execTool('ip', ['link', 'delete', VXLAN_DEVICE]);
+  await runIpBatch('ip', changes((await readTunnelState()).routes, [], firstWord, routeCommand));
 }
 
 /**
@@ -73,25 +73,25 @@ export async function removeLinks(): Promise<void> {
 async function raiseTunnel(
   { mac, block }: NetworkPlan,
   underlay: Underlay,
-  found: LinkState['tunnel'],
+  found: TunnelState['tunnel'],
 ): Promise<boolean> {
   const [end, mtu, { listen }] = [addressIn(block, 0), underlay.mtu(), underlay];
   // Let the kernel choose the source address by its routes, as heartbeats do: other hosts accept no other address.
-  const from = isEverywhere(listen.address) ? '' : `local ${listen.address} `;
+  const from = isWildcardAddress(listen.address) ? '' : `local ${listen.address} `;
   const alias = `shoal ${end} ${mac} ${from}mtu ${mtu}`;
   if (found?.alias === alias && found.isUp) return false;
-  await batch('ip', [
-    ...(found ? [`link delete ${TUNNEL}`] : []),
-    `link add ${TUNNEL} address ${mac} type vxlan id ${TUNNEL_ID} ${from}dstport ${TUNNEL_PORT} nolearning`,
+  await runIpBatch('ip', [
+    ...(found ? [`link delete ${VXLAN_DEVICE}`] : []),
+    `link add ${VXLAN_DEVICE} address ${mac} type vxlan id ${VXLAN_ID} ${from}dstport ${VXLAN_PORT} nolearning`,
   ]);
   // A kernel without IPv6 refuses this, and does not need it.
-  await run('ip', ['link', 'set', TUNNEL, 'addrgenmode', 'none']).catch(() => undefined);
-  if (await hasVmxnet3()) await run('ethtool', ['-K', TUNNEL, 'tx-checksum-ip-generic', 'off']);
-  await batch('ip', [
-    `link set ${TUNNEL} mtu ${mtu - TUNNEL_BYTES} up`,
-    `address replace ${end}/32 dev ${TUNNEL}`,
+  await execTool('ip', ['link', 'set', VXLAN_DEVICE, 'addrgenmode', 'none']).catch(() => undefined);
+  if (await hasVmxnet3()) await execTool('ethtool', ['-K', VXLAN_DEVICE, 'tx-checksum-ip-generic', 'off']);
+  await runIpBatch('ip', [
+    `link set ${VXLAN_DEVICE} mtu ${mtu - VXLAN_OVERHEAD} up`,
+    `address replace ${end}/32 dev ${VXLAN_DEVICE}`,
   ]);
-  await run('ip', ['link', 'set', TUNNEL, 'alias', alias]);
+  await execTool('ip', ['link', 'set', VXLAN_DEVICE, 'alias', alias]);
   return true;
 }
 
@@ -109,10 +109,10 @@ async function hasVmxnet3(): Promise<boolean> {
  * Lists the entries for the other hosts' blocks. A block that is already a network of this host keeps its route,
  * which may be the host's only way to others.
  */
-export function linksOf(plan: NetworkPlan, subnets = ownSubnets()): Links {
+export function wantedTunnelEntries(plan: NetworkPlan, subnets = ownSubnets()): TunnelEntries {
   const gateway = addressIn(plan.block, 1);
-  const links: Links = { neighbours: [], forwarding: [], routes: [] };
-  const elsewhere = routedElsewhere(
+  const links: TunnelEntries = { neighbours: [], forwarding: [], routes: [] };
+  const elsewhere = blocksRoutedElsewhere(
     plan,
     subnets.map(({ subnet }) => subnet),
   );
@@ -123,9 +123,9 @@ export function linksOf(plan: NetworkPlan, subnets = ownSubnets()): Links {
     // Without WireGuard's route to that end the tunnel would lead into itself, and the kernel drops the packet (rule X3).
     links.forwarding.push(`${peer.mac} dst ${peer.encryption?.sends ? end : peer.address}`);
     const link = peer.encryption?.sends ? undefined : linkTo(peer, subnets);
-    const via = link ? `via ${peer.address} dev ${link}` : `via ${end} dev ${TUNNEL} onlink`;
-    const mtu = link ? peer.mtu : peer.mtu - TUNNEL_BYTES;
-    links.routes.push(`${blockText(peer.block)} ${via} src ${gateway} mtu ${mtu}`);
+    const via = link ? `via ${peer.address} dev ${link}` : `via ${end} dev ${VXLAN_DEVICE} onlink`;
+    const mtu = link ? peer.mtu : peer.mtu - VXLAN_OVERHEAD;
+    links.routes.push(`${blockCidr(peer.block)} ${via} src ${gateway} mtu ${mtu}`);
   }
   return links;
 }
@@ -134,10 +134,10 @@ export function linksOf(plan: NetworkPlan, subnets = ownSubnets()): Links {
  * Finds the mesh's blocks that this host already has other routes to; those routes stay. A route wider than the whole
  * range, such as 10.0.0.0/8, does not count.
  */
-export function routedElsewhere({ leased, range }: NetworkPlan, taken: readonly Subnet[]): Block[] {
+export function blocksRoutedElsewhere({ leased, range }: NetworkPlan, taken: readonly Subnet[]): IpBlock[] {
   const mask = parseSubnet(range)?.mask ?? 0;
   const narrow = taken.filter((subnet) => subnet.mask > mask);
-  return leased.filter((block) => narrow.some((subnet) => touchesBlock(subnet, block)));
+  return leased.filter((block) => narrow.some((subnet) => overlapsBlock(subnet, block)));
 }
 
 /** A network of this host that is not ours. */
@@ -147,7 +147,7 @@ const ownSubnets = (): OwnSubnet[] =>
   Object.entries(networkInterfaces()).flatMap(([name, entries = []]) => {
     // A second address of a device may have its own name, such as `eth0:1`.
     const device = name.split(':')[0] ?? name;
-    if (DEVICES.includes(device)) return [];
+    if (OVERLAY_DEVICES.includes(device)) return [];
     return entries.flatMap(({ cidr }) => {
       const subnet = parseSubnet(cidr ?? '');
       return subnet ? [{ device, subnet }] : [];
@@ -161,7 +161,7 @@ function linkTo({ address, path }: NetworkPeer, subnets: OwnSubnet[]): string | 
 }
 
 /** Lists the devices through which packets of other hosts' containers come without the tunnel. */
-export function directLinks({ peers }: NetworkPlan, known?: OwnSubnet[]): string[] {
+export function directRouteDevices({ peers }: NetworkPlan, known?: OwnSubnet[]): string[] {
   // Listing the host's networks waits for the kernel while Docker makes links.
   if (peers.every(({ path }) => path === 'vxlan')) return [];
   const subnets = known ?? ownSubnets();
@@ -171,15 +171,15 @@ export function directLinks({ peers }: NetworkPlan, known?: OwnSubnet[]): string
 type Command = (verb: 'replace' | 'delete', entry: string) => string;
 
 const neighbourCommand: Command = (verb, entry) =>
-  `neigh ${verb} ${entry} dev ${TUNNEL}${verb === 'replace' ? ' nud permanent' : ''}`;
+  `neigh ${verb} ${entry} dev ${VXLAN_DEVICE}${verb === 'replace' ? ' nud permanent' : ''}`;
 const forwardingCommand: Command = (verb, entry) =>
-  `fdb ${verb === 'replace' ? 'append' : 'delete'} ${entry} dev ${TUNNEL} self${verb === 'replace' ? ' permanent' : ''}`;
+  `fdb ${verb === 'replace' ? 'append' : 'delete'} ${entry} dev ${VXLAN_DEVICE} self${verb === 'replace' ? ' permanent' : ''}`;
 /**
  * The metric puts our routes behind those of Docker's bridges: a block that this host has lost is still local to
  * containers in it.
  */
 const routeCommand: Command = (verb, entry) =>
-  `route ${verb} ${entry} proto ${ROUTE_PROTOCOL} metric ${ROUTE_PROTOCOL}`;
+  `route ${verb} ${entry} proto ${IP_ROUTE_PROTO} metric ${IP_ROUTE_PROTO}`;
 
 const whole = (entry: string): string => entry;
 const firstWord = (entry: string): string => entry.split(' ')[0] ?? '';
@@ -200,6 +200,6 @@ function changes(
   ];
 }
 
-export async function batch(tool: 'ip' | 'bridge', lines: string[]): Promise<void> {
-  if (lines.length > 0) await run(tool, ['-batch', '-'], `${lines.join('\n')}\n`);
+export async function runIpBatch(tool: 'ip' | 'bridge', lines: string[]): Promise<void> {
+  if (lines.length > 0) await execTool(tool, ['-batch', '-'], `${lines.join('\n')}\n`);
 }

@@ -4,35 +4,35 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Block, blockText } from '../../../protocol/base/addresses/range.ts';
+import { type IpBlock, blockCidr } from '../../../protocol/base/addresses/range.ts';
 import { WIREGUARD_PORT } from '../../../protocol/base/words/encryption.ts';
 import {
   type NetworkPeer,
   type NetworkPlan,
-  WIREGUARD_BYTES,
+  WIREGUARD_OVERHEAD_BYTES,
 } from '../../../protocol/network/overlay/plan.ts';
-import type { HostNetwork } from '../../../protocol/network/overlay/state.ts';
-import { textOf } from '../../base/system/error-text.ts';
-import { bringOpenings, MARK } from '../../base/system/firewall-openings.ts';
-import { TUNNEL, TUNNEL_BYTES, TUNNEL_PORT } from '../../base/system/link-names.ts';
+import type { HostOverlay } from '../../../protocol/network/overlay/state.ts';
+import { errorText } from '../../base/system/error-text.ts';
+import { syncAcceptRules, RULE_COMMENT } from '../../base/system/accept-rules.ts';
+import { VXLAN_DEVICE, VXLAN_OVERHEAD, VXLAN_PORT } from '../../base/system/link-names.ts';
 import type { Log } from '../../base/system/log.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
-import { chainsGone } from '../engine/docker/chains-gone.ts';
+import { explainLostChains } from '../engine/docker/chains-gone.ts';
 import { CallFailed, connectDocker, type DockerTarget } from '../engine/docker/connection.ts';
 import { ensureBridge, removeBridges } from './bridge.ts';
-import { watchInService } from './in-service.ts';
+import { trackServingContainers } from './in-service.ts';
 import { hasIpv6 } from './ipv6.ts';
-import { openKernel } from './kernel.ts';
-import { removeLinks, routedElsewhere } from './links.ts';
-import { openPorts, removePorts } from './open-ports.ts';
-import { type PathNews, watchPaths } from './paths.ts';
-import type { RuleChanges } from './rule-changes.ts';
-import { removeTables } from './tables.ts';
-import { followTcpFlows } from './tcp-flows.ts';
-import type { Touched } from './touched.ts';
+import { openKernelNetwork } from './kernel.ts';
+import { removeTunnel, blocksRoutedElsewhere } from './links.ts';
+import { openPublishedPorts, removePublishedPorts } from './open-ports.ts';
+import { type OverlayPathStatus, watchOverlayPaths } from './paths.ts';
+import type { FirewallMonitor } from './rule-changes.ts';
+import { removeNftTables } from './tables.ts';
+import { createTcpFlowCleaner } from './tcp-flows.ts';
+import type { KernelChanges } from './touched.ts';
 import type { Underlay } from './underlay.ts';
 import { openWireGuard } from './wireguard.ts';
-import { removeDevice } from './wireguard-device.ts';
+import { removeWireGuardDevice } from './wireguard-device.ts';
 import type { WireGuardOptions } from './wireguard-file.ts';
 
 /** Whatever another program has changed is repaired within five seconds. */
@@ -40,32 +40,32 @@ const LOOK_EVERY_S = 4;
 /** Changes within this time are handled together, as containers come and go in groups. The first one is handled at once. */
 const GATHER_MS = 50;
 
-const PATH_NEWS: Record<PathNews, string> = {
+const PATH_NEWS: Record<OverlayPathStatus, string> = {
   reached: 'can be reached again',
   silent: 'do not answer',
   narrow: 'get no large packets: see `shoal doctor --network`',
-  blocked: `can be reached through published ports only: allow UDP ${TUNNEL_PORT} between the hosts, and packets from ${TUNNEL}`,
+  blocked: `can be reached through published ports only: allow UDP ${VXLAN_PORT} between the hosts, and packets from ${VXLAN_DEVICE}`,
   routed: 'can be reached through published ports only: this host has another route to those addresses',
 };
 
-const ENCRYPTED_PATH_NEWS: Record<PathNews, string> = {
+const ENCRYPTED_PATH_NEWS: Record<OverlayPathStatus, string> = {
   ...PATH_NEWS,
   blocked: `cannot be reached: allow UDP ${WIREGUARD_PORT} between the hosts, and see \`shoal doctor\``,
   routed: 'cannot be reached: this host has another route to those addresses',
 };
 
-function logPath(log: Log, { block, address, encryption }: NetworkPeer, news: PathNews): void {
+function logPath(log: Log, { block, address, encryption }: NetworkPeer, news: OverlayPathStatus): void {
   const text = (encryption?.sends ? ENCRYPTED_PATH_NEWS : PATH_NEWS)[news];
-  log(news === 'reached' ? 'info' : 'warn', `containers of ${address} at ${blockText(block)} ${text}`);
+  log(news === 'reached' ? 'info' : 'warn', `containers of ${address} at ${blockCidr(block)} ${text}`);
 }
 
-export interface Network {
+export interface OverlayDriver {
   /** replaces the last plan; never throws */
   program(plan: NetworkPlan): void;
   /** checks at once, after something that may have undone the plan */
   look(): void;
   /** lists the containers of a block to which the kernel leads new connections, or did a moment ago */
-  inService(block: Block): string[];
+  inService(block: IpBlock): string[];
   /** configures a trial device of WireGuard; resolves with one line if that fails */
   tryWireGuard(): Promise<string | null>;
   /**
@@ -75,7 +75,7 @@ export interface Network {
   status(): {
     plan: NetworkPlan | null;
     trouble: string;
-    lost: Block[];
+    lost: IpBlock[];
     blocked: string[];
     hindrance: string | null;
   };
@@ -85,17 +85,17 @@ export interface Network {
   close(): Promise<void>;
 }
 
-export interface NetworkOptions {
+export interface OverlayDriverOptions {
   docker: DockerTarget;
   underlay: Underlay;
-  changes: RuleChanges;
+  changes: FirewallMonitor;
   wireGuard: WireGuardOptions;
   log: Log;
   /** tells the core that containers can be attached, or in one line why they never can */
-  report(up: HostNetwork | null, failure: string | null): void;
+  report(up: HostOverlay | null, failure: string | null): void;
 }
 
-type Bridge = Omit<HostNetwork, 'lost'>;
+type Bridge = Omit<HostOverlay, 'lost'>;
 
 /** A plan, and variants of it without the hosts to whose blocks this host has other routes. */
 interface Parts {
@@ -108,7 +108,7 @@ interface Parts {
 }
 
 function partsOf(whole: NetworkPlan, { taken, listen }: Underlay): Parts {
-  const elsewhere = routedElsewhere(whole, taken);
+  const elsewhere = blocksRoutedElsewhere(whole, taken);
   const isElsewhere = ({ block }: NetworkPeer): boolean => elsewhere.includes(block);
   const withPorts = {
     ...whole,
@@ -120,7 +120,7 @@ function partsOf(whole: NetworkPlan, { taken, listen }: Underlay): Parts {
   return { whole, withPorts, now, routed: whole.peers.filter(isElsewhere) };
 }
 
-export function openNetwork(options: NetworkOptions): Network {
+export function openOverlayDriver(options: OverlayDriverOptions): OverlayDriver {
   const { docker, underlay, changes, log, report } = options;
   const connection = connectDocker(docker);
   let plan: Parts | null = null;
@@ -135,19 +135,19 @@ export function openNetwork(options: NetworkOptions): Network {
   /** true once the network closes; the core may still send plans */
   let isOver = false;
 
-  const paths = watchPaths((peer, news) => {
+  const paths = watchOverlayPaths((peer, news) => {
     logPath(log, peer, news);
     tell();
   });
   const wireGuard = openWireGuard(options.wireGuard, underlay, log, () => look());
-  const kernel = openKernel(underlay, changes, wireGuard, log, () => next());
-  const ports = openPorts(connection, log, () => next());
-  const followFlows = followTcpFlows(log);
-  const inService = watchInService();
+  const kernel = openKernelNetwork(underlay, changes, wireGuard, log, () => next());
+  const ports = openPublishedPorts(connection, log, () => next());
+  const followFlows = createTcpFlowCleaner(log);
+  const inService = trackServingContainers();
   const tell = (): void => {
     if (!bridge) return;
     const blocked = ports.faults();
-    const up: HostNetwork = {
+    const up: HostOverlay = {
       ...bridge,
       ...wireGuard.news(),
       mtu: underlay.mtu(),
@@ -170,7 +170,7 @@ export function openNetwork(options: NetworkOptions): Network {
     tell();
   };
   const fail = (error: unknown): void => {
-    const reason = textOf(error);
+    const reason = errorText(error);
     if (reason === problem) return;
     problem = reason;
     log('warn', `the overlay network cannot be checked or repaired: ${reason}`);
@@ -180,12 +180,12 @@ export function openNetwork(options: NetworkOptions): Network {
   };
 
   /** Asks Docker only when its networks may have changed, or when it did not answer last time. */
-  const bridgeFor = async ({ block, isEncrypted }: NetworkPlan, { links }: Touched): Promise<Bridge> => {
+  const bridgeFor = async ({ block, isEncrypted }: NetworkPlan, { links }: KernelChanges): Promise<Bridge> => {
     if (isBridgeSure && bridge?.block === block && bridge.former.length === 0 && !links) return bridge;
     isBridgeSure = false;
-    const mtu = underlay.mtu() - TUNNEL_BYTES - (isEncrypted ? WIREGUARD_BYTES : 0);
+    const mtu = underlay.mtu() - VXLAN_OVERHEAD - (isEncrypted ? WIREGUARD_OVERHEAD_BYTES : 0);
     const found = await ensureBridge(connection, block, mtu).catch(async (error) => {
-      throw await chainsGone(connection, error);
+      throw await explainLostChains(connection, error);
     });
     isBridgeSure = true;
     return found;
@@ -262,12 +262,12 @@ export function openNetwork(options: NetworkOptions): Network {
     }),
     remove: async () => {
       await stop();
-      await removePorts();
-      await removeLinks();
-      await removeDevice();
+      await removePublishedPorts();
+      await removeTunnel();
+      await removeWireGuardDevice();
       if (await removeBridges(connection)) {
-        await removeTables();
-        await bringOpenings(MARK, []);
+        await removeNftTables();
+        await syncAcceptRules(RULE_COMMENT, []);
       } else log('info', 'the Docker network shoal is kept on this host, because containers still use it');
     },
     close: async () => {

@@ -1,38 +1,38 @@
 /** Parts of rules in the language of nftables, which several of our tables use. */
-import { addressIn, type Block } from '../../../protocol/base/addresses/range.ts';
-import type { Resident } from '../../../protocol/network/overlay/circles.ts';
+import { addressIn, type IpBlock } from '../../../protocol/base/addresses/range.ts';
+import type { LocalMember } from '../../../protocol/network/overlay/member-sets.ts';
 
 /** Deletes a table. It is added first, since deleting a missing table is an error. */
-export const emptied = (family: string, table: string): string =>
+export const nftDeleteTable = (family: string, table: string): string =>
   `table ${family} ${table}\ndelete table ${family} ${table}\n`;
 
-export const elementsOf = (elements: readonly string[]): string =>
+export const nftElements = (elements: readonly string[]): string =>
   elements.length === 0 ? '' : `elements = { ${elements.join(', ')} };`;
 
 /** Gives a set its size too, since the kernel then takes a hash table that is quicker and cannot grow. */
 const sized = (elements: readonly string[]): string =>
-  `size ${Math.max(1, elements.length)}; ${elementsOf(elements)}`;
+  `size ${Math.max(1, elements.length)}; ${nftElements(elements)}`;
 
-export const setOf = (name: string, addresses: readonly string[]): string =>
+export const nftAddressSet = (name: string, addresses: readonly string[]): string =>
   `set ${name} { type ipv4_addr; ${sized(addresses)} }`;
 
 /** Returns a set of blocks, to be matched after `BLOCK_MASK`. An interval set would be shorter, but it is empty for a moment after the transaction that creates it, and packets would then meet the wrong rules. */
-export const blockSetOf = (name: string, blocks: readonly Block[]): string =>
-  setOf(
+export const nftBlockSet = (name: string, blocks: readonly IpBlock[]): string =>
+  nftAddressSet(
     name,
     blocks.map((block) => addressIn(block, 0)),
   );
 
 /** Masks an address to its block: `ip daddr ${NFT_BLOCK_MASK} == @blocks`. */
-export const BLOCK = '& 255.255.255.0';
+export const BLOCK_MASK = '& 255.255.255.0';
 
 /**
  * Makes a map that leads from the address of each container to a chain with one rule for each of its networks. Containers
  * on the same networks share a chain, which ends with the rules `last`.
  */
-export function byResident(
+export function nftVerdictMap(
   name: string,
-  residents: readonly Resident[],
+  residents: readonly LocalMember[],
   ruleOf: (circle: number) => string,
   last: readonly string[] = [],
 ): string {

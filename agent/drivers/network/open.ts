@@ -3,45 +3,45 @@
  * the reason.
  */
 import { isIPv4 } from 'node:net';
-import { freeRange } from '../../../protocol/base/addresses/range.ts';
-import type { HostNetwork, NetworkConfig } from '../../../protocol/network/overlay/state.ts';
+import { findFreeRange } from '../../../protocol/base/addresses/range.ts';
+import type { HostOverlay, NetworkConfig } from '../../../protocol/network/overlay/state.ts';
 import type { Settings } from '../../base/settings.ts';
 import { currentAddress } from '../../base/system/address.ts';
-import { claim } from '../../base/system/claim.ts';
-import { textOf } from '../../base/system/error-text.ts';
+import { acquireProcessLock } from '../../base/system/process-lock.ts';
+import { errorText } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
 import { checkTools } from '../../base/system/tools.ts';
 import type { DockerTarget } from '../engine/docker/connection.ts';
 import { localDocker } from '../engine/engine.ts';
-import { type Network, openNetwork } from './network.ts';
-import { type RuleChanges, watchRuleChanges } from './rule-changes.ts';
+import { type OverlayDriver, openOverlayDriver } from './network.ts';
+import { type FirewallMonitor, monitorFirewall } from './rule-changes.ts';
 import { readMtu, readRoutedSubnets, type Underlay } from './underlay.ts';
-import { keysOf } from './wireguard-config.ts';
+import { deriveWireGuardKeys } from './wireguard-config.ts';
 
 /** Name of the lock that lets only one agent of a machine use the overlay network, since two would use the same rules and devices. */
 const CLAIM = 'shoal-flat-network';
 
-export interface FlatNetwork {
-  network: Network;
+export interface OverlayNetwork {
+  network: OverlayDriver;
   /** null: this host has no overlay network, and `network` says why */
   config: NetworkConfig | null;
 }
 
-export interface FlatNetworkOptions {
+export interface OverlayNetworkOptions {
   settings: Settings;
   /** private half of this host's sealing key */
   sealingSeed: Uint8Array;
-  changes: RuleChanges;
+  changes: FirewallMonitor;
   log: Log;
   /** true if this host has had an overlay network; its leftovers are removed if the settings now want none */
   hadOne: boolean;
-  report: (up: HostNetwork | null, failure: string | null) => void;
+  report: (up: HostOverlay | null, failure: string | null) => void;
   /** name of the lock; tests use their own, since an agent that runs on the machine holds the usual one */
   name?: string;
 }
 
 /** Stands for an overlay network that this host cannot have. `shoal doctor --network` shows the reason. */
-const absent = (why: string): FlatNetwork => ({
+const absent = (why: string): OverlayNetwork => ({
   network: {
     program: () => undefined,
     look: () => undefined,
@@ -64,18 +64,18 @@ const absent = (why: string): FlatNetwork => ({
 class NeverHere extends Error {}
 
 /** Opens the overlay network. Null: the settings want none, or the host can never have one and nobody asked for it. */
-export async function openFlatNetwork(options: FlatNetworkOptions): Promise<FlatNetwork | null> {
+export async function openOverlayNetwork(options: OverlayNetworkOptions): Promise<OverlayNetwork | null> {
   const { settings, log, hadOne } = options;
   const { network: kind } = settings;
   if (kind === 'none') {
-    if (hadOne) await takeLeftoversAway(settings, log);
+    if (hadOne) await removeOverlayLeftovers(settings, log);
     return null;
   }
   const isAsked = kind !== 'auto';
   try {
     return await open(options, isAsked ? kind : 'vxlan');
   } catch (error) {
-    const why = textOf(error);
+    const why = errorText(error);
     const without =
       'this host has no overlay network, so its containers can be reached through published ports only';
     log(isAsked ? 'warn' : 'info', `${without}: ${why}`);
@@ -83,7 +83,7 @@ export async function openFlatNetwork(options: FlatNetworkOptions): Promise<Flat
   }
 }
 
-async function open(options: FlatNetworkOptions, path: 'vxlan' | 'host-gw'): Promise<FlatNetwork> {
+async function open(options: OverlayNetworkOptions, path: 'vxlan' | 'host-gw'): Promise<OverlayNetwork> {
   const { settings, name = CLAIM } = options;
   const docker = localDocker(settings.engine);
   const { advertise } = settings;
@@ -97,12 +97,12 @@ async function open(options: FlatNetworkOptions, path: 'vxlan' | 'host-gw'): Pro
     );
   await checkTools();
   const taken = await readRoutedSubnets();
-  const range = settings.networkRange ?? freeRange(taken);
+  const range = settings.networkRange ?? findFreeRange(taken);
   if (!range)
     throw new Error(
       'every private IP range is already in use in the routes of this host: choose a range with --network-range',
     );
-  const { holder, release } = await claim(name);
+  const { holder, release } = await acquireProcessLock(name);
   if (holder !== null) throw new Error(`another agent${holder} on this machine is using the overlay network`);
   const network = driverOf(options, docker, taken);
   const close = async (): Promise<void> => {
@@ -115,11 +115,11 @@ async function open(options: FlatNetworkOptions, path: 'vxlan' | 'host-gw'): Pro
 const mtuOf = (settings: Settings): number => settings.mtu ?? readMtu(settings.advertise);
 
 const driverOf = (
-  { settings, sealingSeed, changes, log, report }: Omit<FlatNetworkOptions, 'hadOne' | 'name'>,
+  { settings, sealingSeed, changes, log, report }: Omit<OverlayNetworkOptions, 'hadOne' | 'name'>,
   docker: DockerTarget,
   taken: Underlay['taken'],
-): Network =>
-  openNetwork({
+): OverlayDriver =>
+  openOverlayDriver({
     docker,
     underlay: {
       address: () => currentAddress(settings),
@@ -128,19 +128,19 @@ const driverOf = (
       taken,
     },
     changes,
-    wireGuard: { keys: keysOf(sealingSeed), runDir: settings.runDir },
+    wireGuard: { keys: deriveWireGuardKeys(sealingSeed), runDir: settings.runDir },
     log,
     report,
   });
 
 /** Removes the remains of an overlay network that this host had. Without root there cannot be any. */
-export async function takeLeftoversAway(settings: Settings, log: Log): Promise<void> {
+export async function removeOverlayLeftovers(settings: Settings, log: Log): Promise<void> {
   if (process.getuid?.() !== 0) return;
   const docker = localDocker(settings.engine);
-  const { holder, release } = await claim(CLAIM);
+  const { holder, release } = await acquireProcessLock(CLAIM);
   // Another agent of this machine has an overlay network now.
   if (!docker || holder !== null) return release();
-  const changes = watchRuleChanges();
+  const changes = monitorFirewall();
   try {
     await checkTools();
     // This driver gets no plan, so its key is never used.
@@ -149,7 +149,7 @@ export async function takeLeftoversAway(settings: Settings, log: Log): Promise<v
     await network.remove();
     await network.close();
   } catch (error) {
-    log('warn', `the overlay network could not be removed from this host: ${textOf(error)}`);
+    log('warn', `the overlay network could not be removed from this host: ${errorText(error)}`);
   } finally {
     changes.close();
     release();

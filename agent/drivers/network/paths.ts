@@ -5,7 +5,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { addressIn, type Block } from '../../../protocol/base/addresses/range.ts';
+import { addressIn, type IpBlock } from '../../../protocol/base/addresses/range.ts';
 import type { NetworkPeer } from '../../../protocol/network/overlay/plan.ts';
 import { probeTcp } from '../mesh/probe.ts';
 import { sendFullPacket } from './full-packet.ts';
@@ -25,23 +25,23 @@ const MISSES_TO_BLAME = 8;
 const MISSES_OF_LARGE = 3;
 
 /** A change of a path. `silent`: the cause is not known yet. `routed`: this host already had another route there, which stays. `narrow`: only small packets pass. */
-export type PathNews = 'reached' | 'silent' | 'blocked' | 'routed' | 'narrow';
+export type OverlayPathStatus = 'reached' | 'silent' | 'blocked' | 'routed' | 'narrow';
 
-export interface Paths {
+export interface OverlayPathWatch {
   /** sets the hosts to watch; new ones count as reached until a check fails */
   follow(peers: readonly NetworkPeer[], routed: readonly NetworkPeer[]): void;
   /** blocks of hosts whose containers cannot be reached, sorted */
-  lost(): Block[];
+  lost(): IpBlock[];
   /** blocks of hosts to which large packets are lost, sorted */
-  narrow(): Block[];
+  narrow(): IpBlock[];
   close(): void;
 }
 
 /** Starts watching. `changed` is called for every path that is lost or works again. */
-export function watchPaths(changed: (peer: NetworkPeer, news: PathNews) => void): Paths {
+export function watchOverlayPaths(changed: (peer: NetworkPeer, news: OverlayPathStatus) => void): OverlayPathWatch {
   const watched = new Map<string, AbortController>();
-  const lost = new Map<string, Block>();
-  const narrow = new Map<string, Block>();
+  const lost = new Map<string, IpBlock>();
+  const narrow = new Map<string, IpBlock>();
   const end = (key: string): void => {
     watched.get(key)?.abort();
     watched.delete(key);
@@ -49,7 +49,7 @@ export function watchPaths(changed: (peer: NetworkPeer, news: PathNews) => void)
     narrow.delete(key);
   };
 
-  const lose = (key: string, peer: NetworkPeer, news: PathNews): void => {
+  const lose = (key: string, peer: NetworkPeer, news: OverlayPathStatus): void => {
     lost.set(key, peer.block);
     changed(peer, news);
   };

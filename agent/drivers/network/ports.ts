@@ -3,40 +3,40 @@
  * have a table of their own, which stays while an agent restarts.
  *
  * The client's own address arrives at the container, also from another host. That host's connections have a mark and a zone, by
- * which replies find their way back (`ways-back.ts`, rule E2).
+ * which replies find their way back (`return-routes.ts`, rule E2).
  *
  * A packet that is on its way through these rules while they are replaced finds their maps empty. Such packets are dropped, so that TCP sends them again.
  */
-import { addressIn, blockText, blockWith } from '../../../protocol/base/addresses/range.ts';
+import { addressIn, blockCidr, ipBlockOf } from '../../../protocol/base/addresses/range.ts';
 import {
   BACKEND_PORTS,
   BACKEND_RANGE,
   GRPC_PORTS,
   type LocalBackend,
 } from '../../../protocol/network/overlay/backends.ts';
-import type { Entry } from '../../../protocol/network/overlay/entries.ts';
+import type { IngressPort } from '../../../protocol/network/overlay/ingress-ports.ts';
 import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
-import { BRIDGES, PORT_MARK, PORTS_TABLE, quoted, TUNNEL } from '../../base/system/link-names.ts';
-import { BLOCK, blockSetOf, elementsOf, emptied } from './nft-text.ts';
-import { numberOf } from './ways-back.ts';
+import { BRIDGES, PORT_FWMARK, NFT_PORTS_TABLE, quotedList, VXLAN_DEVICE } from '../../base/system/link-names.ts';
+import { BLOCK_MASK, nftBlockSet, nftElements, nftDeleteTable } from './nft-text.ts';
+import { blockMarkNumber } from './return-routes.ts';
 
 /** Makes one transaction that replaces all rules. `open`: ports that this host may open, since nobody else has them. */
-export function portRulesOf(plan: NetworkPlan, open: readonly Entry[]): string {
+export function publishedPortRules(plan: NetworkPlan, open: readonly IngressPort[]): string {
   const own = open.map((entry) => (entry.isSpread ? entry : { ...entry, to: nearest(plan, entry.to) }));
   const portSet = (name: string, hasTasks: boolean): string => {
     const ports = own.filter(({ to }) => to.length > 0 === hasTasks);
-    const elements = elementsOf(ports.map(({ protocol, port }) => `${protocol} . ${port}`));
+    const elements = nftElements(ports.map(({ protocol, port }) => `${protocol} . ${port}`));
     return `set ${name} { type inet_proto . inet_service; ${elements} }`;
   };
   return `
-${NO_PORT_RULES}
-table ip ${PORTS_TABLE} {
-  ${blockSetOf('blocks', plan.leased)}
-  set living { type ipv4_addr; ${elementsOf(plan.living ?? [])} }
+${NFT_DELETE_PORTS}
+table ip ${NFT_PORTS_TABLE} {
+  ${nftBlockSet('blocks', plan.leased)}
+  set living { type ipv4_addr; ${nftElements(plan.living ?? [])} }
   ${portSet('shut', false)}
   ${portSet('served', true)}
   ${own.map(chainOf).join('\n  ')}
-  map entries { type inet_proto . inet_service : verdict; ${elementsOf(own.map(leadOf))} }
+  map entries { type inet_proto . inet_service : verdict; ${nftElements(own.map(leadOf))} }
   chain refuse { meta l4proto tcp reject with tcp reset; reject; }
   chain refuse_ended {
     ct direction reply return
@@ -46,12 +46,12 @@ table ip ${PORTS_TABLE} {
   }
   chain zones {
     type filter hook prerouting priority -250; policy accept;
-    ${fromPeers(plan, '', 'ct original zone set', numberOf)}
+    ${fromPeers(plan, '', 'ct original zone set', blockMarkNumber)}
   }
   chain marks {
     type filter hook prerouting priority -150; policy accept;
-    ${fromPeers(plan, 'ct state new', 'ct mark set', (range, block) => PORT_MARK + numberOf(range, block))}
-    ct direction reply ct mark ${PORT_MARK + 1}-${PORT_MARK + 0xffff} meta mark set ct mark
+    ${fromPeers(plan, 'ct state new', 'ct mark set', (range, block) => PORT_FWMARK + blockMarkNumber(range, block))}
+    ct direction reply ct mark ${PORT_FWMARK + 1}-${PORT_FWMARK + 0xffff} meta mark set ct mark
   }
   chain arriving { type nat hook prerouting priority -110; policy accept; ${LEAD} }
   chain backends {
@@ -63,10 +63,10 @@ table ip ${PORTS_TABLE} {
     ${LEAD}
   }
   chain tunnelled { type filter hook prerouting priority -90; policy accept; ${tunnelled(plan)} }
-  chain forward { type filter hook forward priority -20; policy accept; ct mark ${PORT_MARK} jump refuse_ended; }
-  chain output { type filter hook output priority -20; policy accept; ${DROP_MISSED} ${endShut(plan)}${endUnhealthy(plan)}ct mark ${PORT_MARK} jump refuse_ended; }
+  chain forward { type filter hook forward priority -20; policy accept; ct mark ${PORT_FWMARK} jump refuse_ended; }
+  chain output { type filter hook output priority -20; policy accept; ${DROP_MISSED} ${endShut(plan)}${endUnhealthy(plan)}ct mark ${PORT_FWMARK} jump refuse_ended; }
   chain input { type filter hook input priority -20; policy accept; ${DROP_MISSED} meta l4proto . th dport @shut goto refuse; }
-  chain postrouting { type nat hook postrouting priority 80; policy accept; ct mark ${PORT_MARK} jump mask; }
+  chain postrouting { type nat hook postrouting priority 80; policy accept; ct mark ${PORT_FWMARK} jump mask; }
   chain mask {
     ${masks(plan).join('\n    ')}
   }
@@ -74,10 +74,10 @@ table ip ${PORTS_TABLE} {
 `;
 }
 
-export const NO_PORT_RULES = emptied('ip', PORTS_TABLE);
+export const NFT_DELETE_PORTS = nftDeleteTable('ip', NFT_PORTS_TABLE);
 
 /** True if the ports are the same, and the only difference is more tasks behind ports that already had tasks. */
-export function onlyAddsTasks(before: NetworkPlan, now: NetworkPlan): boolean {
+export function onlyAddsPortTasks(before: NetworkPlan, now: NetworkPlan): boolean {
   const portsOf = ({ entries = [], backends = [] }: NetworkPlan) => [...entries, ...backends];
   const shapeOf = (plan: NetworkPlan): string =>
     JSON.stringify([
@@ -96,7 +96,7 @@ export function onlyAddsTasks(before: NetworkPlan, now: NetworkPlan): boolean {
 }
 
 /** Gives a container's packet its first destination back. Where bridged packets pass the firewall, the kernel does not translate a reset. */
-const UNTRANSLATE = `iifname { ${quoted(BRIDGES)} } meta l4proto tcp ip daddr set ct original ip daddr tcp dport set ct original proto-dst`;
+const UNTRANSLATE = `iifname { ${quotedList(BRIDGES)} } meta l4proto tcp ip daddr set ct original ip daddr tcp dport set ct original proto-dst`;
 
 const LEAD = 'fib daddr type local meta l4proto . th dport vmap @entries;';
 /** Drops a first packet that `LEAD` has missed, before connection tracking keeps it. The agent's own socket would reset the connection. */
@@ -105,14 +105,14 @@ const DROP_MISSED =
 
 /** This host's own tasks, or all if none runs here. */
 function nearest({ block }: NetworkPlan, to: readonly string[]): string[] {
-  const own = to.filter((address) => blockWith(address) === block);
+  const own = to.filter((address) => ipBlockOf(address) === block);
   return own.length > 0 ? own : [...to];
 }
 
-const nameOf = ({ protocol, port }: Entry): string => `${protocol}_${port}`;
-const leadOf = (entry: Entry): string => `${entry.protocol} . ${entry.port} : jump ${nameOf(entry)}`;
+const nameOf = ({ protocol, port }: IngressPort): string => `${protocol}_${port}`;
+const leadOf = (entry: IngressPort): string => `${entry.protocol} . ${entry.port} : jump ${nameOf(entry)}`;
 
-function chainOf(entry: Entry): string {
+function chainOf(entry: IngressPort): string {
   const { protocol, to } = entry;
   if (to.length === 0) return `chain ${nameOf(entry)} { }`;
   return `chain ${nameOf(entry)} { ${handOver(protocol, entry, 'random')}; }`;
@@ -123,7 +123,7 @@ function endShut({ backends = [] }: NetworkPlan): string {
   const shut = backends.flatMap(({ prefix, isShut }) => (isShut ? `${prefix}0-${prefix}9` : []));
   return shut.length === 0
     ? ''
-    : `ct mark ${PORT_MARK} ct direction original ct original ip daddr { ${shut.join(', ')} } meta l4proto tcp reject with tcp reset; `;
+    : `ct mark ${PORT_FWMARK} ct direction original ct original ip daddr { ${shut.join(', ')} } meta l4proto tcp reject with tcp reset; `;
 }
 
 /** Ends the proxy's gRPC connections to unhealthy tasks. One stream would keep such a connection open, and new calls would use it (rule E26). */
@@ -140,11 +140,11 @@ const backendRule = ({ prefix, ...tasks }: LocalBackend): string[] =>
 
 function handOver(
   protocol: string,
-  { target, targets, to }: Pick<Entry, 'target' | 'targets' | 'to'>,
+  { target, targets, to }: Pick<IngressPort, 'target' | 'targets' | 'to'>,
   order: 'random' | 'inc',
 ): string {
   const tasks = to.map((address, at) => `${at} : ${address} . ${targets?.[address] ?? target}`).join(', ');
-  return `ct mark set ${PORT_MARK} meta l4proto ${protocol} dnat ip addr . port to numgen ${order} mod ${to.length} map { ${tasks} }`;
+  return `ct mark set ${PORT_FWMARK} meta l4proto ${protocol} dnat ip addr . port to numgen ${order} mod ${to.length} map { ${tasks} }`;
 }
 
 /** Returns rules that set a zone or mark on outside clients' connections that another host has forwarded here. They identify that host by its MAC address. */
@@ -156,7 +156,7 @@ function fromPeers(
 ): string {
   if (peers.length === 0) return '';
   const values = peers.map(({ mac, block }) => `${mac} : ${numbered(range, block)}`);
-  const taken = `iifname "${TUNNEL}" ip saddr ${BLOCK} != @blocks ${condition}`;
+  const taken = `iifname "${VXLAN_DEVICE}" ip saddr ${BLOCK_MASK} != @blocks ${condition}`;
   return `${taken} ${setting} ether saddr map { ${values.join(', ')} } accept
     ${taken} ether saddr { ${peers.map(({ mac }) => mac).join(', ')} } drop`;
 }
@@ -165,8 +165,8 @@ function fromPeers(
 function tunnelled({ peers, range }: NetworkPlan): string {
   const direct = peers.filter(({ path }) => path === 'host-gw');
   if (direct.length === 0) return '';
-  const marks = direct.map(({ block }) => `${blockText(block)} : ${PORT_MARK + numberOf(range, block)}`);
-  return `ct mark ${PORT_MARK} ct direction original ip saddr ${BLOCK} != @blocks meta mark set ip daddr map { ${marks.join(', ')} };`;
+  const marks = direct.map(({ block }) => `${blockCidr(block)} : ${PORT_FWMARK + blockMarkNumber(range, block)}`);
+  return `ct mark ${PORT_FWMARK} ct direction original ip saddr ${BLOCK_MASK} != @blocks meta mark set ip daddr map { ${marks.join(', ')} };`;
 }
 
 /** Applies source NAT to clients whose replies would otherwise not return through this host: this host itself, containers on the task's bridge, and the host that runs the task. */
@@ -174,7 +174,7 @@ function masks({ block, peers }: NetworkPlan): string[] {
   const snat = `snat to ${addressIn(block, 1)}`;
   return [
     `fib saddr type local ${snat}`,
-    `ip saddr ${blockText(block)} ip daddr ${blockText(block)} ${snat}`,
-    ...peers.map((peer) => `ip saddr ${peer.address} ip daddr ${blockText(peer.block)} ${snat}`),
+    `ip saddr ${blockCidr(block)} ip daddr ${blockCidr(block)} ${snat}`,
+    ...peers.map((peer) => `ip saddr ${peer.address} ip daddr ${blockCidr(peer.block)} ${snat}`),
   ];
 }

@@ -1,6 +1,6 @@
 /** Reports changes of the kernel's firewall as they happen, by one `nft monitor`, which costs nothing while nothing changes. */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { PORTS_TABLE, TABLE } from '../../base/system/link-names.ts';
+import { NFT_PORTS_TABLE, NFT_TABLE } from '../../base/system/link-names.ts';
 
 /** One reload of a firewall may be many transactions: they are reported together. */
 const GATHER_MS = 100;
@@ -10,13 +10,13 @@ const PAUSE_MS = 2_000;
 /** Matches changes that Docker makes with every container. Changes of DOCKER-USER and of the jump to it may call for a move of our rules. */
 const DAILY_OF_DOCKER =
   /^(?!.*DOCKER-USER)\w+ (?:rule|chain) ip6? (?:filter (?:DOCKER\S*|FORWARD)|nat (?:DOCKER|POSTROUTING)|raw PREROUTING)\b/;
-const OURS = new RegExp(`^\\w+ \\w+ (?:ip|bridge|netdev) ${TABLE}\\b`);
+const OURS = new RegExp(`^\\w+ \\w+ (?:ip|bridge|netdev) ${NFT_TABLE}\\b`);
 /** Matches our own programming, which makes the table before it deletes it. */
-const PROGRAMMED = new RegExp(`^add table (?:ip|netdev) (?:${TABLE}|${PORTS_TABLE})$`, 'm');
+const PROGRAMMED = new RegExp(`^add table (?:ip|netdev) (?:${NFT_TABLE}|${NFT_PORTS_TABLE})$`, 'm');
 /** Matches the line after a transaction, or the one that says that the kernel had more lines than the monitor could take. */
 const END = /^# (?:new generation|ERROR).*\n/m;
 
-export interface RuleChanges {
+export interface FirewallMonitor {
   /**
    * true if another program has changed anything since the last call, or if that cannot be known; changes by the older flavour of
    * iptables are never shown
@@ -28,7 +28,7 @@ export interface RuleChanges {
 }
 
 /** Tells who has made a transaction, from its lines of `nft monitor`. `docker` means only Docker's routine changes for containers. */
-export function authorOf(transaction: string): 'agent' | 'docker' | 'others' {
+export function nftTransactionAuthor(transaction: string): 'agent' | 'docker' | 'others' {
   const isProgrammed = PROGRAMMED.test(transaction);
   const foreign = transaction
     .split('\n')
@@ -37,7 +37,7 @@ export function authorOf(transaction: string): 'agent' | 'docker' | 'others' {
   return foreign.every((line) => DAILY_OF_DOCKER.test(line)) ? 'docker' : 'others';
 }
 
-export function watchRuleChanges(): RuleChanges {
+export function monitorFirewall(): FirewallMonitor {
   const listeners: (() => void)[] = [];
   let isTouched = true;
   let monitor: ChildProcess | null = null;
@@ -53,7 +53,7 @@ export function watchRuleChanges(): RuleChanges {
   const hear = (text: string): void => {
     const transactions = (begun + text).split(END);
     begun = transactions.pop() ?? '';
-    const authors = transactions.map(authorOf);
+    const authors = transactions.map(nftTransactionAuthor);
     isTouched ||= text.includes('# ERROR') || authors.some((author) => author !== 'agent');
     if (authors.includes('others'))
       gathering ??= setTimeout(tell, Math.max(GATHER_MS, toldAt + PAUSE_MS - performance.now()));

@@ -1,8 +1,8 @@
 /** Reads the kernel's rules of all programs, except those of the older flavour of iptables. */
-import { ADDRESSES_TABLE, PORTS_TABLE, TABLE } from '../../base/system/link-names.ts';
-import { run } from '../../base/system/tools.ts';
+import { NFT_SERVICE_IP_TABLE, NFT_PORTS_TABLE, NFT_TABLE } from '../../base/system/link-names.ts';
+import { execTool } from '../../base/system/tools.ts';
 
-export interface Chain {
+export interface NftChain {
   /** `inet filter` */
   table: string;
   name: string;
@@ -13,17 +13,17 @@ export interface Chain {
 }
 
 /** Leaves out counts, and the elements of sets, which may be very many. */
-export const readChains = async (): Promise<Chain[]> =>
-  chainsIn(await run('nft', ['-s', '-t', 'list', 'ruleset']));
+export const readNftChains = async (): Promise<NftChain[]> =>
+  parseNftChains(await execTool('nft', ['-s', '-t', 'list', 'ruleset']));
 
-export const isOurs = ({ table }: Chain): boolean =>
-  [TABLE, PORTS_TABLE, ADDRESSES_TABLE].includes(table.split(' ')[1] ?? '');
+export const isOurChain = ({ table }: NftChain): boolean =>
+  [NFT_TABLE, NFT_PORTS_TABLE, NFT_SERVICE_IP_TABLE].includes(table.split(' ')[1] ?? '');
 
 /** Lists the chains in the output of `nft list ruleset`. */
-export function chainsIn(listed: string): Chain[] {
-  const chains: Chain[] = [];
+export function parseNftChains(listed: string): NftChain[] {
+  const chains: NftChain[] = [];
   let table = '';
-  let chain: Chain | undefined;
+  let chain: NftChain | undefined;
   for (const line of listed.split('\n')) {
     table = /^table (\S+ \S+) \{/.exec(line)?.[1] ?? table;
     const name = /^\tchain (\S+) \{/.exec(line)?.[1];

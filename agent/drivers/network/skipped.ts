@@ -1,6 +1,6 @@
 /** Finds rules of other programs that the fast path would skip. A host with such rules takes no fast path, so that they still apply. */
 import { contains, parseSubnet } from '../../../protocol/base/addresses/subnet.ts';
-import { type Chain, isOurs } from './ruleset.ts';
+import { type NftChain, isOurChain } from './ruleset.ts';
 
 /** Netfilter hooks on the slow path between a container and the tunnel, by nftables family. */
 const HOOKS: Readonly<Record<string, readonly string[]>> = {
@@ -19,11 +19,11 @@ const FOR_OTHER_DEVICE = /^(?:ip [sd]addr (?:!= )?\S+ )*[io]ifname "(?!shoal|vet
 type Outcome = 'accepts' | 'returns' | 'acts';
 
 /** Returns the first chain that may do something else than accept packets within `range`. Undefined: none does. */
-export function skippedChain(chains: readonly Chain[], range: string): Chain | undefined {
+export function chainSkippedByFastPath(chains: readonly NftChain[], range: string): NftChain | undefined {
   const within = `ip saddr ${range} ip daddr ${range} `;
   const acceptsAll = (rule: string): boolean =>
     rule.startsWith(within) && ONLY_ACCEPTS.test(rule.slice(within.length));
-  const outcomeOf = ({ table, rules }: Chain): Outcome => {
+  const outcomeOf = ({ table, rules }: NftChain): Outcome => {
     let mayReturn = false;
     for (const rule of rules) {
       const target = /^(?:counter )?jump (\S+)$/.exec(rule)?.[1];
@@ -39,7 +39,7 @@ export function skippedChain(chains: readonly Chain[], range: string): Chain | u
   };
   return chains.find((chain) => {
     const isOnTheWay = HOOKS[chain.table.split(' ')[0] ?? '']?.includes(chain.hook ?? '');
-    if (!isOnTheWay || isOurs(chain)) return false;
+    if (!isOnTheWay || isOurChain(chain)) return false;
     const outcome = outcomeOf(chain);
     return outcome === 'acts' || (outcome === 'returns' && chain.isDropping);
   });

@@ -1,25 +1,25 @@
 /** Keeps the tables of the firewall, the fast path and the addresses of services. They change in one transaction, so all know the same containers. */
-import type { Block } from '../../../protocol/base/addresses/range.ts';
+import type { IpBlock } from '../../../protocol/base/addresses/range.ts';
 import { sameValue } from '../../../protocol/base/wire/same.ts';
 import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
-import type { Translation } from '../../../protocol/network/overlay/translations.ts';
-import { textOf } from '../../base/system/error-text.ts';
-import { hasLegacyTables } from '../../base/system/firewall-openings.ts';
-import { ADDRESSES_TABLE, TABLE } from '../../base/system/link-names.ts';
-import { run } from '../../base/system/tools.ts';
-import { NO_RULES, rulesOf } from './firewall.ts';
-import { watchLinks } from './link-watch.ts';
-import { readChains } from './ruleset.ts';
-import { NO_SHORTCUT, shortcutOf } from './shortcut.ts';
-import { skippedChain } from './skipped.ts';
-import { NO_TRANSLATIONS, onlyAddsTasks, translationRulesOf } from './translations.ts';
-import { containerLinks, readWiring, type Wiring } from './wiring.ts';
+import type { VipTranslation } from '../../../protocol/network/overlay/translations.ts';
+import { errorText } from '../../base/system/error-text.ts';
+import { hasLegacyTables } from '../../base/system/accept-rules.ts';
+import { NFT_SERVICE_IP_TABLE, NFT_TABLE } from '../../base/system/link-names.ts';
+import { execTool } from '../../base/system/tools.ts';
+import { NFT_DELETE_FIREWALL, firewallRules } from './firewall.ts';
+import { watchVeths } from './link-watch.ts';
+import { readNftChains } from './ruleset.ts';
+import { NFT_DELETE_FAST_PATH, fastPathRules } from './fast-path.ts';
+import { chainSkippedByFastPath } from './skipped.ts';
+import { NFT_DELETE_TRANSLATIONS, onlyAddsServiceIpTasks, translationRules } from './translations.ts';
+import { listContainerVeths, readFastPathDevices, type FastPathDevices } from './wiring.ts';
 
-export interface Tables {
+export interface NftTables {
   /** brings the tables to the plan; starts no process if it would write the same rules again */
   program(plan: NetworkPlan): Promise<void>;
   /** reads the devices again, for the next `program` */
-  rewire(block: Block): Promise<void>;
+  rewire(block: IpBlock): Promise<void>;
   /**
    * reads all rules of the kernel, for the next `program`; true if our tables are there, since other programs delete whole tables
    * and never single rules of ours
@@ -33,29 +33,29 @@ export interface Tables {
   hindrance(): string | null;
 }
 
-const load = (rules: string): Promise<string> => run('nft', ['-f', '-'], rules);
+const load = (rules: string): Promise<string> => execTool('nft', ['-f', '-'], rules);
 /** A kernel without such tables refuses this, and does not need it. */
-const removeShortcut = (): Promise<unknown> => load(NO_SHORTCUT).catch(() => undefined);
+const removeShortcut = (): Promise<unknown> => load(NFT_DELETE_FAST_PATH).catch(() => undefined);
 
-export async function removeTables(): Promise<void> {
+export async function removeNftTables(): Promise<void> {
   await removeShortcut();
-  await load(NO_TRANSLATIONS + NO_RULES);
+  await load(NFT_DELETE_TRANSLATIONS + NFT_DELETE_FIREWALL);
 }
 
 /** Longest delay before a new task is added to an address that other tasks already serve. Otherwise a deploy would replace the rules for each task. */
 const GROW_MS = 1_000;
 
-function withoutGone(wiring: Wiring): Wiring {
-  const present = new Set(containerLinks());
+function withoutGone(wiring: FastPathDevices): FastPathDevices {
+  const present = new Set(listContainerVeths());
   return { ...wiring, links: wiring.links.filter((link) => present.has(link)) };
 }
 
 /** `again`: asks for another call of `program`, after one that has put a change off. */
-export function openTables(again: () => void): Tables {
-  const links = watchLinks(again);
+export function openNftTables(again: () => void): NftTables {
+  const links = watchVeths(again);
   let mac = '';
   /** null: no fast path is possible */
-  let wiring: Wiring | null = null;
+  let wiring: FastPathDevices | null = null;
   /** true if the kernel has the fast path's table, which an earlier agent may have left */
   let hasShortcut = false;
   /** why rules of other programs forbid a fast path; null: they do not */
@@ -64,35 +64,35 @@ export function openTables(again: () => void): Tables {
   let refusal: string | null = null;
   let loaded = '';
   /** the loaded translations; null if unknown, since the previous agent may have left its own */
-  let translated: { translations: readonly Translation[]; at: number } | null = null;
+  let translated: { translations: readonly VipTranslation[]; at: number } | null = null;
   let putOff: NodeJS.Timeout | undefined;
 
   const giveUpShortcut = (error: unknown): void => {
     wiring = null;
-    refusal = textOf(error);
+    refusal = errorText(error);
   };
   /** Returns the translations to load. Undefined: the kernel keeps those that it has. */
-  const dueTranslations = ({ translations }: NetworkPlan): readonly Translation[] | undefined => {
+  const dueTranslations = ({ translations }: NetworkPlan): readonly VipTranslation[] | undefined => {
     clearTimeout(putOff);
     putOff = undefined;
     if (!translations || !translated) return translations;
     if (sameValue(translated.translations, translations)) return undefined;
     const wait = translated.at + GROW_MS - performance.now();
-    if (wait <= 0 || !onlyAddsTasks(translated.translations, translations)) return translations;
+    if (wait <= 0 || !onlyAddsServiceIpTasks(translated.translations, translations)) return translations;
     putOff = setTimeout(again, wait).unref();
     return undefined;
   };
   const program = async (plan: NetworkPlan): Promise<void> => {
     const used = wiring && veto === null ? withoutGone(wiring) : null;
     const rules =
-      rulesOf(plan, undefined, mac, links.follow(plan.residents)) + (used ? shortcutOf(plan, used) : '');
+      firewallRules(plan, undefined, mac, links.follow(plan.residents)) + (used ? fastPathRules(plan, used) : '');
     const wanted = `${used?.indexes}${rules}`;
     const translations = dueTranslations(plan);
     if (wanted === loaded && !translations) return;
-    const changed = wanted === loaded ? '' : !used && hasShortcut ? NO_SHORTCUT + rules : rules;
+    const changed = wanted === loaded ? '' : !used && hasShortcut ? NFT_DELETE_FAST_PATH + rules : rules;
     loaded = '';
     try {
-      await load(changed + (translations ? translationRulesOf(translations) : ''));
+      await load(changed + (translations ? translationRules(translations) : ''));
     } catch (error) {
       if (!used) throw error;
       // Older kernels refuse all rules if a container has just taken its link away.
@@ -110,7 +110,7 @@ export function openTables(again: () => void): Tables {
     rewire: async (block) => {
       await links.read();
       try {
-        wiring = await readWiring(block);
+        wiring = await readFastPathDevices(block);
         mac = wiring?.mac ?? mac;
       } catch (error) {
         giveUpShortcut(error);
@@ -118,22 +118,22 @@ export function openTables(again: () => void): Tables {
     },
     survey: async (range) => {
       // An older `nft` may fail at the rules of another program. Then nothing is known of them, nor of our own.
-      const chains = await readChains().catch(textOf);
+      const chains = await readNftChains().catch(errorText);
       if (typeof chains === 'string') {
         veto = chains;
         await removeShortcut();
         return false;
       }
-      const skipped = skippedChain(chains, range);
+      const skipped = chainSkippedByFastPath(chains, range);
       veto = skipped
         ? `this host has its own firewall rules, which the fast path would skip (see \`nft list chain ${skipped.table} ${skipped.name}\`)`
         : null;
       if (hasLegacyTables())
         veto = 'this host uses iptables-legacy, whose firewall rules the fast path would skip';
-      const has = (family: string): boolean => chains.some(({ table }) => table === `${family} ${TABLE}`);
+      const has = (family: string): boolean => chains.some(({ table }) => table === `${family} ${NFT_TABLE}`);
       const hadShortcut = hasShortcut;
       hasShortcut = has('netdev');
-      const hasTranslations = !translated || chains.some(({ table }) => table === `ip ${ADDRESSES_TABLE}`);
+      const hasTranslations = !translated || chains.some(({ table }) => table === `ip ${NFT_SERVICE_IP_TABLE}`);
       return has('ip') && has('bridge') && hasTranslations && hasShortcut === hadShortcut;
     },
     isBehind: () => putOff !== undefined || links.hasLooked(),

@@ -3,14 +3,14 @@
  * connection to a host that has failed or rebooted is ended (rule L11), as is one to a container that has gone (rule L13).
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Block, blockWith } from '../../../protocol/base/addresses/range.ts';
+import { type IpBlock, ipBlockOf } from '../../../protocol/base/addresses/range.ts';
 import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
-import { containersBehind } from '../../../protocol/network/overlay/translations.ts';
-import { textOf } from '../../base/system/error-text.ts';
+import { containersBehindVips } from '../../../protocol/network/overlay/translations.ts';
+import { errorText } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
-import { deleteFlows, type Flow, listFlows, TCP_STATE } from './conntrack.ts';
-import { probeClients } from './keepalive.ts';
-import { type LinkAddresses, readLinkAddresses } from './link-addresses.ts';
+import { deleteFlows, type ConntrackFlow, listFlows, TCP_STATE } from './conntrack.ts';
+import { sendKeepaliveProbes } from './keepalive.ts';
+import { type VethAddresses, readVethAddresses } from './link-addresses.ts';
 
 /** A task that still runs has answered by then, and TCP repeats a SYN only after a second. */
 const ANSWER_MS = 250;
@@ -23,18 +23,18 @@ const UNANSWERED = { protocol: 'tcp', isUnanswered: true } as const;
 const OPEN: (number | undefined)[] = [TCP_STATE.established, TCP_STATE.finWait, TCP_STATE.closeWait];
 
 const faultOf = (error: unknown): string =>
-  `clients on this host are not notified when their server's host fails (${textOf(error)}): ` +
+  `clients on this host are not notified when their server's host fails (${errorText(error)}): ` +
   'the agent needs NET_ADMIN, NET_RAW and the kernel module nf_conntrack_netlink; until then enable TCP keepalive in clients';
 
 /** Checks that this host can list flows and send probes. Returns one line if it cannot. */
-export const checkTcpFlows = (): Promise<string[]> =>
-  Promise.all([listFlows(UNANSWERED, () => false), probeClients([])]).then(
+export const checkTcpCleanupSupport = (): Promise<string[]> =>
+  Promise.all([listFlows(UNANSWERED, () => false), sendKeepaliveProbes([])]).then(
     () => [],
     (error) => [faultOf(error)],
   );
 
 /** Returns the function to call whenever the rules of a plan are loaded. It works in the background. */
-export function followTcpFlows(log: Log): (plan: NetworkPlan) => void {
+export function createTcpFlowCleaner(log: Log): (plan: NetworkPlan) => void {
   let fault = '';
   const fail = (error: unknown): void => {
     if (fault !== faultOf(error)) log('warn', faultOf(error));
@@ -47,9 +47,9 @@ export function followTcpFlows(log: Log): (plan: NetworkPlan) => void {
 }
 
 /** Lists the containers that get new connections. */
-export function servingIn({ translations = [], entries = [], backends = [] }: NetworkPlan): Set<string> {
+export function servingAddresses({ translations = [], entries = [], backends = [] }: NetworkPlan): Set<string> {
   const ofPorts = [...entries, ...backends].flatMap(({ to }) => to);
-  return new Set([...translations.flatMap(containersBehind), ...ofPorts]);
+  return new Set([...translations.flatMap(containersBehindVips), ...ofPorts]);
 }
 
 /** Deletes unanswered flows to tasks that have left. Connection tracking sends each repeated SYN to the same task as the first; without its entry, the current rules choose again. */
@@ -59,12 +59,12 @@ function followTasks(fail: (error: unknown) => void): (plan: NetworkPlan) => voi
   const forget = (): void => {
     const tasks = gone;
     gone = new Set();
-    const isStale = ({ original, reply, tcpState }: Flow): boolean =>
+    const isStale = ({ original, reply, tcpState }: ConntrackFlow): boolean =>
       tcpState === TCP_STATE.synSent && tasks.has(reply.source) && original.destination !== reply.source;
     deleteFlows(UNANSWERED, isStale).catch(fail);
   };
   return (plan) => {
-    const now = servingIn(plan);
+    const now = servingAddresses(plan);
     const left = [...before].filter((task) => !now.has(task));
     before = now;
     if (left.length > 0 && gone.size === 0) setTimeout(forget, ANSWER_MS).unref();
@@ -73,10 +73,10 @@ function followTasks(fail: (error: unknown) => void): (plan: NetworkPlan) => voi
 }
 
 /** Probes the clients of open connections, and again after each pause while any are left. */
-async function probe(isMeant: (flow: Flow) => boolean, [pause, ...pauses]: readonly number[]): Promise<void> {
+async function probe(isMeant: (flow: ConntrackFlow) => boolean, [pause, ...pauses]: readonly number[]): Promise<void> {
   const flows = await listFlows({ protocol: 'tcp' }, (flow) => OPEN.includes(flow.tcpState) && isMeant(flow));
   if (flows.length === 0) return;
-  await probeClients(flows.map(({ original }) => original));
+  await sendKeepaliveProbes(flows.map(({ original }) => original));
   if (!pause) return;
   await sleep(pause, undefined, { ref: false });
   await probe(isMeant, pauses);
@@ -90,7 +90,7 @@ function standingsIn(plan: NetworkPlan): Map<string, Standing> {
   const standings = new Map<string, Standing>();
   for (const task of [...living, ...circles.flatMap(({ members }) => members)])
     standings.set(task, 'resting');
-  for (const task of servingIn(plan)) standings.set(task, 'serving');
+  for (const task of servingAddresses(plan)) standings.set(task, 'serving');
   for (const task of backends.flatMap(({ unhealthy = [] }) => unhealthy)) standings.set(task, 'unhealthy');
   return standings;
 }
@@ -105,7 +105,7 @@ function followContainers(fail: (error: unknown) => void): (plan: NetworkPlan) =
   const lastClients = openLastClients();
   let due = new Set<string>();
   let standings = new Map<string, Standing>();
-  let links: LinkAddresses = new Map();
+  let links: VethAddresses = new Map();
   const probeSoon = (task: string): void => {
     if (due.size === 0) setTimeout(() => probeDue().catch(fail), GATHER_MS).unref();
     due.add(task);
@@ -113,7 +113,7 @@ function followContainers(fail: (error: unknown) => void): (plan: NetworkPlan) =
   const probeDue = async (): Promise<void> => {
     const tasks = due;
     due = new Set();
-    links = await readLinkAddresses(links).catch(() => new Map());
+    links = await readVethAddresses(links).catch(() => new Map());
     // This host's containers of a removed service leave the plan at once, but may answer until they have ended.
     const ending = [...links.values()].filter((task) => tasks.has(task) && !standings.has(task));
     for (const task of ending) {
@@ -127,14 +127,14 @@ function followContainers(fail: (error: unknown) => void): (plan: NetworkPlan) =
   return (plan) => {
     standings = standingsIn(plan);
     const left: string[] = [];
-    for (const task of new Set([...followed.keys(), ...servingIn(plan)])) {
+    for (const task of new Set([...followed.keys(), ...servingAddresses(plan)])) {
       const now = standings.get(task) ?? 'gone';
       const before = followed.get(task) ?? now;
       if (now === 'gone') followed.delete(task);
       else followed.set(task, now);
       if (now === before) continue;
       if (now !== 'resting') probeSoon(task);
-      if (before === 'serving' && blockWith(task) === plan.block) left.push(task);
+      if (before === 'serving' && ipBlockOf(task) === plan.block) left.push(task);
     }
     if (left.length > 0) lastClients.note(left).catch(fail);
   };
@@ -142,12 +142,12 @@ function followContainers(fail: (error: unknown) => void): (plan: NetworkPlan) =
 
 const isLedTo =
   (tasks: ReadonlySet<string>) =>
-  ({ original, reply }: Flow): boolean =>
+  ({ original, reply }: ConntrackFlow): boolean =>
     tasks.has(reply.source) && original.destination !== reply.source;
 
 /** Docker deletes the flows of a container that ends. So its own host notes its clients earlier, when it leaves service. */
 function openLastClients() {
-  let noted: Flow[] = [];
+  let noted: ConntrackFlow[] = [];
   return {
     note: async (tasks: readonly string[]): Promise<void> => {
       const isMeant = isLedTo(new Set(tasks));
@@ -163,26 +163,26 @@ function openLastClients() {
       const clients = noted.filter(isMeant).map(({ original }) => original);
       noted = noted.filter((flow) => !isMeant(flow));
       if (clients.length === 0) return;
-      await probeClients(clients);
+      await sendKeepaliveProbes(clients);
       // A probe may be lost, and no flow shows that.
       await sleep(PAUSES_MS[0], undefined, { ref: false });
-      await probeClients(clients);
+      await sendKeepaliveProbes(clients);
     },
   };
 }
 
 function followHosts(fail: (error: unknown) => void): (plan: NetworkPlan) => void {
   /** the boot of the host of each block; null: it has failed */
-  const boots = new Map<Block, number | null | undefined>();
+  const boots = new Map<IpBlock, number | null | undefined>();
   return ({ leased, peers, block: own }) => {
     // A new agent probes all connections once, since any host may have rebooted meanwhile.
     const pauses = boots.size === 0 ? [] : PAUSES_MS;
     const present = new Map(peers.map(({ block, boot }) => [block, boot]));
-    const bootOf = (block: Block) => (present.has(block) ? present.get(block) : null);
+    const bootOf = (block: IpBlock) => (present.has(block) ? present.get(block) : null);
     const blocks = [...new Set([...boots.keys(), ...leased])].filter((block) => block !== own);
     const changed = blocks.filter((block) => boots.get(block) !== bootOf(block));
     for (const block of changed) boots.set(block, bootOf(block));
-    const isMeant = ({ reply }: Flow): boolean => changed.includes(blockWith(reply.source) ?? -1);
+    const isMeant = ({ reply }: ConntrackFlow): boolean => changed.includes(ipBlockOf(reply.source) ?? -1);
     if (changed.length > 0) probe(isMeant, pauses).catch(fail);
   };
 }

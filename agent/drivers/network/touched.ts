@@ -4,16 +4,16 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import { hasLegacyTables } from '../../base/system/firewall-openings.ts';
-import { DEVICES, ROUTE_PROTOCOL } from '../../base/system/link-names.ts';
-import type { RuleChanges } from './rule-changes.ts';
+import { hasLegacyTables } from '../../base/system/accept-rules.ts';
+import { OVERLAY_DEVICES, IP_ROUTE_PROTO } from '../../base/system/link-names.ts';
+import type { FirewallMonitor } from './rule-changes.ts';
 import type { Underlay } from './underlay.ts';
-import { containerLinks } from './wiring.ts';
+import { listContainerVeths } from './wiring.ts';
 
 /** Every so many checks, everything counts as touched. */
 const ALL_EVERY = 75;
 
-export interface Touched {
+export interface KernelChanges {
   /** also true when this host has a new address or MTU */
   all: boolean;
   rules: boolean;
@@ -23,15 +23,15 @@ export interface Touched {
   containers: boolean;
 }
 
-export interface TouchWatch {
+export interface KernelChangeWatch {
   /** what was touched since the last call; true also where that cannot be known */
-  since(): Touched;
+  since(): KernelChanges;
 }
 
-export function watchTouches(rules: RuleChanges, underlay: Pick<Underlay, 'address' | 'mtu'>): TouchWatch {
+export function watchKernelChanges(rules: FirewallMonitor, underlay: Pick<Underlay, 'address' | 'mtu'>): KernelChangeWatch {
   const isMoved = changeOf(() => `${underlay.address()} ${underlay.mtu()}`);
   const isRelinked = changeOf(linkTraces);
-  const isInFlux = changeOf(() => containerLinks().join());
+  const isInFlux = changeOf(() => listContainerVeths().join());
   const isLegacyNew = changeOf(() => (hasLegacyTables() ? 'legacy' : ''));
   let wasInFlux = false;
   let looks = 0;
@@ -63,14 +63,14 @@ function changeOf(read: () => string): () => boolean {
 }
 
 /** Matches the lines of `/proc/net/route` that have our metric in the seventh column. */
-const OUR_ROUTES = new RegExp(`^(?:\\S+\\t){6}${ROUTE_PROTOCOL}\\t.*`, 'gm');
+const OUR_ROUTES = new RegExp(`^(?:\\S+\\t){6}${IP_ROUTE_PROTO}\\t.*`, 'gm');
 
 /**
  * Reads the kernel's files on devices and routes, only to compare them with the last reading. The kernel answers from
  * memory, and reading by the thread pool would cost ten times as much.
  */
 function linkTraces(): string {
-  const devices = DEVICES.map((device) => `/sys/class/net/${device}`)
+  const devices = OVERLAY_DEVICES.map((device) => `/sys/class/net/${device}`)
     .filter((folder) => existsSync(folder))
     .flatMap((folder) =>
       ['ifindex', 'flags', 'ifalias'].map((file) => readFileSync(`${folder}/${file}`, 'utf8')),

@@ -1,36 +1,36 @@
 /** The firewall's rules for connections to the addresses of services, which `translations.ts` has led to tasks (rules L5, L7). */
-import { addressIn, blockText } from '../../../protocol/base/addresses/range.ts';
+import { addressIn, blockCidr } from '../../../protocol/base/addresses/range.ts';
 import { SERVICE_RANGE } from '../../../protocol/base/addresses/service-block.ts';
-import { ANY_PORT } from '../../../protocol/membership/verdict/endpoints.ts';
+import { DISCARD_PORT } from '../../../protocol/membership/verdict/endpoints.ts';
 import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
-import { BRIDGES, FIRST_CLIENT_PORT, LOW_PORT_MARK, quoted } from '../../base/system/link-names.ts';
-import { BLOCK, blockSetOf, byResident, elementsOf, setOf } from './nft-text.ts';
+import { BRIDGES, MIN_EPHEMERAL_PORT, LOW_PORT_FWMARK, quotedList } from '../../base/system/link-names.ts';
+import { BLOCK_MASK, nftBlockSet, nftVerdictMap, nftElements, nftAddressSet } from './nft-text.ts';
 
-const FROM_CONTAINERS = `iifname { ${quoted(BRIDGES)} }`;
+const FROM_CONTAINERS = `iifname { ${quotedList(BRIDGES)} }`;
 
-export const TO_SERVICES = `ct original ip daddr ${SERVICE_RANGE} ${FROM_CONTAINERS}`;
+export const MATCH_TO_SERVICE_IPS = `ct original ip daddr ${SERVICE_RANGE} ${FROM_CONTAINERS}`;
 
 /** Accepts a connection whose task is on a network of the client, and on a host that has not failed. All other connections are refused at once, even open ones. Packets of a container that is not known yet, or that meet a map while it is replaced, are dropped, so that they are sent again. Probes of `shoal doctor` are dropped too, since it would take a refusal for a task's answer. A refused packet first gets its original destination back: where bridged packets pass the firewall, the kernel does not translate the reset. ICMP redirects are dropped: the kernel would send them because packets between containers of this host leave by the bridge that they came from. */
-export function translatedOf({ block, peers, residents }: NetworkPlan): string {
+export function serviceIpFilterRules({ block, peers, residents }: NetworkPlan): string {
   const addresses = residents.map(({ address }) => address);
   const loops = addresses.map((address) => `${address} . ${address}`);
-  const accept = (at: number): string => `ip daddr @circle${at} ip daddr ${BLOCK} == @present accept`;
-  return `${blockSetOf('present', [block, ...peers.map((peer) => peer.block)])}
-  set loops { type ipv4_addr . ipv4_addr; ${elementsOf(loops)} }
+  const accept = (at: number): string => `ip daddr @circle${at} ip daddr ${BLOCK_MASK} == @present accept`;
+  return `${nftBlockSet('present', [block, ...peers.map((peer) => peer.block)])}
+  set loops { type ipv4_addr . ipv4_addr; ${nftElements(loops)} }
   chain refuse {
-    tcp dport ${ANY_PORT} drop
+    tcp dport ${DISCARD_PORT} drop
     meta l4proto tcp ip daddr set ct original ip daddr reject with tcp reset
     reject
   }
-  ${byResident('clients', residents, accept, ['goto refuse'])}
+  ${nftVerdictMap('clients', residents, accept, ['goto refuse'])}
   chain translated { ip saddr vmap @clients; drop; }
   chain marking {
     type filter hook prerouting priority -150; policy accept;
-    ip daddr ${SERVICE_RANGE} tcp sport < ${FIRST_CLIENT_PORT} ${FROM_CONTAINERS} meta mark set ${LOW_PORT_MARK}
+    ip daddr ${SERVICE_RANGE} tcp sport < ${MIN_EPHEMERAL_PORT} ${FROM_CONTAINERS} meta mark set ${LOW_PORT_FWMARK}
   }
   chain output {
     type filter hook output priority -10; policy accept;
-    icmp type redirect oifname { ${quoted(BRIDGES)} } drop
+    icmp type redirect oifname { ${quotedList(BRIDGES)} } drop
   }`;
 }
 
@@ -38,24 +38,24 @@ export function translatedOf({ block, peers, residents }: NetworkPlan): string {
  * Matches data that connection tracking finds out of its window. Kernels before 6.1 pass it on without changing its address back, and the
  * client's answer to that resets the connection.
  */
-export const strayReplies = ({ block }: NetworkPlan): string =>
-  `ct state invalid ip saddr ${BLOCK} == @blocks ip daddr ${blockText(block)} tcp dport >= ${FIRST_CLIENT_PORT} tcp flags & (syn | fin | rst) == 0`;
+export const matchOutOfWindow = ({ block }: NetworkPlan): string =>
+  `ct state invalid ip saddr ${BLOCK_MASK} == @blocks ip daddr ${blockCidr(block)} tcp dport >= ${MIN_EPHEMERAL_PORT} tcp flags & (syn | fin | rst) == 0`;
 
 /** Keeps the source ports of tracked clients above the ports that take the fast path, even when the kernel has to choose another port. A task that connects to itself sees its host's address as the client, since replies to its own address would not cross the bridge. */
-export function clientPorts({ block }: NetworkPlan): string {
-  const high = `meta l4proto tcp snat to :${FIRST_CLIENT_PORT}-65535`;
+export function clientSnatRules({ block }: NetworkPlan): string {
+  const high = `meta l4proto tcp snat to :${MIN_EPHEMERAL_PORT}-65535`;
   return `ip saddr . ip daddr @loops snat to ${addressIn(block, 1)}
-    ct original ip daddr ${SERVICE_RANGE} ip saddr ${blockText(block)} ${high}
-    ip saddr ${blockText(block)} ip daddr ${BLOCK} == @blocks tcp sport >= ${FIRST_CLIENT_PORT} ${high}`;
+    ct original ip daddr ${SERVICE_RANGE} ip saddr ${blockCidr(block)} ${high}
+    ip saddr ${blockCidr(block)} ip daddr ${BLOCK_MASK} == @blocks tcp sport >= ${MIN_EPHEMERAL_PORT} ${high}`;
 }
 
 /** Routes packets between a task and other containers of its host instead of bridging them. The bridge would deliver replies without undoing the translation. */
-export function routedRepliesOf({ residents }: NetworkPlan, mac: string): string {
+export function localReplyRoutingRules({ residents }: NetworkPlan, mac: string): string {
   const tasks = residents.flatMap(({ address, isAddressed }) => (isAddressed ? address : []));
   if (tasks.length === 0 || mac === '') return '';
   const route = `meta pkttype set host ether daddr set ${mac} accept`;
-  return `${setOf('tasks', tasks)}
-  ${setOf(
+  return `${nftAddressSet('tasks', tasks)}
+  ${nftAddressSet(
     'clients',
     residents.map(({ address }) => address),
   )}

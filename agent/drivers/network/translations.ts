@@ -5,15 +5,15 @@
  * Connection tracking keeps a UDP flow with its first task for as long as packets come. So each task has a zone for such flows, and a flow
  * that is led to another task counts as a new one.
  */
-import { addressIn, type Block, blockText } from '../../../protocol/base/addresses/range.ts';
+import { addressIn, type IpBlock, blockCidr } from '../../../protocol/base/addresses/range.ts';
 import { SERVICE_RANGE, serviceAddressIn } from '../../../protocol/base/addresses/service-block.ts';
 import { hash32 } from '../../../protocol/base/random.ts';
 import { sameValue } from '../../../protocol/base/wire/same.ts';
-import { containersBehind, type Translation } from '../../../protocol/network/overlay/translations.ts';
-import { ADDRESSES_TABLE, BRIDGES, quoted } from '../../base/system/link-names.ts';
-import { elementsOf, emptied } from './nft-text.ts';
+import { containersBehindVips, type VipTranslation } from '../../../protocol/network/overlay/translations.ts';
+import { NFT_SERVICE_IP_TABLE, BRIDGES, quotedList } from '../../base/system/link-names.ts';
+import { nftElements, nftDeleteTable } from './nft-text.ts';
 
-export const NO_TRANSLATIONS = emptied('ip', ADDRESSES_TABLE);
+export const NFT_DELETE_TRANSLATIONS = nftDeleteTable('ip', NFT_SERVICE_IP_TABLE);
 
 /** One of the two things that the kernel does with the task which it has chosen for a packet. */
 interface Step {
@@ -43,28 +43,28 @@ const STEPS: Step[] = [
 ];
 
 /** Makes one transaction that replaces all rules. */
-export const translationRulesOf = (translations: readonly Translation[]): string => `
-${NO_TRANSLATIONS}
-table ip ${ADDRESSES_TABLE} {
+export const translationRules = (translations: readonly VipTranslation[]): string => `
+${NFT_DELETE_TRANSLATIONS}
+table ip ${NFT_SERVICE_IP_TABLE} {
   ${STEPS.map((step) => rulesOf(step, translations)).join('\n  ')}
 }
 `;
 
-function rulesOf(step: Step, translations: readonly Translation[]): string {
+function rulesOf(step: Step, translations: readonly VipTranslation[]): string {
   const { name, hook, statement, type, argumentFor } = step;
   const slots = translations.flatMap(({ block, slots }) =>
     slots.map(([number, task]) => `${addressIn(block, number)} : ${argumentFor(task)}`),
   );
   const served = translations.filter(({ to }) => to.length > 0);
-  const chainOf = (block: Block): string => `${name}_${block}`;
+  const chainOf = (block: IpBlock): string => `${name}_${block}`;
   // A map of verdicts would miss packets while it is replaced, and their connections would be refused.
-  const blocks = served.map(({ block }) => `ip daddr ${blockText(block)} goto ${chainOf(block)}`);
-  return `map slot_${name} { typeof ip daddr : ${type}; ${elementsOf(slots)} }
+  const blocks = served.map(({ block }) => `ip daddr ${blockCidr(block)} goto ${chainOf(block)}`);
+  return `map slot_${name} { typeof ip daddr : ${type}; ${nftElements(slots)} }
   ${served.map((one) => `chain ${chainOf(one.block)} { ${anyTask(step, one)}; }`).join('\n  ')}
   chain ${name} {
     ${hook}
     ip daddr != ${SERVICE_RANGE} accept
-    iifname != { ${quoted(BRIDGES)} } accept
+    iifname != { ${quotedList(BRIDGES)} } accept
     ${statement} ip daddr map @slot_${name}
     ip daddr @slot_${name} accept
     ${blocks.join('\n    ')}
@@ -72,7 +72,7 @@ function rulesOf(step: Step, translations: readonly Translation[]): string {
 }
 
 /** Chooses by the client's address and port, so that both steps take the same task. */
-function anyTask({ statement, argumentFor }: Step, { block, to, isSharded }: Translation): string {
+function anyTask({ statement, argumentFor }: Step, { block, to, isSharded }: VipTranslation): string {
   const tasks = to.map((task, at) => `${at} : ${argumentFor(task)}`).join(', ');
   const chosen =
     to.length === 1
@@ -82,12 +82,12 @@ function anyTask({ statement, argumentFor }: Step, { block, to, isSharded }: Tra
 }
 
 /** True if the only difference is more tasks behind addresses that led somewhere already. */
-export const onlyAddsTasks = (before: readonly Translation[], now: readonly Translation[]): boolean =>
+export const onlyAddsServiceIpTasks = (before: readonly VipTranslation[], now: readonly VipTranslation[]): boolean =>
   before.length === now.length &&
   before.every((one, at) => {
     const { block, to, isSharded } = one;
     const later = now[at];
-    const kept = new Set(later && containersBehind(later));
-    const isGrown = to.length > 0 && !isSharded && containersBehind(one).every((task) => kept.has(task));
+    const kept = new Set(later && containersBehindVips(later));
+    const isGrown = to.length > 0 && !isSharded && containersBehindVips(one).every((task) => kept.has(task));
     return later?.block === block && later.isSharded === isSharded && (isGrown || sameValue(one, later));
   });

@@ -4,17 +4,17 @@ import { networkInterfaces } from 'node:os';
 import { z } from 'zod';
 import { parseSubnet, type Subnet } from '../../../protocol/base/addresses/subnet.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import type { Address } from '../../../protocol/base/identity.ts';
-import { outwardDevice } from '../../base/system/address.ts';
-import { DEVICES, ROUTE_PROTOCOL } from '../../base/system/link-names.ts';
-import { run } from '../../base/system/tools.ts';
+import type { SocketAddress } from '../../../protocol/base/identity.ts';
+import { defaultRouteDevice } from '../../base/system/address.ts';
+import { OVERLAY_DEVICES, IP_ROUTE_PROTO } from '../../base/system/link-names.ts';
+import { execTool } from '../../base/system/tools.ts';
 
 /** This host's address, MTU and routes on the network that carries the overlay. */
 export interface Underlay {
   /** this host's present address, to which others send its tunnel packets */
   address(): string;
   /** where its agent listens */
-  listen: Address;
+  listen: SocketAddress;
   /** largest packet of its network at present */
   mtu(): number;
   /** subnets that it has other routes to */
@@ -24,7 +24,7 @@ export interface Underlay {
 const USUAL_MTU = 1_500;
 
 /** The range of MTUs that a host's lease may state. */
-export const MTU = { min: 576, max: 65_535 } as const;
+export const MTU_LIMITS = { min: 576, max: 65_535 } as const;
 
 /**
  * Returns the largest packet of the address's device. An address that is on no device, as behind a NAT router, is reached over the
@@ -32,8 +32,8 @@ export const MTU = { min: 576, max: 65_535 } as const;
  */
 export function readMtu(address: string, devices = networkInterfaces(), mtuOf = mtuOfDevice): number {
   const own = Object.keys(devices).find((name) => devices[name]?.some((entry) => entry.address === address));
-  const mtu = own === undefined ? Math.min(USUAL_MTU, mtuOf(outwardDevice() ?? '')) : mtuOf(own);
-  return Math.min(Math.max(mtu, MTU.min), MTU.max);
+  const mtu = own === undefined ? Math.min(USUAL_MTU, mtuOf(defaultRouteDevice() ?? '')) : mtuOf(own);
+  return Math.min(Math.max(mtu, MTU_LIMITS.min), MTU_LIMITS.max);
 }
 
 function mtuOfDevice(name: string): number {
@@ -59,11 +59,11 @@ const EVERYWHERE = ['default', '0.0.0.0/1', '128.0.0.0/1'];
  * since some private networks (Tailscale) have their own.
  */
 export const readRoutedSubnets = async (): Promise<Subnet[]> =>
-  routedSubnets(await run('ip', ['-json', '-4', 'route', 'show', 'table', 'all']));
+  parseRoutedSubnets(await execTool('ip', ['-json', '-4', 'route', 'show', 'table', 'all']));
 
-export const routedSubnets = (routes: string): Subnet[] =>
+export const parseRoutedSubnets = (routes: string): Subnet[] =>
   routesShape
     .parse(JSON.parse(routes))
     .filter(({ type }) => type === undefined)
-    .filter(({ dev = '', protocol }) => !DEVICES.includes(dev) && protocol !== ROUTE_PROTOCOL)
+    .filter(({ dev = '', protocol }) => !OVERLAY_DEVICES.includes(dev) && protocol !== IP_ROUTE_PROTO)
     .flatMap(({ dst }) => (EVERYWHERE.includes(dst) ? [] : (parseSubnet(dst) ?? [])));

@@ -1,6 +1,6 @@
 /** Writes WireGuard's configuration, and reads what the device holds of it. */
 import { hkdfSync } from 'node:crypto';
-import { addressIn, type Block } from '../../../protocol/base/addresses/range.ts';
+import { addressIn, type IpBlock } from '../../../protocol/base/addresses/range.ts';
 import { WIREGUARD_PORT } from '../../../protocol/base/words/encryption.ts';
 import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 import { publicKeyOf } from '../../base/keys/node-crypto.ts';
@@ -11,20 +11,20 @@ const KEEPALIVE_S = 25;
 const BEHIND_NAT_KEEPALIVE_S = 2;
 
 /** The private key (`secret`) and the public key (`key`), in base64. */
-export interface Keys {
+export interface WireGuardKeys {
   secret: string;
   key: string;
 }
 
 /** Derives this host's keys from the private half of its sealing key (rule X1). */
-export function keysOf(seed: Uint8Array): Keys {
+export function deriveWireGuardKeys(seed: Uint8Array): WireGuardKeys {
   const secret = Buffer.from(hkdfSync('sha256', seed, 'shoal wireguard 1', '', 32));
   const key = Buffer.from(publicKeyOf('x25519', secret));
   return { secret: secret.toString('base64'), key: key.toString('base64') };
 }
 
-export interface KeyedPeer {
-  block: Block;
+export interface WireGuardPeer {
+  block: IpBlock;
   key: string;
   /** null: the peer is behind NAT, and WireGuard learns its address from its packets (rule X6) */
   address: string | null;
@@ -34,7 +34,7 @@ export interface KeyedPeer {
   end: string;
 }
 
-export const keyedPeers = ({ peers, isBehindNat }: NetworkPlan): KeyedPeer[] =>
+export const wireGuardPeers = ({ peers, isBehindNat }: NetworkPlan): WireGuardPeer[] =>
   peers.flatMap(({ block, address, way, isWaiting = false, encryption }) => {
     if (!encryption?.key) return [];
     return {
@@ -51,33 +51,33 @@ export const keyedPeers = ({ peers, isBehindNat }: NetworkPlan): KeyedPeer[] =>
  * Lists the peers that the device must forget before it gets them again: one that has begun to wait has no session with
  * this host (rule X7), and one that turns out to be behind NAT is not at the address that was written for it.
  */
-export function outdatedPeers(before: readonly KeyedPeer[], peers: readonly KeyedPeer[]): KeyedPeer[] {
+export function outdatedPeers(before: readonly WireGuardPeer[], peers: readonly WireGuardPeer[]): WireGuardPeer[] {
   const earlier = new Map(before.map((peer) => [peer.key, peer]));
   return peers.filter(({ key, address, isWaiting }) =>
     address === null ? Boolean(earlier.get(key)?.address) : isWaiting && !earlier.get(key)?.isWaiting,
   );
 }
 
-function sectionOf({ key, address, end, keepaliveS }: KeyedPeer): string {
+function sectionOf({ key, address, end, keepaliveS }: WireGuardPeer): string {
   const peer = `[Peer]\nPublicKey = ${key}\nAllowedIPs = ${end}\n`;
   if (address === null) return peer;
   return `${peer}Endpoint = ${address}:${WIREGUARD_PORT}\nPersistentKeepalive = ${keepaliveS}\n`;
 }
 
-export function configOf({ secret }: Keys, peers: readonly KeyedPeer[]): string {
+export function wireGuardConfig({ secret }: WireGuardKeys, peers: readonly WireGuardPeer[]): string {
   const sections = peers.map(sectionOf);
   return [`[Interface]\nPrivateKey = ${secret}\nListenPort = ${WIREGUARD_PORT}\n`, ...sections].join('');
 }
 
-export interface Held {
+export interface WireGuardState {
   /** True if the device has our key, our port and exactly these peers. Endpoints do not count, since WireGuard follows a peer that moves. */
   isRight: boolean;
   /** blocks of the peers that have made a handshake */
-  greeted: Block[];
+  greeted: IpBlock[];
 }
 
 /** Compares the output of `wg show DEVICE dump` with the wanted peers. */
-export function heldIn(dump: string, { key }: Keys, peers: readonly KeyedPeer[]): Held {
+export function parseWireGuardDump(dump: string, { key }: WireGuardKeys, peers: readonly WireGuardPeer[]): WireGuardState {
   const [own = [], ...lines] = dump
     .trimEnd()
     .split('\n')

@@ -1,14 +1,14 @@
 /** Gives a configuration to `wg`. It opens its input by name, which fails for the socket that Node gives a child as standard input. */
 
 import { mkdir, rm, writeFile } from 'node:fs/promises';
-import { run } from '../../base/system/tools.ts';
-import type { Keys } from './wireguard-config.ts';
+import { execTool } from '../../base/system/tools.ts';
+import type { WireGuardKeys } from './wireguard-config.ts';
 
 /** Ubuntu's AppArmor profile lets `wg` read no other folder. */
 const FOLDER = '/etc/wireguard';
 
 export interface WireGuardOptions {
-  keys: Keys;
+  keys: WireGuardKeys;
   /** the folder for the configuration while `wg` reads it, if /etc cannot be written */
   runDir: string;
 }
@@ -26,7 +26,7 @@ async function writeIn(folder: string, name: string, text: string): Promise<stri
 }
 
 /** Applies the configuration with `wg syncconf`, which keeps the sessions of unchanged peers. */
-export async function configureDevice(
+export async function applyWireGuardConfig(
   device: string,
   text: string,
   { keys: { key }, runDir }: WireGuardOptions,
@@ -35,7 +35,7 @@ export async function configureDevice(
   const name = `.shoal-${device}-${key.replace(/\W/g, '').slice(0, 8)}`;
   const file = await writeIn(FOLDER, name, text).catch(() => writeIn(runDir, name, text));
   try {
-    await run('wg', ['syncconf', device, file]);
+    await execTool('wg', ['syncconf', device, file]);
   } finally {
     await rm(file, { force: true });
   }

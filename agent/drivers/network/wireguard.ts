@@ -1,34 +1,34 @@
 /** Keeps the WireGuard device, its peers and the routes to their ends, through which the tunnel's packets travel in an encrypted network. */
 
 import { z } from 'zod';
-import { addressIn, type Block } from '../../../protocol/base/addresses/range.ts';
+import { addressIn, type IpBlock } from '../../../protocol/base/addresses/range.ts';
 import { WIREGUARD_PORT } from '../../../protocol/base/words/encryption.ts';
-import { type NetworkPlan, WIREGUARD_BYTES } from '../../../protocol/network/overlay/plan.ts';
-import type { HostNetwork } from '../../../protocol/network/overlay/state.ts';
-import { textOf } from '../../base/system/error-text.ts';
-import { ROUTE_PROTOCOL, WIREGUARD } from '../../base/system/link-names.ts';
+import { type NetworkPlan, WIREGUARD_OVERHEAD_BYTES } from '../../../protocol/network/overlay/plan.ts';
+import type { HostOverlay } from '../../../protocol/network/overlay/state.ts';
+import { errorText } from '../../base/system/error-text.ts';
+import { IP_ROUTE_PROTO, WIREGUARD_DEVICE } from '../../base/system/link-names.ts';
 import type { Log } from '../../base/system/log.ts';
-import { run } from '../../base/system/tools.ts';
+import { execTool } from '../../base/system/tools.ts';
 import { usesWireGuard } from './encrypted-rules.ts';
-import { batch } from './links.ts';
+import { runIpBatch } from './links.ts';
 import type { Underlay } from './underlay.ts';
 import {
-  configOf,
-  heldIn,
-  type KeyedPeer,
-  type Keys,
-  keyedPeers,
+  wireGuardConfig,
+  parseWireGuardDump,
+  type WireGuardPeer,
+  type WireGuardKeys,
+  wireGuardPeers,
   outdatedPeers,
 } from './wireguard-config.ts';
 import {
-  driverFinder,
-  type Found,
-  hasDevice,
-  makeDevice,
-  removeDevice,
-  watchProcess,
+  wireGuardDetector,
+  type WireGuardSupport,
+  hasWireGuardDevice,
+  createWireGuardDevice,
+  removeWireGuardDevice,
+  watchWireGuardGo,
 } from './wireguard-device.ts';
-import { configureDevice, type WireGuardOptions } from './wireguard-file.ts';
+import { applyWireGuardConfig, type WireGuardOptions } from './wireguard-file.ts';
 
 /** After a change, handshakes are looked for this often and this many times. Later ones are found by the usual checks. */
 const HANDSHAKE = { everyMs: 250, looks: 24 };
@@ -40,7 +40,7 @@ export interface WireGuard {
   program(plan: NetworkPlan, isTouched: boolean): Promise<void>;
   /** Configures a trial device, unless that has worked before. Resolves with what this host lacks, or null. */
   tryOut(): Promise<string | null>;
-  news(): Pick<HostNetwork, 'wireGuard' | 'wireGuardFault' | 'greeted' | 'awaits'>;
+  news(): Pick<HostOverlay, 'wireGuard' | 'wireGuardFault' | 'greeted' | 'awaits'>;
   /** one line if this host cannot encrypt although it should */
   faults(): string[];
   close(): void;
@@ -48,8 +48,8 @@ export interface WireGuard {
 
 /** The peers that the device was last given, and the blocks of those that have made a handshake. */
 interface Peers {
-  peers: KeyedPeer[];
-  greeted: Block[];
+  peers: WireGuardPeer[];
+  greeted: IpBlock[];
 }
 const NO_PEERS: Peers = { peers: [], greeted: [] };
 
@@ -60,8 +60,8 @@ export function openWireGuard(
   log: Log,
   look: () => void,
 ): WireGuard {
-  const findDriver = driverFinder(options);
-  let found: Found | undefined;
+  const findDriver = wireGuardDetector(options);
+  let found: WireGuardSupport | undefined;
   /** what the device was last brought to; '': unknown */
   let programmed = '';
   let held = NO_PEERS;
@@ -74,20 +74,20 @@ export function openWireGuard(
     timer = setTimeout(look, ms).unref();
   };
 
-  const bring = async (able: Found, plan: NetworkPlan, isTouched: boolean): Promise<void> => {
+  const bring = async (able: WireGuardSupport, plan: NetworkPlan, isTouched: boolean): Promise<void> => {
     if ('lack' in able) throw new Error(`this host has ${lackHere(able)}`);
     const { driver } = able;
-    const peers = keyedPeers(plan);
+    const peers = wireGuardPeers(plan);
     const wanted = JSON.stringify([plan.block, underlay.mtu(), peers]);
-    const isNew = wanted !== programmed || !hasDevice();
+    const isNew = wanted !== programmed || !hasWireGuardDevice();
     programmed = '';
-    if (!hasDevice()) await makeDevice(driver);
-    if (isNew || isTouched) await route(plan.block, underlay.mtu() - WIREGUARD_BYTES, peers);
+    if (!hasWireGuardDevice()) await createWireGuardDevice(driver);
+    if (isNew || isTouched) await route(plan.block, underlay.mtu() - WIREGUARD_OVERHEAD_BYTES, peers);
     held = { peers, greeted: await configure(options, held.peers, peers, isNew) };
     programmed = wanted;
     if (isNew) {
       unwatch();
-      if (driver === 'wireguard-go') unwatch = watchProcess(() => lookIn(RESTART_MS));
+      if (driver === 'wireguard-go') unwatch = watchWireGuardGo(() => lookIn(RESTART_MS));
       looksLeft = HANDSHAKE.looks;
     }
     if (held.greeted.length < peers.length && looksLeft-- > 0) lookIn(HANDSHAKE.everyMs);
@@ -95,7 +95,7 @@ export function openWireGuard(
   const takeDown = async (): Promise<void> => {
     unwatch();
     [programmed, held] = ['', NO_PEERS];
-    await removeDevice();
+    await removeWireGuardDevice();
   };
   return {
     program: async (plan, isTouched) => {
@@ -125,12 +125,12 @@ export function openWireGuard(
 
 const lackHere = ({ lack }: { lack: string }): string => lack.replace(' there,', ',');
 
-function newsOf(found: Found, { key }: Keys): Pick<HostNetwork, 'wireGuard' | 'wireGuardFault'> {
+function newsOf(found: WireGuardSupport, { key }: WireGuardKeys): Pick<HostOverlay, 'wireGuard' | 'wireGuardFault'> {
   if ('driver' in found) return { wireGuard: { key, isKernel: found.driver === 'kernel' } };
   return found.isMissing ? {} : { wireGuardFault: found.lack };
 }
 
-function handshakesOf({ peers, greeted }: Peers): Pick<HostNetwork, 'greeted' | 'awaits'> {
+function handshakesOf({ peers, greeted }: Peers): Pick<HostOverlay, 'greeted' | 'awaits'> {
   const awaits = peers.flatMap(({ block, address }) =>
     address === null && !greeted.includes(block) ? block : [],
   );
@@ -138,24 +138,24 @@ function handshakesOf({ peers, greeted }: Peers): Pick<HostNetwork, 'greeted' | 
 }
 
 const causeOf = (error: unknown): string =>
-  /already in use/i.test(textOf(error))
+  /already in use/i.test(errorText(error))
     ? `another program is using UDP ${WIREGUARD_PORT}: move it to another port (\`ss -ulpn\` shows which program)`
-    : textOf(error);
+    : errorText(error);
 
 /** Writes the configuration if it is new or the device holds another one. Returns the peers that have made a handshake. */
 async function configure(
   options: WireGuardOptions,
-  before: KeyedPeer[],
-  peers: KeyedPeer[],
+  before: WireGuardPeer[],
+  peers: WireGuardPeer[],
   isNew: boolean,
-): Promise<Block[]> {
+): Promise<IpBlock[]> {
   const { keys } = options;
-  const read = async () => heldIn(await run('wg', ['show', WIREGUARD, 'dump']), keys, peers);
+  const read = async () => parseWireGuardDump(await execTool('wg', ['show', WIREGUARD_DEVICE, 'dump']), keys, peers);
   const held = isNew ? null : await read();
   if (held?.isRight) return held.greeted;
   for (const { key } of outdatedPeers(before, peers))
-    await run('wg', ['set', WIREGUARD, 'peer', key, 'remove']);
-  await configureDevice(WIREGUARD, configOf(keys, peers), options);
+    await execTool('wg', ['set', WIREGUARD_DEVICE, 'peer', key, 'remove']);
+  await applyWireGuardConfig(WIREGUARD_DEVICE, wireGuardConfig(keys, peers), options);
   return (await read()).greeted;
 }
 
@@ -163,9 +163,9 @@ const devices = z.array(z.object({ addr_info: z.array(z.object({ local: z.string
 const routes = z.array(z.object({ dst: z.string() }));
 
 /** Gives the device this host's end of the tunnel, and a route to the end of each peer. The metric lets `touched.ts` see these routes. */
-async function route(block: Block, mtu: number, peers: readonly KeyedPeer[]): Promise<void> {
-  const questions = `address show dev ${WIREGUARD}\nroute show dev ${WIREGUARD}\n`;
-  const answers = (await run('ip', ['-json', '-4', '-batch', '-'], questions)).trim().split('\n');
+async function route(block: IpBlock, mtu: number, peers: readonly WireGuardPeer[]): Promise<void> {
+  const questions = `address show dev ${WIREGUARD_DEVICE}\nroute show dev ${WIREGUARD_DEVICE}\n`;
+  const answers = (await execTool('ip', ['-json', '-4', '-batch', '-'], questions)).trim().split('\n');
   const [addresses, ways] = answers.map((line): unknown => JSON.parse(line));
   const own = addressIn(block, 0);
   const former = devices
@@ -173,11 +173,11 @@ async function route(block: Block, mtu: number, peers: readonly KeyedPeer[]): Pr
     .flatMap(({ addr_info }) => addr_info.filter(({ local }) => local !== own));
   const ends = new Set(peers.map(({ end }) => end));
   const gone = routes.parse(ways).filter(({ dst }) => !ends.has(`${dst}/32`));
-  await batch('ip', [
-    `link set ${WIREGUARD} mtu ${mtu} up`,
-    `address replace ${own}/32 dev ${WIREGUARD}`,
-    ...gone.map(({ dst }) => `route delete ${dst} dev ${WIREGUARD}`),
-    ...former.map(({ local }) => `address delete ${local}/32 dev ${WIREGUARD}`),
-    ...[...ends].map((end) => `route replace ${end} dev ${WIREGUARD} metric ${ROUTE_PROTOCOL}`),
+  await runIpBatch('ip', [
+    `link set ${WIREGUARD_DEVICE} mtu ${mtu} up`,
+    `address replace ${own}/32 dev ${WIREGUARD_DEVICE}`,
+    ...gone.map(({ dst }) => `route delete ${dst} dev ${WIREGUARD_DEVICE}`),
+    ...former.map(({ local }) => `address delete ${local}/32 dev ${WIREGUARD_DEVICE}`),
+    ...[...ends].map((end) => `route replace ${end} dev ${WIREGUARD_DEVICE} metric ${IP_ROUTE_PROTO}`),
   ]);
 }

@@ -1,11 +1,11 @@
 /** Reads the devices that the fast path joins: the tunnel, the bridge of this host's block, and the links of its containers. */
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';
-import { addressIn, type Block } from '../../../protocol/base/addresses/range.ts';
-import { DEVICES, PROBE_LINK, TUNNEL } from '../../base/system/link-names.ts';
-import { run } from '../../base/system/tools.ts';
+import { addressIn, type IpBlock } from '../../../protocol/base/addresses/range.ts';
+import { OVERLAY_DEVICES, PROBE_VETH_PREFIX, VXLAN_DEVICE } from '../../base/system/link-names.ts';
+import { execTool } from '../../base/system/tools.ts';
 
-export interface Wiring {
+export interface FastPathDevices {
   bridge: string;
   /** hardware address of the bridge */
   mac: string;
@@ -29,10 +29,10 @@ const devices = z.array(
 );
 
 /** Null: the bridge or the tunnel is missing. */
-export async function readWiring(block: Block): Promise<Wiring | null> {
-  const all = devices.parse(JSON.parse(await run('ip', ['-json', 'address', 'show'])));
-  const ours = all.filter(({ ifname }) => DEVICES.includes(ifname));
-  const tunnel = ours.find(({ ifname }) => ifname === TUNNEL);
+export async function readFastPathDevices(block: IpBlock): Promise<FastPathDevices | null> {
+  const all = devices.parse(JSON.parse(await execTool('ip', ['-json', 'address', 'show'])));
+  const ours = all.filter(({ ifname }) => OVERLAY_DEVICES.includes(ifname));
+  const tunnel = ours.find(({ ifname }) => ifname === VXLAN_DEVICE);
   const bridge = ours.find(({ addr_info }) => addr_info.some(({ local }) => local === addressIn(block, 1)));
   if (!tunnel || !bridge) return null;
   const links = all.filter(({ master, ifname }) => master === bridge.ifname && isOfContainer(ifname));
@@ -45,8 +45,8 @@ export async function readWiring(block: Block): Promise<Wiring | null> {
   };
 }
 
-const isOfContainer = (device: string): boolean => /^veth\w+$/.test(device) && !device.startsWith(PROBE_LINK);
+const isOfContainer = (device: string): boolean => /^veth\w+$/.test(device) && !device.startsWith(PROBE_VETH_PREFIX);
 
 /** Lists the links of containers on any bridge, without starting a process. */
-export const containerLinks = (): string[] =>
+export const listContainerVeths = (): string[] =>
   (readFileSync('/proc/net/dev', 'utf8').match(/\S+(?=:)/g) ?? []).filter(isOfContainer);

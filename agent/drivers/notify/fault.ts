@@ -1,7 +1,7 @@
 /** Says why a message was not delivered, from codes alone. Texts of errors and of receivers may repeat the address. */
 
 /** A delivery error with a message that shoal has written. `waitMs`: the pause that the receiver asks for. `isOfText`: the receiver rejected this content, and may accept another message. */
-export class Refusal extends Error {
+export class DeliveryRefused extends Error {
   readonly waitMs: number;
   readonly isOfText: boolean;
 
@@ -27,7 +27,7 @@ const FAULTS: [code: RegExp, words: string][] = [
   [/^(HPE_\w+|EPROTOCOL)$/, 'its server speaks another protocol: check the scheme and the port'],
 ];
 
-export function faultOf(error: unknown): string {
+export function deliveryErrorText(error: unknown): string {
   const code = /^[A-Z][A-Z\d_]{0,60}$/.exec(String(Object(error).code))?.[0] ?? 'no code';
   return FAULTS.find(([pattern]) => pattern.test(code))?.[1] ?? `the connection failed (${code})`;
 }

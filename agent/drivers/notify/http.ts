@@ -1,26 +1,26 @@
 /** Sends one HTTP request. Redirects are not followed, so a message goes only where an operator has said. */
 import { request as httpRequest, type IncomingMessage, STATUS_CODES } from 'node:http';
 import { request as httpsRequest } from 'node:https';
-import { CONNECTING } from './connect.ts';
-import { Refusal } from './fault.ts';
+import { CONNECT_OPTIONS } from './connect.ts';
+import { DeliveryRefused } from './fault.ts';
 
 const MAX_WAIT_MS = 3_600_000;
 
-export interface Outgoing {
+export interface WebhookRequest {
   method: 'GET' | 'POST';
   headers: Record<string, string>;
   body?: string;
 }
 
 /** Throws unless the receiver answers with a status of 200 to 299. */
-export async function send(
+export async function sendWebhook(
   url: URL,
-  { method, headers, body }: Outgoing,
+  { method, headers, body }: WebhookRequest,
   signal: AbortSignal,
 ): Promise<void> {
   const request = url.protocol === 'https:' ? httpsRequest : httpRequest;
   const options = {
-    ...CONNECTING,
+    ...CONNECT_OPTIONS,
     method,
     headers: { 'user-agent': 'shoal', ...headers },
     agent: false,
@@ -33,7 +33,7 @@ export async function send(
   const { statusCode: status = 0 } = answer;
   if (status >= 200 && status < 300) return;
   const words = `${status} ${STATUS_CODES[status] ?? ''}`.trim();
-  throw new Refusal(
+  throw new DeliveryRefused(
     `its server answered ${words}${adviceFor(status)}`,
     waitOf(answer),
     [400, 413, 422].includes(status),

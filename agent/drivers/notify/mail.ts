@@ -4,25 +4,25 @@ import { once } from 'node:events';
 import { connect, isIP, type Socket } from 'node:net';
 import { connect as connectByTls } from 'node:tls';
 import { createTransport } from 'nodemailer';
-import type { AlertMessage, Target } from '../../../protocol/base/contract/notify.ts';
-import { settledWithin, within } from '../../base/waiting.ts';
-import { CONNECTING } from './connect.ts';
-import { Refusal } from './fault.ts';
-import { longBodyOf, titleOf } from './text.ts';
+import type { AlertMessage, AlertTarget } from '../../../protocol/base/contract/notify.ts';
+import { settledWithin, withTimeout } from '../../base/waiting.ts';
+import { CONNECT_OPTIONS } from './connect.ts';
+import { DeliveryRefused } from './fault.ts';
+import { longAlertBody, alertTitle } from './text.ts';
 
 const CONNECT_MS = 10_000;
 const NO_CONNECTION = `no connection within ${CONNECT_MS / 1000} s: cloud providers often block ports 25 and 465, so try smtp:// with port 587`;
 
 /** Returns a warning if the server has refused some recipients. Another try would repeat the mail for the others. */
-export async function sendMail(
-  { url: address, to = [], from = '' }: Target,
+export async function sendAlertMail(
+  { url: address, to = [], from = '' }: AlertTarget,
   message: AlertMessage,
   signal: AbortSignal,
 ): Promise<string | null> {
   const url = new URL(address);
   const [secure, ignoreTLS] = [url.protocol === 'smtps:', url.searchParams.get('tls') === 'off'];
   const host = url.hostname.replace(/^\[|\]$/g, '');
-  const place = { ...CONNECTING, host, port: Number(url.port) || (secure ? 465 : 587) };
+  const place = { ...CONNECT_OPTIONS, host, port: Number(url.port) || (secure ? 465 : 587) };
   const auth = url.username && {
     user: decodeURIComponent(url.username),
     pass: decodeURIComponent(url.password),
@@ -34,7 +34,7 @@ export async function sendMail(
   try {
     connection.on('error', () => undefined);
     const connected = once(connection, secure ? 'secureConnect' : 'connect', { signal });
-    if (!(await settledWithin(connected, CONNECT_MS))) throw new Refusal(NO_CONNECTION);
+    if (!(await settledWithin(connected, CONNECT_MS))) throw new DeliveryRefused(NO_CONNECTION);
     await connected;
     const security = { secure, secured: secure, ignoreTLS, requireTLS: !!auth && !ignoreTLS };
     // Relays refuse the default greeting of a host whose name has no dot.
@@ -49,7 +49,7 @@ export async function sendMail(
     })
       .sendMail(mailOf(message, from, to))
       .catch((error: unknown) => Promise.reject(refusalOf(error) ?? error));
-    const { rejected = [] } = await within(sent, signal);
+    const { rejected = [] } = await withTimeout(sent, signal);
     return rejected.length > 0 ? `its server rejected ${rejected.length} of ${to.length} recipients` : null;
   } finally {
     connection.destroy();
@@ -59,8 +59,8 @@ export async function sendMail(
 const mailOf = (message: AlertMessage, from: string, to: string[]) => ({
   from: { name: 'shoal', address: from },
   to: to.map((address) => ({ name: '', address })),
-  subject: `[shoal] ${titleOf(message)}`,
-  text: longBodyOf(message),
+  subject: `[shoal] ${alertTitle(message)}`,
+  text: longAlertBody(message),
   messageId: `<${createHash('sha256').update(`${message.id} ${message.at}`).digest('hex').slice(0, 32)}@${from.split('@').at(-1)}>`,
   headers: { 'Auto-Submitted': 'auto-generated' },
 });
@@ -73,16 +73,16 @@ const REFUSED: Record<string, string> = {
 };
 
 /** nodemailer replaces the code of a socket's error, so only the text tells of a certificate. */
-function refusalOf(error: unknown): Refusal | null {
+function refusalOf(error: unknown): DeliveryRefused | null {
   const { code, responseCode, message } = Object(error);
   if (['ESOCKET', 'ETLS'].includes(code) && /certificate/i.test(message))
-    return new Refusal(
+    return new DeliveryRefused(
       'the certificate of its server is not valid: give the agents its CA with NODE_EXTRA_CA_CERTS, or add ?tls=off to send in plain text',
     );
   const hasCode = Number.isInteger(responseCode);
   const words = REFUSED[code] ?? (hasCode ? 'its server refused the connection' : undefined);
   if (!words) return null;
-  return new Refusal(
+  return new DeliveryRefused(
     hasCode ? `${words} (SMTP ${responseCode})` : words,
     0,
     code === 'EMESSAGE' && responseCode >= 500,

@@ -1,9 +1,9 @@
 /** The HTTP request that each kind of target gets. */
 
-import type { AlertMessage, TargetKind } from '../../../protocol/base/contract/notify.ts';
-import { withFixesInDone } from '../../../protocol/base/words/fixes.ts';
-import type { Outgoing } from './http.ts';
-import { bodyOf, longBodyOf, titleOf } from './text.ts';
+import type { AlertMessage, AlertTargetKind } from '../../../protocol/base/contract/notify.ts';
+import { withFixAdvice } from '../../../protocol/base/words/fixes.ts';
+import type { WebhookRequest } from './http.ts';
+import { alertBody, longAlertBody, alertTitle } from './text.ts';
 
 /** ntfy turns a longer message into an attachment. */
 const NTFY_BYTES = 4_000;
@@ -12,24 +12,24 @@ const DISCORD_CHARACTERS = 2_000;
 /** Discord's flag that turns off previews of links */
 const SUPPRESS_EMBEDS = 4;
 
-const json = (value: object, headers = {}): Outgoing => ({
+const json = (value: object, headers = {}): WebhookRequest => ({
   method: 'POST',
   headers: { 'content-type': 'application/json', ...headers },
   body: JSON.stringify(value),
 });
 
-function webhook(message: AlertMessage): Outgoing {
+function webhook(message: AlertMessage): WebhookRequest {
   const { id, at, from, items } = message;
-  const words = { title: titleOf(message), text: longBodyOf(message) };
-  const alerts = items.map(withFixesInDone);
+  const words = { title: alertTitle(message), text: longAlertBody(message) };
+  const alerts = items.map(withFixAdvice);
   return json(
     { id, at: new Date(at).toISOString(), from, state: items[0]?.state, ...words, alerts },
     { 'idempotency-key': encodeURIComponent(id) },
   );
 }
 
-function ntfy(message: AlertMessage): Outgoing {
-  const [title, firing] = [titleOf(message), message.items.filter(({ state }) => state === 'firing')];
+function ntfy(message: AlertMessage): WebhookRequest {
+  const [title, firing] = [alertTitle(message), message.items.filter(({ state }) => state === 'firing')];
   return {
     method: 'POST',
     headers: {
@@ -39,27 +39,27 @@ function ntfy(message: AlertMessage): Outgoing {
       tags: firing.length > 0 ? 'warning' : 'white_check_mark',
       ...(message.items[0]?.link && { click: message.items[0].link }),
     },
-    body: bodyOf(message, { fits: (text) => Buffer.byteLength(text) <= NTFY_BYTES }),
+    body: alertBody(message, { fits: (text) => Buffer.byteLength(text) <= NTFY_BYTES }),
   };
 }
 
 /** Servers that copy Slack's API, such as Mattermost, read a bare `@all` as a mention. A space of no width prevents that. */
 const withoutMentions = (text: string): string => text.replace(/@(?!sha256:)/g, '@\u200b');
 
-function slack(message: AlertMessage): Outgoing {
+function slack(message: AlertMessage): WebhookRequest {
   const escaped = (text: string): string =>
     withoutMentions(text).replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
-  const text = bodyOf(message, { escaped, fits: ({ length }) => length <= SLACK_CHARACTERS });
+  const text = alertBody(message, { escaped, fits: ({ length }) => length <= SLACK_CHARACTERS });
   return json({ text, mrkdwn: false, unfurl_links: false, unfurl_media: false });
 }
 
-function discord(message: AlertMessage): Outgoing {
+function discord(message: AlertMessage): WebhookRequest {
   const escaped = (text: string): string => withoutMentions(text).replace(/[\\*_~`|<>[\]]/g, '\\$&');
-  const content = bodyOf(message, { escaped, fits: ({ length }) => length <= DISCORD_CHARACTERS });
+  const content = alertBody(message, { escaped, fits: ({ length }) => length <= DISCORD_CHARACTERS });
   return json({ content, allowed_mentions: { parse: [] }, flags: SUPPRESS_EMBEDS });
 }
 
-export const REQUESTS: Record<Exclude<TargetKind, 'mail'>, (message: AlertMessage) => Outgoing> = {
+export const ALERT_BUILDERS: Record<Exclude<AlertTargetKind, 'mail'>, (message: AlertMessage) => WebhookRequest> = {
   webhook,
   ntfy,
   slack,

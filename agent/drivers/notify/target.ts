@@ -1,29 +1,29 @@
 /** Parses and checks an alert target that an operator has given. No error message repeats the address. */
-import type { Target, TargetKind } from '../../../protocol/base/contract/notify.ts';
+import type { AlertTarget, AlertTargetKind } from '../../../protocol/base/contract/notify.ts';
 
 const WATCHER_MS = 60_000;
 /** Only the address itself, so that no name, list or line break gets into a header. */
 const MAIL_ADDRESS = /^[\w.!#$%&'*+/=?^`{|}~-]+@[a-z\d]([a-z\d.-]*[a-z\d])?$/i;
 
-const KINDS: [place: RegExp, kind: TargetKind][] = [
+const KINDS: [place: RegExp, kind: AlertTargetKind][] = [
   [/^hooks\.slack\.com\//, 'slack'],
   [/^(\w+\.)?discord(app)?\.com\//, 'discord'],
   [/^ntfy\./, 'ntfy'],
   [/^hc-ping\.com\//, 'watcher'],
 ];
 
-type Given = Omit<Target, 'kind'> & { kind?: TargetKind | undefined };
+type Given = Omit<AlertTarget, 'kind'> & { kind?: AlertTargetKind | undefined };
 
 const isMail = ({ protocol }: URL): boolean => protocol === 'smtp:' || protocol === 'smtps:';
 
-function kindOf(url: URL, { everyMs }: Given): TargetKind {
+function kindOf(url: URL, { everyMs }: Given): AlertTargetKind {
   if (isMail(url)) return 'mail';
   const known = KINDS.find(([place]) => place.test(`${url.hostname}/`))?.[1];
   return known ?? (everyMs === undefined ? 'webhook' : 'watcher');
 }
 
 /** Returns the target, or one line that says what is wrong. */
-export function readTarget(given: Given): Target | { why: string } {
+export function parseAlertTarget(given: Given): AlertTarget | { why: string } {
   const url = /[\s\p{Cc}]/u.test(given.url) ? null : URL.parse(given.url);
   if (!url?.hostname || !(isMail(url) || ['http:', 'https:'].includes(url.protocol)))
     return {
@@ -49,7 +49,7 @@ function loginFault({ username, password }: URL): string | null {
   }
 }
 
-function httpFault(url: URL, kind: TargetKind, { to, from }: Given): string | null {
+function httpFault(url: URL, kind: AlertTargetKind, { to, from }: Given): string | null {
   if (isMail(url)) return `a target of kind ${kind} needs an address that begins with https:// or http://`;
   if (to || from !== undefined)
     return '--to and --from are only for mail, whose address begins with smtp:// or smtps://';
@@ -70,7 +70,7 @@ function mailFault(url: URL, { to = [], from }: Given): string | null {
 }
 
 /** Returns warnings about a target: a loopback address, or no encryption. */
-export function notesOn({ url: address }: Target): string[] {
+export function targetWarnings({ url: address }: AlertTarget): string[] {
   const url = new URL(address);
   const isLocal = /^(localhost|127\.[\d.]+|\[::1\])$/.test(url.hostname);
   const isPlain = url.protocol === 'http:' || (isMail(url) && url.search !== '');

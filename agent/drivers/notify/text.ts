@@ -1,9 +1,9 @@
 /** Formats an alert for people, within the length that its receiver accepts. */
 
 import type { AlertItem, AlertMessage } from '../../../protocol/base/contract/notify.ts';
-import { isAmongFixes } from '../../../protocol/base/formats/problem-groups.ts';
+import { isCommandOfFixes } from '../../../protocol/base/formats/problem-groups.ts';
 import { shorten } from '../../../protocol/base/text/shorten.ts';
-import { effectText } from '../../../protocol/base/words/fixes.ts';
+import { describeFixEffect } from '../../../protocol/base/words/fixes.ts';
 
 const FIELD_CHARACTERS = 400;
 const TITLE_CHARACTERS = 150;
@@ -23,11 +23,11 @@ function detailsOf({ state, cause, done, fixes = [], command, link }: AlertItem)
     Object.entries(details).flatMap(([word, text]) => (text ? `${word}: ${line(text)}` : []));
   const ofFixes = fixes.flatMap((fix, index) =>
     labelled({
-      [index === 0 ? 'Fix' : 'Or']: fix.command ?? effectText(fix),
-      Effect: fix.command && effectText(fix),
+      [index === 0 ? 'Fix' : 'Or']: fix.command ?? describeFixEffect(fix),
+      Effect: fix.command && describeFixEffect(fix),
     }),
   );
-  const hasMore = state !== 'resolved' && !isAmongFixes(command, fixes);
+  const hasMore = state !== 'resolved' && !isCommandOfFixes(command, fixes);
   return [
     ...labelled({ Cause: cause, Done: done }),
     ...ofFixes,
@@ -36,7 +36,7 @@ function detailsOf({ state, cause, done, fixes = [], command, link }: AlertItem)
 }
 
 /** Returns one line for a header. Receivers would decode what follows `=?` (RFC 2047). */
-export function titleOf({ items: [first, ...rest] }: AlertMessage): string {
+export function alertTitle({ items: [first, ...rest] }: AlertMessage): string {
   const head = first ? line(headOf(first), TITLE_CHARACTERS).replaceAll('=?', '= ?') : '';
   return rest.length > 0 ? `${head} (and ${rest.length} more)` : head;
 }
@@ -48,7 +48,7 @@ interface Form {
 }
 
 /** Returns the whole text if it fits. Otherwise the last items lose their details, and then they are only counted. */
-export function bodyOf(message: AlertMessage, { fits, escaped = (text) => text }: Form): string {
+export function alertBody(message: AlertMessage, { fits, escaped = (text) => text }: Form): string {
   const { items, from, at, outages = [] } = message;
   const lead = outages.length > 0 ? [escaped(line(outages.join('; ')))] : [];
   const foot = escaped(
@@ -71,5 +71,5 @@ export function bodyOf(message: AlertMessage, { fits, escaped = (text) => text }
 }
 
 /** The text for receivers without a limit of their own. */
-export const longBodyOf = (message: AlertMessage): string =>
-  bodyOf(message, { fits: ({ length }) => length <= 50_000 });
+export const longAlertBody = (message: AlertMessage): string =>
+  alertBody(message, { fits: ({ length }) => length <= 50_000 });

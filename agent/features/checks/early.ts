@@ -1,12 +1,12 @@
 /** Runs a container's own health check as soon as it listens, until it passes or Docker has a result (rule C89). */
 
 import type { ObservedContainer } from '../../../protocol/base/engine.ts';
-import { fromNanos } from '../../../protocol/base/time.ts';
-import { type EarlyCheck, FIRST_EPHEMERAL_PORT } from '../../../protocol/reconcile/containers/early-check.ts';
+import { nanosToMs } from '../../../protocol/base/time.ts';
+import { type EarlyHealthCheck, FIRST_EPHEMERAL_PORT } from '../../../protocol/reconcile/containers/early-check.ts';
 import { delay, settledWithin } from '../../base/waiting.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import { growingPauseMs, type PortReader } from './ports.ts';
-import type { Subject } from './watches.ts';
+import type { WatchedContainer } from './watches.ts';
 
 /** After this time a port that is unused, late or invisible no longer holds the check up. */
 const PORTS_MS = 30_000;
@@ -24,26 +24,26 @@ const DOCKER_GRACE_MS = 10_000;
 const ORDERLY_ENDS = [0, 130, 143];
 
 /** What the early checks of one container have found. */
-export interface EarlyResult {
+export interface EarlyCheckResult {
   hasPassed?: true;
   hasClosedPort?: true;
   lastCheckAt?: number;
 }
 
-interface Starting extends Pick<Subject, 'container' | 'isPaused' | 'signal'> {
+interface Starting extends Pick<WatchedContainer, 'container' | 'isPaused' | 'signal'> {
   /** true while Docker has no result, and the agent does not stop the container */
   isStarting(): boolean;
   readPorts: PortReader;
 }
 
-export async function checkEarly(
+export async function runEarlyCheck(
   engine: Engine,
   subject: Starting,
-  plan: EarlyCheck,
-  result: EarlyResult,
+  plan: EarlyHealthCheck,
+  result: EarlyCheckResult,
 ): Promise<void> {
   const { container, signal, isStarting, isPaused, readPorts } = subject;
-  const timeoutMs = fromNanos(container.healthcheck?.Timeout) || DOCKER_TIMEOUT_MS;
+  const timeoutMs = nanosToMs(container.healthcheck?.Timeout) || DOCKER_TIMEOUT_MS;
   const ports = await waitForPorts(subject, plan);
   const begunAt = performance.now();
   for (let hasPassed = false; isStarting(); ) {
@@ -67,7 +67,7 @@ export async function checkEarly(
 /** Returns the ports that are open once the checks may begin. */
 async function waitForPorts(
   { signal, isStarting, readPorts }: Starting,
-  plan: EarlyCheck,
+  plan: EarlyHealthCheck,
 ): Promise<number[]> {
   const begunAt = performance.now();
   while (isStarting()) {
@@ -114,8 +114,8 @@ async function succeeds(
  * True if an early check may have ended the container. An orderly end may take its time, so it counts until Docker has a
  * result and the grace period is over. Any other end after a pass is a crash of its own.
  */
-export function isEndedByCheck(
-  { lastCheckAt, hasPassed }: EarlyResult,
+export function isEndedByEarlyCheck(
+  { lastCheckAt, hasPassed }: EarlyCheckResult,
   before: ObservedContainer,
   ended: ObservedContainer,
 ): boolean {

@@ -1,17 +1,17 @@
 /** Visits a new version's container at its front pages, which a health check at `localhost` does not prove (rule C57). */
 
-import { IF_INTENDED } from '../../../protocol/base/formats/check.ts';
-import { flawText, NO_ANSWER, works } from '../../../protocol/base/formats/probed.ts';
-import type { FirstVisit } from '../../../protocol/views/queries/first-visit.ts';
-import type { FrontPage } from '../../../protocol/views/queries/front-pages.ts';
+import { WATCH_REQUESTS_HINT } from '../../../protocol/base/formats/check.ts';
+import { describePageFlaw, NO_HTTP_STATUS, isPageWorking } from '../../../protocol/base/formats/probed.ts';
+import type { PreTrafficCheck } from '../../../protocol/views/queries/pre-traffic-check.ts';
+import type { ServedPage } from '../../../protocol/views/queries/front-pages.ts';
 import type { SignInTarget } from '../../../protocol/views/queries/visits.ts';
 import { delay } from '../../base/waiting.ts';
 import { probeTcp } from '../../drivers/mesh/probe.ts';
-import { judgePage } from '../domains/front-page.ts';
-import { probe } from '../domains/probe.ts';
+import { judgeFrontPage } from '../domains/front-page.ts';
+import { probeHttp } from '../domains/probe.ts';
 import { visitSignIn } from '../domains/visit.ts';
 import { MIN_REJECTIONS } from './page-watch.ts';
-import { CONNECT_MS } from './watches.ts';
+import { PORT_PROBE_MS } from './watches.ts';
 
 const AFTER_FAULT_MS = 5_000;
 const AGAIN_MS = 1_000;
@@ -24,31 +24,31 @@ export interface VisitFault {
   allowedMs: number;
 }
 
-const pageName = ({ route, url, port }: FrontPage): string =>
+const pageName = ({ route, url, port }: ServedPage): string =>
   route ? url : `the front page at port ${port}`;
 
-async function worksInOldVersion(page: FrontPage, ms?: number): Promise<boolean> {
-  const answers = await Promise.all(page.serving.map((endpoint) => judgePage(endpoint, page, false, ms)));
-  return answers.some(works);
+async function worksInOldVersion(page: ServedPage, ms?: number): Promise<boolean> {
+  const answers = await Promise.all(page.serving.map((endpoint) => judgeFrontPage(endpoint, page, false, ms)));
+  return answers.some(isPageWorking);
 }
 
 /** Finds a container that accepts connections, and leaves a request unanswered. */
-async function silenceFault(address: string, page: FrontPage, visit: FirstVisit): Promise<VisitFault | null> {
-  if ((await probeTcp(address, page.port, CONNECT_MS)) !== 'open') return null;
-  const { isTimedOut } = await probe(`${address}:${page.port}`, page, SILENCE_MS);
+async function silenceFault(address: string, page: ServedPage, visit: PreTrafficCheck): Promise<VisitFault | null> {
+  if ((await probeTcp(address, page.port, PORT_PROBE_MS)) !== 'open') return null;
+  const { isTimedOut } = await probeHttp(`${address}:${page.port}`, page, SILENCE_MS);
   if (!isTimedOut || !(await worksInOldVersion(page, SILENCE_MS))) return null;
   const text = `${pageName(page)} does not answer within ${SILENCE_MS / 1_000} s, unlike the running version`;
   return { text, allowedMs: visit.silentMs };
 }
 
 /** Only a change counts, since servers for WebSockets or S3 answer 400 in every version. */
-async function pageFault(address: string, page: FrontPage, visit: FirstVisit): Promise<VisitFault | null> {
-  const answer = await judgePage(`${address}:${page.port}`, page, true);
-  if (answer.status === NO_ANSWER) return silenceFault(address, page, visit);
+async function pageFault(address: string, page: ServedPage, visit: PreTrafficCheck): Promise<VisitFault | null> {
+  const answer = await judgeFrontPage(`${address}:${page.port}`, page, true);
+  if (answer.status === NO_HTTP_STATUS) return silenceFault(address, page, visit);
   const isFlawed = page.route !== undefined && answer.flaw !== undefined;
   const isError = visit.warmUpMs !== undefined && answer.status === 500;
   if (!isFlawed && !isError) return null;
-  const text = flawText(pageName(page), answer);
+  const text = describePageFlaw(pageName(page), answer);
   const allowedMs = isFlawed ? 0 : (visit.warmUpMs ?? 0);
   if (await worksInOldVersion(page)) return { text: `${text}, unlike the running version`, allowedMs };
   return isError && visit.isRetry ? { text, allowedMs } : null;
@@ -60,7 +60,7 @@ async function signInFault(address: string, target: SignInTarget): Promise<Visit
 }
 
 /** Returns the most urgent fault. An agent that cannot reach the container finds none, and so holds no update up. */
-export async function firstVisitFault(visit: FirstVisit | null): Promise<VisitFault | null> {
+export async function firstVisitFault(visit: PreTrafficCheck | null): Promise<VisitFault | null> {
   if (!visit?.address) return null;
   const { address, pages, signIns } = visit;
   const faults = await Promise.all([
@@ -71,8 +71,8 @@ export async function firstVisitFault(visit: FirstVisit | null): Promise<VisitFa
 }
 
 /** Repeats the first visit. Reports each fault that lasts, and null once there is none. A container that is left running may still recover. */
-export async function visitUntilWell(
-  visit: () => FirstVisit | null,
+export async function visitUntilHealthy(
+  visit: () => PreTrafficCheck | null,
   signal: AbortSignal,
   tell: (fault: string | null) => void,
 ): Promise<void> {
@@ -85,7 +85,7 @@ export async function visitUntilWell(
     const isLasting = tries >= MIN_REJECTIONS && performance.now() - begunAt >= fault.allowedMs;
     if (isLasting && fault.text !== told) {
       told = fault.text;
-      tell(`${fault.text} ${IF_INTENDED}`);
+      tell(`${fault.text} ${WATCH_REQUESTS_HINT}`);
     }
     await delay(isLasting ? AFTER_FAULT_MS : AGAIN_MS, signal, false);
   }

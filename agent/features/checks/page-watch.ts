@@ -1,17 +1,17 @@
 /** Probes the front pages of one container after each change of its stack, and from time to time (rule E24). */
 
 import {
-  areAlike,
-  isServed,
-  NO_ANSWER,
-  type PageAnswer,
-  type Probed,
-  works,
+  isSameResponse,
+  isPageServed,
+  NO_HTTP_STATUS,
+  type PageResponse,
+  type PageProbes,
+  isPageWorking,
 } from '../../../protocol/base/formats/probed.ts';
 import type { Millis } from '../../../protocol/base/time.ts';
-import type { Page } from '../../../protocol/views/queries/front-pages.ts';
+import type { PageTarget } from '../../../protocol/views/queries/front-pages.ts';
 import type { ProbePlan } from '../../../protocol/views/queries/probed.ts';
-import { ANSWER_MS, judgePage, PORT_ANSWER_MS } from '../domains/front-page.ts';
+import { PAGE_TIMEOUT_MS, judgeFrontPage, PORT_PAGE_TIMEOUT_MS } from '../domains/front-page.ts';
 
 /** The first pauses after a change are short, since a gateway may reach the new version of its backend only later. */
 const FIRST_PAUSES_MS = [5_000, 15_000, 60_000];
@@ -28,22 +28,22 @@ export const MIN_REJECTIONS = 4;
 /** The answers in a row after which a server error counts as a flaw. A gateway answers 502 while its backend starts, so 502 gets half a minute. */
 const MIN_ERRORS: Record<number, number> = { 500: 2, 502: 11 };
 
-export interface PageWatch {
+export interface FrontPageWatch {
   /** the result that the container's claim publishes */
-  probed: Probed;
+  probed: PageProbes;
   /** the result of the task that this one replaces */
-  inherited: Probed | undefined;
+  inherited: PageProbes | undefined;
   dueAt: Millis;
   isBusy?: boolean;
   /** the probes since the plan's key changed: the number of rounds, and each page's last answer with how often it came in a row */
-  series?: { key: number; rounds: number; runs: { answer: PageAnswer; count: number }[] };
+  series?: { key: number; rounds: number; runs: { answer: PageResponse; count: number }[] };
 }
 
-export async function probeIfDue(
-  watch: PageWatch,
+export async function probePagesIfDue(
+  watch: FrontPageWatch,
   plan: ProbePlan | null,
   now: Millis,
-  judge = judgePage,
+  judge = judgeFrontPage,
 ): Promise<void> {
   if (!plan) {
     watch.dueAt = Number.POSITIVE_INFINITY;
@@ -58,17 +58,17 @@ export async function probeIfDue(
   series.rounds += 1;
   const asked = plan.pages().map(async (page, at) => {
     const before = baselineOf(watch, plan, page);
-    const hasWorked = before !== undefined && works(before) && !plan.isRollback;
-    const firstMs = page.route ? ANSWER_MS : PORT_ANSWER_MS;
+    const hasWorked = before !== undefined && isPageWorking(before) && !plan.isRollback;
+    const firstMs = page.route ? PAGE_TIMEOUT_MS : PORT_PAGE_TIMEOUT_MS;
     const ms = watch.probed.key === key ? LATE_ANSWER_MS : firstMs;
     const answer = await judge(`${plan.address}:${page.port}`, page, hasWorked, ms);
     const run = series.runs[at];
-    const count = run && areAlike(run.answer, answer) ? run.count + 1 : 1;
+    const count = run && isSameResponse(run.answer, answer) ? run.count + 1 : 1;
     series.runs[at] = { answer, count };
     const known = watch.probed.pages.find(({ url }) => url === page.url)?.answer;
     const lasting = lastingAnswer(answer, count, known);
     return {
-      result: { url: page.url, answer: known && areAlike(known, lasting) ? known : lasting, before },
+      result: { url: page.url, answer: known && isSameResponse(known, lasting) ? known : lasting, before },
       isInDoubt: !lasting.flaw && (answer.flaw !== undefined || answer.status === 500),
       pauseMs: pauseAfter(answer.flaw ? answer : lasting, count),
     };
@@ -83,25 +83,25 @@ export async function probeIfDue(
 
 /** Returns the page's answer under the last earlier release that served it. */
 function baselineOf(
-  { probed, inherited }: PageWatch,
+  { probed, inherited }: FrontPageWatch,
   { release }: ProbePlan,
-  page: Page,
-): PageAnswer | undefined {
+  page: PageTarget,
+): PageResponse | undefined {
   const last = probed.release === '' ? inherited : probed;
   const found = last?.pages.find(({ url }) => url === page.url);
-  return found && last?.release !== release && isServed(found.answer) ? found.answer : found?.before;
+  return found && last?.release !== release && isPageServed(found.answer) ? found.answer : found?.before;
 }
 
 /** A flaw counts once it repeats. Silence and status 503 neither begin nor end a server error. */
-function lastingAnswer(answer: PageAnswer, count: number, known: PageAnswer | undefined): PageAnswer {
+function lastingAnswer(answer: PageResponse, count: number, known: PageResponse | undefined): PageResponse {
   if (answer.flaw) return count >= MIN_REJECTIONS ? answer : { ...answer, flaw: undefined };
   if (count >= (MIN_ERRORS[answer.status] ?? Number.POSITIVE_INFINITY))
     return { ...answer, flaw: 'server-error' };
-  return known?.flaw === 'server-error' && !isServed(answer) ? known : answer;
+  return known?.flaw === 'server-error' && !isPageServed(answer) ? known : answer;
 }
 
-function pauseAfter(answer: PageAnswer, count: number): Millis {
-  if (isServed(answer) || answer.status === NO_ANSWER) return FIRST_PAUSES_MS[count - 1] ?? REST_MS;
+function pauseAfter(answer: PageResponse, count: number): Millis {
+  if (isPageServed(answer) || answer.status === NO_HTTP_STATUS) return FIRST_PAUSES_MS[count - 1] ?? REST_MS;
   return Math.min(
     count * FAILING_STEP_MS,
     answer.status < 500 ? MAX_REJECTED_PAUSE_MS : MAX_FAILING_PAUSE_MS,

@@ -4,12 +4,12 @@ import { sameValue } from '../../../protocol/base/wire/same.ts';
 import { delay } from '../../base/waiting.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import { probeTcp } from '../../drivers/mesh/probe.ts';
-import { CONNECT_MS, type Subject } from './watches.ts';
+import { PORT_PROBE_MS, type WatchedContainer } from './watches.ts';
 
 /** Undefined: this host cannot tell. */
-export type Ports = number[] | undefined;
+export type ListeningPorts = number[] | undefined;
 /** Resolves with null if the reading has failed. */
-export type PortReader = () => Promise<Ports | null>;
+export type PortReader = () => Promise<ListeningPorts | null>;
 
 const MIN_PAUSE_MS = 100;
 const MAX_PAUSE_MS = 30_000;
@@ -22,19 +22,19 @@ export const growingPauseMs = (begunAt: number, minMs: number, maxMs: number): n
   Math.min(maxMs, Math.max(minMs, PAUSE_SHARE * (performance.now() - begunAt)));
 
 /** Calls `tell` whenever the ports have changed, at first from `known`. The returned function reads them at once. */
-export function watchPorts(
-  subject: Pick<Subject, 'container' | 'checked' | 'signal'>,
+export function watchListeningPorts(
+  subject: Pick<WatchedContainer, 'container' | 'checked' | 'signal'>,
   open: NonNullable<Engine['listening']>,
-  known: Ports,
-  tell: (ports: Ports) => void,
+  known: ListeningPorts,
+  tell: (ports: ListeningPorts) => void,
 ): PortReader {
   const { container, checked, signal } = subject;
   let last = known;
-  let read: (() => Promise<Ports>) | undefined;
+  let read: (() => Promise<ListeningPorts>) | undefined;
   let isRetry = false;
-  let reading: Promise<Ports | null> | undefined;
+  let reading: Promise<ListeningPorts | null> | undefined;
 
-  async function readOnce(): Promise<Ports | null> {
+  async function readOnce(): Promise<ListeningPorts | null> {
     const before = last;
     try {
       read ??= (await open(container.id, isRetry)) ?? (() => probeNamed(subject, last));
@@ -49,7 +49,7 @@ export function watchPorts(
     return read ? last : null;
   }
 
-  function readNow(): Promise<Ports | null> {
+  function readNow(): Promise<ListeningPorts | null> {
     reading ??= readOnce();
     return reading;
   }
@@ -67,11 +67,11 @@ export function watchPorts(
 }
 
 /** Connects to the ports that the service names, where the container's sockets cannot be read. An open port is left alone from then on. */
-async function probeNamed({ checked }: Pick<Subject, 'checked'>, open: number[] = []): Promise<Ports> {
+async function probeNamed({ checked }: Pick<WatchedContainer, 'checked'>, open: number[] = []): Promise<ListeningPorts> {
   const { address, namedPorts = [] } = checked() ?? {};
   if (!address || namedPorts.length === 0) return undefined;
   const others = namedPorts.filter((port) => !open.includes(port));
-  const outcomes = await Promise.all(others.map((port) => probeTcp(address, port, CONNECT_MS)));
+  const outcomes = await Promise.all(others.map((port) => probeTcp(address, port, PORT_PROBE_MS)));
   if (outcomes.some((outcome) => outcome !== 'open' && outcome !== 'refused')) return undefined;
   return [...open, ...others.filter((_, at) => outcomes[at] === 'open')];
 }

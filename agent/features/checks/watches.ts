@@ -1,27 +1,27 @@
 /** Asks a container by HTTP whether it is well (rule C31), or waits until it listens (rule C32). */
 
 import type { ObservedContainer } from '../../../protocol/base/engine.ts';
-import { readCheck } from '../../../protocol/base/formats/check.ts';
+import { readHttpCheck } from '../../../protocol/base/formats/check.ts';
 import { HTTP_PORT } from '../../../protocol/base/formats/route.ts';
-import { fromNanos } from '../../../protocol/base/time.ts';
-import type { Checked } from '../../../protocol/views/queries/checks.ts';
-import { directTarget } from '../../../protocol/views/queries/front-pages.ts';
+import { nanosToMs } from '../../../protocol/base/time.ts';
+import type { ContainerCheckPlan } from '../../../protocol/views/queries/checks.ts';
+import { directRequestTarget } from '../../../protocol/views/queries/front-pages.ts';
 import { backOff, delay } from '../../base/waiting.ts';
 import { probeTcp } from '../../drivers/mesh/probe.ts';
-import { probe } from '../domains/probe.ts';
+import { probeHttp } from '../domains/probe.ts';
 
-export type Finding = Partial<
+export type HealthFinding = Partial<
   Pick<ObservedContainer, 'health' | 'probe' | 'isCheckRefused' | 'isNotListening'>
 >;
-type Fault = Pick<Finding, 'probe' | 'isCheckRefused'>;
+type Fault = Pick<HealthFinding, 'probe' | 'isCheckRefused'>;
 
-export interface Subject {
+export interface WatchedContainer {
   container: ObservedContainer;
-  checked(): Checked | null;
+  checked(): ContainerCheckPlan | null;
   isPaused(): boolean;
   /** aborts when the container has ended */
   signal: AbortSignal;
-  tell(found: Finding): void;
+  tell(found: HealthFinding): void;
 }
 
 /** The times of a check whose service has no `healthcheck`. */
@@ -29,13 +29,13 @@ const USUAL = { intervalMs: 5_000, timeoutMs: 5_000, startMs: 30_000, retries: 3
 const STARTING_EVERY_MS = 500;
 /** The statuses below 500 that ask the client to try again. */
 const TRY_LATER = [408, 425, 429];
-export const CONNECT_MS = 1_000;
+export const PORT_PROBE_MS = 1_000;
 
 /** Starts the watch that the container needs, if any. Returns the finding that applies until the watch reports another. */
-export function watchOf(subject: Subject): Finding {
+export function startHealthWatch(subject: WatchedContainer): HealthFinding {
   const { container } = subject;
   const checked = subject.checked();
-  const check = readCheck(container.check ?? '');
+  const check = readHttpCheck(container.check ?? '');
   if (check) {
     // Without its service, as after a lost store, a container must not be taken for starting and replaced.
     const isHealthy = checked?.wasHealthy ?? true;
@@ -48,27 +48,27 @@ export function watchOf(subject: Subject): Finding {
 }
 
 /** Only a refusal counts. An agent that cannot reach the container at all must hold no update up. */
-async function untilListening({ checked, signal, tell }: Subject): Promise<void> {
+async function untilListening({ checked, signal, tell }: WatchedContainer): Promise<void> {
   const pauses = backOff(50, 1_000);
   for (; !signal.aborted; await delay(pauses.next(), signal, false)) {
     const { address = null, ports = [] } = checked() ?? {};
-    const outcomes = await Promise.all(ports.map((port) => address && probeTcp(address, port, CONNECT_MS)));
+    const outcomes = await Promise.all(ports.map((port) => address && probeTcp(address, port, PORT_PROBE_MS)));
     if (outcomes.length === 0 || outcomes.some((outcome) => outcome !== 'refused')) return tell({});
   }
 }
 
 async function keepChecking(
-  subject: Subject,
+  subject: WatchedContainer,
   { port, path }: { port: number | null; path: string },
   wasHealthy: boolean,
 ): Promise<void> {
   const { container, checked, isPaused, signal, tell } = subject;
   const { Interval = 0, Timeout = 0, StartPeriod = 0, Retries } = container.healthcheck ?? {};
   const [intervalMs, timeoutMs] = [
-    fromNanos(Interval) || USUAL.intervalMs,
-    fromNanos(Timeout) || USUAL.timeoutMs,
+    nanosToMs(Interval) || USUAL.intervalMs,
+    nanosToMs(Timeout) || USUAL.timeoutMs,
   ];
-  const startEndsAt = performance.now() + (fromNanos(StartPeriod) || USUAL.startMs);
+  const startEndsAt = performance.now() + (nanosToMs(StartPeriod) || USUAL.startMs);
   let health: ObservedContainer['health'] = wasHealthy ? 'healthy' : 'starting';
   let failures = 0;
   let last: string | undefined;
@@ -100,7 +100,7 @@ async function keepChecking(
  * without the proxy's headers, since some health paths are closed to visitors.
  */
 async function faultOf(
-  { address, targets }: Checked,
+  { address, targets }: ContainerCheckPlan,
   port: number,
   path: string,
   ms: number,
@@ -108,8 +108,8 @@ async function faultOf(
   const asked = `GET ${path} at port ${port}`;
   if (address === null) return { probe: `${asked}: the container has no address` };
   let refusal: Fault | null = null;
-  for (const target of [...targets, directTarget(`localhost:${port}`, path)]) {
-    const { status, flaw, error } = await probe(`${address}:${port}`, target, ms);
+  for (const target of [...targets, directRequestTarget(`localhost:${port}`, path)]) {
+    const { status, flaw, error } = await probeHttp(`${address}:${port}`, target, ms);
     if (error !== undefined) return refusal ?? { probe: `${asked}: ${error}` };
     if (status >= 500) return { probe: `${asked} answered ${status}` };
     if (status < 400 && !flaw) return null;

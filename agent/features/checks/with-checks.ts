@@ -3,19 +3,19 @@
 import type { EngineEvent, ObservedContainer } from '../../../protocol/base/engine.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { sameValue } from '../../../protocol/base/wire/same.ts';
-import { planEarlyCheck } from '../../../protocol/reconcile/containers/early-check.ts';
-import { checkedOf } from '../../../protocol/views/queries/checks.ts';
-import { type FirstVisit, firstVisitOf } from '../../../protocol/views/queries/first-visit.ts';
+import { planEarlyHealthCheck } from '../../../protocol/reconcile/containers/early-check.ts';
+import { containerCheckPlan } from '../../../protocol/views/queries/checks.ts';
+import { type PreTrafficCheck, preTrafficCheckOf } from '../../../protocol/views/queries/pre-traffic-check.ts';
 import { knownProbes, probePlanner } from '../../../protocol/views/queries/probed.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import { delay } from '../../base/waiting.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import type { Loop } from '../../loop/loop.ts';
-import { checkEarly, type EarlyResult, isEndedByCheck } from './early.ts';
-import { visitUntilWell } from './first-visit.ts';
-import { type PageWatch, probeIfDue } from './page-watch.ts';
-import { type PortReader, type Ports, watchPorts } from './ports.ts';
-import { type Finding, type Subject, watchOf } from './watches.ts';
+import { runEarlyCheck, type EarlyCheckResult, isEndedByEarlyCheck } from './early.ts';
+import { visitUntilHealthy } from './first-visit.ts';
+import { type FrontPageWatch, probePagesIfDue } from './page-watch.ts';
+import { type PortReader, type ListeningPorts, watchListeningPorts } from './ports.ts';
+import { type HealthFinding, type WatchedContainer, startHealthWatch } from './watches.ts';
 
 interface Visit {
   beginIfReady(): void;
@@ -27,13 +27,13 @@ interface Visit {
 interface Watched {
   /** the engine's own last report */
   seen: ObservedContainer;
-  found: Finding;
-  early: EarlyResult;
-  listening?: Ports;
+  found: HealthFinding;
+  early: EarlyCheckResult;
+  listening?: ListeningPorts;
   readPorts: PortReader;
   /** present until the container of a new version has passed its first visit */
   visit?: Visit;
-  pages?: PageWatch;
+  pages?: FrontPageWatch;
   /** the state of the core for which its probes were last planned */
   plannedAt?: string;
   stop: AbortController;
@@ -70,7 +70,7 @@ function shown(one: Watched): ObservedContainer {
   return container.health === 'healthy' ? { ...container, health: 'starting' } : container;
 }
 
-function planVisit(one: Watched, read: () => FirstVisit | null, changed: () => void): void {
+function planVisit(one: Watched, read: () => PreTrafficCheck | null, changed: () => void): void {
   const planned = read();
   if (!planned) return;
   const ports = [...planned.pages, ...planned.signIns.map(({ ask }) => ask)].map(({ port }) => port);
@@ -89,7 +89,7 @@ function planVisit(one: Watched, read: () => FirstVisit | null, changed: () => v
         visit.isSlow = true;
         if (one.visit === visit) changed();
       });
-      void visitUntilWell(read, one.stop.signal, (fault) => {
+      void visitUntilHealthy(read, one.stop.signal, (fault) => {
         one.visit = fault === null ? undefined : { ...visit, fault };
         changed();
       });
@@ -110,7 +110,7 @@ function pageProber(watched: Map<string, Watched>, changed: (one: Watched) => vo
       one.plannedAt = mark;
       const plan = planOf(one.seen);
       const known = pages.probed;
-      void probeIfDue(pages, plan, now).then(() => sameValue(known, pages.probed) || changed(one));
+      void probePagesIfDue(pages, plan, now).then(() => sameValue(known, pages.probed) || changed(one));
     }
   };
 }
@@ -133,9 +133,9 @@ function begin(
     readPorts: async () => undefined,
     stop: new AbortController(),
   };
-  const subject: Subject = {
+  const subject: WatchedContainer = {
     container: seen,
-    checked: () => core.read?.((state) => checkedOf(state, one.seen)) ?? null,
+    checked: () => core.read?.((state) => containerCheckPlan(state, one.seen)) ?? null,
     isPaused: () => one.seen.isPaused === true || engine.isFrozen?.(seen.id) === true,
     signal: one.stop.signal,
     tell(found) {
@@ -144,12 +144,12 @@ function begin(
     },
   };
   if (core.read) one.pages = { ...core.read((state) => knownProbes(state, seen)), dueAt: 0 };
-  one.found = watchOf(subject);
-  const readVisit = () => core.read?.((state) => firstVisitOf(state, one.seen)) ?? null;
+  one.found = startHealthWatch(subject);
+  const readVisit = () => core.read?.((state) => preTrafficCheckOf(state, one.seen)) ?? null;
   planVisit(one, readVisit, () => changed(one));
   if (engine.listening) {
     one.listening = subject.checked()?.listened ?? [];
-    one.readPorts = watchPorts(subject, engine.listening, one.listening, (ports) => {
+    one.readPorts = watchListeningPorts(subject, engine.listening, one.listening, (ports) => {
       one.listening = ports;
       changed(one);
     });
@@ -165,21 +165,21 @@ function beginEarlyCheck(
   engine: Engine,
   core: Core,
   one: Watched,
-  subject: Subject,
+  subject: WatchedContainer,
   changed: () => void,
 ): void {
   // The agent has restarted, and the claim remembers the pass.
   if (subject.checked()?.wasHealthy) one.early.hasPassed = true;
-  const plan = !one.early.hasPassed && core.read?.((state) => planEarlyCheck(state, one.seen));
+  const plan = !one.early.hasPassed && core.read?.((state) => planEarlyHealthCheck(state, one.seen));
   if (!plan) return;
   const isStarting = (): boolean =>
     !subject.signal.aborted && one.seen.health === 'starting' && !isBeingStopped(core, one.seen.name);
-  void checkEarly(engine, { ...subject, isStarting, readPorts: one.readPorts }, plan, one.early).then(
+  void runEarlyCheck(engine, { ...subject, isStarting, readPorts: one.readPorts }, plan, one.early).then(
     changed,
   );
 }
 
-export function withChecks(engine: Engine, core: Core): Engine {
+export function withHealthChecks(engine: Engine, core: Core): Engine {
   const watched = new Map<string, Watched>();
   let report: (event: EngineEvent) => void = () => undefined;
 
@@ -200,7 +200,7 @@ export function withChecks(engine: Engine, core: Core): Engine {
     if (!known || seen.state !== 'running') forget(seen.name);
     if (seen.state !== 'running') {
       const isHarmed =
-        known && isEndedByCheck(known.early, known.seen, seen) && !isBeingStopped(core, seen.name);
+        known && isEndedByEarlyCheck(known.early, known.seen, seen) && !isBeingStopped(core, seen.name);
       return isHarmed ? { ...seen, isHarmedByCheck: true } : seen;
     }
     const one = known ?? begin(engine, core, seen, changed);

@@ -1,11 +1,11 @@
 /** The call `copy`: files of a container on another host, as a tar archive either way. */
 import { object, oneOf, text } from '../../../protocol/base/wire/shape.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import { remoteClientSession } from '../../between/bulk/client.ts';
+import { openClientBulkSession } from '../../between/bulk/client.ts';
 import { serveBulkSession } from '../../between/bulk/session.ts';
 import { remoteSession, serveSession } from '../../between/calls/exec.ts';
-import type { Peer } from '../../between/calls/opening.ts';
-import { type CopyOptions, resultOf, sessionOf } from '../../drivers/engine/copy.ts';
+import type { CalledHost } from '../../between/calls/opening.ts';
+import { type CopyOptions, resultSession, workSession } from '../../drivers/engine/copy.ts';
 import type { Engine, ExecSession } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import type { CopyCarrier } from './carrier.ts';
@@ -25,8 +25,8 @@ export function serveCopy(engine: Engine, request: unknown, stream: CallStream):
   return serveBulkSession<CopyCarrier>(request, stream, PROGRAM, async (carrier) => {
     if (!carrier) return engine.copy(container, options);
     const place = [docker.target, await docker.containerFor(container, options), options.path] as const;
-    if (options.action === 'read') return sessionOf(() => carrier.remote.read(...place));
-    return resultOf(carrier.remote.write(...place).then(() => null, firstLineOf));
+    if (options.action === 'read') return workSession(() => carrier.remote.read(...place));
+    return resultSession(carrier.remote.write(...place).then(() => null, firstLineOf));
   });
 }
 
@@ -35,9 +35,9 @@ export function remoteCopy(
   stream: CallStream,
   container: string,
   { action, path }: CopyOptions,
-  peer: Peer,
+  peer: CalledHost,
 ): Promise<ExecSession> {
   if (action === 'look') return remoteSession(stream, 'copy', { container, action, path }, peer);
   const request = { container, action, path };
-  return remoteClientSession(stream, 'copy', request, peer);
+  return openClientBulkSession(stream, 'copy', request, peer);
 }

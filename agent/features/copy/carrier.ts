@@ -1,22 +1,22 @@
 /** The carrier: a child process that streams the files of a container to or from another host. It has its own connection to Docker. */
 import type { Duplex } from 'node:stream';
-import { serveChannel } from '../../between/bulk/child.ts';
-import { linkMethods, receivePayload, sendPayload } from '../../between/bulk/payload.ts';
-import { bytesOf, type CopyOptions, feed } from '../../drivers/engine/copy.ts';
+import { runAsBulkChild } from '../../between/bulk/child.ts';
+import { bulkLinkMethods, receivePayload, sendPayload } from '../../between/bulk/payload.ts';
+import { readSessionOutput, type CopyOptions, feedSession } from '../../drivers/engine/copy.ts';
 import { connectDocker, type DockerTarget } from '../../drivers/engine/docker/connection.ts';
 import { dockerCopy } from '../../drivers/engine/docker/copy.ts';
-import { TIMING } from '../../drivers/engine/timing.ts';
+import { ENGINE_TIMING } from '../../drivers/engine/timing.ts';
 
 const open = (target: DockerTarget, id: string, options: CopyOptions) =>
-  dockerCopy(connectDocker(target), id, options, TIMING.callMs);
+  dockerCopy(connectDocker(target), id, options, ENGINE_TIMING.callMs);
 
 const methodsOf = (link: Duplex) => ({
-  ...linkMethods(link),
+  ...bulkLinkMethods(link),
   read: async (target: DockerTarget, id: string, path: string) =>
-    sendPayload(link, bytesOf(await open(target, id, { action: 'read', path }))),
+    sendPayload(link, readSessionOutput(await open(target, id, { action: 'read', path }))),
   write: async (target: DockerTarget, id: string, path: string) =>
-    feed(await open(target, id, { action: 'write', path }), receivePayload(link)),
+    feedSession(await open(target, id, { action: 'write', path }), receivePayload(link)),
 });
 export type CopyCarrier = ReturnType<typeof methodsOf>;
 
-serveChannel(methodsOf);
+runAsBulkChild(methodsOf);

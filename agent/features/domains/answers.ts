@@ -2,17 +2,17 @@
 
 import { hash32 } from '../../../protocol/base/random.ts';
 import {
-  type AnswerClass,
-  type AnswerTable,
-  countAnswer,
-  countForm,
+  type ResponseClass,
+  type StatusCountTable,
+  countResponse,
+  countResponseForm,
   deniesAccess,
-  EMPTY,
-  noAnswers,
-  WHOLE_DOMAIN,
-  WITH_BODY,
+  EMPTY_BODY_FORM,
+  emptyResponseCounts,
+  ALL_PATHS_KEY,
+  WITH_BODY_FORM,
 } from '../../../protocol/network/domains/answers.ts';
-import { MAX_PATHS, pathStarts, withoutIds } from '../../../protocol/network/domains/paths.ts';
+import { MAX_TRACKED_PATHS, pathPrefixKeys, withoutIds } from '../../../protocol/network/domains/paths.ts';
 
 interface Line {
   domain: string;
@@ -43,7 +43,7 @@ const placeOf = ({ domain, path }: Line): string =>
 
 function bodyOf({ method, status, size }: Line): string | null {
   if (status !== 200 || method === 'HEAD' || size === undefined) return null;
-  return size > 0 ? WITH_BODY : EMPTY;
+  return size > 0 ? WITH_BODY_FORM : EMPTY_BODY_FORM;
 }
 
 /** Hashes the target of a redirect. The scheme, a trailing slash, and whether the URL is absolute make no difference. */
@@ -52,19 +52,19 @@ function targetOf({ domain, path, location }: Line): string | null {
   return url && `to ${hash32(url.host + withoutIds(url.pathname).replace(/\/#|\/$/g, ''))}`;
 }
 
-export function answerCounter() {
+export function createAnswerCounter() {
   /** the last good status at the first two segments of each path */
   const working = new Map<string, number>();
   /** the rejections at each domain since its last good answer */
   const runs = new Map<string, { since: number; length: number }>();
-  let table = new Map<string, AnswerTable[string]>();
+  let table = new Map<string, StatusCountTable[string]>();
 
   /** Notes that a path works. This also takes the lines that are not counted. */
   function learn(line: Line): void {
     if (line.waited === null || line.status >= 400) return;
     runs.delete(line.domain);
     working.set(placeOf(line), line.status);
-    if (working.size > MAX_PATHS) working.delete(working.keys().next().value ?? '');
+    if (working.size > MAX_TRACKED_PATHS) working.delete(working.keys().next().value ?? '');
   }
 
   /** The probe cannot ask a backend behind a gateway, so only visitors show that it rejects its domain. */
@@ -78,7 +78,7 @@ export function answerCounter() {
     return wasPage && (line.path === '/' || isLasting);
   }
 
-  function classOf(line: Line, now: number): AnswerClass | null {
+  function classOf(line: Line, now: number): ResponseClass | null {
     const { status, waited, hasHung } = line;
     if (waited === null) return hasHung || status >= 500 ? 'none' : null;
     if (status < 300 || status === NOT_MODIFIED) return 'ok';
@@ -97,18 +97,18 @@ export function answerCounter() {
     table.set(line.domain, paths);
     const body = bodyOf(line);
     const target = answerClass === 'redirect' && targetOf(line);
-    for (const path of [WHOLE_DOMAIN, ...pathStarts(line.method, line.path)]) {
-      paths[path] ??= noAnswers();
-      countAnswer(paths[path], answerClass, line.waited ?? 0);
+    for (const path of [ALL_PATHS_KEY, ...pathPrefixKeys(line.method, line.path)]) {
+      paths[path] ??= emptyResponseCounts();
+      countResponse(paths[path], answerClass, line.waited ?? 0);
       if (answerClass === 'refused' && deniesAccess(line.status)) paths[path].denied += 1;
-      if (path === WHOLE_DOMAIN) continue;
-      if (body) countForm(paths[path].bodies, body);
-      if (target) countForm(paths[path].targets, target);
+      if (path === ALL_PATHS_KEY) continue;
+      if (body) countResponseForm(paths[path].bodies, body);
+      if (target) countResponseForm(paths[path].targets, target);
     }
   }
 
   /** Returns the counts since the last call. */
-  function take(): AnswerTable {
+  function take(): StatusCountTable {
     const taken = Object.fromEntries(table);
     table = new Map();
     return taken;

@@ -3,7 +3,7 @@
  * domains.
  */
 import { flag, list, nullable, object, optional, text } from '../../../protocol/base/wire/shape.ts';
-import { begin, type Peer, receive, reply } from '../../between/calls/opening.ts';
+import { beginCall, type CalledHost, receiveMessage, replyToCall } from '../../between/calls/opening.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import type { ProxyStatus } from './proxy/proxy.ts';
 
@@ -18,20 +18,20 @@ const status = object({
 });
 const faults = list(text(), MAX_FAULTS);
 
-async function ask(stream: CallStream, call: string, peer: Peer): Promise<unknown> {
-  await begin(stream, call, {}, peer);
-  return receive(stream);
+async function ask(stream: CallStream, call: string, peer: CalledHost): Promise<unknown> {
+  await beginCall(stream, call, {}, peer);
+  return receiveMessage(stream);
 }
 
-export const serveProxy = (own: ProxyStatus, stream: CallStream): Promise<void> => reply(stream, own);
+export const serveProxy = (own: ProxyStatus, stream: CallStream): Promise<void> => replyToCall(stream, own);
 
-export const remoteProxy = async (stream: CallStream, peer: Peer): Promise<ProxyStatus> =>
+export const remoteProxy = async (stream: CallStream, peer: CalledHost): Promise<ProxyStatus> =>
   status(await ask(stream, 'proxy', peer), 'proxy');
 
 /** This host takes the targets from its own rows, so a caller cannot make it probe other addresses. */
-export async function serveEntry(check: () => Promise<string[]>, stream: CallStream): Promise<void> {
-  await reply(stream, (await check()).slice(0, MAX_FAULTS));
+export async function serveIngressCheck(check: () => Promise<string[]>, stream: CallStream): Promise<void> {
+  await replyToCall(stream, (await check()).slice(0, MAX_FAULTS));
 }
 
-export const remoteEntry = async (stream: CallStream, peer: Peer): Promise<string[]> =>
+export const remoteIngressCheck = async (stream: CallStream, peer: CalledHost): Promise<string[]> =>
   faults(await ask(stream, 'entry', peer), 'entry');

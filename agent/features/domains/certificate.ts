@@ -1,10 +1,10 @@
 /** Reads certificates and keys in PEM, and checks that they match each other and their domain. */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { isWildcard } from '../../../protocol/base/formats/route.ts';
-import type { Certificate } from '../../../protocol/network/domains/documents.ts';
-import { minuteText } from '../../../protocol/views/queries/domains.ts';
+import type { TlsCertificate } from '../../../protocol/network/domains/documents.ts';
+import { utcMinuteText } from '../../../protocol/views/queries/domains.ts';
 
-type Pair = Pick<Certificate, 'chain' | 'key'>;
+type Pair = Pick<TlsCertificate, 'chain' | 'key'>;
 
 /** Returns the PEM blocks with this label, normalised: editors and mail programs change line endings and add spaces. */
 const blocksIn = (text: string, label: string): string[] =>
@@ -41,7 +41,7 @@ const isKnownKey = ({ asymmetricKeyType: type, asymmetricKeyDetails: details }: 
   ['rsa', 'ed25519', 'prime256v1', 'secp384r1', 'secp521r1'].includes(details?.namedCurve ?? String(type));
 
 /** Makes the stored document of a certificate. `authority` is the CA, or null for a certificate that an operator supplied. Throws a one-line error if the certificate cannot serve the domain. */
-export function readCertificate(name: string, pair: Pair, authority: string | null): Certificate {
+export function readCertificate(name: string, pair: Pair, authority: string | null): TlsCertificate {
   const all = certificatesIn(pair.chain, 'the chain');
   const key = keyIn(pair.key);
   const leaf = all.find((one) => one.checkPrivateKey(key));
@@ -54,7 +54,7 @@ export function readCertificate(name: string, pair: Pair, authority: string | nu
     );
   const notAfter = leaf.validToDate.getTime();
   if (authority === null && notAfter < Date.now())
-    throw new Error(`the certificate expired on ${minuteText(notAfter)}: use a valid one`);
+    throw new Error(`the certificate expired on ${utcMinuteText(notAfter)}: use a valid one`);
   return {
     chain: [leaf, ...all.filter((one) => one !== leaf)].join(''),
     key: String(key.export({ type: 'pkcs8', format: 'pem' })),
@@ -87,7 +87,7 @@ const usable = new WeakMap<Pair, boolean>();
  * True if the key matches the first certificate. Needed because a restore stores the backup's certificates
  * unchecked.
  */
-export function isUsable(pair: Pair): boolean {
+export function hasMatchingKey(pair: Pair): boolean {
   try {
     if (!usable.has(pair)) usable.set(pair, new X509Certificate(pair.chain).checkPrivateKey(keyIn(pair.key)));
   } catch {

@@ -2,27 +2,27 @@
 
 import { once } from 'node:events';
 import { connect } from 'node:tls';
-import { sampleName } from '../../../protocol/base/formats/route.ts';
+import { sampleDomainName } from '../../../protocol/base/formats/route.ts';
 import { mayServeHttp } from '../../../protocol/base/formats/web-port.ts';
-import type { EntryTargets } from '../../../protocol/views/queries/entry.ts';
-import { directTarget } from '../../../protocol/views/queries/front-pages.ts';
+import type { IngressTests } from '../../../protocol/views/queries/entry.ts';
+import { directRequestTarget } from '../../../protocol/views/queries/front-pages.ts';
 import { probeTcp } from '../../drivers/mesh/probe.ts';
-import { probe } from './probe.ts';
+import { probeHttp } from './probe.ts';
 
 const TRY_MS = 3_000;
 const QUICK_MS = 1_000;
 
-type Backend = EntryTargets['backends'][number];
-type Target = EntryTargets['hosts'][number];
+type Backend = IngressTests['backends'][number];
+type Target = IngressTests['hosts'][number];
 
 /** Returns one line for each fault. */
-export async function tryEntry({
+export async function checkIngress({
   hosts,
   ports,
   names,
   backends,
   cutOff = [],
-}: EntryTargets): Promise<string[]> {
+}: IngressTests): Promise<string[]> {
   const tries = [
     cutOff,
     ...hosts
@@ -42,7 +42,7 @@ export async function tryEntry({
 /** Only the status of a server's own failure is a fault, since the port may have another protocol, or nothing at `/`. */
 async function tryHttp({ address }: Target, port: number): Promise<string[]> {
   const endpoint = `${address}:${port}`;
-  const { status } = await probe(endpoint, directTarget(endpoint), QUICK_MS);
+  const { status } = await probeHttp(endpoint, directRequestTarget(endpoint), QUICK_MS);
   return [500, 502, 503, 504].includes(status) ? [`port ${port} answers GET / with status ${status}`] : [];
 }
 
@@ -55,7 +55,7 @@ async function tryPort({ name, address }: Target, port: number, likely: string):
     : [`port ${port} of ${name} does not answer: allow TCP ${port} in its firewall`];
 }
 
-async function tryProxy(host: Target, names: EntryTargets['names']): Promise<string[]> {
+async function tryProxy(host: Target, names: IngressTests['names']): Promise<string[]> {
   const secure = names.filter(({ serial }) => serial !== null);
   const ports = secure.length > 0 ? [80, 443] : [80];
   const blocked = (
@@ -69,12 +69,12 @@ async function tryProxy(host: Target, names: EntryTargets['names']): Promise<str
 /** Compares serial numbers with the mesh's certificate, so this host need not trust the CA. */
 async function tryCertificate(
   host: Target,
-  { name, serial }: EntryTargets['names'][number],
+  { name, serial }: IngressTests['names'][number],
 ): Promise<string[]> {
   const wrong = `port 443 of ${host.name} does not serve the certificate that the mesh has for ${name}`;
   const slow = `port 443 of ${host.name} did not finish a TLS handshake within ${TRY_MS / 1000} s: check the host's load and the network's MTU`;
   const signal = AbortSignal.timeout(TRY_MS);
-  const servername = sampleName(name);
+  const servername = sampleDomainName(name);
   const socket = connect({ host: host.address, port: 443, servername, rejectUnauthorized: false });
   try {
     await once(socket, 'secureConnect', { signal });

@@ -3,27 +3,27 @@
  * grace period is over (rule E5).
  */
 import { readFile } from 'node:fs/promises';
-import { drainOf } from '../../../protocol/network/domains/drain.ts';
+import { endpointsToDrain } from '../../../protocol/network/domains/drain.ts';
 import { until } from '../../base/waiting.ts';
-import type { Connection } from '../../drivers/engine/docker/connection.ts';
+import type { DockerApi } from '../../drivers/engine/docker/connection.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
-import { TIMING } from '../../drivers/engine/timing.ts';
+import { ENGINE_TIMING } from '../../drivers/engine/timing.ts';
 import type { Loop } from '../../loop/loop.ts';
 
 const LOOK_MS = 200;
 const ESTABLISHED = '01';
 
 /** `core.read` is null until the loop runs. */
-export function withDrain(
+export function withConnectionDrain(
   engine: Engine,
-  docker: Connection | null,
+  docker: DockerApi | null,
   core: { read: Loop['read'] | null },
 ): Engine {
   if (!docker) return engine;
   return {
     ...engine,
     perform(op) {
-      const drain = op.op === 'stop' && core.read?.((state) => drainOf(state, op.name));
+      const drain = op.op === 'stop' && core.read?.((state) => endpointsToDrain(state, op.name));
       if (!drain) return engine.perform(op);
       void untilIdle(docker, drain, op.graceMs)
         // If the engine does not answer, the open connections are unknown, so stop the task now.
@@ -34,14 +34,14 @@ export function withDrain(
 }
 
 async function untilIdle(
-  docker: Connection,
+  docker: DockerApi,
   { id, endpoints }: { id: string; endpoints: string[] },
   ms: number,
 ) {
   const end = performance.now() + ms;
   const { State } = await docker.call<{ State: { Pid: number } }>(
     'inspect a container',
-    TIMING.callMs,
+    ENGINE_TIMING.callMs,
     (docker) => docker.getContainer(id).inspect(),
   );
   const tableOf = (name: string) => readFile(`/proc/${State.Pid}/net/${name}`, 'utf8').catch(() => '');

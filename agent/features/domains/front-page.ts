@@ -1,21 +1,21 @@
 /** Probes a front page and judges its answer (rules C57, E24). */
 
-import { type PageAnswer, works } from '../../../protocol/base/formats/probed.ts';
-import type { Target } from '../../../protocol/views/queries/front-pages.ts';
-import { MADE_UP_NAME, probe } from './probe.ts';
+import { type PageResponse, isPageWorking } from '../../../protocol/base/formats/probed.ts';
+import type { RequestTarget } from '../../../protocol/views/queries/front-pages.ts';
+import { FAKE_DOMAIN, probeHttp } from './probe.ts';
 
-export const ANSWER_MS = 5_000;
+export const PAGE_TIMEOUT_MS = 5_000;
 /** A published port that speaks another protocol may never answer, and would delay each deploy. */
-export const PORT_ANSWER_MS = 2_000;
+export const PORT_PAGE_TIMEOUT_MS = 2_000;
 
 /** `hasWorked`: the page worked in the old version. */
-export async function judgePage(
+export async function judgeFrontPage(
   endpoint: string,
-  page: Target,
+  page: RequestTarget,
   hasWorked: boolean,
-  ms = ANSWER_MS,
-): Promise<PageAnswer> {
-  const { status, to, flaw } = await probe(endpoint, page, ms);
+  ms = PAGE_TIMEOUT_MS,
+): Promise<PageResponse> {
+  const { status, to, flaw } = await probeHttp(endpoint, page, ms);
   const isRejected = page.route && (await rejectsName(endpoint, page, status, hasWorked));
   return { status, to, flaw: isRejected ? 'rejected' : flaw };
 }
@@ -23,13 +23,13 @@ export async function judgePage(
 /** Servers for WebSockets or S3 always answer 400, and private sites 403, so the status alone proves nothing. */
 async function rejectsName(
   endpoint: string,
-  page: Target,
+  page: RequestTarget,
   status: number,
   hasWorked: boolean,
 ): Promise<boolean> {
   if (status === 421 || (status === 400 && hasWorked)) return true;
   if (status !== 400 && status !== 403) return false;
-  const askAs = (name: string) => probe(endpoint, { ...page, name }, ANSWER_MS);
+  const askAs = (name: string) => probeHttp(endpoint, { ...page, name }, PAGE_TIMEOUT_MS);
   const local = await askAs('localhost');
-  return works(local) && local.status !== status && (await askAs(MADE_UP_NAME)).status === status;
+  return isPageWorking(local) && local.status !== status && (await askAs(FAKE_DOMAIN)).status === status;
 }

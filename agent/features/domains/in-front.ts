@@ -1,34 +1,34 @@
 /** Judges an address of a domain that belongs to no host: a router, a load balancer, a CDN, or a wrong record. */
 import { isIP } from 'node:net';
 import type { DomainInfo } from '../../../protocol/base/contract/domains.ts';
-import { CLOUDFLARE } from '../../../protocol/network/domains/trusted.ts';
-import { UNTRUSTED_HEADER } from './proxy/config.ts';
-import { isIn } from './ranges.ts';
-import type { Answer } from './request.ts';
+import { CLOUDFLARE_RANGES } from '../../../protocol/network/domains/trusted.ts';
+import { UNTRUSTED_PROXY_HEADER } from './proxy/config.ts';
+import { isInRanges } from './ranges.ts';
+import type { HttpAnswer } from './request.ts';
 
-export type Visited = Pick<DomainInfo, 'name' | 'isPlain' | 'orderedBy'>;
+export type VisitedDomain = Pick<DomainInfo, 'name' | 'isPlain' | 'orderedBy'>;
 
-export interface Findings {
+export interface DomainFindings {
   faults: string[];
   notes: string[];
   failsHttps?: boolean;
 }
 
 /** The answers to a request for the mesh's id. A string is the code of an error. */
-export type Answers = Record<'http' | 'https', Answer | string>;
+export type MeshIdAnswers = Record<'http' | 'https', HttpAnswer | string>;
 
 /** Cloudflare's statuses for a failed TLS handshake with a host, and for a certificate that it does not trust. */
 const TLS_STATUSES = [525, 526];
 /** The error codes for an address that this host has no route to, as with IPv6 on a host without it. */
-export const NO_ROUTE = ['ENETUNREACH', 'EADDRNOTAVAIL', 'EAFNOSUPPORT'];
+export const NO_ROUTE_CODES = ['ENETUNREACH', 'EADDRNOTAVAIL', 'EAFNOSUPPORT'];
 
-export const reachesMesh = ({ http, https }: Answers, mesh: string): boolean =>
+export const reachesMesh = ({ http, https }: MeshIdAnswers, mesh: string): boolean =>
   [http, https].some((one) => typeof one === 'object' && one.text === mesh);
 
-const fault = (text: string): Findings => ({ faults: [text], notes: [] });
+const fault = (text: string): DomainFindings => ({ faults: [text], notes: [] });
 
 /** Returns why visitors get no HTTPS at an address that does answer, or null. */
-export function httpsFault(address: string, { http, https }: Answers): string | null {
+export function httpsFault(address: string, { http, https }: MeshIdAnswers): string | null {
   if (typeof https !== 'string')
     return TLS_STATUSES.includes(https.status)
       ? `Cloudflare does not accept the certificate of the hosts (status ${https.status}): check its SSL mode`
@@ -36,20 +36,20 @@ export function httpsFault(address: string, { http, https }: Answers): string | 
   if (!/^(EPROTO|ECONNRESET|ERR_SSL)/.test(https))
     return `${address} does not answer HTTPS: allow TCP 443 in its firewall, or forward that port`;
   const isCloudflare =
-    isIn(CLOUDFLARE, address) || (typeof http === 'object' && http.headers.server === 'cloudflare');
+    isInRanges(CLOUDFLARE_RANGES, address) || (typeof http === 'object' && http.headers.server === 'cloudflare');
   return isCloudflare
     ? 'the TLS handshake with Cloudflare fails, and its free certificate only covers names one level below the zone: use such a name, or set the record to "DNS only"'
     : `the TLS handshake with ${address} fails: give it a certificate for this name, or forward port 443 to the hosts`;
 }
 
-export function judgeAnswers(
+export function judgeForeignAddress(
   address: string,
-  domain: Visited,
-  answers: Answers,
+  domain: VisitedDomain,
+  answers: MeshIdAnswers,
   { mesh, trusted }: { mesh: string; trusted: readonly string[] },
-): Findings {
+): DomainFindings {
   const [http, https] = [answers.http, answers.https].map((one) => (typeof one === 'string' ? null : one));
-  const isCloudflare = isIn(CLOUDFLARE, address) || (https ?? http)?.headers.server === 'cloudflare';
+  const isCloudflare = isInRanges(CLOUDFLARE_RANGES, address) || (https ?? http)?.headers.server === 'cloudflare';
   const isUpgraded = http?.headers.location?.startsWith('https://') ?? false;
   const lacksHttps = !domain.isPlain && !https && (isUpgraded || http?.text === mesh);
   const ofHttps = lacksHttps && httpsFault(address, answers);
@@ -64,7 +64,7 @@ export function judgeAnswers(
       );
     return untrusted(last, last === https && !domain.isPlain);
   }
-  if (isIP(address) === 6 && NO_ROUTE.some((code) => code === answers.http))
+  if (isIP(address) === 6 && NO_ROUTE_CODES.some((code) => code === answers.http))
     return { faults: [], notes: ['this host cannot check the IPv6 addresses of the domain'] };
   if (isCloudflare) {
     const failsHttps = !domain.isPlain && TLS_STATUSES.includes(https?.status ?? 0);
@@ -74,7 +74,7 @@ export function judgeAnswers(
     ? `answers with status ${last.status} instead of forwarding to this mesh`
     : 'does not answer';
   const forward = 'make it forward ports 80 and 443 to the hosts, /.well-known/ included';
-  if (isIn(trusted, address) || http?.text === mesh)
+  if (isInRanges(trusted, address) || http?.text === mesh)
     return fault(`the CDN or load balancer at ${address} ${outcome}: ${forward}`);
   if (last || trusted.length > 0)
     return fault(
@@ -86,10 +86,10 @@ export function judgeAnswers(
 }
 
 /** `needsTls`: the request was made by HTTPS to a domain that is served by HTTPS only. */
-function untrusted({ headers }: Answer, needsTls: boolean): Findings {
-  const [sender = '', scheme] = String(headers[UNTRUSTED_HEADER]).split(' ');
+function untrusted({ headers }: HttpAnswer, needsTls: boolean): DomainFindings {
+  const [sender = '', scheme] = String(headers[UNTRUSTED_PROXY_HEADER]).split(' ');
   if (isIP(sender) === 0) return { faults: [], notes: [] };
-  const [who, entry] = isIn(CLOUDFLARE, sender)
+  const [who, entry] = isInRanges(CLOUDFLARE_RANGES, sender)
     ? ['Cloudflare', 'cloudflare']
     : [`the CDN or load balancer at ${sender}`, sender];
   const fix = `add ${entry} to \`shoal domain set --trusted-proxies\``;
@@ -98,7 +98,7 @@ function untrusted({ headers }: Answer, needsTls: boolean): Findings {
     : { faults: [], notes: [`tasks see the address of ${who} instead of the client's address: ${fix}`] };
 }
 
-function cloudflareFault({ isPlain, orderedBy }: Visited, answer: Answer | null): string {
+function cloudflareFault({ isPlain, orderedBy }: VisitedDomain, answer: HttpAnswer | null): string {
   if (answer === null)
     return 'DNS points to Cloudflare, which did not answer in time: check that it can reach ports 80 and 443 of the hosts';
   if (!TLS_STATUSES.includes(answer.status))

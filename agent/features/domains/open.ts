@@ -4,52 +4,52 @@ import { resolve } from 'node:path';
 import type { HostId, MeshId } from '../../../protocol/base/identity.ts';
 import { hasProxy } from '../../../protocol/membership/verdict/proxies.ts';
 import { liveHosts } from '../../../protocol/membership/verdict/view.ts';
-import { addressTargets } from '../../../protocol/views/queries/addresses.ts';
-import { entryTargets } from '../../../protocol/views/queries/entry.ts';
+import { virtualIpTests } from '../../../protocol/views/queries/addresses.ts';
+import { ingressTests } from '../../../protocol/views/queries/entry.ts';
 import type { Settings } from '../../base/settings.ts';
 import type { Log } from '../../base/system/log.ts';
-import { type Asked, type Asking, askHosts } from '../../between/calls/ask-hosts.ts';
-import type { LogLine, LogOptions } from '../../drivers/engine/contract.ts';
-import type { Connection } from '../../drivers/engine/docker/connection.ts';
-import { loginsFrom } from '../../drivers/files/from-core.ts';
-import { tryAddresses } from '../../drivers/network/try-addresses.ts';
+import { type HostAnswer, type AskContext, askHosts } from '../../between/calls/ask-hosts.ts';
+import type { EngineLogLine, LogOptions } from '../../drivers/engine/contract.ts';
+import type { DockerApi } from '../../drivers/engine/docker/connection.ts';
+import { loginReader } from '../../drivers/files/from-core.ts';
+import { checkServiceAddresses } from '../../drivers/network/try-addresses.ts';
 import type { Loop } from '../../loop/loop.ts';
-import type { Images } from '../images/open.ts';
-import { keepOrdering } from './acme/orderer.ts';
+import type { ImageManager } from '../images/open.ts';
+import { startOrderer } from './acme/orderer.ts';
 import { obtainInThread } from './acme/thread.ts';
 import { remoteProxy } from './calls.ts';
-import { tryEntry } from './checkup.ts';
+import { checkIngress } from './checkup.ts';
 import { REQUESTS_FILE } from './proxy/admin.ts';
 import { caddyLog } from './proxy/container.ts';
 import { type HostProxy, openProxy, type ProxyStatus } from './proxy/proxy.ts';
-import { countRequests, type Requests } from './requests.ts';
+import { countRequests, type RequestCounter } from './requests.ts';
 
 const ASK_MS = 1_500;
 
-export interface Domains extends HostProxy {
-  requests: Requests;
+export interface DomainsRuntime extends HostProxy {
+  requests: RequestCounter;
   /** null: this host has no proxy */
-  proxyLog(options: LogOptions): Promise<AsyncIterable<LogLine> | null>;
+  proxyLog(options: LogOptions): Promise<AsyncIterable<EngineLogLine> | null>;
   /** asks all live hosts that are to run a proxy */
-  proxies(): Promise<Asked<ProxyStatus>[]>;
+  proxies(): Promise<HostAnswer<ProxyStatus>[]>;
   /** tests published ports and domains from this host, and returns one line for each fault */
   check(): Promise<string[]>;
 }
 
 /** `docker`: null if this host has no Docker engine of its own. */
 export function openDomains(
-  member: Asking & { loop: Loop; identity: { mesh: MeshId }; images: Images },
-  docker: Connection | null,
+  member: AskContext & { loop: Loop; identity: { mesh: MeshId }; images: ImageManager },
+  docker: DockerApi | null,
   { dataDir, socket, challengeDelayMs }: Pick<Settings, 'dataDir' | 'socket' | 'challengeDelayMs'>,
   log: Log,
-): Domains {
+): DomainsRuntime {
   const { loop, identity, images } = member;
   // Several agents may share one engine.
   const name = `shoal-proxy-${identity.host.slice(0, 8)}`;
   const place = docker && {
     docker,
     name,
-    logins: loginsFrom(loop),
+    logins: loginReader(loop),
     watchArrival: images.watch,
     folder: resolve(dataDir, 'proxy'),
     api: resolve(socket),
@@ -62,15 +62,15 @@ export function openDomains(
   const proxies = () =>
     askHosts(member, hosts(), ASK_MS, { here: async () => proxy.status(), there: remoteProxy });
   const closing = new AbortController();
-  keepOrdering({ loop, log, challengeDelayMs, signal: closing.signal, proxies, obtain: obtainInThread });
+  startOrderer({ loop, log, challengeDelayMs, signal: closing.signal, proxies, obtain: obtainInThread });
   return {
     ...proxy,
     proxies,
     requests,
     proxyLog: async (options) => place && caddyLog(place, options),
     async check() {
-      const ofAddresses = docker ? tryAddresses(docker, loop.read(addressTargets)) : [];
-      return (await Promise.all([tryEntry(loop.read(entryTargets)), ofAddresses])).flat();
+      const ofAddresses = docker ? checkServiceAddresses(docker, loop.read(virtualIpTests)) : [];
+      return (await Promise.all([checkIngress(loop.read(ingressTests)), ofAddresses])).flat();
     },
     close() {
       closing.abort();

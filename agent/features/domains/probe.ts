@@ -3,14 +3,14 @@
 import { once } from 'node:events';
 import http, { type IncomingMessage } from 'node:http';
 import https from 'node:https';
-import { MAX_URL, NO_ANSWER, type PageAnswer } from '../../../protocol/base/formats/probed.ts';
+import { MAX_URL_LENGTH, NO_HTTP_STATUS, type PageResponse } from '../../../protocol/base/formats/probed.ts';
 import { routeFor } from '../../../protocol/network/domains/routes.ts';
-import type { Target } from '../../../protocol/views/queries/front-pages.ts';
-import { textOf } from '../../base/system/error-text.ts';
+import type { RequestTarget } from '../../../protocol/views/queries/front-pages.ts';
+import { errorText } from '../../base/system/error-text.ts';
 import { MAX_TIMER_MS } from '../../base/waiting.ts';
 
-export const MADE_UP_NAME = 'any-name.invalid';
-export const MADE_UP_VISITOR = '192.0.2.1';
+export const FAKE_DOMAIN = 'any-name.invalid';
+export const FAKE_VISITOR_IP = '192.0.2.1';
 /** Browsers give up at the same number. */
 const MAX_REDIRECTS = 20;
 const REDIRECTS = [301, 302, 303, 307, 308];
@@ -18,7 +18,7 @@ const MAX_BYTES = 1_000_000;
 /** Accepts what the proxy accepts from a task. */
 const LENIENT = { insecureHTTPParser: true, maxHeaderSize: MAX_BYTES, rejectUnauthorized: false };
 
-export interface ProbeAnswer extends PageAnswer {
+export interface ProbeAnswer extends PageResponse {
   /** why there is no answer */
   error?: string;
   isTimedOut?: boolean;
@@ -27,17 +27,17 @@ export interface ProbeAnswer extends PageAnswer {
 type Cookies = Map<string, string>;
 
 /** Follows redirects for as long as the proxy would pass them to the same route. `endpoint` is `address:port`. */
-export async function probe(endpoint: string, target: Target, ms: number): Promise<ProbeAnswer> {
+export async function probeHttp(endpoint: string, target: RequestTarget, ms: number): Promise<ProbeAnswer> {
   const signal = AbortSignal.timeout(Math.min(Math.ceil(ms), MAX_TIMER_MS));
   const cookies: Cookies = new Map();
   let to: string | undefined;
   try {
     for (let asked = target, redirects = 0; ; redirects++) {
-      const { statusCode: status = NO_ANSWER, headers } = await get(endpoint, asked, cookies, signal);
+      const { statusCode: status = NO_HTTP_STATUS, headers } = await get(endpoint, asked, cookies, signal);
       const location =
         REDIRECTS.includes(status) && headers.location && URL.parse(headers.location, asked.url);
       if (!location) return { status, to, flaw: undefined };
-      to = `${location.protocol}//${location.host}${location.pathname}`.slice(0, MAX_URL);
+      to = `${location.protocol}//${location.host}${location.pathname}`.slice(0, MAX_URL_LENGTH);
       const next = redirected(asked, location);
       if (!next) return { status, to, flaw: undefined };
       if (redirects === MAX_REDIRECTS) return { status, to, flaw: 'loop' };
@@ -45,13 +45,13 @@ export async function probe(endpoint: string, target: Target, ms: number): Promi
       asked = next;
     }
   } catch (thrown) {
-    const error = signal.aborted ? `no answer within ${ms / 1000} s` : textOf(thrown);
-    return { status: NO_ANSWER, to, flaw: undefined, error, isTimedOut: signal.aborted };
+    const error = signal.aborted ? `no answer within ${ms / 1000} s` : errorText(thrown);
+    return { status: NO_HTTP_STATUS, to, flaw: undefined, error, isTimedOut: signal.aborted };
   }
 }
 
 /** Returns null if the address belongs to another name or route. The proxy leads from HTTP to HTTPS, but not back. */
-function redirected(target: Target, { protocol, host, pathname, search }: URL): Target | null {
+function redirected(target: RequestTarget, { protocol, host, pathname, search }: URL): RequestTarget | null {
   const { name, route, routes = [] } = target;
   const own = new URL(target.url);
   if (!route || host !== name || ![own.protocol, 'http:'].includes(protocol)) return null;
@@ -71,20 +71,20 @@ function keepCookies(cookies: Cookies, lines: string[] = []): void {
   }
 }
 
-function headersOf({ url, name, route }: Target, cookies: Cookies): Record<string, string> {
+function headersOf({ url, name, route }: RequestTarget, cookies: Cookies): Record<string, string> {
   const headers: Record<string, string> = { host: name, 'user-agent': 'shoal-check' };
   if (!route) return headers;
   headers['accept'] = '*/*';
   headers['x-forwarded-host'] = name;
   headers['x-forwarded-proto'] = new URL(url).protocol.slice(0, -1);
-  headers['x-forwarded-for'] = MADE_UP_VISITOR;
-  headers['x-real-ip'] = MADE_UP_VISITOR;
+  headers['x-forwarded-for'] = FAKE_VISITOR_IP;
+  headers['x-real-ip'] = FAKE_VISITOR_IP;
   if (route.stripped) headers['x-forwarded-prefix'] = route.stripped;
   if (cookies.size > 0) headers['cookie'] = [...cookies.values()].join('; ');
   return headers;
 }
 
-async function get(endpoint: string, target: Target, cookies: Cookies, signal: AbortSignal) {
+async function get(endpoint: string, target: RequestTarget, cookies: Cookies, signal: AbortSignal) {
   const [host, port] = endpoint.split(':');
   const options = { ...LENIENT, host, port, path: target.path, headers: headersOf(target, cookies) };
   const request = (target.route?.isTls ? https : http).get({ ...options, agent: false, signal });

@@ -2,10 +2,10 @@
 
 import { Resolver } from 'node:dns/promises';
 import { isIPv4 } from 'node:net';
-import { sampleName } from '../../../protocol/base/formats/route.ts';
-import { type FormerAddress, formerFault } from '../../../protocol/network/domains/retired.ts';
-import { type Findings, judgeAnswers, reachesMesh, type Visited } from './in-front.ts';
-import { MESH_PATH } from './proxy/config.ts';
+import { sampleDomainName } from '../../../protocol/base/formats/route.ts';
+import { type FormerAddress, staleRecordsFault } from '../../../protocol/network/domains/retired.ts';
+import { type DomainFindings, judgeForeignAddress, reachesMesh, type VisitedDomain } from './in-front.ts';
+import { MESH_ID_PATH } from './proxy/config.ts';
 import { askHttp } from './request.ts';
 
 const DNS_MS = 800;
@@ -13,7 +13,7 @@ const DNS_MS = 800;
 const TOTAL_MS = 1_700;
 const MAX_ADDRESSES = 32;
 
-export interface Surroundings {
+export interface DomainCheckContext {
   mesh: string;
   /** ranges of the trusted proxies */
   trusted: string[];
@@ -22,13 +22,13 @@ export interface Surroundings {
   former: FormerAddress[];
 }
 
-export async function lookUpName(
-  domain: Visited,
-  around: Surroundings,
-): Promise<Findings & { addresses: string[]; pointsHere?: boolean; isAbandoned?: boolean }> {
-  const name = sampleName(domain.name);
+export async function checkDomainDns(
+  domain: VisitedDomain,
+  around: DomainCheckContext,
+): Promise<DomainFindings & { addresses: string[]; pointsHere?: boolean; isAbandoned?: boolean }> {
+  const name = sampleDomainName(domain.name);
   const startedAt = performance.now();
-  const addresses = await addressesOf(name);
+  const addresses = await resolveAddresses(name);
   if (addresses === null)
     return {
       addresses: [],
@@ -63,15 +63,15 @@ export async function lookUpName(
 }
 
 /** The address of a former host may still lead to the mesh, as a floating address does, so it is asked first. */
-async function abandonedFault(addresses: string[], name: string, around: Surroundings, ms: number) {
-  const fault = formerFault(addresses, around.former);
+async function abandonedFault(addresses: string[], name: string, around: DomainCheckContext, ms: number) {
+  const fault = staleRecordsFault(addresses, around.former);
   if (fault === null) return null;
-  const answers = await Promise.all(addresses.map((address) => askForMesh(address, name, ms)));
+  const answers = await Promise.all(addresses.map((address) => askForMeshId(address, name, ms)));
   return answers.some((one) => reachesMesh(one, around.mesh)) ? null : fault;
 }
 
 /** Null: DNS does not answer. */
-export async function addressesOf(name: string, ms = DNS_MS): Promise<string[] | null> {
+export async function resolveAddresses(name: string, ms = DNS_MS): Promise<string[] | null> {
   const resolver = new Resolver({ tries: 1 });
   const timer = setTimeout(() => resolver.cancel(), ms);
   const none = (error: NodeJS.ErrnoException) =>
@@ -90,19 +90,19 @@ export async function addressesOf(name: string, ms = DNS_MS): Promise<string[] |
  */
 async function findingsAt(
   address: string,
-  domain: Visited,
-  around: Surroundings,
+  domain: VisitedDomain,
+  around: DomainCheckContext,
   ms: number,
-): Promise<Findings> {
+): Promise<DomainFindings> {
   const known = around.hosts.get(address);
   if (known !== undefined)
     return { faults: known ? [`DNS points to ${address}, but ${known}`] : [], notes: [] };
-  return judgeAnswers(address, domain, await askForMesh(address, domain.name, ms), around);
+  return judgeForeignAddress(address, domain, await askForMeshId(address, domain.name, ms), around);
 }
 
 /** Asks an address for the id of its mesh, as a visitor of the domain would. A failure gives its code. */
-export async function askForMesh(address: string, name: string, ms: number) {
-  const request = { host: address, path: MESH_PATH, headers: { host: name } };
+export async function askForMeshId(address: string, name: string, ms: number) {
+  const request = { host: address, path: MESH_ID_PATH, headers: { host: name } };
   // The request has no secret, and the domain may have no certificate yet.
   const secure = { ...request, protocol: 'https:', servername: name, rejectUnauthorized: false };
   const [http = '', https = ''] = await Promise.all(

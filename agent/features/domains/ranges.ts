@@ -12,7 +12,7 @@ function parse(range: string): { address: string; bits: number } | null {
 }
 
 /** Returns why a text cannot stand for trusted proxies, or null. */
-export function rangeFault(range: string): string | null {
+export function trustedRangeFault(range: string): string | null {
   const parsed = parse(range);
   if (parsed === null)
     return `trusted proxy '${range}': write an address, a range such as 10.0.0.0/24, cloudflare or private`;
@@ -22,7 +22,7 @@ export function rangeFault(range: string): string | null {
 }
 
 /** Returns why a text cannot stand for the visitors of an access rule, or null. */
-export function allowFault(range: string): string | null {
+export function allowedRangeFault(range: string): string | null {
   const { address = '', bits } = parse(range) ?? {};
   if (bits === undefined) return `'${range}': write an address, or a range such as 198.51.100.0/24`;
   if (bits === 0) return `'${range}' would allow everybody: list the address ranges of your visitors`;
@@ -38,7 +38,7 @@ export function allowFault(range: string): string | null {
     : `'${range}' is not the start of a range: write ${address} for that address, or ${first}/${bits}`;
 }
 
-export function isIn(ranges: readonly string[], address: string): boolean {
+export function isInRanges(ranges: readonly string[], address: string): boolean {
   const list = new BlockList();
   for (const range of ranges.flatMap((one) => parse(one) ?? []))
     list.addSubnet(range.address, range.bits, familyOf(range.address));

@@ -7,29 +7,29 @@ import { INGRESS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { hasProxy } from '../../../protocol/membership/verdict/proxies.ts';
-import { hostName, hostState, knownHosts, listedAddress } from '../../../protocol/membership/verdict/view.ts';
-import { waitFaults } from '../../../protocol/network/domains/challenges.ts';
-import { isImageSet, settingsOf } from '../../../protocol/network/domains/documents.ts';
-import { entranceFault } from '../../../protocol/network/domains/entrances.ts';
+import { hostName, hostState, knownHosts, displayedAddress } from '../../../protocol/membership/verdict/view.ts';
+import { challengeWaitFaults } from '../../../protocol/network/domains/challenges.ts';
+import { isProxyImageSet, domainSettings } from '../../../protocol/network/domains/documents.ts';
+import { entrancesDownFault } from '../../../protocol/network/domains/entrances.ts';
 import { formerAddresses } from '../../../protocol/network/domains/retired.ts';
 import { domainsOf } from '../../../protocol/network/domains/routes.ts';
-import { rangesOf } from '../../../protocol/network/domains/trusted.ts';
+import { trustedProxyRanges } from '../../../protocol/network/domains/trusted.ts';
 import {
   proxyHosts,
   publicAddressesOf,
-  renewingHosts,
+  outdatedProxyHosts,
 } from '../../../protocol/network/domains/zones/hosts.ts';
 import { listAddressHealth } from '../../../protocol/views/problems/address-health.ts';
 import { listDomains } from '../../../protocol/views/queries/domains.ts';
-import { domainStanding } from '../../../protocol/views/release/front-page.ts';
+import { domainReadiness } from '../../../protocol/views/release/front-page.ts';
 import type { Core } from '../../loop/core.ts';
-import type { Domains } from './open.ts';
-import { lookUpName, type Surroundings } from './public-dns.ts';
+import type { DomainsRuntime } from './open.ts';
+import { checkDomainDns, type DomainCheckContext } from './public-dns.ts';
 
-export async function reportDomains({ loop, domains }: Core & { domains: Domains }): Promise<DomainInfo[]> {
+export async function reportDomains({ loop, domains }: Core & { domains: DomainsRuntime }): Promise<DomainInfo[]> {
   const known = loop.read(listDomains);
   if (known.length === 0) return [];
-  const standings = loop.read((state) => domainsOf(state).map((one) => domainStanding(state, one)));
+  const standings = loop.read((state) => domainsOf(state).map((one) => domainReadiness(state, one)));
   const health = loop.read(listAddressHealth);
   const around = loop.read(surroundingsOf);
   const published = loop.read((state) => proxyHosts(state).flatMap((host) => publicAddressesOf(state, host)));
@@ -51,8 +51,8 @@ export async function reportDomains({ loop, domains }: Core & { domains: Domains
     ofProxies.push(
       `no live host runs a proxy: remove the label ${INGRESS_LABEL}=false from at least one host`,
     );
-  const ofImages = loop.read(isImageSet) ? loop.read(turnNotes) : imageNotes(proxies);
-  const isCutOff = loop.read(entranceFault) !== null;
+  const ofImages = loop.read(isProxyImageSet) ? loop.read(turnNotes) : imageNotes(proxies);
+  const isCutOff = loop.read(entrancesDownFault) !== null;
   return known.map(({ isStuck, ...domain }, at) => {
     const serving = proxies.filter(({ sites }) =>
       sites.some(({ name, isServed }) => name === domain.name && isServed),
@@ -71,7 +71,7 @@ export async function reportDomains({ loop, domains }: Core & { domains: Domains
     const isServed = !hasFailed && !isAwaited && !lacksRecords;
     const state = hasFailed || found[at]?.isAbandoned ? 'failed' : isServed ? standings[at]! : 'waiting';
     const { addresses = [], faults = [], notes = [], failsHttps } = found[at] ?? {};
-    const ofOrder = loop.read((now) => waitFaults(now, domain.name, asked));
+    const ofOrder = loop.read((now) => challengeWaitFaults(now, domain.name, asked));
     const hasOwnRecords = domain.records && !['foreign', 'unchecked'].includes(domain.records.state);
     const pointsHere = found[at]?.pointsHere || hasOwnRecords;
     const hosts = serving.map(({ host }) => host);
@@ -91,10 +91,10 @@ export async function reportDomains({ loop, domains }: Core & { domains: Domains
 }
 
 /** A look-up before shoal has written the records of a name would make resolvers remember "no such name". */
-async function lookUp(domain: KnownDomain, around: Surroundings, published: string[]) {
-  if (!domain.records || domain.records.state === 'foreign') return lookUpName(domain, around);
+async function lookUp(domain: KnownDomain, around: DomainCheckContext, published: string[]) {
+  if (!domain.records || domain.records.state === 'foreign') return checkDomainDns(domain, around);
   if (domain.records.pointsTo.length === 0) return undefined;
-  const found = await lookUpName(domain, { ...around, hosts: new Map(published.map((one) => [one, null])) });
+  const found = await checkDomainDns(domain, { ...around, hosts: new Map(published.map((one) => [one, null])) });
   const notes = [
     'the DNS zone has a record for the domain, but the DNS server of this host does not resolve it yet',
   ];
@@ -102,10 +102,10 @@ async function lookUp(domain: KnownDomain, around: Surroundings, published: stri
 }
 
 function turnNotes(state: State): string[] {
-  const names = renewingHosts(state).map((host) => hostName(state, host));
+  const names = outdatedProxyHosts(state).map((host) => hostName(state, host));
   return names.length > 0
     ? [
-        `the proxies are being updated to ${settingsOf(state).image} one at a time; still to come: ${names.join(', ')}`,
+        `the proxies are being updated to ${domainSettings(state).image} one at a time; still to come: ${names.join(', ')}`,
       ]
     : [];
 }
@@ -119,14 +119,14 @@ const imageNotes = (proxies: readonly { host: string; image: string | undefined 
         `${image} is still running on ${all.map(({ host }) => host).join(', ')}: \`shoal domain set --image ${DEFAULT_PROXY_IMAGE}\` switches all hosts to the default version, and restarts those proxies`,
     );
 
-function surroundingsOf(state: State): Surroundings {
+function surroundingsOf(state: State): DomainCheckContext {
   const hosts = new Map<string, string | null>();
   for (const host of knownHosts(state)) {
-    const address = listedAddress(state, host)?.address ?? '';
+    const address = displayedAddress(state, host)?.address ?? '';
     // A new host may have the address of a host that is gone.
     if (hosts.get(address) !== null) hosts.set(address, whyNotServing(state, host));
   }
-  const trusted = rangesOf(settingsOf(state).trustedProxies);
+  const trusted = trustedProxyRanges(domainSettings(state).trustedProxies);
   return { mesh: state.identity.mesh, trusted, hosts, former: formerAddresses(state) };
 }
 

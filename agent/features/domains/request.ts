@@ -5,14 +5,14 @@ import https, { type RequestOptions } from 'node:https';
 
 const MAX_LETTERS = 4_000;
 
-export interface Answer {
+export interface HttpAnswer {
   status: number;
   headers: IncomingHttpHeaders;
   text: string;
 }
 
 /** Throws if there is no answer within `ms`. */
-export async function askHttp(options: RequestOptions, ms: number, body?: string): Promise<Answer> {
+export async function askHttp(options: RequestOptions, ms: number, body?: string): Promise<HttpAnswer> {
   const { request } = options.protocol === 'https:' ? https : http;
   const asked = request({ ...options, agent: false, signal: AbortSignal.timeout(ms) }).end(body);
   // An error after the answer has begun ends the reading below as well.

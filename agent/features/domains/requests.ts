@@ -3,24 +3,24 @@
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { integer, list, object, text } from '../../../protocol/base/wire/shape.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
-import { NOTHING, question } from '../../between/calls/question.ts';
+import { emptyRequestShape, queryCall } from '../../between/calls/question.ts';
 import type { Loop } from '../../loop/loop.ts';
-import { answerCounter } from './answers.ts';
-import { logTail } from './proxy/log-tail.ts';
-import { lineWeigher, outageFinder } from './proxy/sampling.ts';
+import { createAnswerCounter } from './answers.ts';
+import { createLogTail } from './proxy/log-tail.ts';
+import { createLogLineWeigher, createOutageDetector } from './proxy/sampling.ts';
 
 /** `ms`: the sum of the times until each answer began */
-export interface Totals {
+export interface RequestTotals {
   domain: string;
   all: number;
   failed: number;
   ms: number;
 }
 
-export interface Requests {
+export interface RequestCounter {
   /** since the agent has started */
-  totals(): Totals[];
-  lastMinute(): Totals[];
+  totals(): RequestTotals[];
+  lastMinute(): RequestTotals[];
   close(): void;
 }
 
@@ -31,23 +31,23 @@ const ABANDONED = [0, 499];
 /** A visitor who leaves sooner has more likely followed another link. A client's timeout of 5 s begins before the proxy's count. */
 const HUNG_SECONDS = 4;
 
-export function add(sums: Map<string, Totals>, { domain, all, failed, ms }: Totals): void {
+export function addTotals(sums: Map<string, RequestTotals>, { domain, all, failed, ms }: RequestTotals): void {
   const sum = sums.get(domain) ?? { domain, all: 0, failed: 0, ms: 0 };
   sums.set(domain, { domain, all: sum.all + all, failed: sum.failed + failed, ms: sum.ms + ms });
 }
 
 /** `isServing`: false while this host has no domains, so that it reads nothing. */
-export function countRequests(path: string, post: Loop['post'], isServing: () => boolean): Requests {
-  const totals = new Map<string, Totals>();
+export function countRequests(path: string, post: Loop['post'], isServing: () => boolean): RequestCounter {
+  const totals = new Map<string, RequestTotals>();
   /** The core tests for significance, so it gets the lines of a fair sample and of outages, and no estimates. */
-  const answers = answerCounter();
-  const estimates = new Map<string, Totals>();
-  let recent: (Totals & { at: number })[] = [];
+  const answers = createAnswerCounter();
+  const estimates = new Map<string, RequestTotals>();
+  let recent: (RequestTotals & { at: number })[] = [];
   let isBusy = false;
-  const weigh = lineWeigher();
-  const findOutage = outageFinder();
+  const weigh = createLogLineWeigher();
+  const findOutage = createOutageDetector();
 
-  const tail = logTail(path, (line, isOld) => {
+  const tail = createLogTail(path, (line, isOld) => {
     const fields = Object(tryOr(null, () => JSON.parse(line)));
     const { domain, method = 'GET', path: asked, status, waited, duration, size, location } = fields;
     const { weight, isFair } = weigh(fields);
@@ -70,7 +70,7 @@ export function countRequests(path: string, post: Loop['post'], isServing: () =>
     if (isOld) return;
     const isFailure = status >= 500 || hasHung;
     const ms = isOfTask ? waited : Number(duration) * 1_000 || 0;
-    add(estimates, { domain, all: weight, failed: isFailure ? weight : 0, ms: ms * weight });
+    addTotals(estimates, { domain, all: weight, failed: isFailure ? weight : 0, ms: ms * weight });
   });
 
   async function tell(): Promise<void> {
@@ -82,7 +82,7 @@ export function countRequests(path: string, post: Loop['post'], isServing: () =>
     if (estimates.size === 0) return;
     const news = [...estimates.values()];
     recent = [...lately(), ...news.map((one) => ({ ...one, at: performance.now() }))];
-    for (const one of news) add(totals, one);
+    for (const one of news) addTotals(totals, one);
     post({ kind: 'requests', counts: answers.take() });
     estimates.clear();
   }
@@ -92,8 +92,8 @@ export function countRequests(path: string, post: Loop['post'], isServing: () =>
   return {
     totals: () => [...totals.values()],
     lastMinute() {
-      const sums = new Map<string, Totals>();
-      for (const one of lately()) add(sums, one);
+      const sums = new Map<string, RequestTotals>();
+      for (const one of lately()) addTotals(sums, one);
       return [...sums.values()].map((one) => ({ ...one, ms: Math.round(one.ms) }));
     },
     close() {
@@ -104,11 +104,11 @@ export function countRequests(path: string, post: Loop['post'], isServing: () =>
 }
 
 /** The call `requests`: those of the last minute at another host's proxy. */
-export const requestsCall = question({
+export const requestTotalsCall = queryCall({
   call: 'requests',
-  wanted: NOTHING,
+  wanted: emptyRequestShape,
   key: 'domains',
   answer: list(object({ domain: text(253), all: integer(), failed: integer(), ms: integer() }), MAX_DOMAINS),
-  here: async ({ domains }: { domains: { requests: Requests } }) =>
+  here: async ({ domains }: { domains: { requests: RequestCounter } }) =>
     domains.requests.lastMinute().slice(0, MAX_DOMAINS),
 });

@@ -1,23 +1,23 @@
 /** Tries sign-in services and domains as a visitor would (rule E24). A fault is null if all is well, and undefined if this host cannot tell. */
 
 import { isIP } from 'node:net';
-import { isPublic } from '../../../protocol/base/formats/public-address.ts';
-import { sampleName } from '../../../protocol/base/formats/route.ts';
-import { fewOf } from '../../../protocol/base/text/few-of.ts';
-import type { VisitAction, VisitResult } from '../../../protocol/control/duties/types/visit.ts';
-import { formerFault } from '../../../protocol/network/domains/retired.ts';
-import { CLOUDFLARE } from '../../../protocol/network/domains/trusted.ts';
-import { askedHost, askText } from '../../../protocol/network/domains/visits.ts';
-import { errorText, type FrontPage, rejectionText } from '../../../protocol/views/queries/front-pages.ts';
-import type { NameTarget, SignInTarget, Timeout, Vantage } from '../../../protocol/views/queries/visits.ts';
-import { judgePage, PORT_ANSWER_MS } from './front-page.ts';
-import { type Answers, httpsFault, NO_ROUTE, reachesMesh } from './in-front.ts';
-import { MADE_UP_NAME, MADE_UP_VISITOR, probe } from './probe.ts';
-import { addressesOf, askForMesh } from './public-dns.ts';
-import { isIn } from './ranges.ts';
+import { isPublicIpv4 } from '../../../protocol/base/formats/public-address.ts';
+import { sampleDomainName } from '../../../protocol/base/formats/route.ts';
+import { shortList } from '../../../protocol/base/text/few-of.ts';
+import type { DomainVisitAction, DomainVisitResult } from '../../../protocol/control/duties/types/visit.ts';
+import { staleRecordsFault } from '../../../protocol/network/domains/retired.ts';
+import { CLOUDFLARE_RANGES } from '../../../protocol/network/domains/trusted.ts';
+import { authHostHeader, authServiceText } from '../../../protocol/network/domains/visits.ts';
+import { describePageError, type ServedPage, rejectionText } from '../../../protocol/views/queries/front-pages.ts';
+import type { DomainVisitTarget, SignInTarget, AddressTimeout, VisitorVantage } from '../../../protocol/views/queries/visits.ts';
+import { judgeFrontPage, PORT_PAGE_TIMEOUT_MS } from './front-page.ts';
+import { type MeshIdAnswers, httpsFault, NO_ROUTE_CODES, reachesMesh } from './in-front.ts';
+import { FAKE_DOMAIN, FAKE_VISITOR_IP, probeHttp } from './probe.ts';
+import { resolveAddresses, askForMeshId } from './public-dns.ts';
+import { isInRanges } from './ranges.ts';
 import { askHttp } from './request.ts';
 
-type Finding = Omit<VisitResult[number], 'name'>;
+type Finding = Omit<DomainVisitResult[number], 'name'>;
 type Fault = Finding['fault'];
 
 const SIGN_IN_MS = 1_500;
@@ -32,9 +32,9 @@ export async function trySignIn({ ask, endpoints, names, paths }: SignInTarget):
   async function statusAt(endpoint: string, name: string, uri: string): Promise<number | undefined> {
     const [host, port] = endpoint.split(':');
     const headers = {
-      host: askedHost(ask),
-      'x-forwarded-for': MADE_UP_VISITOR,
-      'x-forwarded-host': sampleName(name),
+      host: authHostHeader(ask),
+      'x-forwarded-for': FAKE_VISITOR_IP,
+      'x-forwarded-host': sampleDomainName(name),
       'x-forwarded-method': 'GET',
       'x-forwarded-proto': 'https',
       'x-forwarded-uri': uri,
@@ -50,50 +50,50 @@ export async function trySignIn({ ask, endpoints, names, paths }: SignInTarget):
     const status = await statusAt(endpoint, name, `${path}/shoal-access-check`);
     return path !== '' && admits(status) ? statusAt(endpoint, name, path) : status;
   }
-  const visited = names.length > 0 ? names : [MADE_UP_NAME];
+  const visited = names.length > 0 ? names : [FAKE_DOMAIN];
   const statuses = await Promise.all(
     endpoints.flatMap((endpoint) => visited.map((name) => statusOfName(endpoint, name))),
   );
   const admitting = statuses.find(admits);
   if (admitting === undefined) return statuses.some(Boolean) ? null : undefined;
-  return `${askText(ask)} answers a request without a session with status ${admitting}, which admits everybody: give --ask the path that checks sessions, such as /api/authz/forward-auth for Authelia or /outpost.goauthentik.io/auth/caddy for Authentik`;
+  return `${authServiceText(ask)} answers a request without a session with status ${admitting}, which admits everybody: give --ask the path that checks sessions, such as /api/authz/forward-auth for Authelia or /outpost.goauthentik.io/auth/caddy for Authentik`;
 }
 
-export async function visitSignIn(target: SignInTarget): Promise<VisitResult[number]> {
-  const name = askText(target.ask);
+export async function visitSignIn(target: SignInTarget): Promise<DomainVisitResult[number]> {
+  const name = authServiceText(target.ask);
   const fault = await trySignIn(target);
   if (!fault || target.names.length === 0) return { name, fault };
-  const tries = [...target.names, MADE_UP_NAME].map((one) => trySignIn({ ...target, names: [one] }));
+  const tries = [...target.names, FAKE_DOMAIN].map((one) => trySignIn({ ...target, names: [one] }));
   const faults = await Promise.all(tries);
   return { name, fault, isForAnyName: faults.every(Boolean) };
 }
 
-type Tried = Answers & { address: string };
+type Tried = MeshIdAnswers & { address: string };
 
-const isSilent = ({ http, https }: Answers): boolean => typeof http === 'string' && typeof https === 'string';
+const isSilent = ({ http, https }: MeshIdAnswers): boolean => typeof http === 'string' && typeof https === 'string';
 
 /** Any other address may be of a VPN or a network that only the visitors are in. */
 const isOnInternet = (address: string): boolean =>
-  isIP(address) === 6 ? isIn(['2000::/3'], address) : isPublic(address);
+  isIP(address) === 6 ? isInRanges(['2000::/3'], address) : isPublicIpv4(address);
 
 /** `reached` has the addresses that have ever led this host to its mesh. */
-export function judgeVisit(
-  target: NameTarget,
+export function judgeDomainVisit(
+  target: DomainVisitTarget,
   all: Tried[],
-  { own, others }: Vantage,
+  { own, others }: VisitorVantage,
   reached: ReadonlySet<string>,
 ): Fault {
   // Silence proves nothing at some addresses: many routers lack hairpin NAT, and a host may not know its router's address.
   const isTelling = ({ address }: Tried): boolean => {
-    if (reached.has(address) || isIn(CLOUDFLARE, address)) return true;
+    if (reached.has(address) || isInRanges(CLOUDFLARE_RANGES, address)) return true;
     if (own.includes(address) || !isOnInternet(address)) return false;
     return others.includes(address) || own.some((one) => isOnInternet(one) && isIP(one) === isIP(address));
   };
-  const tried = all.filter(({ http }) => !NO_ROUTE.some((code) => code === http));
+  const tried = all.filter(({ http }) => !NO_ROUTE_CODES.some((code) => code === http));
   if (tried.every(isSilent)) {
     // A former fault must end here too, since this host may never reach the corrected address.
     if (tried.length === 0 || !tried.every(isTelling)) return null;
-    const addresses = fewOf(
+    const addresses = shortList(
       tried.map(({ address }) => address),
       3,
     );
@@ -107,14 +107,14 @@ export function judgeVisit(
 const TIMED_OUT = ['ABORT_ERR', 'ETIMEDOUT'];
 
 /** Returns the addresses that failed, if all of them timed out. A refusal is no sign of an overloaded host. */
-export function timeoutsIn(
-  { hasCertificate }: NameTarget,
+export function visitTimeouts(
+  { hasCertificate }: DomainVisitTarget,
   tried: Tried[],
   reached: ReadonlySet<string>,
-): Timeout[] | undefined {
+): AddressTimeout[] | undefined {
   const failed = tried.flatMap(({ address, http, https }) => {
     const code = hasCertificate ? https : http;
-    return typeof code === 'string' && !NO_ROUTE.includes(code) ? { address, code } : [];
+    return typeof code === 'string' && !NO_ROUTE_CODES.includes(code) ? { address, code } : [];
   });
   if (failed.length === 0 || !failed.every(({ code }) => TIMED_OUT.includes(code))) return undefined;
   return failed.map(({ address }) => ({ address, wasReached: reached.has(address) }));
@@ -122,30 +122,30 @@ export function timeoutsIn(
 
 const everReached = new Set<string>();
 
-async function tryName(target: NameTarget, vantage: Vantage): Promise<Finding> {
-  const name = sampleName(target.name);
-  const addresses = await addressesOf(name, VISIT_MS);
+async function tryName(target: DomainVisitTarget, vantage: VisitorVantage): Promise<Finding> {
+  const name = sampleDomainName(target.name);
+  const addresses = await resolveAddresses(name, VISIT_MS);
   if (addresses === null) return { fault: undefined };
   // Only the visitors' own DNS may know the name.
   if (addresses.length === 0) return { fault: null };
   const tried = await Promise.all(
     addresses
       .slice(0, MAX_ADDRESSES)
-      .map(async (address) => ({ address, ...(await askForMesh(address, name, VISIT_MS)) })),
+      .map(async (address) => ({ address, ...(await askForMeshId(address, name, VISIT_MS)) })),
   );
   const reaching = tried.filter((one) => reachesMesh(one, vantage.mesh));
   for (const { address } of reaching) everReached.add(address);
-  const ofFormer = reaching.length === 0 && formerFault(addresses, vantage.former);
+  const ofFormer = reaching.length === 0 && staleRecordsFault(addresses, vantage.former);
   if (ofFormer) return { fault: ofFormer, isLasting: true };
-  const fault = judgeVisit(target, tried, vantage, everReached);
-  return { fault, timeouts: timeoutsIn(target, tried, everReached) };
+  const fault = judgeDomainVisit(target, tried, vantage, everReached);
+  return { fault, timeouts: visitTimeouts(target, tried, everReached) };
 }
 
 async function tryEach<T extends { name: string }>(
   targets: readonly T[],
   tryOne: (target: T) => Promise<Finding>,
-): Promise<VisitResult> {
-  const result: VisitResult = [];
+): Promise<DomainVisitResult> {
+  const result: DomainVisitResult = [];
   for (let at = 0; at < targets.length; at += NAMES_AT_ONCE) {
     const tries = targets
       .slice(at, at + NAMES_AT_ONCE)
@@ -155,20 +155,20 @@ async function tryEach<T extends { name: string }>(
   return result;
 }
 
-export const visitPages = (pages: readonly FrontPage[]): Promise<VisitResult> =>
+export const visitPages = (pages: readonly ServedPage[]): Promise<DomainVisitResult> =>
   tryEach(pages, async (page) => {
-    const answer = await judgePage(page.serving[0] ?? '', page, false);
+    const answer = await judgeFrontPage(page.serving[0] ?? '', page, false);
     return { fault: rejectionText(page.service, page, answer) };
   });
 
 /** Only status 500 counts in single answers, since 502 and 503 are usual while a backend starts, or during maintenance. */
-export async function serverErrorsOf(pages: readonly FrontPage[]): Promise<string[]> {
-  const answers = await Promise.all(pages.map((page) => probe(page.serving[0] ?? '', page, PORT_ANSWER_MS)));
+export async function serverErrorsOf(pages: readonly ServedPage[]): Promise<string[]> {
+  const answers = await Promise.all(pages.map((page) => probeHttp(page.serving[0] ?? '', page, PORT_PAGE_TIMEOUT_MS)));
   const failing = pages.filter((_, at) => answers[at]?.status === 500);
-  return [...new Set(failing.map((page) => errorText(page.service, page, 500)))];
+  return [...new Set(failing.map((page) => describePageError(page.service, page, 500)))];
 }
 
-export function actOnVisit(action: VisitAction): Promise<VisitResult> {
+export function actOnVisit(action: DomainVisitAction): Promise<DomainVisitResult> {
   if ('signIns' in action) return Promise.all(action.signIns.map(visitSignIn));
   return tryEach(action.names, (one) => tryName(one, action.vantage));
 }

@@ -3,12 +3,12 @@ import { flag, integer, object, text } from '../../../protocol/base/wire/shape.t
 import { serveSession } from '../../between/calls/exec.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import { withinLimit } from './limit.ts';
-import { connectTo } from './session.ts';
+import { withForwardLimit } from './limit.ts';
+import { connectToContainer } from './session.ts';
 
 const forwardRequest = object({ container: text(300), port: integer(1, 65_535), dryRun: flag });
 
 export function serveForward(engine: Engine, request: unknown, stream: CallStream): Promise<void> {
   const { container, ...options } = forwardRequest(request, 'request');
-  return serveSession(() => withinLimit(() => connectTo(engine, container, options)), stream);
+  return serveSession(() => withForwardLimit(() => connectToContainer(engine, container, options)), stream);
 }

@@ -5,7 +5,7 @@ import { Readable } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { Engine, ExecOutput, ExecSession } from '../../drivers/engine/engine.ts';
-import { roomIn } from '../../drivers/engine/writing.ts';
+import { waitForDrain } from '../../drivers/engine/writing.ts';
 
 interface ForwardOptions {
   port: number;
@@ -20,13 +20,13 @@ const KEEP_ALIVE_MS = 30_000;
 const buffer = Buffer.allocUnsafeSlow(255 * 1024);
 
 /** Rejects with a one-line error. */
-export async function connectTo(
+export async function connectToContainer(
   engine: Engine,
   container: string,
   { port, dryRun }: ForwardOptions,
 ): Promise<ExecSession> {
   const endpoint = await engine.endpoint(container, port);
-  if (dryRun) return answerOnly('');
+  if (dryRun) return textSession('');
   const received = new Readable({ objectMode: true, highWaterMark: 1, read: () => void socket.resume() });
   const callback = (length: number): boolean => received.push(Buffer.from(buffer.subarray(0, length)));
   const socket = connect({ ...endpoint, allowHalfOpen: true, noDelay: true, onread: { buffer, callback } });
@@ -64,7 +64,7 @@ function sessionOf(socket: Socket, received: Readable): ExecSession {
     output: output(),
     exitCode: async () => 0,
     async write(bytes) {
-      if (!socket.write(bytes)) await roomIn(socket);
+      if (!socket.write(bytes)) await waitForDrain(socket);
     },
     endInput: () => void socket.end(),
     resize: () => undefined,
@@ -73,7 +73,7 @@ function sessionOf(socket: Socket, received: Readable): ExecSession {
 }
 
 /** A session that prints a text and ends. */
-export function answerOnly(text: string): ExecSession {
+export function textSession(text: string): ExecSession {
   async function* output(): AsyncIterable<ExecOutput> {
     yield { stream: 'stdout', bytes: Buffer.from(text) };
   }

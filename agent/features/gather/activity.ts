@@ -2,10 +2,10 @@
 import type { TaskInfo } from '../../../protocol/base/contract/api.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { slotOf } from '../../../protocol/base/slot.ts';
-import { activityCall, type SlotActivity, type Working } from '../../between/calls/activity.ts';
-import type { Asking } from '../../between/calls/ask-hosts.ts';
+import { taskActivityCall, type SlotActivity, type TaskActivityContext } from '../../between/calls/activity.ts';
+import type { AskContext } from '../../between/calls/ask-hosts.ts';
 
-export interface Watching extends Asking, Omit<Working, 'loop'> {}
+export interface ActivityContext extends AskContext, Omit<TaskActivityContext, 'loop'> {}
 
 /** Shortest time between two questions to a host, however many commands wait. */
 const AGAIN_MS = 1_000;
@@ -18,16 +18,16 @@ interface Heard {
   tasks: SlotActivity[];
 }
 
-const heardBy = new WeakMap<Watching, Map<HostId, Heard>>();
+const heardBy = new WeakMap<ActivityContext, Map<HostId, Heard>>();
 
-async function ask(member: Watching, host: HostId, heard: Heard): Promise<void> {
+async function ask(member: ActivityContext, host: HostId, heard: Heard): Promise<void> {
   heard.askAt = Number.POSITIVE_INFINITY;
-  const [asked] = await activityCall.ask(member, [host], ASK_MS, {});
+  const [asked] = await taskActivityCall.ask(member, [host], ASK_MS, {});
   if (asked && 'answer' in asked) Object.assign(heard, { heardAt: performance.now(), tasks: asked.answer });
   heard.askAt = performance.now() + AGAIN_MS;
 }
 
-export function withActivity(member: Watching, tasks: TaskInfo[]): TaskInfo[] {
+export function withActivity(member: ActivityContext, tasks: TaskInfo[]): TaskInfo[] {
   const hosts = heardBy.get(member) ?? new Map<HostId, Heard>();
   heardBy.set(member, hosts);
   const now = performance.now();

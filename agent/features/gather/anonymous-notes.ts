@@ -3,14 +3,14 @@
 import type { DeployResult } from '../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { slotService } from '../../../protocol/base/slot.ts';
-import { makesVersion } from '../../../protocol/base/wait/standing.ts';
-import { anonymousNote, filledNote, unmountedDataNote } from '../../../protocol/base/words/anonymous-note.ts';
+import { changesVersion } from '../../../protocol/base/wait/standing.ts';
+import { anonymousVolumeNote, prefilledVolumeNote, unmountedDataNote } from '../../../protocol/base/words/anonymous-note.ts';
 import { addNotes } from '../../../protocol/control/notes/findings.ts';
 import { containerOptions } from '../../../protocol/model/services/options/index.ts';
-import { joinsOf } from '../../../protocol/model/services/options/joins.ts';
+import { containerJoins } from '../../../protocol/model/services/options/joins.ts';
 import { isJobModeOrOneOff } from '../../../protocol/model/services/read.ts';
-import { allAnonymous, isScratchPath } from '../../../protocol/model/volumes/anonymous.ts';
-import { savesWithoutMount } from '../../../protocol/model/volumes/persistence.ts';
+import { allAnonymousVolumes, isScratchPath } from '../../../protocol/model/volumes/anonymous.ts';
+import { redisSavesWithoutMount } from '../../../protocol/model/volumes/persistence.ts';
 import { settledWithin } from '../../base/waiting.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import type { Core } from '../../loop/core.ts';
@@ -23,24 +23,24 @@ export async function withAnonymousNotes<R extends DeployResult>(
   { engine, loop }: Core & { engine: Engine },
   specs: readonly ServiceSpec[],
   results: readonly R[],
-  noteOf = anonymousNote,
+  noteOf = anonymousVolumeNote,
 ): Promise<R[]> {
-  const known = loop.read(allAnonymous).filter(({ isFormer }) => !isFormer);
+  const known = loop.read(allAnonymousVolumes).filter(({ isFormer }) => !isFormer);
   const noted = async (result: R): Promise<R> => {
     const spec = specs.find(({ Name }) => Name === result.service);
     if (!spec || !['created', 'updated'].includes(result.result) || !mayTell(spec)) return result;
     const paths =
       (await engine.unnamedPaths?.(spec.TaskTemplate.ContainerSpec.Image, containerOptions(spec))) ?? [];
-    const isRenewed = result.result === 'created' || makesVersion(result.changed);
+    const isRenewed = result.result === 'created' || changesVersion(result.changed);
     const copy = { ...result };
     for (const [path, isKept] of paths) {
       if (known.some((one) => one.path === path && slotService(one.slot) === result.id)) continue;
       if (isKept) addNotes(copy, 'anonymous-volume', [noteOf(result.service, path)]);
       else if (isRenewed && mayHoldData(path))
-        addNotes(copy, 'renewed-volume', [filledNote(result.service, path)]);
+        addNotes(copy, 'renewed-volume', [prefilledVolumeNote(result.service, path)]);
     }
     const declared = [...paths].map(([path]) => path);
-    if (isRenewed && savesWithoutMount(spec.TaskTemplate, declared))
+    if (isRenewed && redisSavesWithoutMount(spec.TaskTemplate, declared))
       addNotes(copy, 'unmounted-data', [unmountedDataNote(result.service)]);
     return copy;
   };
@@ -56,4 +56,4 @@ const mayHoldData = (path: string): boolean => !isScratchPath(path) && !path.end
 
 /** Jobs keep no such volumes, and only its host knows which paths a task gets from another container. */
 const mayTell = (spec: ServiceSpec): boolean =>
-  !isJobModeOrOneOff({ spec }) && !joinsOf(spec).some(({ part }) => part === 'volumes');
+  !isJobModeOrOneOff({ spec }) && !containerJoins(spec).some(({ part }) => part === 'volumes');

@@ -8,12 +8,12 @@ import { failure } from '../../../protocol/base/failures/errors.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { slotOf } from '../../../protocol/base/slot.ts';
 import type { State } from '../../../protocol/base/state.ts';
-import { taskIdOf } from '../../../protocol/base/task-id.ts';
-import { stoppedText } from '../../../protocol/base/words/stopped.ts';
+import { taskIdOfContainer } from '../../../protocol/base/task-id.ts';
+import { stoppedMessage } from '../../../protocol/base/words/stopped.ts';
 import { findService, isFailure } from '../../../protocol/model/services/find.ts';
-import { isAtStop, type Service } from '../../../protocol/model/services/read.ts';
+import { isStopped, type Service } from '../../../protocol/model/services/read.ts';
 import { entriesOf } from '../../../protocol/rows/records/table.ts';
-import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
+import { serviceTasks } from '../../../protocol/views/queries/tasks.ts';
 
 export interface TaskContainer {
   task: string;
@@ -31,14 +31,14 @@ export interface TaskContainer {
   isLatest: boolean;
 }
 
-export function containersOf(state: State, service: Service): TaskContainer[] {
-  return tasksOf(state, service).flatMap((task) => {
+export function serviceContainers(state: State, service: Service): TaskContainer[] {
+  return serviceTasks(state, service).flatMap((task) => {
     const { name, host, hostId, slot, containerId, since } = task;
     const claims = entriesOf(state.table, 'claim', slotOf(service.id, slot));
     const container = claims.find(({ body }) => body.containerId === containerId)?.body.container;
     if (!host || !hostId || !containerId || !container) return [];
     const sinceMs = since === null ? 0 : Date.parse(since);
-    const taskId = taskIdOf(slotOf(service.id, slot), container);
+    const taskId = taskIdOfContainer(slotOf(service.id, slot), container);
     return [
       {
         task: name,
@@ -58,14 +58,14 @@ export function containersOf(state: State, service: Service): TaskContainer[] {
 
 const RUNS = new Set<TaskState>(['running', 'unhealthy', 'starting', 'stopping']);
 
-export interface Target {
+export interface TaskTarget {
   service: Service;
   /** null: all of its tasks */
   slot: string | null;
 }
 
 /** Finds SERVICE or SERVICE.REPLICA. A service's own name may contain dots, so the whole text is tried first. */
-export function findTarget(state: State, target: string): Target | Failure {
+export function findTaskTarget(state: State, target: string): TaskTarget | Failure {
   const whole = findService(state, target);
   if (!isFailure(whole)) return { service: whole, slot: null };
   const at = target.lastIndexOf('.');
@@ -74,35 +74,35 @@ export function findTarget(state: State, target: string): Target | Failure {
   if (isFailure(service)) return service.code === 'BAD_REQUEST' ? service : whole;
   const slot = target.slice(at + 1);
   // A scheduled job has no tasks between its runs, and yet their output can be read.
-  const resting = service.schedule || isAtStop(service) ? specifiedSlots(state, service) : [];
+  const resting = service.schedule || isStopped(service) ? specifiedSlots(state, service) : [];
   const tasks =
-    resting.length > 0 ? resting.map((one) => ({ name: taskName(state, one) })) : tasksOf(state, service);
+    resting.length > 0 ? resting.map((one) => ({ name: taskName(state, one) })) : serviceTasks(state, service);
   const isThere = tasks.some(({ name }) => name === `${service.name}.${slot}`);
   return isThere ? { service, slot } : noSuchTask(service, slot, tasks);
 }
 
 /** Finds a running container by SERVICE, SERVICE.REPLICA, a task's name or a container's id. */
-export function findRunning(state: State, target: string): TaskContainer | Failure {
-  const found = findTarget(state, target);
+export function findRunningContainer(state: State, target: string): TaskContainer | Failure {
+  const found = findTaskTarget(state, target);
   if (!isFailure(found)) return bestOf(state, found, target);
-  const all = [...state.services.values()].flatMap((each) => containersOf(state, each));
+  const all = [...state.services.values()].flatMap((each) => serviceContainers(state, each));
   const byId =
     target.length >= 12 ? all.find(({ containerId }) => containerId.startsWith(target)) : undefined;
   return byId ?? found;
 }
 
 /** Picks a container of this host that serves, else one of another host, else one that does not serve yet. */
-function bestOf(state: State, { service, slot }: Target, target: string): TaskContainer | Failure {
-  const tasks = tasksOf(state, service);
+function bestOf(state: State, { service, slot }: TaskTarget, target: string): TaskContainer | Failure {
+  const tasks = serviceTasks(state, service);
   const isMeant = (task: string): boolean => slot === null || task === `${service.name}.${slot}`;
   const meant = tasks.filter(({ name }) => isMeant(name));
   const why = service.schedule
     ? `it is a scheduled job; use \`shoal run ${service.name} -- COMMAND\` to run a command with its settings`
     : 'it is scaled to 0';
-  if (meant.length === 0 && isAtStop(service))
-    return failure('NOT_RUNNING', stoppedText(service.name), 'service-stopped');
+  if (meant.length === 0 && isStopped(service))
+    return failure('NOT_RUNNING', stoppedMessage(service.name), 'service-stopped');
   if (meant.length === 0) return failure('NOT_RUNNING', `${service.name} has no tasks: ${why}`);
-  const running = containersOf(state, service).filter((one) => isMeant(one.task) && RUNS.has(one.state));
+  const running = serviceContainers(state, service).filter((one) => isMeant(one.task) && RUNS.has(one.state));
   const rank = (one: TaskContainer): number =>
     (one.state === 'running' ? 0 : 2) + (one.hostId === state.self ? 0 : 1);
   const [best] = running.sort((a, b) => rank(a) - rank(b));

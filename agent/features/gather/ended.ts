@@ -4,18 +4,18 @@ import { taskName } from '../../../protocol/auction/slots/task-name.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { slotService } from '../../../protocol/base/slot.ts';
 import type { State } from '../../../protocol/base/state.ts';
-import { taskIdOf } from '../../../protocol/base/task-id.ts';
+import { taskIdOfContainer } from '../../../protocol/base/task-id.ts';
 import { hostName, hostState, knownHosts } from '../../../protocol/membership/verdict/view.ts';
 import type { Service } from '../../../protocol/model/services/read.ts';
 import { claimsOfOrigin } from '../../../protocol/rows/records/table.ts';
-import { awayWithTasks, type EndedContainer } from '../../../protocol/views/queries/ended.ts';
-import { noAnswer, within } from '../../base/waiting.ts';
-import type { Asking } from '../../between/calls/ask-hosts.ts';
-import { ownEnded, remoteEnded } from '../../between/calls/ended.ts';
-import { peerOf, reach } from '../../between/calls/reach.ts';
+import { unreachableTaskHosts, type EndedContainer } from '../../../protocol/views/queries/ended.ts';
+import { timeoutError, withTimeout } from '../../base/waiting.ts';
+import type { AskContext } from '../../between/calls/ask-hosts.ts';
+import { ownEndedContainers, fetchEndedContainers } from '../../between/calls/ended.ts';
+import { calledHostOf, openCallTo } from '../../between/calls/reach.ts';
 import type { TaskContainer } from './containers.ts';
 
-export interface EndedSearch {
+export interface EndedTaskSearch {
   /** Asks the hosts whose claims on the service have changed since the last time. */
   look(): Promise<void>;
   /** the containers that the hosts named last */
@@ -36,7 +36,7 @@ interface Asked {
   error?: unknown;
 }
 
-export function searchEnded(member: Asking, serviceId: string, signal: AbortSignal): EndedSearch {
+export function searchEndedTasks(member: AskContext, serviceId: string, signal: AbortSignal): EndedTaskSearch {
   const asked = new Map<HostId, Asked>();
 
   async function ask(host: HostId, claims: string): Promise<void> {
@@ -61,7 +61,7 @@ export function searchEnded(member: Asking, serviceId: string, signal: AbortSign
       ),
     silent: (slot) =>
       member.loop.read((state) => {
-        const away = awayWithTasks(state, serviceId, slot).map((host) => [host, AWAY] as const);
+        const away = unreachableTaskHosts(state, serviceId, slot).map((host) => [host, AWAY] as const);
         const errors = [...asked].map(([host, { error }]) => [host, error] as const);
         const task = state.services.get(serviceId)?.name ?? '';
         return [...away, ...errors]
@@ -82,15 +82,15 @@ function newsOf(state: State, service: string): { host: HostId; claims: string }
 }
 
 async function endedOn(
-  member: Asking,
+  member: AskContext,
   service: string,
   host: HostId,
   signal: AbortSignal,
 ): Promise<EndedContainer[]> {
-  if (host === member.identity.host) return ownEnded(member.loop.read, service, signal);
+  if (host === member.identity.host) return ownEndedContainers(member.loop.read, service, signal);
   const late = AbortSignal.any([signal, AbortSignal.timeout(ASK_MS)]);
-  const stream = await reach(member, host, late);
-  return within(remoteEnded(stream, service, peerOf(member, host)), late, () => noAnswer(ASK_MS));
+  const stream = await openCallTo(member, host, late);
+  return withTimeout(fetchEndedContainers(stream, service, calledHostOf(member, host)), late, () => timeoutError(ASK_MS));
 }
 
 const isLatest = (service: Service | undefined, generation: string | undefined): boolean =>
@@ -102,7 +102,7 @@ const sourceOf = (
   { slot, container, containerId, endedMs, generation, isStopping }: EndedContainer,
 ): TaskContainer => ({
   task: taskName(state, slot),
-  taskId: taskIdOf(slot, container),
+  taskId: taskIdOfContainer(slot, container),
   serviceId: slotService(slot),
   state: isStopping ? 'stopping' : 'finished',
   host: hostName(state, hostId),

@@ -3,18 +3,18 @@
 import type { EventGap, EventInfo } from '../../../protocol/base/contract/api.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { hlcWall } from '../../../protocol/base/time.ts';
-import type { MeshEvent } from '../../../protocol/membership/verdict/happened.ts';
+import type { MeshEvent } from '../../../protocol/membership/verdict/mesh-event.ts';
 import { hostName, hostState } from '../../../protocol/membership/verdict/view.ts';
 import { isOperator } from '../../../protocol/model/objects/readers.ts';
-import { textOf } from '../../base/system/error-text.ts';
+import { errorText } from '../../base/system/error-text.ts';
 import { delay } from '../../base/waiting.ts';
-import { type Asking, presentHosts } from '../../between/calls/ask-hosts.ts';
-import { eventsOf, remoteEvents } from '../../between/calls/events.ts';
-import { isAnswering, peerOf, reach } from '../../between/calls/reach.ts';
+import { type AskContext, hostsNotLeft } from '../../between/calls/ask-hosts.ts';
+import { followEventRing, remoteEvents } from '../../between/calls/events.ts';
+import { shouldHostAnswer, calledHostOf, openCallTo } from '../../between/calls/reach.ts';
 import type { EventRing } from '../../loop/events.ts';
-import { createStory, type Story } from './event-story.ts';
+import { createEventMerger, type EventMerger } from './event-merger.ts';
 
-export interface Recording extends Asking {
+export interface EventsContext extends AskContext {
   events: EventRing;
 }
 
@@ -32,25 +32,25 @@ const MERGE_DELAY_MS = 300;
 const AGAIN_MS = 1_000;
 
 interface Gathering {
-  member: Recording;
+  member: EventsContext;
   query: EventQuery;
   signal: AbortSignal;
-  story: Story;
+  story: EventMerger;
   /** hosts that did not answer, with the reason; while following, only those not reported yet */
   silent: Map<string, string>;
 }
 
 /** Writes the events in order. While following, it runs until the signal aborts. */
 export async function gatherEvents(
-  member: Recording,
+  member: EventsContext,
   query: EventQuery,
   signal: AbortSignal,
   write: (line: EventInfo | EventGap) => Promise<void>,
 ): Promise<void> {
-  const gathering: Gathering = { member, query, signal, story: createStory(), silent: new Map() };
+  const gathering: Gathering = { member, query, signal, story: createEventMerger(), silent: new Map() };
   if (query.follow) return follow(gathering, write);
   const late = AbortSignal.any([signal, AbortSignal.timeout(GATHER_MS)]);
-  const sources = presentHosts(member).map((host) => askOnce(gathering, host, late));
+  const sources = hostsNotLeft(member).map((host) => askOnce(gathering, host, late));
   await Promise.all(sources);
   for (const event of gathering.story.take()) await write(event);
   const gap = gapOf(gathering.silent);
@@ -59,14 +59,14 @@ export async function gatherEvents(
 
 async function askOnce(gathering: Gathering, host: HostId, signal: AbortSignal): Promise<void> {
   const { member, silent, query } = gathering;
-  const { name } = peerOf(member, host);
+  const { name } = calledHostOf(member, host);
   const state = member.loop.read((core) => hostState(core, host));
   if (state === 'failed') return void silent.set(name, 'it has failed');
   try {
     await read(gathering, host, query.sinceMs, signal);
     if (signal.aborted) throw new Error(`no answer within ${GATHER_MS / 1000} s`);
   } catch (error) {
-    silent.set(name, textOf(error));
+    silent.set(name, errorText(error));
   }
 }
 
@@ -79,11 +79,11 @@ async function read(
   told: (event: MeshEvent) => void = () => undefined,
 ): Promise<void> {
   const request = { follow: query.follow, sinceMs };
-  const { name } = peerOf(member, host);
+  const { name } = calledHostOf(member, host);
   const isSelf = host === member.identity.host;
   const source = isSelf
-    ? eventsOf(member.events, request, signal)
-    : remoteEvents(await reach(member, host, signal), request, peerOf(member, host));
+    ? followEventRing(member.events, request, signal)
+    : remoteEvents(await openCallTo(member, host, signal), request, calledHostOf(member, host));
   for await (const event of source) {
     told(event);
     // Skip a worker's events that name a user, since workers do not authenticate users.
@@ -99,7 +99,7 @@ async function follow(
   const { member, signal, story, silent } = gathering;
   const followed = new Set<HostId>();
   while (!signal.aborted) {
-    for (const host of presentHosts(member)) {
+    for (const host of hostsNotLeft(member)) {
       if (followed.has(host)) continue;
       followed.add(host);
       void followOne(gathering, host);
@@ -118,7 +118,7 @@ async function followOne(gathering: Gathering, host: HostId): Promise<void> {
   let fromMs = query.sinceMs;
   let isSaid = false;
   while (!signal.aborted) {
-    const wait = host !== member.identity.host && !isAnswering(member, host);
+    const wait = host !== member.identity.host && !shouldHostAnswer(member, host);
     try {
       if (wait) throw new Error(`it is ${member.loop.read((state) => hostState(state, host))}`);
       await read(gathering, host, fromMs, signal, (event) => {
@@ -126,7 +126,7 @@ async function followOne(gathering: Gathering, host: HostId): Promise<void> {
         isSaid = false;
       });
     } catch (error) {
-      const why = textOf(error);
+      const why = errorText(error);
       const name = member.loop.read((state) => hostName(state, host));
       if (!isSaid && !signal.aborted) silent.set(name, why);
       isSaid = true;

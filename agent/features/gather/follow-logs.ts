@@ -6,30 +6,30 @@
 import type { LogLine } from '../../../protocol/base/contract/api.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { isoText } from '../../../protocol/base/time.ts';
-import { isRunOver, runFrom } from '../../../protocol/base/words/job-words.ts';
-import { KEPT_CONTAINERS } from '../../../protocol/reconcile/containers/kept.ts';
-import { isOver } from '../../../protocol/views/queries/ended.ts';
+import { isRunOver, firstRunSince } from '../../../protocol/base/words/job-words.ts';
+import { MAX_RETAINED_PER_SLOT } from '../../../protocol/reconcile/containers/kept.ts';
+import { haveAllTasksFinished } from '../../../protocol/views/queries/ended.ts';
 import { jobInfo } from '../../../protocol/views/queries/jobs.ts';
 import { delay } from '../../base/waiting.ts';
-import { containersOf, type TaskContainer } from './containers.ts';
-import { type EndedSearch, searchEnded } from './ended.ts';
-import { inOrder, lastLines } from './in-order.ts';
-import { hasEnded, type Logging, type LogQuery, type LogReader, logReader } from './log-reader.ts';
+import { serviceContainers, type TaskContainer } from './containers.ts';
+import { type EndedTaskSearch, searchEndedTasks } from './ended.ts';
+import { mergeLogs, lastLines } from './in-order.ts';
+import { hasEnded, type LogsContext, type LogQuery, type LogReader, createLogReader } from './log-reader.ts';
 
 const LOOK_MS = 500;
 
 interface Following {
-  member: Logging;
+  member: LogsContext;
   serviceId: string;
   query: LogQuery;
   signal: AbortSignal;
   reader: LogReader;
-  ended: EndedSearch;
+  ended: EndedTaskSearch;
 }
 
 /** Returns all lines that exist now, in order of time. */
-export async function* logOf(
-  member: Logging,
+export async function* readServiceLog(
+  member: LogsContext,
   serviceId: string,
   query: LogQuery,
   signal: AbortSignal,
@@ -37,12 +37,12 @@ export async function* logOf(
   const following = begin(member, serviceId, query, signal);
   yield* await problems(following);
   yield* await beginning(following);
-  yield* inOrder(logsOfTasks(following, sourcesOf(following) ?? []));
+  yield* mergeLogs(logsOfTasks(following, sourcesOf(following) ?? []));
 }
 
 /** Follows the log until the signal aborts or the service and all its containers are gone. */
 export async function followLogs(
-  member: Logging,
+  member: LogsContext,
   serviceId: string,
   query: LogQuery,
   signal: AbortSignal,
@@ -55,7 +55,7 @@ export async function followLogs(
   };
   await writeAll(await problems(following));
   await writeAll(await beginning(following));
-  await writeAll(inOrder(await logsOfEnded(following, sourcesOf(following) ?? [])));
+  await writeAll(mergeLogs(await logsOfEnded(following, sourcesOf(following) ?? [])));
   while (!signal.aborted) {
     if (query.untilEnd && !reader.isReading() && isAllOver(following)) {
       await ended.look();
@@ -71,13 +71,13 @@ export async function followLogs(
   }
 }
 
-const begin = (member: Logging, serviceId: string, query: LogQuery, signal: AbortSignal): Following => ({
+const begin = (member: LogsContext, serviceId: string, query: LogQuery, signal: AbortSignal): Following => ({
   member,
   serviceId,
   query,
   signal,
-  reader: logReader(member, query, signal),
-  ended: searchEnded(member, serviceId, signal),
+  reader: createLogReader(member, query, signal),
+  ended: searchEndedTasks(member, serviceId, signal),
 });
 
 /** Looks for ended containers on all hosts, and returns a line for each host that did not answer. */
@@ -94,7 +94,7 @@ const isAllOver = ({ member, serviceId, query: { run } }: Following): boolean =>
     const service = state.services.get(serviceId);
     if (!service) return false;
     const job = jobInfo(state, service);
-    return job && run !== undefined ? isRunOver(job, run) : isOver(state, service);
+    return job && run !== undefined ? isRunOver(job, run) : haveAllTasksFinished(state, service);
   });
 
 /** Lists each container once, by its id. Null: the service is gone. */
@@ -102,11 +102,11 @@ function sourcesOf({ member, serviceId, query, ended }: Following): TaskContaine
   return member.loop.read((state) => {
     const service = state.services.get(serviceId);
     if (!service) return null;
-    const all = [...containersOf(state, service), ...ended.found(state)].filter(
+    const all = [...serviceContainers(state, service), ...ended.found(state)].filter(
       ({ isLatest }) => isLatest || !query.latest,
     );
     const job = query.run === undefined ? null : jobInfo(state, service);
-    const ofRun = job && runFrom(job, query.run ?? '');
+    const ofRun = job && firstRunSince(job, query.run ?? '');
     const known = new Map(all.map((source) => [source.containerId, source]));
     return [...known.values()]
       .filter(({ container }) => ofRun?.some((run) => run.container === container) ?? true)
@@ -141,11 +141,11 @@ async function beginning(following: Following): Promise<LogLine[]> {
   if (!oldest) return [];
   const whole = { ...query, follow: false, sinceMs: undefined, tail: undefined, silent: new Set<HostId>() };
   const over = new AbortController();
-  const lines = logReader(member, whole, AbortSignal.any([signal, over.signal])).read(oldest);
+  const lines = createLogReader(member, whole, AbortSignal.any([signal, over.signal])).read(oldest);
   const first = Date.parse((await lines.next()).value?.at ?? '');
   over.abort();
   await lines.return(undefined);
-  const isWhole = first < service.createdAt + FIRST_LINE_MS && ended.length < KEPT_CONTAINERS;
+  const isWhole = first < service.createdAt + FIRST_LINE_MS && ended.length < MAX_RETAINED_PER_SLOT;
   if (isWhole || !(first > query.sinceMs)) return [];
   const line = `logs are only available from ${isoText(first)} on`;
   return [{ task: service.name, host: oldest.host, stream: 'shoal', line, at: null }];
@@ -162,7 +162,7 @@ function logsOfTasks(
 ): AsyncIterable<LogLine>[] {
   return byTask(sources).flatMap((containers) => {
     const logs = containers.map((source) => reader.read(source));
-    return tail === undefined || logs.length === 1 ? logs : [lastLines(inOrder(logs), tail)];
+    return tail === undefined || logs.length === 1 ? logs : [lastLines(mergeLogs(logs), tail)];
   });
 }
 
@@ -180,7 +180,7 @@ async function logsOfEnded(
     if (ended.length === 0) return [];
     if (tail === undefined) return ended.map((source) => following.reader.read(source));
     const left = tail - (await countLines(following, containers));
-    return [lastLines(inOrder(ended.map((source) => following.reader.read(source))), Math.max(0, left))];
+    return [lastLines(mergeLogs(ended.map((source) => following.reader.read(source))), Math.max(0, left))];
   });
   return (await Promise.all(logs)).flat();
 }
@@ -189,7 +189,7 @@ async function countLines(
   { member, query, signal }: Following,
   containers: TaskContainer[],
 ): Promise<number> {
-  const counter = logReader(member, { ...query, follow: false, silent: new Set() }, signal);
+  const counter = createLogReader(member, { ...query, follow: false, silent: new Set() }, signal);
   let count = 0;
   for (const source of containers.filter((one) => !hasEnded(one)))
     for await (const { stream } of counter.read(source)) if (stream !== 'shoal') count += 1;

@@ -2,18 +2,18 @@
 import type { LogLine } from '../../../protocol/base/contract/api.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { delay } from '../../base/waiting.ts';
-import { followLogs, logOf } from './follow-logs.ts';
-import { inOrder } from './in-order.ts';
-import type { Logging, LogOutcome, LogQuery } from './log-reader.ts';
-import type { Chosen } from './targets.ts';
+import { followLogs, readServiceLog } from './follow-logs.ts';
+import { mergeLogs } from './in-order.ts';
+import type { LogsContext, LogReadOutcome, LogQuery } from './log-reader.ts';
+import type { TaskSelection } from './targets.ts';
 
 const LOOK_MS = 1_000;
 
-const keyOf = ({ service, slot, hostId }: Chosen): string => [service.id, slot, hostId].join();
+const keyOf = ({ service, slot, hostId }: TaskSelection): string => [service.id, slot, hostId].join();
 
 /** Drops single tasks of a service that is already read as a whole. */
-const withoutParts = (chosen: readonly Chosen[]): Chosen[] => {
-  const isWhole = ({ slot, hostId }: Chosen): boolean => slot === null && hostId === null;
+const withoutParts = (chosen: readonly TaskSelection[]): TaskSelection[] => {
+  const isWhole = ({ slot, hostId }: TaskSelection): boolean => slot === null && hostId === null;
   const whole = new Set(chosen.filter(isWhole).map(({ service }) => service.id));
   return chosen.filter((one) => isWhole(one) || !whole.has(one.service.id));
 };
@@ -22,20 +22,20 @@ const withoutParts = (chosen: readonly Chosen[]): Chosen[] => {
  * Writes all lines until the logs end. While following, `find` runs again every second. `find` returns null when
  * the names no longer match anything.
  */
-export async function readSeveral(
-  member: Logging,
-  find: () => Chosen[] | null,
+export async function readSelectedLogs(
+  member: LogsContext,
+  find: () => TaskSelection[] | null,
   common: Omit<LogQuery, 'slot' | 'hostId' | 'silent'>,
   signal: AbortSignal,
   write: (line: LogLine) => Promise<void>,
 ): Promise<void> {
   const query = { ...common, silent: new Set<HostId>() };
   if (!query.follow) {
-    const outcome: LogOutcome = { isReached: false };
+    const outcome: LogReadOutcome = { isReached: false };
     const logs = withoutParts(find() ?? []).map(({ service, slot, hostId }) =>
-      logOf(member, service.id, { ...query, slot, hostId, outcome }, signal),
+      readServiceLog(member, service.id, { ...query, slot, hostId, outcome }, signal),
     );
-    for await (const line of inOrder(logs)) await write(line);
+    for await (const line of mergeLogs(logs)) await write(line);
     if (outcome.lastFault && !outcome.isReached)
       await write({
         ...outcome.lastFault,
@@ -46,7 +46,7 @@ export async function readSeveral(
   }
   const begun = new Map<string, Promise<void>>();
   let reading = 0;
-  const begin = async ({ service, slot, hostId }: Chosen): Promise<void> => {
+  const begin = async ({ service, slot, hostId }: TaskSelection): Promise<void> => {
     reading += 1;
     await followLogs(member, service.id, { ...query, slot, hostId }, signal, write);
     reading -= 1;

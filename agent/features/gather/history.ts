@@ -4,26 +4,26 @@ import type { HistoryInfo, RequestSeries, UsageSeries } from '../../../protocol/
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { hostName } from '../../../protocol/membership/verdict/view.ts';
 import { domainsOf } from '../../../protocol/network/domains/routes.ts';
-import { type Asking, askHosts, presentHosts } from '../../between/calls/ask-hosts.ts';
+import { type AskContext, askHosts, hostsNotLeft } from '../../between/calls/ask-hosts.ts';
 import { remoteHistory } from '../history/call.ts';
-import { DOMAIN, OWN_HOST, REPLICAS, SEEN_HOST, SERVICE } from '../history/names.ts';
-import type { History } from '../history/open.ts';
-import { type Point, summed } from '../history/point.ts';
-import { type Range, timesOf } from '../history/range.ts';
+import { DOMAIN_SERIES, OWN_HOST_SERIES, REPLICAS_SERIES, SEEN_HOST_SERIES, SERVICE_SERIES } from '../history/names.ts';
+import type { UsageHistory } from '../history/open.ts';
+import { type UsagePoint, sumPointsOfHosts } from '../history/point.ts';
+import { type UsageRange, usageRangeTimes } from '../history/range.ts';
 
-export interface Remembering extends Asking {
-  history: Pick<History, 'read'>;
+export interface HistoryContext extends AskContext {
+  history: Pick<UsageHistory, 'read'>;
 }
 
 /** Timeout for a host's answer. The result names the hosts that are left out. */
 const GATHER_MS = 4_000;
 
-type Points = (Point | null)[];
+type Points = (UsagePoint | null)[];
 
 /** With neither `service` nor `host`, the answer has all hosts and services. */
 export async function gatherHistory(
-  member: Remembering,
-  range: Range,
+  member: HistoryContext,
+  range: UsageRange,
   { service, host }: { service: string | undefined; host: HostId | undefined },
 ): Promise<HistoryInfo> {
   const nameOf = (id: HostId): string => member.loop.read((state) => hostName(state, id));
@@ -36,18 +36,18 @@ export async function gatherHistory(
     .map(({ name }) => name);
   const names =
     service !== undefined
-      ? [SERVICE + service, REPLICAS + service, ...domains.map((name) => DOMAIN + name)]
+      ? [SERVICE_SERIES + service, REPLICAS_SERIES + service, ...domains.map((name) => DOMAIN_SERIES + name)]
       : host !== undefined
-        ? [OWN_HOST]
+        ? [OWN_HOST_SERIES]
         : null;
-  const { answers, silent } = await ask(member, host ? [host] : presentHosts(member), range, names);
+  const { answers, silent } = await ask(member, host ? [host] : hostsNotLeft(member), range, names);
   const services = new Map<string, Map<HostId, Points>>();
   for (const { host: id, series } of answers)
     for (const [name, points] of series)
-      if (name.startsWith(SERVICE)) services.set(name, (services.get(name) ?? new Map()).set(id, points));
+      if (name.startsWith(SERVICE_SERIES)) services.set(name, (services.get(name) ?? new Map()).set(id, points));
 
   async function hosts(): Promise<HistoryInfo['hosts']> {
-    const own = answers.map(({ host: id, series }) => ({ id, by: null, points: series.get(OWN_HOST) ?? [] }));
+    const own = answers.map(({ host: id, series }) => ({ id, by: null, points: series.get(OWN_HOST_SERIES) ?? [] }));
     const lost = silent.map((one) => one.host);
     return [...own, ...(await seenByOthers(member, lost, range))].map(({ id, by, points }) => {
       const usage = seriesOf([points], range);
@@ -58,7 +58,7 @@ export async function gatherHistory(
   }
 
   function replicaSeries(name: string): Pick<UsageSeries, 'replicas'> {
-    const parts = answers.map(({ series }) => series.get(REPLICAS + name) ?? []);
+    const parts = answers.map(({ series }) => series.get(REPLICAS_SERIES + name) ?? []);
     if (!parts.flat().some(Boolean)) return {};
     return {
       replicas: sumsOf(parts, range).map((sum) => sum && Math.round(10 * (sum.figures[0] ?? 0)) / 10),
@@ -66,18 +66,18 @@ export async function gatherHistory(
   }
 
   return {
-    ...timesOf(range),
+    ...usageRangeTimes(range),
     hosts: service === undefined ? await hosts() : [],
     services: [...services].map(([name, parts]) => ({
-      service: name.slice(SERVICE.length),
+      service: name.slice(SERVICE_SERIES.length),
       hosts: [...parts.keys()].map(nameOf).sort(),
-      usage: { ...seriesOf([...parts.values()], range), ...replicaSeries(name.slice(SERVICE.length)) },
+      usage: { ...seriesOf([...parts.values()], range), ...replicaSeries(name.slice(SERVICE_SERIES.length)) },
     })),
     ...(domains.length > 0 && {
       domains: domains.map((domain) => ({
         domain,
         requests: requestsOf(
-          answers.map(({ series }) => series.get(DOMAIN + domain) ?? []),
+          answers.map(({ series }) => series.get(DOMAIN_SERIES + domain) ?? []),
           range,
         ),
       })),
@@ -87,7 +87,7 @@ export async function gatherHistory(
   };
 }
 
-async function ask(member: Remembering, hosts: HostId[], range: Range, names: string[] | null) {
+async function ask(member: HistoryContext, hosts: HostId[], range: UsageRange, names: string[] | null) {
   const asked = await askHosts(member, hosts, GATHER_MS, {
     here: () => member.history.read(range, names),
     there: (stream, peer) => remoteHistory(stream, { range, names }, peer),
@@ -99,28 +99,28 @@ async function ask(member: Remembering, hosts: HostId[], range: Range, names: st
 }
 
 /** For each silent host, the longest series that another host has kept from its heartbeats. */
-async function seenByOthers(member: Remembering, silent: HostId[], range: Range) {
+async function seenByOthers(member: HistoryContext, silent: HostId[], range: UsageRange) {
   if (silent.length === 0) return [];
-  const others = presentHosts(member).filter((host) => !silent.includes(host));
-  const names = silent.map((host) => SEEN_HOST + host);
+  const others = hostsNotLeft(member).filter((host) => !silent.includes(host));
+  const names = silent.map((host) => SEEN_HOST_SERIES + host);
   const { answers } = await ask(member, others, range, names);
   const length = (points: Points): number => points.filter(Boolean).length;
   return silent.flatMap((id) =>
     answers
-      .map(({ host, series }) => ({ id, by: host, points: series.get(SEEN_HOST + id) ?? [] }))
+      .map(({ host, series }) => ({ id, by: host, points: series.get(SEEN_HOST_SERIES + id) ?? [] }))
       .filter(({ points }) => points.length > 0)
       .sort((a, b) => length(b.points) - length(a.points))
       .slice(0, 1),
   );
 }
 
-const sumsOf = (parts: Points[], range: Range) =>
+const sumsOf = (parts: Points[], range: UsageRange) =>
   Array.from({ length: range.points }, (_, at) => {
     const points = parts.flatMap((part) => part[at] ?? []);
-    return points.length === 0 ? null : summed(points);
+    return points.length === 0 ? null : sumPointsOfHosts(points);
   });
 
-function requestsOf(parts: Points[], range: Range): RequestSeries {
+function requestsOf(parts: Points[], range: UsageRange): RequestSeries {
   const figures = sumsOf(parts, range).map((sum) => sum?.figures ?? []);
   const perMinute = (rate?: number | null) =>
     typeof rate === 'number' ? Math.round(rate * 6_000) / 100 : null;
@@ -131,7 +131,7 @@ function requestsOf(parts: Points[], range: Range): RequestSeries {
   };
 }
 
-function seriesOf(parts: Points[], range: Range): UsageSeries {
+function seriesOf(parts: Points[], range: UsageRange): UsageSeries {
   const sums = sumsOf(parts, range);
   const figure = (at: number, scale = 1) =>
     sums.map((sum) => {

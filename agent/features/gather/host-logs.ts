@@ -3,9 +3,9 @@ import { flag, integer, object, optional } from '../../../protocol/base/wire/sha
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { recentLog } from '../../base/system/log.ts';
-import { receiveLines, sendLines } from '../../between/calls/logs.ts';
-import { accept, begin, type Peer, refuse } from '../../between/calls/opening.ts';
-import type { LogLine } from '../../drivers/engine/engine.ts';
+import { receiveLogLines, sendLogLines } from '../../between/calls/logs.ts';
+import { acceptCall, beginCall, type CalledHost, refuseCall } from '../../between/calls/opening.ts';
+import type { EngineLogLine } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 
 const hostLogsRequest = object({
@@ -17,9 +17,9 @@ const hostLogsRequest = object({
 export type HostLogsRequest = ReturnType<typeof hostLogsRequest>;
 
 type Options = HostLogsRequest & { signal: AbortSignal };
-export type HostLog = AsyncIterable<LogLine>;
+export type HostLog = AsyncIterable<EngineLogLine>;
 
-export interface WithProxyLog {
+export interface ProxyLogContext {
   domains: { proxyLog(options: Options): Promise<HostLog | null> };
 }
 
@@ -27,7 +27,7 @@ const NO_PROXY = 'this host has no proxy: `shoal domain ls` shows the domains an
 
 /** Only the proxy's log needs a member, so an agent that cannot join still shows its own. Throws ApiError. */
 export async function openHostLog(
-  member: WithProxyLog | null | undefined,
+  member: ProxyLogContext | null | undefined,
   options: Options,
 ): Promise<HostLog> {
   if (!options.proxy) return recentLog.read(options);
@@ -39,23 +39,23 @@ export async function openHostLog(
 }
 
 export async function serveHostLogs(
-  member: WithProxyLog,
+  member: ProxyLogContext,
   request: unknown,
   stream: CallStream,
 ): Promise<void> {
   const options = { ...hostLogsRequest(request, 'request'), signal: stream.closed };
   const log = await openHostLog(member, options).catch((error: ApiError) => error);
-  if (log instanceof ApiError) return refuse(stream, log.failure.code, log.failure.message);
-  await accept(stream);
-  await sendLines(() => log, stream);
+  if (log instanceof ApiError) return refuseCall(stream, log.failure.code, log.failure.message);
+  await acceptCall(stream);
+  await sendLogLines(() => log, stream);
 }
 
 /** Throws CallRefused unless the log is open there. */
 export async function remoteHostLog(
   stream: CallStream,
   request: HostLogsRequest,
-  peer: Peer,
+  peer: CalledHost,
 ): Promise<HostLog> {
-  await begin(stream, 'hostLogs', request, peer);
-  return receiveLines(stream);
+  await beginCall(stream, 'hostLogs', request, peer);
+  return receiveLogLines(stream);
 }

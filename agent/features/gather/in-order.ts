@@ -14,7 +14,7 @@ interface Reader {
 }
 
 /** Yields the lines of all logs, and reads each no faster than the caller reads. The logs must not throw. */
-export async function* inOrder(logs: AsyncIterable<LogLine>[]): AsyncGenerator<LogLine> {
+export async function* mergeLogs(logs: AsyncIterable<LogLine>[]): AsyncGenerator<LogLine> {
   const readers = logs.map(
     (log): Reader => ({
       iterator: log[Symbol.asyncIterator](),

@@ -5,15 +5,15 @@
 
 import type { LogLine, TaskState } from '../../../protocol/base/contract/api.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
-import { textOf } from '../../base/system/error-text.ts';
-import type { Asking } from '../../between/calls/ask-hosts.ts';
+import { errorText } from '../../base/system/error-text.ts';
+import type { AskContext } from '../../between/calls/ask-hosts.ts';
 import { LogFailed, remoteLogs } from '../../between/calls/logs.ts';
-import { isAnswering, reach } from '../../between/calls/reach.ts';
-import type { Engine, LogLine as EngineLine } from '../../drivers/engine/engine.ts';
+import { shouldHostAnswer, openCallTo } from '../../between/calls/reach.ts';
+import type { Engine, EngineLogLine as EngineLine } from '../../drivers/engine/engine.ts';
 import type { TaskContainer } from './containers.ts';
-import { wholeLines } from './whole-lines.ts';
+import { joinLogPieces } from './whole-lines.ts';
 
-export interface Logging extends Asking {
+export interface LogsContext extends AskContext {
   engine: Pick<Engine, 'logs'>;
 }
 
@@ -39,11 +39,11 @@ export interface LogQuery {
   sinceMs: number | undefined;
   /** hosts already reported as not answering, shared by all logs that are read together */
   silent: Set<HostId>;
-  outcome?: LogOutcome;
+  outcome?: LogReadOutcome;
 }
 
 /** Is shared by all logs that are read together. */
-export interface LogOutcome {
+export interface LogReadOutcome {
   /** a log has given a line, or was read to its end */
   isReached: boolean;
   lastFault?: LogLine;
@@ -90,12 +90,12 @@ const BEGINNING_MS = 250;
 const GOES_ON = new Set<TaskState>(['running', 'unhealthy', 'starting']);
 export const hasEnded = ({ state }: TaskContainer): boolean => state === 'finished' || state === 'failed';
 
-export function logReader(member: Logging, query: LogQuery, signal: AbortSignal): LogReader {
+export function createLogReader(member: LogsContext, query: LogQuery, signal: AbortSignal): LogReader {
   const beganMs = Date.now();
   /** by container id */
   const read = new Map<string, Progress>();
   const { silent } = query;
-  const outcome: LogOutcome = query.outcome ?? { isReached: false };
+  const outcome: LogReadOutcome = query.outcome ?? { isReached: false };
   const originOf = ({ task, host, hostId, taskId }: Origin): Pick<LogLine, 'task' | 'host' | 'ids'> => ({
     task,
     host,
@@ -132,7 +132,7 @@ export function logReader(member: Logging, query: LogQuery, signal: AbortSignal)
   ): AsyncGenerator<LogLine> {
     const { at: resumedAt, ofStamp } = progress;
     let skip = ofStamp;
-    for await (const { at, ...line } of wholeLines(linesOf(source, rangeOf(source, progress, tail)))) {
+    for await (const { at, ...line } of joinLogPieces(linesOf(source, rangeOf(source, progress, tail)))) {
       if (at < resumedAt) continue;
       if (at === resumedAt && skip > 0) {
         skip -= 1;
@@ -149,7 +149,7 @@ export function logReader(member: Logging, query: LogQuery, signal: AbortSignal)
       yield* member.engine.logs(source.container, { ...options, signal });
       return;
     }
-    const stream = await reach(member, source.hostId, signal);
+    const stream = await openCallTo(member, source.hostId, signal);
     // Wait before the host counts as answering. Otherwise a host that closes every call at once is reported each
     // time.
     const steady = setTimeout(() => silent.delete(source.hostId), STEADY_MS);
@@ -177,7 +177,7 @@ export function logReader(member: Logging, query: LogQuery, signal: AbortSignal)
     }
     const broken = query.follow ? 'was interrupted and is being reopened' : 'is not complete';
     const what = progress.at === '' ? 'cannot be read' : broken;
-    if (!progress.failed) yield say(source, `its log ${what}: ${textOf(error)}`);
+    if (!progress.failed) yield say(source, `its log ${what}: ${errorText(error)}`);
     progress.failed = true;
   }
 
@@ -187,7 +187,7 @@ export function logReader(member: Logging, query: LogQuery, signal: AbortSignal)
     const then = query.follow ? 'will continue when it answers' : 'are not complete';
     yield say(
       source,
-      `cannot read logs from ${source.host} (${textOf(error)}): the logs of its tasks ${then}`,
+      `cannot read logs from ${source.host} (${errorText(error)}): the logs of its tasks ${then}`,
     );
   }
 
@@ -198,7 +198,7 @@ export function logReader(member: Logging, query: LogQuery, signal: AbortSignal)
     if (progress.isReading || !progress.resumable || performance.now() < progress.notBefore) return false;
     const isUnfinished = hasEnded(source) && !progress.isWhole && !progress.failed;
     if (!isUnfinished && !GOES_ON.has(state)) return false;
-    return hostId === member.identity.host || isAnswering(member, hostId);
+    return hostId === member.identity.host || shouldHostAnswer(member, hostId);
   }
 
   return {

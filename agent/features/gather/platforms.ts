@@ -4,32 +4,32 @@ import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import {
   digestOf,
   familiarImage,
-  imageFault,
+  imageNameFault,
   withoutDigest,
 } from '../../../protocol/base/formats/image-name.ts';
-import { platformOf, runsOn } from '../../../protocol/base/formats/platform.ts';
+import { platformOf, runsNatively } from '../../../protocol/base/formats/platform.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { Command } from '../../../protocol/base/input.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { hostState } from '../../../protocol/membership/verdict/view.ts';
 import { checkSpec } from '../../../protocol/model/services/check.ts';
-import { describeHost } from '../../../protocol/model/services/constraints/describe.ts';
+import { hostAttributes } from '../../../protocol/model/services/constraints/describe.ts';
 import { findService, isFailure, serviceNamed } from '../../../protocol/model/services/find.ts';
-import { isBuilt } from '../../../protocol/model/services/options/built.ts';
+import { hasBuiltImage } from '../../../protocol/model/services/options/built.ts';
 import { storedPlatforms } from '../../../protocol/model/services/platforms.ts';
 import type { PlatformFindings } from '../../../protocol/views/queries/platforms.ts';
-import { foreignPlatform, listedPlatforms } from '../../../protocol/views/queries/platforms.ts';
-import type { TagFindings } from '../../../protocol/views/queries/tags.ts';
+import { emulatedPlatformOf, listedPlatforms } from '../../../protocol/views/queries/platforms.ts';
+import type { TagLookups } from '../../../protocol/views/queries/tags.ts';
 import { settledWithin } from '../../base/waiting.ts';
-import { type Asked, type Asking, presentHosts } from '../../between/calls/ask-hosts.ts';
+import { type HostAnswer, type AskContext, hostsNotLeft } from '../../between/calls/ask-hosts.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import { platformsCall } from '../images/call-platforms.ts';
-import type { Images } from '../images/open.ts';
+import type { ImageManager } from '../images/open.ts';
 import type { HostPlatforms } from '../images/platforms.ts';
 
-export interface Inspecting extends Asking {
+export interface PlatformsContext extends AskContext {
   engine: Pick<Engine, 'readTag'>;
-  images: Pick<Images, 'platforms'>;
+  images: Pick<ImageManager, 'platforms'>;
 }
 
 /** Without an answer the command goes on, and the image rules out no host. */
@@ -44,9 +44,9 @@ interface Named {
 
 /** `tags`: the findings for the same command. */
 export async function findPlatforms(
-  member: Inspecting,
+  member: PlatformsContext,
   wanted: Command,
-  tags: TagFindings,
+  tags: TagLookups,
 ): Promise<PlatformFindings> {
   const { named, specs } = member.loop.read((state) => imagesIn(state, wanted));
   const known = member.loop.read(knownDigests);
@@ -104,13 +104,13 @@ function imagesIn(state: State, wanted: Command): { named: Named[]; specs: Servi
     // Docker's clients send the whole specification to scale a service.
     const isScaled = wanted.edit && held?.TaskTemplate.ContainerSpec.Image === Image;
     const isToldOrOld = digestOf(Image) !== null && (wanted.exact || listedPlatforms(spec).length > 0);
-    return isScaled || isToldOrOld ? [] : namedBy(Image, held, isBuilt(spec));
+    return isScaled || isToldOrOld ? [] : namedBy(Image, held, hasBuiltImage(spec));
   });
   return { named, specs };
 }
 
 function namedBy(image: string, held: ServiceSpec | undefined, isOwn: boolean): Named[] {
-  if (imageFault(image) !== null) return [];
+  if (imageNameFault(image) !== null) return [];
   if (isOwn) return [{ image, source: 'this host' }];
   const present = held?.TaskTemplate.ContainerSpec.Image ?? '';
   if (digestOf(image) !== null) return present === image ? [] : [{ image, source: 'registry' }];
@@ -119,15 +119,15 @@ function namedBy(image: string, held: ServiceSpec | undefined, isOwn: boolean): 
   return keepsDigest ? [] : [{ image, source: 'all hosts' }];
 }
 
-async function readPinned({ engine }: Inspecting, image: string) {
+async function readPinned({ engine }: PlatformsContext, image: string) {
   const finding = engine.readTag({ image });
   return (await settledWithin(finding, REGISTRY_MS)) ? finding : null;
 }
 
 /** Hosts that are not alive count as silent at once. */
-async function askAll(member: Inspecting, images: string[]): Promise<Asked<HostPlatforms>[]> {
+async function askAll(member: PlatformsContext, images: string[]): Promise<HostAnswer<HostPlatforms>[]> {
   const { alive = [], away = [] } = member.loop.read((state) =>
-    Object.groupBy(presentHosts(member), (host) => (hostState(state, host) === 'alive' ? 'alive' : 'away')),
+    Object.groupBy(hostsNotLeft(member), (host) => (hostState(state, host) === 'alive' ? 'alive' : 'away')),
   );
   const asked = await platformsCall.ask(member, alive, HOSTS_MS, { images }, { isOptional: true });
   return [...asked, ...away.map((host) => ({ host, reason: 'it is unreachable' }))];
@@ -135,14 +135,14 @@ async function askAll(member: Inspecting, images: string[]): Promise<Asked<HostP
 
 /** Hosts may have different images under one name, so all copies count. A silent host may have one for its own processor. */
 async function loadedPlatforms(
-  member: Inspecting,
+  member: PlatformsContext,
   images: string[],
-  tags: TagFindings,
+  tags: TagLookups,
 ): Promise<{ image: string; platforms: string[]; lacking: HostId[] }[]> {
   if (images.length === 0) return [];
   const answers = await askAll(member, images);
   const asked = member.loop.read((state) =>
-    answers.map((one) => ({ ...one, machine: describeHost(state, one.host) })),
+    answers.map((one) => ({ ...one, machine: hostAttributes(state, one.host) })),
   );
   const silent = asked.filter((one) => 'reason' in one).map(({ machine }) => platformOf(machine));
   return images.map((image) => {
@@ -153,7 +153,7 @@ async function loadedPlatforms(
     );
     const finding = tags[image];
     const isLocal = finding && 'isLocal' in finding && finding.isLocal;
-    const isPulled = !isLocal && copies.some((copy) => copy.hasDigest && runsOn(copy.platform, copy.machine));
+    const isPulled = !isLocal && copies.some((copy) => copy.hasDigest && runsNatively(copy.platform, copy.machine));
     if (copies.length === 0 || isPulled) return { image, platforms: [], lacking: [] };
     const platforms = [...new Set([...copies.map(({ platform }) => platform), ...silent])].sort();
     const lacking = asked
@@ -165,10 +165,10 @@ async function loadedPlatforms(
 
 /** Asks the hosts only if a service names a `platform` that none of its hosts has. */
 export async function findEmulated(
-  member: Inspecting,
+  member: PlatformsContext,
   specs: readonly ServiceSpec[],
 ): Promise<Pick<PlatformFindings, 'emulated'>> {
-  if (!member.loop.read((state) => specs.some((spec) => foreignPlatform(state, spec)))) return {};
+  if (!member.loop.read((state) => specs.some((spec) => emulatedPlatformOf(state, spec)))) return {};
   const asked = await askAll(member, []);
   const answers = asked.flatMap((one) => ('answer' in one ? one.answer : []));
   return answers.length === asked.length ? { emulated: answers.flatMap(({ emulated }) => emulated) } : {};

@@ -1,5 +1,5 @@
 /** Finds the tasks that a list of service, task, stack and host names refers to. */
-import type { TargetInfo, TaskInfo } from '../../../protocol/base/contract/api.ts';
+import type { ResolvedName, TaskInfo } from '../../../protocol/base/contract/api.ts';
 import type { Failure } from '../../../protocol/base/contract/errors.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { State } from '../../../protocol/base/state.ts';
@@ -12,30 +12,30 @@ import {
   notFound,
 } from '../../../protocol/model/services/find.ts';
 import type { Service } from '../../../protocol/model/services/read.ts';
-import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
-import { findTarget } from './containers.ts';
+import { serviceTasks } from '../../../protocol/views/queries/tasks.ts';
+import { findTaskTarget } from './containers.ts';
 
 /** Tasks of one service: `slot` and `hostId` limit them; null means all. */
-export interface Chosen {
+export interface TaskSelection {
   service: Service;
   slot: string | null;
   hostId: HostId | null;
 }
 
 interface Meant {
-  kind: TargetInfo['kind'];
-  chosen: Chosen[];
+  kind: ResolvedName['kind'];
+  chosen: TaskSelection[];
 }
 
 /** Reads a list such as `shop_web,shop_db.2,h3`. Names cannot contain a comma. */
-export function findTargets(state: State, names: string): Chosen[] | Failure {
-  const found = names.split(',').map((name) => findMeant(state, name));
+export function selectTasks(state: State, names: string): TaskSelection[] | Failure {
+  const found = names.split(',').map((name) => resolveTargetName(state, name));
   return found.find(isFailure) ?? found.flatMap((meant) => (isFailure(meant) ? [] : meant.chosen));
 }
 
 /** True if the task is in `chosen`. */
-export const isChosen = (
-  chosen: readonly Chosen[],
+export const isTaskSelected = (
+  chosen: readonly TaskSelection[],
   { name, serviceId, hostId }: Pick<TaskInfo, 'name' | 'serviceId' | 'hostId'>,
 ): boolean =>
   chosen.some(
@@ -49,11 +49,11 @@ export const isChosen = (
  * Finds what one name means. A service wins over a task, a stack and a host of the same name, so that a new stack
  * does not change what a command means. `stack:shop` and `host:h2` choose explicitly.
  */
-export function findMeant(state: State, name: string): Meant | Failure {
+export function resolveTargetName(state: State, name: string): Meant | Failure {
   const [, kind, rest = ''] = /^(stack|host):(.*)$/.exec(name) ?? [];
   if (kind === 'stack') return stackMeant(state, rest);
   if (kind === 'host') return hostMeant(state, rest);
-  const target = findTarget(state, name);
+  const target = findTaskTarget(state, name);
   if (!isFailure(target)) {
     return { kind: target.slot === null ? 'service' : 'task', chosen: [{ ...target, hostId: null }] };
   }
@@ -71,7 +71,7 @@ function hostMeant(state: State, name: string): Meant | Failure {
   const hostId = findHost(state, name);
   if (isFailure(hostId)) return hostId;
   const services = [...state.services.values()].filter((service) =>
-    tasksOf(state, service, true).some((task) => task.hostId === hostId),
+    serviceTasks(state, service, true).some((task) => task.hostId === hostId),
   );
   return { kind: 'host', chosen: services.map((service) => ({ service, slot: null, hostId })) };
 }

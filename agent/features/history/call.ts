@@ -1,7 +1,7 @@
 /** The call `history`: the past usage that another host has kept. The answer is a head, then one message for each series. */
 import { encode } from '../../../protocol/base/wire/codec.ts';
 import {
-  type Check,
+  type Validator,
   integer,
   list,
   nullable,
@@ -10,18 +10,18 @@ import {
   text,
 } from '../../../protocol/base/wire/shape.ts';
 import { oneLine, oneLineOf } from '../../base/system/error-text.ts';
-import { accept, begin, type Peer, receive, refuse } from '../../between/calls/opening.ts';
+import { acceptCall, beginCall, type CalledHost, receiveMessage, refuseCall } from '../../between/calls/opening.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import { MAX_SERIES, NAME_BYTES, RINGS } from './layout.ts';
-import type { History, Kept } from './open.ts';
-import { FIGURES } from './point.ts';
-import { MAX_POINTS, type Range } from './range.ts';
+import { MAX_SERIES, SERIES_NAME_BYTES, USAGE_RINGS } from './layout.ts';
+import type { UsageHistory, StoredUsage } from './open.ts';
+import { FIGURE_INDEXES } from './point.ts';
+import { MAX_POINTS, type UsageRange } from './range.ts';
 
 const MAX_NAMES = 10_000;
 
 const request = object({
   range: object({
-    ring: integer(0, RINGS.length - 1),
+    ring: integer(0, USAGE_RINGS.length - 1),
     firstStep: integer(0, 2 ** 32),
     lastStep: integer(0, 2 ** 32),
     stride: integer(1),
@@ -30,10 +30,10 @@ const request = object({
   names: nullable(list(text(), MAX_NAMES)),
 });
 
-const figures: Check<number[]> = (value, path) => {
-  const isRight = Array.isArray(value) && value.length === FIGURES.length;
+const figures: Validator<number[]> = (value, path) => {
+  const isRight = Array.isArray(value) && value.length === FIGURE_INDEXES.length;
   if (isRight && value.every((one) => Number.isFinite(one) && one >= 0)) return value;
-  throw new ShapeError(`${path}: expected ${FIGURES.length} amounts`);
+  throw new ShapeError(`${path}: expected ${FIGURE_INDEXES.length} amounts`);
 };
 
 const head = object({ count: integer(0, MAX_SERIES), fault: nullable(text()) });
@@ -44,15 +44,15 @@ const point = object({
   firstTick: integer(),
   lastTick: integer(),
 });
-const series = object({ name: text(NAME_BYTES), points: list(nullable(point), MAX_POINTS) });
+const series = object({ name: text(SERIES_NAME_BYTES), points: list(nullable(point), MAX_POINTS) });
 
-export async function serveHistory(history: History, given: unknown, stream: CallStream): Promise<void> {
+export async function serveHistory(history: UsageHistory, given: unknown, stream: CallStream): Promise<void> {
   const { range, names } = request(given, 'request');
   if (range.lastStep >= range.firstStep + range.points * range.stride)
-    return refuse(stream, 'BAD_REQUEST', 'the range has more steps than its points hold');
+    return refuseCall(stream, 'BAD_REQUEST', 'the range has more steps than its points hold');
   const kept = await history.read(range, names).catch(oneLineOf);
-  if (typeof kept === 'string') return refuse(stream, 'INTERNAL', kept);
-  await accept(stream);
+  if (typeof kept === 'string') return refuseCall(stream, 'INTERNAL', kept);
+  await acceptCall(stream);
   await stream.write(encode({ count: kept.series.size, fault: kept.fault && oneLine(kept.fault) }));
   for (const [name, points] of kept.series) await stream.write(encode({ name, points }));
   await stream.end();
@@ -61,14 +61,14 @@ export async function serveHistory(history: History, given: unknown, stream: Cal
 /** Throws `CallRefused`, or a one-line error when the stream breaks. */
 export async function remoteHistory(
   stream: CallStream,
-  question: { range: Range; names: string[] | null },
-  peer: Peer,
-): Promise<Kept> {
-  await begin(stream, 'history', question, peer);
-  const { count, fault } = head(await receive(stream), 'history');
-  const kept: Kept = { series: new Map(), fault };
+  question: { range: UsageRange; names: string[] | null },
+  peer: CalledHost,
+): Promise<StoredUsage> {
+  await beginCall(stream, 'history', question, peer);
+  const { count, fault } = head(await receiveMessage(stream), 'history');
+  const kept: StoredUsage = { series: new Map(), fault };
   for (let left = count; left > 0; left--) {
-    const { name, points } = series(await receive(stream), 'history');
+    const { name, points } = series(await receiveMessage(stream), 'history');
     kept.series.set(name, points);
   }
   return kept;

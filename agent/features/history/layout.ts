@@ -9,39 +9,39 @@
  * logs one line and asks Docker for its stats. A host's traffic is that of its network cards.
  */
 import { crc32 } from 'node:zlib';
-import { FIGURES, type Point } from './point.ts';
+import { FIGURE_INDEXES, type UsagePoint } from './point.ts';
 
 export const MAX_SERIES = 170;
-export const NAME_BYTES = 256;
-export const NAMES_BYTES = MAX_SERIES * NAME_BYTES;
+export const SERIES_NAME_BYTES = 256;
+export const NAME_TABLE_BYTES = MAX_SERIES * SERIES_NAME_BYTES;
 export const POINT_BYTES = 28;
 export const ROW_BYTES = MAX_SERIES * POINT_BYTES;
 
 /** A ring keeps `steps` whole steps of `ticks` ticks each, and the step that has begun. */
-export interface Ring {
+export interface UsageRing {
   ticks: number;
   steps: number;
   firstRow: number;
 }
 
 /** 15 seconds for an hour, 5 minutes for two days, an hour for 35 days */
-export const RINGS: readonly Ring[] = [
+export const USAGE_RINGS: readonly UsageRing[] = [
   { ticks: 1, steps: 240, firstRow: 0 },
   { ticks: 20, steps: 576, firstRow: 241 },
   { ticks: 240, steps: 840, firstRow: 818 },
 ];
 
 /** A step of a ring, numbered from 1970. */
-export interface Row {
-  ring: Ring;
+export interface UsageRow {
+  ring: UsageRing;
   step: number;
 }
 
-export const offsetOf = ({ ring, step }: Row): number =>
-  NAMES_BYTES + (ring.firstRow + (step % (ring.steps + 1))) * ROW_BYTES;
+export const usageRowOffset = ({ ring, step }: UsageRow): number =>
+  NAME_TABLE_BYTES + (ring.firstRow + (step % (ring.steps + 1))) * ROW_BYTES;
 
 /** The place of a series in all rows. */
-export interface Column {
+export interface UsageColumn {
   name: string;
   index: number;
   /** the hour since 1970 in which the series was last written */
@@ -53,10 +53,10 @@ const FORMAT = 1;
 const CHECK_BYTES = 4;
 const NAME_AT = 9;
 
-export const fitsName = (name: string): boolean => Buffer.byteLength(name) <= NAME_BYTES - NAME_AT;
+export const isValidSeriesName = (name: string): boolean => Buffer.byteLength(name) <= SERIES_NAME_BYTES - NAME_AT;
 
-export function encodeColumn({ name, usedHour }: Column): Buffer {
-  const bytes = Buffer.alloc(NAME_BYTES);
+export function encodeColumn({ name, usedHour }: UsageColumn): Buffer {
+  const bytes = Buffer.alloc(SERIES_NAME_BYTES);
   bytes.writeUInt32LE(usedHour, 4);
   bytes[8] = bytes.write(name, NAME_AT);
   bytes.writeUInt32LE(crc32(bytes.subarray(CHECK_BYTES), FORMAT));
@@ -64,30 +64,30 @@ export function encodeColumn({ name, usedHour }: Column): Buffer {
 }
 
 /** Returns the columns by name. A damaged name frees its column. */
-export function decodeColumns(names: Buffer): Map<string, Column> {
-  const columns = new Map<string, Column>();
+export function decodeColumns(names: Buffer): Map<string, UsageColumn> {
+  const columns = new Map<string, UsageColumn>();
   for (let index = 0; index < MAX_SERIES; index++) {
-    const at = index * NAME_BYTES;
+    const at = index * SERIES_NAME_BYTES;
     const length = names[at + 8];
     if (!length) continue;
-    if (names.readUInt32LE(at) !== crc32(names.subarray(at + CHECK_BYTES, at + NAME_BYTES), FORMAT)) continue;
+    if (names.readUInt32LE(at) !== crc32(names.subarray(at + CHECK_BYTES, at + SERIES_NAME_BYTES), FORMAT)) continue;
     const name = names.toString('utf8', at + NAME_AT, at + NAME_AT + length);
     columns.set(name, { name, index, usedHour: names.readUInt32LE(at + 4) });
   }
   return columns;
 }
 
-const placeOf = (bytes: Buffer, { index }: Column): Buffer =>
+const placeOf = (bytes: Buffer, { index }: UsageColumn): Buffer =>
   bytes.subarray(index * POINT_BYTES, (index + 1) * POINT_BYTES);
 
-const checkOf = (place: Buffer, { name }: Column, { step }: Row): number =>
+const checkOf = (place: Buffer, { name }: UsageColumn, { step }: UsageRow): number =>
   crc32(place.subarray(CHECK_BYTES), (crc32(name, FORMAT) + step) >>> 0);
 
 /** Writes a point into the bytes of its row. */
-export function encodePoint(bytes: Buffer, column: Column, row: Row, point: Point): void {
+export function encodePoint(bytes: Buffer, column: UsageColumn, row: UsageRow, point: UsagePoint): void {
   const place = placeOf(bytes, column);
   const start = row.step * row.ring.ticks;
-  for (const at of FIGURES) {
+  for (const at of FIGURE_INDEXES) {
     place.writeFloatLE(point.means[at]!, 4 + 4 * at);
     place[20 + at] = point.counts[at]!;
   }
@@ -98,14 +98,14 @@ export function encodePoint(bytes: Buffer, column: Column, row: Row, point: Poin
 }
 
 /** Null if the row has no intact point of this series and step. */
-export function decodePoint(bytes: Buffer, column: Column, row: Row): Point | null {
+export function decodePoint(bytes: Buffer, column: UsageColumn, row: UsageRow): UsagePoint | null {
   const place = placeOf(bytes, column);
   const check = place.readUInt32LE();
   if (check === 0 || check !== checkOf(place, column, row)) return null;
   const start = row.step * row.ring.ticks;
   return {
-    means: FIGURES.map((at) => place.readFloatLE(4 + 4 * at)),
-    counts: FIGURES.map((at) => place[20 + at]!),
+    means: FIGURE_INDEXES.map((at) => place.readFloatLE(4 + 4 * at)),
+    counts: FIGURE_INDEXES.map((at) => place[20 + at]!),
     restarts: place.readUInt16LE(24),
     firstTick: start + place[26]!,
     lastTick: start + place[27]!,

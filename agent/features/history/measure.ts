@@ -5,16 +5,16 @@ import { totalmem } from 'node:os';
 import type { CpuRate } from '../../../protocol/base/load.ts';
 import { slotService, splitClaimId } from '../../../protocol/base/slot.ts';
 import type { State } from '../../../protocol/base/state.ts';
-import { hostBody, hostState, nearPeers } from '../../../protocol/membership/verdict/view.ts';
-import { isForContainers } from '../../base/system/link-names.ts';
-import { type Counters, readTraffic, type Traffic } from '../../drivers/engine/counters.ts';
+import { hostBody, hostState, directPeers } from '../../../protocol/membership/verdict/view.ts';
+import { isContainerDevice } from '../../base/system/link-names.ts';
+import { type ContainerCounters, readTraffic, type DeviceTraffic } from '../../drivers/engine/counters.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
-import { usageReader } from '../../drivers/engine/host-usage.ts';
+import { hostUsageReader } from '../../drivers/engine/host-usage.ts';
 import type { Loop } from '../../loop/loop.ts';
-import type { Requests, Totals } from '../domains/requests.ts';
-import { DOMAIN, OWN_HOST, REPLICAS, SEEN_HOST, SERVICE } from './names.ts';
-import { FIGURES, type Figures, TICK_MS } from './point.ts';
-import { figuresOf, perSecond, sumOf } from './rates.ts';
+import type { RequestCounter, RequestTotals } from '../domains/requests.ts';
+import { DOMAIN_SERIES, OWN_HOST_SERIES, REPLICAS_SERIES, SEEN_HOST_SERIES, SERVICE_SERIES } from './names.ts';
+import { FIGURE_INDEXES, type UsageFigures, USAGE_TICK_MS } from './point.ts';
+import { containerFigures, perSecond, sumOrNull } from './rates.ts';
 
 /** Limits the series of observed hosts, which must not take the room of services. */
 const MAX_SEEN = 10;
@@ -23,25 +23,25 @@ const MAX_DOMAINS = 40;
 const MIN_MS = 2_000;
 
 /** Each call returns the figures since the last one, by series. The first call only reads the counters, and returns null. */
-export function measurer(
+export function createUsageMeter(
   engine: Pick<Engine, 'counters'>,
   loop: Pick<Loop, 'read' | 'post'>,
-  requests?: Pick<Requests, 'totals'>,
-): () => Promise<Map<string, Figures> | null> {
-  const hostUsage = usageReader();
+  requests?: Pick<RequestCounter, 'totals'>,
+): () => Promise<Map<string, UsageFigures> | null> {
+  const hostUsage = hostUsageReader();
   let last:
-    | { at: number; counters: Map<string, Counters>; traffic: Map<string, Traffic>; totals: Totals[] }
+    | { at: number; counters: Map<string, ContainerCounters>; traffic: Map<string, DeviceTraffic>; totals: RequestTotals[] }
     | undefined;
   return async () => {
     const running = loop.read(runningOf);
     const [at, nowMs, traffic] = [performance.now(), Date.now(), hostTraffic()];
     const { cpuMille, memoryMille } = await hostUsage();
-    const counters = (await engine.counters?.(running)) ?? new Map<string, Counters>();
+    const counters = (await engine.counters?.(running)) ?? new Map<string, ContainerCounters>();
     const before = last && at - last.at >= MIN_MS ? last : undefined;
     last = { at, counters, traffic, totals: requests?.totals() ?? [] };
     const tookMs = at - (before?.at ?? at);
     const figuresOfContainer = (id: string) =>
-      figuresOf(before?.counters.get(id), counters.get(id), tookMs, nowMs);
+      containerFigures(before?.counters.get(id), counters.get(id), tookMs, nowMs);
     const autoscaled = running.filter(({ isAutoscaled }) => isAutoscaled);
     const cpu: Record<string, CpuRate> = {};
     for (const { id } of before ? autoscaled : []) {
@@ -51,32 +51,32 @@ export function measurer(
     if (counters.size > 0)
       loop.post({ kind: 'used', bytes: memoryById(counters), ...(autoscaled.length > 0 && { cpu }) });
     if (!before) return null;
-    const rate = (key: keyof Traffic) =>
-      sumOf([...traffic].map(([name, now]) => perSecond(before.traffic.get(name)?.[key], now[key], tookMs)));
+    const rate = (key: keyof DeviceTraffic) =>
+      sumOrNull([...traffic].map(([name, now]) => perSecond(before.traffic.get(name)?.[key], now[key], tookMs)));
     const own = [cpuMille, (memoryMille * totalmem()) / 1_000, rate('receivedBytes'), rate('sentBytes')];
-    const series = new Map([[OWN_HOST, own]]);
+    const series = new Map([[OWN_HOST_SERIES, own]]);
     for (const { id, service } of running) {
       const figures = figuresOfContainer(id);
-      const others = series.get(SERVICE + service);
+      const others = series.get(SERVICE_SERIES + service);
       series.set(
-        SERVICE + service,
-        others ? FIGURES.map((at) => sumOf([others[at]!, figures[at]!])) : figures,
+        SERVICE_SERIES + service,
+        others ? FIGURE_INDEXES.map((at) => sumOrNull([others[at]!, figures[at]!])) : figures,
       );
     }
     for (const [service, replicas] of Map.groupBy(autoscaled, (one) => one.service))
-      series.set(REPLICAS + service, [replicas.length, 0, 0, 0]);
+      series.set(REPLICAS_SERIES + service, [replicas.length, 0, 0, 0]);
     return new Map([...series, ...requestRates(before.totals, last.totals, tookMs), ...loop.read(seenOf)]);
   };
 }
 
 /** The auction needs these figures too (rule C66). */
-function memoryById(counters: Map<string, Counters>): Record<string, number> {
+function memoryById(counters: Map<string, ContainerCounters>): Record<string, number> {
   const bytes: Record<string, number> = {};
   for (const [id, { memoryBytes }] of counters) if (memoryBytes !== null) bytes[id] = memoryBytes;
   return bytes;
 }
 
-const requestRates = (before: Totals[], now: Totals[], ms: number): [string, Figures][] =>
+const requestRates = (before: RequestTotals[], now: RequestTotals[], ms: number): [string, UsageFigures][] =>
   now
     .toSorted((a, b) => b.all - a.all)
     .slice(0, MAX_DOMAINS)
@@ -85,7 +85,7 @@ const requestRates = (before: Totals[], now: Totals[], ms: number): [string, Fig
       const rates = (['all', 'failed', 'ms'] as const).map((key) =>
         perSecond(earlier?.[key] ?? 0, totals[key], ms),
       );
-      return [DOMAIN + totals.domain, [...rates, 0]];
+      return [DOMAIN_SERIES + totals.domain, [...rates, 0]];
     });
 
 const runningOf = ({ local, services }: State) =>
@@ -97,13 +97,13 @@ const runningOf = ({ local, services }: State) =>
   });
 
 /** The load in fresh heartbeats, so that the last hours of a dead host can still be read. */
-const seenOf = (state: State): [string, Figures][] =>
-  nearPeers(state)
-    .flatMap(([host, { load }]): [string, Figures][] => {
-      if (!load || state.now - load.at > 2 * TICK_MS || hostState(state, host) !== 'alive') return [];
+const seenOf = (state: State): [string, UsageFigures][] =>
+  directPeers(state)
+    .flatMap(([host, { load }]): [string, UsageFigures][] => {
+      if (!load || state.now - load.at > 2 * USAGE_TICK_MS || hostState(state, host) !== 'alive') return [];
       const size = hostBody(state, host)?.memoryBytes;
       const memory = size ? (load.load.memoryMille * size) / 1_000 : null;
-      return [[SEEN_HOST + host, [load.load.cpuMille, memory, null, null]]];
+      return [[SEEN_HOST_SERIES + host, [load.load.cpuMille, memory, null, null]]];
     })
     .slice(0, MAX_SEEN);
 
@@ -111,9 +111,9 @@ const seenOf = (state: State): [string, Figures][] =>
  * The traffic of the host's network cards. Bridges, bonds and VPNs carry the same bytes again, so virtual devices count only on a host
  * without a card.
  */
-function hostTraffic(): Map<string, Traffic> {
+function hostTraffic(): Map<string, DeviceTraffic> {
   const outer = [...readTraffic('/proc/net/dev')].filter(
-    ([name]) => !isForContainers(name) && !name.startsWith('veth'),
+    ([name]) => !isContainerDevice(name) && !name.startsWith('veth'),
   );
   const cards = outer.filter(([name]) => existsSync(`/sys/class/net/${name}/device`));
   return new Map(cards.length > 0 ? cards : outer);

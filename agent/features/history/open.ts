@@ -2,42 +2,42 @@
 import { constants, rmSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
-import { fewOf } from '../../../protocol/base/text/few-of.ts';
+import { shortList } from '../../../protocol/base/text/few-of.ts';
 import { writeInBackground } from '../../base/background-writes.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import type { EventRing } from '../../loop/events.ts';
-import { readRange, scratchBytes, writeTick } from './file.ts';
+import { readUsageRange, scratchBytes, writeUsageTick } from './file.ts';
 import { MAX_SERIES } from './layout.ts';
-import { OWN_HOST, SEEN_HOST, SERVICE } from './names.ts';
-import { FIGURES, type Figures, type Point, type Sample, TICK_MS } from './point.ts';
-import type { Range } from './range.ts';
+import { OWN_HOST_SERIES, SEEN_HOST_SERIES, SERVICE_SERIES } from './names.ts';
+import { FIGURE_INDEXES, type UsageFigures, type UsagePoint, type UsageSample, USAGE_TICK_MS } from './point.ts';
+import type { UsageRange } from './range.ts';
 
-export interface Kept {
-  series: Map<string, (Point | null)[]>;
+export interface StoredUsage {
+  series: Map<string, (UsagePoint | null)[]>;
   /** why this host cannot record all figures now */
   fault: string | null;
 }
 
-export interface History {
+export interface UsageHistory {
   /** With null for `names`, reads this host and all its services and domains. Rejects with a one-line error if the file cannot be read. */
-  read(range: Range, names: string[] | null): Promise<Kept>;
+  read(range: UsageRange, names: string[] | null): Promise<StoredUsage>;
   close(): void;
 }
 
 interface Sources {
   dataDir: string;
-  measure(): Promise<Map<string, Figures> | null>;
+  measure(): Promise<Map<string, UsageFigures> | null>;
   events: Pick<EventRing, 'onAdded'>;
   log: Log;
 }
 
 const pathOf = (dataDir: string): string => join(dataDir, 'usage.bin');
 
-export const forgetHistory = (dataDir: string): void => rmSync(pathOf(dataDir), { force: true });
+export const deleteUsageHistory = (dataDir: string): void => rmSync(pathOf(dataDir), { force: true });
 
-export function openHistory({ dataDir, measure, events, log }: Sources): History {
+export function openUsageHistory({ dataDir, measure, events, log }: Sources): UsageHistory {
   const path = pathOf(dataDir);
   const scratch = scratchBytes();
   const restarts = new Map<string, number>();
@@ -53,12 +53,12 @@ export function openHistory({ dataDir, measure, events, log }: Sources): History
     restarts.clear();
     return writeInBackground(async () => {
       const file = await open(path, constants.O_RDWR | constants.O_CREAT, 0o600);
-      return noRoom(await writeTick(file, scratch, tick, samples).finally(() => file.close()));
+      return noRoom(await writeUsageTick(file, scratch, tick, samples).finally(() => file.close()));
     });
   }
 
   async function onSecond(): Promise<void> {
-    const tick = Math.floor(Date.now() / TICK_MS);
+    const tick = Math.floor(Date.now() / USAGE_TICK_MS);
     // Only one tick is written at a time: each call to a hung disk blocks one of Node's few IO threads.
     if (tick === lastTick || isBusy) return;
     [lastTick, isBusy] = [tick, true];
@@ -73,7 +73,7 @@ export function openHistory({ dataDir, measure, events, log }: Sources): History
     everySeconds(1, () => void onSecond()),
     events.onAdded(({ kind, service }) => {
       if (kind !== 'task.failed' || service === null) return;
-      for (const name of [OWN_HOST, SERVICE + service]) restarts.set(name, (restarts.get(name) ?? 0) + 1);
+      for (const name of [OWN_HOST_SERIES, SERVICE_SERIES + service]) restarts.set(name, (restarts.get(name) ?? 0) + 1);
     }),
   ];
   return {
@@ -86,25 +86,25 @@ export function openHistory({ dataDir, measure, events, log }: Sources): History
 }
 
 /** A service whose task has just failed may have no running container, and still gets a sample. */
-function samplesOf(figures: Map<string, Figures>, restarts: Map<string, number>): Map<string, Sample> {
-  const sampleOf = (name: string): Sample => ({
-    figures: figures.get(name) ?? FIGURES.map(() => null),
+function samplesOf(figures: Map<string, UsageFigures>, restarts: Map<string, number>): Map<string, UsageSample> {
+  const sampleOf = (name: string): UsageSample => ({
+    figures: figures.get(name) ?? FIGURE_INDEXES.map(() => null),
     restarts: restarts.get(name) ?? 0,
   });
   return new Map([...figures.keys(), ...restarts.keys()].map((name) => [name, sampleOf(name)]));
 }
 
 function noRoom(leftOut: string[]): string | null {
-  const names = leftOut.filter((name) => name.startsWith(SERVICE)).map((name) => name.slice(SERVICE.length));
+  const names = leftOut.filter((name) => name.startsWith(SERVICE_SERIES)).map((name) => name.slice(SERVICE_SERIES.length));
   if (names.length === 0) return null;
-  return `the usage of ${fewOf(names, 1)} is not recorded, since a host stores at most ${MAX_SERIES} series: run fewer services on it`;
+  return `the usage of ${shortList(names, 1)} is not recorded, since a host stores at most ${MAX_SERIES} series: run fewer services on it`;
 }
 
-async function readFile(path: string, range: Range, names: string[] | null): Promise<Kept['series']> {
-  const isWanted = (name: string) => names?.includes(name) ?? !name.startsWith(SEEN_HOST);
+async function readFile(path: string, range: UsageRange, names: string[] | null): Promise<StoredUsage['series']> {
+  const isWanted = (name: string) => names?.includes(name) ?? !name.startsWith(SEEN_HOST_SERIES);
   try {
     const file = await open(path, 'r');
-    return await readRange(file, range, isWanted).finally(() => file.close());
+    return await readUsageRange(file, range, isWanted).finally(() => file.close());
   } catch (error) {
     if (Object(error).code === 'ENOENT') return new Map();
     throw new Error(`${path} cannot be read: ${oneLineOf(error)}`);

@@ -1,9 +1,9 @@
 /** Chooses the ring and the steps that answer a question about the past. All hosts are asked for the same steps. */
-import { RINGS } from './layout.ts';
-import { TICK_MS } from './point.ts';
+import { USAGE_RINGS } from './layout.ts';
+import { USAGE_TICK_MS } from './point.ts';
 
 /** The steps `firstStep` to `lastStep` of a ring, joined into `points` points of `stride` steps each. */
-export interface Range {
+export interface UsageRange {
   /** index into `RINGS` */
   ring: number;
   firstStep: number;
@@ -18,13 +18,13 @@ const WRITTEN_MS = 4_000;
 /** "An hour ago" by a client's clock is a little more than an hour here, and must still get the finest ring. */
 const SLACK = 1.05;
 
-export function rangeOf(sinceMs: number, nowMs: number, mostPoints: number): Range {
-  const lastTick = Math.max(0, Math.floor((nowMs - WRITTEN_MS) / TICK_MS) - 1);
-  const fitting = RINGS.findIndex(({ ticks, steps }) => nowMs - sinceMs <= ticks * steps * TICK_MS * SLACK);
-  const ring = fitting < 0 ? RINGS.length - 1 : fitting;
-  const { ticks, steps } = RINGS[ring]!;
+export function chooseUsageRange(sinceMs: number, nowMs: number, mostPoints: number): UsageRange {
+  const lastTick = Math.max(0, Math.floor((nowMs - WRITTEN_MS) / USAGE_TICK_MS) - 1);
+  const fitting = USAGE_RINGS.findIndex(({ ticks, steps }) => nowMs - sinceMs <= ticks * steps * USAGE_TICK_MS * SLACK);
+  const ring = fitting < 0 ? USAGE_RINGS.length - 1 : fitting;
+  const { ticks, steps } = USAGE_RINGS[ring]!;
   const lastStep = Math.floor(lastTick / ticks);
-  const since = Math.min(lastStep, Math.max(lastStep - steps, Math.floor(sinceMs / TICK_MS / ticks)));
+  const since = Math.min(lastStep, Math.max(lastStep - steps, Math.floor(sinceMs / USAGE_TICK_MS / ticks)));
   const stride = Math.max(1, Math.ceil((lastStep - since) / mostPoints));
   // Points begin at multiples of their length, so that they stay the same from one request to the next.
   const last = Math.floor(lastStep / stride);
@@ -32,7 +32,7 @@ export function rangeOf(sinceMs: number, nowMs: number, mostPoints: number): Ran
   return { ring, firstStep: first * stride, lastStep, stride, points: last - first + 1 };
 }
 
-export function timesOf({ ring, firstStep, stride }: Range): { fromMs: number; stepMs: number } {
-  const ms = RINGS[ring]!.ticks * TICK_MS;
+export function usageRangeTimes({ ring, firstStep, stride }: UsageRange): { fromMs: number; stepMs: number } {
+  const ms = USAGE_RINGS[ring]!.ticks * USAGE_TICK_MS;
   return { fromMs: firstStep * ms, stepMs: stride * ms };
 }

@@ -1,16 +1,16 @@
-import type { Counters } from '../../drivers/engine/counters.ts';
-import { FIGURES, type Figures } from './point.ts';
+import type { ContainerCounters } from '../../drivers/engine/counters.ts';
+import { FIGURE_INDEXES, type UsageFigures } from './point.ts';
 
 const AT_START = { cpuMs: 0, receivedBytes: 0, sentBytes: 0 };
 
 /** The figures of a container between two readings. `tookMs` is by the monotonic clock, and `nowMs` is Unix time. */
-export function figuresOf(
-  before: Counters | undefined,
-  now: Counters | undefined,
+export function containerFigures(
+  before: ContainerCounters | undefined,
+  now: ContainerCounters | undefined,
   tookMs: number,
   nowMs: number,
-): Figures {
-  if (!now) return FIGURES.map(() => null);
+): UsageFigures {
+  if (!now) return FIGURE_INDEXES.map(() => null);
   const ageMs = nowMs - now.startedMs;
   const isNew = ageMs >= 0 && ageMs <= tookMs;
   const base = before?.startedMs === now.startedMs ? before : isNew ? AT_START : undefined;
@@ -26,5 +26,5 @@ export function perSecond(before: number | null | undefined, now: number | null,
 }
 
 /** A sum that lacks a part would be too low, so it is null. */
-export const sumOf = (parts: (number | null)[]): number | null =>
+export const sumOrNull = (parts: (number | null)[]): number | null =>
   parts.length === 0 || parts.includes(null) ? null : parts.reduce<number>((sum, part) => sum + part!, 0);

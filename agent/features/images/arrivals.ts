@@ -1,13 +1,13 @@
 /** Notes which images shoal brings to this host, and under which names (rule N22). */
 
 import { digestOf, familiarImage } from '../../../protocol/base/formats/image-name.ts';
-import { type Brought, DEPLOY_MS } from '../../../protocol/reconcile/images/removal.ts';
+import { type ManagedImage, DEPLOY_IMAGE_HOLD_MS } from '../../../protocol/reconcile/images/removal.ts';
 import type { ImageStore } from '../../drivers/engine/docker/image-store.ts';
-import type { WatchArrival } from '../../drivers/engine/docker/pull.ts';
-import type { Ledger } from './ledger.ts';
+import type { TrackImageArrival } from '../../drivers/engine/docker/pull.ts';
+import type { ImageLedger } from './ledger.ts';
 
-export interface Arrivals {
-  watch: WatchArrival;
+export interface ImageArrivals {
+  watch: TrackImageArrival;
   /** Notes an image that the command line has built with this host's engine, under the name `tag`. `from`: its only name here so far. */
   built(image: string, tag: string, from?: string): Promise<void>;
   /** Keeps an image for a deploy that is about to name it. */
@@ -15,8 +15,8 @@ export interface Arrivals {
 }
 
 /** `changed` is called after each change to the notes. */
-export function noteArrivals(store: ImageStore, { notes }: Ledger, changed: () => void): Arrivals {
-  function add(id: string, origin: Brought['origin'], names: string[]): void {
+export function trackImageArrivals(store: ImageStore, { notes }: ImageLedger, changed: () => void): ImageArrivals {
+  function add(id: string, origin: ManagedImage['origin'], names: string[]): void {
     // A name belongs to one image at a time.
     for (const other of notes.values())
       notes.set(other.id, { ...other, names: other.names.filter((name) => !names.includes(name)) });
@@ -26,7 +26,7 @@ export function noteArrivals(store: ImageStore, { notes }: Ledger, changed: () =
       services: notes.get(id)?.services ?? [],
       unneededSince: null,
       names: [...new Set([...(notes.get(id)?.names ?? []), ...names])],
-      heldUntil: origin === 'built' ? Date.now() + DEPLOY_MS : 0,
+      heldUntil: origin === 'built' ? Date.now() + DEPLOY_IMAGE_HOLD_MS : 0,
     });
     changed();
   }
@@ -58,7 +58,7 @@ export function noteArrivals(store: ImageStore, { notes }: Ledger, changed: () =
     hold(image) {
       const note = [...notes.values()].find(({ names }) => names.includes(familiarImage(image)));
       if (!note) return;
-      notes.set(note.id, { ...note, heldUntil: Date.now() + DEPLOY_MS });
+      notes.set(note.id, { ...note, heldUntil: Date.now() + DEPLOY_IMAGE_HOLD_MS });
       changed();
     },
   };

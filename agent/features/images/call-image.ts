@@ -1,56 +1,56 @@
 /** The call `image`: an image that is in no registry, from another host. */
-import { MAX_CHAINS } from '../../../protocol/base/formats/image-archive.ts';
+import { MAX_LAYER_CHAINS } from '../../../protocol/base/formats/image-archive.ts';
 import { list, object, optional, text } from '../../../protocol/base/wire/shape.ts';
-import { remoteBulkSession, type StartCarrier, serveBulkSession } from '../../between/bulk/session.ts';
+import { remoteBulkSession, type StartBulkCarrier, serveBulkSession } from '../../between/bulk/session.ts';
 import { serveSession } from '../../between/calls/exec.ts';
-import type { Peer } from '../../between/calls/opening.ts';
-import { bytesOf, feed, sessionOf } from '../../drivers/engine/copy.ts';
+import type { CalledHost } from '../../between/calls/opening.ts';
+import { readSessionOutput, feedSession, workSession } from '../../drivers/engine/copy.ts';
 import type { Engine, ExecSession } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import type { Arrivals } from './arrivals.ts';
+import type { ImageArrivals } from './arrivals.ts';
 import type { ImageCarrier } from './carrier.ts';
-import { giveImage } from './give.ts';
-import { takeImage } from './take.ts';
+import { sendImageArchive } from './give.ts';
+import { loadImageArchive } from './take.ts';
 
 const PROGRAM = new URL('./carrier.ts', import.meta.url);
 
 /** `chains`: the layers that the caller has */
-const wanted = object({ image: text(500), chains: optional(list(text(16), MAX_CHAINS)) });
+const wanted = object({ image: text(500), chains: optional(list(text(16), MAX_LAYER_CHAINS)) });
 
 export async function serveImage(engine: Engine, request: unknown, stream: CallStream): Promise<void> {
   const { image, chains = [] } = wanted(request, 'request');
   const target = engine.docker?.target;
-  const give = () => giveImage(engine, image, chains);
+  const give = () => sendImageArchive(engine, image, chains);
   // A host asks all others in turn, so a refusal must not cost a process.
   if (!target || !(await engine.hasImage(image).catch(() => false))) return serveSession(give, stream);
   return serveBulkSession<ImageCarrier>(request, stream, PROGRAM, async (carrier) =>
-    carrier ? sessionOf(() => carrier.remote.give(target, image, chains)) : give(),
+    carrier ? workSession(() => carrier.remote.give(target, image, chains)) : give(),
   );
 }
 
 /** The parts of a member that are needed to load an image. */
-export interface Taker {
+export interface ImageLoadContext {
   engine: Engine;
-  images: Pick<Arrivals, 'watch'>;
+  images: Pick<ImageArrivals, 'watch'>;
 }
 
 /** Loads the image into the engine, or rejects with a one-line error. `count` gets the bytes so far. `id`: the id that the image must have. */
-type Load = (taker: Taker, count: (bytes: number) => void, id: string | null) => Promise<void>;
+type Load = (taker: ImageLoadContext, count: (bytes: number) => void, id: string | null) => Promise<void>;
 
 /** Throws CallRefused when the other host does not have the image. */
 export async function remoteImage(
   stream: CallStream,
   image: string,
   chains: string[],
-  peer: Peer,
+  peer: CalledHost,
 ): Promise<Load> {
   const { session, startCarrier } = await remoteBulkSession(stream, 'image', { image, chains }, peer);
   if (startCarrier) return byCarrier(session, startCarrier, image);
-  return ({ engine }, count, id) => feed(takeImage(engine, image, true, id), bytesOf(session), count);
+  return ({ engine }, count, id) => feedSession(loadImageArchive(engine, image, true, id), readSessionOutput(session), count);
 }
 
 const byCarrier =
-  (session: ExecSession, startCarrier: StartCarrier, image: string): Load =>
+  (session: ExecSession, startCarrier: StartBulkCarrier, image: string): Load =>
   async ({ engine, images }, count, id) => {
     const target = engine.docker?.target;
     if (!target) throw new Error('the container engine of this host does not support images');

@@ -2,10 +2,10 @@
 import { encode } from '../../../protocol/base/wire/codec.ts';
 import { flag, integer, list, nullable, object, oneOf, text } from '../../../protocol/base/wire/shape.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import { accept, begin, type Peer, receive, refuse } from '../../between/calls/opening.ts';
+import { acceptCall, beginCall, type CalledHost, receiveMessage, refuseCall } from '../../between/calls/opening.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import type { HostImages } from './cleanup.ts';
-import type { Images } from './open.ts';
+import type { ImageManager } from './open.ts';
 
 const MAX_ITEMS = 10_000;
 const question = object({ prune: flag });
@@ -21,7 +21,7 @@ const image = object({
 
 /** Sends a message for each image, since a message has a size limit. */
 export async function serveImages(
-  images: Pick<Images, 'list' | 'prune'>,
+  images: Pick<ImageManager, 'list' | 'prune'>,
   request: unknown,
   stream: CallStream,
 ): Promise<void> {
@@ -29,18 +29,18 @@ export async function serveImages(
   try {
     found = await (question(request, 'images').prune ? images.prune() : images.list());
   } catch (error) {
-    return refuse(stream, 'NOT_RUNNING', firstLineOf(error));
+    return refuseCall(stream, 'NOT_RUNNING', firstLineOf(error));
   }
-  await accept(stream);
+  await acceptCall(stream);
   await stream.write(encode({ count: found.images.length, faults: found.faults.slice(0, 100) }));
   for (const one of found.images) await stream.write(encode(one));
   await stream.end();
 }
 
-export async function remoteImages(stream: CallStream, peer: Peer, prune: boolean): Promise<HostImages> {
-  await begin(stream, 'images', { prune }, peer);
-  const { count, faults } = head(await receive(stream), 'images');
+export async function remoteImages(stream: CallStream, peer: CalledHost, prune: boolean): Promise<HostImages> {
+  await beginCall(stream, 'images', { prune }, peer);
+  const { count, faults } = head(await receiveMessage(stream), 'images');
   const images: HostImages['images'] = [];
-  while (images.length < Math.min(count, MAX_ITEMS)) images.push(image(await receive(stream), 'image'));
+  while (images.length < Math.min(count, MAX_ITEMS)) images.push(image(await receiveMessage(stream), 'image'));
   return { images, faults };
 }

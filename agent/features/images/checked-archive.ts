@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import { familiarImage, registryIn } from '../../../protocol/base/formats/image-name.ts';
+import { familiarImage, imageRegistry } from '../../../protocol/base/formats/image-name.ts';
 import { tarSplitter } from '../../../protocol/base/formats/tar.ts';
 
 const BLOCK = 512;
@@ -43,7 +43,7 @@ export function checkArchive(image: string, id: string): ArchiveCheck {
         offset = isHeader ? 0 : offset + bytes.length;
         isInFile = offset < size || offset % BLOCK !== 0;
         if (!DATA_FILE.test(name)) return [];
-        return [isHeader ? headerOf(name, size) : bytes];
+        return [isHeader ? tarHeader(name, size) : bytes];
       }),
     end() {
       if (isInFile) throw new Error('the image was truncated or damaged in transit');
@@ -52,12 +52,12 @@ export function checkArchive(image: string, id: string): ArchiveCheck {
   };
 }
 
-export const sha256 = (bytes: Buffer): string => `sha256:${createHash('sha256').update(bytes).digest('hex')}`;
+export const sha256Digest = (bytes: Buffer): string => `sha256:${createHash('sha256').update(bytes).digest('hex')}`;
 const parsed = (bytes: Buffer | undefined) => Object(tryOr(null, () => JSON.parse(String(bytes))));
 
 /** The id is the digest of the image's config in the classic store, and of its manifest or index in the containerd store. */
 function manifestFiles(documents: Map<string, Buffer>, image: string, id: string): Buffer[] {
-  const byDigest = new Map([...documents.values()].map((bytes) => [sha256(bytes), bytes]));
+  const byDigest = new Map([...documents.values()].map((bytes) => [sha256Digest(bytes), bytes]));
   const configsOf = ({ digest }: { digest: string }): string[] => {
     const { manifests, config } = parsed(byDigest.get(digest));
     return manifests?.flatMap(configsOf) ?? [config?.digest ?? digest];
@@ -65,34 +65,34 @@ function manifestFiles(documents: Map<string, Buffer>, image: string, id: string
   const { Config, Layers } = Object(parsed(documents.get('manifest.json'))[0]);
   const config = documents.get(Config);
   const root = byDigest.get(id);
-  if (!config || !root || !configsOf({ digest: id }).includes(sha256(config)))
+  if (!config || !root || !configsOf({ digest: id }).includes(sha256Digest(config)))
     throw new Error(`its copy does not match the id ${id} of the build`);
   // Docker before 25 saves a repeated layer as a link to the first one, and links do not pass.
   const digests: string[] = parsed(config).rootfs?.diff_ids ?? [];
   const layers = digests.map((digest) => String(Layers?.[digests.indexOf(digest)]));
   if (!layers.every((name) => DATA_FILE.test(name))) throw new Error('its copy does not list all layers');
   const manifest = { Config: 'config.json', RepoTags: [image], Layers: layers };
-  const files = [fileOf('config.json', config), jsonFile('manifest.json', [manifest])];
+  const files = [tarFile('config.json', config), tarJsonFile('manifest.json', [manifest])];
   if (root.equals(config)) return files;
   const { mediaType } = parsed(root);
   const annotations = { 'io.containerd.image.name': fullName(familiarImage(image)) };
   const index = { schemaVersion: 2, manifests: [{ mediaType, digest: id, size: root.length, annotations }] };
-  return [...files, jsonFile('index.json', index), jsonFile('oci-layout', { imageLayoutVersion: '1.0.0' })];
+  return [...files, tarJsonFile('index.json', index), tarJsonFile('oci-layout', { imageLayoutVersion: '1.0.0' })];
 }
 
 function fullName(image: string): string {
-  if (registryIn(image) !== null) return image;
+  if (imageRegistry(image) !== null) return image;
   return image.includes('/') ? `docker.io/${image}` : `docker.io/library/${image}`;
 }
 
-export const jsonFile = (name: string, value: unknown): Buffer =>
-  fileOf(name, Buffer.from(JSON.stringify(value)));
+export const tarJsonFile = (name: string, value: unknown): Buffer =>
+  tarFile(name, Buffer.from(JSON.stringify(value)));
 
-export const fileOf = (name: string, content: Buffer): Buffer =>
-  Buffer.concat([headerOf(name, content.length), content], BLOCK + Math.ceil(content.length / BLOCK) * BLOCK);
+export const tarFile = (name: string, content: Buffer): Buffer =>
+  Buffer.concat([tarHeader(name, content.length), content], BLOCK + Math.ceil(content.length / BLOCK) * BLOCK);
 
 /** Writes the tar header of a plain file. */
-export function headerOf(name: string, size: number): Buffer {
+export function tarHeader(name: string, size: number): Buffer {
   const at = { mode: 100, size: 124, checksum: 148, type: 156, format: 257 };
   const octalSize = size.toString(8).padStart(12, '0');
   if (octalSize.length > 12) throw new Error('its copy has a layer of 64 GiB or more');

@@ -1,27 +1,27 @@
 /** Lists this host's images with their use, and removes those that `protocol/reconcile/images` gives up (rule N22). */
 import type { ImageInfo } from '../../../protocol/base/contract/images.ts';
 import type { State } from '../../../protocol/base/state.ts';
-import { settingsOf } from '../../../protocol/network/domains/documents.ts';
+import { domainSettings } from '../../../protocol/network/domains/documents.ts';
 import {
   imageNeeds,
-  isAccountedFor,
-  type Need,
-  needFinder,
-  whyIncomplete,
+  isServiceAccountedFor,
+  type ImageNeed,
+  createImageNeedFinder,
+  whyStateMayBeIncomplete,
 } from '../../../protocol/reconcile/images/needs.ts';
 import {
-  mayRemove,
-  type Occasion,
-  pressureOf,
+  mayRemoveImage,
+  type ImagePruneContext,
+  diskPressureOf,
   type StoredImage,
-  useOf,
-  withNeeds,
+  imageUseOf,
+  withImageNeeds,
 } from '../../../protocol/reconcile/images/removal.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
 import type { ImageStore } from '../../drivers/engine/docker/image-store.ts';
 import type { Loop } from '../../loop/loop.ts';
-import type { Ledger } from './ledger.ts';
+import type { ImageLedger } from './ledger.ts';
 
 /** Pause before the engine is asked again about an image that had to stay, for example for an ended container. */
 const RETRY_MS = 5 * 60_000;
@@ -33,7 +33,7 @@ export interface HostImages {
   faults: string[];
 }
 
-export interface Cleanup {
+export interface ImageCleanup {
   /** Brings the notes up to date with the services, and saves them. */
   review(): void;
   /** Removes the images that are due. Asks the engine nothing while none is. Never rejects. */
@@ -45,19 +45,19 @@ export interface Cleanup {
 
 interface Parts {
   store: ImageStore;
-  ledger: Ledger;
+  ledger: ImageLedger;
   read: Loop['read'];
   log: Log;
   /** the state of the services at the last review */
   reviewed: string;
-  find: ReturnType<typeof needFinder>;
+  find: ReturnType<typeof createImageNeedFinder>;
   /** needs by image id, as of the last review */
-  needs: Map<string, Need[]>;
+  needs: Map<string, ImageNeed[]>;
   /** by image id: no try before this time of the monotonic clock */
   retryAt: Map<string, number>;
 }
 
-export function openCleanup(store: ImageStore, ledger: Ledger, read: Loop['read'], log: Log): Cleanup {
+export function openImageCleanup(store: ImageStore, ledger: ImageLedger, read: Loop['read'], log: Log): ImageCleanup {
   const parts: Parts = {
     store,
     ledger,
@@ -81,7 +81,7 @@ export function openCleanup(store: ImageStore, ledger: Ledger, read: Loop['read'
       if (ledger.notes.size === 0) return;
       if (read(versionOf) !== parts.reviewed) review(parts);
       const due = isLooking ? [] : dueImages(parts);
-      if (due.length === 0 || read(whyIncomplete) !== null) return;
+      if (due.length === 0 || read(whyStateMayBeIncomplete) !== null) return;
       isLooking = true;
       for (const id of due) parts.retryAt.set(id, performance.now() + RETRY_MS);
       const { faults } = await inTurn(false).catch((error) => ({ faults: [oneLineOf(error)] }));
@@ -103,29 +103,29 @@ export function openCleanup(store: ImageStore, ledger: Ledger, read: Loop['read'
   };
 }
 
-const versionOf = (state: State): string => `${state.table.servicesChangedAt} ${settingsOf(state).image}`;
+const versionOf = (state: State): string => `${state.table.servicesChangedAt} ${domainSettings(state).image}`;
 
 function review(parts: Parts): void {
   const { ledger, read } = parts;
   read((state) => {
     parts.reviewed = versionOf(state);
-    parts.find = needFinder(imageNeeds(state));
+    parts.find = createImageNeedFinder(imageNeeds(state));
     parts.needs.clear();
     for (const note of ledger.notes.values()) {
       const needs = parts.find(note.id, note.names);
       parts.needs.set(note.id, needs);
       ledger.notes.set(
         note.id,
-        withNeeds(note, needs, Date.now(), (service) => !isAccountedFor(state, service)),
+        withImageNeeds(note, needs, Date.now(), (service) => !isServiceAccountedFor(state, service)),
       );
     }
   });
   saveLedger(parts);
 }
 
-const occasionOf = ({ read }: Parts, isAsked: boolean): Occasion => ({
+const occasionOf = ({ read }: Parts, isAsked: boolean): ImagePruneContext => ({
   wall: Date.now(),
-  pressure: read(({ local, config }) => pressureOf(local.usage.disks, config.tunables)),
+  pressure: read(({ local, config }) => diskPressureOf(local.usage.disks, config.tunables)),
   isAsked,
 });
 
@@ -136,17 +136,17 @@ function dueImages(parts: Parts): string[] {
   return [...parts.ledger.notes.values()]
     .filter(({ id }) => now >= (parts.retryAt.get(id) ?? 0))
     .filter((note) =>
-      mayRemove({ names: [], hasContainer: false }, note, parts.needs.get(note.id) ?? [], occasion),
+      mayRemoveImage({ names: [], hasContainer: false }, note, parts.needs.get(note.id) ?? [], occasion),
     )
     .map(({ id }) => id);
 }
 
 function waitLine({ read }: Parts): string[] {
-  const why = read(whyIncomplete);
+  const why = read(whyStateMayBeIncomplete);
   return why === null ? [] : [`is not removing images for now: ${why}`];
 }
 
-const needsOf = ({ find, ledger }: Parts, { id, names }: StoredImage): Need[] =>
+const needsOf = ({ find, ledger }: Parts, { id, names }: StoredImage): ImageNeed[] =>
   find(id, [...names, ...(ledger.notes.get(id)?.names ?? [])]);
 
 function describe(parts: Parts, image: StoredImage): HostImages['images'][number] {
@@ -156,7 +156,7 @@ function describe(parts: Parts, image: StoredImage): HostImages['images'][number
   const services = parts.read((state) =>
     needs.flatMap(({ service }) => (service === null ? [] : (state.services.get(service)?.name ?? service))),
   );
-  const use = useOf(image, note, needs, Date.now());
+  const use = imageUseOf(image, note, needs, Date.now());
   return { id, names, bytes, origin: note?.origin ?? null, use, services: [...new Set(services)].sort() };
 }
 
@@ -201,9 +201,9 @@ async function removeIfDue(
   if (!found) return forget();
   if (read(versionOf) !== parts.reviewed) review(parts);
   const note = ledger.notes.get(id);
-  if (!note || !listed || read(whyIncomplete) !== null) return null;
+  if (!note || !listed || read(whyStateMayBeIncomplete) !== null) return null;
   const image = { ...listed, ...found };
-  if (!mayRemove(image, note, needsOf(parts, image), occasionOf(parts, isAsked))) return null;
+  if (!mayRemoveImage(image, note, needsOf(parts, image), occasionOf(parts, isAsked))) return null;
   const info = describe(parts, image);
   await store.remove(image);
   forget();

@@ -5,9 +5,9 @@ import { hostName, liveHosts } from '../../../protocol/membership/verdict/view.t
 import { isOperator } from '../../../protocol/model/objects/readers.ts';
 import { imageNeeds } from '../../../protocol/reconcile/images/needs.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import { peerOf, type Reaching, reach } from '../../between/calls/reach.ts';
-import type { Count } from '../../drivers/engine/docker/pull.ts';
-import { remoteImage, type Taker } from './call-image.ts';
+import { calledHostOf, type CallerContext, openCallTo } from '../../between/calls/reach.ts';
+import type { OnImageProgress } from '../../drivers/engine/docker/pull.ts';
+import { remoteImage, type ImageLoadContext } from './call-image.ts';
 
 /**
  * Lists the hosts to ask, operators first, each with the id that its copy of a build must match. An operator's copy is trusted,
@@ -26,7 +26,7 @@ export function imageSources(state: State, image: string) {
 }
 
 /** Asks the live hosts in turn, and loads the image from the first host that has it. Rejects with a one-line error. */
-export async function fetchImage(caller: Reaching & Taker, image: string, count: Count): Promise<void> {
+export async function fetchImageFromMesh(caller: CallerContext & ImageLoadContext, image: string, count: OnImageProgress): Promise<void> {
   const hosts = caller.loop.read((state) => imageSources(state, image));
   const reasons: string[] = [];
   const chains = await caller.engine.layerChains();
@@ -35,8 +35,8 @@ export async function fetchImage(caller: Reaching & Taker, image: string, count:
     const fetch = async (offered: string[]): Promise<void> => {
       const over = new AbortController();
       try {
-        const stream = await reach(caller, host, over.signal);
-        const load = await remoteImage(stream, image, offered, peerOf(caller, host));
+        const stream = await openCallTo(caller, host, over.signal);
+        const load = await remoteImage(stream, image, offered, calledHostOf(caller, host));
         hasBegun = true;
         await load(caller, (bytes) => count({ bytes, from: name }), id);
       } finally {

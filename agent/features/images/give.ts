@@ -1,6 +1,6 @@
-import { layerFilter, sharedLayers } from '../../../protocol/base/formats/image-archive.ts';
-import { startSum } from '../../between/bulk/trailer.ts';
-import { OUTPUT_ALONE } from '../../drivers/engine/copy.ts';
+import { sharedLayerFilter, countSharedLayers } from '../../../protocol/base/formats/image-archive.ts';
+import { createTrailerBuilder } from '../../between/bulk/trailer.ts';
+import { OUTPUT_ONLY_SESSION } from '../../drivers/engine/copy.ts';
 import type { Engine, ExecOutput, ExecSession } from '../../drivers/engine/engine.ts';
 
 /**
@@ -14,7 +14,7 @@ export async function* imageArchive(
   over: AbortSignal,
 ): AsyncIterable<Uint8Array> {
   const layers = await engine.imageLayers(image);
-  const filter = layerFilter(layers, sharedLayers(layers, chains));
+  const filter = sharedLayerFilter(layers, countSharedLayers(layers, chains));
   const save = () => engine.saveImage(image, over);
   for await (const bytes of await save())
     for (const piece of filter(bytes))
@@ -23,7 +23,7 @@ export async function* imageArchive(
 }
 
 /** Streams the result of `imageArchive` with a trailer, for `loadImageArchive`. Rejects with a one-line error if this host does not have the image. */
-export async function giveImage(
+export async function sendImageArchive(
   engine: Engine,
   image: string,
   chains: readonly string[] = [],
@@ -31,12 +31,12 @@ export async function giveImage(
   if (!(await engine.hasImage(image))) throw new Error(`this host has no image ${image}`);
   const over = new AbortController();
   async function* output(): AsyncIterable<ExecOutput> {
-    const sum = startSum();
+    const sum = createTrailerBuilder();
     for await (const bytes of imageArchive(engine, image, chains, over.signal)) {
       sum.add(bytes);
       yield { stream: 'stdout', bytes };
     }
     yield { stream: 'stdout', bytes: sum.trailer() };
   }
-  return { ...OUTPUT_ALONE, output: output(), close: () => over.abort() };
+  return { ...OUTPUT_ONLY_SESSION, output: output(), close: () => over.abort() };
 }

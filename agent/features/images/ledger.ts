@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';
 import { sameValue } from '../../../protocol/base/wire/same.ts';
-import type { Brought } from '../../../protocol/reconcile/images/removal.ts';
+import type { ManagedImage } from '../../../protocol/reconcile/images/removal.ts';
 import { writeStateFile } from '../../base/state-file.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
@@ -18,14 +18,14 @@ const shape = z.array(
   }),
 );
 
-export interface Ledger {
+export interface ImageLedger {
   /** by image id, in the order of arrival */
-  readonly notes: Map<string, Brought>;
+  readonly notes: Map<string, ManagedImage>;
   /** Writes the notes if they have changed. Never throws, since a full disk is a reason to go on removing images. */
   save(): void;
 }
 
-export function openLedger(file: string, log: Log): Ledger {
+export function openImageLedger(file: string, log: Log): ImageLedger {
   let saved = read(file, log);
   const notes = new Map(saved.map((note) => [note.id, note]));
   return {
@@ -43,7 +43,7 @@ export function openLedger(file: string, log: Log): Ledger {
   };
 }
 
-function read(file: string, log: Log): Brought[] {
+function read(file: string, log: Log): ManagedImage[] {
   try {
     return shape.parse(JSON.parse(readFileSync(file, 'utf8')));
   } catch (error) {

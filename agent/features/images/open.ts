@@ -1,7 +1,7 @@
 /** Starts managing this host's images: records those that shoal has brought, restores their tags, and removes unused ones. */
 
 import { familiarImage, isImageId } from '../../../protocol/base/formats/image-name.ts';
-import { uploadOf } from '../../../protocol/base/formats/upload-name.ts';
+import { parseUploadName } from '../../../protocol/base/formats/upload-name.ts';
 import { imageNeeds } from '../../../protocol/reconcile/images/needs.ts';
 import type { Settings } from '../../base/settings.ts';
 import { diskSpaces } from '../../base/system/disks.ts';
@@ -9,28 +9,28 @@ import type { Log } from '../../base/system/log.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import { connectDocker } from '../../drivers/engine/docker/connection.ts';
 import { type ImageStore, imageStore } from '../../drivers/engine/docker/image-store.ts';
-import { TIMING } from '../../drivers/engine/timing.ts';
+import { ENGINE_TIMING } from '../../drivers/engine/timing.ts';
 import { readEngineUrl } from '../../drivers/engine/url.ts';
 import type { Loop } from '../../loop/loop.ts';
-import { type Arrivals, noteArrivals } from './arrivals.ts';
-import { type Cleanup, openCleanup } from './cleanup.ts';
-import { type Ledger, openLedger } from './ledger.ts';
+import { type ImageArrivals, trackImageArrivals } from './arrivals.ts';
+import { type ImageCleanup, openImageCleanup } from './cleanup.ts';
+import { type ImageLedger, openImageLedger } from './ledger.ts';
 import { type HostPlatforms, hostPlatforms } from './platforms.ts';
-import { openUploads, type Uploads } from './uploads/open.ts';
+import { openImageUploads, type ImageUploads } from './uploads/open.ts';
 
 const LOOK_EVERY_S = 2;
 
-export interface Images extends Arrivals, Pick<Cleanup, 'list' | 'prune'> {
+export interface ImageManager extends ImageArrivals, Pick<ImageCleanup, 'list' | 'prune'> {
   /** Gives a built image its name again if the engine has it only by its id, as after `docker system prune -a`. False: it has no such image. */
   nameAgain(image: string): Promise<boolean>;
   platforms(images: readonly string[]): Promise<HostPlatforms>;
   /** null: the engine is not Docker */
-  uploads: Uploads | null;
+  uploads: ImageUploads | null;
   close(): void;
 }
 
 const nothing = async () => ({ images: [], faults: [] });
-const NO_IMAGES: Images = {
+const NO_IMAGES: ImageManager = {
   watch: (_image, _origin, bring) => bring(),
   built: async () => undefined,
   hold: () => undefined,
@@ -47,7 +47,7 @@ export function openImages(
   { engine, dataDir }: Settings,
   inbox: { read: Loop['read'] | null },
   log: Log,
-): Images {
+): ImageManager {
   const address = readEngineUrl(engine);
   if (address.kind !== 'docker') return NO_IMAGES;
   const read: Loop['read'] = (query) => {
@@ -55,18 +55,18 @@ export function openImages(
     return inbox.read(query);
   };
   const connection = connectDocker(address.target);
-  const store = imageStore(connection, TIMING);
-  const ledger = openLedger(`${dataDir}/images.json`, log);
-  const { review, look, list, prune } = openCleanup(store, ledger, read, log);
+  const store = imageStore(connection, ENGINE_TIMING);
+  const ledger = openImageLedger(`${dataDir}/images.json`, log);
+  const { review, look, list, prune } = openImageCleanup(store, ledger, read, log);
   const stop = everySeconds(LOOK_EVERY_S, () => void (inbox.read && look()));
   return {
-    ...noteArrivals(store, ledger, review),
+    ...trackImageArrivals(store, ledger, review),
     list,
     prune,
-    uploads: openUploads(store, dataDir, () => measureDisks(read, dataDir)),
+    uploads: openImageUploads(store, dataDir, () => measureDisks(read, dataDir)),
     platforms: (images) => hostPlatforms(connection, images),
     async nameAgain(image) {
-      const isFound = await nameById(store, ledger, read, image);
+      const isFound = await retagImageById(store, ledger, read, image);
       if (isFound) log('info', `image ${image} had lost its tag, and was tagged again`);
       return isFound;
     },
@@ -85,9 +85,9 @@ async function measureDisks(read: Loop['read'], dataDir: string) {
 }
 
 /** Tags a built image again by its id. The containerd image store gives an image another id than the machine that built it, so the ids in the ledger are tried too. */
-export async function nameById(
+export async function retagImageById(
   store: Pick<ImageStore, 'find' | 'tag'>,
-  { notes }: Pick<Ledger, 'notes'>,
+  { notes }: Pick<ImageLedger, 'notes'>,
   read: Loop['read'],
   image: string,
 ): Promise<boolean> {
@@ -95,7 +95,7 @@ export async function nameById(
   if (built.length === 0) return false;
   const noted = [...notes.values()].filter(({ names }) => names.includes(familiarImage(image)));
   // A deployer can write the id of any image into a name, so only an image that has arrived under that name gets it (rule A12).
-  const trusted = uploadOf(image) ? [] : built;
+  const trusted = parseUploadName(image) ? [] : built;
   for (const id of new Set([...trusted, ...noted.map((note) => note.id)].filter(isImageId))) {
     if (!(await store.find(id))) continue;
     await store.tag(id, image);

@@ -1,9 +1,9 @@
 /** Tells the platforms and default commands of this host's copies of images, and the processors that it emulates. */
 import { readdir } from 'node:fs/promises';
 import { digestOf } from '../../../protocol/base/formats/image-name.ts';
-import { type Connection, field, nullIfMissing, text } from '../../drivers/engine/docker/connection.ts';
+import { type DockerApi, getField, nullIfMissing, stringField } from '../../drivers/engine/docker/connection.ts';
 import { isImageReference } from '../../drivers/engine/docker/image.ts';
-import { TIMING } from '../../drivers/engine/timing.ts';
+import { ENGINE_TIMING } from '../../drivers/engine/timing.ts';
 
 interface ImageCopy {
   image: string;
@@ -17,7 +17,7 @@ interface ImageCopy {
 }
 
 export const MAX_COMMAND_WORDS = 20;
-export const MAX_WORD_LENGTH = 1_000;
+export const MAX_COMMAND_WORD_LENGTH = 1_000;
 
 /** False if in doubt, so that nothing relies on a registry which may not have the image. */
 export const isFromRegistry = ({ hasDigest, isDigestItsId }: ImageCopy): boolean =>
@@ -31,7 +31,7 @@ export interface HostPlatforms {
 
 /** Rejects with a one-line error if the engine does not answer. */
 export async function hostPlatforms(
-  connection: Connection,
+  connection: DockerApi,
   images: readonly string[],
 ): Promise<HostPlatforms> {
   const copies = await Promise.all(images.filter(isImageReference).map((image) => copyOf(connection, image)));
@@ -39,22 +39,22 @@ export async function hostPlatforms(
   return { copies: copies.flat(), emulated: formats.flatMap((name) => /^qemu-(.+)/.exec(name)?.[1] ?? []) };
 }
 
-async function copyOf(connection: Connection, image: string): Promise<HostPlatforms['copies']> {
+async function copyOf(connection: DockerApi, image: string): Promise<HostPlatforms['copies']> {
   const found = await connection
-    .call(`show image ${image}`, TIMING.callMs, (docker) => docker.getImage(image).inspect())
+    .call(`show image ${image}`, ENGINE_TIMING.callMs, (docker) => docker.getImage(image).inspect())
     .catch(nullIfMissing);
-  const [os, arch, variant] = ['Os', 'Architecture', 'Variant'].map((key) => text(found, key));
+  const [os, arch, variant] = ['Os', 'Architecture', 'Variant'].map((key) => stringField(found, key));
   if (!os || !arch) return [];
-  const listed = field(found, 'RepoDigests');
+  const listed = getField(found, 'RepoDigests');
   const digests = Array.isArray(listed) ? listed.map((name) => digestOf(String(name))) : [];
   const hasDigest = digests.length > 0;
-  const isDigestItsId = hasDigest && digests.every((digest) => digest === text(found, 'Id'));
+  const isDigestItsId = hasDigest && digests.every((digest) => digest === stringField(found, 'Id'));
   const platform = [os, arch, arch === 'arm' && variant].filter(Boolean).join('/');
   return [{ image, platform, hasDigest, isDigestItsId, command: commandOf(found) }];
 }
 
 function commandOf(image: unknown): string[] | undefined {
-  const given = field(field(image, 'Config'), 'Cmd');
+  const given = getField(getField(image, 'Config'), 'Cmd');
   const words = Array.isArray(given) ? given.slice(0, MAX_COMMAND_WORDS).map(String) : undefined;
-  return words?.every((word) => word.length <= MAX_WORD_LENGTH) ? words : undefined;
+  return words?.every((word) => word.length <= MAX_COMMAND_WORD_LENGTH) ? words : undefined;
 }

@@ -4,23 +4,23 @@ import { z } from 'zod';
 import { cleanPath } from '../../../protocol/base/formats/folder.ts';
 import { withoutDigest } from '../../../protocol/base/formats/image-name.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
-import { ApiError, Unsure } from '../../base/api-error.ts';
+import { ApiError, OutcomeUnknown } from '../../base/api-error.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
-import type { Asking } from '../../between/calls/ask-hosts.ts';
+import type { AskContext } from '../../between/calls/ask-hosts.ts';
 import { CallRefused } from '../../between/calls/opening.ts';
-import { peerOf } from '../../between/calls/reach.ts';
-import type { Operation, Report } from '../../between/operations/operation.ts';
-import { asItIs, stepAt } from '../../between/operations/step.ts';
-import type { Connection } from '../../drivers/engine/docker/connection.ts';
-import { makePresent } from '../../drivers/engine/docker/image.ts';
-import { puller } from '../../drivers/engine/docker/pull.ts';
-import { TIMING } from '../../drivers/engine/timing.ts';
-import { loginsFrom } from '../../drivers/files/from-core.ts';
+import { calledHostOf } from '../../between/calls/reach.ts';
+import type { Operation, OnProgress } from '../../between/operations/operation.ts';
+import { keepOriginalError, runStepOnHost } from '../../between/operations/step.ts';
+import type { DockerApi } from '../../drivers/engine/docker/connection.ts';
+import { ensureImage } from '../../drivers/engine/docker/image.ts';
+import { createPuller } from '../../drivers/engine/docker/pull.ts';
+import { ENGINE_TIMING } from '../../drivers/engine/timing.ts';
+import { loginReader } from '../../drivers/files/from-core.ts';
 import { readBody } from '../inputs/body.ts';
-import type { Taker } from './call-image.ts';
-import { fetchImage } from './fetch.ts';
-import type { Transfers } from './transfers.ts';
+import type { ImageLoadContext } from './call-image.ts';
+import { fetchImageFromMesh } from './fetch.ts';
+import type { ImageTransfers } from './transfers.ts';
 
 const pullBody = z.object({
   image: z.string(),
@@ -28,25 +28,25 @@ const pullBody = z.object({
   platform: z.string().optional(),
 });
 
-export type Pull = z.infer<typeof pullBody>;
+export type ImagePull = z.infer<typeof pullBody>;
 
-export interface Image {
+export interface PreparedImage {
   id: string;
   /** paths that it declares as volumes */
   volumes: string[];
 }
 
-export type Preparing = Asking &
-  Taker & {
-    images: Transfers;
+export type ImagePullContext = AskContext &
+  ImageLoadContext & {
+    images: ImageTransfers;
     /** null: the engine is not Docker */
-    docker: Connection | null;
+    docker: DockerApi | null;
     closing: AbortSignal;
   };
 
 /** Makes an image present on this host. Reports the progress as a text and a counter that rises whenever bytes move. An engine other than Docker has no images. */
 export const prepareImage =
-  (member: Preparing, body: unknown): Operation<Partial<Image>> =>
+  (member: ImagePullContext, body: unknown): Operation<Partial<PreparedImage>> =>
   async (report) => {
     const { image, policy, platform } = readBody(pullBody, body);
     const { docker } = member;
@@ -58,33 +58,33 @@ export const prepareImage =
     });
     await track(image, async (count) => {
       if (policy !== 'mesh') {
-        const pull = puller(docker, TIMING, loginsFrom(member.loop), (_image, _origin, bring) =>
+        const pull = createPuller(docker, ENGINE_TIMING, loginReader(member.loop), (_image, _origin, bring) =>
           bring(count),
         );
-        await makePresent(docker, image, TIMING.callMs, pull, { policy, platform });
-      } else if (!(await member.engine.hasImage(image))) await fetchImage(member, image, count);
+        await ensureImage(docker, image, ENGINE_TIMING.callMs, pull, { policy, platform });
+      } else if (!(await member.engine.hasImage(image))) await fetchImageFromMesh(member, image, count);
     }).finally(stop);
     const { Id, Config } = await docker.call<{ Id: string; Config?: { Volumes?: object | null } }>(
       `look for image ${image}`,
-      TIMING.callMs,
+      ENGINE_TIMING.callMs,
       { path: `/images/${image}/json` },
     );
     return { id: Id, volumes: Object.keys(Config?.Volumes ?? {}).map(cleanPath) };
   };
 
 /** Makes an image present on a host. Throws ApiError. */
-export function prepareAt(
-  member: Preparing,
+export function prepareImageOn(
+  member: ImagePullContext,
   host: HostId,
-  body: Pull,
-  report: Report,
-): Promise<Partial<Image>> {
-  const step = { call: 'prepareImage', body, here: prepareImage(member, body), failure: asItIs };
-  return stepAt<Partial<Image>>(member, host, step, report, member.closing).catch((error) => {
-    const fault = `${peerOf(member, host).name} could not get image ${withoutDigest(body.image)}`;
+  body: ImagePull,
+  report: OnProgress,
+): Promise<Partial<PreparedImage>> {
+  const step = { call: 'prepareImage', body, here: prepareImage(member, body), failure: keepOriginalError };
+  return runStepOnHost<Partial<PreparedImage>>(member, host, step, report, member.closing).catch((error) => {
+    const fault = `${calledHostOf(member, host).name} could not get image ${withoutDigest(body.image)}`;
     // A host that was not asked pulls when its task starts.
     const isUnasked = error instanceof CallRefused && ['UNREACHABLE', 'BAD_REQUEST'].includes(error.code);
-    if (!isUnasked && !(error instanceof Unsure))
+    if (!isUnasked && !(error instanceof OutcomeUnknown))
       throw new ApiError('BAD_SPEC', `${fault}, so nothing was stopped: ${oneLineOf(error)}`);
     report({ note: `${fault} beforehand: ${error.message}` });
     return {};

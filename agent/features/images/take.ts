@@ -1,9 +1,9 @@
 import { PassThrough } from 'node:stream';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import { startTail } from '../../between/bulk/trailer.ts';
-import { resultOf } from '../../drivers/engine/copy.ts';
+import { createTrailerVerifier } from '../../between/bulk/trailer.ts';
+import { resultSession } from '../../drivers/engine/copy.ts';
 import type { Engine, ExecSession } from '../../drivers/engine/engine.ts';
-import { roomIn } from '../../drivers/engine/writing.ts';
+import { waitForDrain } from '../../drivers/engine/writing.ts';
 import { type ArchiveCheck, checkArchive } from './checked-archive.ts';
 
 const UNCHECKED: ArchiveCheck = { add: (bytes) => [bytes], end: () => [] };
@@ -12,7 +12,7 @@ const UNCHECKED: ArchiveCheck = { add: (bytes) => [bytes], end: () => [] };
  * Loads an image from an archive. An archive that comes over a call has a checksum trailer. The engine sees the end of
  * such an archive only if the checksum matches, and keeps nothing otherwise. With `id`, nothing but that image is loaded.
  */
-export function takeImage(
+export function loadImageArchive(
   engine: Pick<Engine, 'hasImage' | 'loadImage'>,
   image: string,
   hasTrailer: boolean,
@@ -21,7 +21,7 @@ export function takeImage(
   const layers = new PassThrough();
   // The engine's answer says why it stopped reading.
   layers.on('error', () => undefined);
-  const tail = startTail();
+  const tail = createTrailerVerifier();
   const failure = engine
     .loadImage(image, layers)
     .then(
@@ -41,11 +41,11 @@ export function takeImage(
     }
   }
   return {
-    ...resultOf(failure),
+    ...resultSession(failure),
     async write(bytes) {
       const data = hasTrailer ? tail.add(bytes) : bytes;
       pass(() => check.add(data));
-      if (layers.writableNeedDrain) await roomIn(layers);
+      if (layers.writableNeedDrain) await waitForDrain(layers);
     },
     endInput: () => {
       if (hasTrailer && !tail.isWhole())

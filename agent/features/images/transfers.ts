@@ -1,17 +1,17 @@
 /** Counts the bytes of the images that are on their way to this host. */
 
-import type { Count, Transfer } from '../../drivers/engine/docker/pull.ts';
-import type { Images } from './open.ts';
+import type { OnImageProgress, ImageProgress } from '../../drivers/engine/docker/pull.ts';
+import type { ImageManager } from './open.ts';
 
-export interface Transfers {
+export interface ImageTransfers {
   /** Runs `bring`, and keeps its counts until it ends. */
-  track(image: string, bring: (count: Count) => Promise<void>): Promise<void>;
+  track(image: string, bring: (count: OnImageProgress) => Promise<void>): Promise<void>;
   /** Returns the last count in words, and how often the count has changed. Undefined before the first byte. */
   transferOf(image: string): { text: string; moves: number } | undefined;
 }
 
 /** Lets `watch` count each pull. */
-export function withTransfers(images: Images): Images & Transfers {
+export function withImageTransfers(images: ImageManager): ImageManager & ImageTransfers {
   const transfers = createTransfers();
   return {
     ...images,
@@ -22,13 +22,13 @@ export function withTransfers(images: Images): Images & Transfers {
 
 const mebibytes = (bytes: number): string => (bytes / 2 ** 20).toFixed(1);
 
-function transferText({ bytes, totalBytes, from, isUnpacking }: Transfer): string {
+function transferText({ bytes, totalBytes, from, isUnpacking }: ImageProgress): string {
   const amount = `${mebibytes(bytes)}${totalBytes ? ` of ${mebibytes(totalBytes)}` : ''} MiB`;
   return `${amount}${from ? ` from ${from}` : ''}${isUnpacking ? ', unpacks' : ''}`;
 }
 
-function createTransfers(): Transfers {
-  const open = new Set<{ image: string; last?: Transfer; moves: number }>();
+function createTransfers(): ImageTransfers {
+  const open = new Set<{ image: string; last?: ImageProgress; moves: number }>();
   return {
     async track(image, bring) {
       const entry: Parameters<typeof open.add>[0] = { image, moves: 0 };

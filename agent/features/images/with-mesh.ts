@@ -2,16 +2,16 @@
 
 import type { EngineEvent } from '../../../protocol/base/engine.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
-import type { Count } from '../../drivers/engine/docker/pull.ts';
+import type { OnImageProgress } from '../../drivers/engine/docker/pull.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
-import type { Images } from './open.ts';
-import type { Transfers } from './transfers.ts';
+import type { ImageManager } from './open.ts';
+import type { ImageTransfers } from './transfers.ts';
 
 /** `fetch` loads an image into the engine, or rejects with a one-line error. */
-export function withMesh(
+export function withMeshImages(
   engine: Engine,
-  images: Images & Transfers,
-  fetch: (image: string, count: Count) => Promise<void>,
+  images: ImageManager & ImageTransfers,
+  fetch: (image: string, count: OnImageProgress) => Promise<void>,
 ): Engine {
   let report: (event: EngineEvent) => void = () => undefined;
   const underWay = new Set<string>();

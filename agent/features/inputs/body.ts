@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { escapeBreaks } from '../../../protocol/base/text/line-breaks.ts';
-import { readStored } from '../../../protocol/base/wire/shape.ts';
-import { labelsCheck } from '../../../protocol/model/objects/types/shapes.ts';
+import { readIfValid } from '../../../protocol/base/wire/shape.ts';
+import { labelsShape } from '../../../protocol/model/objects/types/shapes.ts';
 import { ApiError } from '../../base/api-error.ts';
 
 /** Checks a request body. The error names the wrong key. */
@@ -17,6 +17,6 @@ export function readBody<T>(shape: z.ZodType<T>, body: unknown): T {
 }
 
 /** Labels of a config, secret or network, within the limits in which hosts read them. */
-export const labelsField = z
+export const labelsBodyShape = z
   .record(z.string(), z.string())
-  .refine((labels) => readStored(labelsCheck, labels, ''), 'use at most 200 labels of up to 4096 characters');
+  .refine((labels) => readIfValid(labelsShape, labels, ''), 'use at most 200 labels of up to 4096 characters');

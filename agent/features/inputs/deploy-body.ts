@@ -1,17 +1,17 @@
 /** The body of a request that deploys services. */
 import { z } from 'zod';
 import { PULL_CHOICES, type ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { MAX_REFUSED } from '../../../protocol/model/services/auto-release.ts';
+import { MAX_REFUSED_DIGESTS } from '../../../protocol/model/services/auto-release.ts';
 import { fileBody } from './file-input.ts';
 
 /** Milliseconds until something expires. */
-export const lifetime = z
+export const lifetimeShape = z
   .number()
   .int()
   .min(1, 'use a time in the future')
   .max(3_650 * 86_400_000, 'use at most 3650 days');
 
-export const projectFolder = z.strictObject({
+export const projectFolderShape = z.strictObject({
   key: z.string(),
   path: z.string().startsWith('/').max(4_096),
   inode: z.string().max(100),
@@ -22,7 +22,7 @@ const projectFacts = z.strictObject({
   mayBeEmpty: z.array(z.string()).optional(),
 });
 
-export const keptDefaults = z.object({
+export const keptDefaultsShape = z.object({
   runs: z.enum(['once', 'repeated']).optional(),
   restart: z.enum(['always', 'untold']).optional(),
   order: z.enum(['stop-first', 'start-first']).optional(),
@@ -43,14 +43,14 @@ export const deployBody = z.strictObject({
   renew: z.boolean().optional(),
   rerun: z.boolean().optional(),
   checkout: z.record(z.string(), z.string().max(4_096)).optional(),
-  liveFolders: z.array(projectFolder).optional(),
-  copiedPaths: z.array(projectFolder).optional(),
+  liveFolders: z.array(projectFolderShape).optional(),
+  copiedPaths: z.array(projectFolderShape).optional(),
   project: projectFacts.optional(),
   exact: z.boolean().optional(),
   pull: z.enum(PULL_CHOICES).optional(),
-  keptDefaults: z.record(z.string(), keptDefaults).optional(),
+  keptDefaults: z.record(z.string(), keptDefaultsShape).optional(),
   succeeds: z.record(z.string(), z.array(z.string()).max(100)).optional(),
   succeededAt: z.record(z.string(), z.number().int().nonnegative()).optional(),
-  refused: z.record(z.string(), z.array(z.string().max(140)).max(MAX_REFUSED)).optional(),
+  refused: z.record(z.string(), z.array(z.string().max(140)).max(MAX_REFUSED_DIGESTS)).optional(),
   files: z.array(fileBody).optional(),
 });

@@ -1,15 +1,15 @@
 /** Turns the files of a request into the form of the core, and back. */
 import { z } from 'zod';
-import type { BackupFile } from '../../../protocol/base/contract/backup.ts';
+import type { FileInBackup } from '../../../protocol/base/contract/backup.ts';
 import { FILE_KINDS, type FileInput } from '../../../protocol/base/contract/files.ts';
 import type { State } from '../../../protocol/base/state.ts';
-import { stampedAt } from '../../../protocol/base/time.ts';
+import { hlcOfStamp } from '../../../protocol/base/time.ts';
 import { ShapeError } from '../../../protocol/base/wire/shape.ts';
 import { packFolder, unpackFolder } from '../../../protocol/model/files/folder.ts';
-import { type Content, readContent } from '../../../protocol/model/objects/files/content.ts';
-import { changedAt, detailsOf } from '../../../protocol/model/objects/files/details.ts';
-import type { Version } from '../../../protocol/model/objects/files/versions.ts';
-import { FILE_TYPES } from '../../../protocol/model/objects/index.ts';
+import { type StoredFileContent, readFileContent } from '../../../protocol/model/objects/files/content.ts';
+import { fileChangedAt, fileDetailsOf } from '../../../protocol/model/objects/files/details.ts';
+import type { FileVersion } from '../../../protocol/model/objects/files/versions.ts';
+import { FILE_OBJECT_TYPES } from '../../../protocol/model/objects/index.ts';
 import { ApiError } from '../../base/api-error.ts';
 
 const content = z.base64();
@@ -34,7 +34,7 @@ export const fileBody = z.strictObject({
 const bytesOf = (text: string): Uint8Array => new Uint8Array(Buffer.from(text, 'base64'));
 
 /** Throws a one-line error if the folder has a wrong path. */
-export function contentOf({ kind, name, content: text = '', folder }: FileInput): Content {
+export function decodeFileInput({ kind, name, content: text = '', folder }: FileInput): StoredFileContent {
   if (!folder) return { kind, name, bytes: bytesOf(text), isFolder: false };
   try {
     const files = folder.map(({ content: inner, ...file }) => ({
@@ -52,7 +52,7 @@ const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base6
 
 /** Converts a file's content to the form of a request, for a backup. Returns null if this host cannot read the file. */
 function inputOf(
-  held: Pick<Content, 'bytes' | 'isFolder'> | null,
+  held: Pick<StoredFileContent, 'bytes' | 'isFolder'> | null,
 ): Pick<FileInput, 'content' | 'folder'> | null {
   if (!held?.isFolder) return held && { content: textOf(held.bytes) };
   const folder = unpackFolder(held.bytes).map(({ path, mode, uid, gid, content: inner }) => ({
@@ -66,16 +66,16 @@ function inputOf(
 }
 
 /** Describes one version of a file for a backup. A backup without keys has no sealed content. */
-export const backupFileOf = (
+export const toBackupFile = (
   state: State,
-  { id, kind, name, stack }: Pick<Version, 'id' | 'kind' | 'name' | 'stack'>,
+  { id, kind, name, stack }: Pick<FileVersion, 'id' | 'kind' | 'name' | 'stack'>,
   isWithKeys: boolean,
-): BackupFile => ({
+): FileInBackup => ({
   kind,
   name,
   stack,
-  stamp: Math.min(Number.MAX_SAFE_INTEGER, stampedAt(id)),
-  labels: detailsOf(state.table, id).labels,
-  labelsStamp: changedAt(state.table, id),
-  content: !FILE_TYPES[kind].sealedFor || isWithKeys ? inputOf(readContent(state, id)) : null,
+  stamp: Math.min(Number.MAX_SAFE_INTEGER, hlcOfStamp(id)),
+  labels: fileDetailsOf(state.table, id).labels,
+  labelsStamp: fileChangedAt(state.table, id),
+  content: !FILE_OBJECT_TYPES[kind].sealedFor || isWithKeys ? inputOf(readFileContent(state, id)) : null,
 });

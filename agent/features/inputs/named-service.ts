@@ -5,6 +5,6 @@ import { findService } from '../../../protocol/model/services/find.ts';
 import type { Service } from '../../../protocol/model/services/read.ts';
 import { orFail } from './or-fail.ts';
 
-export function namedService(state: State, name: string): Service {
+export function requireService(state: State, name: string): Service {
   return orFail(findService(state, name));
 }

@@ -5,21 +5,21 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import type { State } from '../../../protocol/base/state.ts';
 import { hasSites, isSameSite } from '../../../protocol/membership/verdict/sites.ts';
-import { addressOf, hostState, knownHosts } from '../../../protocol/membership/verdict/view.ts';
+import { hostAddressOf, hostState, knownHosts } from '../../../protocol/membership/verdict/view.ts';
 import { writePrivateFile } from '../../base/keys/keys.ts';
 import type { Settings } from '../../base/settings.ts';
 import {
   currentAddress,
-  isEverywhere,
-  outwardDevice,
+  isWildcardAddress,
+  defaultRouteDevice,
   ownAddress,
-  reachable,
+  hostAddresses,
 } from '../../base/system/address.ts';
-import { textOf } from '../../base/system/error-text.ts';
+import { errorText } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import type { Loop } from '../../loop/loop.ts';
-import { isPublicAddress, sourceFor } from './route.ts';
+import { isPublicAddress, sourceAddressFor } from './route.ts';
 
 /** Number of members whose routes are looked up. */
 const ASKED = 16;
@@ -57,15 +57,15 @@ function writeKept(dataDir: string, kept: Kept): void {
 export const resetAddress = (dataDir: string, publicAddress?: string): void =>
   writeKept(dataDir, { publicAddress });
 
-export const isAddressKept = (dataDir: string): boolean => readKept(dataDir).address !== undefined;
+export const isAddressStored = (dataDir: string): boolean => readKept(dataDir).address !== undefined;
 
 /** The router of a virtual machine may have a private address, which is of no use to other sites. */
-export function keptPublicAddress(dataDir: string): string | undefined {
+export function storedPublicAddress(dataDir: string): string | undefined {
   const { publicAddress = '' } = readKept(dataDir);
   return isPublicAddress(publicAddress) ? publicAddress : undefined;
 }
 
-export interface Advertised {
+export interface AdvertisedAddress {
   now(): string;
   /** the address that selects the network for multicast; that of a VPN stays selected while the VPN is down */
   forMulticast(): string;
@@ -89,9 +89,9 @@ interface Own {
   kept: Kept;
 }
 
-export function openAdvertised(settings: Settings, log: Log, post: Loop['post']): Advertised {
+export function openAdvertisedAddress(settings: Settings, log: Log, post: Loop['post']): AdvertisedAddress {
   const { advertise, listen, isAddressGiven, dataDir } = settings;
-  const isFixed = isAddressGiven || !isEverywhere(listen.address);
+  const isFixed = isAddressGiven || !isWildcardAddress(listen.address);
   const kept = readKept(dataDir);
   const own: Own = {
     settings,
@@ -114,8 +114,8 @@ export function openAdvertised(settings: Settings, log: Log, post: Loop['post'])
     forMulticast: () => (own.kept.device === undefined ? present() : own.address),
     all: () => {
       const first = isAddressGiven || own.kept.address !== undefined ? own.address : present();
-      const local = isEverywhere(listen.address)
-        ? reachable().map(({ address }) => address)
+      const local = isWildcardAddress(listen.address)
+        ? hostAddresses().map(({ address }) => address)
         : [listen.address];
       return [...new Set([first, ...local, own.kept.publicAddress ?? first])];
     },
@@ -129,11 +129,11 @@ export function openAdvertised(settings: Settings, log: Log, post: Loop['post'])
 }
 
 const deviceOf = (own: string): string | undefined =>
-  reachable().find(({ address }) => address === own)?.device;
+  hostAddresses().find(({ address }) => address === own)?.device;
 
 /** Returns the address under which `peer` sees this host; undefined if no route of the hosts' networks leads there. */
 async function addressFor({ kept: { publicAddress } }: Own, peer: string): Promise<string | undefined> {
-  const source = await sourceFor(peer);
+  const source = await sourceAddressFor(peer);
   if (source === undefined || deviceOf(source) === undefined) return undefined;
   return isPublicAddress(peer) && !isPublicAddress(source) ? (publicAddress ?? source) : source;
 }
@@ -141,7 +141,7 @@ async function addressFor({ kept: { publicAddress } }: Own, peer: string): Promi
 function take(own: Own, address: string): void {
   const device = deviceOf(address);
   const { publicAddress } = own.kept;
-  const isKept = device === undefined ? address === publicAddress : device !== outwardDevice();
+  const isKept = device === undefined ? address === publicAddress : device !== defaultRouteDevice();
   keep(own, isKept ? { address, device, publicAddress } : { publicAddress });
   move(own, address);
 }
@@ -161,7 +161,7 @@ function keep(own: Own, kept: Kept): void {
   try {
     if (JSON.stringify(kept) !== JSON.stringify(readKept(dataDir))) writeKept(dataDir, kept);
   } catch (error) {
-    own.log('warn', `this host may have another address after a restart: ${textOf(error)}`);
+    own.log('warn', `this host may have another address after a restart: ${errorText(error)}`);
   }
 }
 
@@ -175,7 +175,7 @@ function move(own: Own, address: string): void {
 /** Takes the new address of the kept device, as after a new DHCP lease. A device without an address is waited for. */
 function followDevice(own: Own): void {
   if (own.isFixed || own.kept.device === undefined || deviceOf(own.address) !== undefined) return;
-  const next = reachable().find(({ device }) => device === own.kept.device);
+  const next = hostAddresses().find(({ device }) => device === own.kept.device);
   if (next) take(own, next.address);
 }
 
@@ -188,7 +188,7 @@ function peersOf(state: State): string[] {
   const local = hasSites(state) ? all.filter((host) => isSameSite(state, state.self, host)) : all;
   return (local.length > 0 ? local : all)
     .slice(0, ASKED)
-    .map((host) => state.gossip.peers.get(host)?.address || (addressOf(state, host)?.address ?? ''));
+    .map((host) => state.gossip.peers.get(host)?.address || (hostAddressOf(state, host)?.address ?? ''));
 }
 
 async function review(own: Own, peers: string[]): Promise<void> {
@@ -204,7 +204,7 @@ async function review(own: Own, peers: string[]): Promise<void> {
 }
 
 function follow(own: Own, loop: Pick<Loop, 'read'>): () => void {
-  let devices = reachable();
+  let devices = hostAddresses();
   let seen = '';
   let reviews = Promise.resolve();
   let isOver = false;
@@ -218,7 +218,7 @@ function follow(own: Own, loop: Pick<Loop, 'read'>): () => void {
   look();
   const stops = [
     everySeconds(DEVICES_EVERY_S, () => {
-      devices = reachable();
+      devices = hostAddresses();
     }),
     everySeconds(1, look),
   ];

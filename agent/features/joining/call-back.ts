@@ -8,16 +8,16 @@ import type { State } from '../../../protocol/base/state.ts';
 import { flag } from '../../../protocol/base/wire/shape.ts';
 import { hasSites, siteOf } from '../../../protocol/membership/verdict/sites.ts';
 import { hostBody, isOnlyMember, operatorLabels } from '../../../protocol/membership/verdict/view.ts';
-import { dialAddressOf, outerAddressOf, wayBetween } from '../../../protocol/membership/verdict/way.ts';
+import { dialAddressOf, publicIpOf, reachabilityBetween } from '../../../protocol/membership/verdict/reachability.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
-import { type Asking, answersOf } from '../../between/calls/ask-hosts.ts';
-import { NOTHING, question } from '../../between/calls/question.ts';
+import { type AskContext, answeredOnly } from '../../between/calls/ask-hosts.ts';
+import { emptyRequestShape, queryCall } from '../../between/calls/question.ts';
 import { probeTcp } from '../../drivers/mesh/probe.ts';
 import type { Core } from '../../loop/core.ts';
 import type { Loop } from '../../loop/loop.ts';
-import type { Advertised } from './advertised.ts';
+import type { AdvertisedAddress } from './advertised.ts';
 import { isPublicAddress } from './route.ts';
-import { CONNECT_MS } from './timeouts.ts';
+import { JOIN_CONNECT_MS } from './timeouts.ts';
 
 const MAX_ASKED = 3;
 const ANSWER_MS = 8_000;
@@ -27,11 +27,11 @@ const AGAIN_MS = 30_000;
 /** With sites, a host that was reached asks again too, since its router may have got another address. */
 const RECHECK_MS = 120_000;
 
-export type CalledBack = Asking & Core & { loop: Pick<Loop, 'post'>; address: Advertised };
+export type CallBackContext = AskContext & Core & { loop: Pick<Loop, 'post'>; address: AdvertisedAddress };
 
-export const callBackCall = question({
+export const callBackCall = queryCall({
   call: 'callBack',
-  wanted: NOTHING,
+  wanted: emptyRequestShape,
   answer: flag,
   key: 'isOpen',
   async here({ loop, from }: Core & { from: HostId }) {
@@ -39,7 +39,7 @@ export const callBackCall = question({
     const port = loop.read((state) => hostBody(state, from)?.port);
     if (!port) throw new Error('this host does not know the caller yet');
     const isOpen = async (): Promise<boolean> => {
-      const outcomes = await Promise.all(addresses.map((address) => probeTcp(address, port, CONNECT_MS)));
+      const outcomes = await Promise.all(addresses.map((address) => probeTcp(address, port, JOIN_CONNECT_MS)));
       return outcomes.includes('open');
     };
     return (await isOpen()) || isOpen();
@@ -61,19 +61,19 @@ const isAcrossInternet = ({ gossip }: State, host: HostId): boolean =>
 /** Lists some members that must be able to connect to this host without a tunnel: those across the internet, or else any one. */
 function callersOf(state: State): HostId[] {
   const direct = [...state.gossip.peers.keys()].filter((host) =>
-    ['local', 'public'].includes(wayBetween(state, host, state.self)),
+    ['local', 'public'].includes(reachabilityBetween(state, host, state.self)),
   );
   const across = direct.filter((host) => isAcrossInternet(state, host));
   return across.length > 0 ? across.slice(0, MAX_ASKED) : direct.slice(0, 1);
 }
 
 /** Undefined: no member has answered. */
-export async function isCalledBack(member: CalledBack): Promise<boolean | undefined> {
+export async function canBeCalledBack(member: CallBackContext): Promise<boolean | undefined> {
   const { loop, identity } = member;
   const callers = loop.read(callersOf);
   if (callers.length === 0)
     return loop.read((state) => state.gossip.peers.size > 0 || isOnlyMember(state)) || undefined;
-  const answers = answersOf(
+  const answers = answeredOnly(
     await callBackCall.ask({ ...member, from: identity.host }, callers, ANSWER_MS, {}),
   );
   return answers.length === 0 ? undefined : answers.some(({ answer }) => answer);
@@ -86,7 +86,7 @@ function situationOf(state: State): string | null {
   if (!usesInternet && !facts.noCallBack) return null;
   return JSON.stringify([
     siteOf(state, self),
-    outerAddressOf(state, self),
+    publicIpOf(state, self),
     facts.address,
     callersOf(state).length > 0,
   ]);
@@ -97,7 +97,7 @@ const isAddressWithdrawn = (state: State): boolean =>
   state.facts.noCallBack === true && operatorLabels(state, state.self)[PUBLIC_ADDRESS_LABEL] === null;
 
 /** Keeps `noCallBack` in this host's record up to date, until the returned function is called. */
-export function followCallBacks(member: CalledBack): () => void {
+export function watchReachability(member: CallBackContext): () => void {
   const { loop, address } = member;
   let seen = '';
   let againAt = Infinity;
@@ -108,7 +108,7 @@ export function followCallBacks(member: CalledBack): () => void {
     if (situation === null || isAsking || (situation === seen && performance.now() < againAt)) return;
     seen = situation;
     isAsking = true;
-    const isReached = await isCalledBack(member);
+    const isReached = await canBeCalledBack(member);
     isAsking = false;
     const restMs = loop.read(hasSites) ? RECHECK_MS : Infinity;
     againAt = performance.now() + (isReached ? restMs : AGAIN_MS);

@@ -4,12 +4,12 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { HostId } from '../../../protocol/base/identity.ts';
-import { fewOf } from '../../../protocol/base/text/few-of.ts';
-import { type Unproven, unprovenMembers } from '../../../protocol/membership/verdict/unproven.ts';
+import { shortList } from '../../../protocol/base/text/few-of.ts';
+import { type UnverifiedMember, unverifiedMembers } from '../../../protocol/membership/verdict/unproven.ts';
 import { knownHosts } from '../../../protocol/membership/verdict/view.ts';
 import { probeTcp } from '../../drivers/mesh/probe.ts';
-import type { Joining } from './meet.ts';
-import { CONNECT_MS, createFaultTimeout, type FaultTimeout, isSlow } from './timeouts.ts';
+import type { JoinContext } from './meet.ts';
+import { JOIN_CONNECT_MS, createJoinFaultTimeout, type JoinFaultTimeout, hasTimedOut } from './timeouts.ts';
 
 const LOOK_MS = 50;
 const RETRY_MS = 1_000;
@@ -25,24 +25,24 @@ type Finding = 'reached' | 'absent' | 'closed' | 'silent' | 'busy';
 
 interface Trial {
   finding: Finding;
-  patience: FaultTimeout;
+  patience: JoinFaultTimeout;
   isRunning: boolean;
   silences: number;
 }
 
-export interface Checked {
+export interface MemberCheck {
   /** one line on the live members with which this host cannot work; null if there are none */
   fault: string | null;
   /** lines on members that could not be checked */
   notes: string[];
 }
 
-export async function checkMembers(member: Joining, deadline: number): Promise<Checked> {
+export async function checkMemberLinks(member: JoinContext, deadline: number): Promise<MemberCheck> {
   const trials = new Map<HostId, Trial>();
   let known = 0;
   for (; ; await sleep(LOOK_MS)) {
     const [unproven, count] = member.loop.read(
-      (state) => [unprovenMembers(state), knownHosts(state).length] as const,
+      (state) => [unverifiedMembers(state), knownHosts(state).length] as const,
     );
     // Each new host changes who sends heartbeats to whom.
     if (count !== known) for (const { patience } of trials.values()) patience.renew();
@@ -55,7 +55,7 @@ export async function checkMembers(member: Joining, deadline: number): Promise<C
     for (const one of awaited.slice(0, AT_ONCE)) {
       const trial = trials.get(one.host) ?? {
         finding: 'busy',
-        patience: createFaultTimeout(),
+        patience: createJoinFaultTimeout(),
         isRunning: false,
         silences: 0,
       };
@@ -65,10 +65,10 @@ export async function checkMembers(member: Joining, deadline: number): Promise<C
   }
 }
 
-const isPassed = ({ needsHeartbeats }: Unproven, trial: Trial | undefined): boolean =>
+const isPassed = ({ needsHeartbeats }: UnverifiedMember, trial: Trial | undefined): boolean =>
   !needsHeartbeats && trial?.finding === 'reached';
 
-async function run(member: Joining, one: Unproven, trial: Trial): Promise<void> {
+async function run(member: JoinContext, one: UnverifiedMember, trial: Trial): Promise<void> {
   trial.isRunning = true;
   // Heartbeats usually arrive in this time, and make the try needless.
   if (one.needsHeartbeats) await sleep(RETRY_MS);
@@ -83,8 +83,8 @@ async function run(member: Joining, one: Unproven, trial: Trial): Promise<void> 
 }
 
 async function examine(
-  { mesh, loop }: Joining,
-  { host, address, port, needsHeartbeats, isBehindNat }: Unproven,
+  { mesh, loop }: JoinContext,
+  { host, address, port, needsHeartbeats, isBehindNat }: UnverifiedMember,
 ): Promise<Finding> {
   if (isBehindNat) return loop.read(({ gossip }) => gossip.peers.has(host)) ? 'silent' : 'absent';
   const startedAt = performance.now();
@@ -92,18 +92,18 @@ async function examine(
   const call = needsHeartbeats
     ? await mesh.call(host, AbortSignal.timeout(ANSWER_MS)).catch(() => null)
     : null;
-  const isLate = isSlow(startedAt);
+  const isLate = hasTimedOut(startedAt);
   call?.abort('only a check');
   if (call) return isLate ? 'busy' : 'silent';
-  if ((await probeTcp(address, port, CONNECT_MS)) !== 'open') return 'closed';
+  if ((await probeTcp(address, port, JOIN_CONNECT_MS)) !== 'open') return 'closed';
   // After a quick refusal the open port is another machine's, as when two private networks use the same addresses.
   return !needsHeartbeats ? 'reached' : isLate ? 'busy' : 'closed';
 }
 
-function verdictOf(member: Joining, open: Unproven[], trials: ReadonlyMap<HostId, Trial>): Checked {
+function verdictOf(member: JoinContext, open: UnverifiedMember[], trials: ReadonlyMap<HostId, Trial>): MemberCheck {
   const own = member.address.now();
   const port = member.mesh.address.port;
-  const lines = (standing: Unproven['standing']): string[] => {
+  const lines = (standing: UnverifiedMember['standing']): string[] => {
     const named = (finding: Finding): string =>
       namesOf(
         open.filter(
@@ -134,9 +134,9 @@ function verdictOf(member: Joining, open: Unproven[], trials: ReadonlyMap<HostId
   };
 }
 
-function namesOf(members: Unproven[]): string {
+function namesOf(members: UnverifiedMember[]): string {
   const names = members.map(({ name, address, port, isBehindNat }) =>
     isBehindNat ? name : `${name} at ${address}:${port}`,
   );
-  return fewOf(names, MAX_NAMED);
+  return shortList(names, MAX_NAMED);
 }

@@ -2,7 +2,7 @@
 import { constants, existsSync, lstatSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import { noteOf, usesIn } from '../../../protocol/control/invites/uses.ts';
+import { inviteFromCertificate, inviteUsesIn } from '../../../protocol/control/invites/uses.ts';
 import { decodeInvite } from '../../../protocol/rows/trust/invite.ts';
 import { type Identity, loadIdentity, saveIdentity, writePrivateFile } from '../../base/keys/keys.ts';
 import { sha256 } from '../../base/keys/node-crypto.ts';
@@ -11,7 +11,7 @@ const MAX_FILE_BYTES = 256 * 1024;
 /** By byte order mark. Windows PowerShell redirects output as UTF-16. */
 const ENCODINGS: Record<string, string> = { fffe: 'utf-16le', feff: 'utf-16be' };
 
-export interface FileInvite {
+export interface InviteFromFile {
   id: string;
   text: string;
 }
@@ -27,7 +27,7 @@ function checkWriters(path: string): void {
 }
 
 /** Throws a one-line error, which never quotes the file. The invite may have expired. */
-export function readInviteFile(path: string): FileInvite {
+export function readInviteFile(path: string): InviteFromFile {
   const stats = statSync(path, { throwIfNoEntry: false });
   if (!stats) throw new Error('there is no such file: save the output of `shoal invite` there');
   // Reading a pipe would block the agent.
@@ -38,22 +38,22 @@ export function readInviteFile(path: string): FileInvite {
   const text = new TextDecoder(ENCODINGS[bytes.toString('hex', 0, 2)]).decode(bytes);
   const decoded = decodeInvite(text, sha256);
   if (!decoded.ok) throw new Error(decoded.why);
-  return { id: noteOf(decoded.certificate, sha256).id, text };
+  return { id: inviteFromCertificate(decoded.certificate, sha256).id, text };
 }
 
 /** Undefined for the first host of a mesh. */
-export const inviteIdOf = ({ chain }: Identity): string | undefined => usesIn(chain, sha256)[0]?.invite.id;
+export const inviteIdOf = ({ chain }: Identity): string | undefined => inviteUsesIn(chain, sha256)[0]?.invite.id;
 
 const pendingDir = (dataDir: string): string => join(dataDir, 'joining');
 
 const loadPending = (dataDir: string): Identity | null =>
   tryOr(null, () => loadIdentity(pendingDir(dataDir)));
 
-export const isPending = (dataDir: string, { host }: Identity): boolean =>
+export const isPendingIdentity = (dataDir: string, { host }: Identity): boolean =>
   loadPending(dataDir)?.host === host;
 
 /** Returns the identity of earlier attempts with the same invite. If there is none, `fresh` is saved for the next ones. */
-export function pendingIdentity(dataDir: string, fresh: Identity): Identity {
+export function keepPendingIdentity(dataDir: string, fresh: Identity): Identity {
   const kept = loadPending(dataDir);
   if (kept && inviteIdOf(kept) === inviteIdOf(fresh)) return kept;
   saveIdentity(pendingDir(dataDir), fresh);
@@ -63,13 +63,13 @@ export function pendingIdentity(dataDir: string, fresh: Identity): Identity {
 const usedPath = (dataDir: string, id: string): string => join(dataDir, 'used-invites', id);
 
 /** Records why this host must not try an invite again, and deletes the key of its attempts. */
-export function markUsed(dataDir: string, id: string, why: string): void {
+export function markInviteUsed(dataDir: string, id: string, why: string): void {
   writePrivateFile(usedPath(dataDir, id), `${why}\n`);
   rmSync(pendingDir(dataDir), { recursive: true, force: true });
 }
 
 /** Undefined if the invite may be tried. */
-export function whyUsed(dataDir: string, id: string): string | undefined {
+export function whyInviteUsed(dataDir: string, id: string): string | undefined {
   const path = usedPath(dataDir, id);
   return existsSync(path) ? readFileSync(path, 'utf8').trim() : undefined;
 }

@@ -9,13 +9,13 @@ import {
   MAX_ADMISSIONS,
   signAdmission,
 } from '../../../protocol/control/invites/admission.ts';
-import { canJudge, INVITE_REFUSED, refuseStranger } from '../../../protocol/control/invites/judge.ts';
-import { type Use, usesIn } from '../../../protocol/control/invites/uses.ts';
+import { canJudgeJoins, INVITE_REFUSAL_PREFIX, whyNotAdmitted } from '../../../protocol/control/invites/judge.ts';
+import { type InviteUse, inviteUsesIn } from '../../../protocol/control/invites/uses.ts';
 import { writePrivateFile } from '../../base/keys/keys.ts';
-import { textOf } from '../../base/system/error-text.ts';
+import { errorText } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
-import { standingOf } from '../../drivers/mesh/standing.ts';
-import type { Admitter } from '../../drivers/mesh/welcome.ts';
+import { membershipOfChain } from '../../drivers/mesh/standing.ts';
+import type { AdmissionPolicy } from '../../drivers/mesh/welcome.ts';
 import type { Loop } from '../../loop/loop.ts';
 
 /** A host that was let in keeps its use of the invite for this time, even if its connection ends before its certificate is stored. */
@@ -43,31 +43,31 @@ export function openAdmitter(
   self: HostId,
   core: { read: Loop['read'] | null },
   log: Log,
-): Admitter {
+): AdmissionPolicy {
   const admissions = readAdmissions(dataDir, self);
   /** Two hosts may shake hands before the certificate of either is stored. */
-  const admitted = new Map<HostId, { uses: Use[]; until: number }>();
+  const admitted = new Map<HostId, { uses: InviteUse[]; until: number }>();
 
   const admit = (
     state: State,
-    ...[host, chain, shown]: Parameters<Admitter['admit']>
-  ): ReturnType<Admitter['admit']> => {
-    const standing = standingOf(state, chain);
+    ...[host, chain, shown]: Parameters<AdmissionPolicy['admit']>
+  ): ReturnType<AdmissionPolicy['admit']> => {
+    const standing = membershipOfChain(state, chain);
     // A removed host is let in whatever its invite, or it would never learn of its removal. It gets no admission.
     if (standing === 'removed') return {};
     if (standing === 'void')
       return {
-        refused: `${INVITE_REFUSED}comes from a host that was removed: create a new one with \`shoal invite\``,
+        refused: `${INVITE_REFUSAL_PREFIX}comes from a host that was removed: create a new one with \`shoal invite\``,
       };
     const { members, peers } = state.gossip;
     for (const [other, { until }] of admitted)
       if (members.has(other) || (!peers.has(other) && performance.now() > until)) admitted.delete(other);
     const evidence = { admissions: shown, admitted: [...admitted.values()].flatMap(({ uses }) => uses) };
-    const refused = refuseStranger(state, chain, Date.now(), evidence);
+    const refused = whyNotAdmitted(state, chain, Date.now(), evidence);
     if (refused !== null) return { refused };
     if (members.has(host)) return { admission: signAdmission(state, host) };
-    if (!canJudge(state)) return {};
-    admitted.set(host, { uses: usesIn(chain, state.crypto.hash), until: performance.now() + RESERVED_MS });
+    if (!canJudgeJoins(state)) return {};
+    admitted.set(host, { uses: inviteUsesIn(chain, state.crypto.hash), until: performance.now() + RESERVED_MS });
     return { admission: signAdmission(state, host) };
   };
 
@@ -84,7 +84,7 @@ export function openAdmitter(
       } catch (error) {
         log(
           'warn',
-          `hosts that are offline now may refuse this host until they learn that it has joined: ${textOf(error)}`,
+          `hosts that are offline now may refuse this host until they learn that it has joined: ${errorText(error)}`,
         );
       }
     },

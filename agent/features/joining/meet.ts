@@ -1,22 +1,22 @@
 /** The first step of a join: dials the addresses of an invite and the seeds until a member has sent its list of members. */
 
-import type { Address, HostId } from '../../../protocol/base/identity.ts';
-import { canJudge, INVITE_REFUSED } from '../../../protocol/control/invites/judge.ts';
-import { isStarting } from '../../../protocol/membership/verdict/unproven.ts';
+import type { SocketAddress, HostId } from '../../../protocol/base/identity.ts';
+import { canJudgeJoins, INVITE_REFUSAL_PREFIX } from '../../../protocol/control/invites/judge.ts';
+import { isHostJoining } from '../../../protocol/membership/verdict/unproven.ts';
 import { knownHosts } from '../../../protocol/membership/verdict/view.ts';
-import { outerAddressOf } from '../../../protocol/membership/verdict/way.ts';
-import { textOf } from '../../base/system/error-text.ts';
+import { publicIpOf } from '../../../protocol/membership/verdict/reachability.ts';
+import { errorText } from '../../base/system/error-text.ts';
 import { until } from '../../base/waiting.ts';
 import type { Mesh } from '../../drivers/mesh/mesh.ts';
 import { probeTcp } from '../../drivers/mesh/probe.ts';
 import type { Core } from '../../loop/core.ts';
-import type { Advertised } from './advertised.ts';
-import { isPublicAddress, sourceFor } from './route.ts';
-import { CONNECT_MS, createFaultTimeout, FAULT_MS, isSlow, JOIN_MS } from './timeouts.ts';
+import type { AdvertisedAddress } from './advertised.ts';
+import { isPublicAddress, sourceAddressFor } from './route.ts';
+import { JOIN_CONNECT_MS, createJoinFaultTimeout, JOIN_FAULT_MS, hasTimedOut, JOIN_TIMEOUT_MS } from './timeouts.ts';
 
-export interface Joining extends Core {
+export interface JoinContext extends Core {
   mesh: Mesh;
-  address: Advertised;
+  address: AdvertisedAddress;
 }
 
 /** The mesh does not accept the invite, so another attempt is of no use. */
@@ -37,7 +37,7 @@ const CLOSED = {
 };
 
 /** One address of the invite or of a seed, and the result of its last try. */
-interface Door extends Address {
+interface Door extends SocketAddress {
   /** one line that begins with the address */
   fault: string;
   isBusy: boolean;
@@ -56,33 +56,33 @@ function doorOf(text: string): Door {
   };
 }
 
-const isLinked = ({ loop }: Joining, doors: Door[]): boolean =>
+const isLinked = ({ loop }: JoinContext, doors: Door[]): boolean =>
   loop.read(({ gossip }) => doors.some(({ host }) => host !== undefined && gossip.peers.has(host)));
 
 /** Other joining hosts do not count: two of them may find each other by a seed or at a dead member's address, and reach no member. */
-const knowsMember = ({ loop }: Joining, doors: Door[]): boolean =>
+const knowsMember = ({ loop }: JoinContext, doors: Door[]): boolean =>
   loop.read((state) =>
     knownHosts(state).some(
-      (host) => !isStarting(state, host) || (canJudge(state) && doors.some((door) => door.host === host)),
+      (host) => !isHostJoining(state, host) || (canJudgeJoins(state) && doors.some((door) => door.host === host)),
     ),
   );
 
 /** Throws a one-line error with the fault of each address. One connection is not enough: that member may die before it has sent its list. */
-export async function meetMembers(
-  member: Joining,
+export async function contactMembers(
+  member: JoinContext,
   addresses: string[],
-  seeds: Address[],
+  seeds: SocketAddress[],
   deadline: number,
 ): Promise<void> {
   const doors = addresses.map(doorOf);
   for (const text of new Set(seeds.map(({ address, port }) => `${address}:${port}`)))
     if (!addresses.includes(text)) doors.push({ ...doorOf(text), isSeed: true });
-  const timeout = createFaultTimeout();
+  const timeout = createJoinFaultTimeout();
   const hasMet = (): boolean => knowsMember(member, doors);
   let dialledAt = 0;
   while (!hasMet()) {
     if (timeout.isOver() || performance.now() > deadline) {
-      const seconds = (timeout.isOver() ? FAULT_MS : JOIN_MS) / 1000;
+      const seconds = (timeout.isOver() ? JOIN_FAULT_MS : JOIN_TIMEOUT_MS) / 1000;
       throw new Error(
         `no host of the mesh answered within ${seconds} s: ${doors.map(({ fault }) => fault).join('; ')}${natHint(member, doors)}`,
       );
@@ -101,23 +101,23 @@ export async function meetMembers(
 }
 
 /** Connects once more if the links to the members are lost. Their records may name addresses that only their own site reaches. */
-export async function meetAgain(member: Joining, addresses: string[]): Promise<void> {
+export async function reconnectToMembers(member: JoinContext, addresses: string[]): Promise<void> {
   const hasLink = (): boolean => member.loop.read(({ gossip }) => gossip.peers.size > 0);
   if (hasLink() || member.loop.read(knownHosts).length < 2) return;
   for (const { address, port } of addresses.map(doorOf))
     member.mesh.dial(address, port).catch(() => undefined);
-  await until(hasLink, { everyMs: LOOK_MS, forMs: 2 * CONNECT_MS });
+  await until(hasLink, { everyMs: LOOK_MS, forMs: 2 * JOIN_CONNECT_MS });
 }
 
-function natHint({ loop }: Joining, doors: Door[]): string {
-  const isPublic = loop.read((state) => outerAddressOf(state, state.self)) !== undefined;
+function natHint({ loop }: JoinContext, doors: Door[]): string {
+  const isPublic = loop.read((state) => publicIpOf(state, state.self)) !== undefined;
   if (!isPublic || doors.some(({ address }) => isPublicAddress(address))) return '';
   return '; a mesh behind NAT has to connect to this host, which it does for `shoal host add USER@HOST --site NAME`';
 }
 
 /** Dials the open addresses in the order of the invite, so that no race decides which network the mesh uses. */
-async function tryDoors(member: Joining, doors: Door[]): Promise<void> {
-  const tries = doors.map((door) => ({ door, probe: probeTcp(door.address, door.port, CONNECT_MS) }));
+async function tryDoors(member: JoinContext, doors: Door[]): Promise<void> {
+  const tries = doors.map((door) => ({ door, probe: probeTcp(door.address, door.port, JOIN_CONNECT_MS) }));
   let busy: Door | undefined;
   for (const { door, probe } of tries) {
     const outcome = await probe;
@@ -125,7 +125,7 @@ async function tryDoors(member: Joining, doors: Door[]): Promise<void> {
     if (outcome === 'timeout' && door.isBusy) busy ??= door;
     else if (outcome !== 'open') note(door, CLOSED[outcome], false);
     // A busy member must not lead this host to another network.
-    else if (busy && (await sourceFor(busy.address)) !== (await sourceFor(door.address)))
+    else if (busy && (await sourceAddressFor(busy.address)) !== (await sourceAddressFor(door.address)))
       note(door, BUSY, false);
     else if (await dial(member, door)) return;
     else if (door.isBusy) busy ??= door;
@@ -136,7 +136,7 @@ function note(door: Door, why: string, isBusy: boolean): void {
   Object.assign(door, { fault: `${door.address}:${door.port}: ${why}`, isBusy });
 }
 
-async function dial(member: Joining, door: Door): Promise<boolean> {
+async function dial(member: JoinContext, door: Door): Promise<boolean> {
   // The first record that the member gets must name the right address: heartbeats stay on the way that they first took.
   await member.address.turnTo(door.address);
   const startedAt = performance.now();
@@ -145,17 +145,17 @@ async function dial(member: Joining, door: Door): Promise<boolean> {
     if (door.isSeed) {
       // A seed's name may also lead to hosts that are joining, which must not keep this host from the other addresses.
       note(door, 'its agent has named no member of the mesh', false);
-      return await until(() => knowsMember(member, []), { everyMs: LOOK_MS, forMs: CONNECT_MS });
+      return await until(() => knowsMember(member, []), { everyMs: LOOK_MS, forMs: JOIN_CONNECT_MS });
     }
     door.host = host;
     note(door, BUSY, false);
     return true;
   } catch (error) {
-    const [, reason] = textOf(error).split(`refused this host: ${INVITE_REFUSED}`);
+    const [, reason] = errorText(error).split(`refused this host: ${INVITE_REFUSAL_PREFIX}`);
     if (reason !== undefined)
-      throw new InviteRefused(`${door.address}:${door.port} refused this host: ${INVITE_REFUSED}${reason}`);
-    if (isSlow(startedAt)) note(door, BUSY, true);
-    else Object.assign(door, { fault: textOf(error), isBusy: false });
+      throw new InviteRefused(`${door.address}:${door.port} refused this host: ${INVITE_REFUSAL_PREFIX}${reason}`);
+    if (hasTimedOut(startedAt)) note(door, BUSY, true);
+    else Object.assign(door, { fault: errorText(error), isBusy: false });
     return knowsMember(member, []);
   }
 }

@@ -6,7 +6,7 @@ import { BlockList, isIPv4 } from 'node:net';
 const ANY_PORT = 9;
 
 /** Returns the source address of packets to `peer`; undefined without a route, and for all but IPv4 addresses. */
-export function sourceFor(peer: string): Promise<string | undefined> {
+export function sourceAddressFor(peer: string): Promise<string | undefined> {
   if (!isIPv4(peer)) return Promise.resolve(undefined);
   const socket = createSocket('udp4');
   const { promise, resolve } = Promise.withResolvers<string | undefined>();

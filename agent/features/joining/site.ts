@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { SITE_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { SITE_NAME } from '../../../protocol/base/formats/site-name.ts';
+import { SITE_NAME_PATTERN } from '../../../protocol/base/formats/site-name.ts';
 import { writePrivateFile } from '../../base/keys/keys.ts';
 import type { Settings } from '../../base/settings.ts';
 
@@ -15,7 +15,7 @@ export function resetSite(dataDir: string, site?: string): void {
 }
 
 /** Returns the labels of this host's record. A damaged file counts as none. */
-export function ownLabels({ dataDir, labels }: Pick<Settings, 'dataDir' | 'labels'>): Record<string, string> {
+export function ownHostLabels({ dataDir, labels }: Pick<Settings, 'dataDir' | 'labels'>): Record<string, string> {
   const site = existsSync(pathOf(dataDir)) ? readFileSync(pathOf(dataDir), 'utf8').trim() : '';
-  return SITE_NAME.test(site) ? { ...labels, [SITE_LABEL]: site } : labels;
+  return SITE_NAME_PATTERN.test(site) ? { ...labels, [SITE_LABEL]: site } : labels;
 }

@@ -2,18 +2,18 @@
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { Identity } from '../../base/keys/keys.ts';
-import { textOf } from '../../base/system/error-text.ts';
+import { errorText } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import { backOff, settledWithin } from '../../base/waiting.ts';
-import { type FileInvite, inviteIdOf, markUsed, readInviteFile, whyUsed } from './invite-file.ts';
-import { FAULT_MS } from './timeouts.ts';
+import { type InviteFromFile, inviteIdOf, markInviteUsed, readInviteFile, whyInviteUsed } from './invite-file.ts';
+import { JOIN_FAULT_MS } from './timeouts.ts';
 
 const MIN_PAUSE_MS = 2_000;
 const MAX_PAUSE_MS = 120_000;
 const USED = 'this host has been a member or has left since it got this invite';
 
-export interface Joiner {
+export interface JoinHooks {
   /** true while this host is no member, and no change of its membership is under way */
   isFree(): boolean;
   join(invite: string): Promise<{ notes?: string[] }>;
@@ -38,11 +38,11 @@ export class UnattendedJoin {
   }
 
   /** Watches the file whenever this host is no member, until the returned function is called. */
-  start(joiner: Joiner): () => void {
+  start(joiner: JoinHooks): () => void {
     const look = (): void => {
       if (this.#running || !joiner.isFree()) return;
       this.#running = this.#look(joiner)
-        .catch((error) => this.#say('is waiting for', textOf(error)))
+        .catch((error) => this.#say('is waiting for', errorText(error)))
         .finally(() => {
           this.#running = null;
         });
@@ -53,7 +53,7 @@ export class UnattendedJoin {
 
   /** Waits for the running attempt to end, so that a command gets its turn while the mesh does not answer. */
   async betweenAttempts(): Promise<void> {
-    if (this.#running) await settledWithin(this.#running, 2 * FAULT_MS);
+    if (this.#running) await settledWithin(this.#running, 2 * JOIN_FAULT_MS);
   }
 
   /** Marks the invites as used, so that this host does not join again. Call this before a membership ends. The file may have got another invite since this host joined. */
@@ -62,9 +62,9 @@ export class UnattendedJoin {
     for (const id of new Set([identity && inviteIdOf(identity), inFile])) if (id) this.#markUsed(id, USED);
   }
 
-  async #look(joiner: Joiner): Promise<void> {
+  async #look(joiner: JoinHooks): Promise<void> {
     const invite = readInviteFile(this.#file);
-    const why = this.#used.get(invite.id) ?? whyUsed(this.#dataDir, invite.id);
+    const why = this.#used.get(invite.id) ?? whyInviteUsed(this.#dataDir, invite.id);
     if (why !== undefined) return this.#say('will not use', `${why}; to join, save a new invite there`);
     if (invite.id !== this.#next.id) {
       this.#pauses.reset();
@@ -74,7 +74,7 @@ export class UnattendedJoin {
     this.#next = { id: invite.id, at: performance.now() + this.#pauses.next() };
   }
 
-  async #attempt(joiner: Joiner, { id, text }: FileInvite): Promise<void> {
+  async #attempt(joiner: JoinHooks, { id, text }: InviteFromFile): Promise<void> {
     try {
       const { notes = [] } = await joiner.join(text);
       this.#markUsed(id, USED);
@@ -85,16 +85,16 @@ export class UnattendedJoin {
       // An invite that has expired only by this host's clock is tried again, since the clock may not be set yet.
       const isFinal = error instanceof ApiError && error.failure.kind === 'invite-refused';
       if (isFinal) this.#markUsed(id, error.message);
-      else this.#say('keeps trying', textOf(error));
+      else this.#say('keeps trying', errorText(error));
     }
   }
 
   #markUsed(id: string, why: string): void {
     this.#used.set(id, why);
     try {
-      markUsed(this.#dataDir, id, why);
+      markInviteUsed(this.#dataDir, id, why);
     } catch (error) {
-      this.#log('warn', `delete ${this.#file}, or this host may use it after a restart: ${textOf(error)}`);
+      this.#log('warn', `delete ${this.#file}, or this host may use it after a restart: ${errorText(error)}`);
     }
   }
 

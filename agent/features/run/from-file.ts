@@ -1,27 +1,27 @@
 /** Makes the deploy of a one-off command whose service comes from a compose file, and need not run in the mesh. */
 import { z } from 'zod';
-import type { Routes } from '../../../protocol/base/contract/api.ts';
+import type { ApiRoutes } from '../../../protocol/base/contract/api.ts';
 import type { FileInput } from '../../../protocol/base/contract/files.ts';
-import type { RunSettings, ServiceOfFile } from '../../../protocol/base/contract/run.ts';
+import type { RunOverrides, ServiceToRun } from '../../../protocol/base/contract/run.ts';
 import { PULL_CHOICES, type ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { dependsOnText, readDependsOn } from '../../../protocol/base/formats/depends-on.ts';
 import {
   ADMIN_RUN_LABEL,
   DEPENDS_ON_LABEL,
-  ENCRYPTED_LABEL,
-  EXTERNAL_LABEL,
+  ENCRYPTED_NETWORKS_LABEL,
+  EXTERNAL_VOLUMES_LABEL,
 } from '../../../protocol/base/formats/labels.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
-import { keyOf } from '../../../protocol/control/commands/objects/new-files.ts';
-import { usesOf, withFileNames } from '../../../protocol/model/files/uses.ts';
+import { fileKey } from '../../../protocol/control/commands/objects/new-files.ts';
+import { fileUses, withFileNames } from '../../../protocol/model/files/uses.ts';
 import { checkSpec } from '../../../protocol/model/services/check.ts';
-import { withLabels } from '../../../protocol/model/services/write.ts';
+import { withSpecLabels } from '../../../protocol/model/services/write.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { deployBody } from '../inputs/deploy-body.ts';
 import { fileBody } from '../inputs/file-input.ts';
 import { oneOffSpec } from './spec.ts';
 
-export const fromFileBody = z.strictObject({
+export const serviceOfFileShape = z.strictObject({
   stack: deployBody.shape.stack.unwrap(),
   spec: deployBody.shape.services.element,
   files: z.array(fileBody).optional(),
@@ -29,7 +29,7 @@ export const fromFileBody = z.strictObject({
 });
 
 /** Throws ApiError if the specification is wrong, or is not that of the service `name`. */
-export function checkFromFile(name: string, { spec }: ServiceOfFile): void {
+export function checkServiceOfFile(name: string, { spec }: ServiceToRun): void {
   const checked = checkSpec(spec);
   if ('why' in checked) throw new ApiError('BAD_SPEC', checked.why);
   if (spec.Name !== name)
@@ -47,26 +47,26 @@ function withoutRestarts(text: string | undefined): string | undefined {
  * other stacks use.
  */
 function withCopies(spec: ServiceSpec, given: readonly FileInput[], prefix: string) {
-  const used = given.filter((file) => usesOf(spec).some((use) => keyOf(use) === keyOf(file)));
+  const used = given.filter((file) => fileUses(spec).some((use) => fileKey(use) === fileKey(file)));
   const files = used.map((file, at) => ({ ...file, name: `${prefix}-${at + 1}` }));
-  const names = new Map(used.map((file, at) => [keyOf(file), files[at]?.name]));
-  return { services: [withFileNames(spec, (file) => names.get(keyOf(file)) ?? file.name)], files };
+  const names = new Map(used.map((file, at) => [fileKey(file), files[at]?.name]));
+  return { services: [withFileNames(spec, (file) => names.get(fileKey(file)) ?? file.name)], files };
 }
 
 /** `mark`: as for `oneOffSpec`. */
-export function deployFromFile(
-  { stack, spec, files = [], pull }: ServiceOfFile,
-  settings: RunSettings,
+export function oneOffDeployFromFile(
+  { stack, spec, files = [], pull }: ServiceToRun,
+  settings: RunOverrides,
   mark: string,
   isByAdmin: boolean,
-): Routes['POST /deploy']['body'] {
+): ApiRoutes['POST /deploy']['body'] {
   // No deploy has checked this service, so the guards need the labels that they go by.
-  const oneOff = withLabels(oneOffSpec(spec, settings, mark), {
+  const oneOff = withSpecLabels(oneOffSpec(spec, settings, mark), {
     [STACK_LABEL]: stack,
     // The names of the copies do not tell whose secrets they are, so an admin's run is marked. The guards treat this label as root access, like any label that declares no reach.
     [ADMIN_RUN_LABEL]: isByAdmin ? 'true' : undefined,
-    [EXTERNAL_LABEL]: spec.Labels?.[EXTERNAL_LABEL],
-    [ENCRYPTED_LABEL]: spec.Labels?.[ENCRYPTED_LABEL],
+    [EXTERNAL_VOLUMES_LABEL]: spec.Labels?.[EXTERNAL_VOLUMES_LABEL],
+    [ENCRYPTED_NETWORKS_LABEL]: spec.Labels?.[ENCRYPTED_NETWORKS_LABEL],
     [DEPENDS_ON_LABEL]: withoutRestarts(spec.Labels?.[DEPENDS_ON_LABEL]),
   });
   return { ...withCopies(oneOff, files, `${stack}_run-${mark}`), pull };

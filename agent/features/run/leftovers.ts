@@ -3,7 +3,7 @@ import type { ServiceDetail } from '../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { ONE_OFF_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { ApiError } from '../../base/api-error.ts';
-import type { OwnRoutes } from '../../between/operations/own-routes.ts';
+import type { LocalApi } from '../../between/operations/own-routes.ts';
 import { oneOffPrefix } from './spec.ts';
 
 /** leaves time to read the output of the command */
@@ -18,7 +18,7 @@ const isLeftOver = ({ spec, tasks, createdAt }: ServiceDetail, service: ServiceS
     typeof exitCode === 'number' ? isOld(since) : state === 'pending' && isOld(createdAt),
   );
 
-export const removeLeftovers = async (routes: OwnRoutes, service: ServiceSpec): Promise<void> => {
+export const removeLeftoverOneOffs = async (routes: LocalApi, service: ServiceSpec): Promise<void> => {
   try {
     const { data } = await routes.call('GET /services');
     for (const { id } of data.filter(({ name }) => name.startsWith(oneOffPrefix(service)))) {

@@ -2,28 +2,28 @@
 
 import { randomInt } from 'node:crypto';
 import { z } from 'zod';
-import type { RunNews, RunResult } from '../../../protocol/base/contract/run.ts';
+import type { RunProgress, RunResult } from '../../../protocol/base/contract/run.ts';
 import { failure } from '../../../protocol/base/failures/errors.ts';
-import { limited } from '../../../protocol/base/formats/rights.ts';
+import { restrictedUser } from '../../../protocol/base/formats/rights.ts';
 import { isOneOff } from '../../../protocol/model/services/parts.ts';
-import { secondCopyWarning } from '../../../protocol/views/queries/second-server.ts';
+import { secondWriterWarning } from '../../../protocol/views/queries/second-server.ts';
 import { hasFailedUpdate } from '../../../protocol/views/queries/update-outcome.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import { delay, until, within } from '../../base/waiting.ts';
-import type { Report } from '../../between/operations/operation.ts';
-import type { OwnRoutes, RouteRequest } from '../../between/operations/own-routes.ts';
-import type { Followers, Planned } from '../../between/operations/registry.ts';
-import type { Answer } from '../../loop/core.ts';
+import { delay, until, withTimeout } from '../../base/waiting.ts';
+import type { OnProgress } from '../../between/operations/operation.ts';
+import type { LocalApi, RouteRequest } from '../../between/operations/own-routes.ts';
+import type { OperationFollowers, PlannedOperation } from '../../between/operations/registry.ts';
+import type { ApiAnswer } from '../../loop/core.ts';
 import { followLogs } from '../gather/follow-logs.ts';
-import type { Logging } from '../gather/log-reader.ts';
+import type { LogsContext } from '../gather/log-reader.ts';
 import { readBody } from '../inputs/body.ts';
-import { namedService } from '../inputs/named-service.ts';
-import { checkFromFile, deployFromFile, fromFileBody } from './from-file.ts';
-import { removeLeftovers } from './leftovers.ts';
-import { type AskingImages, refuseSecondServer } from './second-server.ts';
+import { requireService } from '../inputs/named-service.ts';
+import { checkServiceOfFile, oneOffDeployFromFile, serviceOfFileShape } from './from-file.ts';
+import { removeLeftoverOneOffs } from './leftovers.ts';
+import { type ImageQueryContext, refuseSecondServer } from './second-server.ts';
 import { oneOffSpec } from './spec.ts';
-import { awaitEnd } from './wait.ts';
+import { awaitOneOffExit } from './wait.ts';
 
 /** A client whose connection broke has this long to come back. Otherwise a reset would end a migration halfway. */
 const GRACE_MS = 5_000;
@@ -31,7 +31,7 @@ const LOOK_MS = 250;
 
 const runBody = z.strictObject({
   service: z.string().min(1),
-  fromFile: fromFileBody.optional(),
+  fromFile: serviceOfFileShape.optional(),
   dryRun: z.boolean().optional(),
   entrypoint: z.array(z.string()).optional(),
   command: z.array(z.string()).optional(),
@@ -42,15 +42,15 @@ const runBody = z.strictObject({
   attach: z.strictObject({ input: z.boolean().optional(), tty: z.boolean().optional() }).optional(),
 });
 
-type PlannedRun = Planned<Answer<RunResult>, RunNews>;
+type PlannedRun = PlannedOperation<ApiAnswer<RunResult>, RunProgress>;
 
 interface Run {
-  routes: OwnRoutes;
+  routes: LocalApi;
   /** name of the one-off service */
   name: string;
-  report: Report<RunNews>;
+  report: OnProgress<RunProgress>;
   cancelled: AbortSignal;
-  followers: Followers<RunNews>;
+  followers: OperationFollowers<RunProgress>;
 }
 
 /** The operation that will remove a one-off service, by the service's name. A later operation takes that duty over. */
@@ -59,15 +59,15 @@ const removers = new Map<string, AbortController>();
 const shortfall: NonNullable<PlannedRun['shortfall']> = ({ data: { exitCode } }) =>
   exitCode === 0 ? null : failure('NOT_RUNNING', `the command exited with code ${exitCode}`);
 
-export function beginRun(
-  member: Logging & AskingImages,
+export function beginOneOffRun(
+  member: LogsContext & ImageQueryContext,
   request: RouteRequest,
-  routes: OwnRoutes,
+  routes: LocalApi,
 ): PlannedRun {
   const wanted = readBody(runBody, request.body);
   const { fromFile, attach } = wanted;
-  if (fromFile) checkFromFile(wanted.service, fromFile);
-  const original = fromFile ? undefined : member.loop.read((state) => namedService(state, wanted.service));
+  if (fromFile) checkServiceOfFile(wanted.service, fromFile);
+  const original = fromFile ? undefined : member.loop.read((state) => requireService(state, wanted.service));
   return {
     title: `run a one-off command for ${original?.name ?? wanted.service}`,
     isCancellable: true,
@@ -80,7 +80,7 @@ export function beginRun(
       const settings = { ...wanted, host };
       const mark = randomInt(36 ** 3, 36 ** 4).toString(36);
       const body = fromFile
-        ? deployFromFile(fromFile, settings, mark, !limited(request.caller.user))
+        ? oneOffDeployFromFile(fromFile, settings, mark, !restrictedUser(request.caller.user))
         : { services: [oneOffSpec(service.spec, settings, mark)] };
       const spec = body.services[0]!;
       await refuseSecondServer(member, spec);
@@ -90,8 +90,8 @@ export function beginRun(
       }
       if (original && member.loop.read((state) => hasFailedUpdate(state, original)))
         report({ note: `this command runs in the new version of ${original.name}, whose update has failed` });
-      await removeLeftovers(routes, service.spec);
-      const warning = member.loop.read((state) => secondCopyWarning(state, spec, wanted));
+      await removeLeftoverOneOffs(routes, service.spec);
+      const warning = member.loop.read((state) => secondWriterWarning(state, spec, wanted));
       if (warning !== null) report({ note: warning });
       const run = { routes, name: spec.Name, report, cancelled, followers };
       return keep(run, async (stop) => {
@@ -108,8 +108,8 @@ export function beginRun(
 }
 
 /** Takes up a command whose operation the client has lost, as after a restart of the agent. */
-export function resumeRun(member: Logging, request: RouteRequest, routes: OwnRoutes): PlannedRun {
-  const service = member.loop.read((state) => namedService(state, request.params['service'] ?? ''));
+export function resumeOneOffRun(member: LogsContext, request: RouteRequest, routes: LocalApi): PlannedRun {
+  const service = member.loop.read((state) => requireService(state, request.params['service'] ?? ''));
   const { name } = service;
   if (!isOneOff(service))
     throw new ApiError(
@@ -128,7 +128,7 @@ export function resumeRun(member: Logging, request: RouteRequest, routes: OwnRou
 }
 
 /** Runs `job` for as long as a client follows, and then removes the service. */
-async function keep(run: Run, job: (stop: AbortSignal) => Promise<number>): Promise<Answer<RunResult>> {
+async function keep(run: Run, job: (stop: AbortSignal) => Promise<number>): Promise<ApiAnswer<RunResult>> {
   const { name, cancelled } = run;
   cancelled.throwIfAborted();
   const over = new AbortController();
@@ -163,10 +163,10 @@ async function awaitDesertion({ followers }: Run, stop: AbortSignal): Promise<vo
 }
 
 const awaitExit = ({ routes, name, report }: Run, stop: AbortSignal): Promise<number> =>
-  awaitEnd(routes, name, (note) => report({ note }), stop);
+  awaitOneOffExit(routes, name, (note) => report({ note }), stop);
 
 /** Passes on the output to its last line, at the pace of the clients. Throws once `stop` aborts, even if a client does not read. */
-async function passOutput(member: Logging, { followers }: Run, id: string, stop: AbortSignal): Promise<void> {
+async function passOutput(member: LogsContext, { followers }: Run, id: string, stop: AbortSignal): Promise<void> {
   const query = {
     slot: null,
     hostId: null,
@@ -182,7 +182,7 @@ async function passOutput(member: Logging, { followers }: Run, id: string, stop:
     if (await until(() => followers.count() > 0, { everyMs: LOOK_MS, signal: stop }))
       await followers.pass({ log });
   });
-  await within(passed, stop);
+  await withTimeout(passed, stop);
   stop.throwIfAborted();
 }
 

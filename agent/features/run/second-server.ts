@@ -7,30 +7,30 @@
 import { runningClaims } from '../../../protocol/auction/slots/slots.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import type { Service } from '../../../protocol/model/services/read.ts';
-import { databasesBeside, startsServer } from '../../../protocol/views/queries/second-server.ts';
+import { databasesAtRisk, startsDatabase } from '../../../protocol/views/queries/second-server.ts';
 import { ApiError } from '../../base/api-error.ts';
-import { type Asking, answersOf } from '../../between/calls/ask-hosts.ts';
+import { type AskContext, answeredOnly } from '../../between/calls/ask-hosts.ts';
 import { platformsCall } from '../images/call-platforms.ts';
-import type { Images } from '../images/open.ts';
+import type { ImageManager } from '../images/open.ts';
 
-export type AskingImages = Asking & { images: Pick<Images, 'platforms'> };
+export type ImageQueryContext = AskContext & { images: Pick<ImageManager, 'platforms'> };
 
 /** Without an answer, only the commands in the specifications are compared. */
 const ASK_MS = 2_000;
 
 /** Asks the hosts of a service for the default command of its image. */
-async function imageCommandsOf(member: AskingImages, server: Service): Promise<string[][]> {
+async function imageCommandsOf(member: ImageQueryContext, server: Service): Promise<string[][]> {
   const claims = member.loop.read((state) => runningClaims(state, server));
   const hosts = [...new Set(claims.map(({ row }) => row.origin))];
   const images = [...new Set(claims.map(({ body }) => body.imageId ?? body.image))];
   const asked = await platformsCall.ask(member, hosts, ASK_MS, { images }, { isOptional: true });
-  return answersOf(asked).flatMap(({ answer }) => answer.copies.map(({ command = [] }) => command));
+  return answeredOnly(asked).flatMap(({ answer }) => answer.copies.map(({ command = [] }) => command));
 }
 
 /** Throws ApiError if the command would be a second server on the files of a database. */
-export async function refuseSecondServer(member: AskingImages, oneOff: ServiceSpec): Promise<void> {
-  for (const { server, volume } of member.loop.read((state) => databasesBeside(state, oneOff))) {
-    if (!startsServer(oneOff, server.spec, await imageCommandsOf(member, server))) continue;
+export async function refuseSecondServer(member: ImageQueryContext, oneOff: ServiceSpec): Promise<void> {
+  for (const { server, volume } of member.loop.read((state) => databasesAtRisk(state, oneOff))) {
+    if (!startsDatabase(oneOff, server.spec, await imageCommandsOf(member, server))) continue;
     const { name } = server;
     throw new ApiError(
       'BAD_REQUEST',

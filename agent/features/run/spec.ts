@@ -3,10 +3,10 @@
  * proxies find the service.
  */
 
-import type { RunSettings } from '../../../protocol/base/contract/run.ts';
+import type { RunOverrides } from '../../../protocol/base/contract/run.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import {
-  ATTACH_LABEL,
+  AWAITS_ATTACH_LABEL,
   DATA_FOLDERS_LABEL,
   LABEL_PREFIX,
   MOUNT_POINTS_LABEL,
@@ -54,12 +54,12 @@ const withoutAliases = (networks: unknown): unknown =>
     : networks;
 
 /** `mark`: end of the name, different for each command of a service. The `host` in `oneOff` is an id. */
-export const oneOffSpec = (service: ServiceSpec, oneOff: RunSettings, mark: string): ServiceSpec => {
+export const oneOffSpec = (service: ServiceSpec, oneOff: RunOverrides, mark: string): ServiceSpec => {
   // A caller may read the output from the log, so the engine's own log driver must keep it.
   const { ForceUpdate: _, LogDriver: _driver, Networks, ...task } = service.TaskTemplate;
   const { Hostname: _hostname, Labels = {}, ...container } = task.ContainerSpec;
   const options = Object.entries(Labels).filter(
-    ([key]) => key.startsWith(LABEL_PREFIX) && key !== ATTACH_LABEL,
+    ([key]) => key.startsWith(LABEL_PREFIX) && key !== AWAITS_ATTACH_LABEL,
   );
   const { command = [], env = [], entrypoint, workdir, user, host, attach } = oneOff;
   const constraints = task.Placement?.Constraints ?? [];
@@ -81,7 +81,7 @@ export const oneOffSpec = (service: ServiceSpec, oneOff: RunSettings, mark: stri
         Labels: {
           ...Object.fromEntries(options),
           [ONE_OFF_LABEL]: service.Name,
-          ...(attach && { [ATTACH_LABEL]: 'true' }),
+          ...(attach && { [AWAITS_ATTACH_LABEL]: 'true' }),
         },
         Healthcheck: { Test: ['NONE'] },
         Env: withVariables(container.Env, env),

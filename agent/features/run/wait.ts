@@ -2,7 +2,7 @@
 import type { HostState, TaskInfo } from '../../../protocol/base/contract/api.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { delay } from '../../base/waiting.ts';
-import type { OwnRoutes } from '../../between/operations/own-routes.ts';
+import type { LocalApi } from '../../between/operations/own-routes.ts';
 
 const POLL_MS = 100;
 /** timeout for a host with free capacity */
@@ -15,7 +15,7 @@ const GONE = new Set<HostState>(['failed', 'left', 'agent-down', 'stalled']);
 const failed = (message: string): ApiError => new ApiError('NOT_RUNNING', message);
 
 /** Returns the exit code, or undefined while the command runs. Throws if there will never be one. */
-async function endOf(routes: OwnRoutes, tasks: readonly TaskInfo[]): Promise<number | undefined> {
+async function endOf(routes: LocalApi, tasks: readonly TaskInfo[]): Promise<number | undefined> {
   for (const { state, exitCode, message, host, hostId } of tasks) {
     if (exitCode === -1) throw failed(message ?? 'the exit code of the command is not known');
     if (typeof exitCode === 'number') return exitCode;
@@ -29,7 +29,7 @@ async function endOf(routes: OwnRoutes, tasks: readonly TaskInfo[]): Promise<num
   return undefined;
 }
 
-async function tasksOf(routes: OwnRoutes, service: string): Promise<TaskInfo[]> {
+async function tasksOf(routes: LocalApi, service: string): Promise<TaskInfo[]> {
   try {
     return (await routes.call('GET /tasks', { query: { service, all: 'true' } })).data;
   } catch (error) {
@@ -39,7 +39,7 @@ async function tasksOf(routes: OwnRoutes, service: string): Promise<TaskInfo[]> 
 }
 
 /** True while a dependency is starting for the first time, or is a job that still runs. */
-async function isDependencyOnItsWay(routes: OwnRoutes, service: string): Promise<boolean> {
+async function isDependencyOnItsWay(routes: LocalApi, service: string): Promise<boolean> {
   const { data: services } = await routes.call('GET /services');
   const dependsOn = services.find(({ name }) => name === service)?.dependsOn ?? [];
   if (dependsOn.length === 0) return false;
@@ -52,8 +52,8 @@ async function isDependencyOnItsWay(routes: OwnRoutes, service: string): Promise
 }
 
 /** Returns the exit code of the command. Throws the reason of `stop` once that aborts. */
-export async function awaitEnd(
-  routes: OwnRoutes,
+export async function awaitOneOffExit(
+  routes: LocalApi,
   service: string,
   tell: (note: string) => void,
   stop: AbortSignal,

@@ -8,15 +8,15 @@ import { writeStateFile } from '../../base/state-file.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import type { Core } from '../../loop/core.ts';
-import { obstacleIn, sshdSettings } from './sshd.ts';
+import { sshdLoginFault, sshdSettings } from './sshd.ts';
 
-export interface Account {
+export interface SshAccount {
   /** Brings the file up to date. Returns why this host admits no users, or null. */
   update(): Promise<string | null>;
   close(): void;
 }
 
-export const usersSocket = (home: string): string => `${home}/run/users.sock`;
+export const usersSocketPath = (home: string): string => `${home}/run/users.sock`;
 
 /** Names a key as `ssh-keygen -l` does. */
 export const fingerprintOf = (key: string): string =>
@@ -26,7 +26,7 @@ export const fingerprintOf = (key: string): string =>
 const CLEAN = String.raw`exec /usr/bin/env -i PATH=/usr/bin:/bin SSH_ORIGINAL_COMMAND=\"$SSH_ORIGINAL_COMMAND\"`;
 
 const lineOf = (home: string, key: string): string =>
-  `restrict,command="${CLEAN} /usr/local/bin/shoal __connect --socket ${usersSocket(home)} --as ${fingerprintOf(key)}" ${key}\n`;
+  `restrict,command="${CLEAN} /usr/local/bin/shoal __connect --socket ${usersSocketPath(home)} --as ${fingerprintOf(key)}" ${key}\n`;
 
 const textOf = (file: string): string => tryOr('', () => readFileSync(file, 'utf8'));
 
@@ -37,7 +37,7 @@ function whyNoAccount(): string {
     : `it has no account named shoal: ${install}, unless its agent runs in a container`;
 }
 
-export function openAccount({ loop }: Core, home: string | null): Account {
+export function openSshAccount({ loop }: Core, home: string | null): SshAccount {
   let written: string | null = null;
   const write = (keys: readonly string[]): string | null => {
     if (home === null) return 'its agent was started with a custom --run-dir but without --users-dir';
@@ -51,7 +51,7 @@ export function openAccount({ loop }: Core, home: string | null): Account {
     } catch (error) {
       return firstLineOf(error);
     }
-    return existsSync(usersSocket(home))
+    return existsSync(usersSocketPath(home))
       ? null
       : 'its agent is not listening on the socket for user logins: see `shoal host logs HOST`';
   };
@@ -60,7 +60,7 @@ export function openAccount({ loop }: Core, home: string | null): Account {
     update: async () =>
       update() ??
       (home && textOf('/etc/passwd').includes(`:${home}:`)
-        ? obstacleIn(await sshdSettings(), home, textOf('/etc/group'))
+        ? sshdLoginFault(await sshdSettings(), home, textOf('/etc/group'))
         : null),
     close: home === null ? () => undefined : everySeconds(2, () => existsSync(`${home}/run`) && update()),
   };

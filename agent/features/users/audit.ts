@@ -2,20 +2,20 @@
 
 import type { State } from '../../../protocol/base/state.ts';
 import { list, object } from '../../../protocol/base/wire/shape.ts';
-import type { MeshEvent } from '../../../protocol/membership/verdict/happened.ts';
+import type { MeshEvent } from '../../../protocol/membership/verdict/mesh-event.ts';
 import { hostName, liveHosts } from '../../../protocol/membership/verdict/view.ts';
 import { isOperator } from '../../../protocol/model/objects/readers.ts';
 import type { Log } from '../../base/system/log.ts';
-import type { Asking } from '../../between/calls/ask-hosts.ts';
-import { order } from '../../between/calls/order.ts';
+import type { AskContext } from '../../between/calls/ask-hosts.ts';
+import { commandCall } from '../../between/calls/order.ts';
 import { type EventRing, readEvent } from '../../loop/events.ts';
 
-type Parts = Asking & { events: EventRing };
+type Parts = AskContext & { events: EventRing };
 
 const COPIES = 2;
 const MAX_AT_ONCE = 100;
 
-export const keepEventsCall = order(
+export const storeAuditEventsCall = commandCall(
   'keepEvents',
   object({ events: list(readEvent, MAX_AT_ONCE) }),
   async ({ events: ring }: Parts, { events }) => {
@@ -35,7 +35,7 @@ export function auditUsers(member: Parts, log: Log): () => void {
     let copies = 0;
     for (const host of member.loop.read(keepersOf))
       if (copies < COPIES)
-        copies += await keepEventsCall.give(member, host, { events }, 'events').then(
+        copies += await storeAuditEventsCall.give(member, host, { events }, 'events').then(
           () => 1,
           () => 0,
         );

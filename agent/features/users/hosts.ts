@@ -2,24 +2,24 @@
 
 import { dictionary, integer, nullable, object, text } from '../../../protocol/base/wire/shape.ts';
 import { admittedUsers } from '../../../protocol/control/users/admitted.ts';
-import { levelOf } from '../../../protocol/membership/verdict/level.ts';
+import { releaseLevelOf } from '../../../protocol/membership/verdict/level.ts';
 import { hostName, presentHosts } from '../../../protocol/membership/verdict/view.ts';
 import { isOperator } from '../../../protocol/model/objects/readers.ts';
 import { delay } from '../../base/waiting.ts';
-import type { Asking } from '../../between/calls/ask-hosts.ts';
-import { NOTHING, question } from '../../between/calls/question.ts';
-import type { Account } from './account.ts';
+import type { AskContext } from '../../between/calls/ask-hosts.ts';
+import { emptyRequestShape, queryCall } from '../../between/calls/question.ts';
+import type { SshAccount } from './account.ts';
 
-export type Admitting = Asking & { account: Account };
+export type SshAccountContext = AskContext & { account: SshAccount };
 
 /** The stamp of each user that a host admits, by name. */
 type Stamps = Record<string, number>;
 
-export const usersCall = question({
+export const admittedUsersCall = queryCall({
   call: 'users',
-  wanted: NOTHING,
+  wanted: emptyRequestShape,
   answer: object({ fault: nullable(text(1_000)), stamps: dictionary(integer(), 1_000) }),
-  here: async ({ account, loop }: Admitting) => ({
+  here: async ({ account, loop }: SshAccountContext) => ({
     stamps: Object.fromEntries(loop.read(admittedUsers).map(({ name, stamp }) => [name, stamp])),
     fault: await account.update(),
   }),
@@ -31,14 +31,14 @@ const USERS_LEVEL = 9;
 const CONFIRM_MS = 5_000;
 
 /** Asks until `has` is true for the stamps of each host that answers. A host that admits nobody is named in `notes`. */
-export async function askAccounts(member: Admitting, has: (stamps: Stamps) => boolean = () => true) {
+export async function askAdmittedUsers(member: SshAccountContext, has: (stamps: Stamps) => boolean = () => true) {
   const { read } = member.loop;
   const nameOf = (host: string): string => read((state) => hostName(state, host));
   // A host before 0.4 admits no users, and would never confirm a change.
   const operators = read((state) =>
-    presentHosts(state).filter((host) => isOperator(state, host) && levelOf(state, host) >= USERS_LEVEL),
+    presentHosts(state).filter((host) => isOperator(state, host) && releaseLevelOf(state, host) >= USERS_LEVEL),
   );
-  const ask = () => usersCall.ask(member, operators, ANSWER_MS, {});
+  const ask = () => admittedUsersCall.ask(member, operators, ANSWER_MS, {});
   let asked = await ask();
   for (
     const end = performance.now() + CONFIRM_MS;

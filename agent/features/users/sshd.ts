@@ -1,13 +1,13 @@
 /** Asks this host's sshd whether its settings let users in. */
 import { matchesGlob, resolve } from 'node:path';
-import { run } from '../../base/system/tools.ts';
+import { execTool } from '../../base/system/tools.ts';
 import { settledWithin } from '../../base/waiting.ts';
 
 /** The caller has only 2 s in total. If sshd takes longer than this, its answer is used for the next call. */
 const ANSWER_MS = 500;
 
 /** Returns what keeps the account out, and how to fix it. `settings` is the output of `sshd -T`, and `groups` the text of /etc/group. */
-export function obstacleIn(settings: string, home: string, groups: string): string | null {
+export function sshdLoginFault(settings: string, home: string, groups: string): string | null {
   const lines = settings.split('\n').map((line) => line.split(' '));
   const lacks = (key: string, fits: (value: string) => boolean): boolean => {
     const values = lines.flatMap(([first, ...rest]) => (first?.toLowerCase() === key ? rest : []));
@@ -29,7 +29,7 @@ let lastSettings = '';
 
 /** Returns nothing if sshd is missing or fails. */
 export async function sshdSettings(): Promise<string> {
-  const asked = run('sshd', ['-T', '-C', 'user=shoal,host=localhost,addr=127.0.0.1'])
+  const asked = execTool('sshd', ['-T', '-C', 'user=shoal,host=localhost,addr=127.0.0.1'])
     .catch(() => '')
     .then((settings) => {
       lastSettings = settings;

@@ -1,89 +1,89 @@
 /** Registers the calls: requests from one host to another, outside of gossip. A call has its file with its feature, or in calls/. */
 
-import { CALLER_NAME, type Caller } from '../../../protocol/base/contract/rights.ts';
+import { CALLER_NAME_PATTERN, type Caller } from '../../../protocol/base/contract/rights.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { decode } from '../../../protocol/base/wire/codec.ts';
 import { nullable, object, text } from '../../../protocol/base/wire/shape.ts';
 import type { EndedContainer } from '../../../protocol/views/queries/ended.ts';
-import { textOf } from '../../base/system/error-text.ts';
+import { errorText } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
-import { activityCall } from '../../between/calls/activity.ts';
+import { taskActivityCall } from '../../between/calls/activity.ts';
 import { serveAttach } from '../../between/calls/attach.ts';
 import { type CheckupContext, serveCheckup } from '../../between/calls/checkup.ts';
-import { serveDockerLine } from '../../between/calls/docker.ts';
-import { serveEnded } from '../../between/calls/ended.ts';
+import { serveDockerProxy } from '../../between/calls/docker.ts';
+import { serveEndedContainers } from '../../between/calls/ended.ts';
 import { serveEvents } from '../../between/calls/events.ts';
 import { serveExec } from '../../between/calls/exec.ts';
 import { loadCall } from '../../between/calls/load.ts';
 import { serveLogs } from '../../between/calls/logs.ts';
 import { oldTasksCall } from '../../between/calls/old-tasks.ts';
-import { refuse } from '../../between/calls/opening.ts';
+import { refuseCall } from '../../between/calls/opening.ts';
 import { restartCall } from '../../between/calls/restart.ts';
 import { usageCall } from '../../between/calls/usage.ts';
 import { serveOperation } from '../../between/operations/call.ts';
 import { backupProgressCall } from '../../data/backups/progress.ts';
-import type { BackingUp } from '../../data/backups/request.ts';
-import type { Cloning } from '../../data/clone/steps.ts';
+import type { BackupContext } from '../../data/backups/request.ts';
+import type { CloneStepContext } from '../../data/clone/steps.ts';
 import { serveMirrorCall } from '../../data/mirror/serve.ts';
 import { serveMove } from '../../data/move/call-move.ts';
 import { partialMovesCall } from '../../data/move/call-partial.ts';
 import { moveVolume } from '../../data/move/move.ts';
 import { serveTakeVolumes } from '../../data/move/target.ts';
-import type { Mover } from '../../data/move/way.ts';
-import { projectCall } from '../../data/replace-compose/call.ts';
-import type { Replacing } from '../../data/replace-compose/journal.ts';
+import type { MoveContext } from '../../data/move/way.ts';
+import { composeProjectCall } from '../../data/replace-compose/call.ts';
+import type { ReplaceContext } from '../../data/replace-compose/journal.ts';
 import { replaceCompose } from '../../data/replace-compose/replace.ts';
 import { writeFromBackup } from '../../data/restore/write.ts';
 import { standbysCall } from '../../data/standby/ask.ts';
 import { removeStandbyCall, serveStandby } from '../../data/standby/calls.ts';
 import { failOverCall } from '../../data/standby/fail-over.ts';
 import { serveStandbyFolder } from '../../data/standby/folders.ts';
-import type { Keeping } from '../../data/standby/open.ts';
+import type { StandbyContext } from '../../data/standby/open.ts';
 import { serveVolumeData } from '../../data/tar/call-data.ts';
-import type { Arrivals } from '../../data/volumes/arrivals.ts';
+import type { VolumeArrivals } from '../../data/volumes/arrivals.ts';
 import { presentFilesCall } from '../../data/volumes/call-files.ts';
-import { acceptFolderCall, foldersCall } from '../../data/volumes/call-folders.ts';
+import { acceptFolderCall, bindMountsCall } from '../../data/volumes/call-folders.ts';
 import { removeVolumeCall, volumesCall } from '../../data/volumes/call-volumes.ts';
-import { writersCall } from '../../data/volumes/call-writers.ts';
+import { volumeWritersCall } from '../../data/volumes/call-writers.ts';
 import { lastWriteCall } from '../../data/volumes/last-write.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import { serveCopy } from '../../features/copy/call.ts';
-import { serveEntry, serveProxy } from '../../features/domains/calls.ts';
-import type { Domains } from '../../features/domains/open.ts';
-import { requestsCall } from '../../features/domains/requests.ts';
-import { reachCall } from '../../features/domains/zones/reach.ts';
+import { serveIngressCheck, serveProxy } from '../../features/domains/calls.ts';
+import type { DomainsRuntime } from '../../features/domains/open.ts';
+import { requestTotalsCall } from '../../features/domains/requests.ts';
+import { reachAddressesCall } from '../../features/domains/zones/reach.ts';
 import { serveForward } from '../../features/forward/call.ts';
-import { serveHostLogs, type WithProxyLog } from '../../features/gather/host-logs.ts';
-import { lacksCall } from '../../features/gather/lacks.ts';
+import { serveHostLogs, type ProxyLogContext } from '../../features/gather/host-logs.ts';
+import { unmetRequirementsCall } from '../../features/gather/lacks.ts';
 import { serveHistory } from '../../features/history/call.ts';
-import type { History } from '../../features/history/open.ts';
+import type { UsageHistory } from '../../features/history/open.ts';
 import { serveImage } from '../../features/images/call-image.ts';
 import { serveImages } from '../../features/images/call-images.ts';
 import { platformsCall } from '../../features/images/call-platforms.ts';
-import type { Images } from '../../features/images/open.ts';
+import type { ImageManager } from '../../features/images/open.ts';
 import { prepareImage } from '../../features/images/prepare.ts';
 import { callBackCall } from '../../features/joining/call-back.ts';
-import { keepEventsCall } from '../../features/users/audit.ts';
-import { type Admitting, usersCall } from '../../features/users/hosts.ts';
-import { inServiceCall } from '../../features/withdrawal.ts';
+import { storeAuditEventsCall } from '../../features/users/audit.ts';
+import { type SshAccountContext, admittedUsersCall } from '../../features/users/hosts.ts';
+import { addressesInServiceCall } from '../../features/withdrawal.ts';
 import type { EventRing } from '../../loop/events.ts';
 
 /** The parts that the calls need of a member that has started. */
-type Parts = BackingUp &
-  Cloning &
-  Keeping &
-  Mover &
-  Replacing &
-  WithProxyLog &
-  Admitting & { history: History; events: EventRing };
+type Parts = BackupContext &
+  CloneStepContext &
+  StandbyContext &
+  MoveContext &
+  ReplaceContext &
+  ProxyLogContext &
+  SshAccountContext & { history: UsageHistory; events: EventRing };
 
 /** The context that call handlers work with. */
 export interface CallContext extends CheckupContext {
-  engine: Engine & Arrivals;
-  images: Pick<Images, 'list' | 'prune'>;
+  engine: Engine & VolumeArrivals;
+  images: Pick<ImageManager, 'list' | 'prune'>;
   events: EventRing;
-  domains(): Domains;
+  domains(): DomainsRuntime;
   /** undefined while the agent starts */
   member(): Parts | undefined;
   /** ended containers of a service that this host still has */
@@ -128,23 +128,23 @@ const moveCall: Call = forAdmins('move the volumes of other hosts', (context, re
   ),
 );
 
-export const CALLS: Record<string, Call> = {
-  activity: forReaders(onceStarted(activityCall.serve)),
+export const HOST_CALLS: Record<string, Call> = {
+  activity: forReaders(onceStarted(taskActivityCall.serve)),
   oldTasks: forReaders(onceStarted(oldTasksCall.serve)),
   callBack: forReaders((context, request, stream, _caller, from) =>
     callBackCall.serve({ loop: started(context).loop, from }, request, stream),
   ),
-  ended: forReaders(({ endedOf }, request, stream) => serveEnded(endedOf, request, stream)),
+  ended: forReaders(({ endedOf }, request, stream) => serveEndedContainers(endedOf, request, stream)),
   events: forReaders(({ events }, request, stream) => serveEvents(events, request, stream)),
   history: forReaders((context, request, stream) => serveHistory(started(context).history, request, stream)),
   // Workers fetch images too, since they run tasks.
   image: forReaders(({ engine }, request, stream) => serveImage(engine, request, stream)),
-  inService: forReaders(inServiceCall.serve),
+  inService: forReaders(addressesInServiceCall.serve),
   logs: forReaders(({ engine }, request, stream) => serveLogs(engine, request, stream)),
   platforms: forReaders(onceStarted(platformsCall.serve)),
   proxy: forReaders(({ domains }, _request, stream) => serveProxy(domains().status(), stream)),
   requests: forReaders(({ domains }, request, stream) =>
-    requestsCall.serve({ domains: domains() }, request, stream),
+    requestTotalsCall.serve({ domains: domains() }, request, stream),
   ),
   standby: forReaders((context, request, stream, _caller, from) =>
     serveStandby(started(context), request, stream, from),
@@ -166,26 +166,26 @@ export const CALLS: Record<string, Call> = {
     serveCopy(engine, request, stream),
   ),
   docker: forAdmins('use Docker on other hosts', ({ engine }, _request, stream) =>
-    serveDockerLine(engine, stream),
+    serveDockerProxy(engine, stream),
   ),
   checkup: forAdmins('check other hosts', (context, _request, stream) => serveCheckup(context, stream)),
   entry: forAdmins('check other hosts', ({ domains }, _request, stream) =>
-    serveEntry(domains().check, stream),
+    serveIngressCheck(domains().check, stream),
   ),
-  reach: forAdmins('check other hosts', onceStarted(reachCall.serve)),
+  reach: forAdmins('check other hosts', onceStarted(reachAddressesCall.serve)),
   hostLogs: forAdmins('read the logs of other agents and proxies', onceStarted(serveHostLogs)),
-  users: forAdmins('ask other hosts for their users', onceStarted(usersCall.serve)),
+  users: forAdmins('ask other hosts for their users', onceStarted(admittedUsersCall.serve)),
   load: forAdmins('ask other hosts for their load', onceStarted(loadCall.serve)),
-  keepEvents: forAdmins('report what users have done', onceStarted(keepEventsCall.serve)),
+  keepEvents: forAdmins('report what users have done', onceStarted(storeAuditEventsCall.serve)),
   restart: forAdmins('restart tasks on other hosts', onceStarted(restartCall.serve)),
   // Volume names may reveal what an operator runs.
   volumes: forAdmins('ask other hosts for their volumes', volumesCall.serve),
   lastWrite: forAdmins('ask other hosts for their volumes', lastWriteCall.serve),
-  folders: forAdmins('ask other hosts for their folders', foldersCall.serve),
+  folders: forAdmins('ask other hosts for their folders', bindMountsCall.serve),
   presentFiles: forAdmins('ask other hosts for their folders', presentFilesCall.serve),
-  lacks: forAdmins('ask other hosts for their files and devices', lacksCall.serve),
+  lacks: forAdmins('ask other hosts for their files and devices', unmetRequirementsCall.serve),
   acceptFolder: forAdmins('accept a folder on another host', acceptFolderCall.serve),
-  writers: forAdmins('ask other hosts for their containers', writersCall.serve),
+  writers: forAdmins('ask other hosts for their containers', volumeWritersCall.serve),
   removeVolume: forAdmins('remove the volumes of other hosts', onceStarted(removeVolumeCall.serve)),
   volumeData: forAdmins('read or write the volumes of other hosts', onceStarted(serveVolumeData)),
   takeOver: forAdmins('fail volumes over', onceStarted(failOverCall.serve)),
@@ -201,16 +201,16 @@ export const CALLS: Record<string, Call> = {
   images: forAdmins('list or remove the images of other hosts', ({ images }, request, stream) =>
     serveImages(images, request, stream),
   ),
-  composeProject: forAdmins('ask other hosts for their containers', onceStarted(projectCall.serve)),
+  composeProject: forAdmins('ask other hosts for their containers', onceStarted(composeProjectCall.serve)),
   replaceCompose: forAdmins('replace Compose projects', (context, _request, stream, caller) =>
     serveOperation((body) => replaceCompose(started(context), body, caller), stream),
   ),
   backUp: forAdmins('back up the volumes of other hosts', async (context, _request, stream) => {
-    const { takeStep } = await import('../../data/backups/steps.ts');
+    const { runBackupStep: takeStep } = await import('../../data/backups/steps.ts');
     return serveOperation((body) => () => takeStep(started(context), body, stream.closed), stream);
   }),
   cloneStep: forAdmins('clone the stacks of other hosts', async (context, _request, stream) => {
-    const { takeStep } = await import('../../data/clone/steps.ts');
+    const { runCloneStep: takeStep } = await import('../../data/clone/steps.ts');
     return serveOperation(
       (body) => (report) => takeStep(started(context), body, report, stream.closed),
       stream,
@@ -230,12 +230,12 @@ const FIRST_MS = 10_000;
 /** Refuses an unknown call, and a host without the call's right (rule A5). */
 function admit(context: CallContext, from: HostId, request: unknown, stream: CallStream): Promise<void> {
   const { call: name, caller } = named(request, 'request');
-  const call = Object.hasOwn(CALLS, name) ? CALLS[name] : undefined;
-  if (!call) return refuse(stream, 'BAD_REQUEST', `this agent does not support the call ${name}: upgrade it`);
+  const call = Object.hasOwn(HOST_CALLS, name) ? HOST_CALLS[name] : undefined;
+  if (!call) return refuseCall(stream, 'BAD_REQUEST', `this agent does not support the call ${name}: upgrade it`);
   const right = context.isOperator(from) ? 'admin' : 'read';
   if (call.needs === 'admin' && right !== 'admin')
-    return refuse(stream, 'NOT_ALLOWED', `a host that joined as a worker cannot ${call.action}`);
-  const asker: Caller = { name: CALLER_NAME.test(caller ?? '') ? caller : null, right };
+    return refuseCall(stream, 'NOT_ALLOWED', `a host that joined as a worker cannot ${call.action}`);
+  const asker: Caller = { name: CALLER_NAME_PATTERN.test(caller ?? '') ? caller : null, right };
   return call.serve(context, request, stream, asker, from);
 }
 
@@ -248,11 +248,11 @@ export async function serveCall(context: CallContext, from: HostId, stream: Call
     if (!first) return;
     await admit(context, from, decode(first), stream);
   } catch (error) {
-    const why = textOf(error);
+    const why = errorText(error);
     context.log('debug', 'a call from another host failed', { from, reason: why });
     // The caller would take a reset for an agent that is too old to know the call.
     if (error instanceof StillStarting)
-      await refuse(stream, 'UNREACHABLE', why).catch(() => stream.abort(why));
+      await refuseCall(stream, 'UNREACHABLE', why).catch(() => stream.abort(why));
     else stream.abort(why);
   } finally {
     clearTimeout(late);

@@ -2,16 +2,16 @@
 
 import { slotOf } from '../../../protocol/base/slot.ts';
 import type { State } from '../../../protocol/base/state.ts';
-import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
+import { serviceTasks } from '../../../protocol/views/queries/tasks.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { retry } from '../../base/waiting.ts';
-import type { Asking } from '../../between/calls/ask-hosts.ts';
+import type { AskContext } from '../../between/calls/ask-hosts.ts';
 import { kindOfError } from '../../between/calls/opening.ts';
 import { restartCall } from '../../between/calls/restart.ts';
-import { findTarget } from '../../features/gather/containers.ts';
+import { findTaskTarget } from '../../features/gather/containers.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
 import { refuseWorker } from '../../features/inputs/worker.ts';
-import { memberOf, type Request, read } from '../requests/handler.ts';
+import { memberOf, type ApiRequest, readState } from '../requests/handler.ts';
 import { downtimeIn } from '../requests/query.ts';
 
 /** Time for an agent that has just started to adopt its containers. The command line gives up after 45 s. */
@@ -24,10 +24,10 @@ interface Place {
   hostId: string;
 }
 
-export async function restartTask(request: Request<Asking>): Promise<{ restarting: string }> {
+export async function handleTaskRestart(request: ApiRequest<AskContext>): Promise<{ restarting: string }> {
   const member = memberOf(request);
   refuseWorker(member);
-  const place = read(request, (state) => findPlace(state, request.params['task'] ?? ''));
+  const place = readState(request, (state) => findPlace(state, request.params['task'] ?? ''));
   const keep = request.query.get('keep') === 'true';
   const { allowDowntime } = downtimeIn(request.query);
   const wanted = { slot: place.slot, keep, allowDowntime };
@@ -38,9 +38,9 @@ export async function restartTask(request: Request<Asking>): Promise<{ restartin
 }
 
 function findPlace(state: State, name: string): Place {
-  const { service, slot } = orFail(findTarget(state, name));
+  const { service, slot } = orFail(findTaskTarget(state, name));
   if (slot === null) throw new ApiError('BAD_REQUEST', `${name} is a service: specify one of its tasks`);
-  const task = tasksOf(state, service).find((other) => other.name === `${service.name}.${slot}`);
+  const task = serviceTasks(state, service).find((other) => other.name === `${service.name}.${slot}`);
   if (!task?.hostId || !task.host || task.containerId === null)
     throw new ApiError('NOT_RUNNING', `${name} is not running`);
   return { task: task.name, slot: slotOf(service.id, task.slot), hostId: task.hostId };

@@ -1,45 +1,45 @@
 /** Keeps a user to its stacks on the routes that give the core no command to judge, and records what it does there (rules A6, A7). */
 
-import type { Routes } from '../../../protocol/base/contract/api.ts';
+import type { ApiRoutes } from '../../../protocol/base/contract/api.ts';
 import type { Failure } from '../../../protocol/base/contract/errors.ts';
 import type { User } from '../../../protocol/base/contract/rights.ts';
-import { ROUTE_TABLE, type Scope } from '../../../protocol/base/contract/routes.ts';
-import { limited } from '../../../protocol/base/formats/rights.ts';
+import { API_ROUTES, type RouteScope } from '../../../protocol/base/contract/routes.ts';
+import { restrictedUser } from '../../../protocol/base/formats/rights.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { shorten } from '../../../protocol/base/text/shorten.ts';
-import { firstOf } from '../../../protocol/control/users/asked.ts';
-import { refusal, refuseService } from '../../../protocol/control/users/host-access.ts';
-import type { Happening } from '../../../protocol/membership/verdict/happened.ts';
-import { read as readObject } from '../../../protocol/model/objects/store.ts';
-import { stackFile } from '../../../protocol/model/objects/types/stack-file.ts';
+import { firstRefusal } from '../../../protocol/control/users/asked.ts';
+import { userRefusal, refuseAccess } from '../../../protocol/control/users/host-access.ts';
+import type { EventDraft } from '../../../protocol/membership/verdict/mesh-event.ts';
+import { loadObject as readObject } from '../../../protocol/model/objects/store.ts';
+import { stackFileType } from '../../../protocol/model/objects/types/stack-file.ts';
 import { findService, findStack, serviceNamed } from '../../../protocol/model/services/find.ts';
 import type { Service } from '../../../protocol/model/services/read.ts';
-import type { Operations } from '../../between/operations/registry.ts';
-import { findRunning, findTarget } from '../../features/gather/containers.ts';
+import type { OperationRegistry } from '../../between/operations/registry.ts';
+import { findRunningContainer, findTaskTarget } from '../../features/gather/containers.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
-import { command, memberOf, type Request, read } from '../requests/handler.ts';
+import { runCommand, memberOf, type ApiRequest, readState } from '../requests/handler.ts';
 
-type Scoped = Request<{ operations: Operations }>;
+type Scoped = ApiRequest<{ operations: OperationRegistry }>;
 
 /** `verb` completes "may not … SERVICE". */
 interface Use {
   services: Service[];
   verb: string;
-  event?: Happening | undefined;
+  event?: EventDraft | undefined;
 }
 
 /** Finds the services that a request of each scope uses. The route's handler finds the same ones, since nothing runs in between. */
-const USES: Partial<Record<Scope, (state: State, request: Scoped) => Use>> = {
+const USES: Partial<Record<RouteScope, (state: State, request: Scoped) => Use>> = {
   file(state, { params: { stack = '' }, caller }) {
     const services = orFail(findStack(state, stack));
-    const gone = readObject(state, stackFile, stack)?.services.find((name) =>
+    const gone = readObject(state, stackFileType, stack)?.services.find((name) =>
       services.every((one) => one.name !== name),
     );
-    const user = limited(caller.user);
+    const user = restrictedUser(caller.user);
     // The removed service may have had root access, and a limited user must not read its settings.
     if (user && gone)
       orFail(
-        refusal(
+        userRefusal(
           user,
           `read the compose file of ${stack}, which still contains the removed service ${gone}`,
           'deploy it again',
@@ -55,7 +55,7 @@ const USES: Partial<Record<Scope, (state: State, request: Scoped) => Use>> = {
     return { services: found ? [found] : [], verb: 'run a one-off command for' };
   },
   task(state, { params: { task = '' } }) {
-    const { service, slot } = orFail(findTarget(state, task));
+    const { service, slot } = orFail(findTaskTarget(state, task));
     return {
       services: [service],
       verb: 'restart',
@@ -63,13 +63,13 @@ const USES: Partial<Record<Scope, (state: State, request: Scoped) => Use>> = {
     };
   },
   port(state, { body }) {
-    const { serviceId } = orFail(findRunning(state, String(Object(body).target)));
+    const { serviceId } = orFail(findRunningContainer(state, String(Object(body).target)));
     return { services: [orFail(findService(state, serviceId))], verb: 'forward a port of' };
   },
   container(state, { body }) {
     const { target, action } = Object(body);
-    const { task, hostId: host, serviceId } = orFail(findRunning(state, String(target)));
-    const event: Happening =
+    const { task, hostId: host, serviceId } = orFail(findRunningContainer(state, String(target)));
+    const event: EventDraft =
       action === undefined
         ? { kind: 'task.exec', task, host }
         : { kind: 'task.copied', task, host, detail: action === 'write' ? 'to' : 'from' };
@@ -82,14 +82,14 @@ const USES: Partial<Record<Scope, (state: State, request: Scoped) => Use>> = {
 };
 
 /** A host that cannot write refuses the event, and must serve the request all the same. */
-const record = (request: Pick<Request, 'host' | 'caller'>, event: Happening): void =>
-  void (request.host.member && command(request, { command: 'recordRequest', event }).catch(() => undefined));
+const record = (request: Pick<ApiRequest, 'host' | 'caller'>, event: EventDraft): void =>
+  void (request.host.member && runCommand(request, { command: 'recordRequest', event }).catch(() => undefined));
 
 const REPEAT_MS = 600_000;
 const recentlyRecorded = new Set<string>();
 
 /** Leaves out a caller's repeats of an event for a while, since they would push all other events out. */
-export function recordOnce(request: Pick<Request, 'host' | 'caller'>, event: Happening): void {
+export function recordEventOnce(request: Pick<ApiRequest, 'host' | 'caller'>, event: EventDraft): void {
   const { user, name } = request.caller;
   const key = JSON.stringify([user ? { user: user.name } : name, event]);
   if (recentlyRecorded.has(key)) return;
@@ -103,20 +103,20 @@ function refuseOperation(request: Scoped, user: User): Failure | null {
   const found = memberOf(request)
     .operations.list()
     .find(({ id }) => id === operation);
-  return !found || found.user === user.name ? null : refusal(user, 'cancel the operation of another user');
+  return !found || found.user === user.name ? null : userRefusal(user, 'cancel the operation of another user');
 }
 
 /** Throws ApiError. */
-export function checkScope(route: keyof Routes, request: Scoped): void {
-  const row = ROUTE_TABLE[route];
+export function checkScope(route: keyof ApiRoutes, request: Scoped): void {
+  const row = API_ROUTES[route];
   if (!request.caller.user || !('scope' in row)) return;
-  const user = limited(request.caller.user);
+  const user = restrictedUser(request.caller.user);
   if (user && row.scope === 'operation') orFail(refuseOperation(request, user));
-  const use = read(request, (state) => USES[row.scope]?.(state, request));
+  const use = readState(request, (state) => USES[row.scope]?.(state, request));
   if (!use) return;
   const { services, verb, event } = use;
   if (user)
-    orFail(read(request, (state) => firstOf(services, (one) => refuseService(state, user, one, verb))));
+    orFail(readState(request, (state) => firstRefusal(services, (one) => refuseAccess(state, user, one, verb))));
   if (event)
     record(request, { ...event, service: services[0]?.name ?? null, serviceId: services[0]?.id ?? null });
 }
@@ -126,7 +126,7 @@ const REFUSALS = { most: 10, withinMs: 60_000 };
 const refusedAt = new Map<string, number[]>();
 
 export function recordRefusal(
-  request: Pick<Request, 'host' | 'caller'>,
+  request: Pick<ApiRequest, 'host' | 'caller'>,
   what: string,
   { code, message }: Failure,
 ): void {

@@ -5,41 +5,41 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { connect } from 'node:net';
 import { dirname } from 'node:path';
 import type { Duplex } from 'node:stream';
-import { API_PREFIX, AT_WORK_HEADER, type Routes } from '../../../protocol/base/contract/api.ts';
+import { API_PREFIX, PROCESSING_HEADER, type ApiRoutes } from '../../../protocol/base/contract/api.ts';
 import type { Failure } from '../../../protocol/base/contract/errors.ts';
 import type { Caller, Right } from '../../../protocol/base/contract/rights.ts';
-import { ROUTE_TABLE, type RouteKind, type RouteWith } from '../../../protocol/base/contract/routes.ts';
+import { API_ROUTES, type ApiRouteKind, type ApiRouteWith } from '../../../protocol/base/contract/routes.ts';
 import { failure, httpStatus } from '../../../protocol/base/failures/errors.ts';
 import { MAX_RESTORE_BYTES } from '../../../protocol/base/formats/backup-file.ts';
 import { EXEC_PROTOCOL } from '../../../protocol/base/formats/exec-frames.ts';
-import { allows, limited } from '../../../protocol/base/formats/rights.ts';
+import { hasRight, restrictedUser } from '../../../protocol/base/formats/rights.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { Settings } from '../../base/settings.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
-import { keepRoom } from '../../base/system/room.ts';
+import { limitConnections } from '../../base/system/connection-limit.ts';
 import { MAX_BODY_BYTES } from '../../between/operations/own-routes.ts';
-import type { Planned } from '../../between/operations/registry.ts';
-import { addressOf, socketPaths } from '../../drivers/engine/docker/mesh-socket/paths.ts';
-import { dialOf, localDocker } from '../../drivers/engine/engine.ts';
-import { usersSocket } from '../../features/users/account.ts';
-import type { Answer } from '../../loop/core.ts';
-import { keepGuests } from '../docker-api/attachable/keep.ts';
+import type { PlannedOperation } from '../../between/operations/registry.ts';
+import { unixSocketAddress, relaySocketPaths } from '../../drivers/engine/docker/mesh-socket/paths.ts';
+import { engineDialer, localDocker } from '../../drivers/engine/engine.ts';
+import { usersSocketPath } from '../../features/users/account.ts';
+import type { ApiAnswer } from '../../loop/core.ts';
+import { watchGuests } from '../docker-api/attachable/keep.ts';
 import type { DockerParts } from '../docker-api/handler.ts';
 import { type ServerContext, serveDocker, upgradeDocker } from '../docker-api/serve.ts';
-import { callerIn, jsonFor, needsRight } from '../requests/caller.ts';
-import { envelopeOf, memberOf, type Request } from '../requests/handler.ts';
-import type { Host } from '../requests/host.ts';
-import { parseJson, readBody } from '../requests/read-body.ts';
-import { type Match, matchRoute } from '../requests/router.ts';
+import { identifyCaller, jsonForCaller, missingRightError } from '../requests/caller.ts';
+import { withFreshness, memberOf, type ApiRequest } from '../requests/handler.ts';
+import type { AgentHost } from '../requests/host.ts';
+import { parseJson, readBodyBytes } from '../requests/read-body.ts';
+import { type RouteMatch, matchRoute } from '../requests/router.ts';
 import { readUpgradeBody, refuseUpgrade } from '../requests/upgrade.ts';
-import { type ApiParts, HANDLERS, OPERATED, STREAMED, UPGRADED } from './endpoints/index.ts';
+import { type ApiParts, API_HANDLERS, OPERATION_HANDLERS, STREAM_HANDLERS, UPGRADE_HANDLERS } from './endpoints/index.ts';
 import { streamOperation } from './endpoints/operations.ts';
 import { checkScope, recordRefusal } from './scope.ts';
-import { joinSession } from './session.ts';
-import { shareSocket } from './socket-group.ts';
-import { type Gate, openGate } from './users-gate.ts';
+import { pipeSession } from './session.ts';
+import { shareSocketWithGroup } from './socket-group.ts';
+import { type Authenticator, openAuthenticator } from './user-authenticator.ts';
 
 /**
  * Connection limits for all clients of the socket together. Streams may take only half, so that commands still
@@ -51,52 +51,52 @@ const MAX_STREAMS = 256;
 const BACKLOG = 4_096;
 /** `docker build` sends its arguments in the path, and the logins of all registries in a header. */
 const MAX_HEAD_BYTES = 128 * 1024;
-const ROUTES = Object.keys({ ...HANDLERS, ...STREAMED, ...OPERATED, ...UPGRADED }) as (keyof Routes)[];
+const ROUTES = Object.keys({ ...API_HANDLERS, ...STREAM_HANDLERS, ...OPERATION_HANDLERS, ...UPGRADE_HANDLERS }) as (keyof ApiRoutes)[];
 
-const isKind = <Kind extends RouteKind>(
-  route: keyof Routes,
+const isKind = <Kind extends ApiRouteKind>(
+  route: keyof ApiRoutes,
   kind: Kind,
-): route is RouteWith<{ kind: Kind }> => ROUTE_TABLE[route].kind === kind;
+): route is ApiRouteWith<{ kind: Kind }> => API_ROUTES[route].kind === kind;
 
 /** `gate`: only on the socket for users */
-type Context = ServerContext & { host: Host<ApiParts>; gate?: Gate };
+type Context = ServerContext & { host: AgentHost<ApiParts>; gate?: Authenticator };
 
 /** True for a path of shoal's own API. All other paths, and all requests from containers, go to the Docker API. Only users who are admins may use the Docker API, since a request that passes to an engine has root access. */
 function isOwn({ isMounted, caller }: Context, { method = 'GET', url = '' }: IncomingMessage): boolean {
   const isOfShoal = !isMounted && url.startsWith('/shoal/');
-  if (!isOfShoal && limited(caller.user)) throw needsRight(caller, 'admin', method, url.replace(/\?.*/s, ''));
+  if (!isOfShoal && restrictedUser(caller.user)) throw missingRightError(caller, 'admin', method, url.replace(/\?.*/s, ''));
   return isOfShoal;
 }
 
 /** Opens the API socket and, if Docker runs on this machine, the sockets for containers. Rejects with a one-line error on failure. */
 export async function startApi(
   { socket, engine, usersDir }: Settings,
-  host: Host<ApiParts & DockerParts>,
+  host: AgentHost<ApiParts & DockerParts>,
   log: Log,
 ): Promise<Server[]> {
-  const parts = { host, log, engine: dialOf(engine) };
+  const parts = { host, log, engine: engineDialer(engine) };
   const server = await listen(socket, { ...parts, isMounted: false, caller: { name: null, right: 'admin' } });
   if (usersDir !== null) server.once('close', serveUsers(usersDir, parts));
   const dockerSocket = localDocker(engine)?.socketPath;
   if (dockerSocket === undefined) return [server];
-  shareSocket(server, socket, dockerSocket, log);
-  const { folder, agent } = socketPaths(socket);
+  shareSocketWithGroup(server, socket, dockerSocket, log);
+  const { folder, agent } = relaySocketPaths(socket);
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   const mounted = (right: Right) => ({ ...parts, isMounted: true, caller: { name: 'a container', right } });
-  const reading = addressOf(socketPaths(socket, true).agent);
-  server.once('close', keepGuests(parts));
-  return [server, await listen(addressOf(agent), mounted('admin')), await listen(reading, mounted('read'))];
+  const reading = unixSocketAddress(relaySocketPaths(socket, true).agent);
+  server.once('close', watchGuests(parts));
+  return [server, await listen(unixSocketAddress(agent), mounted('admin')), await listen(reading, mounted('read'))];
 }
 
 /** Opens the socket for users once the installer has made their account. Returns the function that closes it. */
 function serveUsers(home: string, parts: Pick<Context, 'host' | 'log' | 'engine'>): () => void {
-  const gate = openGate(parts.host, streamCounter);
+  const gate = openAuthenticator(parts.host, streamCounter);
   let open: Promise<Server | undefined> | undefined;
   const look = (): void => {
-    if (open || !existsSync(dirname(usersSocket(home)))) return;
+    if (open || !existsSync(dirname(usersSocketPath(home)))) return;
     // The folder lets only the account in.
     open = listen(
-      usersSocket(home),
+      usersSocketPath(home),
       { ...parts, gate, isMounted: false, caller: { name: null, right: 'read' } },
       0o666,
     ).catch(
@@ -124,7 +124,7 @@ async function listen(
     { maxHeaderSize: MAX_HEAD_BYTES },
     (request, response) => context.gate?.greet(request, response) || void serve(context, request, response),
   );
-  const room = keepRoom(server, { most: MAX_CONNECTIONS, mostOfOne: MAX_CONNECTIONS });
+  const room = limitConnections(server, { most: MAX_CONNECTIONS, mostOfOne: MAX_CONNECTIONS });
   const context: Context = { ...parts, room, countStream: streamCounter() };
   server.on('upgrade', (request, socket, head) => void upgrade(context, request, socket, head));
   // Uploading an image to the engine may take any time. Bodies that the agent reads have their own timeout.
@@ -181,16 +181,16 @@ async function serve(ofSocket: Context, message: IncomingMessage, response: Serv
   try {
     if (gate) Object.assign(context, await gate.identify(message.socket));
     if (!isOwn(context, message)) return await serveDocker(context, message, response);
-    if (message.headers[AT_WORK_HEADER]) sayAtWork(response);
+    if (message.headers[PROCESSING_HEADER]) sayAtWork(response);
     const url = URL.parse(message.url ?? '/', 'http://agent');
     if (!url) throw new ApiError('BAD_REQUEST', `${message.url} is not a path`);
     const found = admit(context, message, url.pathname);
-    const request: Request<ApiParts> = {
+    const request: ApiRequest<ApiParts> = {
       params: found.params,
       caller: found.caller,
       query: url.searchParams,
       body: parseJson(
-        await readBody(message, found.route === 'POST /restore' ? MAX_RESTORE_BYTES : MAX_BODY_BYTES),
+        await readBodyBytes(message, found.route === 'POST /restore' ? MAX_RESTORE_BYTES : MAX_BODY_BYTES),
       ),
       host,
     };
@@ -200,16 +200,16 @@ async function serve(ofSocket: Context, message: IncomingMessage, response: Serv
       throw new ApiError('BAD_REQUEST', `${url.pathname} needs an upgraded connection`);
     checkScope(found.route, request);
     if (isKind(found.route, 'stream')) {
-      const answer = STREAMED[found.route];
+      const answer = STREAM_HANDLERS[found.route];
       return await streaming(context, () => answer(request, response));
     }
     if (isKind(found.route, 'operation')) {
-      const planned = OPERATED[found.route](request);
+      const planned = OPERATION_HANDLERS[found.route](request);
       return await streaming(context, () => operate(planned, request, response));
     }
-    const answer = await HANDLERS[found.route](request);
-    const envelope = envelopeOf<unknown>(request, answer);
-    reply(response, 200, jsonFor(found.caller, envelope));
+    const answer = await API_HANDLERS[found.route](request);
+    const envelope = withFreshness<unknown>(request, answer);
+    reply(response, 200, jsonForCaller(found.caller, envelope));
   } catch (error) {
     fail(response, failureOf(error, message, context));
   }
@@ -217,14 +217,14 @@ async function serve(ofSocket: Context, message: IncomingMessage, response: Serv
 
 /** Begins an operation, which goes on when this client is gone, and lets the client follow it. */
 function operate(
-  { run, ...about }: Planned<Answer<unknown>, object>,
-  request: Request<ApiParts>,
+  { run, ...about }: PlannedOperation<ApiAnswer<unknown>, object>,
+  request: ApiRequest<ApiParts>,
   response: ServerResponse,
 ): Promise<void> {
   const id = memberOf(request).operations.begin(
     {
       ...about,
-      run: async (...given) => envelopeOf(request, await run(...given)),
+      run: async (...given) => withFreshness(request, await run(...given)),
     },
     request.caller.name,
     request.caller.user?.name,
@@ -280,8 +280,8 @@ async function upgrade(
     const request = { params, query: new URLSearchParams(), body: parseJson(body), host, caller };
     socket.once('close', room.occupy(message.socket));
     checkScope(route, request);
-    const { begin, lost } = UPGRADED[route];
-    await streaming(context, async () => joinSession(message.socket, await begin(request), rest, lost));
+    const { begin, lost } = UPGRADE_HANDLERS[route];
+    await streaming(context, async () => pipeSession(message.socket, await begin(request), rest, lost));
   } catch (error) {
     refuseUpgrade(socket, failureOf(error, message, context));
   }
@@ -305,16 +305,16 @@ function admit(
   context: Context,
   message: IncomingMessage,
   path: string,
-): Match<keyof Routes> & { caller: Caller } {
+): RouteMatch<keyof ApiRoutes> & { caller: Caller } {
   const { method = 'GET' } = message;
   const found = findRoute(method, path);
-  const caller = callerIn(message, context.caller);
-  const { needs } = ROUTE_TABLE[found.route];
-  if (!allows(caller.right, needs)) throw needsRight(caller, needs, method, path);
+  const caller = identifyCaller(message, context.caller);
+  const { needs } = API_ROUTES[found.route];
+  if (!hasRight(caller.right, needs)) throw missingRightError(caller, needs, method, path);
   return { ...found, caller };
 }
 
-function findRoute(method: string, path: string): Match<keyof Routes> {
+function findRoute(method: string, path: string): RouteMatch<keyof ApiRoutes> {
   const inside = path.startsWith(`${API_PREFIX}/`) ? path.slice(API_PREFIX.length) : '';
   const found = matchRoute(ROUTES, method, inside);
   if (!Array.isArray(found)) return found;

@@ -10,40 +10,40 @@ import {
   execFrameHeader,
   execFrameReader,
   exitFrame,
-  sizeOf,
+  readResizeFrame,
 } from '../../../protocol/base/formats/exec-frames.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import type { Asking } from '../../between/calls/ask-hosts.ts';
-import { CallRefused, type Peer } from '../../between/calls/opening.ts';
-import { isAnswering, peerOf, type Reaching, reach } from '../../between/calls/reach.ts';
+import type { AskContext } from '../../between/calls/ask-hosts.ts';
+import { CallRefused, type CalledHost } from '../../between/calls/opening.ts';
+import { shouldHostAnswer, calledHostOf, type CallerContext, openCallTo } from '../../between/calls/reach.ts';
 import type { Engine, ExecSession } from '../../drivers/engine/engine.ts';
-import { roomIn } from '../../drivers/engine/writing.ts';
+import { waitForDrain } from '../../drivers/engine/writing.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import { findRunning } from '../../features/gather/containers.ts';
+import { findRunningContainer } from '../../features/gather/containers.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
-import { memberOf, type Request, read } from '../requests/handler.ts';
+import { memberOf, type ApiRequest, readState } from '../requests/handler.ts';
 
-export type InSession = Asking & { engine: Engine };
+export type SessionContext = AskContext & { engine: Engine };
 
 /** Starts the session, by this host's engine or by another agent. */
-export interface Beginning {
+export interface SessionStarters {
   here(engine: Engine, container: string): Promise<ExecSession>;
-  there(stream: CallStream, container: string, peer: Peer): Promise<ExecSession>;
+  there(stream: CallStream, container: string, peer: CalledHost): Promise<ExecSession>;
 }
 
-/** Starts a session in the container that `target` names (see `findRunning`). Throws ApiError. */
-export async function beginIn(
-  request: Request<InSession>,
+/** Starts a session in the container that `target` names (see `findRunningContainer`). Throws ApiError. */
+export async function beginTaskSession(
+  request: ApiRequest<SessionContext>,
   target: string,
-  beginning: Beginning,
+  beginning: SessionStarters,
 ): Promise<ExecSession> {
   const member = memberOf(request);
-  const found = orFail(read(request, (state) => findRunning(state, target)));
+  const found = orFail(readState(request, (state) => findRunningContainer(state, target)));
   const { hostId, host, task, container } = found;
   if (hostId !== member.identity.host)
-    return beginThere(member, { hostId, host, subject: task, where: `where ${task} runs` }, (stream, peer) =>
+    return beginRemoteSession(member, { hostId, host, subject: task, where: `where ${task} runs` }, (stream, peer) =>
       beginning.there(stream, container, peer),
     );
   return beginning.here(member.engine, container).catch((error) => {
@@ -64,18 +64,18 @@ interface Place {
 const BUSY_HOST_MS = 10_000;
 
 /** Starts a session on another host. Throws ApiError. */
-export async function beginThere<Session = ExecSession>(
-  member: Reaching,
+export async function beginRemoteSession<Session = ExecSession>(
+  member: CallerContext,
   { hostId, host, subject, where }: Place,
-  begin: (stream: CallStream, peer: Peer) => Promise<Session>,
+  begin: (stream: CallStream, peer: CalledHost) => Promise<Session>,
 ): Promise<Session> {
   const over = new AbortController();
-  const ms = isAnswering(member, hostId) ? BUSY_HOST_MS : undefined;
-  const stream = await reach(member, hostId, over.signal, ms).catch((error) => {
+  const ms = shouldHostAnswer(member, hostId) ? BUSY_HOST_MS : undefined;
+  const stream = await openCallTo(member, hostId, over.signal, ms).catch((error) => {
     throw new ApiError('UNREACHABLE', `${host}, ${where}, cannot be reached: ${firstLineOf(error)}`);
   });
   try {
-    return await begin(stream, peerOf(member, hostId));
+    return await begin(stream, calledHostOf(member, hostId));
   } catch (error) {
     stream.abort('not begun');
     if (error instanceof CallRefused)
@@ -85,7 +85,7 @@ export async function beginThere<Session = ExecSession>(
 }
 
 /** Upgrades the connection and carries the session both ways. `rest`: bytes that came after the request. */
-export async function joinSession(
+export async function pipeSession(
   socket: Socket,
   session: ExecSession,
   rest: Uint8Array,
@@ -105,7 +105,7 @@ async function takeInput(socket: Socket, session: ExecSession, rest: Uint8Array)
   const read = execFrameReader();
   const take = async (chunk: Uint8Array): Promise<void> => {
     for (const frame of read(chunk)) {
-      const size = frame.type === EXEC_FRAME.resize ? sizeOf(frame) : null;
+      const size = frame.type === EXEC_FRAME.resize ? readResizeFrame(frame) : null;
       if (size) session.resize(size);
       else if (frame.type === EXEC_FRAME.input) await session.write(frame.payload);
       else if (frame.type === EXEC_FRAME.endInput) session.endInput();
@@ -129,7 +129,7 @@ async function giveOutput(
   lost: (why: string) => string,
 ): Promise<void> {
   const give = async (frame: Uint8Array): Promise<void> => {
-    if (!socket.write(frame)) await roomIn(socket);
+    if (!socket.write(frame)) await waitForDrain(socket);
   };
   try {
     for await (const { stream, bytes } of session.output) {

@@ -7,7 +7,7 @@ const GROUP_MAY_USE = 0o060;
 /** Docker may start after the agent. */
 const LOOK_MS = 2_000;
 
-export function shareSocket(server: Server, socket: string, dockerSocket: string, log: Log): void {
+export function shareSocketWithGroup(server: Server, socket: string, dockerSocket: string, log: Log): void {
   const share = (): void => {
     try {
       const docker = statSync(dockerSocket, { throwIfNoEntry: false });

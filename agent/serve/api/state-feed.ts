@@ -1,10 +1,10 @@
 /** Follows the core's state for all clients of `GET /state` together. Without a client there is no timer and no overview. */
-import type { Freshness } from '../../../protocol/base/contract/api.ts';
-import type { MeshState, StateLine } from '../../../protocol/base/contract/state.ts';
-import { changeBetween } from '../../../protocol/views/overview/change.ts';
-import { type Grain, hasNews, NO_OVERVIEW, nextOverview } from '../../../protocol/views/overview/overview.ts';
+import type { AnswerFreshness } from '../../../protocol/base/contract/api.ts';
+import type { MeshState, StateStreamLine } from '../../../protocol/base/contract/state.ts';
+import { diffMeshStates } from '../../../protocol/views/overview/change.ts';
+import { type HostComparison, isOverviewStale, EMPTY_OVERVIEW, nextOverview } from '../../../protocol/views/overview/overview.ts';
 import type { Loop } from '../../loop/loop.ts';
-import type { Paced } from '../requests/lines.ts';
+import type { ResponseStream } from '../requests/lines.ts';
 
 const LOOK_MS = 40;
 const BEAT_MS = 1_500;
@@ -13,32 +13,32 @@ const PAUSE_FACTOR = 4;
 
 interface Frame {
   mesh: MeshState;
-  freshness: Freshness;
+  freshness: AnswerFreshness;
 }
 
 interface Source {
   read: Loop['read'];
   /** null: this host has left its mesh */
-  freshness(): Freshness | null;
+  freshness(): AnswerFreshness | null;
 }
 
 export interface StateFeed {
   /** Writes lines until the client is gone or the feed ends. A client that reads slowly gets several changes as one. */
-  follow(client: Pick<Paced<StateLine>, 'write' | 'gone'>): Promise<void>;
+  follow(client: Pick<ResponseStream<StateStreamLine>, 'write' | 'gone'>): Promise<void>;
 }
 
 export function createStateFeed(source: Source): StateFeed {
   /** wakes each client that waits for a new frame */
   const clients = new Set<{ wake?: () => void }>();
-  let [overview, beatAt] = [NO_OVERVIEW, 0];
+  let [overview, beatAt] = [EMPTY_OVERVIEW, 0];
   let frame: Frame | Error | null = null;
   let timer: NodeJS.Timeout | undefined;
 
-  const compute = (grain: Grain): void => {
+  const compute = (grain: HostComparison): void => {
     const before = overview.mesh;
     try {
       overview = source.read((state) => nextOverview(state, overview, grain));
-      if (grain === 'facts' && !changeBetween(before, overview.mesh)) return;
+      if (grain === 'facts' && !diffMeshStates(before, overview.mesh)) return;
       const freshness = source.freshness();
       frame = freshness && { mesh: overview.mesh, freshness };
     } catch (error) {
@@ -53,7 +53,7 @@ export function createStateFeed(source: Source): StateFeed {
     if (from >= beatAt) {
       beatAt = from + BEAT_MS;
       compute('loads');
-    } else if (source.read((state) => hasNews(state, overview))) compute('facts');
+    } else if (source.read((state) => isOverviewStale(state, overview))) compute('facts');
     timer = setTimeout(look, Math.max(LOOK_MS, PAUSE_FACTOR * (performance.now() - from)));
   };
 
@@ -76,15 +76,15 @@ export function createStateFeed(source: Source): StateFeed {
         clients.delete(client);
         if (clients.size === 0) {
           clearTimeout(timer);
-          [overview, frame] = [NO_OVERVIEW, null];
+          [overview, frame] = [EMPTY_OVERVIEW, null];
         }
       }
     },
   };
 }
 
-function lineOf(sent: Frame | undefined, { mesh, freshness }: Frame): StateLine {
+function lineOf(sent: Frame | undefined, { mesh, freshness }: Frame): StateStreamLine {
   if (!sent) return { snapshot: mesh, freshness };
-  const change = changeBetween(sent.mesh, mesh);
+  const change = diffMeshStates(sent.mesh, mesh);
   return change ? { change, freshness } : { freshness };
 }

@@ -6,8 +6,8 @@ import {
   request as send,
 } from 'node:http';
 import { pipeline } from 'node:stream/promises';
-import { oneLine, textOf } from '../../base/system/error-text.ts';
-import { field } from '../../drivers/engine/docker/connection.ts';
+import { oneLine, errorText } from '../../base/system/error-text.ts';
+import { getField } from '../../drivers/engine/docker/connection.ts';
 import { splice } from '../../drivers/engine/docker/dial.ts';
 import { DockerError, type DockerRequest } from './handler.ts';
 
@@ -34,7 +34,7 @@ const answerTo = (outgoing: ClientRequest): Promise<IncomingMessage> =>
       resolve(answer);
     });
     outgoing.on('error', (error) =>
-      reject(new DockerError(502, `the Docker engine did not answer: ${textOf(error)}`)),
+      reject(new DockerError(502, `the Docker engine did not answer: ${errorText(error)}`)),
     );
   });
 
@@ -52,7 +52,7 @@ async function bodyOf(answer: IncomingMessage): Promise<string> {
 }
 
 /** Opens the answer to `GET path`. Throws the engine's own status and message if the engine refuses. */
-export const openAnswer = async (caller: EngineCaller, path: string): Promise<IncomingMessage> =>
+export const openResponse = async (caller: EngineCaller, path: string): Promise<IncomingMessage> =>
   acceptedAnswer((await begin(caller, 'GET', path, {})).end());
 
 async function acceptedAnswer(outgoing: ClientRequest): Promise<IncomingMessage> {
@@ -61,15 +61,15 @@ async function acceptedAnswer(outgoing: ClientRequest): Promise<IncomingMessage>
   if (statusCode < 300) return answer;
   const words = await bodyOf(answer);
   const isJson = headers['content-type'] === 'application/json';
-  throw new DockerError(statusCode, oneLine(isJson ? String(field(JSON.parse(words), 'message')) : words));
+  throw new DockerError(statusCode, oneLine(isJson ? String(getField(JSON.parse(words), 'message')) : words));
 }
 
 /** The parsed answer to `GET path`. It is trusted to have the form that the API describes. */
 export const askEngine = async <T>(caller: EngineCaller, path: string): Promise<T> =>
-  JSON.parse(await bodyOf(await openAnswer(caller, path)));
+  JSON.parse(await bodyOf(await openResponse(caller, path)));
 
 /** Parses JSON that is sent on. Docker's limits may have 64 bits, and its clients refuse a rounded one. */
-export const parseExactly = (text: string) =>
+export const parseJsonLossless = (text: string) =>
   JSON.parse(text, (_, value, context?: { source?: string }) =>
     typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER
       ? Object(JSON).rawJSON(context?.source)
@@ -77,11 +77,11 @@ export const parseExactly = (text: string) =>
   );
 
 /** Like `askEngine`, for an answer that is sent on. */
-export const askExactly = async <T>(caller: EngineCaller, path: string): Promise<T> =>
-  parseExactly(await bodyOf(await openAnswer(caller, path)));
+export const askEngineLossless = async <T>(caller: EngineCaller, path: string): Promise<T> =>
+  parseJsonLossless(await bodyOf(await openResponse(caller, path)));
 
 /** Sends a request that changes something, and returns the parsed answer. */
-export async function tellEngine<T>(
+export async function sendToEngine<T>(
   caller: EngineCaller,
   method: string,
   path: string,

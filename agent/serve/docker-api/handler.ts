@@ -2,17 +2,17 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Right } from '../../../protocol/base/contract/rights.ts';
-import type { Looking } from '../../data/volumes/call-volumes.ts';
-import type { Dial } from '../../drivers/engine/docker/dial.ts';
-import type { Recording } from '../../features/gather/events.ts';
-import type { Logging } from '../../features/gather/log-reader.ts';
-import type { Inspecting } from '../../features/gather/platforms.ts';
-import type { Request } from '../requests/handler.ts';
+import type { VolumeContext } from '../../data/volumes/call-volumes.ts';
+import type { DialEngine } from '../../drivers/engine/docker/dial.ts';
+import type { EventsContext } from '../../features/gather/events.ts';
+import type { LogsContext } from '../../features/gather/log-reader.ts';
+import type { PlatformsContext } from '../../features/gather/platforms.ts';
+import type { ApiRequest } from '../requests/handler.ts';
 
 /** The parts of a member that Docker's API needs. */
-export type DockerParts = Inspecting & Logging & Looking & Recording;
+export type DockerParts = PlatformsContext & LogsContext & VolumeContext & EventsContext;
 
-export interface DockerRequest extends Omit<Request<DockerParts>, 'body'> {
+export interface DockerRequest extends Omit<ApiRequest<DockerParts>, 'body'> {
   /** without version and query, and still escaped */
   path: string;
   /** minor version of the API that the client speaks: 41 for /v1.41 */
@@ -26,7 +26,7 @@ export interface DockerRequest extends Omit<Request<DockerParts>, 'body'> {
   /** aborts when the answer is complete or the client is gone */
   gone: AbortSignal;
   /** the engine of this host, or of the host that the client has chosen */
-  engine: Dial;
+  engine: DialEngine;
   /** the host's name if the request sees only that host's containers; null: the request sees all hosts */
   onlyHost: string | null;
   /** the request comes from a container that mounts the socket */
@@ -35,7 +35,7 @@ export interface DockerRequest extends Omit<Request<DockerParts>, 'body'> {
   countAsStream(): void;
 }
 
-export interface Reply {
+export interface DockerReply {
   /** 200 by default */
   status?: number;
   /** sent as JSON; a Buffer is JSON already */
@@ -43,7 +43,7 @@ export interface Reply {
 }
 
 /** A handler returns nothing if it has written the answer itself. */
-export type DockerHandler = (request: DockerRequest) => Reply | Promise<Reply | undefined> | Promise<void>;
+export type DockerHandler = (request: DockerRequest) => DockerReply | Promise<DockerReply | undefined> | Promise<void>;
 
 export interface DockerRoute {
   needs: Right;

@@ -1,11 +1,11 @@
 /** Reads bodies and query parameters as Docker does. */
 import { z } from 'zod';
-import { parseJson, readBody } from '../requests/read-body.ts';
+import { parseJson, readBodyBytes } from '../requests/read-body.ts';
 import { DockerError, type DockerRequest } from './handler.ts';
 
 /** The parsed body, untrusted; undefined without one. The request can still be passed to an engine afterwards. */
-export async function jsonOf(request: DockerRequest): Promise<unknown> {
-  request.bytes ??= await readBody(request.message);
+export async function readJsonBody(request: DockerRequest): Promise<unknown> {
+  request.bytes ??= await readBodyBytes(request.message);
   return parseJson(request.bytes);
 }
 
@@ -15,7 +15,7 @@ export const flagOf = ({ query }: WithQuery, name: string): boolean =>
   !['', '0', 'no', 'false', 'none'].includes((query.get(name) ?? '').trim().toLowerCase());
 
 /** Reads seconds since 1970, with or without a fraction, and returns milliseconds. Docker takes 0 as no time. */
-export function timeOf({ query }: WithQuery, name: string): number | undefined {
+export function queryTimeMs({ query }: WithQuery, name: string): number | undefined {
   const text = query.get(name) || '0';
   if (/^-?\d{1,12}(\.\d+)?$/.test(text)) return Number(text) * 1000 || undefined;
   throw new DockerError(400, `invalid value for ${name}: "${text}" is not a number of seconds since 1970`);

@@ -1,8 +1,8 @@
 /** Answers a caller that may only read: no values of environment variables (rule A3). */
-import { jsonFor } from '../requests/caller.ts';
+import { jsonForCaller } from '../requests/caller.ts';
 import type { DockerHandler } from './handler.ts';
 
-export const readingOnly =
+export const withoutEnvValues =
   (handler: DockerHandler): DockerHandler =>
   async (request) => {
     const { path, query, caller } = request;
@@ -11,5 +11,5 @@ export const readingOnly =
     const reply = await handler(request);
     if (!reply || reply.body === undefined) return reply ?? undefined;
     const body = Buffer.isBuffer(reply.body) ? JSON.parse(String(reply.body)) : reply.body;
-    return { ...reply, body: Buffer.from(jsonFor(caller, body)) };
+    return { ...reply, body: Buffer.from(jsonForCaller(caller, body)) };
   };

@@ -6,7 +6,7 @@ interface Found extends DockerRoute {
   params: Record<string, string>;
 }
 
-export function routerOf(routes: DockerRoutes): (method: string, path: string) => Found | null {
+export function dockerRouter(routes: DockerRoutes): (method: string, path: string) => Found | null {
   const table = Object.entries(routes).map(([key, route]) => ({ pattern: patternOf(key), route }));
   return (method, path) => {
     const line = `${method} ${decode(path)}`;

@@ -3,31 +3,31 @@
 import { type IncomingMessage, ServerResponse } from 'node:http';
 import type { Caller } from '../../../protocol/base/contract/rights.ts';
 import { httpStatus } from '../../../protocol/base/failures/errors.ts';
-import { allows } from '../../../protocol/base/formats/rights.ts';
+import { hasRight } from '../../../protocol/base/formats/rights.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
-import type { Room } from '../../base/system/room.ts';
+import type { ConnectionLimiter } from '../../base/system/connection-limit.ts';
 import { MAX_BODY_BYTES } from '../../between/operations/own-routes.ts';
 import { CallFailed } from '../../drivers/engine/docker/connection.ts';
-import { type Dial, NoDocker } from '../../drivers/engine/docker/dial.ts';
-import { callerIn, needsRight } from '../requests/caller.ts';
-import type { Host } from '../requests/host.ts';
+import { type DialEngine, NoDocker } from '../../drivers/engine/docker/dial.ts';
+import { identifyCaller, missingRightError } from '../requests/caller.ts';
+import type { AgentHost } from '../requests/host.ts';
 import { readUpgradeBody } from '../requests/upgrade.ts';
-import { atHost } from './fleet/engines.ts';
+import { restrictToHost } from './fleet/engines.ts';
 import type { DockerParts } from './handler.ts';
-import { DockerError, type DockerHandler, type DockerRequest, type Reply } from './handler.ts';
-import { readingOnly } from './read-only.ts';
-import { routerOf } from './router.ts';
-import { ROUTES } from './routes.ts';
-import { NEWEST, splitVersion } from './version.ts';
+import { DockerError, type DockerHandler, type DockerRequest, type DockerReply } from './handler.ts';
+import { withoutEnvValues } from './read-only.ts';
+import { dockerRouter } from './router.ts';
+import { DOCKER_ROUTES } from './routes.ts';
+import { NEWEST_DOCKER_API, splitVersion } from './version.ts';
 
 /** The context that request handlers work with. */
 export interface ServerContext {
-  host: Host<DockerParts>;
+  host: AgentHost<DockerParts>;
   log: Log;
-  room: Room;
-  engine: Dial;
+  room: ConnectionLimiter;
+  engine: DialEngine;
   /** true: the socket that containers mount, which shows the containers of this host alone (rule A1) */
   isMounted: boolean;
   /** the caller of a request on this socket, unless headers name it or lower its right */
@@ -37,7 +37,7 @@ export interface ServerContext {
 }
 
 const PROBE_MS = 1_000;
-const findRoute = routerOf(ROUTES);
+const findRoute = dockerRouter(DOCKER_ROUTES);
 
 /** `bytes`: the body of a request that asks for an upgrade. */
 export async function serveDocker(
@@ -46,7 +46,7 @@ export async function serveDocker(
   response: ServerResponse,
   bytes: Buffer | null = null,
 ): Promise<void> {
-  response.setHeader('Api-Version', `1.${NEWEST}`);
+  response.setHeader('Api-Version', `1.${NEWEST_DOCKER_API}`);
   try {
     const request = requestOf(context, message, response, bytes);
     const { handler, params } = admit(context, request);
@@ -76,9 +76,9 @@ function admit(
   const route = findRoute(method, path);
   if (!route) throw new DockerError(404, 'page not found');
   // A body or an upgraded connection would carry bytes to the engine that no route has named.
-  if (allows(caller.right, isUpgrade || hasBody(message) ? 'admin' : route.needs))
-    return caller.right === 'admin' ? route : { ...route, handler: readingOnly(route.handler) };
-  if (context.caller.right === 'admin') throw needsRight(caller, 'admin', method, path);
+  if (hasRight(caller.right, isUpgrade || hasBody(message) ? 'admin' : route.needs))
+    return caller.right === 'admin' ? route : { ...route, handler: withoutEnvValues(route.handler) };
+  if (context.caller.right === 'admin') throw missingRightError(caller, 'admin', method, path);
   throw new DockerError(
     403,
     `${method} ${path} is refused: this socket is read-only (x-shoal: {socket: read-only})`,
@@ -139,7 +139,7 @@ function requestOf(
     response,
     bytes,
     ...splitVersion(path),
-    caller: callerIn(message, caller),
+    caller: identifyCaller(message, caller),
     isMounted,
     onlyHost: isMounted ? host.name : null,
     params: {},
@@ -159,7 +159,7 @@ function requestOf(
       403,
       'a container cannot choose a host: its socket only reaches the Docker engine of its own host',
     );
-  return atHost(request, String(chosen));
+  return restrictToHost(request, String(chosen));
 }
 
 /** Returns the HTTP status of an error. Null: the error is a bug. */
@@ -171,7 +171,7 @@ function statusOf(error: unknown): number | null {
   return error instanceof CallFailed ? 502 : null;
 }
 
-function reply(response: ServerResponse, { status = 200, body }: Reply): void {
+function reply(response: ServerResponse, { status = 200, body }: DockerReply): void {
   response.statusCode = status;
   // With a charset in the type, the docker command prints errors as raw JSON.
   if (body !== undefined) response.setHeader('Content-Type', 'application/json');

@@ -4,14 +4,14 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { release } from 'node:os';
 import { VERSION } from '../../base/system/version.ts';
 import { settledWithin } from '../../base/waiting.ts';
-import { askEngine, openAnswer } from './engine.ts';
-import { type DockerRequest, type DockerRoutes, forReaders, type Reply } from './handler.ts';
-import { NEWEST, OLDEST } from './version.ts';
+import { askEngine, openResponse } from './engine.ts';
+import { type DockerRequest, type DockerRoutes, forReaders, type DockerReply } from './handler.ts';
+import { NEWEST_DOCKER_API, OLDEST_DOCKER_API } from './version.ts';
 
 /** Each docker command begins with these routes, so they must answer while the engine hangs. */
 const ENGINE_MS = 1_800;
 
-export const briefly = (request: DockerRequest): DockerRequest => ({
+export const withShortTimeout = (request: DockerRequest): DockerRequest => ({
   ...request,
   gone: AbortSignal.timeout(ENGINE_MS),
 });
@@ -26,7 +26,7 @@ const AGAIN_MS = 100;
 
 async function engineHeaders(request: DockerRequest): Promise<IncomingHttpHeaders> {
   const { onlyHost } = request;
-  const asked = openAnswer(briefly(request), '/_ping').then(
+  const asked = openResponse(withShortTimeout(request), '/_ping').then(
     (answer) => pinged.set(onlyHost, answer.resume().headers),
     () => pinged.set(onlyHost, pinged.get(onlyHost) ?? {}),
   );
@@ -52,16 +52,16 @@ interface Versions {
   Components?: { Name: string; Details?: object }[];
 }
 
-async function version(request: DockerRequest): Promise<Reply> {
-  const engine = await askEngine<Versions>(briefly(request), '/version').catch((): Versions => ({}));
-  const spoken = { ApiVersion: `1.${NEWEST}`, MinAPIVersion: `1.${OLDEST}` };
+async function version(request: DockerRequest): Promise<DockerReply> {
+  const engine = await askEngine<Versions>(withShortTimeout(request), '/version').catch((): Versions => ({}));
+  const spoken = { ApiVersion: `1.${NEWEST_DOCKER_API}`, MinAPIVersion: `1.${OLDEST_DOCKER_API}` };
   const Arch = process.arch === 'x64' ? 'amd64' : process.arch;
   const Components = [...(engine.Components ?? []), { Name: 'shoal', Version: VERSION, Details: spoken }];
   const withoutEngine = { Version: VERSION, Os: 'linux', Arch, KernelVersion: release() };
   return { body: { ...withoutEngine, ...engine, ...spoken, Platform: { Name: 'shoal' }, Components } };
 }
 
-export const SYSTEM: DockerRoutes = {
+export const SYSTEM_ROUTES: DockerRoutes = {
   'HEAD /_ping': forReaders(ping),
   'GET /_ping': forReaders(ping),
   'GET /version': forReaders(version),

@@ -4,17 +4,17 @@ import { addressIn } from '../../../protocol/base/addresses/range.ts';
 import { METRICS_PORT } from '../../../protocol/base/contract/names.ts';
 import type { Log } from '../../base/system/log.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
-import type { Network } from '../../drivers/network/network.ts';
-import type { Host } from '../requests/host.ts';
+import type { OverlayDriver } from '../../drivers/network/network.ts';
+import type { AgentHost } from '../requests/host.ts';
 import type { HttpParts } from './metrics.ts';
-import { startHttp } from './server.ts';
+import { startMetricsServer } from './server.ts';
 
 const LOOK_EVERY_S = 2;
 /** A port that is taken is tried again after this many checks. Each try writes a line into the log. */
 const RETRY_EVERY = 15;
 
 /** Returns the function that ends it. */
-export function serveServices(host: Host<HttpParts & { network: Network | null }>, log: Log): () => void {
+export function serveMetricsToTasks(host: AgentHost<HttpParts & { network: OverlayDriver | null }>, log: Log): () => void {
   let open: { address: string; server: Server } | null = null;
   let looks = 0;
   const planNow = () => host.member?.network?.status().plan;
@@ -28,7 +28,7 @@ export function serveServices(host: Host<HttpParts & { network: Network | null }
     const address = block === undefined ? undefined : addressIn(block, 1);
     if (address === open?.address && (open?.server.listening || ++looks % RETRY_EVERY !== 0)) return;
     close();
-    if (address) open = { address, server: startHttp({ address, port: METRICS_PORT }, host, log, isReader) };
+    if (address) open = { address, server: startMetricsServer({ address, port: METRICS_PORT }, host, log, isReader) };
   });
   return () => {
     stopLooking();

@@ -8,23 +8,23 @@ import type { HostInfo } from '../../../protocol/base/contract/api.ts';
 import type { JobInfo } from '../../../protocol/base/contract/jobs.ts';
 import type { AutoscaleInfo } from '../../../protocol/base/contract/services.ts';
 import type { State } from '../../../protocol/base/state.ts';
-import { isFailed, lastEnded } from '../../../protocol/base/words/job-words.ts';
+import { isFailedResult, lastEndedRun } from '../../../protocol/base/words/job-words.ts';
 import { STRAINS } from '../../../protocol/base/words/strain.ts';
 import { listDomains } from '../../../protocol/views/queries/domains.ts';
 import { listHosts } from '../../../protocol/views/queries/hosts.ts';
 import { listJobs } from '../../../protocol/views/queries/jobs.ts';
-import { serviceInfo, updateWaitMs } from '../../../protocol/views/queries/services.ts';
+import { serviceInfo, msSinceUpdateProgress } from '../../../protocol/views/queries/services.ts';
 import type { Identity } from '../../base/keys/keys.ts';
 import { VERSION } from '../../base/system/version.ts';
-import type { DnsNumbers } from '../../drivers/dns/counters.ts';
+import type { DnsMetrics } from '../../drivers/dns/counters.ts';
 import type { Dns } from '../../drivers/dns/server.ts';
-import type { Requests } from '../../features/domains/requests.ts';
+import type { RequestCounter } from '../../features/domains/requests.ts';
 import type { EventRing } from '../../loop/events.ts';
-import type { Host } from '../requests/host.ts';
+import type { AgentHost } from '../requests/host.ts';
 import { restartsOf } from './restarts.ts';
 
 /** The help texts are also those of docs/reference/metrics.md: run `npm run docs` after a change. */
-export const registry = new Registry();
+export const metricsRegistry = new Registry();
 /** Metrics of the process. Its counters only grow, so this registry is never reset. */
 const processRegistry = new Registry();
 const spent = process.cpuUsage();
@@ -40,7 +40,7 @@ for (const [name, micros] of [
 }
 
 const gauge = <L extends string>(name: string, help: string, ...labelNames: L[]): Gauge<L> =>
-  new Gauge({ name: `shoal_${name}`, help, labelNames, registers: [registry] });
+  new Gauge({ name: `shoal_${name}`, help, labelNames, registers: [metricsRegistry] });
 
 const info = gauge(
   'info',
@@ -108,7 +108,7 @@ const restarts = new Counter({
   name: 'shoal_service_task_restarts_total',
   help: 'tasks of a service that failed on this host since its agent started, and were started again',
   labelNames: ['service'],
-  registers: [registry],
+  registers: [metricsRegistry],
 });
 const updateWait = gauge(
   'service_update_waiting_seconds',
@@ -132,7 +132,7 @@ const certificateLeft = gauge(
   'name',
 );
 const ofDomain = (name: string, help: string): Counter<'name'> =>
-  new Counter({ name: `shoal_domain_${name}_total`, help, labelNames: ['name'], registers: [registry] });
+  new Counter({ name: `shoal_domain_${name}_total`, help, labelNames: ['name'], registers: [metricsRegistry] });
 const requests = ofDomain('requests', "requests for a domain at this host's proxy since its agent started");
 const failedRequests = ofDomain(
   'failed_requests',
@@ -156,13 +156,13 @@ export type HttpParts = {
   identity: Pick<Identity, 'mesh'>;
   events: EventRing;
   dns: Pick<Dns, 'numbers'>;
-  domains: { requests: Pick<Requests, 'totals'> };
+  domains: { requests: Pick<RequestCounter, 'totals'> };
 };
 
 /** `type` is the content type of the format. */
-export async function metrics(host: Host<HttpParts>): Promise<{ type: string; text: string }> {
+export async function renderMetrics(host: AgentHost<HttpParts>): Promise<{ type: string; text: string }> {
   // Hosts and services that are gone must disappear from the metrics.
-  registry.resetMetrics();
+  metricsRegistry.resetMetrics();
   const { member } = host;
   info.set({ version: VERSION, host: host.name, mesh: member?.identity.mesh ?? '' }, 1);
   ready.set(host.ping().ready ? 1 : 0);
@@ -173,8 +173,8 @@ export async function metrics(host: Host<HttpParts>): Promise<{ type: string; te
     failedRequests.inc({ name }, failed);
     requestSeconds.inc({ name }, ms / 1000);
   }
-  const texts = await Promise.all([registry.metrics(), processRegistry.metrics()]);
-  return { type: registry.contentType, text: texts.join('\n') };
+  const texts = await Promise.all([metricsRegistry.metrics(), processRegistry.metrics()]);
+  return { type: metricsRegistry.contentType, text: texts.join('\n') };
 }
 
 function readState(state: State, restarted: ReadonlyMap<string, number>): void {
@@ -197,7 +197,7 @@ function readState(state: State, restarted: ReadonlyMap<string, number>): void {
     running.set(name, now);
     desired.set(name, wanted);
     restarts.inc(name, restarted.get(service.name) ?? 0);
-    updateWait.set(name, updateWaitMs(state, service) / 1000);
+    updateWait.set(name, msSinceUpdateProgress(state, service) / 1000);
     if (service.autoscale) setAutoscale(name, service.autoscale, state.wall);
   }
 }
@@ -217,13 +217,13 @@ function setAutoscale(
 
 function setJob(job: JobInfo, wall: number): void {
   const name = { service: job.name };
-  const last = lastEnded(job);
-  if (last) jobFailed.set(name, Number(isFailed(last.result)));
+  const last = lastEndedRun(job);
+  if (last) jobFailed.set(name, Number(isFailedResult(last.result)));
   if (last?.endedAt) jobEnded.set(name, (wall - Date.parse(last.endedAt)) / 1000);
   if (job.next) jobNext.set(name, (Date.parse(job.next) - wall) / 1000);
 }
 
-function setDns(numbers: DnsNumbers): void {
+function setDns(numbers: DnsMetrics): void {
   stale.set(numbers.staleSeconds);
   for (const [outcome, count] of Object.entries(numbers.questions)) questions.set({ outcome }, count);
 }

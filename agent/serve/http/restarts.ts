@@ -1,7 +1,7 @@
 /** Counts tasks that failed on this host and were started again, by service, since this process started. */
 
 import { hlcWall } from '../../../protocol/base/time.ts';
-import type { MeshEvent } from '../../../protocol/membership/verdict/happened.ts';
+import type { MeshEvent } from '../../../protocol/membership/verdict/mesh-event.ts';
 import type { EventRing } from '../../loop/events.ts';
 
 /** One count for each event ring: a host that leaves its mesh and joins one again gets a new ring. */

@@ -1,11 +1,11 @@
 /** Serves `/healthz` and `/metrics` over HTTP to everybody who can reach `--http`. These pages change nothing. */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
-import type { Address } from '../../../protocol/base/identity.ts';
-import { ownProblems } from '../../../protocol/views/queries/hosts.ts';
+import type { SocketAddress } from '../../../protocol/base/identity.ts';
+import { ownHostFaults } from '../../../protocol/views/queries/hosts.ts';
 import type { Log } from '../../base/system/log.ts';
-import { holderText } from '../../base/system/port-holder.ts';
-import { keepRoom } from '../../base/system/room.ts';
-import type { Host } from '../requests/host.ts';
+import { portHolderText } from '../../base/system/port-holder.ts';
+import { limitConnections } from '../../base/system/connection-limit.ts';
+import type { AgentHost } from '../requests/host.ts';
 import type { HttpParts } from './metrics.ts';
 
 interface Page {
@@ -19,11 +19,11 @@ const PLAIN = 'text/plain; charset=utf-8';
 const REQUEST_MS = 10_000;
 const LIMITS = { most: 200, mostOfOne: 100 };
 
-const PAGES: Readonly<Record<string, (host: Host<HttpParts>) => Page | Promise<Page>>> = {
+const PAGES: Readonly<Record<string, (host: AgentHost<HttpParts>) => Page | Promise<Page>>> = {
   '/healthz': health,
   // Load the metrics library at the first request.
   '/metrics': async (host) => {
-    const { metrics } = await import('./metrics.ts');
+    const { renderMetrics: metrics } = await import('./metrics.ts');
     return { status: 200, ...(await metrics(host)) };
   },
 };
@@ -31,9 +31,9 @@ const PAGES: Readonly<Record<string, (host: Host<HttpParts>) => Page | Promise<P
 const FORBIDDEN = { status: 403, type: PLAIN, text: 'only for services with x-shoal: {metrics: true}\n' };
 
 /** `isAllowed`: decides by the address of the client. */
-export function startHttp(
-  listen: Address,
-  host: Host<HttpParts>,
+export function startMetricsServer(
+  listen: SocketAddress,
+  host: AgentHost<HttpParts>,
   log: Log,
   isAllowed = (_client: string) => true,
 ): Server {
@@ -46,11 +46,11 @@ export function startHttp(
   });
   server.requestTimeout = REQUEST_MS;
   server.headersTimeout = REQUEST_MS;
-  keepRoom(server, LIMITS);
+  limitConnections(server, LIMITS);
   // The agent runs on without these pages if their port is taken.
   server.on('error', async (error) => {
     const isTaken = 'code' in error && error.code === 'EADDRINUSE';
-    const why = isTaken ? `the port is taken by ${await holderText('tcp', listen.port)}` : error.message;
+    const why = isTaken ? `the port is taken by ${await portHolderText('tcp', listen.port)}` : error.message;
     log('warn', `/healthz and /metrics are not served on ${listen.address}:${listen.port}: ${why}`);
   });
   server.listen(listen.port, listen.address);
@@ -58,7 +58,7 @@ export function startHttp(
 }
 
 async function answer(
-  host: Host<HttpParts>,
+  host: AgentHost<HttpParts>,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
@@ -78,8 +78,8 @@ function write(response: ServerResponse, { status, type, text }: Page): void {
 }
 
 /** Answers 200 while this host works as it should, else 503 with one reason a line. */
-function health(host: Host): Page {
-  const problems = host.member?.loop.read(ownProblems) ?? ['not a member of a mesh yet'];
+function health(host: AgentHost): Page {
+  const problems = host.member?.loop.read(ownHostFaults) ?? ['not a member of a mesh yet'];
   if (problems.length === 0) return { status: 200, type: PLAIN, text: 'ok\n' };
   return { status: 503, type: PLAIN, text: `${problems.join('\n')}\n` };
 }

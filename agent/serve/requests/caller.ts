@@ -3,24 +3,24 @@
 import type { IncomingMessage } from 'node:http';
 import {
   CALLER_HEADER,
-  CALLER_NAME,
+  CALLER_NAME_PATTERN,
   type Caller,
   MAX_CALLER_CHARACTERS,
-  RIGHT_HEADER,
+  LOWER_RIGHT_HEADER,
   type Right,
 } from '../../../protocol/base/contract/rights.ts';
-import { allows } from '../../../protocol/base/formats/rights.ts';
+import { hasRight } from '../../../protocol/base/formats/rights.ts';
 import { ApiError } from '../../base/api-error.ts';
 
 /** `ofSocket` is the caller of a request without headers. A header that cannot be read is refused, since it may mean to lower the right. */
-export function callerIn({ headers }: IncomingMessage, ofSocket: Caller): Caller {
-  const { [RIGHT_HEADER]: right = 'admin', [CALLER_HEADER]: name } = headers;
+export function identifyCaller({ headers }: IncomingMessage, ofSocket: Caller): Caller {
+  const { [LOWER_RIGHT_HEADER]: right = 'admin', [CALLER_HEADER]: name } = headers;
   if (right !== 'read' && right !== 'admin')
     throw new ApiError(
       'BAD_REQUEST',
-      `header ${RIGHT_HEADER}: send it only once, with the value read or admin`,
+      `header ${LOWER_RIGHT_HEADER}: send it only once, with the value read or admin`,
     );
-  if (name !== undefined && !CALLER_NAME.test(String(name)))
+  if (name !== undefined && !CALLER_NAME_PATTERN.test(String(name)))
     throw new ApiError(
       'BAD_REQUEST',
       `header ${CALLER_HEADER}: write 1 to ${MAX_CALLER_CHARACTERS} printable ASCII characters`,
@@ -33,11 +33,11 @@ export function callerIn({ headers }: IncomingMessage, ofSocket: Caller): Caller
   };
 }
 
-export function needsRight({ user }: Caller, needs: Right, method: string, path: string): ApiError {
+export function missingRightError({ user }: Caller, needs: Right, method: string, path: string): ApiError {
   const message =
-    user && !allows(user.role, needs)
+    user && !hasRight(user.role, needs)
       ? `this command needs the role ${needs}, and the user ${user.name} has the role ${user.role}: ask an admin`
-      : `${method} ${path} is refused: it needs the ${user ? needs : 'admin'} permission, and this request is read-only (${RIGHT_HEADER}: read)`;
+      : `${method} ${path} is refused: it needs the ${user ? needs : 'admin'} permission, and this request is read-only (${LOWER_RIGHT_HEADER}: read)`;
   return new ApiError('NOT_ALLOWED', message);
 }
 
@@ -45,5 +45,5 @@ const withoutValues = (key: string, value: unknown): unknown =>
   key === 'Env' && Array.isArray(value) ? value.map((entry) => String(entry).replace(/=.*/s, '=')) : value;
 
 /** Returns the JSON of an answer. Only an admin gets the values of environment variables. */
-export const jsonFor = ({ right }: Caller, body: unknown): string =>
+export const jsonForCaller = ({ right }: Caller, body: unknown): string =>
   `${JSON.stringify(body, right === 'admin' ? undefined : withoutValues)}\n`;

@@ -1,12 +1,12 @@
 /** This host's agent as the API sees it: a member of a mesh, or waiting to become one. */
 
-import type { Range } from '../../../protocol/base/addresses/range.ts';
-import type { Membership, Ping } from '../../../protocol/base/contract/api.ts';
-import type { InviteNote } from '../../../protocol/model/objects/types/invite.ts';
+import type { AddressRange } from '../../../protocol/base/addresses/range.ts';
+import type { Membership, PingInfo } from '../../../protocol/base/contract/api.ts';
+import type { InviteRecord } from '../../../protocol/model/objects/types/invite.ts';
 import type { KeyFiles } from '../../base/keys/keys.ts';
 import type { Core } from '../../loop/core.ts';
 
-export interface EntryOptions {
+export interface InitOrJoinOptions {
   /** the address of a NAT router that forwards to this host */
   publicAddress?: string | undefined;
   /** true: join although the check of the members fails */
@@ -14,27 +14,27 @@ export interface EntryOptions {
   /** true: the new mesh encrypts its overlay network */
   encrypt?: boolean | undefined;
   site?: string | undefined;
-  range?: Range | undefined;
+  range?: AddressRange | undefined;
 }
 
 /** `Parts`: the parts of a member that a user of the host needs beside the core. */
-export interface Host<Parts = unknown> {
+export interface AgentHost<Parts = unknown> {
   readonly name: string;
   readonly member: (Core & Parts) | null;
   /** one line for operators: why this host has lost its membership, or has not joined by itself; otherwise null */
   readonly notice: string | null;
   /** resolves when the agent has heard the other hosts after its start, or has waited long enough for them */
   readonly settled: Promise<void>;
-  ping(): Ping;
+  ping(): PingInfo;
   /** `networkRange` overrides the range in the settings */
-  init(networkRange?: Range, options?: EntryOptions): Promise<Membership>;
-  join(invite: string, options?: EntryOptions): Promise<Membership>;
+  init(networkRange?: AddressRange, options?: InitOrJoinOptions): Promise<Membership>;
+  join(invite: string, options?: InitOrJoinOptions): Promise<Membership>;
   /** `note` is for the command `recordInvite` */
   invite(options: {
     role?: 'operator' | 'worker' | undefined;
     expiresMs?: number | undefined;
     uses?: number | undefined;
-  }): { text: string; note: InviteNote };
+  }): { text: string; note: InviteRecord };
   /** the files that contain this host's identity */
   keyFiles(): KeyFiles;
   /**

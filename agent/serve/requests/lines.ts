@@ -1,23 +1,23 @@
 /** Streams an answer with backpressure: a slow client slows the writers down, so nothing is buffered here. */
 import type { ServerResponse } from 'node:http';
-import { roomIn } from '../../drivers/engine/writing.ts';
+import { waitForDrain } from '../../drivers/engine/writing.ts';
 
-export interface Paced<Piece> {
+export interface ResponseStream<Piece> {
   write(piece: Piece): Promise<void>;
   /** aborts when the client is gone */
   readonly gone: AbortSignal;
   end(): void;
 }
 
-export type Lines = Paced<object>;
+export type JsonLinesStream = ResponseStream<object>;
 
 /** Writes lines of JSON. */
-export function openLines(response: ServerResponse): Lines {
-  const paced = openPaced(response, 'application/x-ndjson');
+export function openLines(response: ServerResponse): JsonLinesStream {
+  const paced = openResponseStream(response, 'application/x-ndjson');
   return { ...paced, write: (line) => paced.write(`${JSON.stringify(line)}\n`) };
 }
 
-export function openPaced(response: ServerResponse, contentType: string): Paced<string | Uint8Array> {
+export function openResponseStream(response: ServerResponse, contentType: string): ResponseStream<string | Uint8Array> {
   response.writeHead(200, { 'content-type': contentType });
   response.flushHeaders();
   const gone = new AbortController();
@@ -28,7 +28,7 @@ export function openPaced(response: ServerResponse, contentType: string): Paced<
     async write(piece) {
       if (gone.signal.aborted || response.writableEnded) return;
       if (!response.write(piece)) {
-        full ??= roomIn(response).finally(() => {
+        full ??= waitForDrain(response).finally(() => {
           full = null;
         });
       }

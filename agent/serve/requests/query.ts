@@ -1,4 +1,4 @@
-import type { Downtime, Monitor } from '../../../protocol/base/contract/results.ts';
+import type { DowntimeOption, MonitorOptions } from '../../../protocol/base/contract/results.ts';
 import type { BackupWaiver } from '../../../protocol/base/input.ts';
 import { ApiError } from '../../base/api-error.ts';
 
@@ -11,11 +11,11 @@ export function wholeNumber(query: URLSearchParams, name: string): number | unde
   throw new ApiError('BAD_REQUEST', `${name}=${text}: use a whole number`);
 }
 
-export const downtimeIn = (query: URLSearchParams): Downtime =>
+export const downtimeIn = (query: URLSearchParams): DowntimeOption =>
   query.get('allowDowntime') === 'true' ? { allowDowntime: true } : {};
 
 /** Reads how a command wants its release rolled out. */
-export const releaseIn = (query: URLSearchParams): Monitor => ({
+export const rolloutOptionsIn = (query: URLSearchParams): MonitorOptions => ({
   ...downtimeIn(query),
   monitorMs: wholeNumber(query, 'monitorMs'),
 });

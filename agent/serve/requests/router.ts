@@ -1,5 +1,5 @@
 /** Finds the route and the parameters of `METHOD path`. There are few patterns, so it tries them in turn. */
-export interface Match<R extends string> {
+export interface RouteMatch<R extends string> {
   route: R;
   params: Record<string, string>;
 }
@@ -9,7 +9,7 @@ export function matchRoute<R extends string>(
   routes: readonly R[],
   method: string,
   path: string,
-): Match<R> | string[] {
+): RouteMatch<R> | string[] {
   const parts = path.split('/');
   const methods: string[] = [];
   for (const route of routes) {

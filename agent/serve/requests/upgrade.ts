@@ -3,7 +3,7 @@ import { type IncomingMessage, STATUS_CODES } from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { Failure } from '../../../protocol/base/contract/errors.ts';
 import { httpStatus } from '../../../protocol/base/failures/errors.ts';
-import { BODY_MS } from './read-body.ts';
+import { BODY_TIMEOUT_MS } from './read-body.ts';
 
 /** Returns the body and the bytes after it. Throws a one-line error if the body is too long or does not come. */
 export async function readUpgradeBody(
@@ -15,7 +15,7 @@ export async function readUpgradeBody(
   const length = Number(message.headers['content-length'] ?? 0);
   if (!Number.isSafeInteger(length) || length < 0 || length > mostBytes)
     throw new Error(`request body is over ${mostBytes} bytes`);
-  const late = setTimeout(() => socket.destroy(), BODY_MS);
+  const late = setTimeout(() => socket.destroy(), BODY_TIMEOUT_MS);
   const chunks = [head];
   try {
     for (let held = head.length; held < length; held += chunks.at(-1)?.length ?? 0)

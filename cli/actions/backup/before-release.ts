@@ -1,9 +1,9 @@
 /** Takes the backup that a deploy or an update needs first (rule G14). */
 import { Option } from 'commander';
 import type { BackupInfo } from '../../../protocol/base/contract/backups.ts';
-import { bytes } from '../../../protocol/base/text/bytes.ts';
+import { formatBytes } from '../../../protocol/base/text/bytes.ts';
 import { CommandError } from '../../base/failure.ts';
-import { span } from '../../base/output/output.ts';
+import { durationText } from '../../base/output/output.ts';
 import type { Context } from '../../connection/context.ts';
 import { showOperation } from '../../follow/operation.ts';
 
@@ -22,7 +22,7 @@ export const backupQuery = ({ backup }: BackupOptions) => ({ noBackup: backup ==
 
 export function backupFigures({ last }: BackupInfo): string {
   const { tookMs = 0, pauseMs = 0, bytes: size = 0, addedBytes = 0 } = last ?? {};
-  return `${bytes(size)}, ${bytes(addedBytes)} added, in ${span(tookMs)} with a pause of ${(pauseMs / 1000).toFixed(1)} s`;
+  return `${formatBytes(size)}, ${formatBytes(addedBytes)} added, in ${durationText(tookMs)} with a pause of ${(pauseMs / 1000).toFixed(1)} s`;
 }
 
 /** Returns a stamp from before the backup. */

@@ -4,8 +4,8 @@ import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeSync } from 'n
 import type { Backup } from '../../../protocol/base/contract/api.ts';
 import type { BackupDocument } from '../../../protocol/base/contract/backup.ts';
 import {
-  documentOf,
-  faultOfDocument,
+  toBackupDocument,
+  backupDocumentFault,
   MAX_RESTORE_BYTES,
 } from '../../../protocol/base/formats/backup-file.ts';
 import { badRequest, messageOf } from '../../base/failure.ts';
@@ -15,7 +15,7 @@ import { placeOf } from '../../compose/read/position.ts';
 const sha256 = (text: string): string => hash('sha256', text);
 
 export const backupText = (backup: Backup): string =>
-  `${JSON.stringify(documentOf(backup, sha256), undefined, 1)}\n`;
+  `${JSON.stringify(toBackupDocument(backup, sha256), undefined, 1)}\n`;
 
 /** Writes the file with mode 0600, completely or not at all. Throws an error of one line that names the file. */
 export const writeBackup = (path: string, backup: Backup): void => {
@@ -41,14 +41,14 @@ export const writeBackup = (path: string, backup: Backup): void => {
  */
 export const readBackup = (path: string): Backup => {
   const file = parse(path, readText(path));
-  const fault = faultOfDocument(file, sha256);
+  const fault = backupDocumentFault(file, sha256);
   if (fault !== null) throw badRequest(`${path} ${fault}`);
   return (file as BackupDocument).backup;
 };
 
 /** Reads a backup for the agent: without the raw rows and the private keys, which no restore needs. The rows are only for diagnosis, because they are signed for their mesh and no other mesh can use them. */
 export const readForRestore = (path: string): BackupDocument => {
-  const document = documentOf({ ...readBackup(path), rows: [], keys: null }, sha256);
+  const document = toBackupDocument({ ...readBackup(path), rows: [], keys: null }, sha256);
   if (Buffer.byteLength(JSON.stringify(document)) < MAX_RESTORE_BYTES) return document;
   throw badRequest(
     `${path} has over ${MAX_RESTORE_BYTES / 2 ** 20} MiB of services and files, which is more than one host can restore: deploy the stacks instead, spread over several hosts`,

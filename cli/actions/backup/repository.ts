@@ -1,6 +1,6 @@
 /** Reads the password and the credentials of a repository, from the files that flags name or from the terminal. */
-import type { Repository } from '../../../protocol/base/contract/backups.ts';
-import { kindOfAddress } from '../../../protocol/base/formats/backups.ts';
+import type { ResticRepo } from '../../../protocol/base/contract/backups.ts';
+import { repositoryKind } from '../../../protocol/base/formats/backups.ts';
 import { UsageError } from '../../base/failure.ts';
 import type { Context } from '../../connection/context.ts';
 import { askHidden } from '../files/read.ts';
@@ -17,9 +17,9 @@ export async function readRepository(
   to: string,
   options: RepositoryOptions,
   ask = askHidden,
-): Promise<Repository> {
+): Promise<ResticRepo> {
   const { passwordFile, credentialsFile, resticImage: image } = options;
-  if (kindOfAddress(to) !== 'folder' && credentialsFile === undefined)
+  if (repositoryKind(to) !== 'folder' && credentialsFile === undefined)
     throw new UsageError('S3 and SFTP need credentials: add --credentials-file FILE');
   if (passwordFile === '-' && credentialsFile === '-')
     throw new UsageError('only one of --password-file and --credentials-file can read standard input');

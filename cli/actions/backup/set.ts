@@ -2,17 +2,17 @@
 import { type Command, InvalidArgumentError } from 'commander';
 import {
   KEEP_RULES,
-  type Keep,
-  type MeshBackupSet,
-  type Repository,
+  type Retention,
+  type MeshBackupResult,
+  type ResticRepo,
 } from '../../../protocol/base/contract/backups.ts';
 import {
-  addressFault,
-  DEFAULT_KEEP,
-  DEFAULT_SCHEDULE,
-  keepText,
-  MAX_KEPT,
-  scheduleText,
+  repositoryFault,
+  DEFAULT_RETENTION,
+  DEFAULT_BACKUP_CRON,
+  describeRetention,
+  MAX_RETENTION,
+  describeBackupSchedule,
 } from '../../../protocol/base/formats/backups.ts';
 import { UsageError } from '../../base/failure.ts';
 import { type Context, show } from '../../connection/context.ts';
@@ -24,21 +24,21 @@ import { type RepositoryOptions, readRepository } from './repository.ts';
 export interface SetOptions extends RepositoryOptions {
   schedule?: string;
   timezone?: string;
-  keep?: Keep | 'all';
+  keep?: Retention | 'all';
   exclude?: string[];
   beforeRelease?: boolean;
   init?: boolean;
 }
 
 /** Also reads the form in which `shoal backups ls` shows the rules. */
-export function parseKeep(text: string): Keep | 'all' {
+export function parseKeep(text: string): Retention | 'all' {
   if (text === 'all') return text;
-  const keep: Keep = {};
+  const keep: Retention = {};
   for (const part of text.split(',')) {
     const [, word = 'last', digits] = /^(?:([a-z]+)[=: ] *)?(\d+)$/.exec(part.trim()) ?? [];
     const rule = KEEP_RULES.find((one) => one === word);
     const count = Number(digits ?? 0);
-    if (!rule || rule in keep || count < 1 || count > MAX_KEPT)
+    if (!rule || rule in keep || count < 1 || count > MAX_RETENTION)
       throw new InvalidArgumentError('expected a number of backups, rules such as daily=7,weekly=4, or all');
     keep[rule] = count;
   }
@@ -52,11 +52,11 @@ export const withSetOptions = (command: Command): Command =>
       'file with the password that encrypts the backups; - is standard input (default: ask)',
     )
     .option('--credentials-file <file>', 'file with the S3 keys or the SSH key')
-    .option('--schedule <cron>', `when to back up (at first: "${DEFAULT_SCHEDULE}")`)
+    .option('--schedule <cron>', `when to back up (at first: "${DEFAULT_BACKUP_CRON}")`)
     .option('--timezone <zone>', 'time zone of the schedule (at first: UTC)')
     .option(
       '--keep <rules>',
-      `backups to keep: a number, rules such as daily=7,weekly=4, or all (at first: ${keepText(DEFAULT_KEEP)})`,
+      `backups to keep: a number, rules such as daily=7,weekly=4, or all (at first: ${describeRetention(DEFAULT_RETENTION)})`,
       parseKeep,
     )
     .option(
@@ -76,18 +76,18 @@ async function askTwice(context: Context, prompt: string): Promise<string> {
   throw new UsageError('the passwords differ: try again');
 }
 
-async function readNewRepository(context: Context, to: string, options: SetOptions): Promise<Repository> {
-  const fault = addressFault(to);
+async function readNewRepository(context: Context, to: string, options: SetOptions): Promise<ResticRepo> {
+  const fault = repositoryFault(to);
   if (fault !== null) throw new UsageError(fault);
   return await readRepository(context, to, options, askTwice);
 }
 
-const setText = ({ settings, stacks }: MeshBackupSet): string =>
+const setText = ({ settings, stacks }: MeshBackupResult): string =>
   [
     `backups of the mesh go to ${settings.to}`,
     `stacks:   ${stacks.join(', ') || 'none yet'}`,
-    `schedule: ${scheduleText(settings)}`,
-    `keep:     ${keepText(settings.keep ?? null)}`,
+    `schedule: ${describeBackupSchedule(settings)}`,
+    `keep:     ${describeRetention(settings.keep ?? null)}`,
   ].join('\n');
 
 const ADVICE = [

@@ -25,7 +25,7 @@ function tellOutcome(context: Context, { name, to, trial, isHeld, error }: Backu
 }
 
 /** Call this before the change, and the returned function after it to get the exit code. Unchanged settings never fail a command, so an outage of the backup storage blocks no release. With `stack`, only that stack's backups count. */
-export async function watchTrials(context: Context, stack?: string): Promise<() => Promise<number>> {
+export async function watchBackupTests(context: Context, stack?: string): Promise<() => Promise<number>> {
   async function list(): Promise<BackupInfo[]> {
     const { data } = await context.call('GET /backups', {});
     return data.filter((one) => one.trial && (stack === undefined || one.stack === stack));

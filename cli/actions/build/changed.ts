@@ -1,12 +1,12 @@
 /** Decides whether a deploy builds an image because its sources have changed (rule N20). */
 import type { ServiceDetail } from '../../../protocol/base/contract/services.ts';
-import { repositoryOf } from '../../../protocol/base/formats/image-name.ts';
-import { BUILT_ID_LABEL, SOURCES_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { imageRepository } from '../../../protocol/base/formats/image-name.ts';
+import { BUILT_ID_LABEL, BUILD_SOURCES_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { ImageBuild } from '../../compose/resolve/builds.ts';
 import type { Context } from '../../connection/context.ts';
 import { withGoneImages } from '../services/gone-images.ts';
-import { missingSource, UNKNOWN } from './checksum.ts';
-import type { Found } from './local.ts';
+import { missingSource, UNKNOWN_CHECKSUM } from './checksum.ts';
+import type { LocalImage } from './local.ts';
 
 /** The label names the image too, since an update or a rollback may change the image alone. */
 export const sourcesLabel = (checksum: string, id: string): string => `${checksum} ${id}`;
@@ -16,7 +16,7 @@ export const builtIdOf = ({ spec }: ServiceDetail): string | undefined =>
 
 /** Returns the checksum of the sources of the image that the service runs, if it has one. */
 export function storedChecksum(service: ServiceDetail): string | undefined {
-  const [checksum, id] = service.spec.Labels?.[SOURCES_LABEL]?.split(' ') ?? [];
+  const [checksum, id] = service.spec.Labels?.[BUILD_SOURCES_LABEL]?.split(' ') ?? [];
   return id === builtIdOf(service) ? checksum : undefined;
 }
 
@@ -27,32 +27,32 @@ async function hasLostImage(context: Context, { id, tasks }: ServiceDetail): Pro
 }
 
 /** True if the service runs exactly this build, or pulls its image from the same repository. */
-function uses(service: ServiceDetail, { image }: ImageBuild, held: Found): boolean {
+function uses(service: ServiceDetail, { image }: ImageBuild, held: LocalImage): boolean {
   const id = builtIdOf(service);
   if (id !== undefined) return id === held.id;
-  return repositoryOf(service.spec.TaskTemplate.ContainerSpec.Image) === repositoryOf(image);
+  return imageRepository(service.spec.TaskTemplate.ContainerSpec.Image) === imageRepository(image);
 }
 
 /** Returns the reason, if any, to deploy this machine's image without a build even if the sources have changed. */
-function whyUnbuilt(wanted: ImageBuild, held: Found, deployed: ServiceDetail[]): string | undefined {
+function whyUnbuilt(wanted: ImageBuild, held: LocalImage, deployed: ServiceDetail[]): string | undefined {
   const missing = missingSource(wanted);
   if (missing) return `${missing} does not exist`;
   if (held.isSupplied) return 'you have supplied that image';
   if (!wanted.image.endsWith(':latest')) return 'that version exists already';
   // A service with another image is replaced anyway, as after the rollback of its first build.
   const isInUse = deployed.some((service) => uses(service, wanted, held));
-  const hasNone = isInUse && deployed.every(({ spec }) => !spec.Labels?.[SOURCES_LABEL]);
+  const hasNone = isInUse && deployed.every(({ spec }) => !spec.Labels?.[BUILD_SOURCES_LABEL]);
   return hasNone ? 'its service has no checksum of its sources yet' : undefined;
 }
 
 /** True if a service runs a build of earlier sources. The registry's `latest` may be older than that build. */
 export function followsSources(wanted: ImageBuild, deployed: ServiceDetail[]): boolean {
   if (!wanted.image.endsWith(':latest') || missingSource(wanted)) return false;
-  return deployed.some((service) => builtIdOf(service) && service.spec.Labels?.[SOURCES_LABEL]);
+  return deployed.some((service) => builtIdOf(service) && service.spec.Labels?.[BUILD_SOURCES_LABEL]);
 }
 
 /** With no field set, the image is built only if it is missing. */
-export interface Verdict {
+export interface BuildDecision {
   /** a service that already runs a build of the same sources; that build is kept */
   kept?: ServiceDetail;
   mustBuild?: boolean;
@@ -63,11 +63,11 @@ export interface Verdict {
 export async function judgeSources(
   context: Context,
   wanted: ImageBuild,
-  held: Found | null,
+  held: LocalImage | null,
   deployed: ServiceDetail[],
   checksum: string,
-): Promise<Verdict> {
-  const current = deployed.find((service) => checksum !== UNKNOWN && storedChecksum(service) === checksum);
+): Promise<BuildDecision> {
+  const current = deployed.find((service) => checksum !== UNKNOWN_CHECKSUM && storedChecksum(service) === checksum);
   if (current) {
     if (held?.id === builtIdOf(current)) return {};
     // `shoal compose build --pull` makes a newer image of the same sources, which the next deploy is meant to ship.

@@ -9,7 +9,7 @@ import type { ImageBuild } from '../../compose/resolve/builds.ts';
 import { hasBuildx } from './docker.ts';
 
 /** Stands for sources without a checksum, which always count as changed. */
-export const UNKNOWN = 'unknown';
+export const UNKNOWN_CHECKSUM = 'unknown';
 
 /** A larger context probably holds data that BuildKit never reads, so a build from its cache is quicker than a checksum. */
 const MAX_BYTES = 2 * 1024 ** 3;
@@ -117,4 +117,4 @@ async function sumOf(io: Io, wanted: ImageBuild): Promise<string> {
 
 /** Sources that cannot be read are left to the build, which reports what is wrong with them. */
 export const checksumOf = (io: Io, wanted: ImageBuild): Promise<string> =>
-  sumOf(io, wanted).catch(() => UNKNOWN);
+  sumOf(io, wanted).catch(() => UNKNOWN_CHECKSUM);

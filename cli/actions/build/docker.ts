@@ -2,10 +2,10 @@
 
 import { spawn } from 'node:child_process';
 import type { Readable } from 'node:stream';
-import { layerFilter } from '../../../protocol/base/formats/image-archive.ts';
+import { sharedLayerFilter } from '../../../protocol/base/formats/image-archive.ts';
 import { CommandError } from '../../base/failure.ts';
 import type { Io } from '../../base/io.ts';
-import { harmlessChunks } from '../../base/output/harmless.ts';
+import { sanitizingFilter } from '../../base/output/harmless.ts';
 import { oneLine } from '../../base/output/output.ts';
 
 /** The `docker` program is missing, or cannot reach an engine. */
@@ -33,7 +33,7 @@ export const runDocker = async (
   const child = start(io, args, env);
   const texts = { out: '', err: '' };
   const take = (stream: Readable, name: 'out' | 'err'): void => {
-    const filter = harmlessChunks();
+    const filter = sanitizingFilter();
     stream.on('data', (bytes: Buffer) => {
       texts[name] = (texts[name] + bytes.toString()).slice(-100_000);
       if (isShown) io.stderr.write(io.stderr.isTTY ? filter(bytes) : bytes);
@@ -75,7 +75,7 @@ export async function* imageArchive(
   layers: string[],
   shared: number,
 ): AsyncGenerator<Uint8Array> {
-  const filter = layerFilter(layers, shared);
+  const filter = sharedLayerFilter(layers, shared);
   for await (const bytes of savedImage(io, image))
     for (const piece of filter(bytes))
       if (piece instanceof Uint8Array) yield piece;

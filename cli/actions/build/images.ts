@@ -6,8 +6,8 @@
 import type { ServiceDetail } from '../../../protocol/base/contract/services.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { digestOf, familiarImage } from '../../../protocol/base/formats/image-name.ts';
-import { BUILT_ID_LABEL, SOURCES_LABEL, UPDATE_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { isFor, machineOf } from '../../../protocol/base/formats/platform.ts';
+import { BUILT_ID_LABEL, BUILD_SOURCES_LABEL, AUTO_UPDATE_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { matchesPlatform, machineOf } from '../../../protocol/base/formats/platform.ts';
 import { CommandError } from '../../base/failure.ts';
 import { oneLine } from '../../base/output/output.ts';
 import { exactName, type ImageBuild } from '../../compose/resolve/builds.ts';
@@ -18,11 +18,11 @@ import {
   judgeSources,
   sourcesLabel,
   storedChecksum,
-  type Verdict,
+  type BuildDecision,
 } from './changed.ts';
-import { checksumOf, UNKNOWN } from './checksum.ts';
+import { checksumOf, UNKNOWN_CHECKSUM } from './checksum.ts';
 import { NoDocker, runDocker } from './docker.ts';
-import { build, type Found, find, unbuilt } from './local.ts';
+import { buildImage, type LocalImage, findLocalImage, buildError } from './local.ts';
 import { askedPlatform, askFit } from './platform.ts';
 import { isBuildOf, isDeployer, ship } from './ship.ts';
 
@@ -42,7 +42,7 @@ const usersOf = (services: readonly ServiceSpec[], image: string): ServiceSpec[]
   services.filter(({ TaskTemplate }) => familiarImage(TaskTemplate.ContainerSpec.Image) === image);
 
 /** Returns why the hosts cannot run this image, or null. */
-const faultOf = async (context: Context, { image }: ImageBuild, users: ServiceSpec[], found: Found) =>
+const faultOf = async (context: Context, { image }: ImageBuild, users: ServiceSpec[], found: LocalImage) =>
   (await askFit(context, withImage(users, image, exactName(image, found.id), found.id), found.platform))
     .fault;
 
@@ -57,7 +57,7 @@ const deployedOf = async (context: Context, users: readonly ServiceSpec[]): Prom
 };
 
 /** The containerd image store gives a digest to images that were never pushed, so only the registry can tell. A pull by digest moves no tag. */
-const isInRegistry = async ({ io }: Context, { pushedAs: [name], platform }: Found): Promise<boolean> => {
+const isInRegistry = async ({ io }: Context, { pushedAs: [name], platform }: LocalImage): Promise<boolean> => {
   if (name === undefined) return false;
   const env = { DOCKER_DEFAULT_PLATFORM: platform };
   return (await runDocker(io, { args: ['pull', '--quiet', name], env })).code === 0;
@@ -77,22 +77,22 @@ async function mayHostsPull(
 }
 
 /** True if a service already runs this digest. The registry is then not asked, so its outage replaces no container. */
-function runsDigest(deployed: ServiceDetail[], held: Found): boolean {
+function runsDigest(deployed: ServiceDetail[], held: LocalImage): boolean {
   const digests = held.pushedAs.map(digestOf);
   const images = deployed.map(({ spec }) => spec.TaskTemplate.ContainerSpec.Image);
   return images.some((image) => digests.includes(digestOf(image)));
 }
 
 /** True if the local image fits the wanted platform. An image for another platform counts as missing. */
-const suits = async (context: Context, wanted: ImageBuild, users: ServiceSpec[], held: Found) => {
+const suits = async (context: Context, wanted: ImageBuild, users: ServiceSpec[], held: LocalImage) => {
   if (held.platform === '') return true;
   const asked = askedPlatform(context, wanted);
-  return asked ? isFor(asked, machineOf(held.platform)) : !(await faultOf(context, wanted, users, held));
+  return asked ? matchesPlatform(asked, machineOf(held.platform)) : !(await faultOf(context, wanted, users, held));
 };
 
 interface Provided {
   /** the image on this machine; if there is none, the deployed build is kept */
-  found?: Found | null;
+  found?: LocalImage | null;
   kept?: ServiceDetail;
   isPulled?: boolean;
   /** checksum of the sources, if the image is built from them, or would be without a dry run */
@@ -109,15 +109,15 @@ const provide = async (
 ): Promise<Provided> => {
   const { image, isNamed, isAlways } = wanted;
   const isForced = mode === 'always' || (isAlways && mode !== 'never');
-  const held = await find(context, wanted);
+  const held = await findLocalImage(context, wanted);
   const mayPullOlder = mode === 'missing' && isNamed && !held && followsSources(wanted, deployed);
   const compared =
     (mode === 'changed' || mayPullOlder) && !isForced ? await checksumOf(context.io, wanted) : undefined;
-  const verdict: Verdict = compared ? await judgeSources(context, wanted, held, deployed, compared) : {};
+  const verdict: BuildDecision = compared ? await judgeSources(context, wanted, held, deployed, compared) : {};
   const { kept, why, mustBuild = isForced } = verdict;
   const tellUnbuilt = (reason: string): void =>
     context.tell(`note: ${image} was not built, since ${reason}; add --build to deploy this folder's code`);
-  async function isPublic(found: Found, isPulled: boolean): Promise<boolean> {
+  async function isPublic(found: LocalImage, isPulled: boolean): Promise<boolean> {
     if (found.isBuilt) return false;
     if (runsDigest(deployed, found)) return true;
     return (isPulled || (await isInRegistry(context, found))) && mayHostsPull(context, stack, image, users);
@@ -134,12 +134,12 @@ const provide = async (
   const mayPull = isNamed && !mustBuild && !held && !isDry;
   if (mayPull && (await runDocker(context.io, { args: ['pull', '--quiet', image] })).code === 0) {
     if (compared) tellUnbuilt('its registry has it');
-    const pulled = await find(context, wanted);
+    const pulled = await findLocalImage(context, wanted);
     return { found: pulled && { ...pulled, isPublic: await isPublic(pulled, true) }, isPulled: true };
   }
   // The checksum comes first, so that an edit during the build counts as a change at the next deploy.
   const checksum = compared ?? (await checksumOf(context.io, wanted));
-  return { checksum, found: isDry ? null : await build(context, wanted, users) };
+  return { checksum, found: isDry ? null : await buildImage(context, wanted, users) };
 };
 
 /** Returns the checksum for the service's label. An image from an earlier build gets `UNKNOWN_CHECKSUM`, since a service without the label is taken for one that 0.5 has deployed. */
@@ -150,20 +150,20 @@ function checksumFor(
 ): string | undefined {
   if (checksum) return checksum;
   const same = deployed.filter((service) => builtIdOf(service) === id);
-  return same.length === 0 && !isPulled ? UNKNOWN : same.map(storedChecksum).find(Boolean);
+  return same.length === 0 && !isPulled ? UNKNOWN_CHECKSUM : same.map(storedChecksum).find(Boolean);
 }
 
 /** The hosts pull what a deployer has pushed. An admin's build is always sent, since they may have no login for its registry. */
-const isPushedByDeployer = async (context: Context, stack: string, image: string, found: Found) => {
+const isPushedByDeployer = async (context: Context, stack: string, image: string, found: LocalImage) => {
   if (!found.isBuilt || found.pushedAs.length === 0) return false;
   return (await isDeployer(context, stack, image)) && isInRegistry(context, found);
 };
 
 /** Automatic updates refuse an image that is named by its digest. */
-const followsTag = ({ Labels }: ServiceSpec): boolean => (Labels?.[UPDATE_LABEL] ?? 'false') !== 'false';
+const followsTag = ({ Labels }: ServiceSpec): boolean => (Labels?.[AUTO_UPDATE_LABEL] ?? 'false') !== 'false';
 
 /** Pins the image to the build's digest. The registry has confirmed only that digest, and its tag may name another image. */
-function pinned(spec: ServiceSpec, { pushedAs: [name = ''] }: Found): ServiceSpec {
+function pinned(spec: ServiceSpec, { pushedAs: [name = ''] }: LocalImage): ServiceSpec {
   const { TaskTemplate } = spec;
   const Image = `${familiarImage(TaskTemplate.ContainerSpec.Image)}@${digestOf(name)}`;
   return {
@@ -187,7 +187,7 @@ const withImage = (
     const Labels = { ...ContainerSpec.Labels, [BUILT_ID_LABEL]: id };
     return {
       ...spec,
-      Labels: checksum ? { ...spec.Labels, [SOURCES_LABEL]: sourcesLabel(checksum, id) } : spec.Labels,
+      Labels: checksum ? { ...spec.Labels, [BUILD_SOURCES_LABEL]: sourcesLabel(checksum, id) } : spec.Labels,
       TaskTemplate: { ...TaskTemplate, ContainerSpec: { ...ContainerSpec, Image: exact, Labels } },
     };
   });
@@ -212,10 +212,10 @@ export const buildHere = (
   context: Context,
   services: readonly ServiceSpec[],
   wanted: ImageBuild,
-): Promise<Found> =>
-  build(context, wanted, usersOf(services, wanted.image)).catch((error) => {
+): Promise<LocalImage> =>
+  buildImage(context, wanted, usersOf(services, wanted.image)).catch((error) => {
     if (!(error instanceof NoDocker)) throw error;
-    throw unbuilt(wanted.image, `was not built: ${oneLine(error.message)}`);
+    throw buildError(wanted.image, `was not built: ${oneLine(error.message)}`);
   });
 
 /** Returns the services with the images that were built for them. */
@@ -237,7 +237,7 @@ export const buildImages = async (
       const names = builds.map((one) => one.image).join(', ');
       const advice =
         'deploy from a machine with Docker, or use --no-build, which keeps the current build unless `image` names a new one in a registry';
-      throw unbuilt(
+      throw buildError(
         names,
         `must be built, but Docker is not reachable on this machine (${oneLine(error.message)}): ${advice}`,
       );
@@ -256,7 +256,7 @@ export const buildImages = async (
     if ((!held || provided.checksum) && isDry && mode !== 'never')
       context.tell(`note: ${image} would be built`);
     else if (!held && wanted.isNamed) continue;
-    else if (!held) throw unbuilt(image, 'was never built: omit --no-build');
+    else if (!held) throw buildError(image, 'was never built: omit --no-build');
     const planned = isDry && provided.checksum && !choice.assumesSame ? null : held;
     const id = planned?.id ?? 'none';
     const checksum = checksumFor(id, provided, kept ? [kept] : deployed);

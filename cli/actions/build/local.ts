@@ -2,8 +2,8 @@
 import { randomUUID } from 'node:crypto';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import { repositoryOf } from '../../../protocol/base/formats/image-name.ts';
-import { BUILT_LABEL, EXTRA_ARGS_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { imageRepository } from '../../../protocol/base/formats/image-name.ts';
+import { BUILT_IMAGE_LABEL, EXTRA_BUILD_ARGS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { CommandError } from '../../base/failure.ts';
 import type { Io } from '../../base/io.ts';
 import type { ImageBuild } from '../../compose/resolve/builds.ts';
@@ -13,7 +13,7 @@ import { hasBuildx, mustDocker, NoDocker, runDocker } from './docker.ts';
 import { askedPlatform, otherPlatform } from './platform.ts';
 import { refuseSetAside } from './set-aside.ts';
 
-export interface Found {
+export interface LocalImage {
   id: string;
   /** digests of its layers, from the bottom up */
   layers: string[];
@@ -36,31 +36,31 @@ export interface Found {
   builtAs?: string;
 }
 
-export const find = async (
+export const findLocalImage = async (
   context: Context,
   { image, isNamed }: ImageBuild,
   tag = image,
-): Promise<Found | null> => {
+): Promise<LocalImage | null> => {
   const { code, out, err } = await runDocker(context.io, { args: ['image', 'inspect', tag] });
   if (code === 0) {
     const described = tryOr(null, () => JSON.parse(out)[0]);
     if (!described?.Id)
-      throw unbuilt(
+      throw buildError(
         image,
         'cannot be read, since `docker image inspect` described no image: check that Docker works on this machine, and try again',
       );
     const { Id, Created, RepoDigests, Config, RootFS, Os, Architecture, Variant } = described;
     const labels: Record<string, string> = Config?.Labels ?? {};
     const isBuilt = Object.keys(labels).some(
-      (key) => key === BUILT_LABEL || key === 'com.docker.compose.service',
+      (key) => key === BUILT_IMAGE_LABEL || key === 'com.docker.compose.service',
     );
     // Images inherit labels, so only the value tells which image a label is about.
     const isListedIn = (label: string): boolean => (labels[label] ?? '').split(',').includes(image);
-    const isOwn = isListedIn(BUILT_LABEL);
-    const isSupplied = isOwn ? isListedIn(EXTRA_ARGS_LABEL) : isNamed;
+    const isOwn = isListedIn(BUILT_IMAGE_LABEL);
+    const isSupplied = isOwn ? isListedIn(EXTRA_BUILD_ARGS_LABEL) : isNamed;
     const platform = [Os, Architecture, Architecture === 'arm' && Variant].filter(Boolean).join('/');
     const digests: string[] = isNamed ? (RepoDigests ?? []) : [];
-    const pushedAs = digests.filter((one) => repositoryOf(one) === repositoryOf(image));
+    const pushedAs = digests.filter((one) => imageRepository(one) === imageRepository(image));
     return {
       id: Id,
       layers: RootFS?.Layers ?? [],
@@ -98,7 +98,7 @@ const hidden = (flags: readonly string[], { env }: Io): { flags: string[]; env: 
 /** In the containerd image store an attestation is part of the image's id, and differs at each build. */
 const SAME_ID = { BUILDX_NO_DEFAULT_ATTESTATIONS: '1' };
 
-export const unbuilt = (names: string, why: string): CommandError =>
+export const buildError = (names: string, why: string): CommandError =>
   new CommandError({ code: 'BAD_SPEC', message: `${names} ${why}` });
 
 /** Returns the flags that only BuildKit knows, and the variables that carry the values of secrets. */
@@ -110,7 +110,7 @@ function buildKitInputs({ image, contexts, ssh, secrets }: ImageBuild) {
     const carrier = `SHOAL_BUILD_SECRET_${at}`;
     if (value !== undefined) env[carrier] = value;
     else if (file === undefined)
-      throw unbuilt(image, `was not built: set the variable ${variable} for its secret ${id}`);
+      throw buildError(image, `was not built: set the variable ${variable} for its secret ${id}`);
     // Docker reads this flag as CSV, and a path may contain a comma.
     const source = file === undefined ? `env=${carrier}` : `"src=${file.replaceAll('"', '""')}"`;
     flags.push('--secret', `id=${id},${source}`);
@@ -149,7 +149,7 @@ async function buildTagged(run: Run, wanted: ImageBuild, nameFlags: string[]): P
     '--tag',
     tag,
     '--label',
-    `${BUILT_LABEL}=${wanted.names.join()}`,
+    `${BUILT_IMAGE_LABEL}=${wanted.names.join()}`,
     ...flags,
     ...inputs.flags,
   ];
@@ -171,14 +171,14 @@ async function buildTagged(run: Run, wanted: ImageBuild, nameFlags: string[]): P
 }
 
 /** Builds the image and returns exactly the result of this build. */
-async function buildFor(context: Context, wanted: ImageBuild, platform: string | undefined): Promise<Found> {
+async function buildFor(context: Context, wanted: ImageBuild, platform: string | undefined): Promise<LocalImage> {
   const { image } = wanted;
   if (platform) context.tell(`building ${image} for ${platform}, the platform of its hosts`);
   const run: Run = { context, platform, isBuildx: await hasBuildx(context.io), tags: [] };
   try {
-    const found = await find(context, wanted, await buildTagged(run, wanted, ['--tag', image]));
+    const found = await findLocalImage(context, wanted, await buildTagged(run, wanted, ['--tag', image]));
     if (found) return { ...found, isNew: true };
-    throw unbuilt(
+    throw buildError(
       image,
       'was built, but the builder has not loaded it into Docker: choose another one, as with BUILDX_BUILDER=default',
     );
@@ -188,14 +188,14 @@ async function buildFor(context: Context, wanted: ImageBuild, platform: string |
 }
 
 /** Each command's finished builds, which other images with the same sources can reuse. */
-const sharedBuilds = new WeakMap<Context, Map<string, Found>>();
+const sharedBuilds = new WeakMap<Context, Map<string, LocalImage>>();
 
 /** Builds an image, or only tags it if this command has made the same build under another name. */
-export async function build(context: Context, wanted: ImageBuild, users: ServiceSpec[]): Promise<Found> {
+export async function buildImage(context: Context, wanted: ImageBuild, users: ServiceSpec[]): Promise<LocalImage> {
   const { image, names } = wanted;
   const platform = askedPlatform(context, wanted) ? undefined : await otherPlatform(context, users);
   if (names.length === 1) return buildFor(context, wanted, platform);
-  const made = sharedBuilds.get(context) ?? new Map<string, Found>();
+  const made = sharedBuilds.get(context) ?? new Map<string, LocalImage>();
   sharedBuilds.set(context, made);
   // The key includes the sources. Otherwise, after an edit during the first build, that image would be stored with the checksum of newer sources.
   const sources = await checksumOf(context.io, { ...wanted, image: '' });
@@ -203,7 +203,7 @@ export async function build(context: Context, wanted: ImageBuild, users: Service
   const same = made.get(key);
   if (same) {
     await mustDocker(context.io, { args: ['tag', same.id, image] }, image);
-    return { ...same, pushedAs: (await find(context, wanted))?.pushedAs ?? [] };
+    return { ...same, pushedAs: (await findLocalImage(context, wanted))?.pushedAs ?? [] };
   }
   const found = await buildFor(context, wanted, platform);
   made.set(key, { ...found, builtAs: image });

@@ -1,14 +1,14 @@
 /** Chooses the platform to build for, and asks the agent whether the hosts can run an image (rule N23). */
-import type { ImageFit } from '../../../protocol/base/contract/images.ts';
+import type { PlatformFit } from '../../../protocol/base/contract/images.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { machineOf, runsOn } from '../../../protocol/base/formats/platform.ts';
+import { machineOf, runsNatively } from '../../../protocol/base/formats/platform.ts';
 import { CommandError } from '../../base/failure.ts';
 import type { ImageBuild } from '../../compose/resolve/builds.ts';
 import type { Context } from '../../connection/context.ts';
 import { runDocker } from './docker.ts';
 
 /** `platform` is the platform of the image that `services` name. If the agent refuses the request, no platform is ruled out, since the deploy will report the refusal. */
-export const askFit = (context: Context, services: ServiceSpec[], platform?: string): Promise<ImageFit> =>
+export const askFit = (context: Context, services: ServiceSpec[], platform?: string): Promise<PlatformFit> =>
   context.call('POST /images/fit', { body: { services, ...(platform && { platform }) } }).then(
     ({ data }) => data,
     (error) => {
@@ -29,5 +29,5 @@ export async function otherPlatform(context: Context, services: ServiceSpec[]): 
   if (platforms.length === 0) return undefined;
   const args = ['version', '--format', '{{.Server.Os}}/{{.Server.Arch}}'];
   const own = (await runDocker(context.io, { args })).out.trim();
-  return platforms.some((platform) => runsOn(own, machineOf(platform))) ? undefined : platforms[0];
+  return platforms.some((platform) => runsNatively(own, machineOf(platform))) ? undefined : platforms[0];
 }

@@ -1,13 +1,13 @@
 /** Shows how much of an image has gone to the agent, and how fast. */
 
-import { averageRate, bytes } from '../../../protocol/base/text/bytes.ts';
+import { formatRate, formatBytes } from '../../../protocol/base/text/bytes.ts';
 import { createProgress } from '../../base/output/progress.ts';
 import type { Context } from '../../connection/context.ts';
 import { createWaitDisplay } from '../../follow/wait/wait-display.ts';
 
 const SHOW_MS = 250;
 
-export async function* shownAsSent(
+export async function* withUploadProgress(
   context: Context,
   name: string,
   archive: AsyncIterable<Uint8Array>,
@@ -18,7 +18,7 @@ export async function* shownAsSent(
   let firstAt: number | undefined;
   function show(): void {
     const ms = performance.now() - (firstAt ?? 0);
-    const detail = sent === 0 ? 'waiting for docker save' : `${bytes(sent)}, ${averageRate(sent, ms)}`;
+    const detail = sent === 0 ? 'waiting for docker save' : `${formatBytes(sent)}, ${formatRate(sent, ms)}`;
     display.show([{ name, host: null, state: 'sending', message: null, detail, kind: 'wait' }]);
   }
   // A timer also shows an upload that has stalled or not yet begun.

@@ -2,8 +2,8 @@
 import { existsSync, globSync } from 'node:fs';
 import { join, matchesGlob } from 'node:path';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import { isSetAside } from '../../../protocol/base/formats/standby.ts';
-import { fewOf } from '../../../protocol/base/text/few-of.ts';
+import { isSetAsideName } from '../../../protocol/base/formats/standby.ts';
+import { shortList } from '../../../protocol/base/text/few-of.ts';
 import { badRequest } from '../../base/failure.ts';
 import { readTextFile } from '../../base/text/text-file.ts';
 
@@ -25,10 +25,10 @@ export function refuseSetAside(folder: string, dockerfile = join(folder, 'Docker
   const isIgnored = (found: string): boolean =>
     ignored.some((path) => matchesGlob(undotted(found), `${undotted(path)}{,/**}`));
   const leaked = globSync(patterns, { cwd: folder }).filter(
-    (found) => isSetAside(found) && !isIgnored(found),
+    (found) => isSetAsideName(found) && !isIgnored(found),
   );
   if (leaked.length === 0) return;
   throw badRequest(
-    `nothing was built, since the image could get ${fewOf(leaked)}, which a restore has set aside: move that out of the project, or add the line **/*-aside-* to ${file}`,
+    `nothing was built, since the image could get ${shortList(leaked)}, which a restore has set aside: move that out of the project, or add the line **/*-aside-* to ${file}`,
   );
 }

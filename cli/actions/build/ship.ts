@@ -1,17 +1,17 @@
 /** Chooses the name under which the hosts know a build, and sends the build to the agent (rules N20, A12). */
 
 import { Readable } from 'node:stream';
-import { readContents, sharedLayers } from '../../../protocol/base/formats/image-archive.ts';
-import { familiarImage, imageText, withoutDigest } from '../../../protocol/base/formats/image-name.ts';
-import { uploadName, uploadOf } from '../../../protocol/base/formats/upload-name.ts';
+import { createArchiveIndex, countSharedLayers } from '../../../protocol/base/formats/image-archive.ts';
+import { familiarImage, shortImageName, withoutDigest } from '../../../protocol/base/formats/image-name.ts';
+import { uploadName, parseUploadName } from '../../../protocol/base/formats/upload-name.ts';
 import { badRequest, CommandError, messageOf } from '../../base/failure.ts';
 import { oneLine } from '../../base/output/output.ts';
 import { isImageGone } from '../../base/words/images.ts';
 import { exactName } from '../../compose/resolve/builds.ts';
 import type { Context } from '../../connection/context.ts';
-import { joinCopy } from '../copy/there.ts';
+import { streamCopy } from '../copy/there.ts';
 import { imageArchive, mustDocker, savesOci } from './docker.ts';
-import { shownAsSent } from './sent.ts';
+import { withUploadProgress } from './sent.ts';
 
 /** A build as a service names it. */
 export interface Shipped {
@@ -32,7 +32,7 @@ interface Local {
 
 /** True if the build was made under this name of the compose file. */
 export function isBuildOf(image: string, { exact, id }: Shipped): boolean {
-  const upload = uploadOf(exact);
+  const upload = parseUploadName(exact);
   return familiarImage(withoutDigest(exact)) === (upload ? uploadName(image, upload) : exactName(image, id));
 }
 
@@ -45,7 +45,7 @@ export const isDeployer = (context: Context, stack: string, image: string): Prom
 
 /** The containerd image store tells the digest of an image's configuration only in its archive. */
 async function configDigest({ io }: Context, { image, id }: Local): Promise<string> {
-  const contents = readContents();
+  const contents = createArchiveIndex();
   try {
     for await (const bytes of imageArchive(io, id, [], 0)) contents.add(bytes);
   } catch (error) {
@@ -61,15 +61,15 @@ async function isLost(context: Context, { exact, id }: Shipped): Promise<boolean
 
 async function send(context: Context, local: Local, name: string, shared: number): Promise<void> {
   const { image, id, layers } = local;
-  const shown = imageText(name);
+  const shown = shortImageName(name);
   const part = shared > 0 ? ` (${layers.length - shared} of ${layers.length} layers)` : '';
   context.tell(`sending ${shown}${part}`);
   const archive = imageArchive(context.io, exactName(image, id), layers, shared);
-  const stdin = Readable.from(shownAsSent(context, shown, archive), { objectMode: false });
+  const stdin = Readable.from(withUploadProgress(context, shown, archive), { objectMode: false });
   // Print the cause here: the agent only sees that the upload broke off.
   stdin.once('error', (error) => context.tell(`docker save: ${oneLine(error.message)}`));
   try {
-    await joinCopy(context, await context.imageData({ image: name }), shown, { stdin, hasOwnProgress: true });
+    await streamCopy(context, await context.imageData({ image: name }), shown, { stdin, hasOwnProgress: true });
   } finally {
     // This ends the progress line and `docker save` if the agent has stopped reading.
     stdin.destroy();
@@ -83,7 +83,7 @@ async function give(context: Context, local: Local, name: string): Promise<void>
   const { data } = await context.call('GET /images/:image', { params: { image: name }, query: {} });
   if (data.isHere) return;
   const mayOmit = !data.needsOci || (await savesOci(context.io));
-  const shared = mayOmit ? sharedLayers(layers, data.chains ?? []) : 0;
+  const shared = mayOmit ? countSharedLayers(layers, data.chains ?? []) : 0;
   await send(context, local, name, shared).catch((error) => {
     if (shared === 0) throw error;
     return send(context, local, name, 0);
@@ -106,7 +106,7 @@ export async function ship(
   const ofAdmin = { exact: exactName(image, local.id), id: local.id };
   const mustUpload = await isDeployer(context, stack, ofAdmin.exact);
   if (mustUpload && running?.exact === ofAdmin.exact && !(await isLost(context, running))) return running;
-  if (mustUpload || (running && uploadOf(running.exact))) {
+  if (mustUpload || (running && parseUploadName(running.exact))) {
     const id = await configDigest(context, local);
     const exact = uploadName(image, { stack, id });
     if (mustUpload || exact === running?.exact) {

@@ -3,10 +3,10 @@ import { PassThrough } from 'node:stream';
 import { badRequest, CommandError, UsageError } from '../../base/failure.ts';
 import type { Sink } from '../../base/io.ts';
 import { type Context, sayJson } from '../../connection/context.ts';
-import { packHere, sourceHere, targetHere, unpackHere } from './here.ts';
+import { packLocal, localSource, localTarget, unpackLocal } from './here.ts';
 import { isContents, placeFor } from './place.ts';
 import { rebase } from './rebase.ts';
-import { copyThere, lookThere, pathThere, targetThere } from './there.ts';
+import { copyInTask, statInTask, containerPath, containerTarget } from './there.ts';
 
 interface InTask {
   target: string;
@@ -14,7 +14,7 @@ interface InTask {
 }
 
 /** Reads `web.2:/etc/hosts`; null for a path on this machine. A path with a colon must begin with a slash or a dot. */
-export const inTask = (text: string): InTask | null => {
+export const parseTaskPath = (text: string): InTask | null => {
   const at = text.indexOf(':');
   if (at < 0 || /^[/.]/.test(text)) return null;
   const [target, path] = [text.slice(0, at), text.slice(at + 1)];
@@ -40,20 +40,20 @@ const sinkOf = (tar: PassThrough): Sink => ({
 
 const copyOut = async (context: Context, { target, path }: InTask, to: string): Promise<void> => {
   const { io } = context;
-  const source = await lookThere(context, target, pathThere(path));
+  const source = await statInTask(context, target, containerPath(path));
   if (!source)
-    throw new CommandError({ code: 'NOT_FOUND', message: `${pathThere(path)} does not exist in ${target}` });
-  const request = { target, path: pathThere(path), action: 'read' } as const;
+    throw new CommandError({ code: 'NOT_FOUND', message: `${containerPath(path)} does not exist in ${target}` });
+  const request = { target, path: containerPath(path), action: 'read' } as const;
   if (to === '-') {
     if (io.stdout.isTTY)
       throw new UsageError('cannot write a tar to a terminal: redirect it to a file or a program');
-    return copyThere(context, request, { stdout: io.stdout });
+    return copyInTask(context, request, { stdout: io.stdout });
   }
-  const place = placeFor({ ...source, isContents: isContents(path) }, targetHere(io.cwd, to));
+  const place = placeFor({ ...source, isContents: isContents(path) }, localTarget(io.cwd, to));
   const tar = new PassThrough();
-  const reading = copyThere(context, request, { stdout: sinkOf(tar) }).then(() => void tar.end());
+  const reading = copyInTask(context, request, { stdout: sinkOf(tar) }).then(() => void tar.end());
   try {
-    await Promise.all([reading, unpackHere(tar, place)]);
+    await Promise.all([reading, unpackLocal(tar, place)]);
   } finally {
     tar.destroy();
   }
@@ -62,18 +62,18 @@ const copyOut = async (context: Context, { target, path }: InTask, to: string): 
 const copyIn = async (context: Context, from: string, { target, path }: InTask): Promise<void> => {
   const { io } = context;
   if (from === '-') {
-    const { path: folder, found } = await targetThere(context, target, path);
+    const { path: folder, found } = await containerTarget(context, target, path);
     if (!found?.isFolder)
       throw badRequest(`${target} has no folder ${folder}: specify an existing one to unpack the tar in`);
-    return copyThere(context, { target, path: folder, action: 'write' }, { stdin: io.stdin });
+    return copyInTask(context, { target, path: folder, action: 'write' }, { stdin: io.stdin });
   }
-  const source = sourceHere(io.cwd, from);
-  const there = await targetThere(context, target, path);
+  const source = localSource(io.cwd, from);
+  const there = await containerTarget(context, target, path);
   const { folder, name } = placeFor(source, there);
-  if (!there.found && !(await targetThere(context, target, folder)).found?.isFolder)
+  if (!there.found && !(await containerTarget(context, target, folder)).found?.isFolder)
     throw new CommandError({ code: 'NOT_FOUND', message: `${target} has no folder ${folder}` });
-  const { tar, ended } = packHere(source.path);
-  await copyThere(
+  const { tar, ended } = packLocal(source.path);
+  await copyInTask(
     context,
     { target, path: folder, action: 'write' },
     { stdin: rebase(tar, name, source.name) },
@@ -90,7 +90,7 @@ export const copy = async (
   to: string,
   find: FindTasks = async (name) => [name],
 ): Promise<void> => {
-  const [source, target] = [inTask(from), inTask(to)];
+  const [source, target] = [parseTaskPath(from), parseTaskPath(to)];
   if (source && target)
     throw new UsageError('both paths are in tasks: copy to this machine first, then to the other task');
   if (!source && !target)

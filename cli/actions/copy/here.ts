@@ -13,7 +13,7 @@ import { isContents, type Place, type Source, type Target } from './place.ts';
 import { rebase } from './rebase.ts';
 
 /** Finds the file or folder to copy, or throws CommandError. A link is copied as a link, unless a slash follows it. */
-export const sourceHere = (cwd: string, text: string): Source & { path: string } => {
+export const localSource = (cwd: string, text: string): Source & { path: string } => {
   const given = resolve(cwd, text);
   try {
     const path = /[/.]$/.test(text) ? realpathSync(given) : given;
@@ -28,7 +28,7 @@ export const sourceHere = (cwd: string, text: string): Source & { path: string }
   }
 };
 
-export const targetHere = (cwd: string, text: string): Target => {
+export const localTarget = (cwd: string, text: string): Target => {
   const given = resolve(cwd, text);
   const stat = statSync(given, { throwIfNoEntry: false });
   return {
@@ -64,7 +64,7 @@ const startTar = (args: string[]) => {
   return { child, ended };
 };
 
-export const packHere = (path: string): { tar: Readable; ended: Promise<void> } => {
+export const packLocal = (path: string): { tar: Readable; ended: Promise<void> } => {
   const { child, ended } = startTar([
     ...(process.platform === 'darwin' ? ['--no-xattrs'] : []),
     '-C',
@@ -78,7 +78,7 @@ export const packHere = (path: string): { tar: Readable; ended: Promise<void> } 
 };
 
 /** Unpacks files with their modes. They belong to the user who copies. */
-export const unpackHere = async (tar: Readable, { folder, name }: Place): Promise<void> => {
+export const unpackLocal = async (tar: Readable, { folder, name }: Place): Promise<void> => {
   if (!statSync(folder, { throwIfNoEntry: false })?.isDirectory())
     throw badRequest(`there is no folder ${folder}`);
   const { child, ended } = startTar(['-C', folder, '-xpof', '-']);

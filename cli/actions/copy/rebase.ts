@@ -3,13 +3,13 @@
  * change, so sizes over 8 GiB and names that are not UTF-8 stay exact.
  */
 import { PassThrough, pipeline, Readable } from 'node:stream';
-import { BLOCK, padded } from '../../../protocol/base/formats/tar.ts';
-import { type Entry, headersOf, readEntry, type Take } from './tar-headers.ts';
+import { TAR_BLOCK_BYTES, paddedTarSize } from '../../../protocol/base/formats/tar.ts';
+import { type Entry, headersOf, readEntry, type ReadBytes } from './tar-headers.ts';
 
 const bare = (name: string): string => name.replace(/^(\.?\/)+|\/+$/g, '').replace(/^\.$/, '');
 
 /** Returns a function that reads at most so many bytes, and throws if the tar has ended. */
-function readerOf(chunks: AsyncIterator<Buffer>): Take {
+function readerOf(chunks: AsyncIterator<Buffer>): ReadBytes {
   let rest: Buffer = Buffer.alloc(0);
   return async (most) => {
     while (rest.length === 0) {
@@ -44,7 +44,7 @@ async function* renamed(tar: Readable, name: string, packed?: string): AsyncGene
     const link = entry.isHardLink ? under(entry.link) : entry.link;
     const moved: Entry = { ...entry, name: isAttributes ? '' : under(entry.name), link, records };
     if (moved.name !== '') yield headersOf(moved);
-    for (let left = padded(entry.size); left > 0; ) {
+    for (let left = paddedTarSize(entry.size); left > 0; ) {
       const content = await take(left);
       left -= content.length;
       if (moved.name !== '') yield content;
@@ -52,7 +52,7 @@ async function* renamed(tar: Readable, name: string, packed?: string): AsyncGene
   }
   // Read the padding after the last entry, so that the writer of the tar can end.
   for await (const _ of chunks);
-  yield Buffer.alloc(2 * BLOCK);
+  yield Buffer.alloc(2 * TAR_BLOCK_BYTES);
 }
 
 const asBytes = (name: string): string => Buffer.from(name).toString('latin1');

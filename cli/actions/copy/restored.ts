@@ -2,11 +2,11 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
-import type { Envelope, TaskInfo } from '../../../protocol/base/contract/api.ts';
-import type { RestoredTask } from '../../../protocol/base/contract/sessions.ts';
-import { DEFAULT_TIMEOUT_MS } from '../../../protocol/base/wait/waiting.ts';
+import type { ApiEnvelope, TaskInfo } from '../../../protocol/base/contract/api.ts';
+import type { RestartedTask } from '../../../protocol/base/contract/sessions.ts';
+import { DEFAULT_WAIT_TIMEOUT_MS } from '../../../protocol/base/wait/waiting.ts';
 import { EXIT } from '../../base/failure.ts';
-import { span } from '../../base/output/output.ts';
+import { durationText } from '../../base/output/output.ts';
 import { taskLine } from '../../base/output/task-line.ts';
 import { type Context, sayJson, show } from '../../connection/context.ts';
 import { taskTable } from '../../follow/task-table.ts';
@@ -22,9 +22,9 @@ interface Restored {
   volume: string;
   done?: 'restored' | 'moved' | 'reverted';
   /** the result for --json, and as a line */
-  answer: Envelope<unknown>;
+  answer: ApiEnvelope<unknown>;
   text: string;
-  tasks: readonly RestoredTask[];
+  tasks: readonly RestartedTask[];
 }
 
 export const withRestartOptions = (command: Command): Command =>
@@ -51,7 +51,7 @@ export async function untilTasksRun(
     const advice = late[0] ? `\`shoal why ${late[0].name}\`` : '`shoal ps`';
     const why = silence ?? `${advice} shows the reason`;
     context.tell(
-      `shoal: ${volume} is ${done}, but not all its tasks are running after ${span(limitMs)}: ${why}; shoal keeps trying`,
+      `shoal: ${volume} is ${done}, but not all its tasks are running after ${durationText(limitMs)}: ${why}; shoal keeps trying`,
     );
   } else if (tasks.length > 0)
     context.say(tasks.length === 1 ? '1 task is running' : `all ${tasks.length} tasks are running`);
@@ -61,7 +61,7 @@ export async function untilTasksRun(
 /** Returns the tasks that do not run after `timeoutMs`. A container from before the restore does not count. */
 const untilRestarted = (
   context: Context,
-  before: readonly RestoredTask[],
+  before: readonly RestartedTask[],
   timeoutMs: number | undefined,
 ): Promise<{ isDone: boolean; late: TaskInfo[]; limitMs: number; silence?: string }> =>
   detachable(context, async (progress) => {
@@ -76,7 +76,7 @@ const untilRestarted = (
       const late = tasks.filter((task) => !up.some((one) => isSame(task, one)));
       // Each restart doubles a task's start timeout, so use only the first value seen.
       startMs ||= Math.max(0, ...late.map(({ startLimitMs = 0 }) => startLimitMs));
-      const limitMs = timeoutMs ?? DEFAULT_TIMEOUT_MS + startMs;
+      const limitMs = timeoutMs ?? DEFAULT_WAIT_TIMEOUT_MS + startMs;
       progress.show(silence ? [`waiting for the agent: ${silence}`] : late.map(taskLine));
       const now = performance.now();
       const ids = up.map(({ containerId }) => containerId).join();
@@ -89,9 +89,9 @@ const untilRestarted = (
     }
   });
 
-const isSame = (task: TaskInfo, { serviceId, slot }: RestoredTask): boolean =>
+const isSame = (task: TaskInfo, { serviceId, slot }: RestartedTask): boolean =>
   task.serviceId === serviceId && task.slot === slot;
 
-const runsAnew = (task: TaskInfo, before: RestoredTask): boolean =>
+const runsAnew = (task: TaskInfo, before: RestartedTask): boolean =>
   isSame(task, before) &&
   (task.state === 'finished' || (task.state === 'running' && task.containerId !== before.containerId));

@@ -1,12 +1,12 @@
 /** Reads and writes the headers of tar entries (ustar, GNU and PAX). Names are bytes, held as Latin-1 text. */
 
-import { BLOCK, padded } from '../../../protocol/base/formats/tar.ts';
+import { TAR_BLOCK_BYTES, paddedTarSize } from '../../../protocol/base/formats/tar.ts';
 
 /** Limit for long names and extended attributes, as in Docker's reader. */
 const MAX_EXTENDED_BYTES = 1024 * 1024;
 
 /** Reads at least one byte and at most `most`. */
-export type Take = (most: number) => Promise<Buffer>;
+export type ReadBytes = (most: number) => Promise<Buffer>;
 
 export interface Entry {
   block: Buffer;
@@ -51,7 +51,7 @@ function sizeIn(block: Buffer): number {
   return Number.parseInt(read(block, 'size').trim() || '0', 8);
 }
 
-async function exactly(take: Take, bytes: number): Promise<Buffer> {
+async function exactly(take: ReadBytes, bytes: number): Promise<Buffer> {
   const whole = Buffer.alloc(bytes);
   for (let at = 0; at < bytes; ) at += (await take(bytes - at)).copy(whole, at);
   return whole;
@@ -76,15 +76,15 @@ function recordText([key, value]: [string, string]): string {
 }
 
 /** Reads all headers of the next entry; null at the end of the tar. */
-export async function readEntry(take: Take): Promise<Entry | null> {
+export async function readEntry(take: ReadBytes): Promise<Entry | null> {
   const extended = new Map<string, string>();
   for (;;) {
-    const block = await exactly(take, BLOCK);
+    const block = await exactly(take, TAR_BLOCK_BYTES);
     if (block.every((byte) => byte === 0)) return null;
     const [type, size] = [read(block, 'type'), sizeIn(block)];
     if (![PAX, GLOBAL_PAX, LONG_NAME, LONG_LINK].includes(type)) return entryOf(block, extended);
     if (!(size >= 0 && size <= MAX_EXTENDED_BYTES)) throw damaged();
-    extended.set(type, (await exactly(take, padded(size))).toString('latin1', 0, size));
+    extended.set(type, (await exactly(take, paddedTarSize(size))).toString('latin1', 0, size));
   }
 }
 
@@ -108,13 +108,13 @@ function sealed(block: Buffer): Buffer {
 }
 
 function extendedHeader(type: string, text: string): Buffer {
-  const whole = Buffer.alloc(BLOCK + padded(text.length));
+  const whole = Buffer.alloc(TAR_BLOCK_BYTES + paddedTarSize(text.length));
   write(whole, 'name', type === PAX ? 'PaxHeader' : '././@LongLink');
   write(whole, 'size', text.length.toString(8).padStart(11, '0'));
   write(whole, 'type', type);
   whole.write(type === PAX ? 'ustar\x0000' : 'ustar  ', FIELDS.magic[0], 'latin1');
-  whole.write(text, BLOCK, 'latin1');
-  sealed(whole.subarray(0, BLOCK));
+  whole.write(text, TAR_BLOCK_BYTES, 'latin1');
+  sealed(whole.subarray(0, TAR_BLOCK_BYTES));
   return whole;
 }
 

@@ -1,11 +1,11 @@
 /** Inspects, reads and writes files in a task's container through its agent. */
 import { posix } from 'node:path';
 import type { Duplex } from 'node:stream';
-import type { CopyRequest, FileInfo } from '../../../protocol/base/contract/api.ts';
+import type { FileCopyRequest, FileInfo } from '../../../protocol/base/contract/api.ts';
 import { badRequest } from '../../base/failure.ts';
 import type { Sink, Source } from '../../base/io.ts';
 import { showTransfer } from '../../base/output/progress.ts';
-import { joinExec } from '../../base/process/exec-session.ts';
+import { pipeExec } from '../../base/process/exec-session.ts';
 import type { Context } from '../../connection/context.ts';
 import { isContents, type Target } from './place.ts';
 
@@ -13,9 +13,9 @@ import { isContents, type Target } from './place.ts';
 const MAX_LINKS = 40;
 
 /** Absolute path in a container. Relative paths begin at its root. */
-export const pathThere = (text: string): string => posix.resolve('/', text);
+export const containerPath = (text: string): string => posix.resolve('/', text);
 
-export const collect = (): Sink & { text(): string } => {
+export const collectingSink = (): Sink & { text(): string } => {
   const pieces: Uint8Array[] = [];
   return {
     write: (data) => pieces.push(Buffer.from(data)) > 0,
@@ -31,42 +31,42 @@ interface Ends {
   hasOwnProgress?: boolean;
 }
 
-export const copyThere = async (context: Context, request: CopyRequest, ends: Ends): Promise<void> =>
-  joinCopy(context, await context.copy(request), request.target, ends);
+export const copyInTask = async (context: Context, request: FileCopyRequest, ends: Ends): Promise<void> =>
+  streamCopy(context, await context.copy(request), request.target, ends);
 
 /**
  * Copies until the other side has ended. Throws CommandError with the first line of its error; `subject` names what is
  * copied. After a success that line is a note for the user.
  */
-export const joinCopy = async (
+export const streamCopy = async (
   context: Context,
   connection: Duplex,
   subject: string,
   ends: Ends,
 ): Promise<void> => {
-  const stderr = collect();
-  const io = { ...context.io, stdin: ends.stdin, stdout: ends.stdout ?? collect(), stderr };
+  const stderr = collectingSink();
+  const io = { ...context.io, stdin: ends.stdin, stdout: ends.stdout ?? collectingSink(), stderr };
   const join = (count?: (size: number) => void) =>
-    joinExec(connection, io, { tty: false, input: ends.stdin !== undefined, checksInput: true, count });
+    pipeExec(connection, io, { tty: false, input: ends.stdin !== undefined, checksInput: true, count });
   const code = await (ends.hasOwnProgress ? join() : showTransfer(context.io, subject, join));
   const [why] = stderr.text().split('\n');
   if (code === 0) return why ? context.tell(`note: ${why}`) : undefined;
   throw badRequest(`${subject}: ${why || `the copy exited with code ${code}`}`);
 };
 
-export const lookThere = async (context: Context, target: string, path: string): Promise<FileInfo | null> => {
-  const stdout = collect();
-  await copyThere(context, { target, path, action: 'look' }, { stdout });
+export const statInTask = async (context: Context, target: string, path: string): Promise<FileInfo | null> => {
+  const stdout = collectingSink();
+  await copyInTask(context, { target, path, action: 'look' }, { stdout });
   return JSON.parse(stdout.text());
 };
 
 /** Finds the target of a copy and follows links to it. */
-export const targetThere = async (context: Context, target: string, text: string): Promise<Target> => {
-  let path = pathThere(text);
-  let found = await lookThere(context, target, path);
+export const containerTarget = async (context: Context, target: string, text: string): Promise<Target> => {
+  let path = containerPath(text);
+  let found = await statInTask(context, target, path);
   for (let links = 0; found?.linkTarget && links < MAX_LINKS; links += 1) {
     path = found.linkTarget;
-    found = await lookThere(context, target, path);
+    found = await statInTask(context, target, path);
   }
   return { path, found, mustBeFolder: text.endsWith('/') || isContents(text) };
 };

@@ -1,23 +1,23 @@
 /** Saves the files of a volume to standard output, reads them from standard input, and moves them between hosts. */
 
 import type { VolumeInfo } from '../../../protocol/base/contract/api.ts';
-import type { Copied, Restarting } from '../../../protocol/base/contract/moves.ts';
-import type { RestoredTask, VolumeDataRequest } from '../../../protocol/base/contract/sessions.ts';
-import { unknownOutcome } from '../../../protocol/base/formats/backups.ts';
+import type { MoveProgressLine, RestartingTasks } from '../../../protocol/base/contract/moves.ts';
+import type { RestartedTask, VolumeTarRequest } from '../../../protocol/base/contract/sessions.ts';
+import { unknownRestoreMessage } from '../../../protocol/base/formats/backups.ts';
 import { CommandError, UsageError } from '../../base/failure.ts';
 import type { Context } from '../../connection/context.ts';
 import { watchMoves } from '../../follow/moving.ts';
 import { showOperation } from '../../follow/operation.ts';
 import type { WaitOptions } from '../../follow/wait/settle.ts';
 import { untilTasksRun } from './restored.ts';
-import { collect, joinCopy } from './there.ts';
+import { collectingSink, streamCopy } from './there.ts';
 
 const at = (host: string | undefined): { host?: string } => (host === undefined ? {} : { host });
 
 export const backupVolume = async (
   context: Context,
   volume: string,
-  { host, before, after }: Pick<VolumeDataRequest, 'host' | 'before' | 'after'>,
+  { host, before, after }: Pick<VolumeTarRequest, 'host' | 'before' | 'after'>,
 ): Promise<void> => {
   const { stdout } = context.io;
   if (stdout.isTTY)
@@ -31,7 +31,7 @@ export const backupVolume = async (
     ...(before !== undefined && { before }),
     ...(after !== undefined && { after }),
   });
-  await joinCopy(context, connection, volume, { stdout });
+  await streamCopy(context, connection, volume, { stdout });
 };
 
 export const restoreVolume = async (
@@ -43,15 +43,15 @@ export const restoreVolume = async (
   if (!stdin || stdin.isTTY)
     throw new UsageError(`there is no file to read: use \`shoal volume restore ${volume} < ${volume}.tar\``);
   const connection = await context.volumeData({ volume, action: 'write', ...at(options.host) });
-  const stdout = collect();
-  await joinCopy(context, connection, volume, { stdin, stdout }).catch((error) => {
+  const stdout = collectingSink();
+  await streamCopy(context, connection, volume, { stdin, stdout }).catch((error) => {
     // The host says so if it has replaced nothing. Any other failure may have come after the files were replaced.
     if (!(error instanceof CommandError) || error.message.endsWith('nothing was replaced')) throw error;
-    throw new CommandError({ code: error.code, message: `${error.message}; ${unknownOutcome(volume)}` });
+    throw new CommandError({ code: error.code, message: `${error.message}; ${unknownRestoreMessage(volume)}` });
   });
   const answer = await context.call('GET /volumes/:volume', { params: { volume } });
   const text = `restored ${volume} on ${options.host ?? answer.data.host ?? 'this host'}`;
-  const tasks: RestoredTask[] = JSON.parse(stdout.text());
+  const tasks: RestartedTask[] = JSON.parse(stdout.text());
   return untilTasksRun(context, { volume, answer, text, tasks }, options);
 };
 
@@ -67,7 +67,7 @@ export const moveVolume = async (
     params: { volume },
     body: { to, bytesPerSecond: bwlimit },
   });
-  const answer = await showOperation<VolumeInfo & Restarting, Copied>(context, lines, {
+  const answer = await showOperation<VolumeInfo & RestartingTasks, MoveProgressLine>(context, lines, {
     cancels: () => true,
     ...watchMoves(context),
   });

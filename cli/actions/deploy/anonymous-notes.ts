@@ -1,6 +1,6 @@
 /** Tells after a deploy what has become of anonymous volumes. Only their hosts learn of them, once the tasks have started. */
 import type { DeployResult, VolumeInfo } from '../../../protocol/base/contract/api.ts';
-import { anonymousNote } from '../../../protocol/base/words/anonymous-note.ts';
+import { anonymousVolumeNote } from '../../../protocol/base/words/anonymous-note.ts';
 import type { Context } from '../../connection/context.ts';
 
 type Anonymous = VolumeInfo & NonNullable<VolumeInfo['unnamed']>;
@@ -27,7 +27,7 @@ export async function anonymousNotes(
     .filter(
       ({ path, services }) => !before.some((one) => one.path === path && one.services[0] === services[0]),
     )
-    .map(({ services, path }) => anonymousNote(services[0] ?? '', path))
+    .map(({ services, path }) => anonymousVolumeNote(services[0] ?? '', path))
     .filter((note) => !results.some(({ notes }) => notes?.includes(note)));
   const left = before
     .filter(({ isFormer }) => !isFormer)

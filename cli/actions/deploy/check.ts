@@ -10,7 +10,7 @@ import { tellResults } from '../../follow/results.ts';
 import { missingSource } from '../build/checksum.ts';
 import { asIfBuilt } from '../build/images.ts';
 import { tellFileNotes } from './file-notes.ts';
-import { withContent } from './local-files.ts';
+import { nonEmptyBind } from './local-files.ts';
 import type { DeployOptions } from './steps.ts';
 
 type Mount = { Type?: string; Source?: string };
@@ -50,7 +50,7 @@ function uncopiedBinds({ services, binds }: Loaded): string[] {
   const mounted = sourcesOf(services, 'bind');
   const local = binds.filter(({ path, isOfProject }) => isOfProject && mounted.includes(path));
   return local
-    .flatMap(withContent)
+    .flatMap(nonEmptyBind)
     .map(
       ({ written, path }) =>
         `${written} is not copied to the hosts, so the deploy needs a host that has ${path}`,

@@ -4,9 +4,9 @@ import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { CommandError } from '../../base/failure.ts';
 import type { Io } from '../../base/io.ts';
 import { readTextFile, TextFileError } from '../../base/text/text-file.ts';
-import { byText } from '../../compose/convert/by-text.ts';
+import { compareText } from '../../compose/convert/by-text.ts';
 import type { Context } from '../../connection/context.ts';
-import { notesOf, type Told } from '../../follow/findings.ts';
+import { notesOf, type AnyFinding } from '../../follow/findings.ts';
 
 /** Each setting gives its variable in upper and in lower case. */
 const VARIABLES = {
@@ -88,7 +88,7 @@ const withVariables = (spec: ServiceSpec, variables: readonly [string, string][]
   const added = variables.filter(([name]) => !own.has(name)).map((pair) => pair.join('='));
   if (added.length === 0) return spec;
   const { TaskTemplate } = spec;
-  const ContainerSpec = { ...TaskTemplate.ContainerSpec, Env: [...envOf(spec), ...added].sort(byText) };
+  const ContainerSpec = { ...TaskTemplate.ContainerSpec, Env: [...envOf(spec), ...added].sort(compareText) };
   return { ...spec, TaskTemplate: { ...TaskTemplate, ContainerSpec } };
 };
 
@@ -111,7 +111,7 @@ const proxiedNames = (stack: string, services: readonly ServiceSpec[]): string[]
     const own = ['localhost', '127.0.0.1'].filter((name) => check.includes(name));
     return [...others, ...own].filter((name) => isProxied(caller, name));
   });
-  return [...new Set(names)].sort(byText);
+  return [...new Set(names)].sort(compareText);
 };
 
 /** Returns the services with the variables. The findings show no address of a proxy, since it may contain a password. */
@@ -119,7 +119,7 @@ export const withClientProxies = (
   context: Context,
   stack: string,
   given: readonly ServiceSpec[],
-): { services: ServiceSpec[]; findings: Told[] } => {
+): { services: ServiceSpec[]; findings: AnyFinding[] } => {
   const file = fileOf(context.io);
   const notes: string[] = [];
   const variables = file ? variablesOf(file, readProxies(file, notes), daemonsOf(context)) : [];

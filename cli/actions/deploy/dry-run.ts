@@ -1,9 +1,9 @@
 /** `shoal deploy --dry-run`: shows what a deploy would do to services and tasks. */
 
-import type { DeployPlan, Difference, PlannedTask } from '../../../protocol/base/contract/api.ts';
-import { BUILT_ID_LABEL, SOURCES_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { limited } from '../../../protocol/base/formats/rights.ts';
-import { keptPartsText } from '../../../protocol/base/words/kept.ts';
+import type { DeployPlan, SpecDifference, PlannedTask } from '../../../protocol/base/contract/api.ts';
+import { BUILT_ID_LABEL, BUILD_SOURCES_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { restrictedUser } from '../../../protocol/base/formats/rights.ts';
+import { describeDeferredParts } from '../../../protocol/base/words/kept.ts';
 import { CommandError, EXIT } from '../../base/failure.ts';
 import { oneLine, type Style } from '../../base/output/output.ts';
 import { table } from '../../base/output/table.ts';
@@ -23,7 +23,7 @@ interface PlanOptions {
 /** Allows `--show-values` only for admins, since a deployer's plans usually end up in the log of a CI job. */
 export async function checkMayShowValues(context: Context): Promise<void> {
   const { data } = await context.call('GET /ping', {});
-  if (limited(data.user))
+  if (restrictedUser(data.user))
     throw new CommandError({
       code: 'NOT_ALLOWED',
       message: 'only an admin may use --show-values: leave it out',
@@ -37,14 +37,14 @@ const ACTIONS: Readonly<Record<PlannedTask['action'], string>> = {
   end: 'ended',
 };
 
-const differenceText = ({ key, before, after }: Difference): string =>
+const differenceText = ({ key, before, after }: SpecDifference): string =>
   `  ${key}: ${before ?? '(none)'} -> ${after ?? '(none)'}`;
 
-const SOURCES_KEY = `label ${SOURCES_LABEL}`;
+const SOURCES_KEY = `label ${BUILD_SOURCES_LABEL}`;
 const BUILD_KEYS = ['image', SOURCES_KEY, `container label ${BUILT_ID_LABEL}`];
 
 /** An image that is yet to be built has `none` as its id, and no name to show. */
-function differenceLines(differences: readonly Difference[], showValues = false): string[] {
+function differenceLines(differences: readonly SpecDifference[], showValues = false): string[] {
   const isUnbuilt = differences.some(({ key, after }) => key === SOURCES_KEY && after?.endsWith(' none'));
   const shown = differences.filter(({ key }) => !isUnbuilt || !BUILD_KEYS.includes(key));
   const lines = shown.map((one) => differenceText(showValues ? one : withoutPrivate(one)));
@@ -67,7 +67,7 @@ const servicesText = (plans: readonly DeployPlan[], { showValues, filePaths }: P
       ...changedFilesIn(plans[at]!).flatMap((key) =>
         filePaths?.has(key) ? `  the content of ${filePaths.get(key)} has changed` : [],
       ),
-      ...(kept ? [`  removed only once the deploy has worked: ${keptPartsText(kept)}`] : []),
+      ...(kept ? [`  removed only once the deploy has worked: ${describeDeferredParts(kept)}`] : []),
       ...notes.map((note) => `  note: ${note}`),
     ])
     .map((line) => `${/^ */.exec(line)?.[0] ?? ''}${oneLine(line)}`)

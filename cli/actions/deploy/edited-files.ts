@@ -6,7 +6,7 @@ import type { Loaded } from '../../compose/load.ts';
 import { ComposeError } from '../../compose/report.ts';
 import type { Context } from '../../connection/context.ts';
 import { changedFilesIn, copiesOf, readOnlyBindsOf } from './copied-paths.ts';
-import { seenFolders } from './live-folders.ts';
+import { mountedFolderKeys } from './live-folders.ts';
 
 export interface EditedFile {
   stack: string;
@@ -39,7 +39,7 @@ export async function findEditedFiles(
   const built = specs.filter(({ TaskTemplate }) => TaskTemplate.ContainerSpec.Labels?.[BUILT_ID_LABEL]);
   const body = { stack, services: specs, files: fromDisk, pull: 'missing' as const };
   const { data: plans } = await context.call('POST /deploy/plan', { body, abandon });
-  const seen = await seenFolders(context, projectPaths, abandon);
+  const seen = await mountedFolderKeys(context, projectPaths, abandon);
   return plans.flatMap((plan) => {
     const { service } = plan;
     const keys = changedFilesIn(plan).filter((key) => !seen.includes(key));
@@ -50,7 +50,7 @@ export async function findEditedFiles(
 }
 
 /** Returns a service's copied files that are outdated, and whose path in the container `isMeant` accepts. `loaded` has only that service. */
-export async function outdatedAt(
+export async function findOutdatedCopies(
   context: Context,
   loaded: Loaded,
   isMeant: (target: string) => boolean,
@@ -70,21 +70,21 @@ export async function outdatedAt(
     const isBuilt = Boolean(spec.TaskTemplate.ContainerSpec.Labels?.[BUILT_ID_LABEL]);
     const copy = copiesOf(spec).find(({ target }) => target === place);
     if (!copy) continue;
-    const seen = await seenFolders(context, new Map([[copy.key, Source]]));
+    const seen = await mountedFolderKeys(context, new Map([[copy.key, Source]]));
     if (seen.length === 0) outdated.push({ stack, service, isBuilt, path: Source });
   }
   return outdated;
 }
 
 /** Without these flags, `up` would also update the dependencies, and move to a newer image of the same tag. */
-export const UP_ALONE = 'up -d --no-deps --pull missing';
+export const UP_WITHOUT_DEPS = 'up -d --no-deps --pull missing';
 
 /** Says how to deploy edited files. `command` puts `shoal compose` and the project's flags before its words. */
 export function sendingAdvice(edited: readonly EditedFile[], command: (words: string) => string): string {
   const namesOf = (files: readonly EditedFile[]): string[] => [
     ...new Set(files.map(({ stack, service }) => service.slice(stack.length + 1))),
   ];
-  const advice = `send your version with \`${command(`${UP_ALONE} ${namesOf(edited).join(' ')}`)}\``;
+  const advice = `send your version with \`${command(`${UP_WITHOUT_DEPS} ${namesOf(edited).join(' ')}`)}\``;
   const built = namesOf(edited.filter(({ isBuilt }) => isBuilt));
   if (built.length === 0) return advice;
   return `${advice}, which also deploys this machine's build of ${built.join(', ')}`;

@@ -1,7 +1,7 @@
 /** Names the services of a stack that a deploy leaves out: those that have left the file, and those of inactive profiles. */
 import type { Loaded } from '../../compose/load.ts';
 import type { Context } from '../../connection/context.ts';
-import { notesOf, type Told, tellFindings } from '../../follow/findings.ts';
+import { notesOf, type AnyFinding, tellFindings } from '../../follow/findings.ts';
 import type { Deploy } from './request.ts';
 
 type Inactive = Loaded['inactive'];
@@ -36,7 +36,7 @@ export async function prunedProfiles({
   context,
   body,
   loaded: { stack, inactive },
-}: Deploy): Promise<Told[]> {
+}: Deploy): Promise<AnyFinding[]> {
   if (!body.prune || body.alsoInFile || inactive.size === 0) return [];
   const { data } = await context.call('GET /services', {});
   const texts = data

@@ -11,12 +11,12 @@ import {
   SELINUX_LABEL,
   SHARED_FOLDERS_LABEL,
 } from '../../../protocol/base/formats/labels.ts';
-import { inodeOf } from '../../../protocol/base/formats/local-files.ts';
+import { fileIdentity } from '../../../protocol/base/formats/local-files.ts';
 import type { Loaded } from '../../compose/load.ts';
 import type { Context } from '../../connection/context.ts';
 import { orNone } from '../../follow/wait/look.ts';
 import { copiesOf, readOnlyBindsOf } from './copied-paths.ts';
-import { reading } from './load-files.ts';
+import { withComposeErrors } from './load-files.ts';
 
 /** Returns the project paths that also exist on the agent's host. */
 export async function pathsOnHost(
@@ -25,14 +25,14 @@ export async function pathsOnHost(
   abandon?: AbortSignal,
 ): Promise<LiveFolder[]> {
   const folders = [...projectPaths].flatMap(([key, path]) =>
-    tryOr([], () => [{ key, path: realpathSync(path), inode: inodeOf(statSync(path)) }]),
+    tryOr([], () => [{ key, path: realpathSync(path), inode: fileIdentity(statSync(path)) }]),
   );
   if (folders.length === 0) return [];
   return orNone(context.call('POST /deploy/live-folders', { body: { folders }, abandon }));
 }
 
 /** Returns the keys of the paths that all tasks mount. */
-export async function seenFolders(
+export async function mountedFolderKeys(
   context: Context,
   projectPaths: Loaded['projectPaths'],
   abandon?: AbortSignal,
@@ -65,7 +65,7 @@ async function boundPathsOf(
 }
 
 /** A plain bind mount never turns into a copy, as it otherwise would when a folder of uploads has been emptied. */
-export async function withHeldBinds(context: Context, loaded: Loaded): Promise<Loaded> {
+export async function withExistingBinds(context: Context, loaded: Loaded): Promise<Loaded> {
   const found = await Promise.all(loaded.services.map((spec) => boundPathsOf(context, loaded, spec)));
   const paths = found.flat();
   return paths.length === 0 ? loaded : reloaded(loaded, { bound: paths });
@@ -75,7 +75,7 @@ const PATH_LABELS = [DATA_FOLDERS_LABEL, READS_FOLDERS_LABEL, SELINUX_LABEL, SHA
 
 /** Reads the files again. Flags may have changed the services, so only their files, mounts and paths are taken over. */
 export function reloaded(loaded: Loaded, more: Parameters<Loaded['reload']>[0]): Loaded {
-  const again = reading(() => loaded.reload(more));
+  const again = withComposeErrors(() => loaded.reload(more));
   const services = loaded.services.map((spec) => {
     const read = again.services.find(({ Name }) => Name === spec.Name) ?? spec;
     const { Configs, Secrets, Mounts } = read.TaskTemplate.ContainerSpec;

@@ -6,7 +6,7 @@ import type { LoadOptions } from '../../compose/names.ts';
 import { ComposeError } from '../../compose/report.ts';
 import type { Selection } from '../../compose/resolve/selection.ts';
 
-export function reading<T>(read: () => T): T {
+export function withComposeErrors<T>(read: () => T): T {
   try {
     return read();
   } catch (error) {
@@ -18,5 +18,5 @@ export function reading<T>(read: () => T): T {
 /** The parser is imported here, since it would slow down every other command. */
 export async function loadFiles(options: LoadOptions & Selection): Promise<Loaded> {
   const { loadCompose } = await import('../../compose/load.ts');
-  return reading(() => loadCompose(options));
+  return withComposeErrors(() => loadCompose(options));
 }

@@ -1,25 +1,25 @@
 /** Asks the agent, before a deploy, whether the tasks would get the files that bind mounts name on this machine. */
 import { opendirSync, type Stats, statSync } from 'node:fs';
-import type { LocalFile } from '../../../protocol/base/contract/local-files.ts';
+import type { LocalBindSource } from '../../../protocol/base/contract/local-files.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { isEmptyFolder } from '../../../protocol/base/formats/empty-folder.ts';
 import { familiarImage } from '../../../protocol/base/formats/image-name.ts';
-import { inodeOf } from '../../../protocol/base/formats/local-files.ts';
+import { fileIdentity } from '../../../protocol/base/formats/local-files.ts';
 import type { BindSource } from '../../compose/resolve/folders.ts';
-import { notesOf, type Told } from '../../follow/findings.ts';
+import { notesOf, type AnyFinding } from '../../follow/findings.ts';
 import type { Deploy } from './request.ts';
 
 const statOf = (path: string): Stats | undefined => tryOr(undefined, () => statSync(path));
 
 /** Returns the bind mount's source if it is a file or a non-empty folder. An empty file counts, since a host would create a folder in its place. */
-export const withContent = ({ localPath, ...source }: BindSource): LocalFile[] => {
+export const nonEmptyBind = ({ localPath, ...source }: BindSource): LocalBindSource[] => {
   const path = localPath ?? source.path;
   const found = statOf(path);
   const hasContent = found?.isFile() || (found?.isDirectory() && !isEmptyFolder(path, opendirSync));
-  return found && hasContent ? [{ ...source, isFile: found.isFile(), inode: inodeOf(found) }] : [];
+  return found && hasContent ? [{ ...source, isFile: found.isFile(), inode: fileIdentity(found) }] : [];
 };
 
-function withBuilds(file: LocalFile, { builds, services, onHost }: Deploy['loaded']): LocalFile {
+function withBuilds(file: LocalBindSource, { builds, services, onHost }: Deploy['loaded']): LocalBindSource {
   const images = builds.filter(({ context }) => onHost(context) === file.path).map(({ image }) => image);
   const built = services.filter(({ TaskTemplate }) =>
     images.includes(familiarImage(TaskTemplate.ContainerSpec.Image)),
@@ -28,8 +28,8 @@ function withBuilds(file: LocalFile, { builds, services, onHost }: Deploy['loade
 }
 
 /** Throws CommandError if a task would get an empty folder in place of files. */
-export async function checkLocalFiles({ context, loaded, body }: Deploy): Promise<Told[]> {
-  const local = loaded.binds.flatMap(withContent).map((file) => withBuilds(file, loaded));
+export async function checkLocalFiles({ context, loaded, body }: Deploy): Promise<AnyFinding[]> {
+  const local = loaded.binds.flatMap(nonEmptyBind).map((file) => withBuilds(file, loaded));
   if (local.length === 0) return [];
   const { expiresMs: _expires, liveFolders: _live, project: _project, ...rest } = body;
   const { data } = await context.call('POST /deploy/local-files', { body: { ...rest, local } });

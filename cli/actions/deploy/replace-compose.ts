@@ -1,7 +1,7 @@
 /** `shoal deploy --replace-compose`: asks the agent to replace a Compose project, and shows what it does. */
 
 import type { DeployPlan } from '../../../protocol/base/contract/api.ts';
-import type { Replacement, ReplaceRequest } from '../../../protocol/base/contract/operations.ts';
+import type { ReplaceResult, ReplaceRequest } from '../../../protocol/base/contract/operations.ts';
 import { EXIT } from '../../base/failure.ts';
 import { type Context, sayJson } from '../../connection/context.ts';
 import { untilDeployProtected } from '../../follow/domains/access-rules.ts';
@@ -10,16 +10,16 @@ import { tellFindings } from '../../follow/findings.ts';
 import { showOperation } from '../../follow/operation.ts';
 import { resultTable } from '../../follow/results.ts';
 import { awaitOutcome, endWith, releaseQuery } from '../../follow/wait/settle.ts';
-import { storeFile, watchBackups } from './apply.ts';
+import { uploadStackFile, watchBackups } from './apply.ts';
 import { planText } from './dry-run.ts';
 import type { Deploy, DeployBody, DeployOptions } from './request.ts';
 
-const anonymousLines = ({ unnamed }: Replacement, verb: string): string[] =>
+const anonymousLines = ({ unnamed }: ReplaceResult, verb: string): string[] =>
   unnamed.map(
     ({ task, path, volume }) => `${task} ${verb} the anonymous volume ${volume.slice(0, 12)} at ${path}`,
   );
 
-const dryText = (context: Context, stack: string, data: Replacement, options: DeployOptions): string =>
+const dryText = (context: Context, stack: string, data: ReplaceResult, options: DeployOptions): string =>
   [
     `These containers of the Compose project ${stack} on ${data.host} would stop, in this order:`,
     ...data.stopped.map((name) => `  ${name}`),
@@ -66,7 +66,7 @@ export async function replaceCompose(deploy: Deploy, body: DeployBody): Promise<
   await showReplacement(context, request, options);
   if (options.dryRun) return EXIT.done;
   if (options.detach) return untilDeployProtected(context, services);
-  tellFindings(context, await storeFile(deploy, loaded.merged(services)));
+  tellFindings(context, await uploadStackFile(deploy, loaded.merged(services)));
   const names = services.map(({ Name }) => Name);
   const created = names.map((service): Deployed => ({ service, result: 'created' }));
   const { failure } = await awaitOutcome(context, names, {

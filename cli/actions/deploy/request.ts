@@ -1,16 +1,16 @@
 /** The first step of a deploy: makes its request from the files, the options and the facts of this machine. */
 
-import type { Routes } from '../../../protocol/base/contract/api.ts';
+import type { ApiRoutes } from '../../../protocol/base/contract/api.ts';
 import type { DeployQuery } from '../../../protocol/base/contract/results.ts';
 import type { PullChoice } from '../../../protocol/base/contract/spec.ts';
-import { DATA_FOLDERS_LABEL, FINISHES_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { DATA_FOLDERS_LABEL, MAY_FINISH_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { Loaded } from '../../compose/load.ts';
 import type { Context } from '../../connection/context.ts';
-import type { Told } from '../../follow/findings.ts';
+import type { AnyFinding } from '../../follow/findings.ts';
 import type { ReleaseOptions } from '../../follow/wait/settle.ts';
 import { type BackupOptions, backupQuery } from '../backup/before-release.ts';
 import { withClientProxies } from './client-proxies.ts';
-import { pathsOnHost, withHeldBinds } from './live-folders.ts';
+import { pathsOnHost, withExistingBinds } from './live-folders.ts';
 import { checkAgent, requireRelease } from './old-agent.ts';
 
 export interface DeployOptions extends ReleaseOptions, BackupOptions {
@@ -51,7 +51,7 @@ export interface DeployOptions extends ReleaseOptions, BackupOptions {
   skipsDomains?: boolean;
 }
 
-export type DeployBody = Routes['POST /deploy']['body'] & { stack: string };
+export type DeployBody = ApiRoutes['POST /deploy']['body'] & { stack: string };
 
 /** What all steps of a deploy share. */
 export interface Deploy {
@@ -61,7 +61,7 @@ export interface Deploy {
   /** the request, with the images as the files name them */
   body: DeployBody;
   /** findings about this machine */
-  findings: Told[];
+  findings: AnyFinding[];
   isVerbose: boolean;
   /** the stamp of the agent's plan, once there is one */
   plannedAt?: number | undefined;
@@ -71,7 +71,7 @@ export interface Deploy {
 function finishingServices({ services, withoutDeploy }: Loaded): Loaded['services'] {
   return services.map((spec) => {
     if (spec.TaskTemplate.RestartPolicy || !withoutDeploy.includes(spec.Name)) return spec;
-    return { ...spec, Labels: { ...spec.Labels, [FINISHES_LABEL]: 'true' } };
+    return { ...spec, Labels: { ...spec.Labels, [MAY_FINISH_LABEL]: 'true' } };
   });
 }
 
@@ -115,11 +115,11 @@ async function originsOf(context: Context, loaded: Loaded, options: DeployOption
   return origins;
 }
 
-export async function load(context: Context, given: Loaded, options: DeployOptions): Promise<Deploy> {
+export async function prepareDeploy(context: Context, given: Loaded, options: DeployOptions): Promise<Deploy> {
   await checkAgent(context);
   if (given.services.some(({ Labels }) => Labels?.[DATA_FOLDERS_LABEL]))
     await requireRelease(context, '0.8', '`x-shoal.data`');
-  const loaded = await withHeldBinds(context, given);
+  const loaded = await withExistingBinds(context, given);
   const origins = await originsOf(context, loaded, options);
   const asked = bodyOf(loaded, options);
   const { services, findings } = withClientProxies(context, loaded.stack, asked.services);
@@ -129,7 +129,7 @@ export async function load(context: Context, given: Loaded, options: DeployOptio
 }
 
 /** Builds and sends the images, and returns the request with them. A dry run only looks for those that exist. */
-export async function build({ context, loaded: { builds }, options, body }: Deploy): Promise<DeployBody> {
+export async function buildForDeploy({ context, loaded: { builds }, options, body }: Deploy): Promise<DeployBody> {
   if (builds.length === 0) return body;
   const { buildImages } = await import('../build/images.ts');
   const usual = options.buildsChanged ? 'changed' : 'missing';

@@ -8,17 +8,17 @@ import { showPlan } from './dry-run.ts';
 import { follow } from './follow.ts';
 import { askOnce, ownFindings, plan } from './plan.ts';
 import { replaceCompose } from './replace-compose.ts';
-import { build, type DeployBody, type DeployOptions, load } from './request.ts';
+import { buildForDeploy, type DeployBody, type DeployOptions, prepareDeploy } from './request.ts';
 import { withStoredFolder } from './stored-folder.ts';
 
 export type { DeployOptions };
 
 /** Deploys what `loadFiles` has read, and returns the exit code. */
 export async function deployFiles(context: Context, loaded: Loaded, options: DeployOptions): Promise<number> {
-  const deploy = await load(context, await withStoredFolder(context, loaded), options);
+  const deploy = await prepareDeploy(context, await withStoredFolder(context, loaded), options);
   const questions = await plan(deploy);
   await askOnce(context, questions);
-  const body = await build(deploy);
+  const body = await buildForDeploy(deploy);
   if (options.replaceCompose) return replaceCompose(deploy, body);
   if (options.dryRun) return showPlan(deploy, body);
   const applied = await apply(deploy, body);
@@ -31,7 +31,7 @@ export async function prepareRequest(
   loaded: Loaded,
   options: DeployOptions,
 ): Promise<DeployBody> {
-  const deploy = await load(context, loaded, options);
+  const deploy = await prepareDeploy(context, loaded, options);
   tellFindings(context, await ownFindings(deploy), deploy.isVerbose);
-  return build(deploy);
+  return buildForDeploy(deploy);
 }

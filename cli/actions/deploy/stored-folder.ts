@@ -3,9 +3,9 @@
 import { basename, join, relative, resolve } from 'node:path';
 import type { VolumeInfo } from '../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { cleanPath, isBelow } from '../../../protocol/base/formats/folder.ts';
-import { repositoryOf } from '../../../protocol/base/formats/image-name.ts';
-import { uploadOf } from '../../../protocol/base/formats/upload-name.ts';
+import { cleanPath, isWithin } from '../../../protocol/base/formats/folder.ts';
+import { imageRepository } from '../../../protocol/base/formats/image-name.ts';
+import { parseUploadName } from '../../../protocol/base/formats/upload-name.ts';
 import { badRequest } from '../../base/failure.ts';
 import type { Loaded } from '../../compose/load.ts';
 import type { RelativeMount } from '../../compose/resolve/host-folder.ts';
@@ -35,7 +35,7 @@ async function compare(context: Context, { relativeMounts }: Loaded): Promise<Co
       stored: sourceAt(spec, one.mount.target),
       // A deployer's build is stored under the name of its upload.
       keepsImage:
-        repositoryOf(Image) === repositoryOf(one.image) || (one.isBuilt && uploadOf(Image) !== null),
+        imageRepository(Image) === imageRepository(one.image) || (one.isBuilt && parseUploadName(Image) !== null),
     }));
   });
   return (await Promise.all(found)).flat();
@@ -47,7 +47,7 @@ function isSameProject(mounts: Compared[], volumes: VolumeInfo[]): boolean {
   if (writing.some(({ keepsImage }) => keepsImage === false)) return false;
   const kept = writing.filter(({ keepsImage }) => keepsImage).map(({ service }) => service);
   return volumes
-    .filter(({ name }) => writing.some(({ path }) => isBelow(path, name) || isBelow(name, path)))
+    .filter(({ name }) => writing.some(({ path }) => isWithin(path, name) || isWithin(name, path)))
     .every(({ services }) => services.length === 0 || services.some((name) => kept.includes(name)));
 }
 
@@ -63,7 +63,7 @@ async function findHostFolder(context: Context, { folder }: Loaded, mounts: Comp
   const matches = mounts.filter((one) => pathIn(guess(one), one) === one.stored);
   const found = matches.map(guess).find((other) => matches.every((one) => pathIn(other, one) === one.stored));
   // A folder inside this one comes from an edit, such as of `./old/data` to `./data`.
-  if (found === undefined || isBelow(found, folder)) return undefined;
+  if (found === undefined || isWithin(found, folder)) return undefined;
   const { data: volumes } = await context.call('GET /volumes', {});
   const moved = mounts.map((one) => ({ ...one, path: pathIn(found, one) }));
   if (isSameProject(moved, volumes)) return found;
@@ -85,7 +85,7 @@ async function checkNewFolders(
   for (const { written, path, service, mount } of mounts) {
     if (volumes.some(({ name }) => name === path)) continue;
     for (const { name, services } of volumes) {
-      const isOfStack = isBelow(path, folder) && name.endsWith(join('/', stack, relative(folder, path)));
+      const isOfStack = isWithin(path, folder) && name.endsWith(join('/', stack, relative(folder, path)));
       if (isOfStack && !mount.readOnly && services.every((one) => one === service))
         throw badRequest(
           `${written} would start empty, but another checkout has data in ${name}: write that path to use the data, or write ${path} to start empty`,

@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import { createInterface, type Interface } from 'node:readline/promises';
 import { Writable } from 'node:stream';
-import { MAX_BYTES } from '../../../protocol/base/formats/files.ts';
+import { MAX_BYTES_BY_FILE_KIND } from '../../../protocol/base/formats/files.ts';
 import { badRequest, UsageError } from '../../base/failure.ts';
 import { readUpTo } from '../../base/text/text-file.ts';
 import type { Context } from '../../connection/context.ts';
@@ -16,7 +16,7 @@ interface Source {
 
 export const readContent = async (context: Context, source: Source): Promise<Uint8Array> => {
   const { kind, name } = source;
-  const most = MAX_BYTES[kind];
+  const most = MAX_BYTES_BY_FILE_KIND[kind];
   const content = await readSource(context, source, most);
   if (content.length <= most) return content;
   const advice = kind === 'config' ? 'put it into the image or a volume' : 'keep only what must stay secret';
@@ -76,7 +76,7 @@ const nextLine = async (lines: Interface): Promise<string> => {
   }
 };
 
-export const ask = async ({ io }: Context, question: string): Promise<string> => {
+export const askText = async ({ io }: Context, question: string): Promise<string> => {
   if (!io.stdin?.isTTY)
     throw new UsageError(`${question}: cannot prompt without a terminal; give it as an option`);
   io.stderr.write(`${question}: `);

@@ -1,8 +1,8 @@
 /** The flags that choose a scheduled backup: its address, password and time. */
 
 import type { Command } from 'commander';
-import type { BackupChoice } from '../../../protocol/base/contract/recover.ts';
-import { addressFault } from '../../../protocol/base/formats/backups.ts';
+import type { BackupSelector } from '../../../protocol/base/contract/recover.ts';
+import { repositoryFault } from '../../../protocol/base/formats/backups.ts';
 import { UsageError } from '../../base/failure.ts';
 import { parseMoment } from '../../base/text/moment.ts';
 import type { Context } from '../../connection/context.ts';
@@ -33,14 +33,14 @@ export const withChoiceOptions = (command: Command): Command =>
     (text) => (text === 'latest' ? text : parseMoment(text)),
   );
 
-export async function readChoice(context: Context, options: ChoiceOptions): Promise<BackupChoice> {
+export async function readChoice(context: Context, options: ChoiceOptions): Promise<BackupSelector> {
   const { from: to, at, passwordFile, credentialsFile, resticImage: image } = options;
   const time = typeof at === 'number' ? { atMs: at } : {};
   if (to === undefined) {
     if ((passwordFile ?? credentialsFile ?? image) === undefined) return time;
     throw new UsageError('--password-file, --credentials-file and --restic-image need --from');
   }
-  const fault = addressFault(to);
+  const fault = repositoryFault(to);
   if (fault !== null) throw new UsageError(`--from: ${fault}`);
   return { ...time, from: await readRepository(context, to, options) };
 }

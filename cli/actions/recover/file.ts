@@ -1,9 +1,9 @@
 /** `shoal restore FILE`: gives a backup to the agent, and shows what is back and what is still missing. */
 
 import { resolve } from 'node:path';
-import type { Envelope } from '../../../protocol/base/contract/api.ts';
-import type { Restored, RestoreRequest } from '../../../protocol/base/contract/restore.ts';
-import { isMissing } from '../../../protocol/base/words/restore.ts';
+import type { ApiEnvelope } from '../../../protocol/base/contract/api.ts';
+import type { RestoredItem, RestoreRequest } from '../../../protocol/base/contract/restore.ts';
+import { isNotRestored } from '../../../protocol/base/words/restore.ts';
 import { EXIT, isOfKind, UsageError } from '../../base/failure.ts';
 import { table } from '../../base/output/table.ts';
 import { savedLine } from '../../base/words/saved-line.ts';
@@ -30,7 +30,7 @@ const DONE = {
 };
 const WOULD = { ...DONE, create: 'would be created', update: 'would be restored' };
 
-const textOf = (context: Context, results: readonly Restored[], dryRun: boolean): string => {
+const textOf = (context: Context, results: readonly RestoredItem[], dryRun: boolean): string => {
   const words = dryRun ? WOULD : DONE;
   // Volumes are "located", not "created": they exist already, and only the record of their host is restored.
   const located = dryRun ? 'would be located' : 'located';
@@ -49,7 +49,7 @@ const textOf = (context: Context, results: readonly Restored[], dryRun: boolean)
     : table(['type', 'name', 'result', 'what'], rows, context.style);
 };
 
-const ask = async (context: Context, body: RestoreRequest): Promise<Envelope<Restored[]>> => {
+const ask = async (context: Context, body: RestoreRequest): Promise<ApiEnvelope<RestoredItem[]>> => {
   try {
     const lines = context.operation('POST /restore', { body, deadlineMs: DEADLINE_MS });
     return await showOperation(context, lines, { cancels: () => true });
@@ -72,7 +72,7 @@ export const restoreFile = async (context: Context, file: string, options: Optio
     ...(options.users && { users: true }),
   });
   const shown = answer.data;
-  const missing = shown.filter(isMissing);
+  const missing = shown.filter(isNotRestored);
   if (context.json) sayJson(context, { data: shown, dryRun });
   else {
     context.say(textOf(context, shown, dryRun));

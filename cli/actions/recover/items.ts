@@ -1,13 +1,13 @@
 /** Shows what a restore from a repository has done, or would do. */
-import type { RestoredStack, StackItem } from '../../../protocol/base/contract/recover.ts';
+import type { RestoredStack, RecoveredItem } from '../../../protocol/base/contract/recover.ts';
 import { oneLine } from '../../base/output/output.ts';
 import { table } from '../../base/output/table.ts';
 import type { Context } from '../../connection/context.ts';
 
-export const hasMissing = (items: readonly StackItem[]): boolean =>
+export const hasMissing = (items: readonly RecoveredItem[]): boolean =>
   items.some(({ result }) => result === 'missing');
 
-export const restoredNames = (items: readonly StackItem[], wanted: string): string[] =>
+export const restoredNames = (items: readonly RecoveredItem[], wanted: string): string[] =>
   items.flatMap(({ type, name, result }) => (type === wanted && result === 'restored' ? name : []));
 
 export function showItems(

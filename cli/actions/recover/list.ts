@@ -1,5 +1,5 @@
 /** `shoal backups ls --from ADDRESS`: lists a repository that this mesh need not know. */
-import type { Repository } from '../../../protocol/base/contract/backups.ts';
+import type { ResticRepo } from '../../../protocol/base/contract/backups.ts';
 import type { RepositoryEntry } from '../../../protocol/base/contract/recover.ts';
 import { type Style, since } from '../../base/output/output.ts';
 import { table } from '../../base/output/table.ts';
@@ -17,7 +17,7 @@ function overview(all: readonly RepositoryEntry[], style: Style): string {
 
 export async function listRepository(
   context: Context,
-  from: Repository,
+  from: ResticRepo,
   name: string | undefined,
 ): Promise<void> {
   const lines = context.operation('POST /repository/list', { body: { from } });

@@ -1,10 +1,10 @@
 /** Shows the table of services. */
 
 import type { ServiceInfo } from '../../../protocol/base/contract/api.ts';
-import { imageText } from '../../../protocol/base/formats/image-name.ts';
-import { boundsSuffix, lastScalingText } from '../../../protocol/base/words/autoscale.ts';
-import { isFailed } from '../../../protocol/base/words/job-words.ts';
-import { span } from '../../base/output/output.ts';
+import { shortImageName } from '../../../protocol/base/formats/image-name.ts';
+import { autoscaleSuffix, describeLastScaling } from '../../../protocol/base/words/autoscale.ts';
+import { isFailedResult } from '../../../protocol/base/words/job-words.ts';
+import { durationText } from '../../base/output/output.ts';
 import { type Cell, table } from '../../base/output/table.ts';
 import { type Context, show } from '../../connection/context.ts';
 
@@ -13,7 +13,7 @@ const HEAD = ['name', 'stack', 'mode', 'running', 'image', 'ports', 'remark'];
 const nextText = ({ nextRun }: ServiceInfo): string | null | undefined =>
   nextRun === null
     ? 'no run is scheduled'
-    : nextRun && `next run in ${span(Date.parse(nextRun) - Date.now())}`;
+    : nextRun && `next run in ${durationText(Date.parse(nextRun) - Date.now())}`;
 
 const remark = (service: ServiceInfo): string => {
   const { conflict, update, progress, message, stopped } = service;
@@ -24,7 +24,7 @@ const remark = (service: ServiceInfo): string => {
     conflict === null ? null : `an older service (${conflict}) has the same name`,
     message,
   ];
-  return [...parts, nextText(service), lastScalingText(service.autoscale)].filter((part) => part).join('; ');
+  return [...parts, nextText(service), describeLastScaling(service.autoscale)].filter((part) => part).join('; ');
 };
 
 /** A scheduled job between its runs is neither good nor bad, unless its last run has failed. */
@@ -32,9 +32,9 @@ const runningCell = (
   { running, desired, schedule, lastResult, stopped, autoscale }: ServiceInfo,
   { style }: Context,
 ): Cell => {
-  const text = `${running}/${desired}${boundsSuffix(autoscale)}`;
+  const text = `${running}/${desired}${autoscaleSuffix(autoscale)}`;
   if (stopped) return text;
-  if (running < desired || isFailed(lastResult)) return { text, paint: style.bad };
+  if (running < desired || isFailedResult(lastResult)) return { text, paint: style.bad };
   return schedule !== undefined && desired === 0 ? text : { text, paint: style.good };
 };
 
@@ -43,7 +43,7 @@ const row = (service: ServiceInfo, context: Context): Cell[] => [
   service.stack ?? '',
   service.schedule === undefined ? service.mode : 'scheduled-job',
   runningCell(service, context),
-  imageText(service.image),
+  shortImageName(service.image),
   service.ports.join(', '),
   remark(service),
 ];

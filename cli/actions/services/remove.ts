@@ -1,18 +1,18 @@
-import type { Envelope } from '../../../protocol/base/contract/api.ts';
-import type { Removal } from '../../../protocol/base/contract/stacks.ts';
-import { isFolder } from '../../../protocol/base/formats/folder.ts';
+import type { ApiEnvelope } from '../../../protocol/base/contract/api.ts';
+import type { RemovalResult } from '../../../protocol/base/contract/stacks.ts';
+import { isBindPath } from '../../../protocol/base/formats/folder.ts';
 import { type Context, show } from '../../connection/context.ts';
 
-const domainLines = ({ domains = [] }: Removal): string[] =>
+const domainLines = ({ domains = [] }: RemovalResult): string[] =>
   domains.map(({ domain, accessRule }) => {
     const rule = accessRule === null ? '' : `, which had the access rule ${accessRule}`;
     return `removed the domain ${domain}${rule}: after the next deploy, run \`shoal domain add\` again`;
   });
 
-const text = (removal: Removal): string => {
+const text = (removal: RemovalResult): string => {
   const { removed, volumes = [], outside = [], notes = [] } = removal;
   if (removed.length === 0) return 'nothing to remove';
-  const folders = volumes.filter((name) => isFolder(name) || outside.includes(name));
+  const folders = volumes.filter((name) => isBindPath(name) || outside.includes(name));
   const named = volumes.filter((name) => !folders.includes(name));
   const them = named.length === 1 ? 'it' : 'them';
   return [
@@ -28,17 +28,17 @@ const text = (removal: Removal): string => {
 };
 
 /** Long, since the agent answers only once dependent services have ended, each within its grace period. */
-export const ENDING_MS = 3_600_000;
+export const REMOVAL_TIMEOUT_MS = 3_600_000;
 
 export const removeStack = async (context: Context, stack: string): Promise<void> => {
   show(
     context,
-    await context.call('DELETE /stacks/:stack', { params: { stack }, deadlineMs: ENDING_MS }),
+    await context.call('DELETE /stacks/:stack', { params: { stack }, deadlineMs: REMOVAL_TIMEOUT_MS }),
     text,
   );
 };
 
-function joined(all: Removal[]): Removal {
+function joined(all: RemovalResult[]): RemovalResult {
   const domains = all.flatMap((one) => one.domains ?? []);
   const notes = all.flatMap((one) => one.notes ?? []);
   const findings = all.flatMap((one) => one.findings ?? []);
@@ -53,8 +53,8 @@ function joined(all: Removal[]): Removal {
 }
 
 export const removeServices = async (context: Context, services: readonly string[]): Promise<void> => {
-  const removals: Removal[] = [];
-  let last: Envelope<Removal> | undefined;
+  const removals: RemovalResult[] = [];
+  let last: ApiEnvelope<RemovalResult> | undefined;
   try {
     for (const service of services) {
       last = await context.call('DELETE /services/:service', { params: { service } });

@@ -3,7 +3,7 @@ import type { ServiceInfo, TaskInfo } from '../../../protocol/base/contract/api.
 import { badRequest, CommandError } from '../../base/failure.ts';
 import { isRestartable } from '../../base/words/restarting.ts';
 import type { Context } from '../../connection/context.ts';
-import { type EditedFile, editedHere, sendingAdvice, UP_ALONE } from '../deploy/edited-files.ts';
+import { type EditedFile, editedHere, sendingAdvice, UP_WITHOUT_DEPS } from '../deploy/edited-files.ts';
 import { shortNameOf } from './stacks.ts';
 
 /** The compose files that the command line has chosen. */
@@ -64,7 +64,7 @@ export function checkIdle(
     const hasFailed = !isScheduled && own.some(({ exitCode }) => exitCode);
     if (!hasFailed && (own.length === 0 || own.some(isRestartable))) continue;
     const name = shortNameOf(service);
-    const again = checkout.command(`${UP_ALONE} --force-recreate ${name}`, service.stack ?? '');
+    const again = checkout.command(`${UP_WITHOUT_DEPS} --force-recreate ${name}`, service.stack ?? '');
     const what = hasFailed
       ? 'has a failed task, which a restart would leave as it is'
       : 'has no running task to restart';

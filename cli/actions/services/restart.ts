@@ -1,5 +1,5 @@
 /** Restarts running tasks, in the order of `depends_on`. */
-import type { Envelope, ServiceInfo, TaskInfo } from '../../../protocol/base/contract/api.ts';
+import type { ApiEnvelope, ServiceInfo, TaskInfo } from '../../../protocol/base/contract/api.ts';
 import { CommandError, EXIT, UsageError } from '../../base/failure.ts';
 import { isRestartable, RESTART_WATCH, unhealthyFirst } from '../../base/words/restarting.ts';
 import { type Context, sayJson, show } from '../../connection/context.ts';
@@ -46,7 +46,7 @@ function inStartOrder(services: ServiceInfo[]): ServiceInfo[] {
   return services.flatMap(({ name }) => take(name));
 }
 
-async function tasksOf(context: Context, names: string[]): Promise<Envelope<TaskInfo[]>> {
+async function tasksOf(context: Context, names: string[]): Promise<ApiEnvelope<TaskInfo[]>> {
   const envelope = await context.call('GET /tasks', { query: { service: names.join() || undefined } });
   return names.length > 0 ? envelope : { ...envelope, data: [] };
 }
@@ -85,7 +85,7 @@ async function restartDetached(
 
 async function followRestarted(
   context: Context,
-  restarted: Envelope<TaskInfo[]>,
+  restarted: ApiEnvelope<TaskInfo[]>,
   before: ServiceInfo[],
 ): Promise<number> {
   const ids = restarted.data.map(({ serviceId }) => serviceId);

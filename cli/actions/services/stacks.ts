@@ -1,6 +1,6 @@
 /** Groups services by stack, and shows the table of stacks. */
-import type { Envelope, ServiceInfo } from '../../../protocol/base/contract/api.ts';
-import { isFailed } from '../../../protocol/base/words/job-words.ts';
+import type { ApiEnvelope, ServiceInfo } from '../../../protocol/base/contract/api.ts';
+import { isFailedResult } from '../../../protocol/base/words/job-words.ts';
 import { count } from '../../base/output/output.ts';
 import { table } from '../../base/output/table.ts';
 import { type Context, show } from '../../connection/context.ts';
@@ -47,7 +47,7 @@ export const stacksOf = (services: readonly ServiceInfo[]): Stack[] => {
       ...(cloneOf !== undefined && { cloneOf }),
       ...(expiresAt !== undefined && { expiresAt }),
       ...(schedule !== undefined && {
-        jobs: { scheduled: scheduled + 1, failed: failed + Number(isFailed(lastResult)) },
+        jobs: { scheduled: scheduled + 1, failed: failed + Number(isFailedResult(lastResult)) },
       }),
     });
   }
@@ -62,7 +62,7 @@ const runningText = ({ running, desired, services, stopped }: Stack): string =>
 const jobsText = ({ jobs }: Stack): string =>
   jobs ? `${jobs.scheduled} scheduled${jobs.failed > 0 ? `, ${jobs.failed} failed` : ''}` : '';
 
-export function showStacks(context: Context, envelope: Envelope<Stack[]>): void {
+export function showStacks(context: Context, envelope: ApiEnvelope<Stack[]>): void {
   show(context, envelope, (stacks) => {
     const rows = stacks.map((stack) => [
       stack.cloneOf === undefined ? stack.name : `${stack.name} (clone of ${stack.cloneOf})`,

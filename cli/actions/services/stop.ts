@@ -1,11 +1,11 @@
 /** Stops services and stacks. */
 import type { ServiceInfo } from '../../../protocol/base/contract/api.ts';
-import { endedText } from '../../../protocol/base/words/stopped.ts';
+import { tasksStoppedMessage } from '../../../protocol/base/words/stopped.ts';
 import { EXIT } from '../../base/failure.ts';
 import { type Context, sayJson, show } from '../../connection/context.ts';
 import { resultTable, tellResults } from '../../follow/results.ts';
 import { detachable } from '../../follow/wait/detachable.ts';
-import { lookUntil } from '../../follow/wait/look.ts';
+import { pollAgentUntil } from '../../follow/wait/look.ts';
 import type { ReleaseOptions } from '../../follow/wait/settle.ts';
 
 /** Longer than the grace periods of most stacks together. */
@@ -25,12 +25,12 @@ export async function stopAll(
   const look = async () => (await context.call('GET /services', {})).data.filter(isMeant);
   const isOver = (all: ServiceInfo[]): boolean => all.every(({ stopped }) => stopped !== 'stopping');
   const last = await detachable(context, () =>
-    lookUntil(look, isOver, { timeoutMs: timeout ?? WAIT_MS, everyMs: 250 }),
+    pollAgentUntil(look, isOver, { timeoutMs: timeout ?? WAIT_MS, everyMs: 250 }),
   );
   const late = last.filter(({ stopped }) => stopped !== 'stopped').map(({ name }) => name);
   const mayRunOn = [...new Set(last.flatMap((one) => one.mayRunOn ?? []))];
   if (context.json) sayJson(context, { ...envelope, converged: late.length === 0, mayRunOn });
-  else if (late.length === 0) context.say(endedText(mayRunOn));
+  else if (late.length === 0) context.say(tasksStoppedMessage(mayRunOn));
   if (late.length === 0) return EXIT.done;
   const why = isOver(last) ? 'another command started them again' : 'shoal keeps trying';
   context.tell(`shoal: tasks of ${late.join(', ')} have not stopped: ${why}`);

@@ -1,10 +1,10 @@
 /** Runs a command in a running task. */
 import type { ExecRequest } from '../../../protocol/base/contract/api.ts';
 import { UsageError } from '../../base/failure.ts';
-import { joinExec } from '../../base/process/exec-session.ts';
+import { pipeExec } from '../../base/process/exec-session.ts';
 import type { Context } from '../../connection/context.ts';
 import { readEnv } from './env.ts';
-import { type InputOptions, readMode, sizeFor } from './input.ts';
+import { type InputOptions, readMode, terminalSize } from './input.ts';
 
 export interface ExecOptions extends InputOptions {
   env?: string[];
@@ -31,7 +31,7 @@ export const execIn = async (
     env: readEnv(env, context.io.env),
     ...(workdir === undefined ? {} : { workingDir: workdir }),
     ...(user === undefined ? {} : { user }),
-    size: sizeFor(mode, context.io),
+    size: terminalSize(mode, context.io),
   };
-  return joinExec(await context.exec(body), context.io, mode);
+  return pipeExec(await context.exec(body), context.io, mode);
 };

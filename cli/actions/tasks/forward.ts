@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 import {
   type ForwardPlan,
   type ForwardRequest,
-  MAX_FORWARDED,
+  MAX_FORWARDED_CONNECTIONS,
 } from '../../../protocol/base/contract/sessions.ts';
 import { EXEC_FRAME, execFrame, execFrameReader } from '../../../protocol/base/formats/exec-frames.ts';
 import { badRequest, messageOf, unreachable } from '../../base/failure.ts';
@@ -61,9 +61,9 @@ export async function startForwarding(
     });
   });
   // On a host of 0.7, even a connection that the agent refuses starts a process.
-  server.maxConnections = MAX_FORWARDED;
+  server.maxConnections = MAX_FORWARDED_CONNECTIONS;
   server.on('drop', () =>
-    warn(`${MAX_FORWARDED} connections are open, which is the limit: close some of them`),
+    warn(`${MAX_FORWARDED_CONNECTIONS} connections are open, which is the limit: close some of them`),
   );
   await listen(server, wanted, ports, stop);
   server.on('error', (error) => warn(error.message));

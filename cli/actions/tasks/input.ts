@@ -36,5 +36,5 @@ export function readMode(context: Context, { interactive = false, tty = false }:
 }
 
 /** Returns the size for the command's terminal, if it has one. */
-export const sizeFor = ({ tty }: ExecMode, { stdout: { columns, rows } }: Io): ExecRequest['size'] =>
+export const terminalSize = ({ tty }: ExecMode, { stdout: { columns, rows } }: Io): ExecRequest['size'] =>
   tty && columns && rows ? { columns, rows } : undefined;

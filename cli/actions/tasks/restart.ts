@@ -1,7 +1,7 @@
 /** Restarts tasks, one after the other. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Envelope, TaskInfo } from '../../../protocol/base/contract/api.ts';
-import type { Downtime } from '../../../protocol/base/contract/results.ts';
+import type { ApiEnvelope, TaskInfo } from '../../../protocol/base/contract/api.ts';
+import type { DowntimeOption } from '../../../protocol/base/contract/results.ts';
 import { CommandError, isOfKind } from '../../base/failure.ts';
 import { hasRestarted, notRestartedText, recreatedNote } from '../../base/words/restarting.ts';
 import type { Context } from '../../connection/context.ts';
@@ -10,7 +10,7 @@ import { orSilence } from '../../follow/wait/look.ts';
 const POLL_MS = 250;
 const RETRY_MS = 1_000;
 
-export interface TaskRestart extends Downtime {
+export interface TaskRestart extends DowntimeOption {
   timeout: number;
   keepsContainers: boolean;
 }
@@ -69,9 +69,9 @@ const untilRestarted = async (context: Context, task: TaskInfo, options: TaskRes
 
 export async function restartInTurn(
   context: Context,
-  tasks: Envelope<TaskInfo[]>,
+  tasks: ApiEnvelope<TaskInfo[]>,
   options: TaskRestart,
-): Promise<Envelope<TaskInfo[]>> {
+): Promise<ApiEnvelope<TaskInfo[]>> {
   const restarted: TaskInfo[] = [];
   let queue = tasks.data;
   while (queue.length > 0) {

@@ -2,16 +2,16 @@
 
 import { addAbortSignal } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Routes } from '../../../protocol/base/contract/api.ts';
+import type { ApiRoutes } from '../../../protocol/base/contract/api.ts';
 import type { RunRequest } from '../../../protocol/base/contract/run.ts';
 import { agentTooOld, CommandError, ConnectionFault, EXIT, isOfKind } from '../../base/failure.ts';
 import { oneLine } from '../../base/output/output.ts';
 import { withUndo } from '../../base/process/ending.ts';
-import { type ExecMode, joinExec } from '../../base/process/exec-session.ts';
+import { type ExecMode, pipeExec } from '../../base/process/exec-session.ts';
 import type { Context } from '../../connection/context.ts';
 import { logPrinter } from '../../follow/log-printer.ts';
-import { cancelOperation, explained, insist } from '../../follow/operation.ts';
-import { sizeFor } from './input.ts';
+import { cancelOperation, explainOperationError, retryCleanup } from '../../follow/operation.ts';
+import { terminalSize } from './input.ts';
 
 /** timeout for an agent that restarts */
 const RECONNECT_MS = 30_000;
@@ -42,12 +42,12 @@ const isLost = (error: unknown): error is CommandError =>
 /** Attaches to the command, and passes its input and output until it ends. */
 async function pipe(context: Context, service: string, seen: Seen): Promise<void> {
   const { mode, leaving, faults } = seen;
-  const body = { size: sizeFor(mode, context.io) };
+  const body = { size: terminalSize(mode, context.io) };
   const request = { params: { service }, body, deadlineMs: ATTACH_MS, abandon: leaving.signal };
   for (;;) {
     try {
       const connection = addAbortSignal(leaving.signal, await context.attach(request));
-      await joinExec(connection, context.io, mode);
+      await pipeExec(connection, context.io, mode);
       return;
     } catch (error) {
       const isEarly = error instanceof CommandError && error.code === 'BUSY';
@@ -66,7 +66,7 @@ async function pipe(context: Context, service: string, seen: Seen): Promise<void
 /** Prints the lines, and returns the exit code. */
 async function print(
   context: Context,
-  lines: AsyncIterable<Routes['POST /run']['out']>,
+  lines: AsyncIterable<ApiRoutes['POST /run']['out']>,
   seen: Seen,
 ): Promise<number> {
   const printLog = logPrinter(context);
@@ -87,7 +87,7 @@ async function print(
     throw new ConnectionFault({ code: 'UNREACHABLE', message: 'the agent has closed the connection' });
   } catch (error) {
     seen.isOver = error instanceof CommandError && !isLost(error);
-    throw error instanceof CommandError ? explained(error, null) : error;
+    throw error instanceof CommandError ? explainOperationError(error, null) : error;
   } finally {
     seen.operation.resolve(null);
   }
@@ -125,7 +125,7 @@ async function cancel(context: Context, seen: Seen): Promise<void> {
     await cancelOperation(context, operation);
     // An agent that has restarted no longer knows the operation.
     const { service } = seen;
-    if (service) await insist(() => context.call('DELETE /services/:service', { params: { service } }));
+    if (service) await retryCleanup(() => context.call('DELETE /services/:service', { params: { service } }));
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;
     const name = seen.service;

@@ -19,11 +19,11 @@ export const escapedInColour = (text: string): string =>
 const stripped = (text: string): string => stripVTControlCharacters(text).replace(STEERING, ' ');
 
 /** Removes escape sequences from one line of a container's output, and keeps its indentation. */
-export const harmless = (line: string): string =>
+export const sanitizeLine = (line: string): string =>
   stripped(stripVTControlCharacters(line).replace(/[^\P{Cc}\t]+/gu, ' ')).trimEnd();
 
 /** Returns a filter for a stream of output. A carriage return stays, so that progress bars work. */
-export const harmlessChunks = (): ((bytes: Uint8Array) => string) => {
+export const sanitizingFilter = (): ((bytes: Uint8Array) => string) => {
   const decoder = new StringDecoder();
   return (bytes) => decoder.write(bytes).split('\r').map(stripped).join('\r');
 };

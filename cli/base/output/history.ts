@@ -1,14 +1,14 @@
 /** The tables of `shoal top --since`: mean and peak usage of hosts and services, busiest first. */
 
 import type { HistoryInfo, RequestSeries, UsageSeries } from '../../../protocol/base/contract/history.ts';
-import { bytes } from '../../../protocol/base/text/bytes.ts';
+import { formatBytes } from '../../../protocol/base/text/bytes.ts';
 import { percent, summaryOf } from '../words/history.ts';
-import { oneLine, type Style, span } from './output.ts';
+import { oneLine, type Style, durationText } from './output.ts';
 import { table } from './table.ts';
 
 const HEAD = ['cpu', 'peak', 'memory', 'peak', 'net in', 'net out', 'restarts', 'measured'];
 
-const rate = (count: number): string => `${bytes(count)}/s`;
+const rate = (count: number): string => `${formatBytes(count)}/s`;
 
 function cellsOf(usage: UsageSeries): string[] {
   const [cpu, memory] = [summaryOf(usage.cpuMille), summaryOf(usage.memoryBytes)];
@@ -16,7 +16,7 @@ function cellsOf(usage: UsageSeries): string[] {
   const measured = usage.cpuMille.filter((value, at) => (value ?? usage.memoryBytes[at]) !== null).length;
   return [
     ...(cpu ? [cpu.mean, cpu.peak].map(percent) : ['', '']),
-    ...(memory ? [memory.mean, memory.peak].map(bytes) : ['', '']),
+    ...(memory ? [memory.mean, memory.peak].map(formatBytes) : ['', '']),
     ...rates.map((summary) => (summary ? rate(summary.mean) : '')),
     String(summaryOf(usage.restarts)?.sum ?? ''),
     `${measured}/${usage.cpuMille.length}`,
@@ -53,7 +53,7 @@ export function drawHistory(history: HistoryInfo, style: Style): string {
     ...history.silent.map((one) => style.bad(silence(one))),
     ...history.faults.map(({ host, reason }) => style.bad(`${host}: ${oneLine(reason)}`)),
     style.dim(
-      `averages since ${from}, in intervals of ${span(history.stepMs)}; a peak is the highest average of one interval`,
+      `averages since ${from}, in intervals of ${durationText(history.stepMs)}; a peak is the highest average of one interval`,
     ),
   ];
   return [

@@ -1,7 +1,7 @@
 /** Texts for people: colours, trees, units, and the line that says how fresh an answer is. */
 
 import { styleText } from 'node:util';
-import type { Freshness } from '../../../protocol/base/contract/api.ts';
+import type { AnswerFreshness } from '../../../protocol/base/contract/api.ts';
 import { escaped, escapedInColour } from './harmless.ts';
 
 export interface Style {
@@ -71,7 +71,7 @@ export const tree = (value: object, indent = ''): string =>
     .join('\n');
 
 /** `0.8 s`, `12 s`, `5 min`, `3 h`, `2 d`. */
-export const span = (ms: number): string => {
+export const durationText = (ms: number): string => {
   const seconds = Math.max(0, ms) / 1_000;
   if (seconds < 9.95) return `${seconds.toFixed(1)} s`;
   if (seconds < 120) return `${Math.round(seconds)} s`;
@@ -82,15 +82,15 @@ export const span = (ms: number): string => {
 /** Time since an ISO date, by this machine's clock. */
 export const since = (date: string | null, now = Date.now()): string => {
   const then = date === null ? Number.NaN : Date.parse(date);
-  return Number.isNaN(then) ? '-' : span(now - then);
+  return Number.isNaN(then) ? '-' : durationText(now - then);
 };
 
-export const mille = (value: number): string => `${(value / 10).toFixed(0)} %`;
+export const wholePercent = (value: number): string => `${(value / 10).toFixed(0)} %`;
 
-const heard = ({ heardMsAgo }: Freshness['hosts'][number]): string =>
-  heardMsAgo === null ? 'never reached' : `last reached ${span(heardMsAgo)} ago`;
+const heard = ({ heardMsAgo }: AnswerFreshness['hosts'][number]): string =>
+  heardMsAgo === null ? 'never reached' : `last reached ${durationText(heardMsAgo)} ago`;
 
-const silence = (name: string, freshness: Freshness): string => {
+const silence = (name: string, freshness: AnswerFreshness): string => {
   const host = freshness.hosts.find((other) => other.name === name);
   return host ? `${name} (${host.state}, ${heard(host)})` : name;
 };
@@ -98,12 +98,12 @@ const silence = (name: string, freshness: Freshness): string => {
 const STALE_MS = 5_000;
 
 /** `answered by a; data from 2 other hosts, at most 0.8 s old; no answer from c (failed, last reached 12 s ago)`. Null: nothing is stale or missing. */
-export const freshnessLine = (freshness: Freshness): string | null => {
+export const freshnessLine = (freshness: AnswerFreshness): string | null => {
   const silent = new Set(freshness.silent);
   const others = freshness.hosts.filter(({ name }) => name !== freshness.host && !silent.has(name));
   const oldest = Math.max(...others.map(({ heardMsAgo }) => heardMsAgo ?? 0));
   if (silent.size === 0 && oldest < STALE_MS) return null;
-  const news = `data from ${others.length} other host${others.length === 1 ? '' : 's'}, at most ${span(oldest)} old`;
+  const news = `data from ${others.length} other host${others.length === 1 ? '' : 's'}, at most ${durationText(oldest)} old`;
   const parts = [`answered by ${freshness.host}`];
   if (others.length > 0) parts.push(news);
   if (silent.size > 0)

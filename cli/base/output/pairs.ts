@@ -1,5 +1,5 @@
 /** The part of `shoal doctor` that shows the encryption of each pair of hosts. */
-import type { NetworkInfo } from '../../../protocol/base/contract/api.ts';
+import type { NetworkCheckInfo } from '../../../protocol/base/contract/api.ts';
 import type { Style } from './output.ts';
 import { table } from './table.ts';
 
@@ -9,7 +9,7 @@ const MAX_LISTED = 28;
 const WORDS = { encrypted: 'encrypted', changing: 'switching over', down: 'down', 'cut-off': 'cut off' };
 
 /** Empty while encryption is off. A pair counts as encrypted only if both directions are. */
-export function encryptionLines({ hosts, pairs }: NetworkInfo, style: Style): string[] {
+export function encryptionLines({ hosts, pairs }: NetworkCheckInfo, style: Style): string[] {
   const found = new Map<string, { ends: string[]; word: string }>();
   for (const { from, to, encryption } of pairs) {
     const ends = [from, to].sort();

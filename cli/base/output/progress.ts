@@ -1,9 +1,9 @@
 /** Shows progress as lines that are redrawn in place. Prints nothing unless standard error is a terminal. */
 
-import { averageRate, bytes } from '../../../protocol/base/text/bytes.ts';
+import { formatRate, formatBytes } from '../../../protocol/base/text/bytes.ts';
 import { shorten } from '../../../protocol/base/text/shorten.ts';
 import type { Io } from '../io.ts';
-import { harmless } from './harmless.ts';
+import { sanitizeLine } from './harmless.ts';
 
 export interface Progress {
   show(lines: readonly string[]): void;
@@ -97,7 +97,7 @@ export async function showTransfer<T>(
   const begunAt = performance.now();
   let done = 0;
   const line = () =>
-    `${harmless(subject)}: copied ${bytes(done)}, ${averageRate(done, performance.now() - begunAt)}`;
+    `${sanitizeLine(subject)}: copied ${formatBytes(done)}, ${formatRate(done, performance.now() - begunAt)}`;
   const timer = setInterval(() => progress.show([line()]), TICK_MS).unref();
   try {
     return await transfer((size) => {

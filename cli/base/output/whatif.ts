@@ -1,6 +1,6 @@
 /** Shows the answer of `shoal whatif`: one case in full, or the loss of each host in one table. */
-import type { Dark, WhatIf, WhatIfCase, WhatIfTask } from '../../../protocol/base/contract/whatif.ts';
-import { HEADINGS, notesOf, supposing, TIGHT, verdictOf } from '../words/whatif-words.ts';
+import type { Outage, WhatIfReport, WhatIfCase, WhatIfTask } from '../../../protocol/base/contract/whatif.ts';
+import { WHATIF_HEADINGS, notesOf, scenarioText, TIGHT_FIT_NOTE, caseSummary } from '../words/whatif-words.ts';
 import { count, oneLine, type Style } from './output.ts';
 import { type Cell, table } from './table.ts';
 
@@ -12,13 +12,13 @@ const section = (title: string, head: string[], rows: Cell[][], style: Style): s
 const having = (tasks: readonly WhatIfTask[], outcome: Outcome): WhatIfTask[] =>
   tasks.filter((task) => task.outcome === outcome);
 
-const darkRow = ({ type, name, service, isBrief }: Dark): string[] => [
+const darkRow = ({ type, name, service, isBrief }: Outage): string[] => [
   `${type} ${name}`,
   service,
   isBrief ? 'until its replacement runs' : 'stays unavailable',
 ];
 
-function frame(answer: WhatIf, parts: string[], notes: string[], verdict: string, style: Style): string {
+function frame(answer: WhatIfReport, parts: string[], notes: string[], verdict: string, style: Style): string {
   const { tasks, dark } = answer.today;
   const waiting = tasks.map(({ task, why }) => [task, why ?? '']);
   return [
@@ -37,26 +37,26 @@ function frame(answer: WhatIf, parts: string[], notes: string[], verdict: string
   ].join('\n\n');
 }
 
-export function caseText(answer: WhatIf, style: Style): string {
+export function caseText(answer: WhatIfReport, style: Style): string {
   const [one] = answer.cases as [WhatIfCase];
-  const parts = (Object.keys(HEADINGS) as Outcome[]).flatMap((outcome) => {
+  const parts = (Object.keys(WHATIF_HEADINGS) as Outcome[]).flatMap((outcome) => {
     const isMoved = outcome === 'moves';
     const rows = having(one.tasks, outcome).map(({ task, from, to, why }) =>
       [task, from, ...(isMoved ? [to] : []), why].map((text) => text ?? ''),
     );
-    return section(HEADINGS[outcome], ['task', 'from', ...(isMoved ? ['to', 'note'] : ['why'])], rows, style);
+    return section(WHATIF_HEADINGS[outcome], ['task', 'from', ...(isMoved ? ['to', 'note'] : ['why'])], rows, style);
   });
   const dark = section('Would be unavailable', ['name', 'service', 'how long'], one.dark.map(darkRow), style);
   return frame(
     answer,
     [...parts, ...dark],
     notesOf(one),
-    `${supposing(one)}, ${verdictOf(one, answer)}.`,
+    `${scenarioText(one)}, ${caseSummary(one, answer)}.`,
     style,
   );
 }
 
-export function summaryText(answer: WhatIf, style: Style): string {
+export function summaryText(answer: WhatIfReport, style: Style): string {
   const { cases } = answer;
   const rows = cases.map(({ lose, tasks, dark, fits }): Cell[] => [
     lose.join(),
@@ -76,17 +76,17 @@ export function summaryText(answer: WhatIf, style: Style): string {
     );
   const parts = [
     table(['without', 'move', 'find no host', 'wait for data', 'stay unavailable'], rows, style),
-    ...listed(HEADINGS['no-host'], ({ outcome }) => outcome === 'no-host'),
-    ...listed(HEADINGS.data, ({ outcome }) => outcome === 'data'),
-    ...listed(HEADINGS.paused, ({ outcome }) => outcome === 'paused'),
+    ...listed(WHATIF_HEADINGS['no-host'], ({ outcome }) => outcome === 'no-host'),
+    ...listed(WHATIF_HEADINGS.data, ({ outcome }) => outcome === 'data'),
+    ...listed(WHATIF_HEADINGS.paused, ({ outcome }) => outcome === 'paused'),
     ...listed('Would move, with a warning', ({ outcome, why }) => outcome === 'moves' && why !== null),
   ];
   const tight = cases.filter(({ isTight }) => isTight).flatMap(({ lose }) => lose);
-  const notes = tight.length > 0 ? [`without ${tight.join(' or ')} ${TIGHT}`] : [];
+  const notes = tight.length > 0 ? [`without ${tight.join(' or ')} ${TIGHT_FIT_NOTE}`] : [];
   return frame(answer, parts, notes, summaryOf(answer), style);
 }
 
-function summaryOf({ cases, fits, today }: WhatIf): string {
+function summaryOf({ cases, fits, today }: WhatIfReport): string {
   const unfit = cases.filter((one) => !one.fits).flatMap(({ lose }) => lose);
   if (unfit.length > 0)
     return `A task would have no host to run on if ${unfit.join(' or ')} failed: \`shoal whatif --lose ${unfit[0]}\` shows more.`;

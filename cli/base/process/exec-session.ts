@@ -6,12 +6,12 @@ import {
   EXEC_FRAME,
   execFrame,
   execFrameReader,
-  exitCodeOf,
+  readExitFrame,
   resizeFrame,
 } from '../../../protocol/base/formats/exec-frames.ts';
 import { badRequest, CommandError, messageOf, unreachable } from '../failure.ts';
 import { type Io, type Sink, type Source, writeTo } from '../io.ts';
-import { harmlessChunks } from '../output/harmless.ts';
+import { sanitizingFilter } from '../output/harmless.ts';
 import { enterRawMode } from './raw-mode.ts';
 
 export interface ExecMode {
@@ -24,7 +24,7 @@ export interface ExecMode {
 }
 
 /** Returns the command's exit code. Throws CommandError when the connection to it is lost. */
-export const joinExec = async (connection: Duplex, io: Io, mode: ExecMode): Promise<number> => {
+export const pipeExec = async (connection: Duplex, io: Io, mode: ExecMode): Promise<number> => {
   const { tty, input } = mode;
   const source = input ? io.stdin : undefined;
   const leaveRawMode = tty && source?.isTTY ? enterRawMode(source) : undefined;
@@ -85,7 +85,7 @@ const sendInput = async (
 
 /** A command's output may control the terminal only if the command was given a TTY. */
 const writerTo = (sink: Sink, tty: boolean) => {
-  const filter = sink.isTTY && !tty ? harmlessChunks() : undefined;
+  const filter = sink.isTTY && !tty ? sanitizingFilter() : undefined;
   return (bytes: Uint8Array) => writeTo(sink, filter?.(bytes) ?? bytes);
 };
 
@@ -95,7 +95,7 @@ const takeOutput = async (connection: Duplex, io: Io, { tty, count }: ExecMode):
   try {
     for await (const chunk of connection) {
       for (const frame of read(chunk)) {
-        if (frame.type === EXEC_FRAME.exit) return exitCodeOf(frame);
+        if (frame.type === EXEC_FRAME.exit) return readExitFrame(frame);
         count?.(frame.payload.length);
         if (frame.type === EXEC_FRAME.stdout) await stdout(frame.payload);
         else if (frame.type === EXEC_FRAME.stderr) await stderr(frame.payload);

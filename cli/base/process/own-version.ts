@@ -11,10 +11,10 @@ const { version, build, releases }: Versioned & { releases?: string } = JSON.par
   readFileSync(new URL('../../../package.json', import.meta.url), 'utf8'),
 );
 
-export const OWN: Versioned = { version, build };
+export const OWN_VERSION: Versioned = { version, build };
 
 /** The address that `npm run release` was given, or empty without one. Undefined: this build is no release. */
-export const OWN_RELEASES = releases;
+export const RELEASES_URL = releases;
 
 /** Returns `0.3.0 (1a2b3c4d)`. Releases 0.1 and 0.2 both report version 0.1.0, so their `build` is shown first. */
 export function versionText({ version, build }: Versioned): string {

@@ -75,7 +75,7 @@ const withLines = (text: string): string => (text.includes('\n') ? text : text.r
 const SAVE = 'save it as UTF-8';
 
 /** Warns of characters that another program has lost by reading the text in a wrong encoding; undefined if there are none. */
-export const lostLetters = (text: string): string | undefined =>
+export const lostCharsWarning = (text: string): string | undefined =>
   text.includes('\uFFFD') ? 'characters were lost here and replaced by \uFFFD; write them again' : undefined;
 
 /** Recognises UTF-16 by its byte order mark, or by the zero byte beside the first character, which is ASCII in every file we read. */

@@ -1,12 +1,12 @@
 /** Notes what a successful command has not verified: a stopped service, a port that a host cannot open, a global service without any task, and a job that has not ended. */
 
-import type { Wanted } from '../../../protocol/base/contract/results.ts';
+import type { DeployedService } from '../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import type { Standing } from '../../../protocol/base/wait/standing.ts';
-import { stoppedText } from '../../../protocol/base/words/stopped.ts';
+import type { ServiceProgress } from '../../../protocol/base/wait/standing.ts';
+import { stoppedMessage } from '../../../protocol/base/words/stopped.ts';
 
 /** Servers have `restart: "no"` too, so only a service without ports and health check is taken for a job. */
-const isLikeJob = ({ Mode, TaskTemplate, EndpointSpec }: ServiceSpec, { arrived }: Standing): boolean =>
+const isLikeJob = ({ Mode, TaskTemplate, EndpointSpec }: ServiceSpec, { arrived }: ServiceProgress): boolean =>
   Boolean(Mode?.ReplicatedJob ?? Mode?.GlobalJob) ||
   (TaskTemplate.RestartPolicy?.Condition === 'none' &&
     !EndpointSpec?.Ports?.length &&
@@ -17,15 +17,15 @@ const ONLY_TASKS =
 
 /** `isNarrowed`: the command has waited only for some tasks, so it knows nothing about the others. */
 export function endNotes(
-  wanted: readonly Wanted[],
-  standings: readonly Standing[],
+  wanted: readonly DeployedService[],
+  standings: readonly ServiceProgress[],
   isNarrowed = false,
 ): string[] {
   if (!standings.every(({ isDone }) => isDone)) return [];
   const notes = (isNarrowed ? [] : standings).flatMap((standing) => {
     const { id, name, desired, arrived } = standing;
     const spec = wanted.find(({ result }) => result.id === id)?.spec;
-    if (standing.isStopped) return stoppedText(name);
+    if (standing.isStopped) return stoppedMessage(name);
     if (!spec || standing.isScheduled) return [];
     if (standing.shutPorts)
       return standing.shutPorts.map((line) => `${name}: ${line}; stop that program, or choose another port`);

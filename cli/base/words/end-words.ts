@@ -1,17 +1,17 @@
 /** Says how a wait for services has ended, in the words that the command line and the console share. */
 
 import type { Fix, Problem } from '../../../protocol/base/contract/problems.ts';
-import type { StackItem } from '../../../protocol/base/contract/recover.ts';
+import type { RecoveredItem } from '../../../protocol/base/contract/recover.ts';
 import type { TaskInfo } from '../../../protocol/base/contract/services.ts';
 import { problemLine } from '../../../protocol/base/wait/scope.ts';
-import type { Standing } from '../../../protocol/base/wait/standing.ts';
-import { taskText } from '../../../protocol/base/wait/wait-rows.ts';
+import type { ServiceProgress } from '../../../protocol/base/wait/standing.ts';
+import { taskMessage } from '../../../protocol/base/wait/wait-rows.ts';
 import { fixText, hasCommand } from '../../../protocol/base/words/fixes.ts';
-import { goAheadFix, heldBackFixes } from '../../../protocol/base/words/held-back.ts';
+import { allowDowntimeFix, blockedUpdateFixes } from '../../../protocol/base/words/held-back.ts';
 import { rollbackFix } from '../../../protocol/base/words/rollback.ts';
 
 /** `all 3 tasks are running` */
-export function doneText(standings: readonly Standing[]): string {
+export function doneText(standings: readonly ServiceProgress[]): string {
   if (standings.length > 0 && standings.every(({ isStopped }) => isStopped)) return 'no task is running';
   const tasks = allText(sum(standings, 'running'), sum(standings, 'finished'));
   const jobs = standings.filter(({ isScheduled }) => isScheduled).length;
@@ -21,7 +21,7 @@ export function doneText(standings: readonly Standing[]): string {
 }
 
 /** Describes the parts of a stack that a restore could not bring back, or returns null. A restore has a result even if parts fail. */
-export function restoreFailure({ items = [] }: { items?: readonly StackItem[] }): string | null {
+export function restoreFailure({ items = [] }: { items?: readonly RecoveredItem[] }): string | null {
   const missing = items.filter(({ result }) => result === 'missing');
   return (
     missing.map(({ type, name, detail }) => `the ${type} ${name} was not restored: ${detail}`).join('; ') ||
@@ -40,7 +40,7 @@ interface Shortfall {
 }
 
 /** Returns the services that have made a wait fail. */
-export function causesOf(standings: readonly Standing[]): Standing[] {
+export function causesOf(standings: readonly ServiceProgress[]): ServiceProgress[] {
   const late = standings.filter((standing) => !standing.isDone);
   const lost = late.filter(({ isLost }) => isLost);
   // Prefer services that have failed: those that were still starting are not the cause.
@@ -48,7 +48,7 @@ export function causesOf(standings: readonly Standing[]): Standing[] {
 }
 
 /** Returns the problems that have made a wait fail, each once: services may share a domain's problem. */
-export function problemsOf(standings: readonly Standing[]): Problem[] {
+export function problemsOf(standings: readonly ServiceProgress[]): Problem[] {
   const all = causesOf(standings).flatMap(({ problems }) => problems);
   return [...new Map(all.map((one) => [one.key, one])).values()];
 }
@@ -60,7 +60,7 @@ function warningLine(problem: Problem): string {
 }
 
 /** Returns the differences from the previous version, and the problems that do not fail the command. */
-export function warningsOf(standings: readonly Standing[]): string[] {
+export function warningsOf(standings: readonly ServiceProgress[]): string[] {
   const counted = standings.flatMap(({ problems }) => problems.map(({ key }) => key));
   const outcomes = standings.flatMap(({ outcome, isReplaced }) => (outcome && !isReplaced ? outcome : []));
   const lines = outcomes.flatMap(({ problems, findings }) => [
@@ -71,16 +71,16 @@ export function warningsOf(standings: readonly Standing[]): string[] {
 }
 
 /** True if the service's update has paused, and can be resumed or rolled back. */
-export const isResumable = ({ update, progress }: Standing): boolean =>
+export const isResumable = ({ update, progress }: ServiceProgress): boolean =>
   update === 'paused' && progress !== null;
 
-const dataFixes = ({ outcome, isDone }: Standing): Fix[][] =>
+const dataFixes = ({ outcome, isDone }: ServiceProgress): Fix[][] =>
   (isDone ? [] : (outcome?.problems ?? [])).flatMap(({ kind, fixes }) =>
     kind === 'waits-for-data' && fixes ? [fixes] : [],
   );
 
 /** Returns the fixes that `shoal status` shows for a service that has its data, if one of them is a command. */
-function fixesFor(standing: Standing, stack?: string): Fix[] {
+function fixesFor(standing: ServiceProgress, stack?: string): Fix[] {
   const { name, outcome, isReplaced, heldBackBy } = standing;
   // `heldBackAdvice` has one command for all updates that are held back.
   if (isReplaced || heldBackBy || dataFixes(standing).length > 0) return [];
@@ -97,7 +97,7 @@ function fixesFor(standing: Standing, stack?: string): Fix[] {
 }
 
 /** Explains a wait that has ended before all services were done. `stack`: the one whose rollback would end the failed updates. */
-export function shortfallOf(standings: readonly Standing[], stack?: string): Shortfall {
+export function shortfallOf(standings: readonly ServiceProgress[], stack?: string): Shortfall {
   const causes = causesOf(standings);
   const what = causes.every(({ running, desired }) => running >= desired)
     ? 'not done'
@@ -117,23 +117,23 @@ export function shortfallOf(standings: readonly Standing[], stack?: string): Sho
 
 /** Names the override for updates that the disruption budget holds back, unless another service has made the command fail. */
 function heldBackAdvice(
-  standings: readonly Standing[],
-  causes: readonly Standing[],
+  standings: readonly ServiceProgress[],
+  causes: readonly ServiceProgress[],
 ): { text?: string; fixes?: Fix[] } {
   const held = standings.filter(({ heldBackBy, isReplaced }) => heldBackBy && !isReplaced);
   const awaited = held.flatMap(({ heldBackBy = [] }) => heldBackBy);
   const names = held.map(({ name }) => name);
   if (awaited.some(({ isDown }) => isDown))
-    return { text: 'the update stays pending', fixes: heldBackFixes(names) };
+    return { text: 'the update stays pending', fixes: blockedUpdateFixes(names) };
   const isCause = causes.some(
     (one) => held.includes(one) || awaited.some(({ serviceId }) => serviceId === one.id),
   );
   return isCause
-    ? { text: `if the members of this cluster must change together, ${fixText(goAheadFix(names))}` }
+    ? { text: `if the members of this cluster must change together, ${fixText(allowDowntimeFix(names))}` }
     : {};
 }
 
-const standingLine = ({ name, running, desired, update, progress }: Standing): string =>
+const standingLine = ({ name, running, desired, update, progress }: ServiceProgress): string =>
   [`${name}: ${running} of ${desired} running`, update, progress].filter((part) => part).join(', ');
 
 const allText = (all: number, finished: number): string => {
@@ -143,21 +143,21 @@ const allText = (all: number, finished: number): string => {
   return `${all - finished === 1 ? '1 task is running' : `${all - finished} tasks are running`}, ${finished} finished`;
 };
 
-const sum = (standings: readonly Standing[], part: 'running' | 'finished'): number =>
+const sum = (standings: readonly ServiceProgress[], part: 'running' | 'finished'): number =>
   standings.reduce((total, standing) => total + standing[part], 0);
 
 /** Logs of CI often show only standard error, so this line repeats why the first task does not run. */
-const causeLine = (standing: Standing): string => {
+const causeLine = (standing: ServiceProgress): string => {
   if (standing.fault) return problemLine(standing.fault);
-  const told = standing.troubled.find((task) => taskText(task) && !task.isFormer);
+  const told = standing.troubled.find((task) => taskMessage(task) && !task.isFormer);
   const isSaid = standing.update === 'paused' && standing.progress !== null;
   if (!told || isSaid) return standingLine(standing);
   const { isPulling, detail } = told.activity ?? {};
-  const why = `${isPulling ? `${told.host} pulls ` : ''}${taskText(told)}${detail ? `, ${detail}` : ''}`;
+  const why = `${isPulling ? `${told.host} pulls ` : ''}${taskMessage(told)}${detail ? `, ${detail}` : ''}`;
   return `${standingLine(standing)} (${told.name}: ${why})`;
 };
 
-const adviceFor = (causes: readonly Standing[]): string => {
+const adviceFor = (causes: readonly ServiceProgress[]): string => {
   const troubled = causes.flatMap((standing) => standing.troubled);
   const over = troubled.find(
     ({ state, exitCode, isFormer }) => state === 'failed' && exitCode !== null && !isFormer,

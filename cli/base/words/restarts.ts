@@ -2,7 +2,7 @@
 import type { TaskInfo } from '../../../protocol/base/contract/services.ts';
 
 /** `ago` turns an ISO time into words such as `40 s`. The list is empty if there were no restarts or kills. */
-export function pastOf(
+export function restartHistory(
   { state, restarts, lastExit, outOfMemoryAt }: TaskInfo,
   ago: (time: string) => string,
 ): string[] {

@@ -1,8 +1,8 @@
 /** Says on how many hosts a change was saved. */
-import type { Envelope } from '../../../protocol/base/contract/api.ts';
+import type { ApiEnvelope } from '../../../protocol/base/contract/api.ts';
 
 /** `saved on 4 of 5 hosts`; null: nothing was written. */
-export const savedLine = ({ kept, freshness }: Omit<Envelope<unknown>, 'data'>): string | null => {
+export const savedLine = ({ kept, freshness }: Omit<ApiEnvelope<unknown>, 'data'>): string | null => {
   if (!kept || kept.unchanged) return null;
   const { others, of } = kept;
   const rest = others < of ? '; the others get it in the background' : '';

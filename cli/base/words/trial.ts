@@ -1,9 +1,9 @@
 /** Says which new versions are on trial, in the words that the command line and the console share. */
-import type { TrialStatus } from '../../../protocol/base/contract/status.ts';
-import { fewOf } from '../../../protocol/base/text/few-of.ts';
+import type { ReleaseTrialStatus } from '../../../protocol/base/contract/status.ts';
+import { shortList } from '../../../protocol/base/text/few-of.ts';
 
-export function trialText(trials: readonly TrialStatus[]): string {
-  const names = fewOf(
+export function trialText(trials: readonly ReleaseTrialStatus[]): string {
+  const names = shortList(
     trials.map(({ service }) => service),
     3,
   );

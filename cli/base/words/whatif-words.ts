@@ -1,8 +1,8 @@
 /** The words in which the command line and the console tell an answer of `POST /whatif`. */
-import type { WhatIf, WhatIfCase, WhatIfTask } from '../../../protocol/base/contract/whatif.ts';
+import type { WhatIfReport, WhatIfCase, WhatIfTask } from '../../../protocol/base/contract/whatif.ts';
 
 /** The worst outcome comes first. */
-export const HEADINGS: Record<WhatIfTask['outcome'], string> = {
+export const WHATIF_HEADINGS: Record<WhatIfTask['outcome'], string> = {
   'no-host': 'Would find no host',
   data: 'Would wait for their data',
   paused: 'Would be paused',
@@ -11,7 +11,7 @@ export const HEADINGS: Record<WhatIfTask['outcome'], string> = {
   ends: 'Would stop',
 };
 
-const VERBS: typeof HEADINGS = {
+const VERBS: typeof WHATIF_HEADINGS = {
   'no-host': 'find no host',
   data: 'wait for data',
   paused: 'be paused',
@@ -21,7 +21,7 @@ const VERBS: typeof HEADINGS = {
 };
 
 /** Returns `If h2 were lost and h3 were drained`. */
-export function supposing({ lose, drain }: Pick<WhatIfCase, 'lose' | 'drain'>): string {
+export function scenarioText({ lose, drain }: Pick<WhatIfCase, 'lose' | 'drain'>): string {
   const parts = Object.entries({ lost: lose, drained: drain }).filter(([, hosts]) => hosts.length > 0);
   return `If ${parts.map(([word, hosts]) => `${hosts.join(', ')} were ${word}`).join(' and ')}`;
 }
@@ -29,7 +29,7 @@ export function supposing({ lose, drain }: Pick<WhatIfCase, 'lose' | 'drain'>): 
 const tasksText = (number: number): string => `${number} task${number === 1 ? '' : 's'}`;
 
 /** Returns `1 task would find no host, 3 would move`. */
-export function verdictOf({ tasks }: WhatIfCase, { today }: WhatIf): string {
+export function caseSummary({ tasks }: WhatIfCase, { today }: WhatIfReport): string {
   const parts = Object.entries(VERBS)
     .map(([outcome, verb]) => ({ verb, number: tasks.filter((task) => task.outcome === outcome).length }))
     .filter(({ number }) => number > 0)
@@ -39,7 +39,7 @@ export function verdictOf({ tasks }: WhatIfCase, { today }: WhatIf): string {
   return `${parts.join(', ') || 'no running task would be affected'}${already}`;
 }
 
-export const TIGHT =
+export const TIGHT_FIT_NOTE =
   'there is little free capacity: whether all tasks fit depends on which one is placed first';
 
-export const notesOf = ({ isTight, notes }: WhatIfCase): string[] => (isTight ? [TIGHT, ...notes] : notes);
+export const notesOf = ({ isTight, notes }: WhatIfCase): string[] => (isTight ? [TIGHT_FIT_NOTE, ...notes] : notes);

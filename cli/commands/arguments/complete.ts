@@ -3,7 +3,7 @@
 import { Command, type Option } from 'commander';
 import type { Context } from '../../connection/context.ts';
 import { COMMANDS } from '../index.ts';
-import { addSynonyms, subcommandNamed, WITH_VALUE } from './other-words.ts';
+import { addSynonyms, subcommandNamed, GLOBAL_VALUE_FLAGS } from './other-words.ts';
 
 /** timeout for fetching names; short, since the user has just pressed the Tab key */
 const NAMES_MS = 700;
@@ -49,10 +49,10 @@ const KINDS: Readonly<Record<string, readonly Named[]>> = {
 /** `words`: everything after the program's name. The last word is the one to complete, and may be empty. */
 export const complete = async (words: readonly string[], context: Context): Promise<string[]> => {
   const current = words.at(-1) ?? '';
-  if (WITH_VALUE.includes(words.at(-2) ?? '')) return [];
+  if (GLOBAL_VALUE_FLAGS.includes(words.at(-2) ?? '')) return [];
   const before = words
     .slice(0, -1)
-    .filter((word, at) => !GLOBAL_FLAGS.includes(word) && !WITH_VALUE.includes(words[at - 1] ?? ''));
+    .filter((word, at) => !GLOBAL_FLAGS.includes(word) && !GLOBAL_VALUE_FLAGS.includes(words[at - 1] ?? ''));
   const found = await candidates(before, current, context);
   return found.filter((candidate) => candidate.startsWith(current)).sort();
 };

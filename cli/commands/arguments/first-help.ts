@@ -2,16 +2,16 @@
 
 import { wrap } from '../../base/output/table.ts';
 import type { CommandEntry } from '../command.ts';
-import { TAUGHT } from '../index.ts';
+import { LISTED_COMMANDS } from '../index.ts';
 
 const WIDTH = 78;
 const USAGE = 'Usage: shoal [--json] [-H ssh://USER@HOST] [--socket PATH] COMMAND';
 
 const rowOf = ([name, { summary }]: [string, CommandEntry]): string => `  ${name.padEnd(12)}${summary}`;
 
-const shownAs = (place: CommandEntry['shown']) => TAUGHT.filter(([, { shown }]) => shown === place);
+const shownAs = (place: CommandEntry['shown']) => LISTED_COMMANDS.filter(([, { shown }]) => shown === place);
 
-export function firstHelp(): string {
+export function shortHelp(): string {
   const more = shownAs('name')
     .map(([name]) => name)
     .sort();
@@ -34,7 +34,7 @@ export function firstHelp(): string {
 }
 
 export function fullHelp(): string {
-  const rows = TAUGHT.flatMap((entry) => {
+  const rows = LISTED_COMMANDS.flatMap((entry) => {
     const [, { heading }] = entry;
     return heading === undefined ? [rowOf(entry)] : ['', heading, rowOf(entry)];
   });

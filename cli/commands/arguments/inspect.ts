@@ -1,12 +1,12 @@
 /** Adds an `inspect` subcommand for objects whose list already contains all their details. */
 import type { Command } from 'commander';
-import type { Envelope } from '../../../protocol/base/contract/api.ts';
-import { hint } from '../../../protocol/base/text/nearest.ts';
+import type { ApiEnvelope } from '../../../protocol/base/contract/api.ts';
+import { didYouMean } from '../../../protocol/base/text/nearest.ts';
 import { CommandError } from '../../base/failure.ts';
 import { tree } from '../../base/output/output.ts';
 import { type Context, show } from '../../connection/context.ts';
 
-type List = (context: Context) => Promise<Envelope<{ name: string }[]>>;
+type List = (context: Context) => Promise<ApiEnvelope<{ name: string }[]>>;
 
 export function withInspect(
   command: Command,
@@ -18,7 +18,7 @@ export function withInspect(
     const { data, ...envelope } = await list(context);
     const found = data.find((one) => one.name === name);
     if (found) return show(context, { ...envelope, data: found }, tree);
-    const near = hint(
+    const near = didYouMean(
       name,
       data.map((one) => one.name),
     );

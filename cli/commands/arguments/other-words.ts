@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 
 /** Read-only commands with one clear meaning. Each runs as the shoal command beside it. */
-export const GUESSES: Readonly<Record<string, string>> = {
+export const COMMAND_ALIASES: Readonly<Record<string, string>> = {
   configs: 'config ls',
   containers: 'ps',
   cron: 'job ls',
@@ -25,7 +25,7 @@ export const GUESSES: Readonly<Record<string, string>> = {
 };
 
 /** Commands that would change something, or have several meanings. They fail with a hint at the shoal command. */
-export const OTHER_WORDS: Readonly<Record<string, string>> = {
+export const COMMAND_HINTS: Readonly<Record<string, string>> = {
   apply: 'shoal deploy',
   build: 'shoal compose build',
   create: 'shoal deploy',
@@ -66,16 +66,16 @@ export const subcommandNamed = ({ commands }: Command, word: string): Command | 
   commands.find((command) => command.name() === word || command.aliases().includes(word));
 
 /** The global flags that take a value. */
-export const WITH_VALUE = ['--socket', '-H'];
+export const GLOBAL_VALUE_FLAGS = ['--socket', '-H'];
 
 /** Replaces an alias by its command. `volumes ls` becomes `volume ls`, without a second `ls`. */
-export function withGuess(args: readonly string[]): readonly string[] {
+export function expandAlias(args: readonly string[]): readonly string[] {
   const at = args.findIndex(
-    (word, index) => !word.startsWith('-') && word !== 'help' && !WITH_VALUE.includes(args[index - 1] ?? ''),
+    (word, index) => !word.startsWith('-') && word !== 'help' && !GLOBAL_VALUE_FLAGS.includes(args[index - 1] ?? ''),
   );
   const word = args[at] ?? '';
   if (/^(host|service|stack)s$/.test(word) && args[at + 1] === 'ls') return args.toSpliced(at + 1, 1);
-  if (!Object.hasOwn(GUESSES, word)) return args;
-  const words = GUESSES[word]?.split(' ') ?? [];
+  if (!Object.hasOwn(COMMAND_ALIASES, word)) return args;
+  const words = COMMAND_ALIASES[word]?.split(' ') ?? [];
   return args.toSpliced(at, 1, ...(/^[a-z]/.test(args[at + 1] ?? '') ? words.slice(0, 1) : words));
 }

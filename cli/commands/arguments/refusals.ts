@@ -6,7 +6,7 @@ export type Refusals = Readonly<Record<string, string>>;
 
 const REFUSALS = new WeakMap<Command, Refusals>();
 
-export function refuse(command: Command, refusals: Refusals): void {
+export function markUnsupported(command: Command, refusals: Refusals): void {
   REFUSALS.set(command, refusals);
 }
 

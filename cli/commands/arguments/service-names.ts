@@ -79,7 +79,7 @@ async function listServices(context: Context): Promise<ServiceInfo[]> {
 /** What the agent takes a name for. */
 type Meaning = { what: string; stack: string | null } | 'ambiguous' | null;
 
-/** Follows the order of `findService`, `findServices` and `findMeant`. Null: nothing, or `db.shop`, which names its stack. */
+/** Follows the order of `findService`, `findServiceOrStack` and `resolveTargetName`. Null: nothing, or `db.shop`, which names its stack. */
 function meaningOf(all: readonly ServiceInfo[], name: string, short: string, { stacks }: Rule): Meaning {
   const alike = all.filter((one) => one.stack !== null && one.name === `${one.stack}_${short}`);
   if (alike.some(({ stack }) => name === `${short}.${stack}`)) return null;
@@ -118,7 +118,7 @@ async function settleVolumePaths({ processedArgs }: Command, open: () => Context
 }
 
 /** Prefixes ambiguous short names in the command's arguments with this folder's stack, and reports names that refer to another stack. */
-export async function settleNames(command: Command, open: () => Context): Promise<void> {
+export async function resolveShortNames(command: Command, open: () => Context): Promise<void> {
   if (command.parent?.name() === 'volume') return settleVolumePaths(command, open);
   const rule = ruleOf(command);
   const { service: ofOption, yes } = command.opts();

@@ -1,9 +1,9 @@
 /** The flag `--site` of `shoal init`, `shoal join` and `shoal host add`. */
 import { InvalidArgumentError, Option } from 'commander';
-import { SITE_NAME, SITE_NAME_TEXT } from '../../../protocol/base/formats/site-name.ts';
+import { SITE_NAME_PATTERN, SITE_NAME_SYNTAX } from '../../../protocol/base/formats/site-name.ts';
 
 function parseSite(text: string): string {
-  if (!SITE_NAME.test(text)) throw new InvalidArgumentError(`Expected ${SITE_NAME_TEXT}.`);
+  if (!SITE_NAME_PATTERN.test(text)) throw new InvalidArgumentError(`Expected ${SITE_NAME_SYNTAX}.`);
   return text;
 }
 

@@ -1,6 +1,6 @@
 /** Explains a wrong command line in one line: the mistake, and what was probably meant. */
 import type { Command, CommanderError } from 'commander';
-import { hint, wordHint } from '../../../protocol/base/text/nearest.ts';
+import { didYouMean, didYouMeanCommand } from '../../../protocol/base/text/nearest.ts';
 import { refusalOf } from './refusals.ts';
 
 /** `host drain` */
@@ -22,7 +22,7 @@ const flagIn = (text: string): string => /--[\w-]+/.exec(text)?.[0] ?? text;
 /** `Expected a whole number.`, `Allowed choices are bash, zsh.` -> what was expected */
 const expectedIn = (message: string, found: string): string => {
   const choices = /Allowed choices are (.*)\.$/.exec(message)?.[1];
-  if (choices !== undefined) return `expected ${choices}${hint(found, choices.split(', '))}`;
+  if (choices !== undefined) return `expected ${choices}${didYouMean(found, choices.split(', '))}`;
   return /\. E(xpected .*)\.$/s.exec(message)?.[1]?.replace(/^/, 'e') ?? 'it is invalid';
 };
 
@@ -33,7 +33,7 @@ const unknownFlag = (command: Command, flag: string): string => {
   const advice =
     nameOf(command) === 'update' && OF_DOCKER.test(flag)
       ? '; change the compose file and deploy it, or use `docker service update`'
-      : wordHint(flag, flagsOf(command));
+      : didYouMeanCommand(flag, flagsOf(command));
   return `${nameOf(command)} has no flag ${flag}${advice || `; ${helpOf(command)} lists them`}`;
 };
 
@@ -48,7 +48,7 @@ export const usageText = (command: Command, { code, message }: CommanderError): 
       return unknownFlag(command, first.split('=', 1)[0] ?? first);
     case 'commander.unknownCommand': {
       const known = command.commands.map((sub) => sub.name());
-      return `${nameOf(command)} has no command ${first}${wordHint(first, known) || `; it has ${known.join(', ')}`}`;
+      return `${nameOf(command)} has no command ${first}${didYouMeanCommand(first, known) || `; it has ${known.join(', ')}`}`;
     }
     case 'commander.missingArgument':
       return `<${first}> is missing: ${formOf(command)}`;

@@ -1,16 +1,16 @@
 /** `up --abort-on-container-exit` and its relatives: runs services until one exits, stops the others, and returns an exit code. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { TaskInfo } from '../../../protocol/base/contract/api.ts';
-import type { Wanted } from '../../../protocol/base/contract/results.ts';
+import type { DeployedService } from '../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { createWait } from '../../../protocol/base/wait/waiting.ts';
+import { createDeployWait } from '../../../protocol/base/wait/waiting.ts';
 import { stopAll } from '../../actions/services/stop.ts';
 import { EXIT, UsageError } from '../../base/failure.ts';
 import { oneLine } from '../../base/output/output.ts';
 import { exitCodeOf } from '../../base/process/interrupt.ts';
 import { shortfallOf } from '../../base/words/end-words.ts';
 import type { Context } from '../../connection/context.ts';
-import { ageOf, look } from '../../follow/wait/converge.ts';
+import { ageOf, fetchServicesAndTasks } from '../../follow/wait/converge.ts';
 import { orSilence } from '../../follow/wait/look.ts';
 
 export interface AbortOptions {
@@ -66,7 +66,7 @@ function codeOf(task: TaskInfo | undefined): number {
   return code < 0 ? EXIT.failed : code;
 }
 
-async function wantedNow(context: Context, specs: ServiceSpec[]): Promise<Wanted[]> {
+async function wantedNow(context: Context, specs: ServiceSpec[]): Promise<DeployedService[]> {
   const { data } = await context.call('GET /services', {});
   return data.flatMap(({ id, name, release }) => {
     const spec = specs.find(({ Name }) => Name === name);
@@ -82,10 +82,10 @@ async function untilExit(
   signal: AbortSignal,
 ): Promise<number | null> {
   const { names, codeFrom, needsFailure, timeoutMs } = abort;
-  const judge = createWait(await wantedNow(context, specs), { timeoutMs, monitorMs: 0, domains: [] });
+  const judge = createDeployWait(await wantedNow(context, specs), { timeoutMs, monitorMs: 0, domains: [] });
   let told: string | undefined;
   for (let hasStarted = false; ; await sleep(POLL_MS, null, { signal })) {
-    const { answer: seen, silence } = await orSilence(look(context));
+    const { answer: seen, silence } = await orSilence(fetchServicesAndTasks(context));
     if (silence && silence !== told && !signal.aborted) context.tell(`waiting for the agent: ${silence}`);
     told = silence;
     if (!seen) continue;

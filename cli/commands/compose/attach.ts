@@ -9,7 +9,7 @@ import { endOnInterrupt } from '../../base/process/interrupt.ts';
 import type { Context } from '../../connection/context.ts';
 import type { Project } from './project.ts';
 
-export interface AttachOptions {
+export interface FollowOptions {
   timestamps?: boolean;
   /** false with --no-log-prefix and --no-color */
   logPrefix?: boolean;
@@ -39,7 +39,7 @@ export async function followUntilEnd(
   project: Project,
   names: readonly string[],
   since: number,
-  { timestamps, logPrefix, color }: AttachOptions,
+  { timestamps, logPrefix, color }: FollowOptions,
   verdict?: (signal: AbortSignal) => Promise<number>,
 ): Promise<number> {
   // The deploy has already succeeded, so exit with 0 when the reader closes the pipe, as in `up | grep -m1 ready`.

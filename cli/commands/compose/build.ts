@@ -1,12 +1,12 @@
 /** `shoal compose build [SERVICE...]`: builds images on this machine. The next `up` or `run` sends them to the hosts. */
 
-import { EXTRA_ARGS_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { EXTRA_BUILD_ARGS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { CommandError } from '../../base/failure.ts';
 import type { ImageBuild } from '../../compose/resolve/builds.ts';
 import type { Context } from '../../connection/context.ts';
 import { collect } from '../command.ts';
 import type { Project } from './project.ts';
-import { SERVICES, type Subcommand } from './subcommand.ts';
+import { SERVICES_HELP, type Subcommand } from './subcommand.ts';
 
 interface Options {
   buildArg?: string[];
@@ -23,7 +23,7 @@ function withOptions(wanted: ImageBuild, options: Options): ImageBuild {
   const flags = [...wanted.flags, ...buildArg.flatMap((pair) => ['--build-arg', pair])];
   // A deploy that built this image again would lose these arguments.
   if (buildArg.length > 0 || ssh !== undefined)
-    flags.push('--label', `${EXTRA_ARGS_LABEL}=${wanted.names.join()}`);
+    flags.push('--label', `${EXTRA_BUILD_ARGS_LABEL}=${wanted.names.join()}`);
   if (cache === false) flags.push('--no-cache');
   if (pull) flags.push('--pull');
   if (quiet) flags.push('--quiet');
@@ -62,7 +62,7 @@ export const build: Subcommand = {
   ignored: ['--parallel', '--force-rm', '--no-rm', '--compress', '--progress <type>'],
   define(command, act) {
     command
-      .argument('[services...]', SERVICES)
+      .argument('[services...]', SERVICES_HELP)
       .option('--build-arg <name=value>', 'set a build argument (repeatable)', collect)
       .option('--no-cache', 'do not use the build cache')
       .option('--pull', 'look for newer base images')

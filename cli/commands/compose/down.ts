@@ -1,17 +1,17 @@
 /** `shoal compose down [SERVICE...]`: removes services once their containers have ended, and with `-v` deletes the project's volumes. */
 import type { DownPlan, DownRequest } from '../../../protocol/base/contract/stacks.ts';
-import { ownSourcesOf } from '../../../protocol/base/formats/own-volumes.ts';
-import { endedText } from '../../../protocol/base/words/stopped.ts';
+import { declaredVolumeNames } from '../../../protocol/base/formats/own-volumes.ts';
+import { tasksStoppedMessage } from '../../../protocol/base/words/stopped.ts';
 import { deleteVolumes } from '../../actions/delete-volumes.ts';
 import { tellLeftovers } from '../../actions/deploy/left-out.ts';
-import { ENDING_MS } from '../../actions/services/remove.ts';
+import { REMOVAL_TIMEOUT_MS } from '../../actions/services/remove.ts';
 import { EXIT } from '../../base/failure.ts';
 import { endOnInterrupt } from '../../base/process/interrupt.ts';
 import { ask } from '../../connection/confirm.ts';
 import { type Context, sayJson, show } from '../../connection/context.ts';
 import { refuseBesideCompose } from './beside-compose.ts';
 import { isSwitchedOn, type Project } from './project.ts';
-import { keepOrphansOption, NO_GRACE_PERIOD, SERVICES, type Subcommand } from './subcommand.ts';
+import { keepOrphansOption, NO_GRACE_PERIOD, SERVICES_HELP, type Subcommand } from './subcommand.ts';
 
 interface Options {
   volumes?: boolean;
@@ -32,7 +32,7 @@ async function requestOf(project: Project, named: string[], options: Options): P
   // Loading refuses a mistake, such as a misspelt key, that would turn services into orphans.
   const only = named.length > 0 || services.length > 0 ? named : [...project.outline().services.keys()];
   const loaded = await project.load({ only, withoutFiles: true });
-  const volumes = loaded.services.filter(({ Name }) => services.includes(Name)).flatMap(ownSourcesOf);
+  const volumes = loaded.services.filter(({ Name }) => services.includes(Name)).flatMap(declaredVolumeNames);
   return { services, inFile, removeOrphans, deleteVolumes, volumes };
 }
 
@@ -50,7 +50,7 @@ function lossesOf({ domains, unprotected, deleted }: DownPlan): string[] {
 function tellRest(context: Context, project: Project, request: DownRequest, plan: DownPlan): void {
   const { removed, left, domains, unprotected, inUse, mayRunOn = [] } = plan;
   const note = (text: string): void => context.tell(`note: ${text}`);
-  if (mayRunOn.length > 0) note(endedText(mayRunOn));
+  if (mayRunOn.length > 0) note(tasksStoppedMessage(mayRunOn));
   if (removed.length > 0 && left.length === 0)
     note(`the history and the stored compose file of ${project.stack} are gone too`);
   else if (removed.length > 0) note(`the history of ${removed.join(', ')} is gone too`);
@@ -76,7 +76,7 @@ async function takeDown(context: Context, project: Project, named: string[], opt
   const request = await requestOf(project, named, options);
   const params = { stack: project.stack };
   const send = (body: DownRequest) =>
-    context.call('POST /stacks/:stack/down', { params, body, deadlineMs: ENDING_MS });
+    context.call('POST /stacks/:stack/down', { params, body, deadlineMs: REMOVAL_TIMEOUT_MS });
   const { data: plan } = await send({ ...request, dryRun: true });
   const losses = lossesOf(plan).join(', and ');
   if (losses && !options.yes && !(await ask(context, losses, `This ${losses}. Continue?`))) {
@@ -109,7 +109,7 @@ export const down: Subcommand = {
   },
   define(command, act) {
     command
-      .argument('[services...]', SERVICES)
+      .argument('[services...]', SERVICES_HELP)
       .option('-v, --volumes', "also delete the project's volumes on all hosts, except for external ones")
       .option('--remove-orphans', 'also remove services that the files no longer have')
       .addOption(keepOrphansOption())

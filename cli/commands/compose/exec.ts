@@ -1,7 +1,7 @@
 /** `shoal compose exec SERVICE COMMAND...`: runs a command in a task of the project, and passes it the input. */
 
 import { namesPath } from '../../actions/deploy/copied-paths.ts';
-import { findEditedFiles, outdatedAt, sendingAdvice } from '../../actions/deploy/edited-files.ts';
+import { findEditedFiles, findOutdatedCopies, sendingAdvice } from '../../actions/deploy/edited-files.ts';
 import { execIn } from '../../actions/tasks/exec.ts';
 import { badRequest, UsageError } from '../../base/failure.ts';
 import type { Loaded } from '../../compose/load.ts';
@@ -44,7 +44,7 @@ async function refuseOutdated(
   loaded: Loaded,
   words: string[],
 ): Promise<void> {
-  const outdated = await outdatedAt(context, loaded, (target) => namesPath(words, target)).catch(() => []);
+  const outdated = await findOutdatedCopies(context, loaded, (target) => namesPath(words, target)).catch(() => []);
   if (outdated.length === 0) return;
   const paths = outdated.map(({ path }) => path).join(', ');
   throw badRequest(

@@ -8,7 +8,7 @@ import { parseMoment } from '../../base/text/moment.ts';
 import type { Context } from '../../connection/context.ts';
 import { parseWholeNumber } from '../arguments/whole-number.ts';
 import type { Project } from './project.ts';
-import { SERVICES, type Subcommand } from './subcommand.ts';
+import { SERVICES_HELP, type Subcommand } from './subcommand.ts';
 import { replicaOf, withIndex } from './tasks.ts';
 
 interface Options {
@@ -47,7 +47,7 @@ export const logs: Subcommand = {
   summary: 'show the logs of services',
   define(command, act) {
     withIndex(command, 'all')
-      .argument('[services...]', SERVICES)
+      .argument('[services...]', SERVICES_HELP)
       .option('-f, --follow', 'keep printing new lines, including those of new tasks')
       .option('-n, --tail <lines>', 'only the last lines of each task, or all', (text) =>
         text === 'all' ? text : parseWholeNumber(text),

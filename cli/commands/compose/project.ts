@@ -2,11 +2,11 @@
 
 import type { ServiceInfo } from '../../../protocol/base/contract/api.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import { stackFault } from '../../../protocol/base/formats/stack-name.ts';
-import { hint } from '../../../protocol/base/text/nearest.ts';
-import { shellWord } from '../../../protocol/base/text/shell-word.ts';
+import { stackNameFault } from '../../../protocol/base/formats/stack-name.ts';
+import { didYouMean } from '../../../protocol/base/text/nearest.ts';
+import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
 import { defaultsOf } from '../../actions/defaults.ts';
-import { loadFiles, reading } from '../../actions/deploy/load-files.ts';
+import { loadFiles, withComposeErrors } from '../../actions/deploy/load-files.ts';
 import { shortNameOf } from '../../actions/services/stacks.ts';
 import { CommandError, UsageError } from '../../base/failure.ts';
 import type { Io } from '../../base/io.ts';
@@ -79,7 +79,7 @@ export function composeCommand(given: ProjectFlags, words: string): string {
     '--project-directory': projectDirectory,
   };
   const flagWords = Object.entries(flags).flatMap(([flag, values = []]) =>
-    [values].flat().flatMap((value) => [flag, shellWord(value)]),
+    [values].flat().flatMap((value) => [flag, shellQuote(value)]),
   );
   return ['shoal compose', ...flagWords, words].join(' ');
 }
@@ -101,7 +101,7 @@ function chooseStack({ stack, files, env }: LoadOptions, outline: () => Outline)
 function checkNames(stack: string, named: readonly string[], known: string[]): void {
   const unknown = named.find((name) => !known.includes(name));
   if (unknown === undefined) return;
-  const advice = hint(unknown, known) || (known.length > 0 ? `; it has ${known.join(', ')}` : '');
+  const advice = didYouMean(unknown, known) || (known.length > 0 ? `; it has ${known.join(', ')}` : '');
   const message = `no such service in the project ${stack}: ${unknown}${advice}`;
   throw new CommandError({ code: 'NOT_FOUND', message });
 }
@@ -112,7 +112,7 @@ const activeIn = ({ services, profiles }: Outline): string[] =>
 /** As in Compose, a missing file is a failure, not a wrong command line. */
 function outlineOf(options: LoadOptions): Outline {
   try {
-    return reading(() => readOutline(options));
+    return withComposeErrors(() => readOutline(options));
   } catch (error) {
     if (error instanceof NoComposeFile) throw new CommandError({ code: 'NOT_FOUND', message: error.message });
     throw error;
@@ -127,7 +127,7 @@ export function openProject(context: Context, flags: ProjectFlags): Project {
     return read;
   };
   const { stack, isByName } = chooseStack(options, outline);
-  const fault = stackFault(stack);
+  const fault = stackNameFault(stack);
   if (fault !== undefined) throw new UsageError(fault);
 
   return {

@@ -8,7 +8,7 @@ import { type Context, show } from '../../connection/context.ts';
 import { taskTable } from '../../follow/task-table.ts';
 import { containerOf, detailOf, stateOf } from './containers.ts';
 import type { Project } from './project.ts';
-import { SERVICES, type Subcommand, showLines } from './subcommand.ts';
+import { SERVICES_HELP, type Subcommand, showLines } from './subcommand.ts';
 import { hasContainers, hasExited, isUp, tasksOf } from './tasks.ts';
 
 interface Options {
@@ -95,7 +95,7 @@ export const ps: Subcommand = {
   ignored: ['--orphans'],
   define(command, act) {
     command
-      .argument('[services...]', SERVICES)
+      .argument('[services...]', SERVICES_HELP)
       .option('-a, --all', 'include tasks that have exited')
       .option('-q, --quiet', 'print only the ids of the containers')
       .option('--services', 'print only the names of the services')

@@ -7,7 +7,7 @@ import { table } from '../../base/output/table.ts';
 import type { ImageBuild } from '../../compose/resolve/builds.ts';
 import { type Context, show } from '../../connection/context.ts';
 import type { Project } from './project.ts';
-import { SERVICES, type Subcommand } from './subcommand.ts';
+import { SERVICES_HELP, type Subcommand } from './subcommand.ts';
 
 interface Options {
   quiet?: boolean;
@@ -63,7 +63,7 @@ export const pull: Subcommand = {
   refused: { '--policy': 'set pull_policy in the compose file, or use `shoal compose up -d --pull missing`' },
   define(command, act) {
     command
-      .argument('[services...]', SERVICES)
+      .argument('[services...]', SERVICES_HELP)
       .option('-q, --quiet', 'print only failures')
       .option('--include-deps', 'also check the dependencies of the named services')
       .option('--ignore-buildable', 'skip images that have a `build`')

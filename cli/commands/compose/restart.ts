@@ -1,6 +1,6 @@
 /** `shoal compose restart [SERVICE...]`: restarts running services in the order of `depends_on`, and starts stopped ones. */
 
-import { DEFAULT_TIMEOUT_MS } from '../../../protocol/base/wait/waiting.ts';
+import { DEFAULT_WAIT_TIMEOUT_MS } from '../../../protocol/base/wait/waiting.ts';
 import { defaultsOf } from '../../actions/defaults.ts';
 import { restartAll } from '../../actions/services/restart.ts';
 import type { Context } from '../../connection/context.ts';
@@ -8,7 +8,7 @@ import { downtimeOption } from '../../follow/wait/settle.ts';
 import { refuseBesideCompose } from './beside-compose.ts';
 import { checkoutOf } from './checkout.ts';
 import type { Project } from './project.ts';
-import { NO_GRACE_PERIOD, SERVICES, type Subcommand } from './subcommand.ts';
+import { NO_GRACE_PERIOD, SERVICES_HELP, type Subcommand } from './subcommand.ts';
 import { hasContainers } from './tasks.ts';
 
 interface Options {
@@ -35,7 +35,7 @@ async function restartNamed(
     scope: [...meant, ...others],
     ...checkoutOf(context, project),
   };
-  const options = { ...defaultsOf('compose', 'restart'), timeout: DEFAULT_TIMEOUT_MS, allowDowntime };
+  const options = { ...defaultsOf('compose', 'restart'), timeout: DEFAULT_WAIT_TIMEOUT_MS, allowDowntime };
   if (deps === false) options.restartsDependants = false;
   return restartAll(context, target, options);
 }
@@ -45,7 +45,7 @@ export const restart: Subcommand = {
   refused: NO_GRACE_PERIOD,
   define(command, act) {
     command
-      .argument('[services...]', SERVICES)
+      .argument('[services...]', SERVICES_HELP)
       .option('--no-deps', 'do not restart the services that depend on these with `restart: true`')
       .addOption(downtimeOption())
       .action((named: string[], options: Options) =>

@@ -7,7 +7,7 @@ import { ask } from '../../connection/confirm.ts';
 import { type Context, show } from '../../connection/context.ts';
 import { refuseBesideCompose } from './beside-compose.ts';
 import type { Project } from './project.ts';
-import { SERVICES, type Subcommand, showLines } from './subcommand.ts';
+import { SERVICES_HELP, type Subcommand, showLines } from './subcommand.ts';
 import { tasksOf } from './tasks.ts';
 
 interface Options {
@@ -61,7 +61,7 @@ export const rm: Subcommand = {
   },
   define(command, act) {
     command
-      .argument('[services...]', SERVICES)
+      .argument('[services...]', SERVICES_HELP)
       .option('-f, --force', 'do not ask')
       .option('-y, --yes', 'the same as --force')
       .option('-s, --stop', 'stop running services first')

@@ -1,16 +1,16 @@
 /** `shoal compose run SERVICE [COMMAND...]`: runs a one-off command with a service as the compose file has it now. */
 
 import { Option } from 'commander';
-import type { RunRequest, RunSettings, ServiceOfFile } from '../../../protocol/base/contract/run.ts';
+import type { RunRequest, RunOverrides, ServiceToRun } from '../../../protocol/base/contract/run.ts';
 import type { PullChoice, ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import {
   DEPENDS_ON_LABEL,
   DOMAINS_LABEL,
-  JOINS_LABEL,
-  OPTIONS_LABEL,
+  JOINED_SERVICES_LABEL,
+  PROXY_OPTIONS_LABEL,
 } from '../../../protocol/base/formats/labels.ts';
 import { tellFileNotes } from '../../actions/deploy/file-notes.ts';
-import { reading } from '../../actions/deploy/load-files.ts';
+import { withComposeErrors } from '../../actions/deploy/load-files.ts';
 import { prepareRequest } from '../../actions/deploy/steps.ts';
 import { withStoredFolder } from '../../actions/deploy/stored-folder.ts';
 import { showRun } from '../../actions/tasks/run.ts';
@@ -41,7 +41,7 @@ const withoutKeys = (labels: Record<string, string> = {}, keys: string[]): Recor
 
 /** Drops `depends_on`, since the dependencies may not exist yet, and the ports and domains, which a command does not get. */
 function standingAlone({ EndpointSpec: _, ...spec }: ServiceSpec): ServiceSpec {
-  const dropped = [DEPENDS_ON_LABEL, DOMAINS_LABEL, OPTIONS_LABEL];
+  const dropped = [DEPENDS_ON_LABEL, DOMAINS_LABEL, PROXY_OPTIONS_LABEL];
   const container = spec.TaskTemplate.ContainerSpec;
   const ContainerSpec = { ...container, Labels: withoutKeys(container.Labels, dropped) };
   const TaskTemplate = { ...spec.TaskTemplate, ContainerSpec };
@@ -49,7 +49,7 @@ function standingAlone({ EndpointSpec: _, ...spec }: ServiceSpec): ServiceSpec {
 }
 
 /** Checks and builds the service as a deploy would. */
-async function prepare(context: Context, loaded: Loaded, { build, pull }: Options): Promise<ServiceOfFile> {
+async function prepare(context: Context, loaded: Loaded, { build, pull }: Options): Promise<ServiceToRun> {
   tellFileNotes(context, loaded.notes);
   const alone = { ...loaded, named: [], services: loaded.services.map(standingAlone) };
   const { stack, services, files } = await prepareRequest(context, alone, { build });
@@ -60,7 +60,7 @@ async function prepare(context: Context, loaded: Loaded, { build, pull }: Option
 function variablesOf({ io }: Context, project: Project, { env, envFromFile }: Options): string[] {
   const given = project.withValues(env);
   if (!envFromFile) return given;
-  const read = reading(() => readGivenEnvFiles(envFromFile, project.outline().lookup, io.cwd));
+  const read = withComposeErrors(() => readGivenEnvFiles(envFromFile, project.outline().lookup, io.cwd));
   const names = given.map((entry) => entry.split('=')[0]);
   return [...read.filter((entry) => !names.includes(entry.split('=')[0])), ...given];
 }
@@ -69,7 +69,7 @@ async function runOnce(
   context: Context,
   project: Project,
   name: string,
-  settings: RunSettings,
+  settings: RunOverrides,
   options: Options,
 ): Promise<number> {
   const mounts = [...(options.volume ?? []), ...(options.volumes ?? [])];
@@ -83,7 +83,7 @@ async function runOnce(
   if (!options.deps) return showRun(context, request);
   if (idle) {
     // A command that shares a dependency's network or volumes can be checked only once that dependency exists.
-    const canJudge = spec.TaskTemplate.ContainerSpec.Labels?.[JOINS_LABEL] === undefined;
+    const canJudge = spec.TaskTemplate.ContainerSpec.Labels?.[JOINED_SERVICES_LABEL] === undefined;
     if (canJudge) await showRun(context, { ...request, dryRun: true });
     const code = await startIdle(context, idle, {
       build: options.build,

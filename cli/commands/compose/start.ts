@@ -8,7 +8,7 @@ import type { Context } from '../../connection/context.ts';
 import { checkoutOf } from './checkout.ts';
 import { detailOf } from './containers.ts';
 import type { Project } from './project.ts';
-import { SERVICES, type Subcommand, waitTimeoutOption } from './subcommand.ts';
+import { SERVICES_HELP, type Subcommand, waitTimeoutOption } from './subcommand.ts';
 import { hasContainers, notDeployed } from './tasks.ts';
 
 interface Options {
@@ -48,7 +48,7 @@ export const start: Subcommand = {
   ignored: ['--wait'],
   define(command, act) {
     command
-      .argument('[services...]', SERVICES)
+      .argument('[services...]', SERVICES_HELP)
       .addOption(waitTimeoutOption())
       .action((named: string[], options: Options) =>
         act((context, project) => startNamed(context, project, named, options)),

@@ -5,7 +5,7 @@ import { EXIT } from '../../base/failure.ts';
 import type { Context } from '../../connection/context.ts';
 import { refuseBesideCompose } from './beside-compose.ts';
 import type { Project } from './project.ts';
-import { NO_GRACE_PERIOD, SERVICES, type Subcommand, showLines } from './subcommand.ts';
+import { NO_GRACE_PERIOD, SERVICES_HELP, type Subcommand, showLines } from './subcommand.ts';
 
 async function stopNamed(context: Context, project: Project, named: string[]): Promise<number> {
   await project.announce();
@@ -22,7 +22,7 @@ export const stop: Subcommand = {
   refused: NO_GRACE_PERIOD,
   define(command, act) {
     command
-      .argument('[services...]', SERVICES)
+      .argument('[services...]', SERVICES_HELP)
       .action((named: string[]) => act((context, project) => stopNamed(context, project, named)));
   },
 };

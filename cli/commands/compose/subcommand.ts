@@ -34,7 +34,7 @@ export const waitTimeoutOption = (): Option =>
 export const keepOrphansOption = (): Option =>
   new Option('--remove-orphans=false').implies({ removeOrphans: false }).hideHelp();
 
-export const SERVICES = 'services of the compose file (default: all)';
+export const SERVICES_HELP = 'services of the compose file (default: all)';
 
 /** Prints one item a line, and nothing at all for an empty list, since scripts test for empty output. */
 export function showLines(context: Context, lines: readonly string[]): void {

@@ -1,6 +1,6 @@
 /** The tasks of a project's services, seen as Compose sees containers. */
 import { type Command, InvalidArgumentError } from 'commander';
-import type { Envelope, ServiceInfo, TaskInfo, TaskState } from '../../../protocol/base/contract/api.ts';
+import type { ApiEnvelope, ServiceInfo, TaskInfo, TaskState } from '../../../protocol/base/contract/api.ts';
 import { CommandError } from '../../base/failure.ts';
 import type { Context } from '../../connection/context.ts';
 import type { Project } from './project.ts';
@@ -17,7 +17,7 @@ export async function tasksOf(
   context: Context,
   services: readonly ServiceInfo[],
   all?: boolean,
-): Promise<Envelope<TaskInfo[]>> {
+): Promise<ApiEnvelope<TaskInfo[]>> {
   const service = services.map(({ name }) => name).join() || undefined;
   const envelope = await context.call('GET /tasks', { query: { service, all } });
   const data = services.flatMap(({ id }) => envelope.data.filter(({ serviceId }) => serviceId === id));

@@ -13,19 +13,19 @@ import { pullOption } from '../arguments/pull-option.ts';
 import { parseTarget } from '../arguments/scale-target.ts';
 import { collect } from '../command.ts';
 import { type AbortOptions, abortOnExit, readAbort, runningOnce } from './abort.ts';
-import { type AttachOptions, followUntilEnd } from './attach.ts';
+import { type FollowOptions, followUntilEnd } from './attach.ts';
 import { refuseBesideCompose } from './beside-compose.ts';
 import { withoutIdleDependencies } from './dependencies.ts';
 import { isSwitchedOn, type Project } from './project.ts';
 import {
   keepOrphansOption,
   NO_GRACE_PERIOD,
-  SERVICES,
+  SERVICES_HELP,
   type Subcommand,
   waitTimeoutOption,
 } from './subcommand.ts';
 
-interface Options extends AttachOptions, AbortOptions, BackupOptions {
+interface Options extends FollowOptions, AbortOptions, BackupOptions {
   /** false with --no-build and --no-deps */
   build?: boolean;
   deps?: boolean;
@@ -119,7 +119,7 @@ export const up: Subcommand = {
   ignored: ['--menu', '--quiet-build', '--quiet-pull'],
   define(command, act) {
     command
-      .argument('[services...]', SERVICES)
+      .argument('[services...]', SERVICES_HELP)
       .option('-d, --detach', 'end once the services run, instead of following their logs')
       .option('--wait', 'the same as --detach')
       .addOption(waitTimeoutOption())

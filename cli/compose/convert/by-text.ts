@@ -1,2 +1,2 @@
 /** Compares by code units, so that the order is the same on every machine and in every language. */
-export const byText = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
+export const compareText = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);

@@ -1,18 +1,18 @@
 /** Translates mounts into Docker's form. */
 
-import { mayHoldData } from '../../../protocol/base/formats/folder.ts';
+import { isSystemDataPath } from '../../../protocol/base/formats/folder.ts';
 import {
   DATA_FOLDERS_LABEL,
   READS_FOLDERS_LABEL,
   SAME_HOST_LABEL,
   SELINUX_LABEL,
   SHARED_FOLDERS_LABEL,
-  SHARED_LABEL,
+  SHARED_VOLUME_LABEL,
 } from '../../../protocol/base/formats/labels.ts';
-import { isSocketPath } from '../../../protocol/base/formats/socket.ts';
+import { isDockerSocketPath } from '../../../protocol/base/formats/socket.ts';
 import { standbyLabels } from '../../../protocol/base/formats/standby.ts';
 import type { MountDraft, ProjectDraft, ServiceDraft, VolumeDraft } from '../draft.ts';
-import { isBound, isMade } from '../resolve/volumes.ts';
+import { isBindVolume, needsDriverConfig } from '../resolve/volumes.ts';
 
 const sorted = (pairs: Map<string, string>): Record<string, string> =>
   Object.fromEntries([...pairs].toSorted(([a], [b]) => (a < b ? -1 : 1)));
@@ -22,11 +22,11 @@ const volumeOptions = (volume: VolumeDraft | undefined, sharesAll: boolean): obj
   if (!volume) return {};
   const { driver = 'local', options = new Map(), isShared = false, isOnSameHost = sharesAll } = volume;
   const labels = new Map(volume.labels);
-  if (isShared) labels.set(SHARED_LABEL, 'true');
+  if (isShared) labels.set(SHARED_VOLUME_LABEL, 'true');
   if (isOnSameHost) labels.set(SAME_HOST_LABEL, 'true');
   return {
     ...(labels.size > 0 && { Labels: sorted(labels) }),
-    ...(isMade(volume) && {
+    ...(needsDriverConfig(volume) && {
       DriverConfig: { Name: driver, ...(options.size > 0 && { Options: sorted(options) }) },
     }),
   };
@@ -51,7 +51,7 @@ export const externalVolumes = (
 };
 
 /** The labels that list the service's volumes with standby copies, if there are any. */
-export const copiesLabel = (
+export const standbyCopiesLabel = (
   stack: string,
   { volumes = [] }: ServiceDraft,
   declared: ProjectDraft['volumes'],
@@ -70,7 +70,7 @@ const SOCKET = '/var/run/docker.sock';
 /** Returns the mount that `x-shoal: {socket: read-only}` stands for, unless `volumes` has one. */
 export const socketMounts = ({ readsSocket, volumes = [] }: ServiceDraft): object[] => {
   const isSocket = ({ type, source, target }: MountDraft): boolean =>
-    target === SOCKET || (type === 'bind' && isSocketPath(source));
+    target === SOCKET || (type === 'bind' && isDockerSocketPath(source));
   return readsSocket && !volumes.some(isSocket) ? [{ Type: 'bind', Source: SOCKET, Target: SOCKET }] : [];
 };
 
@@ -103,7 +103,7 @@ export const readsLabel = ({ readsFolders = '[]' }: ServiceDraft): [string, stri
 
 /** The label that lists the system paths which are marked as data. Other paths are data anyway. */
 export function dataLabel({ volumes = [] }: ServiceDraft): [string, string][] {
-  const paths = volumes.flatMap(({ source, isData }) => (isData && mayHoldData(source) ? source : []));
+  const paths = volumes.flatMap(({ source, isData }) => (isData && isSystemDataPath(source) ? source : []));
   return paths.length > 0 ? [[DATA_FOLDERS_LABEL, JSON.stringify([...new Set(paths)].sort())]] : [];
 }
 
@@ -114,7 +114,7 @@ export const sharedLabel = (
 ): [string, string][] => {
   const paths = volumes.flatMap(({ type, source, isShared }) => {
     const volume = type === 'volume' ? declared?.get(source) : undefined;
-    return (isShared ? source : volume?.isShared && isBound(volume) && volume.options?.get('device')) || [];
+    return (isShared ? source : volume?.isShared && isBindVolume(volume) && volume.options?.get('device')) || [];
   });
   return paths.length > 0 ? [[SHARED_FOLDERS_LABEL, JSON.stringify([...new Set(paths)].sort())]] : [];
 };

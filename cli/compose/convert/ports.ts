@@ -6,12 +6,12 @@
 import type { PortConfig } from '../../../protocol/base/contract/spec.ts';
 import { PORT_ADDRESSES_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { PortDraft } from '../draft.ts';
-import { byText } from './by-text.ts';
+import { compareText } from './by-text.ts';
 
 const byPublished = (a: PortConfig, b: PortConfig): number =>
   (a.PublishedPort ?? 0) - (b.PublishedPort ?? 0) ||
   a.TargetPort - b.TargetPort ||
-  byText(a.Protocol ?? '', b.Protocol ?? '');
+  compareText(a.Protocol ?? '', b.Protocol ?? '');
 
 /** Path of the label in Docker's TaskTemplate. */
 export const PORT_ADDRESSES = `ContainerSpec.Labels.${PORT_ADDRESSES_LABEL}`;
@@ -29,5 +29,5 @@ export const portAddresses = (ports: readonly PortDraft[]): string | undefined =
       ? []
       : [`${address.includes(':') ? `[${address}]` : address}:${PublishedPort}:${TargetPort}/${Protocol}`],
   );
-  return bound.length > 0 ? bound.sort(byText).join() : undefined;
+  return bound.length > 0 ? bound.sort(compareText).join() : undefined;
 };

@@ -19,24 +19,24 @@ import { familiarImage } from '../../../protocol/base/formats/image-name.ts';
 import {
   ATTACHABLE_LABEL,
   AUTOSCALE_LABEL,
-  CREATE_LABEL,
+  CREATE_OPTIONS_LABEL,
   DEFAULT_PORT_LABEL,
   DEPENDS_ON_LABEL,
-  ENCRYPTED_LABEL,
-  EXTERNAL_LABEL,
-  INTERNAL_OPTION,
+  ENCRYPTED_NETWORKS_LABEL,
+  EXTERNAL_VOLUMES_LABEL,
+  INTERNAL_NETWORK_OPTION,
   METRICS_LABEL,
-  ONCE_LABEL,
+  RUN_ONCE_LABEL,
   OTHER_WRITERS_LABEL,
   PULL_POLICY_LABEL,
   REBALANCE_LABEL,
-  RUNS_LABEL,
+  RUN_POLICY_LABEL,
   STACK_SITE_LABEL,
-  UNHEALTHY_LABEL,
-  UPDATE_LABEL,
+  UNHEALTHY_POLICY_LABEL,
+  AUTO_UPDATE_LABEL,
   WATCH_REQUESTS_LABEL,
 } from '../../../protocol/base/formats/labels.ts';
-import { IMAGE_LABEL, namesIn, STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
+import { IMAGE_LABEL, splitKeyPath, STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import type {
   DependencyDraft,
   DeployDraft,
@@ -49,10 +49,10 @@ import { DEVICE_REQUESTS, type DeviceRequest } from '../keys/devices.ts';
 import { nameOnHosts } from '../resolve/builds.ts';
 import { exposedPort, listensLabel } from '../resolve/exposed-port.ts';
 import { fileName } from '../resolve/files.ts';
-import { byText } from './by-text.ts';
+import { compareText } from './by-text.ts';
 import {
   convertMount,
-  copiesLabel,
+  standbyCopiesLabel,
   dataLabel,
   externalVolumes,
   readsLabel,
@@ -76,12 +76,12 @@ const sortedLabels = (
   labels: Map<string, string> | undefined,
   ...more: [string, string][]
 ): Record<string, string> =>
-  Object.fromEntries([...new Map([...(labels ?? []), ...more])].sort(([a], [b]) => byText(a, b)));
+  Object.fromEntries([...new Map([...(labels ?? []), ...more])].sort(([a], [b]) => compareText(a, b)));
 
 /** Variables as `NAME=value`. A name without a value removes the variable from the image's environment. */
 const environment = (variables: Variables | undefined): string[] | undefined =>
   variables?.size
-    ? [...variables].map(([name, value]) => (value === null ? name : `${name}=${value}`)).sort(byText)
+    ? [...variables].map(([name, value]) => (value === null ? name : `${name}=${value}`)).sort(compareText)
     : undefined;
 
 const healthcheck = (draft: HealthcheckDraft | undefined): Healthcheck | undefined => {
@@ -111,7 +111,7 @@ const mounts = (
   declared: ProjectDraft['volumes'],
 ) =>
   [...new Map([...tmpfs, ...volumes].map((mount) => [mount.target, mount])).values()]
-    .toSorted((a, b) => byText(a.target, b.target))
+    .toSorted((a, b) => compareText(a.target, b.target))
     .map((mount) => convertMount(stack, mount, declared, isOnSameHost));
 
 /** Translates the service's configs or secrets into Docker's form. The agent adds their versions. */
@@ -132,7 +132,7 @@ const fileUses = (
       },
       [`${kind}Name`]: fileName(stack, use, project),
     }))
-    .toSorted((a, b) => byText(a.File.Name, b.File.Name));
+    .toSorted((a, b) => compareText(a.File.Name, b.File.Name));
 
 /** Copies field by field, because the order of keys in the file must not matter. */
 const amount = (draft: ResourceAmount | undefined): ResourceAmount | undefined =>
@@ -181,12 +181,12 @@ const task = (stack: string, image: string, draft: ServiceDraft, project: Projec
     const held = options.get(DEVICE_REQUESTS) as DeviceRequest[] | undefined;
     options.set(DEVICE_REQUESTS, [...(held ?? []), ...reserved]);
   }
-  for (const [place, value] of [...options].sort(([a], [b]) => byText(a, b)))
-    put(template, namesIn(place), value);
+  for (const [place, value] of [...options].sort(([a], [b]) => compareText(a, b)))
+    put(template, splitKeyPath(place), value);
   const addresses = portAddresses(draft.ports ?? []);
-  if (addresses !== undefined) put(template, namesIn(PORT_ADDRESSES), addresses);
+  if (addresses !== undefined) put(template, splitKeyPath(PORT_ADDRESSES), addresses);
   const labels = template.ContainerSpec.Labels;
-  if (labels?.[CREATE_LABEL] !== undefined) labels[CREATE_LABEL] = JSON.stringify(labels[CREATE_LABEL]);
+  if (labels?.[CREATE_OPTIONS_LABEL] !== undefined) labels[CREATE_OPTIONS_LABEL] = JSON.stringify(labels[CREATE_OPTIONS_LABEL]);
   const lists = {
     Mounts: [...mounts(stack, draft, project.volumes), ...socketMounts(draft)],
     Configs: fileUses(stack, 'Config', draft, project),
@@ -218,11 +218,11 @@ const attachments = (
       const { external = false, name, internal } = declared?.get(key) ?? {};
       return {
         Target: name ?? (external ? key : `${stack}_${key}`),
-        ...(aliases.length > 0 && { Aliases: aliases.toSorted(byText) }),
-        ...(internal && { DriverOpts: { [INTERNAL_OPTION]: 'true' } }),
+        ...(aliases.length > 0 && { Aliases: aliases.toSorted(compareText) }),
+        ...(internal && { DriverOpts: { [INTERNAL_NETWORK_OPTION]: 'true' } }),
       };
     })
-    .toSorted((a, b) => byText(a.Target, b.Target));
+    .toSorted((a, b) => compareText(a.Target, b.Target));
 
 /** The networks of a service. A service that lists none gets `default`, but only if the file describes that network. */
 const networksOf = (
@@ -234,7 +234,7 @@ const networksOf = (
 const startOrder = (stack: string, dependsOn: Map<string, DependencyDraft>): string =>
   dependsOnText(
     [...dependsOn]
-      .sort(([a], [b]) => byText(a, b))
+      .sort(([a], [b]) => compareText(a, b))
       .map(([name, { condition = 'service_started', required = true, restart = false }]) => ({
         service: `${stack}_${name}`,
         condition,
@@ -290,11 +290,11 @@ export const convertService = (
     ...(draft.rebalance === undefined
       ? []
       : [[REBALANCE_LABEL, String(draft.rebalance)] as [string, string]]),
-    ...(draft.once === undefined ? [] : [[ONCE_LABEL, String(draft.once)] as [string, string]]),
-    ...(draft.runs ? [[RUNS_LABEL, draft.runs] as [string, string]] : []),
-    ...(draft.unhealthy ? [[UNHEALTHY_LABEL, draft.unhealthy] as [string, string]] : []),
+    ...(draft.once === undefined ? [] : [[RUN_ONCE_LABEL, String(draft.once)] as [string, string]]),
+    ...(draft.runs ? [[RUN_POLICY_LABEL, draft.runs] as [string, string]] : []),
+    ...(draft.unhealthy ? [[UNHEALTHY_POLICY_LABEL, draft.unhealthy] as [string, string]] : []),
     ...(project.site ? [[STACK_SITE_LABEL, project.site] as [string, string]] : []),
-    ...(draft.autoUpdate ? [[UPDATE_LABEL, draft.autoUpdate] as [string, string]] : []),
+    ...(draft.autoUpdate ? [[AUTO_UPDATE_LABEL, draft.autoUpdate] as [string, string]] : []),
     ...(draft.autoscale ? [[AUTOSCALE_LABEL, draft.autoscale] as [string, string]] : []),
     ...(port === undefined ? [] : [[DEFAULT_PORT_LABEL, String(port)] as [string, string]]),
     ...listensLabel(draft),
@@ -302,10 +302,10 @@ export const convertService = (
     ...readsLabel(draft),
     ...dataLabel(draft),
     ...sharedLabel(draft, volumes),
-    ...copiesLabel(stack, draft, volumes),
+    ...standbyCopiesLabel(stack, draft, volumes),
     ...networksWith('attachable', ATTACHABLE_LABEL),
-    ...networksWith('encrypted', ENCRYPTED_LABEL),
-    ...(external.length > 0 ? [[EXTERNAL_LABEL, external.join(',')] as [string, string]] : []),
+    ...networksWith('encrypted', ENCRYPTED_NETWORKS_LABEL),
+    ...(external.length > 0 ? [[EXTERNAL_VOLUMES_LABEL, external.join(',')] as [string, string]] : []),
   ];
   return {
     Name: `${stack}_${name}`,

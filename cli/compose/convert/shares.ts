@@ -1,6 +1,6 @@
 /** Turns shared namespaces and `volumes_from` into labels, since Docker's specification has no keys for them. `protocol/model/services/options/` applies them. */
 
-import { JOINS_LABEL, LABEL_PREFIX } from '../../../protocol/base/formats/labels.ts';
+import { JOINED_SERVICES_LABEL, LABEL_PREFIX } from '../../../protocol/base/formats/labels.ts';
 import type { ServiceDraft, ShareDraft } from '../draft.ts';
 
 export const sharesAsLabels = (
@@ -19,5 +19,5 @@ export const sharesAsLabels = (
   const joins = shares.flatMap(([part, share]) =>
     share?.service === undefined ? [] : `${part}=${stack}_${share.service}${share.isReadOnly ? ':ro' : ''}`,
   );
-  return joins.length > 0 ? [...modes, [JOINS_LABEL, [...new Set(joins)].sort().join(' ')]] : modes;
+  return joins.length > 0 ? [...modes, [JOINED_SERVICES_LABEL, [...new Set(joins)].sort().join(' ')]] : modes;
 };

@@ -1,6 +1,6 @@
 /** Reads `x-shoal.update` of a service: automatic updates to new images of its tag. */
-import type { UpdateSettings } from '../../../protocol/base/contract/auto-update.ts';
-import { DEFAULT_SETTINGS, STAYS_OUT, settingsText } from '../../../protocol/base/formats/auto-update.ts';
+import type { AutoUpdateSettings } from '../../../protocol/base/contract/auto-update.ts';
+import { DEFAULT_AUTO_UPDATE, AUTO_UPDATE_OFF, autoUpdateLabel } from '../../../protocol/base/formats/auto-update.ts';
 import { parseMillis } from '../../base/text/duration.ts';
 import type { ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
@@ -15,19 +15,19 @@ const readTime = (leastMs: number) => (value: Value, scope: Scope) =>
     return ms !== undefined && ms >= leastMs && ms <= YEAR_MS ? ms : undefined;
   });
 
-const KEYS: Keys<UpdateSettings> = {
+const KEYS: Keys<AutoUpdateSettings> = {
   every: field('everyMs', readTime(1_000)),
   min_age: field('minAgeMs', readTime(0)),
   with_volumes: field('withVolumes', readFlag),
 };
 
 export function readAutoUpdate(value: Value, draft: ServiceDraft, scope: Scope): void {
-  const settings = { ...DEFAULT_SETTINGS };
+  const settings = { ...DEFAULT_AUTO_UPDATE };
   if (value.kind === 'map') readKeys(KEYS, value, settings, scope);
   else if (value.kind !== 'scalar' || isNull(value))
     expected(value, scope, 'true, false or a map such as {every: 1h}');
   draft.autoUpdate =
     value.kind === 'scalar' && !isNull(value) && readFlag(value, scope) === false
-      ? STAYS_OUT
-      : settingsText(settings);
+      ? AUTO_UPDATE_OFF
+      : autoUpdateLabel(settings);
 }

@@ -1,6 +1,6 @@
 /** Reads `x-shoal.backup` of the file or of a volume. `resolve/backups.ts` checks it against the services. */
-import { KEEP_RULES, type Keep } from '../../../protocol/base/contract/backups.ts';
-import { addressFault, MAX_KEPT } from '../../../protocol/base/formats/backups.ts';
+import { KEEP_RULES, type Retention } from '../../../protocol/base/contract/backups.ts';
+import { repositoryFault, MAX_RETENTION } from '../../../protocol/base/formats/backups.ts';
 import type { BackupCommands, BackupDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import {
@@ -16,33 +16,33 @@ import {
 } from '../read/values.ts';
 import { field, type Keys, readKeys } from './key.ts';
 
-export const readSome = (what: string) => (value: Value, scope: Scope) =>
+export const readNonEmpty = (what: string) => (value: Value, scope: Scope) =>
   readParsed(value, scope, what, (text) => text.trim() || undefined);
 
 const readKept = (value: Value, scope: Scope): number | undefined =>
-  readInteger(value, scope, 1, MAX_KEPT, 'a number of backups, 1 or more');
+  readInteger(value, scope, 1, MAX_RETENTION, 'a number of backups, 1 or more');
 
-const KEEP_KEYS: Keys<Keep> = Object.fromEntries(
-  KEEP_RULES.map((rule) => [rule, field<Keep, typeof rule>(rule, readKept)]),
+const KEEP_KEYS: Keys<Retention> = Object.fromEntries(
+  KEEP_RULES.map((rule) => [rule, field<Retention, typeof rule>(rule, readKept)]),
 );
 
-function readKeep(value: Value, scope: Scope): Keep | undefined {
+function readKeep(value: Value, scope: Scope): Retention | undefined {
   if (value.kind === 'scalar') return { last: readKept(value, scope) };
   if (value.kind !== 'map' || value.entries.size === 0)
     return expected(value, scope, 'a number of backups, or a map such as {daily: 7, weekly: 4}');
-  const keep: Keep = {};
+  const keep: Retention = {};
   readKeys(KEEP_KEYS, value, keep, scope);
   return keep;
 }
 
 function readAddress(value: Value, scope: Scope): string | undefined {
   const to = readText(value, scope);
-  const fault = to !== undefined && addressFault(to);
+  const fault = to !== undefined && repositoryFault(to);
   return fault ? reject(value, scope, fault) : to;
 }
 
 export function readCommands(value: Value, scope: Scope): BackupCommands | undefined {
-  const read = readSome('a shell command');
+  const read = readNonEmpty('a shell command');
   if (value.kind !== 'map') return read(value, scope);
   return new Map(
     [...value.entries].map(([name, entry]) => [name, read(entry.value, within(scope, name)) ?? '']),
@@ -51,16 +51,16 @@ export function readCommands(value: Value, scope: Scope): BackupCommands | undef
 
 const BACKUP_KEYS: Keys<BackupDraft> = {
   to: field('to', readAddress),
-  schedule: field('schedule', readSome('a cron expression in quotes, such as "30 2 * * *"')),
-  timezone: field('timezone', readSome('a time zone, such as Europe/Berlin')),
+  schedule: field('schedule', readNonEmpty('a cron expression in quotes, such as "30 2 * * *"')),
+  timezone: field('timezone', readNonEmpty('a time zone, such as Europe/Berlin')),
   keep: field('keep', readKeep),
   before_release: field('beforeRelease', readFlag),
-  password: field('password', readSome('the name of a secret')),
-  credentials: field('credentials', readSome('the name of a secret')),
+  password: field('password', readNonEmpty('the name of a secret')),
+  credentials: field('credentials', readNonEmpty('the name of a secret')),
   before: field('before', readCommands),
   after: field('after', readCommands),
   exclude: field('exclude', (value, scope) => readList(value, scope, 'volumes', readText)),
-  image: field('image', readSome('a restic image')),
+  image: field('image', readNonEmpty('a restic image')),
 };
 
 export function readBackup(value: Value, scope: Scope): BackupDraft | undefined {

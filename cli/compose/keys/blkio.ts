@@ -2,7 +2,7 @@
 import type { ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import { readBytes, readCount, readInteger, readList, readText, reject, type Scope } from '../read/values.ts';
-import { created, field, honoured, type Key, type Keys, readKeys } from './key.ts';
+import { createOption, field, honoured, type Key, type Keys, readKeys } from './key.ts';
 
 const readWeight = (value: Value, scope: Scope): number | undefined =>
   readInteger(value, scope, 10, 1_000, 'a weight from 10 to 1000');
@@ -35,12 +35,12 @@ const devices =
     });
 
 const BLKIO_KEYS: Keys<ServiceDraft> = {
-  device_read_bps: created('HostConfig.BlkioDeviceReadBps', devices(rateKeys(readBytes))),
-  device_read_iops: created('HostConfig.BlkioDeviceReadIOps', devices(rateKeys(readCount))),
-  device_write_bps: created('HostConfig.BlkioDeviceWriteBps', devices(rateKeys(readBytes))),
-  device_write_iops: created('HostConfig.BlkioDeviceWriteIOps', devices(rateKeys(readCount))),
-  weight: created('HostConfig.BlkioWeight', readWeight),
-  weight_device: created('HostConfig.BlkioWeightDevice', devices(WEIGHT_KEYS)),
+  device_read_bps: createOption('HostConfig.BlkioDeviceReadBps', devices(rateKeys(readBytes))),
+  device_read_iops: createOption('HostConfig.BlkioDeviceReadIOps', devices(rateKeys(readCount))),
+  device_write_bps: createOption('HostConfig.BlkioDeviceWriteBps', devices(rateKeys(readBytes))),
+  device_write_iops: createOption('HostConfig.BlkioDeviceWriteIOps', devices(rateKeys(readCount))),
+  weight: createOption('HostConfig.BlkioWeight', readWeight),
+  weight_device: createOption('HostConfig.BlkioWeightDevice', devices(WEIGHT_KEYS)),
 };
 
 export const SERVICE_BLKIO: Key<ServiceDraft> = honoured((value, draft, scope) =>

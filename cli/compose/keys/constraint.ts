@@ -1,7 +1,7 @@
 /** Reads placement constraints and preferences, which say on which hosts a service may run. */
-import { hint } from '../../../protocol/base/text/nearest.ts';
+import { didYouMean } from '../../../protocol/base/text/nearest.ts';
 import type { Value } from '../read/tree.ts';
-import { expected, readText, refuse, reject, type Scope, within } from '../read/values.ts';
+import { expected, readText, rejectUnsupported, reject, type Scope, within } from '../read/values.ts';
 import { note } from '../report.ts';
 
 const FORM = /^\s*([^\s=!]+)\s*(==|!=)\s*(\S(?:.*\S)?)\s*$/;
@@ -29,8 +29,8 @@ export const readConstraint = (value: Value, scope: Scope): string | undefined =
     return reject(value, scope, `expected ATTRIBUTE == VALUE or ATTRIBUTE != VALUE, found '${text}'`);
   if (isHonoured(attribute)) return text.trim();
   if (attribute.toLowerCase() === 'node.ip')
-    return refuse(value, scope, "'node.ip' is not supported yet; use node.hostname or a label");
-  const known = `expected ${HONOURED.join(', ')}${hint(attribute, HONOURED)}`;
+    return rejectUnsupported(value, scope, "'node.ip' is not supported yet; use node.hostname or a label");
+  const known = `expected ${HONOURED.join(', ')}${didYouMean(attribute, HONOURED)}`;
   return reject(value, scope, `'${attribute}' is not known; ${known}`);
 };
 

@@ -2,7 +2,7 @@
 import type { ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import { expected, readLabels, readList, readParsed, readText, reject, type Scope } from '../read/values.ts';
-import { addOption, created, field, honoured, inCreate, type Key, type Keys, readKeys } from './key.ts';
+import { addOption, createOption, field, honoured, createOptionPath, type Key, type Keys, readKeys } from './key.ts';
 
 interface Device {
   PathOnHost: string;
@@ -65,7 +65,7 @@ export const SERVICE_DEVICES: Key<ServiceDraft> = honoured((value, draft, scope)
   const all = readList(value, scope, 'devices', readDevice) ?? [];
   const plain = all.filter((device) => 'PathOnHost' in device);
   const requests = all.filter((device) => 'Driver' in device);
-  if (plain.length > 0) addOption(draft, inCreate('HostConfig.Devices'), plain);
+  if (plain.length > 0) addOption(draft, createOptionPath('HostConfig.Devices'), plain);
   addRequests(draft, requests);
 });
 
@@ -74,7 +74,7 @@ function addRequests(draft: Pick<ServiceDraft, 'options'>, requests: DeviceReque
   const held = draft.options?.get(DEVICE_REQUESTS) as DeviceRequest[] | undefined;
   if (requests.length > 0) addOption(draft, DEVICE_REQUESTS, [...(held ?? []), ...requests]);
 }
-export const DEVICE_REQUESTS = inCreate('HostConfig.DeviceRequests');
+export const DEVICE_REQUESTS = createOptionPath('HostConfig.DeviceRequests');
 
 const ALL = -1;
 
@@ -135,7 +135,7 @@ export const SERVICE_GPUS: Key<ServiceDraft> = honoured((value, draft, scope) =>
 export const readReservedDevices = (value: Value, scope: Scope): DeviceRequest[] =>
   readRequests(value, scope, []);
 
-export const DEVICE_RULES = created('HostConfig.DeviceCgroupRules', (value, scope) =>
+export const DEVICE_RULES = createOption('HostConfig.DeviceCgroupRules', (value, scope) =>
   readList(value, scope, 'rules', (item, inner) =>
     readParsed(item, inner, "a rule such as 'c 1:3 mr'", (text) =>
       /^[acb] (\d+|\*):(\d+|\*) [rwm]{1,3}$/.test(text) ? text : undefined,

@@ -4,7 +4,7 @@ import { parseMillis } from '../../base/text/duration.ts';
 import type { DrillDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import { expected, readList, readParsed, readText, type Scope } from '../read/values.ts';
-import { readCommands, readSome } from './backup.ts';
+import { readCommands, readNonEmpty } from './backup.ts';
 import { field, type Keys, readKeys } from './key.ts';
 
 const DAY_MS = 86_400_000;
@@ -15,8 +15,8 @@ const timeoutOf = (text: string): number | undefined => {
 };
 
 const DRILL_KEYS: Keys<DrillDraft> = {
-  schedule: field('schedule', readSome('a cron expression in quotes, such as "0 5 * * *"')),
-  timezone: field('timezone', readSome('a time zone, such as Europe/Berlin')),
+  schedule: field('schedule', readNonEmpty('a cron expression in quotes, such as "0 5 * * *"')),
+  timezone: field('timezone', readNonEmpty('a time zone, such as Europe/Berlin')),
   check: field('check', readCommands),
   from: field('from', (value, scope) =>
     readParsed(value, scope, 'backup or standby', (text) => SAVED_SOURCES.find((one) => one === text)),

@@ -1,11 +1,11 @@
-import { imageFault } from '../../../protocol/base/formats/image-name.ts';
+import { imageNameFault } from '../../../protocol/base/formats/image-name.ts';
 import type { ServiceDraft } from '../draft.ts';
 import { readText, reject } from '../read/values.ts';
 import { honoured } from './key.ts';
 
 export const readImage = honoured<ServiceDraft>((value, draft, scope) => {
   const text = readText(value, scope);
-  const fault = text === undefined ? null : imageFault(text);
+  const fault = text === undefined ? null : imageNameFault(text);
   if (fault) reject(value, scope, fault);
   // A wrong image was reported already, so it must not count as missing too.
   draft.image = text ?? '';

@@ -3,8 +3,8 @@
  * difference with Docker is ignored without a message.
  */
 
-import { CREATE_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { distance, nearest } from '../../../protocol/base/text/nearest.ts';
+import { CREATE_OPTIONS_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { editDistance, nearestName } from '../../../protocol/base/text/nearest.ts';
 import type { ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import { isMap, type Scope, within } from '../read/values.ts';
@@ -73,12 +73,12 @@ export const addOption = (draft: Pick<ServiceDraft, 'options'>, place: string, v
  * Returns the label for an option that Docker's ServiceSpec lacks. `place` is its path in the body of Docker's create
  * call: `HostConfig.CpuShares`.
  */
-export const inCreate = (place: string): string => `ContainerSpec.Labels.${CREATE_LABEL}.${place}`;
+export const createOptionPath = (place: string): string => `ContainerSpec.Labels.${CREATE_OPTIONS_LABEL}.${place}`;
 
-export const created = (
+export const createOption = (
   place: string,
   read: (value: Value, scope: Scope) => unknown,
-): Key<Pick<ServiceDraft, 'options'>> => option(inCreate(place), read);
+): Key<Pick<ServiceDraft, 'options'>> => option(createOptionPath(place), read);
 
 /** Names that people use by mistake, and the key that they mean. */
 const MEANT = new Map([
@@ -97,7 +97,7 @@ const MAX_WITH_HINT = 500;
 const unknownKey = <Draft>(keys: Keys<Draft>, name: string, value: Value, scope: Scope): string => {
   if (scope.report.problems.length > MAX_WITH_HINT) return 'unknown key';
   const usual = MEANT.get(name) ?? '';
-  const near = Object.hasOwn(keys, usual) ? usual : nearest(name, Object.keys(keys));
+  const near = Object.hasOwn(keys, usual) ? usual : nearestName(name, Object.keys(keys));
   const key = near === undefined ? undefined : keys[near];
   if (near !== undefined && key?.verdict === 'refused')
     return `unknown key; did you mean ${near}? That is not supported yet; ${key.instead}`;
@@ -120,7 +120,7 @@ const isExtension = (name: string): boolean => name.startsWith('x-');
 
 /** True for a name one edit away from `x-shoal`. Two edits would also match other tools' keys, such as `x-shell`. */
 const isMisspeltOwn = (name: string): boolean =>
-  isExtension(name) && name !== 'x-shoal' && distance(name.toLowerCase(), 'x-shoal') <= 1;
+  isExtension(name) && name !== 'x-shoal' && editDistance(name.toLowerCase(), 'x-shoal') <= 1;
 
 /** Reads all keys of a map into `draft`, with the table of their level. Unknown and refused keys become problems, and keys without effect become notes. An empty value (`deploy:` alone) counts as an empty map. */
 export const readKeys = <Draft>(keys: Keys<Draft>, value: Value, draft: Draft, scope: Scope): void => {

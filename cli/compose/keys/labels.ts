@@ -1,14 +1,14 @@
 /** Reads `labels` and `deploy.labels` of a service, and checks the label with the service's domains. */
 
 import { DOMAINS_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { MAX_ROUTES_LENGTH, readRoutes, TOO_MANY_ROUTES } from '../../../protocol/base/formats/route.ts';
+import { MAX_ROUTES_LABEL_LENGTH, readRoutes, TOO_MANY_ROUTES } from '../../../protocol/base/formats/route.ts';
 import type { Value } from '../read/tree.ts';
 import { readLabels, reject, type Scope, within } from '../read/values.ts';
 
 export const readServiceLabels = (value: Value, scope: Scope): Map<string, string> | undefined => {
   const labels = readLabels(value, scope);
   const text = labels?.get(DOMAINS_LABEL) ?? '';
-  const routes = text.length > MAX_ROUTES_LENGTH ? { why: TOO_MANY_ROUTES } : readRoutes(text);
+  const routes = text.length > MAX_ROUTES_LABEL_LENGTH ? { why: TOO_MANY_ROUTES } : readRoutes(text);
   return 'why' in routes ? reject(placeIn(value) ?? value, within(scope, DOMAINS_LABEL), routes.why) : labels;
 };
 

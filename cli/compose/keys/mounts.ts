@@ -1,8 +1,8 @@
 /** Reads `volumes` and `tmpfs` of a service: named volumes, bind mounts and tmpfs mounts. */
 
-import { isFolder, isSystemPath, mayHoldData, PROPAGATIONS } from '../../../protocol/base/formats/folder.ts';
-import type { Relabel } from '../../../protocol/base/formats/selinux.ts';
-import { VOLUME_NAME } from '../../../protocol/base/formats/spec.ts';
+import { isBindPath, isSystemPath, isSystemDataPath, BIND_PROPAGATIONS } from '../../../protocol/base/formats/folder.ts';
+import type { SelinuxRelabel } from '../../../protocol/base/formats/selinux.ts';
+import { VOLUME_NAME_PATTERN } from '../../../protocol/base/formats/spec.ts';
 import type { MountDraft, ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import {
@@ -13,7 +13,7 @@ import {
   readInteger,
   readList,
   readText,
-  refuse,
+  rejectUnsupported,
   reject,
   type Scope,
 } from '../read/values.ts';
@@ -24,7 +24,7 @@ const RELABELS = ['z', 'Z'] as const;
 
 /** Mount flags that give no option: they are defaults, matter only on other systems, or have no field in Docker's mounts. */
 const FREE = new Set(['ro', 'rw', 'z', 'Z', 'cached', 'delegated', 'consistent']);
-const isPropagation = (word: string): boolean => PROPAGATIONS.some((known) => known === word);
+const isPropagation = (word: string): boolean => BIND_PROPAGATIONS.some((known) => known === word);
 
 const isPath = (source: string): boolean => /^[./~]/.test(source);
 
@@ -44,7 +44,7 @@ export const readShortMount = (value: Value, scope: Scope): MountDraft | undefin
   const [source = '', target, last = '', ...rest] = isAnonymous ? ['', text] : text.split(':');
   const type = isPath(source) ? 'bind' : 'volume';
   if (
-    (type === 'volume' && !isAnonymous && !VOLUME_NAME.test(source)) ||
+    (type === 'volume' && !isAnonymous && !VOLUME_NAME_PATTERN.test(source)) ||
     !target?.startsWith('/') ||
     rest.length > 0
   )
@@ -77,14 +77,14 @@ export const MOUNTED_VOLUME_KEYS: Keys<{ NoCopy?: boolean; Subpath?: string }> =
   subpath: field('Subpath', readText),
 };
 
-export const MOUNTED_FOLDER_KEYS: Keys<{ Propagation?: string; relabel?: Relabel }> = {
+export const MOUNTED_FOLDER_KEYS: Keys<{ Propagation?: string; relabel?: SelinuxRelabel }> = {
   create_host_path: noEffect('a writable folder is always created on the first host that runs the service'),
-  propagation: field('Propagation', (value, scope) => readChoice(value, scope, PROPAGATIONS)),
+  propagation: field('Propagation', (value, scope) => readChoice(value, scope, BIND_PROPAGATIONS)),
   recursive: refused('remove it: mounts inside the folder are always included'),
   selinux: field('relabel', (value, scope) => readChoice(value, scope, RELABELS)),
 };
 
-export const MEMORY_KEYS: Keys<{ SizeBytes?: number; Mode?: number }> = {
+export const TMPFS_KEYS: Keys<{ SizeBytes?: number; Mode?: number }> = {
   mode: field('Mode', (value, scope) => readInteger(value, scope, 0, 0o7777, 'permissions, such as 01777')),
   size: field('SizeBytes', readBytes),
 };
@@ -119,7 +119,7 @@ export const LONG_MOUNT_KEYS: Keys<Long> = {
   read_only: field('readOnly', readFlag),
   volume: optionsOf('volume', MOUNTED_VOLUME_KEYS),
   bind: optionsOf('bind', MOUNTED_FOLDER_KEYS),
-  tmpfs: optionsOf('tmpfs', MEMORY_KEYS),
+  tmpfs: optionsOf('tmpfs', TMPFS_KEYS),
   image: refused('use a named volume'),
   consistency: needless('mounts are always fully consistent'),
   'x-shoal': honoured((value, draft, scope) => readKeys(OWN_KEYS, value, draft, scope)),
@@ -136,7 +136,7 @@ const sourceFault = (type: MountDraft['type'], source: string | undefined): stri
   }
   if (source === undefined) return undefined;
   if (isPath(source)) return `'${source}' is a path on the host: use type: bind`;
-  return VOLUME_NAME.test(source) ? undefined : `'${source}' is not a valid volume name`;
+  return VOLUME_NAME_PATTERN.test(source) ? undefined : `'${source}' is not a valid volume name`;
 };
 
 /** Returns one line about a mount that cannot be marked as data, or undefined. */
@@ -144,7 +144,7 @@ function dataFault({ isData, type, source = '', readOnly, isShared }: Long): str
   if (!isData) return undefined;
   if (type !== 'bind' || readOnly || isShared)
     return 'remove `data: true`: it is only for a writable bind mount that is not shared';
-  const isOfHost = isFolder(source) && isSystemPath(source) && !mayHoldData(source);
+  const isOfHost = isBindPath(source) && isSystemPath(source) && !isSystemDataPath(source);
   return isOfHost ? `remove \`data: true\`: each host needs its own ${source}` : undefined;
 }
 
@@ -153,7 +153,7 @@ const readLong = (value: Value, scope: Scope): MountDraft | undefined => {
   readKeys(LONG_MOUNT_KEYS, value, draft, scope);
   const { source, target, readOnly = false, isShared, isData } = draft;
   const type = TYPES.find((known) => known === (draft.type ?? 'volume'));
-  if (!type) return refuse(value, scope, `type ${draft.type} is not supported; use a named volume`);
+  if (!type) return rejectUnsupported(value, scope, `type ${draft.type} is not supported; use a named volume`);
   const foreign = TYPES.find((other) => other !== type && draft[other] !== undefined);
   if (foreign) return reject(value, scope, `${foreign} has no meaning with type: ${type}`);
   const fault = sourceFault(type, source) ?? dataFault(draft);

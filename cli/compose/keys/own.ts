@@ -1,17 +1,17 @@
 /** Reads `x-shoal` of a service: settings that only shoal knows. */
 
-import { CHECK_FORMS, readCheck } from '../../../protocol/base/formats/check.ts';
-import { RUNS_FORMS, readRuns } from '../../../protocol/base/formats/job-runs.ts';
+import { HTTP_CHECK_SYNTAX, readHttpCheck } from '../../../protocol/base/formats/check.ts';
+import { RUN_POLICY_SYNTAX, readRunPolicy } from '../../../protocol/base/formats/job-runs.ts';
 import {
   ACCESS_LABEL,
   BUILT_ID_LABEL,
-  CHECK_LABEL,
+  HTTP_CHECK_LABEL,
   ENGINE_SOCKET_LABEL,
   MESH_SOCKET_LABEL,
-  SOCKET_LABEL,
+  SOCKET_ACCESS_LABEL,
 } from '../../../protocol/base/formats/labels.ts';
-import { uploadOf } from '../../../protocol/base/formats/upload-name.ts';
-import { nearest } from '../../../protocol/base/text/nearest.ts';
+import { parseUploadName } from '../../../protocol/base/formats/upload-name.ts';
+import { nearestName } from '../../../protocol/base/text/nearest.ts';
 import type { ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import { expected, readFlag, readParsed, readText, type Scope, within } from '../read/values.ts';
@@ -71,9 +71,9 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
     about:
       'A path such as `/healthz`, or with a port `8080/healthz`: the agent [checks it over HTTP](../guides/updates.md#write-a-health-check), so the image needs no tool.',
     read: (value, draft, scope) => {
-      const check = readCheck(checkText(value, scope));
-      if (!check) return expected(value, scope, CHECK_FORMS);
-      addOption(draft, `ContainerSpec.Labels.${CHECK_LABEL}`, `${check.port ?? ''}${check.path}`);
+      const check = readHttpCheck(checkText(value, scope));
+      if (!check) return expected(value, scope, HTTP_CHECK_SYNTAX);
+      addOption(draft, `ContainerSpec.Labels.${HTTP_CHECK_LABEL}`, `${check.port ?? ''}${check.path}`);
     },
   },
   unhealthy: {
@@ -90,11 +90,11 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
     about:
       'The id of an image that a deploy built, and that the hosts have, or its name if a deployer sent it. `shoal stack config` writes it in place of `build`.',
     read: (value, draft, scope) => {
-      const parse = (text: string) => (uploadOf(text) ? text : /^sha256:[0-9a-f]{64}$/.exec(text)?.[0]);
+      const parse = (text: string) => (parseUploadName(text) ? text : /^sha256:[0-9a-f]{64}$/.exec(text)?.[0]);
       const built = readParsed(value, scope, 'the id of an image, sha256:...', parse);
       if (built === undefined) return;
       draft.built = built;
-      addOption(draft, `ContainerSpec.Labels.${BUILT_ID_LABEL}`, uploadOf(built)?.id ?? built);
+      addOption(draft, `ContainerSpec.Labels.${BUILT_ID_LABEL}`, parseUploadName(built)?.id ?? built);
     },
   },
   watch_requests: flag(
@@ -115,7 +115,7 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
       'The service is a job, and this says [when it runs](../guides/jobs.md#run-migrations-before-an-update). ' +
       '`once`: until it has succeeded. `changed`: whenever its definition changes. `always`: in every deploy.',
     read: (value, draft, scope) => {
-      const runs = readParsed(value, scope, RUNS_FORMS, readRuns);
+      const runs = readParsed(value, scope, RUN_POLICY_SYNTAX, readRunPolicy);
       if (runs !== undefined) draft.runs = runs;
     },
   },
@@ -157,7 +157,7 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
       if (value.kind !== 'scalar' || readText(value, scope) !== 'read-only')
         return expected(value, scope, 'read-only');
       draft.readsSocket = true;
-      for (const label of [SOCKET_LABEL, MESH_SOCKET_LABEL])
+      for (const label of [SOCKET_ACCESS_LABEL, MESH_SOCKET_LABEL])
         addOption(draft, `ContainerSpec.Labels.${label}`, 'read-only');
     },
   },
@@ -174,14 +174,14 @@ const UNKNOWN = `no effect here: the settings of a service are ${Object.keys(SER
 
 /** True for a likely typo of `schedule`. If that were ignored, the job would run at once, and again after each exit. */
 const isMeantAsSchedule = (name: string): boolean =>
-  name === 'cron' || nearest(name, ['schedule']) !== undefined;
+  name === 'cron' || nearestName(name, ['schedule']) !== undefined;
 const NO_SCHEDULE = 'unknown key; did you mean schedule?';
 const NO_ACCESS = `the service would not be protected by an access rule here: put the label ${ACCESS_LABEL} under deploy.labels`;
 const NO_SITE = 'site applies to a whole stack: move it under the top-level x-shoal';
 const NO_BACKUP =
   'backup cannot be set on a service: move it under x-shoal of a volume, or under the top-level x-shoal';
 
-export const SERVICE_OWN: Key<ServiceDraft> = honoured((value, draft, scope) => {
+export const SERVICE_X_SHOAL: Key<ServiceDraft> = honoured((value, draft, scope) => {
   if (value.kind === 'scalar' && value.text === SOCKET) return setEngineSocket(draft, true);
   if (value.kind !== 'map' || value.entries.size === 0)
     return note(scope.report, 'unknown-setting', value.at, scope.key, UNKNOWN);
@@ -192,7 +192,7 @@ export const SERVICE_OWN: Key<ServiceDraft> = honoured((value, draft, scope) => 
     else if (isMeantAsSchedule(name)) problem(scope.report, entry.keyAt, inner.key, NO_SCHEDULE);
     else if (name === 'backup') problem(scope.report, entry.keyAt, inner.key, NO_BACKUP);
     else if (name === 'site') problem(scope.report, entry.keyAt, inner.key, NO_SITE);
-    else if (nearest(name, ['access'])) problem(scope.report, entry.keyAt, inner.key, NO_ACCESS);
+    else if (nearestName(name, ['access'])) problem(scope.report, entry.keyAt, inner.key, NO_ACCESS);
     else note(scope.report, 'unknown-setting', entry.keyAt, inner.key, UNKNOWN);
   }
 });

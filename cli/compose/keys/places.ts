@@ -13,7 +13,7 @@ const LEVELS: [path: string, keys: object][] = [
 ];
 
 /** The path of each key below a service, for messages about keys on a wrong level: `replicas` -> `deploy.replicas`. */
-export const PLACES: ReadonlyMap<string, string> = new Map(
+export const SERVICE_KEY_PATHS: ReadonlyMap<string, string> = new Map(
   LEVELS.toReversed().flatMap(([path, keys]) =>
     Object.keys(keys).map((name): [string, string] => [name, `${path}${name}`]),
   ),

@@ -4,7 +4,7 @@ import { parseBytes } from '../read/amount.ts';
 import type { Value } from '../read/tree.ts';
 import { readFlag, readLabels, readOptional, readParsed, type Scope } from '../read/values.ts';
 
-export const readTexts = (value: Value, scope: Scope): object | undefined => {
+export const readStringMap = (value: Value, scope: Scope): object | undefined => {
   const pairs = readLabels(value, scope);
   return pairs && Object.fromEntries(pairs);
 };

@@ -5,7 +5,7 @@
 
 import { isIP } from 'node:net';
 import type { PortDraft, ServiceDraft } from '../draft.ts';
-import { count } from '../read/limits.ts';
+import { countSize } from '../read/limits.ts';
 import type { Position } from '../read/position.ts';
 import type { Value } from '../read/tree.ts';
 import {
@@ -16,7 +16,7 @@ import {
   readList,
   readParsed,
   readText,
-  refuse,
+  rejectUnsupported,
   reject,
   type Scope,
 } from '../read/values.ts';
@@ -49,7 +49,7 @@ const isEverywhere = (address = ''): boolean => address === '' || address === AN
 
 /** Compose gives each replica one port of such a range. */
 const refuseRange = (value: Value, scope: Scope, single: string): undefined =>
-  refuse(
+  rejectUnsupported(
     value,
     scope,
     `a range of host ports for one container port is not supported: use ${single}, which serves all replicas`,
@@ -170,7 +170,7 @@ export const readPorts = (value: Value, scope: Scope): PortDraft[] | undefined =
   const addresses = new Map<string, Set<string>>();
   readList(value, scope, 'ports', (item, inner) => {
     const ports = (item.kind === 'scalar' ? readShort(item, inner) : readLong(item, inner)) ?? [];
-    count(scope.report.size, item.at, Math.max(0, ports.length - 1), 0);
+    countSize(scope.report.size, item.at, Math.max(0, ports.length - 1), 0);
     for (const port of ports) {
       const name = `${port.PublishedPort ?? port.TargetPort}/${port.Protocol}`;
       const taken = addresses.get(portId(port)) ?? new Set();

@@ -4,7 +4,7 @@ import { readTextFile, TextFileError } from '../../base/text/text-file.ts';
 import type { ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import { expected, readList, readText, reject, type Scope } from '../read/values.ts';
-import { addOption, honoured, inCreate, type Key } from './key.ts';
+import { addOption, honoured, createOptionPath, type Key } from './key.ts';
 
 /**
  * The security options that Docker's ServiceSpec has a field for, each with its part of `Privileges`. They may be
@@ -59,5 +59,5 @@ export const SERVICE_SECURITY: Key<ServiceDraft> = honoured((value, draft, scope
   const privileges = all.filter((one) => typeof one === 'object');
   const others = all.filter((one) => typeof one === 'string');
   if (privileges.length > 0) addOption(draft, 'ContainerSpec.Privileges', Object.assign({}, ...privileges));
-  if (others.length > 0) addOption(draft, inCreate('HostConfig.SecurityOpt'), others);
+  if (others.length > 0) addOption(draft, createOptionPath('HostConfig.SecurityOpt'), others);
 });

@@ -32,14 +32,14 @@ import { readExtraHosts } from './extra-hosts.ts';
 import { serviceFiles } from './files.ts';
 import { HEALTHCHECK_KEYS } from './healthcheck.ts';
 import { readImage, readPullPolicy } from './image.ts';
-import { created, field, honoured, type Keys, needless, option, readKeys, refused } from './key.ts';
+import { createOption, field, honoured, type Keys, needless, option, readKeys, refused } from './key.ts';
 import { readServiceLabels } from './labels.ts';
 import { SERVICE_LINKS } from './links.ts';
 import { readLogging } from './logging.ts';
 import { SERVICE_TMPFS, SERVICE_VOLUMES } from './mounts.ts';
 import { readContainerName, readHostname } from './names.ts';
 import { SERVICE_NETWORKS } from './networks.ts';
-import { SERVICE_OWN } from './own.ts';
+import { SERVICE_X_SHOAL } from './own.ts';
 import {
   readCores,
   readMacAddress,
@@ -47,7 +47,7 @@ import {
   readOomScore,
   readPlatform,
   readSwap,
-  readTexts,
+  readStringMap,
   readTrue,
 } from './plain.ts';
 import { readExpose, readPorts } from './ports.ts';
@@ -76,26 +76,26 @@ const readSysctls = (value: Value, scope: Scope): object | undefined => {
 };
 
 export const SERVICE_KEYS: Keys<ServiceDraft> = {
-  annotations: created('HostConfig.Annotations', readTexts),
+  annotations: createOption('HostConfig.Annotations', readStringMap),
   attach: needless('it only affects the terminal output of `docker compose up`'),
   blkio_config: SERVICE_BLKIO,
   build: SERVICE_BUILD,
   cap_add: option('ContainerSpec.CapabilityAdd', readCapabilities),
   cap_drop: option('ContainerSpec.CapabilityDrop', readCapabilities),
-  cgroup: created('HostConfig.CgroupnsMode', (value, scope) => readChoice(value, scope, ['host', 'private'])),
-  cgroup_parent: created('HostConfig.CgroupParent', readText),
+  cgroup: createOption('HostConfig.CgroupnsMode', (value, scope) => readChoice(value, scope, ['host', 'private'])),
+  cgroup_parent: createOption('HostConfig.CgroupParent', readText),
   command: field('command', readWords),
   configs: serviceFiles('config'),
   container_name: readContainerName,
   cpu_count: needless('Docker only uses it on Windows'),
   cpu_percent: needless('Docker only uses it on Windows'),
-  cpu_period: created('HostConfig.CpuPeriod', readMicros),
-  cpu_quota: created('HostConfig.CpuQuota', readMicros),
-  cpu_rt_period: created('HostConfig.CpuRealtimePeriod', readMicros),
-  cpu_rt_runtime: created('HostConfig.CpuRealtimeRuntime', readMicros),
-  cpu_shares: created('HostConfig.CpuShares', readCount),
+  cpu_period: createOption('HostConfig.CpuPeriod', readMicros),
+  cpu_quota: createOption('HostConfig.CpuQuota', readMicros),
+  cpu_rt_period: createOption('HostConfig.CpuRealtimePeriod', readMicros),
+  cpu_rt_runtime: createOption('HostConfig.CpuRealtimeRuntime', readMicros),
+  cpu_shares: createOption('HostConfig.CpuShares', readCount),
   cpus: option('Resources.Limits.NanoCPUs', readNanoCpus),
-  cpuset: created('HostConfig.CpusetCpus', readCores),
+  cpuset: createOption('HostConfig.CpusetCpus', readCores),
   credential_spec: refused('remove it: it only applies to Windows'),
   depends_on: SERVICE_DEPENDS_ON,
   deploy: honoured((value, draft, scope) => {
@@ -108,7 +108,7 @@ export const SERVICE_KEYS: Keys<ServiceDraft> = {
   dns: SERVICE_DNS,
   dns_opt: SERVICE_DNS_OPT,
   dns_search: SERVICE_DNS_SEARCH,
-  domainname: created('Domainname', readText),
+  domainname: createOption('Domainname', readText),
   entrypoint: field('entrypoint', readWords),
   env_file: SERVICE_ENV_FILE,
   environment: readEnvironment,
@@ -137,21 +137,21 @@ export const SERVICE_KEYS: Keys<ServiceDraft> = {
   labels: field('labels', readServiceLabels),
   links: SERVICE_LINKS,
   logging: option('LogDriver', readLogging),
-  mac_address: created('MacAddress', readMacAddress),
+  mac_address: createOption('MacAddress', readMacAddress),
   mem_limit: option('Resources.Limits.MemoryBytes', readBytes),
   mem_reservation: option('Resources.Reservations.MemoryBytes', readBytes),
-  mem_swappiness: created('HostConfig.MemorySwappiness', (value, scope) =>
+  mem_swappiness: createOption('HostConfig.MemorySwappiness', (value, scope) =>
     readInteger(value, scope, 0, 100, 'a number from 0 to 100'),
   ),
-  memswap_limit: created('HostConfig.MemorySwap', readSwap),
+  memswap_limit: createOption('HostConfig.MemorySwap', readSwap),
   models: refused('run the model as a service with its own image'),
   network_mode: SERVICE_NETWORK_MODE,
   networks: SERVICE_NETWORKS,
-  oom_kill_disable: created('HostConfig.OomKillDisable', readTrue),
+  oom_kill_disable: createOption('HostConfig.OomKillDisable', readTrue),
   oom_score_adj: option('ContainerSpec.OomScoreAdj', readOomScore),
   pid: SERVICE_PID,
   pids_limit: option('Resources.Limits.Pids', readPidsLimit),
-  platform: created('platform', readPlatform),
+  platform: createOption('platform', readPlatform),
   ports: field('ports', readPorts),
   post_start: refused("run the command in the container's entrypoint instead"),
   pre_start: refused('run it with `shoal run` before the deploy, or as a service that depends_on waits for'),
@@ -165,7 +165,7 @@ export const SERVICE_KEYS: Keys<ServiceDraft> = {
   pull_refresh_after: refused('use pull_policy: always, and deploy again to check for a new image'),
   read_only: option('ContainerSpec.ReadOnly', readFlag),
   restart: field('restart', readRestart),
-  runtime: created('HostConfig.Runtime', readText),
+  runtime: createOption('HostConfig.Runtime', readText),
   scale: honoured((value, draft, scope) => {
     const count = readCount(value, scope);
     if (count !== undefined) draft.scale = { count, at: value.at };
@@ -178,17 +178,17 @@ export const SERVICE_KEYS: Keys<ServiceDraft> = {
   stdin_open: option('ContainerSpec.OpenStdin', readFlag),
   stop_grace_period: option('ContainerSpec.StopGracePeriod', readNanos),
   stop_signal: option('ContainerSpec.StopSignal', readText),
-  storage_opt: created('HostConfig.StorageOpt', readTexts),
+  storage_opt: createOption('HostConfig.StorageOpt', readStringMap),
   sysctls: option('ContainerSpec.Sysctls', readSysctls),
   tmpfs: SERVICE_TMPFS,
   tty: option('ContainerSpec.TTY', readFlag),
   ulimits: option('ContainerSpec.Ulimits', readUlimits),
   use_api_socket: refused('remove it'),
   user: option('ContainerSpec.User', readText),
-  userns_mode: created('HostConfig.UsernsMode', (value, scope) => readChoice(value, scope, ['host'])),
-  uts: created('HostConfig.UTSMode', (value, scope) => readChoice(value, scope, ['host'])),
+  userns_mode: createOption('HostConfig.UsernsMode', (value, scope) => readChoice(value, scope, ['host'])),
+  uts: createOption('HostConfig.UTSMode', (value, scope) => readChoice(value, scope, ['host'])),
   volumes: SERVICE_VOLUMES,
   volumes_from: SERVICE_VOLUMES_FROM,
   working_dir: option('ContainerSpec.Dir', readText),
-  'x-shoal': SERVICE_OWN,
+  'x-shoal': SERVICE_X_SHOAL,
 };

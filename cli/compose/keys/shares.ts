@@ -3,7 +3,7 @@
  */
 import type { ServiceDraft, ShareDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
-import { expected, readList, readText, refuse, type Scope } from '../read/values.ts';
+import { expected, readList, readText, rejectUnsupported, type Scope } from '../read/values.ts';
 import { field, type Key } from './key.ts';
 
 const listed = (words: readonly string[]): string => [...words, 'service:NAME'].join(', ');
@@ -23,7 +23,7 @@ const readShare =
   };
 
 const refuseContainer = (value: Value, scope: Scope): undefined =>
-  refuse(value, scope, 'use the name of a service in this file; container names change');
+  rejectUnsupported(value, scope, 'use the name of a service in this file; container names change');
 
 const readSource = (value: Value, scope: Scope): ShareDraft | undefined => {
   const text = readText(value, scope);

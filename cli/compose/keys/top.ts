@@ -1,8 +1,8 @@
 /** The keys at the top of a compose file. */
 
-import { SITE_NAME, SITE_NAME_TEXT } from '../../../protocol/base/formats/site-name.ts';
-import { isReserved } from '../../../protocol/base/formats/stack-name.ts';
-import { nearest } from '../../../protocol/base/text/nearest.ts';
+import { SITE_NAME_PATTERN, SITE_NAME_SYNTAX } from '../../../protocol/base/formats/site-name.ts';
+import { isReservedDnsName } from '../../../protocol/base/formats/stack-name.ts';
+import { nearestName } from '../../../protocol/base/text/nearest.ts';
 import type { ProjectDraft, ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import { expected, isMap, isNull, readParsed, type Scope, withDefinition } from '../read/values.ts';
@@ -40,7 +40,7 @@ const readServices = (value: Value, draft: ProjectDraft, scope: Scope): void => 
         inner.key,
         'expected a name of letters and digits, with -, _ and . between them',
       );
-    } else if (isReserved(name)) {
+    } else if (isReservedDnsName(name)) {
       problem(scope.report, entry.keyAt, inner.key, `the name '${name}' is reserved in DNS; choose another`);
     }
     const service: ServiceDraft = { at: entry.keyAt };
@@ -54,7 +54,7 @@ const OWN_KEYS: Keys<ProjectDraft> = {
   backup: field('backup', readBackup),
   drill: field('drill', readDrill),
   site: field('site', (value, scope) =>
-    readParsed(value, scope, SITE_NAME_TEXT, (text) => SITE_NAME.exec(text)?.[0]),
+    readParsed(value, scope, SITE_NAME_SYNTAX, (text) => SITE_NAME_PATTERN.exec(text)?.[0]),
   ),
 };
 
@@ -77,7 +77,7 @@ export const TOP_KEYS: Keys<ProjectDraft> = {
   // Files use this key for anchors too, so only the settings are read.
   'x-shoal': honoured((value, draft, scope) => {
     const entries = value.kind === 'map' ? [...value.entries] : [];
-    const own = entries.filter(([name]) => nearest(name, Object.keys(OWN_KEYS)) !== undefined);
+    const own = entries.filter(([name]) => nearestName(name, Object.keys(OWN_KEYS)) !== undefined);
     if (value.kind === 'map') readKeys(OWN_KEYS, { ...value, entries: new Map(own) }, draft, scope);
     if (own.length === 0 || own.length < entries.length)
       note(

@@ -1,7 +1,7 @@
 /** Reads `ulimits` of a service: for each name one number, or a soft and a hard one. */
 
 import { ULIMIT_NAMES } from '../../../protocol/base/formats/ulimit-names.ts';
-import { hint } from '../../../protocol/base/text/nearest.ts';
+import { didYouMean } from '../../../protocol/base/text/nearest.ts';
 import type { Value } from '../read/tree.ts';
 import { expected, readParsed, reject, type Scope, within } from '../read/values.ts';
 import { field, type Keys, readKeys } from './key.ts';
@@ -27,7 +27,7 @@ const readOne = (Name: string, value: Value, scope: Scope): Ulimit | undefined =
     return reject(
       value,
       scope,
-      `unknown limit${hint(Name, ULIMIT_NAMES) || `; Docker has ${ULIMIT_NAMES.join(', ')}`}`,
+      `unknown limit${didYouMean(Name, ULIMIT_NAMES) || `; Docker has ${ULIMIT_NAMES.join(', ')}`}`,
     );
   if (value.kind !== 'map') {
     const both = readAmount(value, scope);

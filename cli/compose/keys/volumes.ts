@@ -1,6 +1,6 @@
 /** Reads `volumes` of the file: the named volumes that its services share. */
-import { VOLUME_NAME } from '../../../protocol/base/formats/spec.ts';
-import { mountFault, withSlot } from '../../../protocol/base/formats/templates.ts';
+import { VOLUME_NAME_PATTERN } from '../../../protocol/base/formats/spec.ts';
+import { mountTemplateFault, fillSlotTemplate } from '../../../protocol/base/formats/templates.ts';
 import type { ProjectDraft, VolumeDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import {
@@ -20,10 +20,10 @@ import { field, honoured, type Key, type Keys, readKeys } from './key.ts';
 import { STANDBY_SETTINGS } from './standby.ts';
 
 const readName = (value: Value, scope: Scope): string | undefined => {
-  const fault = value.kind === 'scalar' ? mountFault(value.text) : undefined;
+  const fault = value.kind === 'scalar' ? mountTemplateFault(value.text) : undefined;
   if (fault !== undefined) return reject(value, scope, fault);
   return readParsed(value, scope, "the name of a volume: letters, digits, '_', '.' or '-'", (text) =>
-    VOLUME_NAME.test(withSlot(text, '1')) ? text : undefined,
+    VOLUME_NAME_PATTERN.test(fillSlotTemplate(text, '1')) ? text : undefined,
   );
 };
 

@@ -1,7 +1,7 @@
 /** Reads the files that a file includes. They have their own folder and variables, and become layers before that file. */
 import { resolve } from 'node:path';
 import { type Inclusion, readInclude } from '../keys/include.ts';
-import { type Source, withFiles } from '../read/files.ts';
+import { type Source, lookupWithFiles } from '../read/files.ts';
 import type { Value } from '../read/tree.ts';
 import { problem } from '../report.ts';
 import { fileFrom, type Layer, type Origin, scopeOf } from './layer.ts';
@@ -19,7 +19,7 @@ const originOf = (outer: Origin, { at, path: [first = ''], folder, envFiles }: I
   const sources = envFiles?.map((file) => fileFrom(outer, file, { at, key: 'include' }).source) ?? [
     fileFrom(from, '.env').source,
   ];
-  const lookup = withFiles(outer.lookup, sources, outer.report, envFiles === undefined);
+  const lookup = lookupWithFiles(outer.lookup, sources, outer.report, envFiles === undefined);
   return { ...from, lookup };
 };
 

@@ -1,6 +1,6 @@
 /** A file, or a part of one, as it is merged with others. Later layers win. */
 import { dirname, relative, resolve } from 'node:path';
-import { PLACES } from '../keys/places.ts';
+import { SERVICE_KEY_PATHS } from '../keys/places.ts';
 import type { Source } from '../read/files.ts';
 import type { Lookup } from '../read/interpolate.ts';
 import type { MapValue, Value } from '../read/tree.ts';
@@ -29,7 +29,7 @@ export const scopeOf = ({ report, lookup, folder }: Origin, key = ''): Scope => 
   lookup,
   folder,
   key,
-  places: PLACES,
+  places: SERVICE_KEY_PATHS,
 });
 
 /** Resolves a file that another file names. Returns its source, and the origin for the values in it. */

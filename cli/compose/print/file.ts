@@ -2,14 +2,14 @@
 
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { BUILT_ID_LABEL, READS_FOLDERS_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { uploadOf } from '../../../protocol/base/formats/upload-name.ts';
+import { parseUploadName } from '../../../protocol/base/formats/upload-name.ts';
 import type { FileUseDraft, MountDraft, ProjectDraft, ServiceDraft } from '../draft.ts';
 import type { Layer } from '../merge/layer.ts';
 import type { Value } from '../read/tree.ts';
 import { builtImage } from '../resolve/builds.ts';
 import { fileName } from '../resolve/files.ts';
 import { mergeLayers } from './merge.ts';
-import { changed, listOf, mapOf, pairsOf, plainOf, textOf, yamlOf } from './values.ts';
+import { withKeys, listOf, mapOf, pairsOf, plainOf, textOf, yamlOf } from './values.ts';
 
 type Kind = FileUseDraft['kind'];
 
@@ -32,7 +32,7 @@ function mountsOf(written: Value | undefined, mounts: readonly MountDraft[] = []
       const mount = mounts.find(({ at }) => at === item.at);
       if (mount?.type !== 'bind') return mount ? item : [];
       const source = textOf(mount.source);
-      if (item.kind !== 'scalar' || source.kind !== 'scalar') return changed(item, { source });
+      if (item.kind !== 'scalar' || source.kind !== 'scalar') return withKeys(item, { source });
       return { ...source, text: source.text + item.text.slice(item.text.indexOf(':')) };
     }),
   );
@@ -48,7 +48,7 @@ function useOf({ source, target, uid, gid, mode }: FileUseDraft): Value {
 function deployOf(written: Value | undefined, { deploy, readsFolders }: ServiceDraft): Value | undefined {
   if (readsFolders === undefined) return written;
   const labels = new Map(deploy?.labels).set(READS_FOLDERS_LABEL, readsFolders);
-  return changed(written, { labels: textsOf(labels) });
+  return withKeys(written, { labels: textsOf(labels) });
 }
 
 function serviceOf(
@@ -59,11 +59,11 @@ function serviceOf(
 ): Value {
   const { Image = '', Labels } = deployed?.TaskTemplate.ContainerSpec ?? {};
   const id = Labels?.[BUILT_ID_LABEL];
-  const built = id && uploadOf(Image) ? Image : id;
+  const built = id && parseUploadName(Image) ? Image : id;
   const keys = pairsOf(written);
   const uses = (kind: Kind) => someOf((draft.files ?? []).filter((use) => use.kind === kind).map(useOf));
   const needs = keys.get('depends_on');
-  return changed(withoutExtensions(written), {
+  return withKeys(withoutExtensions(written), {
     ...Object.fromEntries(
       ['extends', 'profiles', 'build', 'env_file', 'label_file'].map((key) => [key, undefined]),
     ),
@@ -80,7 +80,7 @@ function serviceOf(
     ...(needs?.kind === 'map' && {
       depends_on: mapOf([...pairsOf(needs)].filter(([name]) => draft.dependsOn?.has(name))),
     }),
-    ...(built && { 'x-shoal': changed(keys.get('x-shoal'), { built: textOf(built) }) }),
+    ...(built && { 'x-shoal': withKeys(keys.get('x-shoal'), { built: textOf(built) }) }),
   });
 }
 
@@ -91,7 +91,7 @@ function filesOf(stack: string, project: ProjectDraft, kind: Kind): Value | unde
     ...(project.backupSecrets ?? []),
   ];
   const stored = (use: FileUseDraft) =>
-    changed(undefined, { external: plainOf('true'), name: textOf(fileName(stack, use, project)) });
+    withKeys(undefined, { external: plainOf('true'), name: textOf(fileName(stack, use, project)) });
   const declared = mapOf(uses.filter((use) => use.kind === kind).map((use) => [use.source, stored(use)]));
   return declared.entries.size > 0 ? declared : undefined;
 }
@@ -107,7 +107,7 @@ export function mergedFile(
   const [services, volumes] = [pairsOf(top.get('services')), pairsOf(top.get('volumes'))];
   for (const [name, { options }] of project.volumes ?? [])
     if (options?.has('device'))
-      volumes.set(name, changed(volumes.get(name), { driver_opts: textsOf(options) }));
+      volumes.set(name, withKeys(volumes.get(name), { driver_opts: textsOf(options) }));
   const own = [...pairsOf(top.get('x-shoal'))].filter(([key]) => ['backup', 'drill', 'site'].includes(key));
   const serviceNamed = (name: string, draft: ServiceDraft): Value =>
     serviceOf(
@@ -117,7 +117,7 @@ export function mergedFile(
       deployed.find(({ Name }) => Name === `${stack}_${name}`),
     );
   return yamlOf(
-    changed(undefined, {
+    withKeys(undefined, {
       // `name` takes only lower case, unlike the command line.
       name: stack === stack.toLowerCase() ? textOf(stack) : undefined,
       services: mapOf([...project.services].map(([name, draft]) => [name, serviceNamed(name, draft)])),

@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import type { Layer } from '../merge/layer.ts';
 import type { Value } from '../read/tree.ts';
 import { isNull } from '../read/values.ts';
-import { filled, listOf, mapOf, pairsOf, plainOf, textOf, yamlOf } from './values.ts';
+import { withVariables, listOf, mapOf, pairsOf, plainOf, textOf, yamlOf } from './values.ts';
 
 /** Paths have `*` for the name of a service, network, volume, config or secret. */
 const REPLACED =
@@ -89,5 +89,5 @@ function absolute(option: Value, folder: string): Value {
 
 export const mergeLayers = (layers: readonly Layer[]): Value =>
   layers
-    .map(({ tree, origin }) => withProfiles(filled(tree, origin.lookup), origin.folder))
+    .map(({ tree, origin }) => withProfiles(withVariables(tree, origin.lookup), origin.folder))
     .reduce<Value>((all, tree) => merged(all, tree, ''), mapOf([]));

@@ -27,14 +27,14 @@ export const pairsOf = (value: Value | undefined): Map<string, Value> =>
   new Map(value?.kind === 'map' ? [...value.entries].map(([key, entry]) => [key, entry.value]) : []);
 
 /** Returns a map with some keys changed; undefined removes one. */
-export const changed = (value: Value | undefined, news: Record<string, Value | undefined>): MapValue =>
+export const withKeys = (value: Value | undefined, news: Record<string, Value | undefined>): MapValue =>
   mapOf(new Map([...pairsOf(value), ...Object.entries(news)]));
 
 /** Fills in the variables. Each value keeps its position, since the drafts find it by that. */
-export function filled(value: Value, lookup: Lookup): Value {
-  if (value.kind === 'list') return { ...value, items: value.items.map((item) => filled(item, lookup)) };
+export function withVariables(value: Value, lookup: Lookup): Value {
+  if (value.kind === 'list') return { ...value, items: value.items.map((item) => withVariables(item, lookup)) };
   if (value.kind === 'map')
-    return { ...mapOf([...pairsOf(value)].map(([key, one]) => [key, filled(one, lookup)])), at: value.at };
+    return { ...mapOf([...pairsOf(value)].map(([key, one]) => [key, withVariables(one, lookup)])), at: value.at };
   // Keep a text that cannot be interpolated. It is unused, or the deploy would have failed.
   const text = escaped(tryOr(value.text, () => interpolate(value.text, lookup).text));
   return { ...value, text, quoted: value.quoted || text !== value.text };

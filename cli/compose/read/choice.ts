@@ -6,10 +6,10 @@ import { delimiter, dirname, join, relative, resolve } from 'node:path';
 import { STDIN } from '../../base/text/text-file.ts';
 import type { Report } from '../report.ts';
 import { nearestFiles } from './default-files.ts';
-import { type Source, withFiles } from './files.ts';
+import { type Source, lookupWithFiles } from './files.ts';
 import type { Lookup } from './interpolate.ts';
 
-export interface Given {
+export interface ProjectArgs {
   /** in the order of the command line; `-` means standard input */
   files?: string[] | undefined;
   /** files with variables instead of `.env` */
@@ -24,7 +24,7 @@ export interface Given {
   env: Readonly<Record<string, string | undefined>>;
 }
 
-export interface Choice {
+export interface ProjectChoice {
   files: Source[];
   /** folder of the first file, where relative paths begin */
   folder: string;
@@ -38,7 +38,7 @@ const listed = (text: string | undefined, separator: string): string[] | undefin
   return all?.length ? all : undefined;
 };
 
-export const chooseProject = (given: Given, report: Report): Choice => {
+export const chooseProject = (given: ProjectArgs, report: Report): ProjectChoice => {
   const { cwd, env, projectDirectory, texts } = given;
   const outer: Lookup = (name) => (Object.hasOwn(env, name) ? env[name] : undefined);
   const sourceOf = (name: string): Source => ({
@@ -56,8 +56,8 @@ export const chooseProject = (given: Given, report: Report): Choice => {
   const envFiles = given.envFiles ?? listed(env['COMPOSE_ENV_FILES'], ',');
   const start = folderOf(given.files);
   const variables = envFiles
-    ? withFiles(outer, envFiles.map(sourceOf), report, false)
-    : withFiles(outer, [beside(start)], report, true);
+    ? lookupWithFiles(outer, envFiles.map(sourceOf), report, false)
+    : lookupWithFiles(outer, [beside(start)], report, true);
   const separator = variables('COMPOSE_PATH_SEPARATOR') || delimiter;
   const named = given.files ?? listed(variables('COMPOSE_FILE'), separator);
   const files = named ?? nearestFiles(start, cwd);
@@ -65,7 +65,7 @@ export const chooseProject = (given: Given, report: Report): Choice => {
   return {
     files: files.map(sourceOf),
     folder,
-    lookup: envFiles || folder === start ? variables : withFiles(variables, [beside(folder)], report, true),
+    lookup: envFiles || folder === start ? variables : lookupWithFiles(variables, [beside(folder)], report, true),
     profiles: given.profiles ?? listed(variables('COMPOSE_PROFILES'), ',') ?? [],
   };
 };

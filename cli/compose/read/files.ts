@@ -6,7 +6,7 @@ import { readTextFile, STDIN, TextFileError } from '../../base/text/text-file.ts
 import { problem, type Report } from '../report.ts';
 import { parseDotenv } from './dotenv.ts';
 import type { Lookup } from './interpolate.ts';
-import { count, MAX_FILE_BYTES } from './limits.ts';
+import { countSize, MAX_FILE_BYTES } from './limits.ts';
 import type { Position } from './position.ts';
 import { parseTree, type Value } from './tree.ts';
 
@@ -50,14 +50,14 @@ export const readTree = (source: Source, report: Report): Value | undefined => {
   if (trees.has(source.path)) return trees.get(source.path);
   const text = readSource(source, report);
   if (text === undefined) return undefined;
-  count(report.size, { file: source.name, line: 0, column: 0 }, 0, text.length);
+  countSize(report.size, { file: source.name, line: 0, column: 0 }, 0, text.length);
   const tree = parseTree(source.name, text, report);
   if (tree) TREES.set(report, trees.set(source.path, tree));
   return tree;
 };
 
 /** Finds variables in `outer` first, then in the files, where later ones win. */
-export const withFiles = (
+export const lookupWithFiles = (
   outer: Lookup,
   sources: readonly Source[],
   report: Report,
@@ -67,7 +67,7 @@ export const withFiles = (
   for (const source of sources) {
     const text = readSource(source, report, isOptional);
     if (text === undefined) continue;
-    count(report.size, { file: source.name, line: 0, column: 0 }, 0, text.length);
+    countSize(report.size, { file: source.name, line: 0, column: 0 }, 0, text.length);
     const known: Lookup = (name) => outer(name) ?? values.get(name);
     for (const [name, value] of parseDotenv(source.name, text, known, report)) values.set(name, value);
   }

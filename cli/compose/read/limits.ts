@@ -23,7 +23,7 @@ export function refuseProject(at: Position, message: string): never {
 }
 
 /** Counts values and characters, and refuses the project beyond the limits. */
-export function count(size: Report['size'], at: Position, values: number, characters: number): void {
+export function countSize(size: Report['size'], at: Position, values: number, characters: number): void {
   size.values += values;
   size.characters += characters;
   if (size.values > MAX_VALUES) refuseProject(at, `${TOO_MANY} ${WRITTEN_OUT}`);

@@ -11,10 +11,10 @@ import {
   Scalar,
   type YAMLMap,
 } from 'yaml';
-import { lostLetters, placeAfter } from '../../base/text/text-file.ts';
+import { lostCharsWarning, placeAfter } from '../../base/text/text-file.ts';
 import { problem, type Report } from '../report.ts';
 import { type Parsed, parseYaml } from './document.ts';
-import { count, MAX_LEVELS, refuseProject, TOO_DEEP } from './limits.ts';
+import { countSize, MAX_LEVELS, refuseProject, TOO_DEEP } from './limits.ts';
 import type { Position } from './position.ts';
 import { yamlFault } from './yaml-fault.ts';
 
@@ -85,7 +85,7 @@ const buildScalar = (build: Build, node: Scalar, at: Position): ScalarValue => {
   }
   const text = node.value === null || node.value === undefined ? '' : String(node.value);
   const [start = 0, end = 0] = node.range ?? [];
-  count(build.size, at, 0, end - start);
+  countSize(build.size, at, 0, end - start);
   const quoted = tag === 'str' || tag === '!' || (node.type !== undefined && node.type !== Scalar.PLAIN);
   if (node.type !== Scalar.BLOCK_LITERAL) return { kind: 'scalar', at, text, quoted };
   const [, blanks = ''] = /\n( *)[^\s]/.exec(build.source.slice(start, end)) ?? [];
@@ -113,15 +113,15 @@ const asNode = (part: unknown): Node | null =>
 
 const buildMap = (build: Build, node: YAMLMap, at: Position): MapValue => {
   const map: MapValue = { kind: 'map', at, entries: new Map() };
-  count(build.size, at, node.items.length, 0);
+  countSize(build.size, at, node.items.length, 0);
   for (const pair of node.items) {
     if (isMergeKey(pair)) continue;
     const key = asNode(pair.key);
     const keyAt = positionOf(build, key);
     const value = asNode(pair.value);
     const name = isScalar(key) ? String(key.value ?? '') : '';
-    count(build.size, keyAt, 0, name.length);
-    const fault = isScalar(key) ? lostLetters(name) : 'expected plain text as key';
+    countSize(build.size, keyAt, 0, name.length);
+    const fault = isScalar(key) ? lostCharsWarning(name) : 'expected plain text as key';
     if (fault !== undefined) problem(build.report, keyAt, '', fault);
     else map.entries.set(name, { keyAt, value: value ? buildValue(build, value) : nothing(keyAt) });
   }
@@ -147,7 +147,7 @@ const buildPlain = (build: Build, node: Node | null): Value => {
     return nothing(at);
   }
   if (build.open.size >= MAX_LEVELS) refuseProject(at, TOO_DEEP);
-  if (isSeq(node)) count(build.size, at, node.items.length, 0);
+  if (isSeq(node)) countSize(build.size, at, node.items.length, 0);
   build.open.add(node);
   let value: Value = nothing(at);
   if (isMap(node)) value = buildMap(build, node, at);
@@ -184,13 +184,13 @@ export const parseTree = (file: string, text: string, report: Report): Value | u
 
 /** Adds a part of a file to the size of the project, each time that the project uses it. */
 export const countUse = (value: Value, report: Report): void => {
-  if (value.kind === 'scalar') count(report.size, value.at, 0, value.text.length);
+  if (value.kind === 'scalar') countSize(report.size, value.at, 0, value.text.length);
   else if (value.kind === 'list') {
-    count(report.size, value.at, value.items.length, 0);
+    countSize(report.size, value.at, value.items.length, 0);
     for (const item of value.items) countUse(item, report);
   } else
     for (const [key, entry] of value.entries) {
-      count(report.size, entry.keyAt, 1, key.length);
+      countSize(report.size, entry.keyAt, 1, key.length);
       countUse(entry.value, report);
     }
 };

@@ -1,7 +1,7 @@
 /** Functions that read single values. Each returns the typed value, or reports what was expected and returns undefined. */
-import { hint } from '../../../protocol/base/text/nearest.ts';
+import { didYouMean } from '../../../protocol/base/text/nearest.ts';
 import { parseNanos } from '../../base/text/duration.ts';
-import { lostLetters } from '../../base/text/text-file.ts';
+import { lostCharsWarning } from '../../base/text/text-file.ts';
 import { note, noteUnset, problem, type Report, unsupported } from '../report.ts';
 import { parseBytes, parseNanoCpus } from './amount.ts';
 import { InterpolationError, interpolate, type Lookup } from './interpolate.ts';
@@ -39,7 +39,7 @@ export const reject = (value: Value, scope: Scope, message: string): undefined =
 };
 
 /** Like `reject`, for values that Compose allows and shoal does not support. */
-export const refuse = (value: Value, scope: Scope, message: string): undefined => {
+export const rejectUnsupported = (value: Value, scope: Scope, message: string): undefined => {
   unsupported(scope.report, value.at, scope.key, message);
 };
 
@@ -66,7 +66,7 @@ const typedText = (plain: string): string | undefined =>
 const fill = (value: ScalarValue, scope: Scope): string | undefined => {
   try {
     const { text, missing } = interpolate(value.text, scope.lookup);
-    const lost = lostLetters(text);
+    const lost = lostCharsWarning(text);
     if (lost !== undefined) return reject(value, scope, lost);
     for (const name of missing) noteUnset(scope.report, value.at, scope.key, name);
     return text;
@@ -101,7 +101,7 @@ export const readParsed = <T>(
   if (text === undefined) return undefined;
   const parsed = parse(text);
   if (parsed !== undefined) return parsed;
-  return reject(value, scope, `expected ${what}, found '${text}'${hint(text, words)}`);
+  return reject(value, scope, `expected ${what}, found '${text}'${didYouMean(text, words)}`);
 };
 
 /** Like `readParsed`, but an empty text is the same as no key: variables often have an empty default. */

@@ -1,7 +1,7 @@
 /** Gives each service the label for the backups of its stack and its volumes. */
 import { calendar } from '../../../agent/base/system/calendar.ts';
 import { type BackupSettings, KEEP_RULES } from '../../../protocol/base/contract/backups.ts';
-import { kindOfAddress } from '../../../protocol/base/formats/backups.ts';
+import { repositoryKind } from '../../../protocol/base/formats/backups.ts';
 import { BACKUP_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { volumeName } from '../convert/mounts.ts';
 import type { BackupDraft, FileUseDraft, ProjectDraft, ServiceDraft } from '../draft.ts';
@@ -65,7 +65,7 @@ function sharedOf(
     timezone: timezone && calendar.fault('@daily', timezone),
   };
   for (const [key, fault] of Object.entries(faults)) if (fault) refuse(key, fault);
-  if (kindOfAddress(to) !== 'folder' && draft.credentials === undefined)
+  if (repositoryKind(to) !== 'folder' && draft.credentials === undefined)
     refuse('credentials', 'S3 and SFTP need credentials: set this key to the name of a secret');
   const rules = keep && Object.fromEntries(KEEP_RULES.map((rule) => [rule, keep[rule]]));
   return {

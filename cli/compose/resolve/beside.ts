@@ -6,8 +6,8 @@
 
 import { join, resolve } from 'node:path';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import { isPlaceholder } from '../../../protocol/base/formats/empty-folder.ts';
-import { MAX_BYTES as MOST_OF_KIND } from '../../../protocol/base/formats/files.ts';
+import { isPlaceholderFile } from '../../../protocol/base/formats/empty-folder.ts';
+import { MAX_BYTES_BY_FILE_KIND as MOST_OF_KIND } from '../../../protocol/base/formats/files.ts';
 import { isSystemPath } from '../../../protocol/base/formats/folder.ts';
 import type { FileDraft, MountDraft, ProjectDraft } from '../draft.ts';
 import type { LoadOptions } from '../names.ts';
@@ -23,7 +23,7 @@ const NOT_COPIED =
   'looks like dumps, so it is mounted from the host and not copied; write its absolute path to confirm that, or list it under `configs:` to send a copy';
 
 /** Turns small read-only bind mounts into configs and secrets. Returns the files that are not copied only because they change between deploys, so that the deploy can look for them on the hosts. */
-export const takeFilesAlong = (
+export const packProjectFiles = (
   project: ProjectDraft,
   writers: readonly Writer[],
   { mountsFolders, bound = [] }: Pick<LoadOptions, 'mountsFolders' | 'bound'>,
@@ -86,7 +86,7 @@ const entriesIn = (path: string): Entries => tryOr([], () => packPath(path, MAX_
 
 const filesAmong = (entries: Entries, folder: string, written: string): BindSource[] =>
   entries
-    .filter(({ path, content }) => content !== undefined && !path.split('/').some(isPlaceholder))
+    .filter(({ path, content }) => content !== undefined && !path.split('/').some(isPlaceholderFile))
     .map(({ path }) => ({
       path: join(folder, path),
       written: `${written.replace(/\/+$/, '')}/${path}`,

@@ -1,9 +1,9 @@
 /** Lists the images that have to be built for the services of the files. */
 import { resolve } from 'node:path';
 import { familiarImage } from '../../../protocol/base/formats/image-name.ts';
-import { uploadOf } from '../../../protocol/base/formats/upload-name.ts';
+import { parseUploadName } from '../../../protocol/base/formats/upload-name.ts';
 import type { FileUseDraft, PathDraft, ProjectDraft, ServiceDraft } from '../draft.ts';
-import { inCreate } from '../keys/key.ts';
+import { createOptionPath } from '../keys/key.ts';
 import { problem, type Report } from '../report.ts';
 import { absolutePath } from './folders.ts';
 
@@ -67,12 +67,12 @@ export const exactName = (image: string, id: string): string => {
 /** `built`: the value of `x-shoal.built`, which is an id or the name of a deployer's upload. */
 export function nameOnHosts(image: string, built: string | undefined): string {
   if (built === undefined) return image;
-  return uploadOf(built) ? built : exactName(image, built);
+  return parseUploadName(built) ? built : exactName(image, built);
 }
 
 /** The platform of the service, unless its `build` names one. */
 const platformFlags = ({ options, build }: ServiceDraft): string[] => {
-  const platform = options?.get(inCreate('platform'));
+  const platform = options?.get(createOptionPath('platform'));
   return typeof platform === 'string' && !build?.flags.has('platforms') ? ['--platform', platform] : [];
 };
 

@@ -1,6 +1,6 @@
 /** Adds DNS aliases to services: their `container_name`, since shoal names containers itself, and the aliases in `links`. */
 
-import { isReserved } from '../../../protocol/base/formats/stack-name.ts';
+import { isReservedDnsName } from '../../../protocol/base/formats/stack-name.ts';
 import type { LinkDraft, ProjectDraft, ServiceDraft } from '../draft.ts';
 import { note, problem, type Report } from '../report.ts';
 import { missingService } from './profiles.ts';
@@ -31,7 +31,7 @@ export const applyContainerNames = ({ services }: ProjectDraft, report: Report):
     if (owner !== undefined) problem(report, at, key, `${owner} has the name ${name} too; choose another`);
     owners.set(name, service);
     if (name === service) note(report, 'dns-only', at, key, ONLY_IN_DNS);
-    else if (isReserved(name))
+    else if (isReservedDnsName(name))
       note(report, 'no-effect', at, key, `no effect here: the name ${name} is reserved in DNS`);
     else if (services.has(name))
       note(report, 'no-effect', at, key, `no effect here: ${name} is already the name of another service`);

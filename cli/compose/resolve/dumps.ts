@@ -2,7 +2,7 @@
 
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
-import { DUMP_FILE, DUMP_FOLDER } from '../../../protocol/base/formats/word-lists.ts';
+import { DUMP_FILE_PATTERN, DUMP_FOLDER_PATTERN } from '../../../protocol/base/formats/word-lists.ts';
 import type { MountDraft } from '../draft.ts';
 
 /** A database reads the files here only to fill a new volume, on whichever host that is. */
@@ -14,8 +14,8 @@ const areInGit = (paths: string[], cwd: string): boolean =>
 
 /** `filesIn` lists the mount's content. A folder `./backup` may have only scripts, which are copied as usual. */
 export function hasDumps({ source, target, folder }: MountDraft, filesIn: () => { path: string }[]): boolean {
-  if (!DUMP_FOLDER.test(source) || target.startsWith(FIRST_DATA)) return false;
+  if (!DUMP_FOLDER_PATTERN.test(source) || target.startsWith(FIRST_DATA)) return false;
   const paths = [source, ...filesIn().map(({ path }) => join(source, path))];
-  const dumps = paths.filter((path) => DUMP_FILE.test(path));
+  const dumps = paths.filter((path) => DUMP_FILE_PATTERN.test(path));
   return dumps.length > 0 && !areInGit(dumps, folder);
 }

@@ -2,15 +2,15 @@
 
 import { relative } from 'node:path';
 import { templateFault } from '../../../protocol/base/formats/templates.ts';
-import { lostLetters, placeAfter, readTextFile, TextFileError } from '../../base/text/text-file.ts';
+import { lostCharsWarning, placeAfter, readTextFile, TextFileError } from '../../base/text/text-file.ts';
 import type { EnvFileDraft, ProjectDraft } from '../draft.ts';
 import { type OnUnset, parseDotenv, parseRaw } from '../read/dotenv.ts';
 import { isPipe } from '../read/files.ts';
 import type { Lookup } from '../read/interpolate.ts';
-import { count, MAX_FILE_BYTES } from '../read/limits.ts';
+import { countSize, MAX_FILE_BYTES } from '../read/limits.ts';
 import type { Position } from '../read/position.ts';
 import { ComposeError, createReport, note, problem, type Report } from '../report.ts';
-import { absolutePath, type Caller } from './folders.ts';
+import { absolutePath, type PathContext } from './folders.ts';
 
 /** Reads the text of a file. Undefined if there is none, with a problem unless the file may be missing. */
 const readSource = (
@@ -41,7 +41,7 @@ const readPairs = (
   file: EnvFileDraft,
   key: string,
   lookup: Lookup,
-  { cwd, home, report }: Caller,
+  { cwd, home, report }: PathContext,
   onUnset?: OnUnset,
 ): Map<string, string> => {
   const path = absolutePath(file.folder, file.path, home);
@@ -51,8 +51,8 @@ const readPairs = (
   }
   const name = relative(cwd, path) || '.';
   const text = readSource(path, name, file, key, report) ?? '';
-  count(report.size, file.at, 0, text.length);
-  const lost = lostLetters(text);
+  countSize(report.size, file.at, 0, text.length);
+  const lost = lostCharsWarning(text);
   if (lost !== undefined)
     problem(report, { file: name, ...placeAfter(text.slice(0, text.indexOf('\uFFFD'))) }, '', lost);
   const values = (file.isRaw ? parseRaw : parseDotenv)(name, text, lookup, report, onUnset);
@@ -68,7 +68,7 @@ const readAll = (
   files: readonly EnvFileDraft[] = [],
   key: string,
   own: ReadonlyMap<string, string | null>,
-  caller: Caller,
+  caller: PathContext,
   onUnset?: OnUnset,
 ): [string, string][] =>
   [...new Map(files.map((file) => [`${file.folder}\n${file.path}`, file])).values()].flatMap((file) => [
@@ -91,7 +91,7 @@ function unsetText(name: string, { line }: Position): string {
   return `the variable ${which} is not set, so it is left out: set it, or remove the line`;
 }
 
-export const readEnvFiles = ({ services }: ProjectDraft, caller: Caller): void => {
+export const readEnvFiles = ({ services }: ProjectDraft, caller: PathContext): void => {
   for (const [service, draft] of services) {
     const { envFiles, environment = new Map(), labelFiles, labels = new Map() } = draft;
     const key = `services.${service}.env_file`;

@@ -1,6 +1,6 @@
 /** Chooses the port of `expose` that domains lead to if they name no port and the service publishes none for HTTP. */
 
-import { DOMAINS_LABEL, LISTENS_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { DOMAINS_LABEL, LISTEN_PORTS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { HTTP_PORT, readRoutes, routeText } from '../../../protocol/base/formats/route.ts';
 import { mayServeHttp } from '../../../protocol/base/formats/web-port.ts';
 import type { ServiceDraft } from '../draft.ts';
@@ -21,7 +21,7 @@ export function listensLabel(draft: ServiceDraft): [string, string][] {
   if (!draft.expose) return [];
   const ranges = draft.expose.map(({ first, last }) => (first === last ? `${first}` : `${first}-${last}`));
   const text = [...new Set(ranges)].join(',') || 'none';
-  return text === String(exposedPort(draft)) ? [] : [[LISTENS_LABEL, text]];
+  return text === String(exposedPort(draft)) ? [] : [[LISTEN_PORTS_LABEL, text]];
 }
 
 /** Says which port a domain of the file gets, if `expose` has several. */

@@ -2,13 +2,13 @@
 import { statSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
 import type { FileInput } from '../../../protocol/base/contract/files.ts';
-import { MAX_BYTES } from '../../../protocol/base/formats/files.ts';
+import { MAX_BYTES_BY_FILE_KIND } from '../../../protocol/base/formats/files.ts';
 import { readUpTo } from '../../base/text/text-file.ts';
 import type { FileDraft, FileUseDraft, ProjectDraft } from '../draft.ts';
 import { isPipe } from '../read/files.ts';
 import { MAX_FILES, type Packed, packPath, TooLarge } from '../read/folder.ts';
 import { problem, type Report } from '../report.ts';
-import { absolutePath, type Caller } from './folders.ts';
+import { absolutePath, type PathContext } from './folders.ts';
 
 const declaredIn = (project: ProjectDraft, { kind, source }: FileUseDraft): FileDraft | undefined =>
   project[`${kind}s`]?.get(source);
@@ -20,7 +20,7 @@ export const fileName = (stack: string, use: FileUseDraft, project: ProjectDraft
 };
 
 /** Returns each file once, however many services use it. External files are in the mesh already. */
-export const readFiles = (project: ProjectDraft, stack: string, caller: Caller): FileInput[] => {
+export const readFiles = (project: ProjectDraft, stack: string, caller: PathContext): FileInput[] => {
   const found = new Map<string, FileInput>();
   for (const [service, { files = [] }] of [
     ...project.services,
@@ -65,7 +65,7 @@ const contentOf = (
   { at, folder, lookup, file, content, environment, taken }: FileDraft,
   key: string,
   kind: FileUseDraft['kind'],
-  { cwd, home, report }: Caller,
+  { cwd, home, report }: PathContext,
 ): Pick<FileInput, 'content' | 'folder'> | undefined => {
   if (taken) return taken;
   if (content !== undefined) return { content: base64(content) };
@@ -101,17 +101,17 @@ const readSmall = (path: string, kind: FileUseDraft['kind'], report: Report): Pa
     const found = statSync(path);
     if (found.isDirectory() && kind === 'config')
       return (
-        packPath(path, MAX_BYTES.config)?.content ??
+        packPath(path, MAX_BYTES_BY_FILE_KIND.config)?.content ??
         'this folder has an entry that is not a readable file or folder'
       );
     if (found.isDirectory())
       return `this is a folder; mount it under volumes of the service, as ./${kind}s:/PATH:ro`;
-    const bytes = readUpTo(path, MAX_BYTES[kind]);
-    if (bytes.length <= MAX_BYTES[kind]) return { content: bytes.toString('base64') };
-    return `larger than the limit of ${MAX_BYTES[kind]} bytes; ${SMALLER[kind]}`;
+    const bytes = readUpTo(path, MAX_BYTES_BY_FILE_KIND[kind]);
+    if (bytes.length <= MAX_BYTES_BY_FILE_KIND[kind]) return { content: bytes.toString('base64') };
+    return `larger than the limit of ${MAX_BYTES_BY_FILE_KIND[kind]} bytes; ${SMALLER[kind]}`;
   } catch (error) {
     if (error instanceof TooLarge)
-      return `a folder may have ${MAX_FILES} entries and ${MAX_BYTES.config} bytes at most; ${SMALLER.config}`;
+      return `a folder may have ${MAX_FILES} entries and ${MAX_BYTES_BY_FILE_KIND.config} bytes at most; ${SMALLER.config}`;
     const code = error instanceof Error && 'code' in error ? error.code : undefined;
     return code === 'ENOENT' ? 'there is no such file' : `cannot be read (${String(code)})`;
   }

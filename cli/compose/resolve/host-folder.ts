@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import type { MountDraft, ProjectDraft, VolumeDraft } from '../draft.ts';
 import { builtImage } from './builds.ts';
-import { isBound } from './volumes.ts';
+import { isBindVolume } from './volumes.ts';
 
 export interface RelativeMount {
   /** full name of the service */
@@ -26,7 +26,7 @@ export function findRelativeMounts(project: ProjectDraft, stack: string): Relati
     const about = { service: `${stack}_${name}`, image, isBuilt: build !== undefined };
     return volumes.flatMap((mount) => {
       const volume = mount.type === 'volume' ? project.volumes?.get(mount.source) : undefined;
-      const device = volume && isBound(volume) ? volume.options?.get('device') : undefined;
+      const device = volume && isBindVolume(volume) ? volume.options?.get('device') : undefined;
       const written = mount.type === 'bind' ? mount.source : device;
       if (!written?.startsWith('.')) return [];
       return { ...about, mount, volume, written, path: resolve((volume ?? mount).folder, written) };

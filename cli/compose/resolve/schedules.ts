@@ -3,7 +3,7 @@ import { calendar } from '../../../agent/base/system/calendar.ts';
 import {
   DOMAINS_LABEL,
   SCHEDULE_LABEL,
-  TIMEOUT_LABEL,
+  JOB_TIMEOUT_LABEL,
   TIMEZONE_LABEL,
 } from '../../../protocol/base/formats/labels.ts';
 import type { ProjectDraft, ServiceDraft } from '../draft.ts';
@@ -12,7 +12,7 @@ import type { Position } from '../read/position.ts';
 import { note, problem, type Report } from '../report.ts';
 import { sharesOf } from './shares.ts';
 
-const LABELS = { schedule: SCHEDULE_LABEL, timezone: TIMEZONE_LABEL, timeout: TIMEOUT_LABEL } as const;
+const LABELS = { schedule: SCHEDULE_LABEL, timezone: TIMEZONE_LABEL, timeout: JOB_TIMEOUT_LABEL } as const;
 const SETTINGS = ['schedule', 'timezone', 'timeout'] as const;
 
 type Refuse = (at: Position, key: string, message: string) => void;

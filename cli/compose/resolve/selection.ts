@@ -1,7 +1,7 @@
 /** Chooses the services that a command names, with those that they need. */
 
 import { familiarImage } from '../../../protocol/base/formats/image-name.ts';
-import { hint } from '../../../protocol/base/text/nearest.ts';
+import { didYouMean } from '../../../protocol/base/text/nearest.ts';
 import { volumeName } from '../convert/mounts.ts';
 import type { ProjectDraft, ServiceDraft } from '../draft.ts';
 import type { Position } from '../read/position.ts';
@@ -42,7 +42,7 @@ export function selectServices(
   if (only.length === 0) return services;
   const known = new Set([...services.keys(), ...(unchosen?.keys() ?? [])]);
   for (const name of only.filter((one) => !known.has(one)))
-    problem(report, at, 'services', `no such service: ${name}${hint(name, known)}`);
+    problem(report, at, 'services', `no such service: ${name}${didYouMean(name, known)}`);
   const chosen = new Set(only);
   for (const name of withoutDependencies ? [] : chosen) {
     const draft = services.get(name);
@@ -52,7 +52,7 @@ export function selectServices(
 }
 
 /** Returns the project with only these services, and with the secrets of their backups. */
-export function partOf(
+export function projectSubset(
   project: ProjectDraft,
   services: ProjectDraft['services'],
   stack: string,

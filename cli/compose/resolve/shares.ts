@@ -1,5 +1,5 @@
 /** Checks the services whose containers use the network, processes or volumes of another service. */
-import { findCircle } from '../../../protocol/base/formats/depends-on.ts';
+import { findDependencyCycle } from '../../../protocol/base/formats/depends-on.ts';
 import type { ProjectDraft, ServiceDraft, ShareDraft } from '../draft.ts';
 import { note, problem, type Report } from '../report.ts';
 
@@ -31,8 +31,8 @@ const shareFault = (
 };
 
 /** Finds a cycle of services that need each other's containers. Maps each service to the next one in the cycle. */
-const circleIn = ({ services }: ProjectDraft): Map<string, string | undefined> => {
-  const circle = findCircle([...services.keys()], (name) => {
+const cycleIn = ({ services }: ProjectDraft): Map<string, string | undefined> => {
+  const circle = findDependencyCycle([...services.keys()], (name) => {
     const draft = services.get(name);
     return draft ? sharesOf(draft).flatMap(({ share }) => share.service ?? []) : [];
   });
@@ -93,7 +93,7 @@ const useHostNetwork = (draft: ServiceDraft, declared: ProjectDraft['networks'])
 
 export const resolveShares = (project: ProjectDraft, report: Report): void => {
   for (const draft of project.services.values()) useHostNetwork(draft, project.networks);
-  const circle = circleIn(project);
+  const circle = cycleIn(project);
   for (const [name, draft] of project.services) {
     for (const { key, share } of sharesOf(draft)) {
       if (share.service === undefined) continue;
@@ -101,7 +101,7 @@ export const resolveShares = (project: ProjectDraft, report: Report): void => {
       if (fault !== undefined) problem(report, share.at, `services.${name}.${key}`, fault);
     }
     checkNetwork(name, draft, report);
-    for (const { service } of draft.volumesFrom ?? []) endWell(project.services.get(service ?? ''));
+    for (const { service } of draft.volumesFrom ?? []) restartOnlyOnFailure(project.services.get(service ?? ''));
   }
 };
 
@@ -109,6 +109,6 @@ export const resolveShares = (project: ProjectDraft, report: Report): void => {
  * Restarts the service only on failure, unless the file sets a policy. A container that only provides volumes exits at
  * once and must not restart for ever.
  */
-const endWell = (draft: ServiceDraft | undefined): void => {
+const restartOnlyOnFailure = (draft: ServiceDraft | undefined): void => {
   if (draft && !draft.restart && !draft.deploy?.restart) draft.restart = { Condition: 'on-failure' };
 };

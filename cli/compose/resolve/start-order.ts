@@ -2,7 +2,7 @@
  * Checks that `depends_on` names only services of the project and has no cycle. A service that another waits for with
  * `service_completed_successfully` runs once.
  */
-import { findCircle } from '../../../protocol/base/formats/depends-on.ts';
+import { findDependencyCycle } from '../../../protocol/base/formats/depends-on.ts';
 import type { DependencyDraft, ProjectDraft } from '../draft.ts';
 import { problem, type Report } from '../report.ts';
 import { missingService } from './profiles.ts';
@@ -25,7 +25,7 @@ export const resolveStartOrder = (project: ProjectDraft, report: Report): void =
       else if (condition === 'service_completed_successfully') other.restart ??= { Condition: 'none' };
     }
   }
-  const circle = findCircle([...services.keys()], (name) => [
+  const circle = findDependencyCycle([...services.keys()], (name) => [
     ...(services.get(name)?.dependsOn?.keys() ?? []),
   ]);
   const first = circle && services.get(circle[0]!)?.dependsOn?.get(circle[1]!);

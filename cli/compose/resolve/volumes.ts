@@ -1,6 +1,6 @@
 /** Resolves the drivers, driver options and labels of the file's volumes. */
 import { resolve } from 'node:path';
-import { isOnServer } from '../../../protocol/base/formats/folder.ts';
+import { isRemoteDriver } from '../../../protocol/base/formats/folder.ts';
 import { standbyFault } from '../../../protocol/base/formats/standby.ts';
 import type { MountDraft, ProjectDraft, VolumeDraft } from '../draft.ts';
 import { note, problem, type Report } from '../report.ts';
@@ -10,11 +10,11 @@ const wordsOf = ({ options }: VolumeDraft): string[] => (options?.get('o') ?? ''
 const isLocal = ({ driver = 'local' }: VolumeDraft): boolean => driver === 'local';
 
 /** True if the volume is a folder of the host, which `device` names. */
-export const isBound = (volume: VolumeDraft): boolean =>
+export const isBindVolume = (volume: VolumeDraft): boolean =>
   isLocal(volume) && wordsOf(volume).some((word) => word === 'bind' || word === 'rbind');
 
 /** True if Docker must hand the volume to a driver with options, instead of making a plain folder. */
-export const isMade = (volume: VolumeDraft): boolean => !isLocal(volume) || (volume.options?.size ?? 0) > 0;
+export const needsDriverConfig = (volume: VolumeDraft): boolean => !isLocal(volume) || (volume.options?.size ?? 0) > 0;
 
 export const resolveVolumes = (project: ProjectDraft, report: Report): void => {
   const all = [...project.services.values()].flatMap(({ volumes = [] }) => volumes);
@@ -23,12 +23,12 @@ export const resolveVolumes = (project: ProjectDraft, report: Report): void => {
     const mounts = all.filter(({ type, source }) => type === 'volume' && source === name);
     const [first] = mounts;
     checkStandby(name, volume, report);
-    if (!first || !isMade(volume)) continue;
+    if (!first || !needsDriverConfig(volume)) continue;
     if (mounts.length === 1 && isLocal(volume) && volume.options?.get('type') === 'tmpfs')
       keepInMemory(first, volume);
     else if (
-      !(volume.isShared && isBound(volume)) &&
-      !isOnServer(volume.driver ?? 'local', volume.options?.get('type'))
+      !(volume.isShared && isBindVolume(volume)) &&
+      !isRemoteDriver(volume.driver ?? 'local', volume.options?.get('type'))
     )
       made.push([name, first]);
     const device = volume.options?.get('device');

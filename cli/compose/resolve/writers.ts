@@ -2,13 +2,13 @@
 import { realpathSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import { isBelow, isSystemPath } from '../../../protocol/base/formats/folder.ts';
+import { isWithin, isSystemPath } from '../../../protocol/base/formats/folder.ts';
 import { READS_FOLDERS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { hasTemplate } from '../../../protocol/base/formats/templates.ts';
 import type { MountDraft, ProjectDraft, ServiceDraft } from '../draft.ts';
 import { note, type Report } from '../report.ts';
 import { absolutePath } from './folders.ts';
-import { isBound } from './volumes.ts';
+import { isBindVolume } from './volumes.ts';
 
 /** A file or folder that a service mounts for writing. */
 export interface Writer {
@@ -38,14 +38,14 @@ export function findWriters(project: ProjectDraft, home: string | undefined): Wr
   return services.flatMap(([service, draft]) =>
     (draft.volumes ?? []).flatMap((mount): Writer[] => {
       const volume = mount.type === 'volume' ? project.volumes?.get(mount.source) : undefined;
-      const device = volume && isBound(volume) ? volume.options?.get('device') : undefined;
+      const device = volume && isBindVolume(volume) ? volume.options?.get('device') : undefined;
       const written = mount.type === 'bind' ? mount.source : device;
       if (mount.readOnly || written === undefined) return [];
       const { folder, isShared } = volume ?? mount;
       const path = absolutePath(folder, written, home);
       if (path === undefined || isSystemPath(path)) return [];
       const real = realPath(path);
-      const isWholeProject = isBelow(realPath(folder), real);
+      const isWholeProject = isWithin(realPath(folder), real);
       const isTied = !volume && !isGlobal(draft) && !hasTemplate(path);
       const hosts = isShared ? 'all' : isTied ? 'one' : 'unknown';
       return [{ service, path, real, isWholeProject, hosts }];
@@ -60,8 +60,8 @@ export function findWriters(project: ProjectDraft, home: string | undefined): Wr
 export function writersOf(path: string, writers: readonly Writer[]): Writer[] {
   const real = realPath(path);
   return writers.filter((writer) => {
-    if (isBelow(writer.path, path) || isBelow(writer.real, real)) return true;
-    return !writer.isWholeProject && (isBelow(path, writer.path) || isBelow(real, writer.real));
+    if (isWithin(writer.path, path) || isWithin(writer.real, real)) return true;
+    return !writer.isWholeProject && (isWithin(path, writer.path) || isWithin(real, writer.real));
   });
 }
 
@@ -92,7 +92,7 @@ export function followWriters(
 }
 
 const shownFrom = (folder: string, path: string): string =>
-  isBelow(path, resolve(folder)) ? `./${relative(folder, path)}` : path;
+  isWithin(path, resolve(folder)) ? `./${relative(folder, path)}` : path;
 
 /** Warns of configs and secrets whose file a service writes, since their users get a copy. */
 function noteWrittenFiles(

@@ -6,26 +6,26 @@ import { text as readText } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   API_PREFIX,
-  AT_WORK_HEADER,
-  type CopyRequest,
-  type Envelope,
+  PROCESSING_HEADER,
+  type FileCopyRequest,
+  type ApiEnvelope,
   type ErrorBody,
   type EventGap,
   type EventInfo,
   type ExecRequest,
-  type ImageDataRequest,
+  type ImageUploadRequest,
   type LogLine,
-  type Routes,
-  type VolumeDataRequest,
+  type ApiRoutes,
+  type VolumeTarRequest,
 } from '../../../protocol/base/contract/api.ts';
 import type { ForwardRequest } from '../../../protocol/base/contract/sessions.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { EXEC_PROTOCOL } from '../../../protocol/base/formats/exec-frames.ts';
 import { badRequest, CommandError, ConnectionFault, messageOf, unreachable } from '../../base/failure.ts';
 import type { Io } from '../../base/io.ts';
-import { howToStart, reasonsAt } from './no-agent.ts';
-import { createTurns } from './turns.ts';
-import { bySocket, type Way } from './way.ts';
+import { howToStart, socketErrorReasons } from './no-agent.ts';
+import { createCallLimiter } from './turns.ts';
+import { socketTransport, type AgentTransport } from './transport.ts';
 
 /** timeout of a read request, which the agent answers from memory */
 const DEADLINE_MS = 5_000;
@@ -37,7 +37,7 @@ const CHANGE_DEADLINE_MS = 45_000;
 /** pause before a retry when the socket's queue of connections is full */
 const CROWD_MS = 50;
 
-export type Route = keyof Routes;
+export type Route = keyof ApiRoutes;
 
 type ParamNames<Path extends string> = Path extends `${string}/:${infer Name}/${infer Rest}`
   ? Name | ParamNames<`/${Rest}`>
@@ -49,8 +49,8 @@ type ParamNames<Path extends string> = Path extends `${string}/:${infer Name}/${
 export type CallInput<R extends Route> = ([ParamNames<R>] extends [never]
   ? unknown
   : { params: Record<ParamNames<R>, string> }) &
-  (Routes[R] extends { query: infer Query } ? { query?: Query } : unknown) &
-  (Routes[R] extends { body: infer Body } ? { body: Body } : unknown) & {
+  (ApiRoutes[R] extends { query: infer Query } ? { query?: Query } : unknown) &
+  (ApiRoutes[R] extends { body: infer Body } ? { body: Body } : unknown) & {
     /** by default 5 s for a read request and 45 s for a write request */
     deadlineMs?: number;
     /** aborts the call, which then rejects */
@@ -73,14 +73,14 @@ export interface Client {
    * Throws CommandError: the agent's own error, UNREACHABLE without an agent, NOT_ALLOWED if this user may not use the
    * socket, TIMED_OUT after the deadline.
    */
-  call<R extends Route>(route: R, input: CallInput<R>): Promise<Envelope<Routes[R]['out']>>;
+  call<R extends Route>(route: R, input: CallInput<R>): Promise<ApiEnvelope<ApiRoutes[R]['out']>>;
   /** Lines of a service's log as they arrive. Throws when the agent sends nothing for too long, except while following. */
   logs(input: CallInput<'GET /services/:service/logs'>): AsyncIterable<LogLine>;
   hostLogs(input: CallInput<'GET /host-logs'>): AsyncIterable<LogLine>;
   /** Events of the mesh as they arrive, with the same deadlines as `logs`. */
   events(input: CallInput<'GET /events'>): AsyncIterable<EventInfo | EventGap>;
   /** Starts an operation of the agent, and yields its lines. The operation goes on when the reader leaves. */
-  operation<R extends Route>(route: R, input: CallInput<R>): AsyncIterable<Routes[R]['out']>;
+  operation<R extends Route>(route: R, input: CallInput<R>): AsyncIterable<ApiRoutes[R]['out']>;
   /** Starts a command in a task and returns its connection, see protocol/base/formats/exec-frames.ts. */
   exec(body: ExecRequest): Promise<Duplex>;
   /** Lets a one-off command start, and returns its connection. */
@@ -88,11 +88,11 @@ export interface Client {
   /** Opens one TCP connection to a task. */
   forward(body: ForwardRequest): Promise<Duplex>;
   /** Copies files to or from a task: a tar takes the place of the command's input or output. */
-  copy(body: CopyRequest): Promise<Duplex>;
+  copy(body: FileCopyRequest): Promise<Duplex>;
   /** Reads or writes a volume: a tar takes the place of the command's output or input. */
-  volumeData(body: VolumeDataRequest): Promise<Duplex>;
+  volumeData(body: VolumeTarRequest): Promise<Duplex>;
   /** Gives an image to the engine of the agent's host: its layers take the place of the command's input. */
-  imageData(body: ImageDataRequest): Promise<Duplex>;
+  imageData(body: ImageUploadRequest): Promise<Duplex>;
   /** Closes connections that were kept for further calls. */
   close(): void;
 }
@@ -113,14 +113,14 @@ export const connectionFault = (error: unknown, name: string): CommandError => {
     const message = `this user may not use the agent's socket ${name}: run the command with sudo, or join the docker group`;
     return new CommandError({ code: 'NOT_ALLOWED', message });
   }
-  const reason = reasonsAt(name)[codeOf(error)] ?? messageOf(error);
+  const reason = socketErrorReasons(name)[codeOf(error)] ?? messageOf(error);
   return new ConnectionFault({ code: 'UNREACHABLE', message: `no agent answers at ${name}: ${reason}` });
 };
 
 /** Explains a failed call. An expired deadline is reported as such, whatever error it caused in the connection. */
 const connectionError = (
   error: unknown,
-  { name }: Way,
+  { name }: AgentTransport,
   route: string,
   { ms, signal }: Deadline,
 ): CommandError => {
@@ -144,7 +144,7 @@ const pathOf = (path: string, { params = {}, query = {} }: LooseInput): string =
 };
 
 const send = (
-  way: Way,
+  way: AgentTransport,
   route: string,
   input: LooseInput,
   signal: AbortSignal,
@@ -166,13 +166,13 @@ const send = (
 
 /** Sends the request and resolves once the answer begins. */
 const open = async (
-  way: Way,
+  way: AgentTransport,
   route: string,
   input: LooseInput,
   signal: AbortSignal,
   atWork?: () => void,
 ): Promise<IncomingMessage> => {
-  const sent = send(way, route, input, signal, atWork && { [AT_WORK_HEADER]: 'yes' });
+  const sent = send(way, route, input, signal, atWork && { [PROCESSING_HEADER]: 'yes' });
   if (atWork) sent.on('information', atWork);
   try {
     return await new Promise<IncomingMessage>((resolve, reject) => {
@@ -190,7 +190,7 @@ const open = async (
 
 /** Resolves with the upgraded connection, or with the answer of an agent that does not upgrade. */
 const openUpgrade = (
-  way: Way,
+  way: AgentTransport,
   route: string,
   input: LooseInput,
   signal: AbortSignal,
@@ -210,7 +210,7 @@ const parseJson = (text: string): unknown => tryOr(undefined, () => JSON.parse(t
 
 const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
 
-const isEnvelope = (value: unknown): value is Envelope<unknown> =>
+const isEnvelope = (value: unknown): value is ApiEnvelope<unknown> =>
   isObject(value) && 'data' in value && 'freshness' in value && isObject(value.freshness);
 
 const isErrorBody = (value: unknown): value is ErrorBody =>
@@ -225,10 +225,10 @@ const isLogLine = (value: unknown): value is LogLine => isObject(value) && 'task
 const isEvent = (value: unknown): value is EventInfo | EventGap =>
   isObject(value) && 'kind' in value && 'text' in value;
 
-const foreign = ({ name }: Way): CommandError =>
+const foreign = ({ name }: AgentTransport): CommandError =>
   unreachable(`the program that answers at ${name} is not a shoal agent; ${howToStart(name)}`);
 
-const parseAnswer = (way: Way, text: string): Envelope<unknown> => {
+const parseAnswer = (way: AgentTransport, text: string): ApiEnvelope<unknown> => {
   const answer = parseJson(text);
   if (isErrorBody(answer)) throw new CommandError(answer.error);
   if (!isEnvelope(answer)) throw foreign(way);
@@ -301,7 +301,7 @@ async function* readLines(
 const SILENCE_MS = 12_000;
 
 async function* streamLines<T>(
-  way: Way,
+  way: AgentTransport,
   route: string,
   input: LooseInput & { query?: { follow?: boolean } },
   isLine: (value: unknown) => value is T,
@@ -331,7 +331,7 @@ async function* streamLines<T>(
 /** timeout for reaching the task's host and for its engine to start the command */
 const EXEC_DEADLINE_MS = 30_000;
 
-const startExec = async (way: Way, route: Route, input: LooseInput, onBusy?: Io['onBusy']) => {
+const startExec = async (way: AgentTransport, route: Route, input: LooseInput, onBusy?: Io['onBusy']) => {
   await way.ready();
   const done = onBusy?.();
   const deadline = createDeadline(input.deadlineMs ?? EXEC_DEADLINE_MS);
@@ -349,11 +349,11 @@ const startExec = async (way: Way, route: Route, input: LooseInput, onBusy?: Io[
 };
 
 /** `agent`: path of the agent's socket on this machine, or another transport, such as ssh. */
-export const createClient = (agent: string | Way, onChange?: () => void, onBusy?: Io['onBusy']): Client => {
-  const way = typeof agent === 'string' ? bySocket(agent) : agent;
-  const inTurn = createTurns(way.maxCalls);
-  async function call<R extends Route>(route: R, input: CallInput<R>): Promise<Envelope<Routes[R]['out']>>;
-  async function call(route: string, input: LooseInput): Promise<Envelope<unknown>> {
+export const createClient = (agent: string | AgentTransport, onChange?: () => void, onBusy?: Io['onBusy']): Client => {
+  const way = typeof agent === 'string' ? socketTransport(agent) : agent;
+  const inTurn = createCallLimiter(way.maxCalls);
+  async function call<R extends Route>(route: R, input: CallInput<R>): Promise<ApiEnvelope<ApiRoutes[R]['out']>>;
+  async function call(route: string, input: LooseInput): Promise<ApiEnvelope<unknown>> {
     await way.ready();
     if (isChange(route) && !input.isPreview) onChange?.();
     const deadline = createDeadline(
@@ -373,7 +373,7 @@ export const createClient = (agent: string | Way, onChange?: () => void, onBusy?
       deadline.stop();
     }
   }
-  const startFiles = (route: Route, body: CopyRequest | VolumeDataRequest): Promise<Duplex> => {
+  const startFiles = (route: Route, body: FileCopyRequest | VolumeTarRequest): Promise<Duplex> => {
     if (body.action === 'write') onChange?.();
     return startExec(way, route, { body }, onBusy);
   };

@@ -19,7 +19,7 @@ export function howToStart(name: string, exists = existsSync): string {
   return 'start the agent with `shoal agent`, or specify its socket with --socket PATH or SHOAL_SOCKET';
 }
 
-export const reasonsAt = (name: string): Readonly<Record<string, string>> => ({
+export const socketErrorReasons = (name: string): Readonly<Record<string, string>> => ({
   ENOENT: `there is no such socket; ${howToStart(name)}`,
   ECONNREFUSED: `no agent is listening there; ${howToStart(name)}`,
   ENOTSOCK: `this is not a socket; ${howToStart(name)}`,

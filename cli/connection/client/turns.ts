@@ -1,5 +1,5 @@
 /** Limits how many calls run at once. The others wait in order. */
-export function createTurns(most = Infinity): <T>(call: () => Promise<T>) => Promise<T> {
+export function createCallLimiter(most = Infinity): <T>(call: () => Promise<T>) => Promise<T> {
   const waiting: (() => void)[] = [];
   let unfinished = 0;
   return async (call) => {

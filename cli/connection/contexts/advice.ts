@@ -1,17 +1,17 @@
 /** Writes the commands with which this machine retires a host over ssh, and reaches the mesh afterwards. */
 
-import type { HostInfo, Ping } from '../../../protocol/base/contract/api.ts';
-import { shellWord } from '../../../protocol/base/text/shell-word.ts';
+import type { HostInfo, PingInfo } from '../../../protocol/base/contract/api.ts';
+import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
 import { CommandError, isOfKind } from '../../base/failure.ts';
 import { createClient } from '../client/client.ts';
 import type { Context } from '../context.ts';
 import { readSshAddress } from '../ssh/address.ts';
-import { bySsh } from '../ssh/way.ts';
+import { sshTransport } from '../ssh/transport.ts';
 import { likelyLogin } from './operators.ts';
 import { readContexts } from './store.ts';
-import { CONNECT_SECONDS } from './way.ts';
+import { CONTEXT_CONNECT_SECONDS } from './transport.ts';
 
-async function savedLogins(context: Context): Promise<{ own: Ping; logins: string[] }> {
+async function savedLogins(context: Context): Promise<{ own: PingInfo; logins: string[] }> {
   const own = (await context.call('GET /ping', {})).data;
   const saved = readContexts(context.io.env).contexts.find(({ mesh }) => mesh === own.mesh);
   return { own, logins: saved?.hosts ?? [] };
@@ -20,7 +20,7 @@ async function savedLogins(context: Context): Promise<{ own: Ping; logins: strin
 /** Returns the first login at which one of these hosts answers. */
 async function loginOf({ io }: Context, logins: string[], hosts: HostInfo[]): Promise<string | undefined> {
   for (const login of new Set(logins)) {
-    const way = bySsh(readSshAddress(login, 'the address'), io.env, CONNECT_SECONDS);
+    const way = sshTransport(readSshAddress(login, 'the address'), io.env, CONTEXT_CONNECT_SECONDS);
     const asked = createClient(way).call('GET /ping', {});
     const answer = await asked.catch(() => null);
     way.close();
@@ -43,7 +43,7 @@ export async function adviseLeave(context: Context, names: string[], error: unkn
   if (!host) throw error;
   const { logins } = await savedLogins(context);
   const login = (await loginOf(context, [remote, ...logins], [host])) ?? likelyLogin(remote, host);
-  const advice = `run \`shoal -H ${shellWord(login)} leave\``;
+  const advice = `run \`shoal -H ${shellQuote(login)} leave\``;
   const message = host.self
     ? `you are connected to ${host.name}, which cannot remove itself: ${advice}`
     : `host ${host.name} is alive: ${advice}, or add --force to remove it anyway`;
@@ -60,6 +60,6 @@ export async function successorNote(context: Context): Promise<string | null> {
   const others = data.filter(({ id, state, confirmed }) => id !== own.id && state === 'alive' && !confirmed);
   const [next] = others;
   if (!next || (await loginOf(context, logins, others))) return null;
-  const login = shellWord(likelyLogin(context.remote, next));
+  const login = shellQuote(likelyLogin(context.remote, next));
   return `this machine has no login for another operator host: run \`shoal context add ${login}\` to use ${next.name}`;
 }

@@ -5,7 +5,7 @@ import { badRequest, type CommandError } from '../../base/failure.ts';
 
 type Env = Readonly<Record<string, string | undefined>>;
 
-export interface Remembered {
+export interface SavedContext {
   name: string;
   /** id of the mesh */
   mesh: string;
@@ -20,7 +20,7 @@ export interface Remembered {
 export interface Contexts {
   /** name of the context in use */
   current: string | null;
-  contexts: Remembered[];
+  contexts: SavedContext[];
 }
 
 /** Null if the user has no home folder, as in some CI jobs. */
@@ -50,7 +50,7 @@ function parsed(text: string): Contexts | null {
   try {
     const { current = null, contexts } = JSON.parse(text);
     const isText = (value: unknown): boolean => typeof value === 'string';
-    const isWhole = ({ name, mesh, hosts }: Remembered): boolean =>
+    const isWhole = ({ name, mesh, hosts }: SavedContext): boolean =>
       [name, mesh].every(isText) && hosts.every(isText);
     return contexts.every(isWhole) ? { current, contexts } : null;
   } catch {
@@ -58,7 +58,7 @@ function parsed(text: string): Contexts | null {
   }
 }
 
-export const currentOf = ({ current, contexts }: Contexts): Remembered | undefined =>
+export const currentOf = ({ current, contexts }: Contexts): SavedContext | undefined =>
   contexts.find(({ name }) => name === current);
 
 /** Reads the file, lets `change` edit it, and replaces it in one step. */

@@ -11,11 +11,11 @@ import { argumentsOf, CONNECT_SECONDS, type SshAddress } from './address.ts';
 import { explainEnd } from './explain.ts';
 import { type Channel, openChannel } from './logins.ts';
 
-export const CONNECT = 'shoal __connect';
+export const CONNECT_COMMAND = 'shoal __connect';
 /** Printed by the other side once it is connected to the agent. Earlier text comes from the shell there and is skipped. */
-export const JOINED = 'shoal: joined to the agent\n';
+export const CONNECTED_BANNER = 'shoal: joined to the agent\n';
 /** Printed just before `JOINED` since 0.8: the other side also accepts HTTP/2, see `multiplex.ts`. */
-export const MULTIPLEXES = 'shoal: accepts HTTP/2\n';
+export const HTTP2_BANNER = 'shoal: accepts HTTP/2\n';
 
 export type SshConnection = Duplex & { canMultiplex: boolean };
 
@@ -31,7 +31,7 @@ export const connectBySsh = async (
   connectSeconds = CONNECT_SECONDS,
 ): Promise<SshConnection> => {
   const start = async ({ flags, release, abandonLogin }: Channel): Promise<SshConnection | null> => {
-    const child = spawn('ssh', [...flags, ...argumentsOf(address, CONNECT, connectSeconds)], {
+    const child = spawn('ssh', [...flags, ...argumentsOf(address, CONNECT_COMMAND, connectSeconds)], {
       env,
       signal: over,
     });
@@ -89,15 +89,15 @@ const joined = ({ stdout }: ChildProcessWithoutNullStreams): Promise<boolean> =>
     let seen: Buffer = Buffer.alloc(0);
     const take = (chunk: Buffer): void => {
       seen = Buffer.concat([seen, chunk]);
-      const at = seen.indexOf(JOINED);
+      const at = seen.indexOf(CONNECTED_BANNER);
       if (at < 0) {
-        seen = seen.subarray(-(MULTIPLEXES + JOINED).length);
+        seen = seen.subarray(-(HTTP2_BANNER + CONNECTED_BANNER).length);
         return;
       }
       stdout.off('data', take).pause();
-      const rest = seen.subarray(at + JOINED.length);
+      const rest = seen.subarray(at + CONNECTED_BANNER.length);
       if (rest.length > 0) stdout.unshift(rest);
-      resolve(seen.includes(MULTIPLEXES + JOINED));
+      resolve(seen.includes(HTTP2_BANNER + CONNECTED_BANNER));
     };
     stdout.on('data', take);
   });

@@ -1,15 +1,15 @@
 /** The agents that the console may use, and the check that each must pass first. */
 
-import type { Ping } from '../../../protocol/base/contract/api.ts';
+import type { PingInfo } from '../../../protocol/base/contract/api.ts';
 import type { Caller } from '../../../protocol/base/contract/rights.ts';
-import type { StateLine } from '../../../protocol/base/contract/state.ts';
-import { isOlder, PREVIOUS_RELEASE } from '../../../protocol/base/formats/releases.ts';
-import { shellWord } from '../../../protocol/base/text/shell-word.ts';
+import type { StateStreamLine } from '../../../protocol/base/contract/state.ts';
+import { isOlderVersion, PREVIOUS_RELEASE } from '../../../protocol/base/formats/releases.ts';
+import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
 import { unreachable } from '../../base/failure.ts';
 import { type Client, createClient } from '../../connection/client/client.ts';
-import { asCaller, bySocket } from '../../connection/client/way.ts';
+import { asCaller, socketTransport } from '../../connection/client/transport.ts';
 import { readSshAddress } from '../../connection/ssh/address.ts';
-import { bySsh } from '../../connection/ssh/way.ts';
+import { sshTransport } from '../../connection/ssh/transport.ts';
 
 /** Other hosts are tried meanwhile, so a slow one need not be given up early. */
 const CONNECT_SECONDS = 10;
@@ -32,7 +32,7 @@ export function agentAt(
   return {
     name: place,
     connect(over) {
-      const way = asCaller(address ? bySsh(address, env, CONNECT_SECONDS) : bySocket(place), caller);
+      const way = asCaller(address ? sshTransport(address, env, CONNECT_SECONDS) : socketTransport(place), caller);
       over.addEventListener('abort', way.close);
       return { ...createClient(way), ready: way.ready };
     },
@@ -41,12 +41,12 @@ export function agentAt(
 
 interface Heard {
   mesh: string;
-  line: StateLine;
-  user: Ping['user'];
+  line: StateStreamLine;
+  user: PingInfo['user'];
 }
 
 /** Yields the state as this agent knows it. Throws one line if the agent is too old, or in another mesh than `wanted`. */
-export async function* stateOf(
+export async function* readStateLines(
   agent: Agent,
   client: Client,
   wanted: string | null,
@@ -59,20 +59,20 @@ export async function* stateOf(
     throw unreachable(`${host} (${agent.name}) is not in a mesh: run \`shoal init\` or \`shoal join\` there`);
   if (wanted !== null && mesh !== wanted)
     throw unreachable(`${host} (${agent.name}) is a member of another mesh`);
-  if (isOlder(version, PREVIOUS_RELEASE))
+  if (isOlderVersion(version, PREVIOUS_RELEASE))
     throw unreachable(
-      `the agent of ${host} is too old for the console: upgrade it with \`shoal host upgrade ${shellWord(host)}\``,
+      `the agent of ${host} is too old for the console: upgrade it with \`shoal host upgrade ${shellQuote(host)}\``,
     );
   for await (const line of client.operation('GET /state', { abandon })) yield { mesh, line, user };
   throw unreachable(`the agent of ${host} has closed the connection`);
 }
 
-/** Reads one snapshot and leaves. Throws like `stateOf`. */
+/** Reads one snapshot and leaves. Throws like `readStateLines`. */
 export async function probe(agent: Agent, wanted: string | null, stop: AbortSignal): Promise<Heard> {
   const done = new AbortController();
   const over = AbortSignal.any([done.signal, stop]);
   try {
-    return (await stateOf(agent, agent.connect(over), wanted, over).next()).value;
+    return (await readStateLines(agent, agent.connect(over), wanted, over).next()).value;
   } finally {
     done.abort();
   }

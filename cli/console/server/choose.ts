@@ -3,15 +3,15 @@
 import type { Caller, User } from '../../../protocol/base/contract/rights.ts';
 import { CommandError, messageOf } from '../../base/failure.ts';
 import type { Context } from '../../connection/context.ts';
-import { otherOperators } from '../../connection/contexts/operators.ts';
-import { type Remembered, readContexts } from '../../connection/contexts/store.ts';
+import { otherOperatorsAdvice } from '../../connection/contexts/operators.ts';
+import { type SavedContext, readContexts } from '../../connection/contexts/store.ts';
 import { type Agent, agentAt, probe } from './agents.ts';
 
 /** A context may have a hundred hosts, and each check is a login. */
 const MAX_CHECKED = 4;
 
 /** The values of all flags -H and --socket. */
-export interface Named {
+export interface AgentFlags {
   addresses: string[];
   sockets: string[];
 }
@@ -26,7 +26,7 @@ export interface Choice {
   user: User | undefined;
 }
 
-function rememberedMeshes({ io, tell }: Context): Remembered[] {
+function rememberedMeshes({ io, tell }: Context): SavedContext[] {
   try {
     return readContexts(io.env).contexts;
   } catch (error) {
@@ -38,7 +38,7 @@ function rememberedMeshes({ io, tell }: Context): Remembered[] {
 /** Throws CommandError, with the reason of each agent, if none can serve the console. */
 export async function chooseAgents(
   context: Context,
-  named: Named,
+  named: AgentFlags,
   caller: Caller,
   stop: AbortSignal,
 ): Promise<Choice> {
@@ -63,7 +63,7 @@ export async function chooseAgents(
     const members = line.snapshot?.hosts.filter(({ state }) => state !== 'left').length ?? 1;
     return { agents, mesh, host: line.freshness.host, members, user };
   }
-  if (known) faults.push(otherOperators(known));
+  if (known) faults.push(otherOperatorsAdvice(known));
   throw new CommandError({ code: 'UNREACHABLE', message: faults.join('; ') });
 }
 

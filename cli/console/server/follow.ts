@@ -1,10 +1,10 @@
 /** Follows the state on one agent, and changes to another when that one ends or falls silent. */
 
 import type { User } from '../../../protocol/base/contract/rights.ts';
-import type { StateLine } from '../../../protocol/base/contract/state.ts';
+import type { StateStreamLine } from '../../../protocol/base/contract/state.ts';
 import { messageOf } from '../../base/failure.ts';
 import type { Client } from '../../connection/client/client.ts';
-import { type Agent, stateOf } from './agents.ts';
+import { type Agent, readStateLines } from './agents.ts';
 
 /** An agent sends a line at least every 2 s. */
 const SILENT_MS = 3_000;
@@ -15,7 +15,7 @@ const MAX_ATTEMPTS = 8;
 const RETRY_MS = { first: 500, most: 10_000 };
 
 /** The agent in use. `lost` aborts when the console leaves it. */
-export interface Serving {
+export interface ActiveAgent {
   agent: Agent;
   client: Client;
   lost: AbortSignal;
@@ -23,7 +23,7 @@ export interface Serving {
 
 export interface Follower {
   /** The first line of each `serving` has a snapshot. */
-  heard(serving: Serving, line: StateLine, user?: User): void;
+  heard(serving: ActiveAgent, line: StateStreamLine, user?: User): void;
   /** No agent answers now. `fault` is the latest reason, or null for silence. */
   missed(fault: string | null): void;
 }
@@ -48,7 +48,7 @@ export function follow(agents: readonly Agent[], mesh: string, follower: Followe
 
   const listen = async (one: Candidate, lost: AbortSignal): Promise<void> => {
     const serving = { agent: one.agent, client: one.agent.connect(lost), lost };
-    for await (const { line, user } of stateOf(one.agent, serving.client, mesh, lost)) {
+    for await (const { line, user } of readStateLines(one.agent, serving.client, mesh, lost)) {
       if (lost.aborted) return;
       for (const other of all) if (other !== one) other.attempt?.abort();
       [heardAt, isMissed, one.failures] = [performance.now(), false, 0];

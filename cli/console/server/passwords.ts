@@ -1,5 +1,5 @@
 /** Hides values that look like passwords before they reach a browser, by the rule of `--show-values`. */
-import { HIDDEN, looksSecret } from '../../../protocol/base/formats/passwords.ts';
+import { REDACTED_TEXT, looksSecret } from '../../../protocol/base/formats/passwords.ts';
 import { IMAGE_LABEL } from '../../../protocol/base/formats/spec.ts';
 
 /** Keys of answers below which users' own settings lie. */
@@ -22,11 +22,11 @@ export function withoutPasswords<T>(answer: T): T {
 }
 
 function setting(path: string, value: unknown): unknown {
-  if (typeof value === 'string') return looksSecret(path, value) ? HIDDEN : value;
+  if (typeof value === 'string') return looksSecret(path, value) ? REDACTED_TEXT : value;
   if (!isObject(value)) return value;
   // The words of a command are judged together: in `--requirepass x` the password is a word of its own.
   if (Array.isArray(value) && value.length > 0 && value.every((word) => typeof word === 'string'))
-    return looksSecret(path, JSON.stringify(value)) ? [HIDDEN] : value;
+    return looksSecret(path, JSON.stringify(value)) ? [REDACTED_TEXT] : value;
   return mapped(value, (key, inner) => {
     if (NAMES.has(key) && (key === IMAGE_LABEL || path.endsWith('ContainerSpec'))) return inner;
     return key === 'Env' && Array.isArray(inner) ? inner.map(variable) : setting(`${path} ${key}`, inner);
@@ -35,7 +35,7 @@ function setting(path: string, value: unknown): unknown {
 
 function variable(text: string): string {
   const [name = '', ...value] = text.split('=');
-  return value.length > 0 && looksSecret(name, value.join('=')) ? `${name}=${HIDDEN}` : text;
+  return value.length > 0 && looksSecret(name, value.join('=')) ? `${name}=${REDACTED_TEXT}` : text;
 }
 
 /** The keys of a compose file that only name things. */

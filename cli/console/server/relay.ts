@@ -1,11 +1,11 @@
 /** Carries out one request of a tab. A change is sent once, and a lost answer is reported as such. */
 
-import type { Routes } from '../../../protocol/base/contract/api.ts';
-import { ROUTE_TABLE } from '../../../protocol/base/contract/routes.ts';
+import type { ApiRoutes } from '../../../protocol/base/contract/api.ts';
+import { API_ROUTES } from '../../../protocol/base/contract/routes.ts';
 import { CommandError, isUnknownRoute, messageOf } from '../../base/failure.ts';
 import type { Client } from '../../connection/client/client.ts';
-import { IN_DOUBT, type Request } from '../messages.ts';
-import type { Serving } from './follow.ts';
+import { UNKNOWN_OUTCOME_TEXT, type Request } from '../messages.ts';
+import type { ActiveAgent } from './follow.ts';
 import { fileWithoutPasswords, withoutPasswords } from './passwords.ts';
 import { type Channel, relayShell } from './shell.ts';
 import type { Settings, Uplink } from './uplink.ts';
@@ -15,12 +15,12 @@ const DEADLINE_MS = 300_000;
 
 type ToAgent = Exclude<Request, { type: 'power' }>;
 
-const routeOf = (request: ToAgent): keyof Routes => (request.type === 'shell' ? 'POST /exec' : request.route);
+const routeOf = (request: ToAgent): keyof ApiRoutes => (request.type === 'shell' ? 'POST /exec' : request.route);
 const isPrivileged = (request: Request): boolean =>
-  request.type === 'power' || ROUTE_TABLE[routeOf(request)].needs !== 'read';
+  request.type === 'power' || API_ROUTES[routeOf(request)].needs !== 'read';
 /** A plain stream only reads, whatever right it needs. */
 const isChange = (request: ToAgent): boolean =>
-  isPrivileged(request) && ROUTE_TABLE[routeOf(request)].kind !== 'stream';
+  isPrivileged(request) && API_ROUTES[routeOf(request)].kind !== 'stream';
 
 /** Returns the value for the request's `end`. Throws CommandError. */
 export async function relay(
@@ -44,7 +44,7 @@ export async function relay(
   return plugs.set(request.host, request.isOn).finally(() => uplink.announce());
 }
 
-async function askAgent(request: ToAgent, channel: Channel, serving: Serving): Promise<unknown> {
+async function askAgent(request: ToAgent, channel: Channel, serving: ActiveAgent): Promise<unknown> {
   const over = AbortSignal.any([serving.lost, channel.closed]);
   let isInDoubt = false;
   try {
@@ -78,12 +78,12 @@ async function pass(request: ToAgent, channel: Channel, client: Client, over: Ab
   return undefined;
 }
 
-function explained(error: unknown, { agent, lost }: Serving, isInDoubt: boolean): CommandError {
+function explained(error: unknown, { agent, lost }: ActiveAgent, isInDoubt: boolean): CommandError {
   if (isUnknownRoute(error)) {
     const message = `The agent at ${agent.name} is too old for this: upgrade it with \`shoal host upgrade\`.`;
     return new CommandError({ code: 'NOT_FOUND', message });
   }
   if (error instanceof CommandError && !['UNREACHABLE', 'TIMED_OUT'].includes(error.code)) return error;
   const reason = lost.aborted ? `The connection to ${agent.name} is lost` : messageOf(error);
-  return new CommandError({ code: 'UNREACHABLE', message: isInDoubt ? `${reason}. ${IN_DOUBT}` : reason });
+  return new CommandError({ code: 'UNREACHABLE', message: isInDoubt ? `${reason}. ${UNKNOWN_OUTCOME_TEXT}` : reason });
 }

@@ -12,7 +12,7 @@ import { serveTab } from './tab.ts';
 import { createUplink, type Settings } from './uplink.ts';
 
 /** A fixed port keeps bookmarks valid from one run to the next. */
-export const USUAL_PORT = 7465;
+export const DEFAULT_CONSOLE_PORT = 7465;
 const MAX_MESSAGE_BYTES = 256 * 1024;
 
 export interface Served {
@@ -51,7 +51,7 @@ export async function serveConsole(settings: Settings, port?: number): Promise<S
   const token = randomBytes(24).toString('base64url');
   const { server, sockets } = await consoleServer(settings, token);
   await (port === undefined
-    ? listen(server, USUAL_PORT).catch(() => listen(server, 0))
+    ? listen(server, DEFAULT_CONSOLE_PORT).catch(() => listen(server, 0))
     : listen(server, port));
   return {
     url: `http://127.0.0.1:${(server.address() as AddressInfo).port}${OPEN_PATH}#${token}`,

@@ -1,6 +1,6 @@
 /** Connects a tab to a command in a task. */
 import { addAbortSignal, type Duplex, type Readable } from 'node:stream';
-import { EXEC_FRAME, execFrameReader, exitCodeOf } from '../../../protocol/base/formats/exec-frames.ts';
+import { EXEC_FRAME, execFrameReader, readExitFrame } from '../../../protocol/base/formats/exec-frames.ts';
 
 /** The tab's side of one request. */
 export interface Channel {
@@ -20,7 +20,7 @@ export async function relayShell(connection: Duplex, channel: Channel, over: Abo
   const read = execFrameReader();
   for await (const chunk of connection) {
     for (const frame of read(chunk)) {
-      if (frame.type === EXEC_FRAME.exit) return exitCodeOf(frame);
+      if (frame.type === EXEC_FRAME.exit) return readExitFrame(frame);
       if (frame.type === EXEC_FRAME.error) throw new Error(Buffer.from(frame.payload).toString());
       await channel.line(Buffer.from(frame.payload).toString('base64'));
     }

@@ -5,7 +5,7 @@ import type { WebSocket } from 'ws';
 import { z } from 'zod';
 import type { ExecRequest } from '../../../protocol/base/contract/api.ts';
 import type { Failure } from '../../../protocol/base/contract/errors.ts';
-import { ROUTE_TABLE, type RouteKind } from '../../../protocol/base/contract/routes.ts';
+import { API_ROUTES, type ApiRouteKind } from '../../../protocol/base/contract/routes.ts';
 import { EXEC_FRAME, execFrame, resizeFrame } from '../../../protocol/base/formats/exec-frames.ts';
 import { CommandError, messageOf } from '../../base/failure.ts';
 import type { Request, ToPage, ToServer } from '../messages.ts';
@@ -25,9 +25,9 @@ const input = z.object({
   query: z.record(z.string(), z.union([z.string(), z.number(), z.boolean()])).optional(),
   body: z.unknown().optional(),
 });
-const passedOn = (...kinds: RouteKind[]) =>
+const passedOn = (...kinds: ApiRouteKind[]) =>
   z.enum(
-    Object.entries(ROUTE_TABLE).flatMap(([route, row]) =>
+    Object.entries(API_ROUTES).flatMap(([route, row]) =>
       'inConsole' in row && kinds.includes(row.kind) ? route : [],
     ),
     'is not one that the console forwards',

@@ -1,10 +1,10 @@
 /** Shares one stream of the state among all tabs. Without a tab the console has no connection to any agent. */
-import type { StateLine } from '../../../protocol/base/contract/state.ts';
-import { applyChange } from '../../../protocol/base/formats/state.ts';
+import type { StateStreamLine } from '../../../protocol/base/contract/state.ts';
+import { applyStateChange } from '../../../protocol/base/formats/state.ts';
 import { CommandError } from '../../base/failure.ts';
 import type { Link, ToPage } from '../messages.ts';
 import type { Agent } from './agents.ts';
-import { type Follower, follow, type Serving } from './follow.ts';
+import { type Follower, follow, type ActiveAgent } from './follow.ts';
 import { withoutPasswords } from './passwords.ts';
 
 /** Switches the hosts of `npm start` off and on. */
@@ -27,7 +27,7 @@ export interface Uplink {
   /** Sends the link and the state to a tab, now and at each change. Returns the function that ends this. */
   join(send: (message: ToPage) => void): () => void;
   /** Throws CommandError while no agent answers. */
-  serving(): Serving;
+  serving(): ActiveAgent;
   /** Sends the link again, after a change of `plugs`. */
   announce(): void;
 }
@@ -39,7 +39,7 @@ export function createUplink({ agents, mesh, isReadOnly, plugs, tell }: Settings
   const tabs = new Set<(message: ToPage) => void>();
   let stop = new AbortController();
   let status = CONNECTING;
-  let last: { serving: Serving; whole: StateLine; atMs: number } | undefined;
+  let last: { serving: ActiveAgent; whole: StateStreamLine; atMs: number } | undefined;
   let preferred = agents[0];
 
   const link = (): ToPage => ({
@@ -60,7 +60,7 @@ export function createUplink({ agents, mesh, isReadOnly, plugs, tell }: Settings
       const { freshness, change } = line;
       const before = line.snapshot ?? last?.whole.snapshot;
       if (!before) return;
-      const snapshot = change ? applyChange(before, change) : before;
+      const snapshot = change ? applyStateChange(before, change) : before;
       last = { serving, whole: { snapshot, freshness }, atMs: Date.now() };
       broadcast({ type: 'state', line });
       if (serving.agent !== preferred) tell(`the console has switched to ${freshness.host}`);

@@ -1,13 +1,13 @@
 /** Waits until every proxy has confirmed access rules. */
 import type { AccessRuleInfo } from '../../../protocol/base/contract/access.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { accessRuleText, writtenLabel } from '../../../protocol/base/formats/access.ts';
-import { unconfirmedText } from '../../../protocol/base/formats/domains.ts';
+import { accessRuleText, serviceOrTaskLabel } from '../../../protocol/base/formats/access.ts';
+import { unconfirmedRuleMessage } from '../../../protocol/base/formats/domains.ts';
 import { DOMAINS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { EXIT } from '../../base/failure.ts';
 import { oneLine } from '../../base/output/output.ts';
 import type { Context } from '../../connection/context.ts';
-import { lookUntil } from '../wait/look.ts';
+import { pollAgentUntil } from '../wait/look.ts';
 
 /** Returns the exit code. A host that is not alive is reported, and not waited for. */
 export async function untilProtected(
@@ -17,11 +17,11 @@ export async function untilProtected(
   const look = async () => (await context.call('GET /access', {})).data.locks.filter(isOwn);
   const isOver = ({ fault, unconfirmed }: AccessRuleInfo): boolean =>
     fault !== null || !unconfirmed.some(({ state }) => state === 'alive' || state === 'suspect');
-  const accessRules = await lookUntil(look, (all) => all.every(isOver), { timeoutMs: 60_000, everyMs: 250 });
+  const accessRules = await pollAgentUntil(look, (all) => all.every(isOver), { timeoutMs: 60_000, everyMs: 250 });
   const faults = accessRules.flatMap((accessRule) => {
     if (accessRule.fault !== null) return `${accessRule.name}: ${accessRule.fault}`;
     return accessRule.unconfirmed.length > 0
-      ? `${unconfirmedText(accessRule)}, where visitors may still have their previous access; \`shoal access ls\` shows when the rule is in effect`
+      ? `${unconfirmedRuleMessage(accessRule)}, where visitors may still have their previous access; \`shoal access ls\` shows when the rule is in effect`
       : [];
   });
   for (const fault of faults) context.tell(`shoal: ${oneLine(fault)}`);
@@ -42,6 +42,6 @@ export async function untilServicesProtected(
 
 export function untilDeployProtected(context: Context, specs: readonly ServiceSpec[]): Promise<number> {
   const protectedNames = specs.flatMap((spec) => (accessRuleText(spec) === undefined ? [] : spec.Name));
-  const routed = specs.flatMap((spec) => (writtenLabel(spec, DOMAINS_LABEL) ? spec.Name : []));
+  const routed = specs.flatMap((spec) => (serviceOrTaskLabel(spec, DOMAINS_LABEL) ? spec.Name : []));
   return untilServicesProtected(context, protectedNames, routed);
 }

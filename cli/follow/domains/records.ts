@@ -5,12 +5,12 @@ import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import type { ZoneInfo } from '../../../protocol/base/contract/zones.ts';
 import { DOMAINS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { readRoutes } from '../../../protocol/base/formats/route.ts';
-import { takeNote } from '../../../protocol/base/words/zones.ts';
+import { foreignRecordsNote } from '../../../protocol/base/words/zones.ts';
 import { CommandError } from '../../base/failure.ts';
-import { oneLine, span } from '../../base/output/output.ts';
+import { oneLine, durationText } from '../../base/output/output.ts';
 import type { Context } from '../../connection/context.ts';
 import { detachable } from '../wait/detachable.ts';
-import { lookUntil } from '../wait/look.ts';
+import { pollAgentUntil } from '../wait/look.ts';
 
 const zonesOf = async (context: Context): Promise<ZoneInfo[]> => (await context.call('GET /zones', {})).data;
 
@@ -24,11 +24,11 @@ export async function recordNotes(context: Context, services: readonly ServiceSp
   const isRead = (zone: ZoneInfo): boolean =>
     zone.faults.length > 0 || own(zone).every(({ state }) => state !== 'unchecked');
   const look = () => zonesOf(context);
-  const zones = await lookUntil(look, (all) => all.every(isRead), { timeoutMs: 6_000, everyMs: 250 }).catch(
+  const zones = await pollAgentUntil(look, (all) => all.every(isRead), { timeoutMs: 6_000, everyMs: 250 }).catch(
     (error) => (error instanceof CommandError ? [] : Promise.reject(error)),
   );
   const foreign = (zone: ZoneInfo): string[] =>
-    own(zone).flatMap(({ name, state }) => (state === 'foreign' ? takeNote(name) : []));
+    own(zone).flatMap(({ name, state }) => (state === 'foreign' ? foreignRecordsNote(name) : []));
   return zones.flatMap((zone) => (own(zone).length > 0 ? [...zone.faults, ...foreign(zone)] : []));
 }
 
@@ -45,7 +45,7 @@ export async function untilOutOfDns(context: Context, host: string): Promise<boo
     });
   const wait = async ({ show }: { show(lines: string[]): void }): Promise<boolean> => {
     const isOut = (zones: ZoneInfo[]): boolean => !timesOf(zones).includes(null);
-    const zones = await lookUntil(() => zonesOf(context), isOut, { timeoutMs: 30_000, everyMs: 500 });
+    const zones = await pollAgentUntil(() => zonesOf(context), isOut, { timeoutMs: 30_000, everyMs: 500 });
     if (!isOut(zones)) {
       const why =
         zones.flatMap(({ faults }) => faults)[0] ?? 'no other host can replace it in the DNS records';
@@ -54,7 +54,7 @@ export async function untilOutOfDns(context: Context, host: string): Promise<boo
     }
     const leftMs = Math.max(0, ...timesOf(zones).map(Number));
     if (leftMs === 0) return true;
-    show([`${host} was removed from public DNS, and resolvers may return it for ${span(leftMs)} more`]);
+    show([`${host} was removed from public DNS, and resolvers may return it for ${durationText(leftMs)} more`]);
     await sleep(leftMs);
     show([]);
     context.tell(`the TTL has expired: no visitor is sent to ${host}`);

@@ -1,7 +1,7 @@
 /** Shows domains: one row for each route, and their faults below. */
 
 import type { CertificateInfo, DomainInfo } from '../../../protocol/base/contract/domains.ts';
-import { faultLines, NO_PORT, shownRoutes } from '../../../protocol/base/formats/domains.ts';
+import { faultLines, NO_ROUTE_PORT, domainTableRoutes } from '../../../protocol/base/formats/domains.ts';
 import { HEALTH_WORDS, outageLines } from '../../../protocol/base/words/address-health.ts';
 import { count, oneLine, type Style } from '../../base/output/output.ts';
 import { type Cell, table } from '../../base/output/table.ts';
@@ -26,9 +26,9 @@ const outagesOfReady = (domains: readonly DomainInfo[]): string[] =>
   outageLines(domains.flatMap(({ state, health = [] }) => (state === 'ready' ? health : [])));
 
 const rowsOf = (domain: DomainInfo, style: Style): Cell[][] =>
-  shownRoutes(domain).map(({ path, service, port, redirect, tasks, isKept, access = 'public' }) => [
+  domainTableRoutes(domain).map(({ path, service, port, redirect, tasks, isKept, access = 'public' }) => [
     `${domain.isPlain ? 'http' : 'https'}://${domain.name}${path}`,
-    port === NO_PORT
+    port === NO_ROUTE_PORT
       ? 'subdomains that users deploy'
       : service === ''
         ? 'the console'

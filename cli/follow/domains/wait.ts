@@ -1,16 +1,16 @@
 /** Waits until domains are served, and shows the progress. Ctrl-C ends only the wait. */
 
-import type { Envelope } from '../../../protocol/base/contract/api.ts';
+import type { ApiEnvelope } from '../../../protocol/base/contract/api.ts';
 import type { DomainInfo } from '../../../protocol/base/contract/domains.ts';
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import { faultLines } from '../../../protocol/base/formats/domains.ts';
-import { fewOf } from '../../../protocol/base/text/few-of.ts';
+import { shortList } from '../../../protocol/base/text/few-of.ts';
 import { hasChange } from '../../../protocol/base/words/older.ts';
 import { EXIT } from '../../base/failure.ts';
 import { oneLine } from '../../base/output/output.ts';
 import { type Context, sayJson, show } from '../../connection/context.ts';
 import { detachable } from '../wait/detachable.ts';
-import { lookUntil, orSilence } from '../wait/look.ts';
+import { pollAgentUntil, orSilence } from '../wait/look.ts';
 import { awaitOutcome, endWith, type WaitOptions } from '../wait/settle.ts';
 import { domainTable } from './table.ts';
 
@@ -45,7 +45,7 @@ const watch = (
   detachable(
     context,
     (progress) =>
-      lookUntil(
+      pollAgentUntil(
         () => lookAt(context, names),
         (domains) => {
           const waiting = domains.filter((one) =>
@@ -70,11 +70,11 @@ async function watchWithHttps(
   const domains = await watch(context, names, timeoutMs, null, stateOf);
   const hasHttps = (all: DomainInfo[]): boolean => withoutHttps(all).length === 0;
   const grace = { timeoutMs: Math.min(timeoutMs, HTTPS_GRACE_MS), everyMs: LOOK_MS };
-  return hasHttps(domains) ? domains : lookUntil(() => lookAt(context, names), hasHttps, grace);
+  return hasHttps(domains) ? domains : pollAgentUntil(() => lookAt(context, names), hasHttps, grace);
 }
 
 interface Answered {
-  answer: Envelope<unknown>;
+  answer: ApiEnvelope<unknown>;
   text: string;
   /** serial number of the certificate that is to be replaced */
   replaces?: string | null;
@@ -147,13 +147,13 @@ export async function untilDeployServed(
   const elsewhere = namesOf(late.filter(({ pointsHere }) => !pointsHere));
   if (elsewhere.length > 0)
     context.tell(
-      `note: visitors may not reach ${fewOf(elsewhere)} yet: \`shoal domain ls\` shows what is still missing`,
+      `note: visitors may not reach ${shortList(elsewhere)} yet: \`shoal domain ls\` shows what is still missing`,
     );
   const awaited = namesOf(late.filter(({ pointsHere }) => pointsHere));
   const dark = awaited.length > 0 ? (await watchWithHttps(context, awaited, timeoutMs)).filter(isDark) : [];
   if (dark.length === 0) return [];
   return [
     ...faultLines(dark).map(oneLine),
-    `shoal: the services are deployed, but visitors cannot reach ${fewOf(namesOf(dark))}: see \`shoal domain ls\``,
+    `shoal: the services are deployed, but visitors cannot reach ${shortList(namesOf(dark))}: see \`shoal domain ls\``,
   ];
 }

@@ -1,5 +1,5 @@
-import type { DeployResult, Envelope } from '../../../protocol/base/contract/api.ts';
-import type { Wanted } from '../../../protocol/base/contract/results.ts';
+import type { DeployResult, ApiEnvelope } from '../../../protocol/base/contract/api.ts';
+import type { DeployedService } from '../../../protocol/base/contract/results.ts';
 import { EXIT } from '../../base/failure.ts';
 import { type Context, show } from '../../connection/context.ts';
 import { resultTable, tellResults } from '../results.ts';
@@ -15,7 +15,7 @@ export async function withEarlierProblems(context: Context, options: SettleOptio
 /** Prints the change, then waits until the tasks run. */
 export const follow = async (
   context: Context,
-  answer: Promise<Envelope<DeployResult>>,
+  answer: Promise<ApiEnvelope<DeployResult>>,
   waitOptions: SettleOptions,
 ): Promise<number> => {
   const envelope = await answer;
@@ -32,7 +32,7 @@ export const settleAll = async (
   context: Context,
   results: readonly DeployResult[],
   waitOptions: SettleOptions,
-  envelope: Envelope<unknown>,
+  envelope: ApiEnvelope<unknown>,
 ): Promise<number> => {
   const wanted = results.map(async (result) => {
     const { data } = await context.call('GET /services/:service', { params: { service: result.id } });
@@ -44,9 +44,9 @@ export const settleAll = async (
 /** Shows the results of a command that has changed several services, and waits for them. */
 export async function followAll(
   context: Context,
-  wanted: Wanted[],
+  wanted: DeployedService[],
   options: SettleOptions,
-  envelope: Envelope<unknown>,
+  envelope: ApiEnvelope<unknown>,
 ): Promise<number> {
   const results = wanted.map(({ result }) => result);
   if (!context.json) tellResults(context, results);

@@ -1,22 +1,22 @@
 /** Waits until deployed services run. Asks the agent repeatedly and returns its last answer. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Wanted } from '../../../protocol/base/contract/results.ts';
-import { createJobOutput } from '../../../protocol/base/wait/job-output.ts';
-import type { Scope } from '../../../protocol/base/wait/scope.ts';
-import type { Standing } from '../../../protocol/base/wait/standing.ts';
-import { rowsOf } from '../../../protocol/base/wait/wait-rows.ts';
-import { createWait, type Look, type WaitLimits } from '../../../protocol/base/wait/waiting.ts';
-import { harmless } from '../../base/output/harmless.ts';
+import type { DeployedService } from '../../../protocol/base/contract/results.ts';
+import { createJobLogTracker } from '../../../protocol/base/wait/job-output.ts';
+import type { WaitScope } from '../../../protocol/base/wait/scope.ts';
+import type { ServiceProgress } from '../../../protocol/base/wait/standing.ts';
+import { progressRowsOf } from '../../../protocol/base/wait/wait-rows.ts';
+import { createDeployWait, type WaitSnapshot, type WaitLimits } from '../../../protocol/base/wait/waiting.ts';
+import { sanitizeLine } from '../../base/output/harmless.ts';
 import type { Context } from '../../connection/context.ts';
 import { orSilence } from './look.ts';
 import type { WaitDisplay } from './wait-display.ts';
 
 const POLL_MS = 250;
 
-type Answers = Pick<Look, 'services' | 'tasks'>;
+type Answers = Pick<WaitSnapshot, 'services' | 'tasks'>;
 
-export const look = async (context: Context): Promise<Answers> => {
+export const fetchServicesAndTasks = async (context: Context): Promise<Answers> => {
   const [services, tasks] = await Promise.all([
     context.call('GET /services', { query: { outcome: true } }),
     context.call('GET /tasks', { query: { activity: true } }),
@@ -29,19 +29,19 @@ export const ageOf = (time: string): number => Date.now() - Date.parse(time);
 const printOutput = async (context: Context, service: string, abandon: AbortSignal, display: WaitDisplay) => {
   const query = { follow: true, untilEnd: true, latest: true };
   for await (const { task, stream, line } of context.logs({ params: { service }, query, abandon }))
-    display.print(harmless(stream === 'shoal' ? `note: ${task}: ${line}` : `${task} | ${line}`));
+    display.print(sanitizeLine(stream === 'shoal' ? `note: ${task}: ${line}` : `${task} | ${line}`));
 };
 
 /** Ends when all services are done, one can no longer finish, or the time is up. Prints the output of the jobs that others wait for. */
 export const waitForServices = async (
   context: Context,
-  wanted: readonly Wanted[],
-  limits: WaitLimits & Scope,
+  wanted: readonly DeployedService[],
+  limits: WaitLimits & WaitScope,
   display: WaitDisplay,
-): Promise<Standing[]> => {
-  const judgeNow = createWait(wanted, limits);
+): Promise<ServiceProgress[]> => {
+  const judgeNow = createDeployWait(wanted, limits);
   const over = new AbortController();
-  const jobs = createJobOutput();
+  const jobs = createJobLogTracker();
   const follow = (id: string): Promise<void> =>
     printOutput(context, id, over.signal, display).then(
       () => jobs.close(id, 'whole'),
@@ -49,7 +49,7 @@ export const waitForServices = async (
     );
   try {
     while (true) {
-      const { answer, silence } = await orSilence(look(context));
+      const { answer, silence } = await orSilence(fetchServicesAndTasks(context));
       const { standings, isOver } = judgeNow(performance.now(), answer && { ...answer, ageOf }, silence);
       for (const id of jobs.begun(standings)) void follow(id);
       if (isOver) {
@@ -58,7 +58,7 @@ export const waitForServices = async (
         for (const note of jobs.notes()) display.print(`note: ${note}`);
         return standings;
       }
-      display.show(standings.flatMap(rowsOf));
+      display.show(standings.flatMap(progressRowsOf));
       await sleep(POLL_MS);
     }
   } finally {

@@ -1,10 +1,10 @@
 /** `shoal host drain`: asks the agent to drain a host, and shows what it does. */
 
-import type { Envelope, HostInfo } from '../../../protocol/base/contract/api.ts';
-import type { Copied, Drain, Drained } from '../../../protocol/base/contract/moves.ts';
-import { leftText, lossLines } from '../../../protocol/base/words/moves.ts';
+import type { ApiEnvelope, HostInfo } from '../../../protocol/base/contract/api.ts';
+import type { MoveProgressLine, DrainResult, DrainedLine } from '../../../protocol/base/contract/moves.ts';
+import { describeRemainder, drainLossLines } from '../../../protocol/base/words/moves.ts';
 import { CommandError, EXIT } from '../../base/failure.ts';
-import { span } from '../../base/output/output.ts';
+import { durationText } from '../../base/output/output.ts';
 import { ask } from '../../connection/confirm.ts';
 import { type Context, sayJson, show } from '../../connection/context.ts';
 import { untilOutOfDns } from '../domains/records.ts';
@@ -21,7 +21,7 @@ async function isWanted(context: Context, host: string, withData: boolean): Prom
   const { stdin, stderr } = context.io;
   if (context.json || !stdin?.isTTY || !stderr.isTTY) return true;
   const { id, name } = (await context.call('GET /hosts/:host', { params: { host } })).data;
-  const losses = lossLines((await context.call('GET /volumes', {})).data, id, withData);
+  const losses = drainLossLines((await context.call('GET /volumes', {})).data, id, withData);
   if (losses.length === 0) return true;
   for (const line of losses) context.tell(line);
   return ask(context, 'leaves files behind', `Drain ${name} anyway?`);
@@ -39,18 +39,18 @@ export async function drain(
   }
   const body = { withData, timeoutMs: detach ? 0 : timeout, bytesPerSecond: bwlimit };
   const moves = watchMoves(context);
-  let drained: Envelope<HostInfo> | undefined;
+  let drained: ApiEnvelope<HostInfo> | undefined;
   let since = 0;
-  const noteDrained = (answer: Envelope<HostInfo>): void => {
+  const noteDrained = (answer: ApiEnvelope<HostInfo>): void => {
     drained = answer;
     since = performance.now();
     if (!context.json || detach)
       show(context, answer, ({ name }) => `${name} is drained: its tasks are moving to other hosts`);
   };
-  let data: Drain | undefined;
+  let data: DrainResult | undefined;
   try {
     const lines = context.operation('POST /hosts/:host/drain', { params: { host }, body });
-    ({ data } = await showOperation<Drain, Copied | Drained>(context, lines, {
+    ({ data } = await showOperation<DrainResult, MoveProgressLine | DrainedLine>(context, lines, {
       cancels: () => withData && !drained,
       onCancel: moves.onCancel,
       onLine: (line) => ('drained' in line ? noteDrained(line.drained) : moves.onLine(line)),
@@ -69,7 +69,7 @@ export async function drain(
   else if (converged) context.say(context.style.good(`${name} has no tasks left`));
   else {
     const more = tasks[0] ? `: \`shoal why ${tasks[0].name}\` shows the reason` : '';
-    context.tell(`shoal: ${name} is not empty after ${span(waitedMs)}: ${leftText(data)}${more}`);
+    context.tell(`shoal: ${name} is not empty after ${durationText(waitedMs)}: ${describeRemainder(data)}${more}`);
   }
   return converged && isOut !== false ? EXIT.done : EXIT.failed;
 }

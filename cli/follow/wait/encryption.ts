@@ -1,11 +1,11 @@
 /** Waits until the hosts follow the setting for encryption, and tells what is encrypted. */
-import type { Envelope } from '../../../protocol/base/contract/api.ts';
+import type { ApiEnvelope } from '../../../protocol/base/contract/api.ts';
 import type { EncryptionInfo } from '../../../protocol/base/contract/encryption.ts';
-import { mixedText, slowText } from '../../../protocol/base/words/encryption.ts';
+import { describeMixedEncryption, slowWireGuardWarning } from '../../../protocol/base/words/encryption.ts';
 import { count, oneLine } from '../../base/output/output.ts';
 import type { Context } from '../../connection/context.ts';
 import { detachable } from './detachable.ts';
-import { lookUntil } from './look.ts';
+import { pollAgentUntil } from './look.ts';
 
 const LOOK_MS = 250;
 
@@ -13,11 +13,11 @@ const LOOK_MS = 250;
 const isMoving = ({ pairs, hosts }: EncryptionInfo): boolean =>
   pairs.some(({ isAway }) => !isAway) || hosts.some(({ traffic }) => traffic === 'cut-off');
 
-export const awaitChangeover = (context: Context, timeoutMs: number): Promise<Envelope<EncryptionInfo>> =>
+export const awaitChangeover = (context: Context, timeoutMs: number): Promise<ApiEnvelope<EncryptionInfo>> =>
   detachable(
     context,
     (progress) =>
-      lookUntil(
+      pollAgentUntil(
         () => context.call('GET /networks/encryption', {}),
         ({ data }) => {
           if (isMoving(data)) progress.show([`waiting for ${count(data.openPairs, 'pair')} of hosts`]);
@@ -39,7 +39,7 @@ export function trafficText({ isOn, traffic, hosts }: EncryptionInfo): string {
 
 export function tellSlowHosts(context: Context, { isOn, hosts }: EncryptionInfo): void {
   const slow = hosts.filter(({ wireGuard }) => wireGuard === 'wireguard-go').map(({ host }) => host);
-  if (isOn && slow.length > 0) context.tell(`note: ${oneLine(slowText(slow))}`);
+  if (isOn && slow.length > 0) context.tell(`note: ${oneLine(slowWireGuardWarning(slow))}`);
 }
 
 /** Returns true if the hosts follow the setting `isOn`. Otherwise it prints why not. */
@@ -48,7 +48,7 @@ export function tellShortfall(context: Context, info: EncryptionInfo, isOn: bool
     context.tell(
       `shoal: encryption was turned ${info.isOn ? 'on' : 'off'} in the meantime: \`shoal events\` shows where`,
     );
-  else if (info.traffic === 'mixed') context.tell(`shoal: ${oneLine(mixedText(info))}`);
+  else if (info.traffic === 'mixed') context.tell(`shoal: ${oneLine(describeMixedEncryption(info))}`);
   else return true;
   return false;
 }

@@ -1,16 +1,16 @@
 /** Waits for one run of a scheduled job, and prints its output. Ctrl-C ends only the wait. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Envelope } from '../../../protocol/base/contract/api.ts';
-import type { JobInfo, JobRequested } from '../../../protocol/base/contract/jobs.ts';
+import type { ApiEnvelope } from '../../../protocol/base/contract/api.ts';
+import type { JobInfo, JobRunReceipt } from '../../../protocol/base/contract/jobs.ts';
 import {
-  isFailed,
+  isFailedResult,
   isRunOver,
-  resultText,
-  runFrom,
-  verdictOf,
+  describeJobRun,
+  firstRunSince,
+  decisiveTaskOfRun,
 } from '../../../protocol/base/words/job-words.ts';
 import { CommandError, EXIT } from '../../base/failure.ts';
-import { oneLine, span } from '../../base/output/output.ts';
+import { oneLine, durationText } from '../../base/output/output.ts';
 import { endOnInterrupt } from '../../base/process/interrupt.ts';
 import { type Context, sayJson } from '../../connection/context.ts';
 import { logPrinter } from '../log-printer.ts';
@@ -26,8 +26,8 @@ const LAST_LINES_MS = 15_000;
 /** Returns the job once the run has ended. */
 async function awaitEnd(
   context: Context,
-  { id, service, scheduledAt }: JobRequested,
-): Promise<Envelope<JobInfo>> {
+  { id, service, scheduledAt }: JobRunReceipt,
+): Promise<ApiEnvelope<JobInfo>> {
   let goodAt = performance.now();
   let told: string | null = null;
   for (; ; await sleep(POLL_MS)) {
@@ -36,12 +36,12 @@ async function awaitEnd(
     );
     if (answer && isRunOver(answer.data, scheduledAt)) return answer;
     const job = answer?.data;
-    const isBegun = job && runFrom(job, scheduledAt).length > 0;
+    const isBegun = job && firstRunSince(job, scheduledAt).length > 0;
     const why = silence ?? job?.waiting?.why ?? (isBegun || job?.waiting ? null : 'no host has started it');
     if (why === null) goodAt = performance.now();
     const waitedMs = performance.now() - goodAt;
     if (waitedMs >= TIMEOUT_MS) {
-      const message = `stopped waiting for ${service} after ${span(waitedMs)}: ${why}; the run is not cancelled, and \`shoal job ls ${service}\` shows it`;
+      const message = `stopped waiting for ${service} after ${durationText(waitedMs)}: ${why}; the run is not cancelled, and \`shoal job ls ${service}\` shows it`;
       throw new CommandError({ code: 'NOT_RUNNING', message });
     }
     if (why === null || why === told || waitedMs < TELL_AFTER_MS) continue;
@@ -53,7 +53,7 @@ async function awaitEnd(
 /** Resolves with true if the output was printed to its end. */
 async function printOutput(
   context: Context,
-  { id, scheduledAt }: JobRequested,
+  { id, scheduledAt }: JobRunReceipt,
   abandon: AbortSignal,
 ): Promise<boolean> {
   const print = logPrinter(context, ({ stream, task }) =>
@@ -69,19 +69,19 @@ async function printOutput(
 }
 
 /** Returns the exit code of the run: that of a task that has failed, or 1 if that task has none. */
-function report(context: Context, { scheduledAt }: JobRequested, answer: Envelope<JobInfo>): number {
-  const tasks = runFrom(answer.data, scheduledAt);
+function report(context: Context, { scheduledAt }: JobRunReceipt, answer: ApiEnvelope<JobInfo>): number {
+  const tasks = firstRunSince(answer.data, scheduledAt);
   if (context.json) sayJson(context, { ...answer, data: tasks });
-  const task = verdictOf(tasks)!;
-  if (!isFailed(task.result)) return EXIT.done;
+  const task = decisiveTaskOfRun(tasks)!;
+  if (!isFailedResult(task.result)) return EXIT.done;
   const { result, exitCode, message } = task;
   const code = result === 'failed' && exitCode !== null && exitCode > 0 ? exitCode : null;
   const why = code === null && message ? `: ${message}` : '';
-  context.tell(oneLine(`shoal: ${task.task} on ${task.host}: ${resultText(task)}${why}`));
+  context.tell(oneLine(`shoal: ${task.task} on ${task.host}: ${describeJobRun(task)}${why}`));
   return code ?? EXIT.failed;
 }
 
-export async function followRun(context: Context, begun: JobRequested): Promise<number> {
+export async function followRun(context: Context, begun: JobRunReceipt): Promise<number> {
   const { service } = begun;
   const stopListening = endOnInterrupt(() =>
     context.tell(`stopped waiting; the run continues: \`shoal job ls ${service}\` shows its result`),
@@ -91,7 +91,7 @@ export async function followRun(context: Context, begun: JobRequested): Promise<
   try {
     const answer = await awaitEnd(context, begun);
     // A slow reader of a pipe must get all lines, so only a lost host ends the output early.
-    const isLost = runFrom(answer.data, begun.scheduledAt).some(({ result }) => result === 'lost');
+    const isLost = firstRunSince(answer.data, begun.scheduledAt).some(({ result }) => result === 'lost');
     const late = isLost ? [sleep(LAST_LINES_MS, false, { ref: false })] : [];
     if (!(await Promise.race([printed, ...late])))
       context.tell(`shoal: the output is not complete here: \`shoal logs ${service}\` shows it`);

@@ -30,7 +30,7 @@ export async function orNone<T>(look: Promise<{ data: T[] }>): Promise<T[]> {
 }
 
 /** Returns the first answer that `isOver` accepts, or the one after the timeout. Throws if that last one does not come. */
-export async function lookUntil<T extends object>(
+export async function pollAgentUntil<T extends object>(
   look: () => Promise<T>,
   isOver: (answer: T) => boolean,
   { timeoutMs, everyMs }: { timeoutMs: number; everyMs: number },

@@ -2,7 +2,7 @@
 
 import type { Context } from '../../connection/context.ts';
 import { detachable } from './detachable.ts';
-import { lookUntil } from './look.ts';
+import { pollAgentUntil } from './look.ts';
 
 const LIMITS = { timeoutMs: 600_000, everyMs: 250 };
 
@@ -13,7 +13,7 @@ export async function untilOldEnded(
 ): Promise<void> {
   for (const { id, service } of services) {
     const look = async () => (await context.call('GET /stopping/:id', { params: { id } })).data;
-    const hosts = await detachable(context, () => lookUntil(look, (left) => left.length === 0, LIMITS));
+    const hosts = await detachable(context, () => pollAgentUntil(look, (left) => left.length === 0, LIMITS));
     if (hosts.length > 0)
       context.tell(`note: old containers of ${service} are still stopping on ${hosts.join(', ')}`);
   }

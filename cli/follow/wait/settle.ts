@@ -1,16 +1,16 @@
 /** Waits until services run as specified and shows the progress. Ctrl-C ends only the wait. */
 
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import type { Envelope } from '../../../protocol/base/contract/api.ts';
+import type { ApiEnvelope } from '../../../protocol/base/contract/api.ts';
 import type { Fix } from '../../../protocol/base/contract/problems.ts';
-import type { Downtime, Monitor, Wanted } from '../../../protocol/base/contract/results.ts';
-import type { Scope } from '../../../protocol/base/wait/scope.ts';
-import { type Standing, wantedAsItIs } from '../../../protocol/base/wait/standing.ts';
-import { shownState, taskText } from '../../../protocol/base/wait/wait-rows.ts';
-import { DEFAULT_TIMEOUT_MS, type WaitLimits } from '../../../protocol/base/wait/waiting.ts';
-import { labelFixes } from '../../../protocol/base/words/fixes.ts';
+import type { DowntimeOption, MonitorOptions, DeployedService } from '../../../protocol/base/contract/results.ts';
+import type { WaitScope } from '../../../protocol/base/wait/scope.ts';
+import { type ServiceProgress, unchangedService } from '../../../protocol/base/wait/standing.ts';
+import { shownTaskState, taskMessage } from '../../../protocol/base/wait/wait-rows.ts';
+import { DEFAULT_WAIT_TIMEOUT_MS, type WaitLimits } from '../../../protocol/base/wait/waiting.ts';
+import { mergeFixLists } from '../../../protocol/base/words/fixes.ts';
 import { EXIT } from '../../base/failure.ts';
-import { oneLine, span } from '../../base/output/output.ts';
+import { oneLine, durationText } from '../../base/output/output.ts';
 import { parseMillis } from '../../base/text/duration.ts';
 import { endNotes } from '../../base/words/end-notes.ts';
 import { causesOf, doneText, problemsOf, shortfallOf, warningsOf } from '../../base/words/end-words.ts';
@@ -28,22 +28,22 @@ export interface WaitOptions {
 }
 
 /** Options of commands that make a release, and wait for it. */
-export interface ReleaseOptions extends Downtime {
+export interface ReleaseOptions extends DowntimeOption {
   timeout?: number;
   monitor?: number;
   detach?: boolean;
 }
 
 export interface SettleOptions extends ReleaseOptions {
-  scope?: Scope;
+  scope?: WaitScope;
   /** hides the progress lines of a wait that goes well */
   isQuiet?: boolean;
   /** runs after the wait and before the final output; returns the reasons, if any, why the command still fails */
-  finish?: (isDone: boolean, standings: Standing[]) => Promise<string[]>;
+  finish?: (isDone: boolean, standings: ServiceProgress[]) => Promise<string[]>;
 }
 
 /** How to take back a deploy that has failed. */
-export interface WayBack {
+export interface RollbackAdvice {
   /** the name that `shoal rollback` takes for the stack; undefined if that would miss a failed update */
   name: string | undefined;
   lines: string[];
@@ -62,7 +62,7 @@ export const withWaitOptions = (command: Command): Command =>
     .addOption(
       new Option('--timeout <duration>', 'longest time to wait')
         .argParser(parseTimeout)
-        .default(DEFAULT_TIMEOUT_MS, '60s'),
+        .default(DEFAULT_WAIT_TIMEOUT_MS, '60s'),
     )
     .option('-d, --detach', 'do not wait');
 
@@ -90,12 +90,12 @@ export const withReleaseOptions = (command: Command): Command =>
     .option('-d, --detach', 'do not wait');
 
 /** The agents carry out an update, so they must hear of these options. */
-export const releaseQuery = ({ monitor, allowDowntime }: ReleaseOptions): Monitor => ({
+export const releaseQuery = ({ monitor, allowDowntime }: ReleaseOptions): MonitorOptions => ({
   allowDowntime,
   monitorMs: monitor === undefined ? undefined : Math.round(monitor),
 });
 
-async function wait(context: Context, wanted: Wanted[], limits: WaitLimits & Scope, isQuiet = false) {
+async function wait(context: Context, wanted: DeployedService[], limits: WaitLimits & WaitScope, isQuiet = false) {
   const start = performance.now();
   const standings = await detachable(context, (progress) =>
     waitForServices(context, wanted, limits, createWaitDisplay(context, progress, isQuiet)),
@@ -106,17 +106,17 @@ async function wait(context: Context, wanted: Wanted[], limits: WaitLimits & Sco
 }
 
 /** Falls back to the stack's rollback: a deploy that has only timed out has no problem yet, but can still be rolled back. */
-function fixesAfter(standings: readonly Standing[], back?: WayBack | null): Fix[][] {
+function fixesAfter(standings: readonly ServiceProgress[], back?: RollbackAdvice | null): Fix[][] {
   const { fixes } = shortfallOf(standings, back?.name);
   return fixes.flat().length === 0 && back ? [[back.fix]] : fixes;
 }
 
 /** The problems of `shoal status`, then the reason, and last the fixes. */
-function failureLines(standings: Standing[], waitedMs: number, back?: WayBack | null): string[] {
+function failureLines(standings: ServiceProgress[], waitedMs: number, back?: RollbackAdvice | null): string[] {
   const { problems, what, why, advice } = shortfallOf(standings, back?.name);
   const lines = [
     ...problems,
-    `shoal: ${what} after ${span(waitedMs)}: ${why}`,
+    `shoal: ${what} after ${durationText(waitedMs)}: ${why}`,
     advice,
     ...(back?.lines ?? []),
   ];
@@ -124,10 +124,10 @@ function failureLines(standings: Standing[], waitedMs: number, back?: WayBack | 
 }
 
 /** The keys of `--json`. */
-function outcomeKeys(standings: readonly Standing[], back?: WayBack | null) {
+function outcomeKeys(standings: readonly ServiceProgress[], back?: RollbackAdvice | null) {
   const problems = problemsOf(standings);
   const differences = standings.flatMap(({ outcome }) => outcome?.findings ?? []);
-  const fixes = labelFixes(fixesAfter(standings, back)).map(({ fix }) => fix);
+  const fixes = mergeFixLists(fixesAfter(standings, back)).map(({ fix }) => fix);
   return {
     ...(problems.length > 0 && { problems }),
     ...(fixes.length > 0 && { fixes }),
@@ -136,11 +136,11 @@ function outcomeKeys(standings: readonly Standing[], back?: WayBack | null) {
 }
 
 /** Waits for the outcome of services whose version the command has not changed. `failure` has its last lines, if it fails. */
-export async function awaitOutcome(context: Context, names: readonly string[], limits: WaitLimits & Scope) {
+export async function awaitOutcome(context: Context, names: readonly string[], limits: WaitLimits & WaitScope) {
   const answers = await Promise.all(
     [...new Set(names)].map((service) => context.call('GET /services/:service', { params: { service } })),
   );
-  const wanted = answers.map(({ data }) => wantedAsItIs(data));
+  const wanted = answers.map(({ data }) => unchangedService(data));
   const { standings, isDone, waitedMs } = await wait(context, wanted, limits, true);
   return { failure: isDone ? [] : failureLines(standings, waitedMs), keys: outcomeKeys(standings) };
 }
@@ -157,15 +157,15 @@ export function endWith(context: Context, failure: readonly string[]): number {
  */
 export const settle = async (
   context: Context,
-  wanted: Wanted[],
+  wanted: DeployedService[],
   { timeout, monitor, scope, isQuiet, finish }: SettleOptions,
-  envelope: Envelope<unknown>,
-  wayBack?: (causes: Standing[]) => Promise<WayBack | null>,
+  envelope: ApiEnvelope<unknown>,
+  wayBack?: (causes: ServiceProgress[]) => Promise<RollbackAdvice | null>,
 ): Promise<number> => {
   const limits = { timeoutMs: timeout, monitorMs: monitor, ...scope };
   const { standings, isDone, waitedMs } = await wait(context, wanted, limits, isQuiet);
   const tasks = standings.flatMap(({ troubled }) => troubled);
-  const shown = tasks.map((task) => ({ ...task, state: shownState(task), message: taskText(task) }));
+  const shown = tasks.map((task) => ({ ...task, state: shownTaskState(task), message: taskMessage(task) }));
   if (!context.json && isDone) context.say(context.style.good(doneText(standings)));
   if (!context.json && shown.length > 0) context.say(taskTable(shown, context));
   const failure = (await finish?.(isDone, standings)) ?? [];

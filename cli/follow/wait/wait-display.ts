@@ -1,12 +1,12 @@
 /** Shows a wait on standard error: as one live table on a terminal, and as plain lines anywhere else. */
-import type { WaitRow } from '../../../protocol/base/contract/operations.ts';
+import type { ProgressRow } from '../../../protocol/base/contract/operations.ts';
 import { createStyle, oneLine } from '../../base/output/output.ts';
 import { isLive, type Progress } from '../../base/output/progress.ts';
 import { table } from '../../base/output/table.ts';
 import type { Context } from '../../connection/context.ts';
 
 export interface WaitDisplay {
-  show(rows: readonly WaitRow[]): void;
+  show(rows: readonly ProgressRow[]): void;
   /** shows progress that has no rows, such as that of a backup */
   showLines(lines: readonly string[]): void;
   /** prints a line that stays, above the table */
@@ -22,10 +22,10 @@ const REMINDER_MS = 30_000;
 /** The parts of a failure's line that change with each restart. */
 const COUNTERS = /\d+ failures|starts again in [\d.]+/g;
 
-const textOf = ({ message, detail }: WaitRow): string => [message, detail].filter((text) => text).join(', ');
+const textOf = ({ message, detail }: ProgressRow): string => [message, detail].filter((text) => text).join(', ');
 
 /** Returns a function that tells whether a line was already printed since the first failure. A crashing task repeats the same lines at each restart. */
-function createRepeatCheck(): (row: WaitRow) => boolean {
+function createRepeatCheck(): (row: ProgressRow) => boolean {
   const said = new Set<string>();
   return (row) => {
     if (row.kind === 'done' || (said.size === 0 && row.kind !== 'failure')) return false;
@@ -37,12 +37,12 @@ function createRepeatCheck(): (row: WaitRow) => boolean {
 }
 
 /** Returns a function that takes the current rows, and returns the lines that are due. */
-export function plainLines(): (now: number, rows: readonly WaitRow[]) => string[] {
+export function plainLines(): (now: number, rows: readonly ProgressRow[]) => string[] {
   const printed = new Map<string, { steady: string; detail: string | null; at: number }>();
   const isRepeat = createRepeatCheck();
   let waitedMs = 0;
   let last: { at: number; isWaiting: boolean } | undefined;
-  const isDue = (now: number, row: WaitRow): boolean => {
+  const isDue = (now: number, row: ProgressRow): boolean => {
     const { name, host, state, message, detail, kind } = row;
     const [key, steady] = [`${name} ${host}`, `${state} ${message}`];
     const before = printed.get(key);
@@ -64,12 +64,12 @@ export function plainLines(): (now: number, rows: readonly WaitRow[]) => string[
   };
 }
 
-const lineOf = (row: WaitRow): string =>
+const lineOf = (row: ProgressRow): string =>
   oneLine(
     `${row.name}${row.host ? ` on ${row.host}` : ''}: ${[row.state, textOf(row)].filter((text) => text).join(', ')}`,
   );
 
-const tableLines = (rows: readonly WaitRow[]): string[] => {
+const tableLines = (rows: readonly ProgressRow[]): string[] => {
   if (rows.length === 0) return [];
   const cells = rows.map((row) => [row.name, row.host ?? '', row.state, textOf(row)]);
   // Without colours and wrapping, since the lines are cut to the terminal by their length.
@@ -77,7 +77,7 @@ const tableLines = (rows: readonly WaitRow[]): string[] => {
 };
 
 /** Returns a function that takes the current rows, and now and then returns a line about a row that is not done. */
-export function reminders(): (now: number, rows: readonly WaitRow[]) => string[] {
+export function reminders(): (now: number, rows: readonly ProgressRow[]) => string[] {
   let dueAt: number | undefined;
   return (now, rows) => {
     const waiting = rows.filter(({ kind }) => kind !== 'done');
@@ -107,7 +107,7 @@ export function createWaitDisplay(context: Context, progress: Progress, isQuiet 
   const dueReminders = reminders();
   const dueProgress = progressReminders(performance.now());
   let isHiding = isQuiet;
-  const showPlain = (rows: readonly WaitRow[]): void => {
+  const showPlain = (rows: readonly ProgressRow[]): void => {
     const now = performance.now();
     if (rows.some(({ kind }) => kind === 'failure')) isHiding = false;
     for (const line of isHiding ? dueReminders(now, rows) : due(now, rows)) context.tell(line);

@@ -1,12 +1,12 @@
 /** `shoal host add`: turns a machine with SSH and sudo into a member of the mesh. Steps that are already done are skipped. */
 
-import type { HostInfo, Ping } from '../../../protocol/base/contract/api.ts';
+import type { HostInfo, PingInfo } from '../../../protocol/base/contract/api.ts';
 import { SITE_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { isOlder } from '../../../protocol/base/formats/releases.ts';
-import { SITES_ENCRYPT, WIREGUARD_PORT } from '../../../protocol/base/words/encryption.ts';
+import { isOlderVersion } from '../../../protocol/base/formats/releases.ts';
+import { SITES_NEED_ENCRYPTION, WIREGUARD_PORT } from '../../../protocol/base/words/encryption.ts';
 import { badRequest, CommandError, EXIT, UsageError } from '../../base/failure.ts';
 import { count, oneLine } from '../../base/output/output.ts';
-import { OWN, versionText } from '../../base/process/own-version.ts';
+import { OWN_VERSION, versionText } from '../../base/process/own-version.ts';
 import { type Context, sayJson } from '../../connection/context.ts';
 import { readContexts, rememberHost } from '../../connection/contexts/store.ts';
 import { stopUsersSharing } from '../../connection/ssh/sharing.ts';
@@ -19,34 +19,34 @@ import { dataOf, readFacts, runWithAgent } from './facts.ts';
 import { flagValue, mergeFlags, readFlags } from './flags.ts';
 import { damagedVersion, install, restart } from './install.ts';
 import { type Job, readTarget, urlOf, withJob } from './job.ts';
-import { isMeshNamed, type Mesh, memberFinder, reach, readMesh } from './members.ts';
-import { checkMix } from './mix.ts';
-import { checkChains, checkMachine, checkNeighbours, lackOf, supplyLack } from './needs.ts';
+import { isMeshNamed, type Mesh, memberFinder, connectToHost, readMesh } from './members.ts';
+import { checkVersionMix } from './mix.ts';
+import { checkChains, checkMachine, checkConflicts, missingPackages, installMissing } from './needs.ts';
 import { openPackages, type Packages } from './packages.ts';
 import { doctorOn, tryPaths } from './paths.ts';
 import { quote, reasonOf } from './shell.ts';
 import { moveToSite, prepareMembers } from './site.ts';
-import { placeVolumes, planVolumes, readRoom } from './volumes.ts';
+import { placeVolumes, planVolumes, parseVolumeStorage } from './volumes.ts';
 
 async function supply(host: Addition): Promise<void> {
   const { context, shell, options } = host;
   const flags = mergeFlags(host.facts.flags, host.given);
   if (!host.facts.isInstalled) checkMachine(shell.name, host.facts);
   if (!host.facts.agent?.mesh) {
-    checkNeighbours(shell.name, host.facts, flags);
+    checkConflicts(shell.name, host.facts, flags);
     await checkChains(shell, host.facts, flags);
   }
   const uses = { encrypts: host.encrypts !== undefined, volumes: host.needsXfs };
-  const lack = lackOf(host.facts, flags, uses);
+  const lack = missingPackages(host.facts, flags, uses);
   if (!lack) return;
-  const isForWireGuard = lack.what !== lackOf(host.facts, flags, { ...uses, encrypts: false })?.what;
+  const isForWireGuard = lack.what !== missingPackages(host.facts, flags, { ...uses, encrypts: false })?.what;
   const what = isForWireGuard ? `${lack.what} (WireGuard is needed ${host.encrypts})` : lack.what;
-  await supplyLack(context, shell, { ...lack, what }, options.installPackages);
+  await installMissing(context, shell, { ...lack, what }, options.installPackages);
   if (!host.changes.includes('packages')) host.changes.push('packages');
   host.facts = await readFacts(shell);
-  const left = lackOf(host.facts, flags, uses);
+  const left = missingPackages(host.facts, flags, uses);
   if (left) throw badRequest(`${shell.name} still ${left.what} after \`${lack.fix}\``);
-  checkNeighbours(shell.name, host.facts, flags);
+  checkConflicts(shell.name, host.facts, flags);
 }
 
 /** Returns the mesh to join; null: the host makes a new one, or stays in its own. An unreachable mesh is never replaced. */
@@ -81,7 +81,7 @@ function checkName({ shell, facts, given }: Addition, mesh: Mesh | null): void {
 /** Checks that the new host's version fits the mesh. An agent that the installer has not started keeps its own version. */
 function checkRelease({ shell, facts }: Addition, mesh: Mesh, packages: Packages): void {
   const { version } = facts.agent && !facts.isInstalled ? facts.agent : packages;
-  checkMix(mesh.hosts, [{ name: shell.name, version, processor: facts.processor }]);
+  checkVersionMix(mesh.hosts, [{ name: shell.name, version, processor: facts.processor }]);
 }
 
 /** Returns the agent's flags, or null if the host keeps those that it has. */
@@ -130,7 +130,7 @@ async function revive(host: Addition, packages: Packages): Promise<void> {
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;
     const damaged = damagedVersion(error);
-    if (!options.package && (!damaged || isOlder(OWN.version, damaged))) throw error;
+    if (!options.package && (!damaged || isOlderVersion(OWN_VERSION.version, damaged))) throw error;
     if (damaged) host.context.tell(`${shell.name}: the installed program is damaged`);
     await installAgent(host, await packages.get(checkMachine(shell.name, facts), shell.name));
   }
@@ -187,7 +187,7 @@ id -nG ${user} | tr ' ' '\\n' | grep -qxF "$1" || { usermod -aG "$1" ${user} && 
   return ran.code === 0;
 }
 
-function tellNotes(host: Addition, agent: Ping, others: readonly HostInfo[]): void {
+function tellNotes(host: Addition, agent: PingInfo, others: readonly HostInfo[]): void {
   const { context, facts, changes, options } = host;
   if (options.role && !changes.includes('joined') && !changes.includes('created'))
     context.tell(
@@ -206,7 +206,7 @@ function tellNotes(host: Addition, agent: Ping, others: readonly HostInfo[]): vo
 
 async function report(
   host: Addition,
-  agent: Ping,
+  agent: PingInfo,
   mesh: Mesh | null,
   remembered: string | null,
 ): Promise<number> {
@@ -276,13 +276,13 @@ export function addHost(
   const address = readTarget(target);
   const given = readFlags(options, more);
   const { site } = options;
-  if (site && options.encrypt === false) throw new UsageError(`${SITES_ENCRYPT}: omit --no-encrypt`);
-  const room = options.volumes === undefined ? null : readRoom(options.volumes);
+  if (site && options.encrypt === false) throw new UsageError(`${SITES_NEED_ENCRYPTION}: omit --no-encrypt`);
+  const room = options.volumes === undefined ? null : parseVolumeStorage(options.volumes);
   return withJob(context, options, async (job) => {
     let mesh: Mesh | null = null;
     const members = (processor: Processor) => membersWith(job, processor, mesh, address.user ?? undefined);
     const packages = await openPackages(job, options.package ?? [], members);
-    const host: Addition = { context, options, given, changes: [], ...(await reach(job, address)) };
+    const host: Addition = { context, options, given, changes: [], ...(await connectToHost(job, address)) };
     // Start a stopped agent first: only a running one reports its mesh, and it may be the only way to reach that mesh.
     if (host.facts.isInstalled && !host.facts.agent) await revive(host, packages);
     mesh = await meshFor(host);

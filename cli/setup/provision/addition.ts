@@ -2,7 +2,7 @@
 import type { Context } from '../../connection/context.ts';
 import type { FlagOptions } from './flags.ts';
 import type { JobOptions } from './job.ts';
-import type { Reached } from './members.ts';
+import type { ConnectedHost } from './members.ts';
 
 export interface AddOptions extends JobOptions, FlagOptions {
   installPackages?: boolean;
@@ -16,7 +16,7 @@ export interface AddOptions extends JobOptions, FlagOptions {
 }
 
 /** The host that is being added. */
-export interface Addition extends Reached {
+export interface Addition extends ConnectedHost {
   context: Context;
   options: AddOptions;
   /** flags of the command line for the agent */

@@ -1,14 +1,14 @@
 /** The steps of `shoal invite --cloud-init`. The invite is made last, so that a failure leaves none behind. */
 import type { InviteRoutes } from '../../../protocol/base/contract/invites.ts';
-import { isOlder } from '../../../protocol/base/formats/releases.ts';
+import { isOlderVersion } from '../../../protocol/base/formats/releases.ts';
 import { badRequest, UsageError } from '../../base/failure.ts';
 import { oneLine } from '../../base/output/output.ts';
-import { OWN, OWN_RELEASES } from '../../base/process/own-version.ts';
+import { OWN_VERSION, RELEASES_URL } from '../../base/process/own-version.ts';
 import { type Context, sayJson, tellFreshness } from '../../connection/context.ts';
 import { PROCESSORS } from '../../install/archive.ts';
 import { type Job, withJob } from './job.ts';
 import { readMesh } from './members.ts';
-import { checkMix } from './mix.ts';
+import { checkVersionMix } from './mix.ts';
 import { readAllGiven } from './packages.ts';
 import { readReleasedChecksum, releasedUrl } from './released.ts';
 import { type Download, scriptUserData, yamlUserData } from './user-data.ts';
@@ -72,7 +72,7 @@ function readUrl(text: string, from: string): string {
 async function givenSources(job: Job, given: readonly string[]): Promise<Source[]> {
   const urls = given.map((text) => readUrl(text, '--package'));
   const packages = await readAllGiven(job, urls);
-  const old = packages.find(({ version }) => isOlder(version, MIN_VERSION));
+  const old = packages.find(({ version }) => isOlderVersion(version, MIN_VERSION));
   if (old)
     throw badRequest(
       `--package has shoal ${old.version}, which cannot join by itself: use ${MIN_VERSION} or later`,
@@ -81,7 +81,7 @@ async function givenSources(job: Job, given: readonly string[]): Promise<Source[
 }
 
 async function releasedSources({ context, doing }: Job): Promise<Source[]> {
-  const releases = context.io.env['SHOAL_RELEASES'] || OWN_RELEASES;
+  const releases = context.io.env['SHOAL_RELEASES'] || RELEASES_URL;
   if (!releases)
     throw new UsageError(
       'this build of shoal has no release to download: serve a package from `npm run release`, and add --package URL',
@@ -93,7 +93,7 @@ async function releasedSources({ context, doing }: Job): Promise<Source[]> {
     const url = readUrl(releasedUrl(releases, processor), 'SHOAL_RELEASES');
     try {
       const sha256 = await readReleasedChecksum(context.io.cwd, url);
-      sources.push({ processor, url, sha256, version: OWN.version });
+      sources.push({ processor, url, sha256, version: OWN_VERSION.version });
     } catch (error) {
       failures.push(`cannot read ${url}.sha256 (${Object(error).message})`);
     }
@@ -111,7 +111,7 @@ export async function printUserData(context: Context, options: InviteOptions): P
   const downloads = await withJob(context, {}, (job) =>
     given.length > 0 ? givenSources(job, given) : releasedSources(job),
   );
-  for (const source of downloads) checkMix(hosts, [{ ...source, name: 'the new server' }]);
+  for (const source of downloads) checkVersionMix(hosts, [{ ...source, name: 'the new server' }]);
   const encrypts = (await context.call('GET /networks/encryption', {})).data.isOn;
 
   const envelope = await context.call('POST /invite', { body });

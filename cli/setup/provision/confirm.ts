@@ -1,13 +1,13 @@
 /** Confirms the name and labels that `shoal host add` has given to a worker, so that they count for secrets (rule S3). */
-import type { Ping } from '../../../protocol/base/contract/api.ts';
-import { CONFIRMED_PREFIX } from '../../../protocol/base/formats/labels.ts';
+import type { PingInfo } from '../../../protocol/base/contract/api.ts';
+import { CONFIRMED_LABEL_PREFIX } from '../../../protocol/base/formats/labels.ts';
 import type { Context } from '../../connection/context.ts';
 import { flagValue, labelsIn } from './flags.ts';
 
 /** `given` has the agent's flags from the command line. Returns true if something new was confirmed. */
 export async function confirmWorker(
   context: Context,
-  agent: Pick<Ping, 'id' | 'host'>,
+  agent: Pick<PingInfo, 'id' | 'host'>,
   given: readonly string[],
   hasJoined: boolean,
 ): Promise<boolean> {
@@ -20,7 +20,7 @@ export async function confirmWorker(
   const { confirmed } = (await context.call('GET /hosts/:host', { params })).data;
   const news = facts.filter(([subject, value]) => confirmed && confirmed[subject] !== value);
   if (news.length === 0) return false;
-  const set = Object.fromEntries(news.map(([subject, value]) => [CONFIRMED_PREFIX + subject, value]));
+  const set = Object.fromEntries(news.map(([subject, value]) => [CONFIRMED_LABEL_PREFIX + subject, value]));
   await context.call('POST /hosts/:host/labels', { params, body: { set } });
   return true;
 }

@@ -1,7 +1,7 @@
 /** Decides whether the host that `host add` sets up must encrypt. */
 
 import type { HostInfo } from '../../../protocol/base/contract/api.ts';
-import { isPublic } from '../../../protocol/base/formats/public-address.ts';
+import { isPublicIpv4 } from '../../../protocol/base/formats/public-address.ts';
 import { dataOf, type Facts, runWithAgent } from './facts.ts';
 import { flagValue } from './flags.ts';
 import type { Shell } from './shell.ts';
@@ -9,7 +9,7 @@ import type { Shell } from './shell.ts';
 /** Returns a public address at which other hosts may reach this one. `outer`: its address outside of NAT. */
 export function publicAddressOf(facts: Facts, flags: readonly string[], outer?: string): string | undefined {
   const advertised = flagValue('--advertise', flags);
-  return (advertised === undefined ? [...facts.addresses, outer ?? ''] : [advertised]).find(isPublic);
+  return (advertised === undefined ? [...facts.addresses, outer ?? ''] : [advertised]).find(isPublicIpv4);
 }
 
 /** Asks the host's own agent, for a mesh that this machine does not know. */

@@ -1,10 +1,10 @@
 /** Reads what a host is and has, and runs `shoal` there. Reading changes nothing. */
-import type { Ping } from '../../../protocol/base/contract/api.ts';
+import type { PingInfo } from '../../../protocol/base/contract/api.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { badRequest } from '../../base/failure.ts';
 import { oneLine } from '../../base/output/output.ts';
 import type { Processor } from '../../install/archive.ts';
-import { type Ran, reasonOf, type Shell } from './shell.ts';
+import { type ScriptResult, reasonOf, type Shell } from './shell.ts';
 
 export interface Facts {
   /** `uname -sm` */
@@ -48,7 +48,7 @@ export interface Facts {
   /** process ids of the installed agent */
   pids: string;
   /** null: no agent answers */
-  agent: Ping | null;
+  agent: PingInfo | null;
 }
 
 const PROGRAMS =
@@ -125,7 +125,7 @@ export async function readFacts(shell: Shell): Promise<Facts> {
     flags: list('flags'),
     variables: list('variables'),
     pids: text('pids'),
-    agent: dataOf<{ agent: Ping | null }>(text('version'))?.agent ?? null,
+    agent: dataOf<{ agent: PingInfo | null }>(text('version'))?.agent ?? null,
   };
 }
 
@@ -134,5 +134,5 @@ export const dataOf = <T>(answer: string | Buffer): T | undefined =>
   tryOr(undefined, () => JSON.parse(String(answer)).data);
 
 /** Runs a script in which `shoal` and `$SHOAL_SOCKET` are those of the host's agent. */
-export const runWithAgent = (shell: Shell, script: string, input?: string): Promise<Ran> =>
+export const runWithAgent = (shell: Shell, script: string, input?: string): Promise<ScriptResult> =>
   shell.run(`${SETTINGS}\n${script}`, input);

@@ -1,12 +1,12 @@
 /** Runs the installer on a host. A failure leaves the version and the flags that ran before. */
 import { createReadStream, statSync } from 'node:fs';
-import { bytes } from '../../../protocol/base/text/bytes.ts';
+import { formatBytes } from '../../../protocol/base/text/bytes.ts';
 import { badRequest } from '../../base/failure.ts';
 import { oneLine } from '../../base/output/output.ts';
 import { versionText } from '../../base/process/own-version.ts';
 import type { Context } from '../../connection/context.ts';
 import type { Package } from '../../install/archive.ts';
-import { quote, type Ran, reasonOf, type Shell } from './shell.ts';
+import { quote, type ScriptResult, reasonOf, type Shell } from './shell.ts';
 
 const INSTALLER = new URL('../../install/install.sh', import.meta.url);
 
@@ -24,7 +24,7 @@ SHOAL_STEPS=1 sh $folder/install.sh ${source} ${options} && exit
 exit 1`;
 }
 
-function check(shell: Shell, ran: Ran): void {
+function check(shell: Shell, ran: ScriptResult): void {
   if (ran.code === 0) return;
   const logged = /^shoal agent: (.*)\n(?!.)/m.exec(String(ran.out))?.[1];
   throw badRequest(`${shell.name}: ${reasonOf(ran)}${logged ? ` (${oneLine(logged)})` : ''}`);
@@ -32,7 +32,7 @@ function check(shell: Shell, ran: Ran): void {
 
 /** Copies a package to the host, and runs the installer in it. */
 export async function install(context: Context, shell: Shell, found: Package, flags: Flags): Promise<void> {
-  context.tell(`${shell.name}: installing ${versionText(found)}, ${bytes(statSync(found.file).size)}`);
+  context.tell(`${shell.name}: installing ${versionText(found)}, ${formatBytes(statSync(found.file).size)}`);
   shell.doing('copying the package');
   const script = `${IN_FOLDER}
 cat >$folder/shoal.tgz

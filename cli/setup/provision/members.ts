@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import type { HostInfo } from '../../../protocol/base/contract/api.ts';
-import { hint } from '../../../protocol/base/text/nearest.ts';
+import { didYouMean } from '../../../protocol/base/text/nearest.ts';
 import { badRequest, CommandError } from '../../base/failure.ts';
 import { DEFAULT_SOCKET } from '../../connection/client/no-agent.ts';
 import type { Context } from '../../connection/context.ts';
@@ -19,12 +19,12 @@ export interface Mesh {
   hosts: HostInfo[];
 }
 
-export interface Reached {
+export interface ConnectedHost {
   shell: Shell;
   facts: Facts;
 }
 
-export interface Member extends Reached {
+export interface Member extends ConnectedHost {
   host: HostInfo;
 }
 
@@ -39,7 +39,7 @@ export async function readMesh(context: Context): Promise<Mesh> {
   return { id: mesh, hosts: data.filter(({ state }) => state !== 'left') };
 }
 
-export const reach = async (job: Job, address: SshAddress | null): Promise<Reached> => {
+export const connectToHost = async (job: Job, address: SshAddress | null): Promise<ConnectedHost> => {
   const shell = await openShell(job, address);
   shell.doing('examining the host');
   return { shell, facts: await readFacts(shell) };
@@ -49,17 +49,17 @@ export const reach = async (job: Job, address: SshAddress | null): Promise<Reach
  * Returns a function that logs in to a member. Remembered addresses come first, then the member's address in the mesh with
  * `user`. The agent that answers there must be that member.
  */
-export function memberFinder(job: Job, mesh: Mesh, user?: string): (host: HostInfo) => Promise<Reached> {
+export function memberFinder(job: Job, mesh: Mesh, user?: string): (host: HostInfo) => Promise<ConnectedHost> {
   const { remote, io } = job.context;
   const remembered = readContexts(io.env).contexts.find((one) => one.mesh === mesh.id)?.hosts ?? [];
   const known = [...(remote === null ? [] : [remote]), ...remembered].map(readTarget);
   const login = user ?? known[0]?.user ?? io.env.SUDO_USER ?? null;
-  const tried = new Map<string, Promise<Reached | CommandError>>();
-  const tryOnce = (address: SshAddress | null): Promise<Reached | CommandError> => {
+  const tried = new Map<string, Promise<ConnectedHost | CommandError>>();
+  const tryOnce = (address: SshAddress | null): Promise<ConnectedHost | CommandError> => {
     const key = address ? urlOf(address) : '';
     const attempt =
       tried.get(key) ??
-      reach(job, address).catch((error) => (error instanceof CommandError ? error : Promise.reject(error)));
+      connectToHost(job, address).catch((error) => (error instanceof CommandError ? error : Promise.reject(error)));
     tried.set(key, attempt);
     return attempt;
   };
@@ -83,16 +83,16 @@ export function memberFinder(job: Job, mesh: Mesh, user?: string): (host: HostIn
 }
 
 /** Logs in to the hosts that the command names, by their name in the mesh or as USER@HOST. No name stands for all hosts. */
-export async function reachMembers(job: Job, mesh: Mesh, names: string[], user?: string): Promise<Member[]> {
+export async function connectToMembers(job: Job, mesh: Mesh, names: string[], user?: string): Promise<Member[]> {
   const find = memberFinder(job, mesh, user);
   const members = new Map<string, Member>();
   for (const name of names.length > 0 ? names : mesh.hosts.map(({ id }) => id)) {
-    const direct = name.includes('@') ? await reach(job, readTarget(name)) : null;
+    const direct = name.includes('@') ? await connectToHost(job, readTarget(name)) : null;
     const host = mesh.hosts.find((one) => [one.id, one.name].includes(direct?.facts.agent?.id ?? name));
     const known = mesh.hosts.map((one) => one.name);
     if (!host)
       throw badRequest(
-        direct ? `no agent of this mesh answers at ${name}` : `there is no host ${name}${hint(name, known)}`,
+        direct ? `no agent of this mesh answers at ${name}` : `there is no host ${name}${didYouMean(name, known)}`,
       );
     if (!direct && host.state !== 'alive')
       throw badRequest(

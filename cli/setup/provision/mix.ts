@@ -1,8 +1,8 @@
 /** Refuses to install a release that does not work in one mesh with the other hosts (rule K6). */
 
 import type { HostInfo } from '../../../protocol/base/contract/api.ts';
-import { isOlder, oldestPartnerOf } from '../../../protocol/base/formats/releases.ts';
-import { shellWord } from '../../../protocol/base/text/shell-word.ts';
+import { isOlderVersion, oldestCompatibleRelease } from '../../../protocol/base/formats/releases.ts';
+import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
 import { badRequest } from '../../base/failure.ts';
 import { versionText } from '../../base/process/own-version.ts';
 import type { Processor } from '../../install/archive.ts';
@@ -18,12 +18,12 @@ export interface Installation {
 }
 
 function isTooOldFor(version: string, newer: string): boolean {
-  const oldest = oldestPartnerOf(newer);
-  return oldest !== null && isOlder(version, oldest);
+  const oldest = oldestCompatibleRelease(newer);
+  return oldest !== null && isOlderVersion(version, oldest);
 }
 
 /** Throws CommandError if the mesh would have incompatible versions after any of the installations, which happen in this order. */
-export function checkMix(hosts: readonly Host[], installations: readonly Installation[]): void {
+export function checkVersionMix(hosts: readonly Host[], installations: readonly Installation[]): void {
   let others = hosts;
   for (const installation of installations) {
     const { id = '', name, version } = installation;
@@ -39,7 +39,7 @@ export function checkMix(hosts: readonly Host[], installations: readonly Install
 }
 
 function oldPackageText(newer: Host, { name, version }: Installation): string {
-  const oldest = oldestPartnerOf(newer.version);
+  const oldest = oldestCompatibleRelease(newer.version);
   return (
     `${newer.name} runs ${newer.version}, which can share a mesh only with ${oldest} or later, and ${name} would run ${version}: ` +
     `use a package of ${oldest} or later`
@@ -47,11 +47,11 @@ function oldPackageText(newer: Host, { name, version }: Installation): string {
 }
 
 function oldHostsText(hosts: readonly Host[], { version, processor = 'x64' }: Installation): string {
-  const oldest = oldestPartnerOf(version);
+  const oldest = oldestCompatibleRelease(version);
   const old = hosts.filter((host) => isTooOldFor(host.version, version));
   const names = old.map(({ name }) => name).sort();
   const versions = [...new Set(old.map(versionText))].join(' and ');
-  const command = `shoal host upgrade ${names.map(shellWord).join(' ')} --package shoal-${oldest}.0-linux-${processor}.tgz`;
+  const command = `shoal host upgrade ${names.map(shellQuote).join(' ')} --package shoal-${oldest}.0-linux-${processor}.tgz`;
   return (
     `${names.join(', ')} ${old.length > 1 ? 'run' : 'runs'} ${versions}, and ${version} can share a mesh only with ${oldest} or later: ` +
     `install ${oldest} first, with \`${command}\``

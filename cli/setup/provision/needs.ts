@@ -1,16 +1,16 @@
 /** Judges whether a host can run shoal, and names the command that installs what is missing. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isOlder } from '../../../protocol/base/formats/releases.ts';
-import { NO_CHAIN } from '../../../protocol/base/words/docker-chains.ts';
+import { isOlderVersion } from '../../../protocol/base/formats/releases.ts';
+import { MISSING_CHAIN_PATTERN } from '../../../protocol/base/words/docker-chains.ts';
 import { badRequest } from '../../base/failure.ts';
 import type { Context } from '../../connection/context.ts';
 import type { Processor } from '../../install/archive.ts';
 import type { Facts } from './facts.ts';
 import { isSet } from './flags.ts';
-import { quote, type Ran, reasonOf, type Shell } from './shell.ts';
+import { quote, type ScriptResult, reasonOf, type Shell } from './shell.ts';
 
-export interface Lack {
+export interface MissingPackages {
   /** `has no Docker, nft` */
   what: string;
   /** a command for root; null: the system's package manager is unknown */
@@ -38,7 +38,7 @@ export const DOCKER_REPOSITORY =
 /** Returns the host's processor. Throws CommandError if no package can be installed there. */
 export function checkMachine(name: string, { machine, processor, glibc, freeMegabytes }: Facts): Processor {
   if (!processor) throw badRequest(`${name} is ${machine}: shoal needs Linux on x86_64 or aarch64`);
-  if (isOlder(glibc, OLDEST_GLIBC))
+  if (isOlderVersion(glibc, OLDEST_GLIBC))
     throw badRequest(
       `${name} has ${glibc ? `glibc ${glibc}` : 'no glibc'}: shoal needs ${OLDEST_GLIBC} or later, or run the agent in a container`,
     );
@@ -50,10 +50,10 @@ export function checkMachine(name: string, { machine, processor, glibc, freeMega
 }
 
 /** Throws CommandError for obstacles that only the administrator may remove, since other programs depend on them. */
-export function checkNeighbours(name: string, facts: Facts, flags: readonly string[]): void {
+export function checkConflicts(name: string, facts: Facts, flags: readonly string[]): void {
   const { docker, dockerRoot, listener, agent } = facts;
   if (docker && !isSet('--engine', flags, facts)) {
-    if (isOlder(docker, OLDEST_DOCKER))
+    if (isOlderVersion(docker, OLDEST_DOCKER))
       throw badRequest(`${name} has Docker ${docker}: upgrade it to ${OLDEST_DOCKER} or later`);
     if (dockerRoot.startsWith('/var/snap/'))
       throw badRequest(
@@ -73,7 +73,7 @@ const TRY_NETWORK =
 /** Throws CommandError if a reload of the firewall has deleted Docker's chains, without which it makes no network. */
 export async function checkChains(shell: Shell, facts: Facts, flags: readonly string[]): Promise<void> {
   if (!facts.docker || facts.hasDockerChains || isSet('--engine', flags, facts)) return;
-  if (NO_CHAIN.test((await shell.run(TRY_NETWORK)).words))
+  if (MISSING_CHAIN_PATTERN.test((await shell.run(TRY_NETWORK)).words))
     throw badRequest(
       `Docker's own firewall chains are gone on ${shell.name}, so it cannot create networks: run \`sudo systemctl restart docker\` there, which restarts its containers`,
     );
@@ -121,11 +121,11 @@ const SHOWN: Readonly<Record<string, string>> = {
   xt_addrtype: 'kernel modules for iptables',
 };
 
-export function lackOf(
+export function missingPackages(
   facts: Facts,
   flags: readonly string[],
   { encrypts = false, volumes = false } = {},
-): Lack | null {
+): MissingPackages | null {
   const has = (program: string): boolean => facts.programs.includes(program);
   const manager = Object.keys(INSTALL).find(has) ?? '';
   const isDockerOff = !facts.docker && !isSet('--engine', flags, facts);
@@ -174,7 +174,7 @@ const LOCKED = /^E: (?:Could not get lock|Unable to lock|Unable to acquire)/m;
 const LOCKED_MS = 10 * 60_000;
 
 /** Runs the command that installs missing packages, and repeats it while another apt holds a lock. */
-async function runFix(shell: Shell, fix: string): Promise<Ran> {
+async function runFix(shell: Shell, fix: string): Promise<ScriptResult> {
   shell.doing('installing packages');
   for (const end = performance.now() + LOCKED_MS; ; await sleep(3_000)) {
     const ran = await shell.run(`export LC_ALL=C; ${fix}`);
@@ -184,10 +184,10 @@ async function runFix(shell: Shell, fix: string): Promise<Ran> {
 }
 
 /** Installs what a host lacks, or throws CommandError with the command for that. */
-export async function supplyLack(
+export async function installMissing(
   context: Context,
   shell: Shell,
-  { what, fix, advice }: Lack,
+  { what, fix, advice }: MissingPackages,
   mayInstall = false,
 ): Promise<void> {
   if (fix === null)

@@ -1,7 +1,7 @@
 /** Keeps the last package that this user has built for each processor, so that the next command need not build it again. */
 import { copyFileSync, mkdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { OWN, versionText } from '../../base/process/own-version.ts';
+import { OWN_VERSION, versionText } from '../../base/process/own-version.ts';
 import { type Package, type Processor, readPackage } from '../../install/archive.ts';
 import type { Job } from './job.ts';
 
@@ -9,7 +9,7 @@ import type { Job } from './job.ts';
 function cacheFile({ context }: Job, processor: Processor): string | null {
   const { XDG_CACHE_HOME, HOME } = context.io.env;
   const folder = XDG_CACHE_HOME || (HOME && join(HOME, '.cache'));
-  return folder && OWN.build ? join(folder, 'shoal', `linux-${processor}.tgz`) : null;
+  return folder && OWN_VERSION.build ? join(folder, 'shoal', `linux-${processor}.tgz`) : null;
 }
 
 /** Returns null if the package is missing, damaged, another user's or of another build. */
@@ -21,7 +21,7 @@ export async function cachedPackage(job: Job, processor: Processor): Promise<Pac
     const copy = join(job.work, `cached-${processor}.tgz`);
     copyFileSync(file, copy);
     const found = await readPackage(copy);
-    return versionText(found) === versionText(OWN) ? found : null;
+    return versionText(found) === versionText(OWN_VERSION) ? found : null;
   } catch {
     return null;
   }

@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { fileURLToPath } from 'node:url';
 import { badRequest } from '../../base/failure.ts';
-import { OWN, versionText } from '../../base/process/own-version.ts';
+import { OWN_VERSION, versionText } from '../../base/process/own-version.ts';
 import { type Package, type Processor, readPackage } from '../../install/archive.ts';
 import { hasMachineCode, makePackage, programOf, unpack } from '../../install/make.ts';
 import type { Job } from './job.ts';
@@ -104,7 +104,7 @@ export async function openPackages(
 ): Promise<Packages> {
   const known = await readAllGiven(job, sources);
   return {
-    version: (known[0] ?? OWN).version,
+    version: (known[0] ?? OWN_VERSION).version,
     async get(processor, name) {
       const found = known.find((one) => one.processor === processor);
       if (found) return found;

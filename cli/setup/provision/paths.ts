@@ -1,9 +1,9 @@
 /** Tries the paths between one host and the others, by `shoal doctor`. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { HostInfo, NetworkInfo } from '../../../protocol/base/contract/api.ts';
+import type { HostInfo, NetworkCheckInfo } from '../../../protocol/base/contract/api.ts';
 import { oneLine } from '../../base/output/output.ts';
 import { dataOf, runWithAgent } from './facts.ts';
-import type { Reached } from './members.ts';
+import type { ConnectedHost } from './members.ts';
 import { reasonOf } from './shell.ts';
 
 /** The overlay network of a new host takes some seconds, and so do the other hosts' routes to it. */
@@ -12,7 +12,7 @@ const PATHS_MS = 30_000;
 const MIN_CHECKS = 6;
 
 /** Lists the faults of the host and of its paths to and from each live host. A path that was not tried is a fault. */
-function faultsOf(name: string, others: readonly HostInfo[], { hosts, pairs }: NetworkInfo): string[] {
+function faultsOf(name: string, others: readonly HostInfo[], { hosts, pairs }: NetworkCheckInfo): string[] {
   const paths = others.flatMap((other) => [
     [name, other.name],
     [other.name, name],
@@ -27,13 +27,13 @@ function faultsOf(name: string, others: readonly HostInfo[], { hosts, pairs }: N
 }
 
 /** Checks the network once. A text says why that was not possible. */
-type Check = () => Promise<NetworkInfo | string>;
+type Check = () => Promise<NetworkCheckInfo | string>;
 
 export const doctorOn =
-  (shell: Reached['shell']): Check =>
+  (shell: ConnectedHost['shell']): Check =>
   async () => {
     const ran = await runWithAgent(shell, 'shoal doctor --network --json');
-    return dataOf<NetworkInfo>(ran.out) ?? reasonOf(ran);
+    return dataOf<NetworkCheckInfo>(ran.out) ?? reasonOf(ran);
   };
 
 /** Tries until `isEnough` accepts the faults, or the time is up. */

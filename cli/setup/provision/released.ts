@@ -2,9 +2,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { badRequest } from '../../base/failure.ts';
-import { OWN, OWN_RELEASES, versionText } from '../../base/process/own-version.ts';
+import { OWN_VERSION, RELEASES_URL, versionText } from '../../base/process/own-version.ts';
 import { checksumOf, type Package, type Processor, packageName, readPackage } from '../../install/archive.ts';
-import { run } from '../../install/make.ts';
+import { runProgram } from '../../install/make.ts';
 import type { Job } from './job.ts';
 
 /** curl uses the machine's proxy and certificates, as it did for `get.sh`. Node's `fetch` would use neither. */
@@ -14,13 +14,13 @@ const CURL_FLAGS =
 export function releasedUrl(releases: string, processor: Processor): string {
   if (!releases.startsWith('https://'))
     throw badRequest('set SHOAL_RELEASES to the address of the releases, beginning with https://');
-  const name = packageName(OWN.version, `linux-${processor}`);
-  return `${releases.replace(/\/$/, '')}/download/v${OWN.version}/${name}`;
+  const name = packageName(OWN_VERSION.version, `linux-${processor}`);
+  return `${releases.replace(/\/$/, '')}/download/v${OWN_VERSION.version}/${name}`;
 }
 
 /** Uses no login, since a server that downloads the package itself has none. Throws an Error with the reason. */
 export async function readReleasedChecksum(cwd: string, url: string): Promise<string> {
-  const content = await run(cwd, 'curl', ...CURL_FLAGS.split(' '), `${url}.sha256`);
+  const content = await runProgram(cwd, 'curl', ...CURL_FLAGS.split(' '), `${url}.sha256`);
   const checksum = /^[0-9a-f]{64}\b/.exec(String(content))?.[0];
   if (!checksum) throw new Error('it contains no checksum');
   return checksum;
@@ -29,8 +29,8 @@ export async function readReleasedChecksum(cwd: string, url: string): Promise<st
 /** Returns null if this build is no release, or the release has no such package to give. Throws if the download is damaged. */
 export async function downloadReleased(job: Job, processor: Processor): Promise<Package | null> {
   const { context, work } = job;
-  const releases = context.io.env['SHOAL_RELEASES'] || OWN_RELEASES;
-  if (OWN_RELEASES === undefined || !releases) return null;
+  const releases = context.io.env['SHOAL_RELEASES'] || RELEASES_URL;
+  if (RELEASES_URL === undefined || !releases) return null;
   const url = releasedUrl(releases, processor);
   const name = basename(url);
   // Leave a mirror's login out of messages.
@@ -43,7 +43,7 @@ export async function downloadReleased(job: Job, processor: Processor): Promise<
     for (const suffix of ['.sha256', ''])
       writeFileSync(
         file + suffix,
-        await run(context.io.cwd, 'curl', ...CURL_FLAGS.split(' '), '--netrc-optional', url + suffix),
+        await runProgram(context.io.cwd, 'curl', ...CURL_FLAGS.split(' '), '--netrc-optional', url + suffix),
       );
   } catch (error) {
     context.tell(`note: cannot download ${shown}: ${Object(error).message}`);
@@ -52,7 +52,7 @@ export async function downloadReleased(job: Job, processor: Processor): Promise<
   if (!readFileSync(`${file}.sha256`, 'utf8').startsWith(checksumOf(file)))
     throw badRequest(`${shown} does not match its checksum: run this again, or use --package FILE`);
   const found = await readPackage(file).catch(() => null);
-  if (found?.processor === processor && versionText(found) === versionText(OWN)) return found;
-  context.tell(`note: ${shown} is not used, since it is not ${versionText(OWN)} for linux-${processor}`);
+  if (found?.processor === processor && versionText(found) === versionText(OWN_VERSION)) return found;
+  context.tell(`note: ${shown} is not used, since it is not ${versionText(OWN_VERSION)} for linux-${processor}`);
   return null;
 }

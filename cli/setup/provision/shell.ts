@@ -11,7 +11,7 @@ import { explainEnd } from '../../connection/ssh/explain.ts';
 import { openChannel } from '../../connection/ssh/logins.ts';
 import type { Job } from './job.ts';
 
-export interface Ran {
+export interface ScriptResult {
   code: number | null;
   out: Buffer;
   /** standard error */
@@ -31,11 +31,11 @@ export interface Shell {
   /** Names the step that runs on this host now; null: none, as before a question. */
   doing(step: string | null): void;
   /** Runs a script of `sh` as root. Its lines `step: TEXT` name further steps. Throws only if ssh fails. */
-  run(script: string, input?: string | Readable): Promise<Ran>;
+  run(script: string, input?: string | Readable): Promise<ScriptResult>;
 }
 
 type Input = string | Readable;
-type Send = (command: string, ...inputs: Input[]) => Promise<Ran>;
+type Send = (command: string, ...inputs: Input[]) => Promise<ScriptResult>;
 
 const SSH_FAILED = 255;
 const NO_SUCH_COMMAND = 127;
@@ -52,10 +52,10 @@ export const quote = (word: string): string => `'${word.replace(/['\\]/g, "'\\$&
 const shellCommand = (script: string): string => `sh -c ${quote(`${PRELUDE}; ${script}`)}`;
 
 /** Returns the reason why a script has failed: its last line, without the name of the program. */
-export const reasonOf = ({ code, words }: Ran): string =>
+export const reasonOf = ({ code, words }: ScriptResult): string =>
   oneLine(words.trim().split('\n').at(-1) ?? '').replace(/^shoal: /, '') || `exit code ${code}`;
 
-async function execute({ context, doing }: Job, name: string, argv: string[], inputs: Input[]): Promise<Ran> {
+async function execute({ context, doing }: Job, name: string, argv: string[], inputs: Input[]): Promise<ScriptResult> {
   const [command = '', ...args] = argv;
   const child = spawn(command, args, { env: context.io.env });
   const chunks: Buffer[] = [];

@@ -2,15 +2,15 @@
 import { connect } from 'node:net';
 import type { HostInfo } from '../../../protocol/base/contract/api.ts';
 import { SITE_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { SITES_ENCRYPT } from '../../../protocol/base/words/encryption.ts';
+import { SITES_NEED_ENCRYPTION } from '../../../protocol/base/words/encryption.ts';
 import { badRequest, CommandError } from '../../base/failure.ts';
 import { oneLine } from '../../base/output/output.ts';
 import type { Context } from '../../connection/context.ts';
 import { dataOf, type Facts, runWithAgent } from './facts.ts';
 import { flagValue } from './flags.ts';
 import type { Job } from './job.ts';
-import { type Mesh, memberFinder, type Reached } from './members.ts';
-import { lackOf, supplyLack } from './needs.ts';
+import { type Mesh, memberFinder, type ConnectedHost } from './members.ts';
+import { missingPackages, installMissing } from './needs.ts';
 import { quote, reasonOf } from './shell.ts';
 
 const DEFAULT_PORT = 7946;
@@ -25,7 +25,7 @@ export const agentPort = ({ flags }: Facts): number =>
 /** Turns encryption on explicitly. Unlike setting a site label, this waits for agents to find a WireGuard that was just installed. */
 async function turnEncryptionOn(context: Context): Promise<void> {
   if ((await context.call('GET /networks/encryption', {})).data.isOn) return;
-  context.tell(`turning encryption on, since ${SITES_ENCRYPT}`);
+  context.tell(`turning encryption on, since ${SITES_NEED_ENCRYPTION}`);
   await context.call('POST /networks/encryption', { body: { isOn: true } });
 }
 
@@ -44,12 +44,12 @@ export async function prepareMembers(
     const reached = await find(member).catch((error) =>
       error instanceof CommandError ? null : Promise.reject(error),
     );
-    const lack = reached && lackOf(reached.facts, reached.facts.flags, { encrypts: true });
+    const lack = reached && missingPackages(reached.facts, reached.facts.flags, { encrypts: true });
     if (lack)
-      await supplyLack(
+      await installMissing(
         context,
         reached.shell,
-        { ...lack, what: `${lack.what} (${SITES_ENCRYPT})` },
+        { ...lack, what: `${lack.what} (${SITES_NEED_ENCRYPTION})` },
         installPackages,
       );
   }
@@ -59,7 +59,7 @@ export async function prepareMembers(
 
 /** Gives a member another site. `mesh` is null if only the host itself knows its mesh. Returns false if it is at that site already. */
 export async function moveToSite(
-  { context, shell, facts }: Reached & { context: Context },
+  { context, shell, facts }: ConnectedHost & { context: Context },
   mesh: Mesh | null,
   site: string,
 ): Promise<boolean> {

@@ -2,16 +2,16 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { HostInfo } from '../../../protocol/base/contract/api.ts';
-import { isOlder } from '../../../protocol/base/formats/releases.ts';
+import { isOlderVersion } from '../../../protocol/base/formats/releases.ts';
 import { badRequest, CommandError, EXIT, UsageError } from '../../base/failure.ts';
-import { OWN, type Versioned, versionText } from '../../base/process/own-version.ts';
+import { OWN_VERSION, type Versioned, versionText } from '../../base/process/own-version.ts';
 import { type Context, sayJson } from '../../connection/context.ts';
 import type { Package, Processor } from '../../install/archive.ts';
 import { dataOf, readFacts, runWithAgent } from './facts.ts';
 import { install } from './install.ts';
 import { type JobOptions, withJob } from './job.ts';
-import { type Member, type Mesh, reachMembers, readMesh } from './members.ts';
-import { checkMix } from './mix.ts';
+import { type Member, type Mesh, connectToMembers, readMesh } from './members.ts';
+import { checkVersionMix } from './mix.ts';
 import { checkMachine } from './needs.ts';
 import { openPackages, type Packages } from './packages.ts';
 import { doctorOn, tryPaths } from './paths.ts';
@@ -47,10 +47,10 @@ async function packageFor(
   isGiven: boolean,
 ): Promise<Package | null> {
   const runs = facts.agent ?? host;
-  if (!isGiven && isSame(runs, OWN)) return null;
-  if (!isGiven && isOlder(OWN.version, runs.version))
+  if (!isGiven && isSame(runs, OWN_VERSION)) return null;
+  if (!isGiven && isOlderVersion(OWN_VERSION.version, runs.version))
     throw badRequest(
-      `${host.name} runs ${runs.version}, but this program is ${OWN.version}: use a newer one, or pass --package`,
+      `${host.name} runs ${runs.version}, but this program is ${OWN_VERSION.version}: use a newer one, or pass --package`,
     );
   if (!facts.isInstalled)
     throw badRequest(
@@ -163,13 +163,13 @@ export function upgradeHosts(context: Context, names: string[], options: Upgrade
     // Only a member with this program's version can give its package.
     const members = async function* (processor: Processor) {
       for (const { shell, facts } of steps)
-        if (facts.isInstalled && facts.processor === processor && facts.agent && isSame(facts.agent, OWN))
+        if (facts.isInstalled && facts.processor === processor && facts.agent && isSame(facts.agent, OWN_VERSION))
           yield shell;
     };
     const packages = await openPackages(job, sources, members);
-    steps = inOrder(await reachMembers(job, mesh, names, user));
+    steps = inOrder(await connectToMembers(job, mesh, names, user));
     const { version } = packages;
-    checkMix(
+    checkVersionMix(
       mesh.hosts,
       steps.map(({ host, facts }) => ({ id: host.id, name: host.name, version, processor: facts.processor })),
     );

@@ -1,9 +1,9 @@
 /** `shoal host volumes` and `shoal host add --volumes`: puts Docker's volumes on xfs. `install/volumes.sh` has the steps. */
 
 import { readFileSync } from 'node:fs';
-import { HOST_LABEL, PROXY_LABEL, RESTIC_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { isOlder, PREVIOUS_RELEASE } from '../../../protocol/base/formats/releases.ts';
-import { bytes } from '../../../protocol/base/text/bytes.ts';
+import { HOST_ID_LABEL, PROXY_LABEL, RESTIC_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { isOlderVersion, PREVIOUS_RELEASE } from '../../../protocol/base/formats/releases.ts';
+import { formatBytes } from '../../../protocol/base/text/bytes.ts';
 import { badRequest, EXIT, UsageError } from '../../base/failure.ts';
 import { oneLine } from '../../base/output/output.ts';
 import { parseBytes } from '../../compose/read/amount.ts';
@@ -11,8 +11,8 @@ import { confirm } from '../../connection/confirm.ts';
 import { type Context, sayJson } from '../../connection/context.ts';
 import { readFacts } from './facts.ts';
 import { type JobOptions, withJob } from './job.ts';
-import { type Reached, reachMembers, readMesh } from './members.ts';
-import { lackOf, supplyLack } from './needs.ts';
+import { type ConnectedHost, connectToMembers, readMesh } from './members.ts';
+import { missingPackages, installMissing } from './needs.ts';
 import { quote, reasonOf } from './shell.ts';
 
 export interface VolumesOptions extends JobOptions {
@@ -22,7 +22,7 @@ export interface VolumesOptions extends JobOptions {
 }
 
 /** The size of a file in bytes, or the path of a disk. */
-export type Room = number | string;
+export type VolumeStorage = number | string;
 
 /** `none`: the volumes have reflinks already */
 type Plan = 'move' | 'grow' | 'none';
@@ -30,7 +30,7 @@ type Plan = 'move' | 'grow' | 'none';
 const SCRIPT = new URL('../../install/volumes.sh', import.meta.url);
 const MIB = 2 ** 20;
 
-export function readRoom(written: string): Room {
+export function parseVolumeStorage(written: string): VolumeStorage {
   if (/^\/dev\/[\w/:.+@-]+$/.test(written)) return written;
   const size = parseBytes(written) ?? 0;
   if (size >= 1024 * MIB) return Math.floor(size / MIB) * MIB;
@@ -39,9 +39,9 @@ export function readRoom(written: string): Room {
   );
 }
 
-const rootOf = ({ facts }: Reached): string => facts.dockerRoot || '/var/lib/docker';
+const rootOf = ({ facts }: ConnectedHost): string => facts.dockerRoot || '/var/lib/docker';
 
-async function run(host: Reached, action: 'check' | 'copy' | 'switch' | 'grow', room: Room): Promise<string> {
+async function run(host: ConnectedHost, action: 'check' | 'copy' | 'switch' | 'grow', room: VolumeStorage): Promise<string> {
   const words = [action, rootOf(host), String(room)].map(quote).join(' ');
   const ran = await host.shell.run(`exec sh -c "$(cat)" sh ${words}`, readFileSync(SCRIPT, 'utf8'));
   if (ran.code !== 0) throw badRequest(`${host.shell.name}: ${reasonOf(ran)}`);
@@ -49,23 +49,23 @@ async function run(host: Reached, action: 'check' | 'copy' | 'switch' | 'grow', 
 }
 
 /** Throws CommandError if the host cannot keep its volumes there. Changes nothing, and needs no Docker. */
-export async function planVolumes(host: Reached, room: Room): Promise<Plan> {
+export async function planVolumes(host: ConnectedHost, room: VolumeStorage): Promise<Plan> {
   const { shell, facts } = host;
   shell.doing('examining the disks');
   const plan = /^plan=(\w+)$/m.exec(await run(host, 'check', room))?.[1] as Plan;
-  if (plan === 'move' && facts.agent?.mesh && isOlder(facts.agent.version, PREVIOUS_RELEASE))
+  if (plan === 'move' && facts.agent?.mesh && isOlderVersion(facts.agent.version, PREVIOUS_RELEASE))
     throw badRequest(
       `the agent of ${facts.agent.host} is too old to move its volumes: run \`shoal host upgrade ${facts.agent.host}\` first`,
     );
   return plan;
 }
 
-const MARKS = [HOST_LABEL, PROXY_LABEL, RESTIC_LABEL].map((label) => `{{index .Config.Labels "${label}"}}`);
+const MARKS = [HOST_ID_LABEL, PROXY_LABEL, RESTIC_LABEL].map((label) => `{{index .Config.Labels "${label}"}}`);
 const LIST = `export DOCKER_HOST=unix:///var/run/docker.sock; set -e; ids=$(docker ps --quiet)
 [ -z "$ids" ] || docker inspect --format '{{.Name}} {{.HostConfig.AutoRemove}} ${MARKS.join('')}' $ids`;
 
 /** Lists the containers that stop with Docker, and asks unless there is none. */
-async function isWanted(context: Context, { shell }: Reached, isSure: boolean): Promise<boolean> {
+async function isWanted(context: Context, { shell }: ConnectedHost, isSure: boolean): Promise<boolean> {
   const ran = await shell.run(LIST);
   const lines = [...String(ran.out).matchAll(/^\/(\S+) (\w+) (.*)$/gm)].map(
     ([, name = '', isRemoved, mark]) => {
@@ -92,8 +92,8 @@ async function isWanted(context: Context, { shell }: Reached, isSure: boolean): 
 /** Returns what was done, and the line that says so. Throws CommandError if the operator declines. */
 export async function placeVolumes(
   context: Context,
-  host: Reached,
-  room: Room,
+  host: ConnectedHost,
+  room: VolumeStorage,
   isSure = false,
 ): Promise<{ plan: Plan; text: string }> {
   const plan = await planVolumes(host, room);
@@ -105,7 +105,7 @@ export async function placeVolumes(
   for (const action of plan === 'move' ? (['copy', 'switch'] as const) : (['grow'] as const))
     await run(host, action, room);
   const place =
-    typeof room === 'number' ? `in ${root}/volumes.xfs, with a size of ${bytes(room)}` : `on ${room}`;
+    typeof room === 'number' ? `in ${root}/volumes.xfs, with a size of ${formatBytes(room)}` : `on ${room}`;
   const former = `${root}/volumes.former`;
   const { code } = await host.shell.run(`ls -d ${quote(former)}/*/`);
   const rest =
@@ -119,14 +119,14 @@ export function moveHostVolumes(
   written: string,
   options: VolumesOptions,
 ): Promise<number> {
-  const room = readRoom(written);
+  const room = parseVolumeStorage(written);
   return withJob(context, options, async (job) => {
-    const reached = (await reachMembers(job, await readMesh(context), [name], options.user))[0]!;
+    const reached = (await connectToMembers(job, await readMesh(context), [name], options.user))[0]!;
     const { host, shell, facts } = reached;
     const plan = await planVolumes(reached, room);
-    const lack = plan === 'none' ? null : lackOf(facts, facts.flags, { volumes: true });
+    const lack = plan === 'none' ? null : missingPackages(facts, facts.flags, { volumes: true });
     if (lack) {
-      await supplyLack(context, shell, lack, options.installPackages);
+      await installMissing(context, shell, lack, options.installPackages);
       reached.facts = await readFacts(shell);
     }
     const done = await placeVolumes(context, reached, room, options.yes);

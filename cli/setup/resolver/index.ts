@@ -3,7 +3,7 @@ import type { Edit, Files } from './files.ts';
 import { networkManager } from './network-manager.ts';
 import { resolvConf } from './resolv-conf.ts';
 import { resolved } from './resolved.ts';
-import type { Agent, Resolver } from './resolver.ts';
+import type { AgentDns, Resolver } from './resolver.ts';
 
 /** The first resolver in use is the host's. The last one is always in use. */
 const RESOLVERS: readonly Resolver[] = [networkManager, resolved, resolvConf];
@@ -16,7 +16,7 @@ export interface Plan {
 }
 
 /** `agent` null: remove everything that shoal has written. Throws CommandError if the change is not possible. */
-export function planFor(files: Files, agent: Agent | null): Plan {
+export function planFor(files: Files, agent: AgentDns | null): Plan {
   const resolver = RESOLVERS.find((one) => one.isUsed(files)) ?? resolvConf;
   const edits = RESOLVERS.map((one) => ({
     resolver: one,

@@ -8,14 +8,14 @@ const FOLDERS = ['/usr/lib', '/run', '/etc'].map((top) => `${top}/NetworkManager
 /** addresses at which its dnsmasq listens; older Ubuntu uses the second */
 const OWN = /^\s*nameserver\s+127\.0\.[01]\.1\b/m;
 
-const isTold = (files: Files): boolean =>
+const hasDnsmasqSetting = (files: Files): boolean =>
   [MAIN, ...FOLDERS.flatMap((folder) => files.list(folder) ?? [])].some((path) =>
     /^\s*dns\s*=\s*dnsmasq\b/m.test(files.read(path) ?? ''),
   );
 
 export const networkManager: Resolver = {
   name: "NetworkManager's dnsmasq",
-  isUsed: (files) => OWN.test(files.read('/etc/resolv.conf') ?? '') && isTold(files),
+  isUsed: (files) => OWN.test(files.read('/etc/resolv.conf') ?? '') && hasDnsmasqSetting(files),
   edit: (files, agent) =>
     dropIn(
       files,

@@ -12,7 +12,7 @@ const HEAD = /^# Written by `shoal dns setup`, whose `--remove` takes it away: (
 const headOf = (line: string): string =>
   `# Written by \`shoal dns setup\`, whose \`--remove\` takes it away: ${line}`;
 /** Marks a file that shoal has created, so that removing our lines removes the file too. */
-const MADE = '# The file was made for it.';
+const CREATED_MARK = '# The file was made for it.';
 /** number of servers that programs read */
 const MAX_SERVERS = 3;
 
@@ -35,7 +35,7 @@ const LASTING: Record<string, (address: string) => string> = {
 
 /** Removes our comments, and our line below them if it is still there. */
 const without = (text: string): string => {
-  const lines = text.split('\n').filter((line) => line !== MADE);
+  const lines = text.split('\n').filter((line) => line !== CREATED_MARK);
   const at = lines.findIndex((line) => HEAD.test(line));
   const ours = HEAD.exec(lines[at] ?? '')?.[1];
   const count = lines[at + 1] === ours ? 2 : 1;
@@ -52,7 +52,7 @@ export const resolvConf: Resolver = {
     const path = files.target(PATH);
     const before = files.read(PATH);
     const theirs = without(before ?? '');
-    const isMade = before === null || before.includes(MADE);
+    const isMade = before === null || before.includes(CREATED_MARK);
     if (agent === null) return { path, before, after: isMade && theirs === '' ? null : theirs };
     if (agent.port !== 53)
       throw badRequest(
@@ -61,7 +61,7 @@ export const resolvConf: Resolver = {
     // The program that writes the file already lists the agent as the first server.
     if (serversIn(theirs)[0] === agent.address) return { path, before, after: theirs };
     const ours = `nameserver ${agent.address}`;
-    const made = isMade ? `${MADE}\n` : '';
+    const made = isMade ? `${CREATED_MARK}\n` : '';
     return { path, before, after: `${headOf(ours)}\n${ours}\n${made}${theirs}` };
   },
   reload: [],

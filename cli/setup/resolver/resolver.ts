@@ -4,7 +4,7 @@ import { badRequest } from '../../base/failure.ts';
 import { type Edit, type Files, OWN_FOLDER } from './files.ts';
 
 /** Domain of the mesh, and where this host's agent answers DNS. */
-export interface Agent {
+export interface AgentDns {
   /** `shoal.internal` */
   domain: string;
   address: string;
@@ -16,11 +16,11 @@ export interface Resolver {
   /** true if this host uses the resolver */
   isUsed(files: Files): boolean;
   /** `agent` null: removes what shoal has written. Throws CommandError if the change is not possible. */
-  edit(files: Files, agent: Agent | null): Edit;
+  edit(files: Files, agent: AgentDns | null): Edit;
   /** command that makes the resolver read its files again; empty if it reads them for each question */
   reload: readonly string[];
   /** settings that still keep names from resolving, one line each */
-  obstacles(files: Files, agent: Agent): string[];
+  obstacles(files: Files, agent: AgentDns): string[];
 }
 
 const HEAD = '# Written by `shoal dns setup`; `shoal dns setup --remove` deletes it.';

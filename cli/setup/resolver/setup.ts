@@ -1,12 +1,12 @@
 /** `shoal dns setup`: lets the host's own programs resolve names of the mesh, or undoes that, and shows each change. */
 import { spawnSync } from 'node:child_process';
 import { isIP } from 'node:net';
-import type { DnsPlaces } from '../../../protocol/base/contract/api.ts';
+import type { DnsListeners } from '../../../protocol/base/contract/api.ts';
 import { badRequest, CommandError } from '../../base/failure.ts';
 import { type Context, sayJson } from '../../connection/context.ts';
 import { apply, type Edit, type Files, filesBelow } from './files.ts';
 import { type Plan, planFor } from './index.ts';
-import type { Agent } from './resolver.ts';
+import type { AgentDns } from './resolver.ts';
 
 export interface SetupOptions {
   remove?: boolean;
@@ -51,8 +51,8 @@ function checkNoContainer(files: Files): void {
  * Chooses the best address of the agent's DNS: on port 53, which all programs can ask, and on the loopback device, which
  * refuses questions at once while no agent runs.
  */
-function chooseAgent({ domain, listen, failed }: DnsPlaces): Agent {
-  const worth = ({ address, port }: DnsPlaces['listen'][number]): number =>
+function chooseAgent({ domain, listen, failed }: DnsListeners): AgentDns {
+  const worth = ({ address, port }: DnsListeners['listen'][number]): number =>
     (port === 53 ? 4 : 0) + (address.startsWith('127.') ? 2 : 0) + (address.startsWith('169.254.') ? 1 : 0);
   const [best] = listen.filter(({ address }) => isIP(address) === 4).toSorted((a, b) => worth(b) - worth(a));
   if (best) return { domain, ...best };
@@ -87,7 +87,7 @@ function reload({ resolver, edits }: Plan): void {
   }
 }
 
-function describe(plan: Plan, agent: Agent | null, dryRun: boolean, { style }: Context): string {
+function describe(plan: Plan, agent: AgentDns | null, dryRun: boolean, { style }: Context): string {
   const { resolver, edits } = plan;
   const lines = edits.flatMap(({ resolver: { reload }, edit }) => [
     style.bold(`${edit.path}${dryRun ? ' would change:' : ''}`),

@@ -5,73 +5,73 @@ import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { isRebooting, isShuttingDown } from '../../membership/verdict/shutdown.ts';
 import { hostState, isDrained } from '../../membership/verdict/view.ts';
-import { servicesWith, slotsWith } from '../../model/services/groups.ts';
+import { colocatedServices, colocatedSlots } from '../../model/services/groups.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import {
-  type Anonymous,
-  anonymousFor,
-  databasesOf,
+  type AnonymousRecord,
+  inheritedVolumes,
+  anonymousDatabases,
   hasFiles,
-  isGivenUp,
+  isAnonymousGivenUp,
 } from '../../model/volumes/anonymous.ts';
-import { homesElsewhere } from '../../model/volumes/home.ts';
+import { homesOnOtherHosts } from '../../model/volumes/home.ts';
 import { sourcesByTarget } from '../../model/volumes/of-slot.ts';
 import { isLostHost } from '../../model/volumes/standbys.ts';
-import { canRun } from '../filters/feasible.ts';
+import { canRunGroup } from '../filters/feasible.ts';
 
 /** Returns the host whose anonymous volumes keep the slot there. Undefined if that is `host` itself, or the slot may run anywhere. */
-export function anonymousElsewhere(
+export function otherAnonymousHome(
   state: State,
   service: Service,
   slot: Slot,
   host: HostId,
 ): HostId | undefined {
   if (state.table.unnamedBySlot.size === 0 || isGlobal(service.spec)) return undefined;
-  const group = slotsWith(state, slot);
+  const group = colocatedSlots(state, slot);
   // Co-located tasks follow their leader, so only the leader is pinned, by the volumes of the whole group.
   if (group[0] !== slot) return undefined;
-  const database = awaitedDatabase(state, slot);
+  const database = pinningDatabase(state, slot);
   if (database) return database.host === host ? undefined : database.host;
   const homes = group
-    .flatMap((one) => anonymousFor(state, one).map((volume) => volume.host))
+    .flatMap((one) => inheritedVolumes(state, one).map((volume) => volume.host))
     .filter((home) => !isLostHost(state, home) && !isDrained(state, home) && !isShuttingDown(state, home))
-    .filter((home) => canRun(state, home, servicesWith(state, slot), true))
-    .filter((home) => homesElsewhere(state, service, slot, home).length === 0);
+    .filter((home) => canRunGroup(state, home, colocatedServices(state, slot), true))
+    .filter((home) => homesOnOtherHosts(state, service, slot, home).length === 0);
   return homes.includes(host) ? undefined : homes[0];
 }
 
 /** Returns the database that binds the slot's group to its host, also to a lost or drained one. A deploy may still rule that host out. */
-export function awaitedDatabase(state: State, slot: Slot): Anonymous | undefined {
-  const group = state.table.unnamedBySlot.size === 0 ? [] : slotsWith(state, slot);
+export function pinningDatabase(state: State, slot: Slot): AnonymousRecord | undefined {
+  const group = state.table.unnamedBySlot.size === 0 ? [] : colocatedSlots(state, slot);
   const users = group.flatMap((one) => state.services.get(slotService(one)) ?? []);
   if (users.some(({ spec }) => isGlobal(spec))) return undefined;
   return group
-    .flatMap((one) => [...databasesOf(state, one), ...keptInShutdown(state, one)])
+    .flatMap((one) => [...anonymousDatabases(state, one), ...keptInShutdown(state, one)])
     .filter((one) => !isReplacedElsewhere(state, one))
-    .find(({ host }) => isLostHost(state, host) || canRun(state, host, users, true));
+    .find(({ host }) => isLostHost(state, host) || canRunGroup(state, host, users, true));
 }
 
 /** True if a named volume on another host is now mounted at the anonymous volume's path. No host could run a task that needs both. */
-function isReplacedElsewhere(state: State, { slot, path, host }: Anonymous): boolean {
+function isReplacedElsewhere(state: State, { slot, path, host }: AnonymousRecord): boolean {
   const service = state.services.get(slotService(slot));
   if (!service || !sourcesByTarget(service.spec).has(path)) return false;
-  return homesElsewhere(state, service, slot, host).length > 0;
+  return homesOnOtherHosts(state, service, slot, host).length > 0;
 }
 
 /**
  * Lists the slot's volumes with files on a host that reboots (rule V26). They still count just after its return, since its record may
  * arrive before its heartbeats. They yield to named volumes that have failed over.
  */
-function keptInShutdown(state: State, slot: Slot): Anonymous[] {
+function keptInShutdown(state: State, slot: Slot): AnonymousRecord[] {
   const service = state.services.get(slotService(slot));
   const isAwaited = (host: HostId): boolean =>
     service !== undefined &&
     isRebooting(state, host) &&
     !isDrained(state, host) &&
     hostState(state, host) !== 'left' &&
-    homesElsewhere(state, service, slot, host).length === 0;
-  const latest = new Map(anonymousFor(state, slot).map((one) => [one.path, one]));
+    homesOnOtherHosts(state, service, slot, host).length === 0;
+  const latest = new Map(inheritedVolumes(state, slot).map((one) => [one.path, one]));
   return [...latest.values()].filter(
-    (one) => isAwaited(one.host) && (hasFiles(one) || one.hasRdb) && !isGivenUp(state, one),
+    (one) => isAwaited(one.host) && (hasFiles(one) || one.hasRdb) && !isAnonymousGivenUp(state, one),
   );
 }

@@ -3,7 +3,7 @@
 import { withoutDigest } from '../../base/formats/image-name.ts';
 import type { State } from '../../base/state.ts';
 import { isGlobal, isJobModeOrOneOff, type Service } from '../../model/services/read.ts';
-import type { AntiAffinity, Candidate, Item } from '../filters/filter.ts';
+import type { AntiAffinity, Candidate, TaskRequest } from '../filters/filter.ts';
 import { replicasOn } from './spread.ts';
 
 const isMember = (service: Service): boolean =>
@@ -25,7 +25,7 @@ export function antiAffinityOf(service: Service | undefined): AntiAffinity | und
 }
 
 /** Returns the other services of the stack with the same image and command. */
-export function alikeServices(state: State, service: Service): Service[] {
+export function equivalentServices(state: State, service: Service): Service[] {
   const keys = antiAffinityOf(service);
   if (!keys) return [];
   return [...state.services.values()].filter(
@@ -43,19 +43,19 @@ export function countAntiAffinity(host: Candidate, service: string, change: 1 | 
 const tasksOf = (host: Candidate, key: string): number => host.tasksByKey.get(key) ?? 0;
 
 /** Counts the tasks of other services with the same image and command. */
-export const alikeOn = (host: Candidate, { antiAffinity: keys, service }: Item): number =>
+export const equivalentTasksOn = (host: Candidate, { antiAffinity: keys, service }: TaskRequest): number =>
   keys ? tasksOf(host, keys.command) - replicasOn(host, service) : 0;
 
 const relatedTasks = (host: Candidate, keys: AntiAffinity): number =>
   tasksOf(host, keys.image) - tasksOf(host, keys.command);
 
-export function antiAffinityAmong(service: Service, hosts: readonly Candidate[]): Item['antiAffinity'] {
+export function antiAffinityAmong(service: Service, hosts: readonly Candidate[]): TaskRequest['antiAffinity'] {
   const keys = antiAffinityOf(service);
   return keys && { ...keys, fewestRelated: Math.min(...hosts.map((host) => relatedTasks(host, keys))) };
 }
 
 /** Returns a penalty of 0 to 0.6 for the host's tasks with the same image and another command, beyond the number that every host has. */
-export function relatedOn(candidate: Candidate, { antiAffinity: keys }: Item): number {
+export function sameImagePenalty(candidate: Candidate, { antiAffinity: keys }: TaskRequest): number {
   const related = keys ? relatedTasks(candidate, keys) - (keys.fewestRelated ?? 0) : 0;
   return (0.6 * related) / (1 + related);
 }

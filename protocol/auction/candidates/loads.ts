@@ -2,12 +2,12 @@
 
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { availableOf, conditionOf, spareOf } from '../../membership/verdict/condition.ts';
-import { IDLE } from '../../membership/verdict/steady-load.ts';
+import { availableMemory, conditionOf, spareMemory } from '../../membership/verdict/condition.ts';
+import { IDLE_LOAD } from '../../membership/verdict/steady-load.ts';
 import { hostBody, liveHosts } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
 import type { Bid } from '../../rows/records/claim.ts';
-import type { Candidate, Item } from '../filters/filter.ts';
+import type { Candidate, TaskRequest } from '../filters/filter.ts';
 
 const MAX_AGE_MS = 60_000;
 const UNKNOWN_MILLE = 500;
@@ -29,15 +29,15 @@ type Usage = Pick<
   'heard' | 'strain' | 'cpuMille' | 'memoryMille' | 'headroomBytes' | 'idleNanoCpus'
 >;
 
-export function usageOf(state: State, host: HostId): Usage {
+export function hostUsage(state: State, host: HostId): Usage {
   const heard = heardLoadOf(state, host);
   const { strain } = conditionOf(state, host);
   const cpuMille = heard?.load.cpuMille ?? UNKNOWN_MILLE;
   // If heartbeats give no memory figure, go by the strain in the host's record.
   const isFullByRecord = strain.includes('memory') && !heard?.load.memoryMille;
   const memoryMille = isFullByRecord ? 1000 : (heard?.load.memoryMille ?? UNKNOWN_MILLE);
-  const { memoryBytes = 0, nanoCpus = 0, load: recorded = IDLE } = hostBody(state, host) ?? {};
-  const headroomBytes = availableOf(memoryBytes, memoryMille) - spareOf(memoryBytes);
+  const { memoryBytes = 0, nanoCpus = 0, load: recorded = IDLE_LOAD } = hostBody(state, host) ?? {};
+  const headroomBytes = availableMemory(memoryBytes, memoryMille) - spareMemory(memoryBytes);
   // The recorded load changes only slowly. Using it too keeps a busy host from looking free in a quiet moment.
   const busyMille = Math.max(heard?.load.cpuMille ?? 0, recorded.cpuMille);
   const idleNanoCpus = (nanoCpus * (1000 - busyMille)) / 1000;
@@ -45,24 +45,24 @@ export function usageOf(state: State, host: HostId): Usage {
 }
 
 /** Returns the idle CPU that a host needs for a replica added by autoscaling. A replica count set by hand needs none (rule U21). */
-export const idleCpuFor = ({ autoscale, slots }: Service): number =>
+export const idleCpuNeeded = ({ autoscale, slots }: Service): number =>
   autoscale && slots.length > autoscale.min ? autoscale.cpus * 1e9 : 0;
 
 /** A task that replaces one on the same host gets the CPU of that one. */
-export const hasCpuFor = (host: Candidate, { slot, idleNanoCpus }: Item): boolean =>
+export const hasCpuFor = (host: Candidate, { slot, idleNanoCpus }: TaskRequest): boolean =>
   !idleNanoCpus || host.slots.has(slot) || idleNanoCpus <= host.idleNanoCpus;
 
 /** Sets the loads that count for the score: those of the records, which are the same on every host. */
 export function setScoredLoads(state: State, hosts: readonly Candidate[]): void {
   for (const one of hosts) {
-    const { cpuMille, memoryMille } = hostBody(state, one.host)?.load ?? IDLE;
+    const { cpuMille, memoryMille } = hostBody(state, one.host)?.load ?? IDLE_LOAD;
     one.cpuMille = cpuMille;
     one.memoryMille = memoryMille;
   }
 }
 
 /** Describes a host for `shoal why`. */
-export const shownBid = ({ host, heard, disk, strain }: Candidate, score: number): Omit<Bid, 'term'> => ({
+export const describeBid = ({ host, heard, disk, strain }: Candidate, score: number): Omit<Bid, 'term'> => ({
   host,
   score,
   memory: heard && [heard.load.memoryMille, heard.ageMs],

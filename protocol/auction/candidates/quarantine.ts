@@ -4,7 +4,7 @@
  * (rule C17).
  */
 
-import type { Failed } from '../../base/reasons/reason.ts';
+import type { FailureRecord } from '../../base/reasons/reason.ts';
 import { slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
@@ -26,13 +26,13 @@ function recentFailures(state: State, service: Service): number {
 }
 
 /** Returns how often the service has failed on this host, or undefined if that is no crash loop. */
-export function crashLoop(state: State, service: Service): number | undefined {
+export function crashLoopFailures(state: State, service: Service): number | undefined {
   const count = recentFailures(state, service);
   return count < state.config.tunables.quarantineFailures ? undefined : count;
 }
 
 /** Returns the crash loop that a claim shows, or undefined if the claim is of an older version. */
-export function quarantineIn(state: State, { row, body }: ClaimEntry): Failed | undefined {
+export function crashLoopIn(state: State, { row, body }: ClaimEntry): FailureRecord | undefined {
   const service = state.services.get(slotService(row.id));
   return service && isWantedIn(state, service, row.id, row.group) ? body.crashLoop : undefined;
 }
@@ -41,11 +41,11 @@ export function quarantineIn(state: State, { row, body }: ClaimEntry): Failed | 
  * Removes crash loops from own claims once the failures are old. An agent that has restarted knows of no failures, so it
  * removes all.
  */
-export function endQuarantines(state: State): void {
+export function expireCrashLoops(state: State): void {
   for (const entry of claimsOfHost(state, state.self)) {
     if (entry.body.crashLoop === undefined) continue;
     const service = state.services.get(slotService(entry.row.id));
-    if (!service || quarantineIn(state, entry) === undefined || crashLoop(state, service)) continue;
+    if (!service || crashLoopIn(state, entry) === undefined || crashLoopFailures(state, service)) continue;
     writeClaim(state, entry.row.id, entry.row.group, { ...entry.body, crashLoop: undefined });
   }
 }

@@ -1,9 +1,9 @@
 /** The order of claims on one slot. */
 import { hash32 } from '../../base/random.ts';
 import type { ClaimBody } from '../../rows/records/claim.ts';
-import type { Entry } from '../../rows/records/kind.ts';
+import type { RowEntry } from '../../rows/records/kind.ts';
 
-export type ClaimEntry = Entry<ClaimBody>;
+export type ClaimEntry = RowEntry<ClaimBody>;
 
 /**
  * Sorts the best claim first: by generation, run state, lower term, score, hash, host id, and never by a

@@ -3,9 +3,9 @@
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import {
-  deadSince,
-  isStillReached,
-  isUnattended,
+  endpointDeadSince,
+  answersAtOwnAddress,
+  lacksAgentOrEngine,
   tcpPort,
   unattendedSince,
 } from '../../membership/verdict/endpoints.ts';
@@ -45,10 +45,10 @@ export function claimStatus(state: State, entry: ClaimEntry): ClaimStatus {
     default:
   }
   // A host without a working agent starts nothing, so its bid must not keep the slot from others.
-  if (isBidding(entry.body) && isUnattended(state, host)) return LOST;
+  if (isBidding(entry.body) && lacksAgentOrEngine(state, host)) return LOST;
   if (!isOfThisBoot) return awaited((peer?.lastStartAt ?? 0) + state.config.tunables.adoptMs);
   const opensAt = endpointOpensAt(state, entry);
-  if (state.now >= opensAt) return { counts: false, serves: isStillReached(state, entry), opensAt };
+  if (state.now >= opensAt) return { counts: false, serves: answersAtOwnAddress(state, entry), opensAt };
   return { counts: true, serves: answers(state, entry), opensAt };
 }
 
@@ -58,7 +58,7 @@ function ownStatus(state: State, entry: ClaimEntry): ClaimStatus {
   return {
     counts: true,
     serves:
-      (state.now < opensAt ? answers(state, entry) : isStillReached(state, entry)) && !hasEnded(state, entry),
+      (state.now < opensAt ? answers(state, entry) : answersAtOwnAddress(state, entry)) && !hasEnded(state, entry),
     opensAt,
   };
 }
@@ -66,7 +66,7 @@ function ownStatus(state: State, entry: ClaimEntry): ClaimStatus {
 const hasEnded = ({ local }: State, { body }: ClaimEntry): boolean =>
   local.hasInventory && body.container !== null && local.containers.get(body.container)?.state !== 'running';
 
-const answers = (state: State, entry: ClaimEntry): boolean => deadSince(state, entry) === null;
+const answers = (state: State, entry: ClaimEntry): boolean => endpointDeadSince(state, entry) === null;
 
 /** True if DNS lists the container only because it still answers at its own address, although its slot is open (rule V21). */
 export function isLastResort(state: State, entry: ClaimEntry): boolean {
@@ -75,13 +75,13 @@ export function isLastResort(state: State, entry: ClaimEntry): boolean {
 }
 
 /** True if others may take the slot: the claim's host is gone, or its endpoint is dead. */
-export function isLost(state: State, entry: ClaimEntry): boolean {
+export function isClaimLost(state: State, entry: ClaimEntry): boolean {
   const { counts, opensAt } = claimStatus(state, entry);
   return !counts && state.now >= opensAt;
 }
 
 /** True if the claim does not count but its host may still resume it, so nobody may take the slot. */
-export function isAwaited(state: State, entry: ClaimEntry): boolean {
+export function isClaimAwaited(state: State, entry: ClaimEntry): boolean {
   const { counts, opensAt } = claimStatus(state, entry);
   return !counts && state.now < opensAt;
 }
@@ -89,9 +89,9 @@ export function isAwaited(state: State, entry: ClaimEntry): boolean {
 /** Returns the time at which the slot of an unattended container opens: never while its port answers (rule V3). */
 function endpointOpensAt(state: State, entry: ClaimEntry): Millis {
   const { body, row } = entry;
-  if (!isUnattended(state, row.origin)) return Number.POSITIVE_INFINITY;
+  if (!lacksAgentOrEngine(state, row.origin)) return Number.POSITIVE_INFINITY;
   const { agentDownAfterMs, endpointOpenAfterMs } = state.config.tunables;
-  const since = deadSince(state, entry);
+  const since = endpointDeadSince(state, entry);
   if (since !== null) return since + endpointOpenAfterMs;
   // An answering port keeps only a healthy task's slot. Without the agent, nobody would learn that a starting task has become healthy.
   if (tcpPort(body) !== undefined && isHealthy(body)) return Number.POSITIVE_INFINITY;

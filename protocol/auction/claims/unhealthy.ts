@@ -1,13 +1,13 @@
 /** Reads from a claim whether its container is still running although it fails its health check (rule C53). */
 
 import type { ReasonOf } from '../../base/reasons/reason.ts';
-import { type ClaimBody, isStarting } from '../../rows/records/claim.ts';
+import { type ClaimBody, isClaimStarting } from '../../rows/records/claim.ts';
 
 /** `unhealthy`: the container has been healthy before. */
 export type FailedCheck = ReasonOf<'unhealthy' | 'never-healthy'>;
 
 export function failedCheckIn({ run, container, reason }: ClaimBody): FailedCheck | undefined {
-  if (!isStarting({ run }) || container === null) return undefined;
+  if (!isClaimStarting({ run }) || container === null) return undefined;
   return reason?.kind === 'unhealthy' || reason?.kind === 'never-healthy' ? reason : undefined;
 }
 
@@ -15,10 +15,10 @@ export function failedCheckIn({ run, container, reason }: ClaimBody): FailedChec
 export const hasTurnedUnhealthy = (body: ClaimBody): boolean => failedCheckIn(body)?.kind === 'unhealthy';
 
 /** True if an update waits for the ports of the container, and not for its health check (rule C57). */
-export const isAwaitedAtPorts = ({ listenedBefore, isChecked, reason }: ClaimBody): boolean =>
+export const updateAwaitsPorts = ({ listenedBefore, isChecked, reason }: ClaimBody): boolean =>
   listenedBefore !== undefined &&
   (!isChecked || (reason !== undefined && 'ports' in reason && !!reason.ports));
 
 /** True if the container listens, but not on all the ports that its update waits for (rule C57). */
-export const listensInPart = (body: ClaimBody): boolean =>
-  body.listening !== undefined && isAwaitedAtPorts(body);
+export const listensOnSomePorts = (body: ClaimBody): boolean =>
+  body.listening !== undefined && updateAwaitsPorts(body);

@@ -1,22 +1,22 @@
 /** Reads and writes this host's own claims. */
 
-import { type Failed, MAX_TEXT } from '../../base/reasons/reason.ts';
+import { type FailureRecord, MAX_REASON_LENGTH } from '../../base/reasons/reason.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { shorten } from '../../base/text/shorten.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import type { Lines } from '../../base/words/older.ts';
-import { type ClaimBody, MAX_DIGESTS } from '../../rows/records/claim.ts';
+import type { LegacyClaimTexts } from '../../base/words/older.ts';
+import { type ClaimBody, MAX_CLAIM_DIGESTS } from '../../rows/records/claim.ts';
 import type { Generation } from '../../rows/records/generation.ts';
 import { entryOf } from '../../rows/records/table.ts';
 import { writeRow } from '../../rows/records/write.ts';
 import type { ClaimEntry } from './order.ts';
 
 /** A claim's body without the text fields that earlier releases stored. */
-export type Claim = Omit<ClaimBody, keyof Lines>;
+export type Claim = Omit<ClaimBody, keyof LegacyClaimTexts>;
 
 /** Hosts up to 0.7 refuse a claim without `note`. */
-const NO_LINES: Lines = { note: '', failure: undefined, quarantine: undefined };
+const NO_LINES: LegacyClaimTexts = { note: '', failure: undefined, quarantine: undefined };
 
 export const ownClaim = (
   state: State,
@@ -54,11 +54,11 @@ export function writeClaim(state: State, slot: Slot, generation: Generation, cla
 /** Shortens texts and lists, which engines may report at any length. */
 function fitted<C extends Claim>(claim: C): C {
   const { reason, lastFailure, crashLoop } = claim;
-  const within = (failed: Failed | undefined): Failed | undefined =>
+  const within = (failed: FailureRecord | undefined): FailureRecord | undefined =>
     failed && { ...failed, reason: shortened(failed.reason) };
   return {
     ...claim,
-    digests: claim.digests?.slice(0, MAX_DIGESTS),
+    digests: claim.digests?.slice(0, MAX_CLAIM_DIGESTS),
     reason: reason && shortened(reason),
     lastFailure: within(lastFailure),
     crashLoop: within(crashLoop),
@@ -69,6 +69,6 @@ const shortened = <R extends object>(reason: R): R =>
   Object.fromEntries(
     Object.entries(reason).map(([key, value]) => [
       key,
-      typeof value === 'string' ? shorten(value, MAX_TEXT) : value,
+      typeof value === 'string' ? shorten(value, MAX_REASON_LENGTH) : value,
     ]),
   ) as R;

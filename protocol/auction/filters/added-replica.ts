@@ -1,15 +1,15 @@
-import { bytes } from '../../base/text/bytes.ts';
-import type { Filter } from './filter.ts';
+import { formatBytes } from '../../base/text/bytes.ts';
+import type { PlacementFilter } from './filter.ts';
 
 /**
  * Refuses a host that cannot spare the memory for a replica that `autoscale` has added (rule U21). A new version may still
  * replace such a replica on its own host.
  */
-export const addedReplica: Filter = {
+export const addedReplica: PlacementFilter = {
   name: 'added-replica',
   refuse: (candidate, item) => {
     if (!item.isAddedReplica || candidate.slots.has(item.slot)) return null;
     const needed = candidate.needOf(item);
-    return needed < candidate.headroomBytes ? null : `it cannot spare ${bytes(needed)} of memory`;
+    return needed < candidate.headroomBytes ? null : `it cannot spare ${formatBytes(needed)} of memory`;
   },
 };

@@ -1,7 +1,7 @@
-import type { Filter } from './filter.ts';
+import type { PlacementFilter } from './filter.ts';
 
 /** A paused host still updates the tasks that it has. */
-export const availability: Filter = {
+export const availabilityFilter: PlacementFilter = {
   name: 'availability',
   refuse: ({ drained, isShuttingDown, paused, slots }, { slot }) => {
     if (drained) return isShuttingDown ? 'shutting down' : 'drained';

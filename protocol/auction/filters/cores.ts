@@ -1,7 +1,7 @@
-import type { Filter, HostFacts, Needs } from './filter.ts';
+import type { PlacementFilter, StaticHostFacts, HostNeeds } from './filter.ts';
 
 /** Refuses a host with fewer cores than the task's CPU limit, since Docker would not create the container. */
-export const cores: Filter<HostFacts, Needs> = {
+export const coresFilter: PlacementFilter<StaticHostFacts, HostNeeds> = {
   name: 'cores',
   refuse: ({ nanoCpus }, { limitNanoCpus }) => {
     // A host that has not met its engine yet does not know its cores.

@@ -1,6 +1,6 @@
-import type { Filter } from './filter.ts';
+import type { PlacementFilter } from './filter.ts';
 
-export const engine: Filter = {
+export const engineFilter: PlacementFilter = {
   name: 'engine',
   refuse: (candidate) => (candidate.engineUp ? null : 'its container engine does not answer'),
 };

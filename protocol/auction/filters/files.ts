@@ -1,7 +1,7 @@
-import type { Filter } from './filter.ts';
+import type { PlacementFilter } from './filter.ts';
 
 /** Refuses hosts that cannot read a config or secret of the service. */
-export const files: Filter = {
+export const filesFilter: PlacementFilter = {
   name: 'files',
   refuse: (candidate, item) => candidate.filesMissing(item.service),
 };

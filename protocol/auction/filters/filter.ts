@@ -1,16 +1,16 @@
 /** The input of placement filters. A filter returns null if the host may take the task, else the reason in one line. */
 
-import type { Strain } from '../../base/contract/hosts.ts';
-import type { Requirement } from '../../base/engine.ts';
+import type { HostStrain } from '../../base/contract/hosts.ts';
+import type { HostRequirement } from '../../base/engine.ts';
 import type { HostId } from '../../base/identity.ts';
-import type { Disk, Load } from '../../base/load.ts';
+import type { DiskFullness, HostLoad } from '../../base/load.ts';
 import type { Slot } from '../../base/slot.ts';
-import type { Described } from '../../model/services/constraints/parse.ts';
+import type { HostAttributes } from '../../model/services/constraints/parse.ts';
 
 /** A host by its published records, with the tasks that the present evaluation has already placed on it. */
-export interface Candidate extends Described {
+export interface Candidate extends HostAttributes {
   /** requirements of services that the host lacks, according to its host record */
-  lacks: readonly Requirement[];
+  lacks: readonly HostRequirement[];
   /** empty for a host without a site */
   site: string;
   /** by an operator, or for a shutdown */
@@ -52,8 +52,8 @@ export interface Candidate extends Described {
   tasksByKey: Map<string, number>;
   antiAffinityOf(service: string): AntiAffinity | undefined;
   /** undefined: its load is unknown */
-  heard: { load: Load; ageMs: number } | undefined;
-  strain: Strain[];
+  heard: { load: HostLoad; ageMs: number } | undefined;
+  strain: HostStrain[];
   /** the load that counts for the score */
   cpuMille: number;
   memoryMille: number;
@@ -62,8 +62,8 @@ export interface Candidate extends Described {
   /** CPU that nothing uses, less the needs of tasks that have yet to serve */
   idleNanoCpus: number;
   /** the memory that a task is expected to use */
-  needOf(item: Pick<Item, 'slot' | 'memoryBytes'>): number;
-  disk: Disk | undefined;
+  needOf(item: Pick<TaskRequest, 'slot' | 'memoryBytes'>): number;
+  disk: DiskFullness | undefined;
   /** 0 if the disk has plenty of space, 1 if it has none */
   diskPressure: number;
   /** services in a crash loop on this host, or whose image it cannot get, with the reason (rules C17, N30) */
@@ -73,7 +73,7 @@ export interface Candidate extends Described {
 }
 
 /** How tasks with reservations are packed onto the hosts of this mesh (rule C44). */
-export interface Packing {
+export interface BinPacking {
   /** the share up to which the reservations of hosts are filled */
   level: number;
   /** the mean size of the hosts */
@@ -82,7 +82,7 @@ export interface Packing {
 }
 
 /** A task that needs a host. */
-export interface Item {
+export interface TaskRequest {
   slot: Slot;
   service: string;
   /** the one host that a slot of a global service belongs to; null: any host may take it */
@@ -96,15 +96,15 @@ export interface Item {
   /** true for a replica above the minimum of a service with `autoscale` */
   isAddedReplica?: boolean;
   /** absent: the emptiest host is best */
-  packing?: Packing;
+  packing?: BinPacking;
   /** fixed host ports, as `tcp/8080` */
   ports: string[];
   /** tells which services it keeps apart from (rule C46) */
   antiAffinity?: (AntiAffinity & { fewestRelated?: number }) | undefined;
   /** tasks that must run on the same host as this task */
-  followers?: readonly Item[];
+  followers?: readonly TaskRequest[];
   /** the followers that the host must suit in every respect; absent: the task does not wait for such a host (rule C71) */
-  required?: readonly Item[];
+  required?: readonly TaskRequest[];
   /** the host on which the followers run now */
   near?: HostId | null;
   /** the host that has the task's stopped container (rule C70) */
@@ -116,7 +116,7 @@ export interface Item {
   /** constraint expressions as written, `node.labels.disk==ssd` */
   constraints: readonly string[];
   /** requirements for the host: files, devices, runtimes, platform */
-  requirements: readonly Requirement[];
+  requirements: readonly HostRequirement[];
   /** an older container of the slot on the same host ends first, so its reservations are free by then */
   endsFormer: boolean;
   /** the older container ends first only if the host has no capacity for both */
@@ -128,10 +128,10 @@ export interface Item {
 }
 
 /** What permanent filters may read: the facts that no other task and no waiting changes. */
-export type HostFacts = Described & Pick<Candidate, 'lacks' | 'nanoCpus'>;
-export type Needs = Pick<Item, 'constraints' | 'requirements' | 'limitNanoCpus'>;
+export type StaticHostFacts = HostAttributes & Pick<Candidate, 'lacks' | 'nanoCpus'>;
+export type HostNeeds = Pick<TaskRequest, 'constraints' | 'requirements' | 'limitNanoCpus'>;
 
-export interface Filter<Host = Candidate, Task = Item> {
+export interface PlacementFilter<Host = Candidate, Task = TaskRequest> {
   name: string;
   /** a task leaves its anonymous volumes on a host that this filter refuses; otherwise it waits (rule D19) */
   outranksData?: true;

@@ -1,34 +1,34 @@
 /** All placement filters. The first one that refuses a host gives the reason. To add a filter, write its file and list it here. */
 import { addedReplica } from './added-replica.ts';
-import { availability } from './availability.ts';
-import { cores } from './cores.ts';
-import { data } from './data.ts';
-import { disk } from './disk.ts';
-import { engine } from './engine.ts';
-import { expression } from './expression.ts';
-import { files } from './files.ts';
-import type { Candidate, Filter, HostFacts, Item, Needs } from './filter.ts';
-import { leader } from './leader.ts';
-import { ownHost } from './own-host.ts';
-import { pause } from './pause.ts';
-import { ports } from './ports.ts';
-import { replicas } from './replicas.ts';
-import { requirements } from './requirements.ts';
-import { room } from './room.ts';
-import { site } from './site.ts';
+import { availabilityFilter } from './availability.ts';
+import { coresFilter } from './cores.ts';
+import { dataHomeFilter } from './data.ts';
+import { diskFilter } from './disk.ts';
+import { engineFilter } from './engine.ts';
+import { constraintFilter } from './expression.ts';
+import { filesFilter } from './files.ts';
+import type { Candidate, PlacementFilter, StaticHostFacts, TaskRequest, HostNeeds } from './filter.ts';
+import { leaderFilter } from './leader.ts';
+import { globalSlotFilter } from './own-host.ts';
+import { backOffFilter } from './pause.ts';
+import { portsFilter } from './ports.ts';
+import { maxReplicasFilter } from './replicas.ts';
+import { requirementsFilter } from './requirements.ts';
+import { capacityFilter } from './room.ts';
+import { siteFilter } from './site.ts';
 
-const PERMANENT = [expression, requirements, cores];
-const TEMPORARY = [files, availability, engine, disk, pause, replicas, ports, room, addedReplica];
-const FILTERS: Filter[] = [ownHost, data, leader, site, ...PERMANENT, ...TEMPORARY];
+const PERMANENT = [constraintFilter, requirementsFilter, coresFilter];
+const TEMPORARY = [filesFilter, availabilityFilter, engineFilter, diskFilter, backOffFilter, maxReplicasFilter, portsFilter, capacityFilter, addedReplica];
+const FILTERS: PlacementFilter[] = [globalSlotFilter, dataHomeFilter, leaderFilter, siteFilter, ...PERMANENT, ...TEMPORARY];
 
 /** Returns why the host could not run these tasks even if it were idle, or null (rule C71). `hasData`: it has their anonymous volumes. */
-export function whyInfeasible(host: HostFacts, group: readonly Needs[], hasData = false): string | null {
+export function whyInfeasible(host: StaticHostFacts, group: readonly HostNeeds[], hasData = false): string | null {
   const filters = PERMANENT.filter(({ outranksData }) => outranksData || !hasData);
   return group.flatMap((task) => filters.flatMap((filter) => filter.refuse(host, task) ?? []))[0] ?? null;
 }
 
 /** Returns why the host cannot take the task and its followers now, or null. `ignored`: names of filters. */
-export function firstRefusal(candidate: Candidate, item: Item, ...ignored: string[]) {
+export function filterRefusal(candidate: Candidate, item: TaskRequest, ...ignored: string[]) {
   for (const filter of FILTERS) {
     const reason = ignored.includes(filter.name) ? null : filter.refuse(candidate, item);
     if (reason !== null) return { filter: filter.name, reason };
@@ -38,19 +38,19 @@ export function firstRefusal(candidate: Candidate, item: Item, ...ignored: strin
   return reason ? { filter: 'followers', reason } : null;
 }
 
-function refuseFollowers(host: Candidate, item: Item, ignored: readonly string[]): string | null {
+function refuseFollowers(host: Candidate, item: TaskRequest, ignored: readonly string[]): string | null {
   const { followers } = item;
   if (!followers) return null;
   const coming = followers.filter(({ slot }) => !host.slots.has(slot));
   for (const one of followers) {
-    const filters: Filter[] = item.required?.includes(one) ? [...PERMANENT, files] : [];
-    if (coming.includes(one)) filters.push(expression, cores, ports);
+    const filters: PlacementFilter[] = item.required?.includes(one) ? [...PERMANENT, filesFilter] : [];
+    if (coming.includes(one)) filters.push(constraintFilter, coresFilter, portsFilter);
     const asked = filters.filter(({ name }) => !ignored.includes(name));
     const [reason = null] = asked.flatMap((filter) => filter.refuse(host, one) ?? []);
     if (reason !== null) return `${host.taskName(one.slot)} has to run there too: ${reason}`;
   }
-  if (coming.length === 0 || ignored.includes(room.name)) return null;
+  if (coming.length === 0 || ignored.includes(capacityFilter.name)) return null;
   const sum = (part: 'memoryBytes' | 'nanoCpus'): number =>
     coming.reduce((total, one) => total + one[part], item[part]);
-  return room.refuse(host, { ...item, memoryBytes: sum('memoryBytes'), nanoCpus: sum('nanoCpus') });
+  return capacityFilter.refuse(host, { ...item, memoryBytes: sum('memoryBytes'), nanoCpus: sum('nanoCpus') });
 }

@@ -1,10 +1,10 @@
-import type { Filter } from './filter.ts';
+import type { PlacementFilter } from './filter.ts';
 
 /**
  * Refuses a host if another slot uses a port that the task needs. An older container of the same slot is no obstacle, since
  * it is stopped first.
  */
-export const ports: Filter = {
+export const portsFilter: PlacementFilter = {
   name: 'ports',
   refuse: (candidate, item) => {
     for (const port of item.ports) {

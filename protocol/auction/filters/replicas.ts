@@ -1,8 +1,8 @@
 import { slotService } from '../../base/slot.ts';
-import type { Filter } from './filter.ts';
+import type { PlacementFilter } from './filter.ts';
 
 /** Refuses a host that has reached the service's `max_replicas_per_node`. Surplus replicas do not count (rule C85). */
-export const replicas: Filter = {
+export const maxReplicasFilter: PlacementFilter = {
   name: 'replicas',
   refuse: (candidate, item) => {
     if (item.maxReplicas === 0) return null;

@@ -1,9 +1,9 @@
-import type { Requirement } from '../../base/engine.ts';
-import { partsOfMount } from '../../model/services/shared-folders.ts';
-import type { Filter, HostFacts, Item, Needs } from './filter.ts';
+import type { HostRequirement } from '../../base/engine.ts';
+import { parseMountRequirement } from '../../model/services/shared-folders.ts';
+import type { PlacementFilter, StaticHostFacts, TaskRequest, HostNeeds } from './filter.ts';
 
 /** Refuses a host that lacks a file, device, runtime or processor which the task needs. */
-export const requirements: Filter<HostFacts, Needs> = {
+export const requirementsFilter: PlacementFilter<StaticHostFacts, HostNeeds> = {
   name: 'things',
   outranksData: true,
   refuse: ({ lacks }, { requirements: needed }) => {
@@ -12,14 +12,14 @@ export const requirements: Filter<HostFacts, Needs> = {
   },
 };
 
-const refusalOf = (requirement: Requirement): string =>
+const refusalOf = (requirement: HostRequirement): string =>
   `has no ${inWords(requirement).replace(/^(the|an?) /, '')}`;
 
-function inWords(requirement: Requirement): string {
+function inWords(requirement: HostRequirement): string {
   const at = requirement.indexOf(':');
   const [kind, name] = [requirement.slice(0, at), requirement.slice(at + 1)];
   if (kind === 'path') return name;
-  if (kind === 'mount') return `the mounted shared folder ${partsOfMount(name).path}`;
+  if (kind === 'mount') return `the mounted shared folder ${parseMountRequirement(name).path}`;
   if (kind === 'gpu') return 'a GPU';
   return kind === 'platform' ? `support for the platform ${name}` : `the ${kind} ${name}`;
 }
@@ -28,8 +28,8 @@ function inWords(requirement: Requirement): string {
  * Turns the reason for which `refuse` left out every host into one line, such as `no host has /dev/ttyUSB0`.
  * `isAll`: no host is away that might meet the requirement.
  */
-export function missingEverywhere(
-  { requirements: needed }: Pick<Item, 'requirements'>,
+export function unmetRequirementMessage(
+  { requirements: needed }: Pick<TaskRequest, 'requirements'>,
   reason: string,
   isAll: boolean,
 ): string | undefined {

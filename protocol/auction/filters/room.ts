@@ -1,11 +1,11 @@
-import type { Candidate, Filter, Item } from './filter.ts';
+import type { Candidate, PlacementFilter, TaskRequest } from './filter.ts';
 
 const MIB = 1024 * 1024;
 
 /**
  * Refuses a host without free capacity for the reservations of the task. Measured load only lowers the score.
  */
-export const room: Filter = {
+export const capacityFilter: PlacementFilter = {
   name: 'room',
   refuse: (candidate, item) => {
     const former =
@@ -26,9 +26,9 @@ export const room: Filter = {
   },
 };
 
-const mayMakeRoom = (candidate: Candidate, { slot, makesRoom }: Item): boolean =>
+const mayMakeRoom = (candidate: Candidate, { slot, makesRoom }: TaskRequest): boolean =>
   makesRoom === true && candidate.slots.has(slot) && candidate.hasFormer?.(slot) === true;
 
 /** True if the task fits on this host only once its older version has stopped there. Any other host is better then (rule C58). */
-export const mustMakeRoom = (candidate: Candidate, item: Item): boolean =>
-  mayMakeRoom(candidate, item) && room.refuse(candidate, { ...item, makesRoom: false }) !== null;
+export const fitsOnlyAfterStop = (candidate: Candidate, item: TaskRequest): boolean =>
+  mayMakeRoom(candidate, item) && capacityFilter.refuse(candidate, { ...item, makesRoom: false }) !== null;

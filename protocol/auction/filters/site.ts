@@ -1,12 +1,12 @@
-import type { Candidate, Filter, Item } from './filter.ts';
+import type { Candidate, PlacementFilter, TaskRequest } from './filter.ts';
 
 /** Refuses to create the volumes of a task at another site than its stack names (rule C62). */
-export const site: Filter = {
+export const siteFilter: PlacementFilter = {
   name: 'site',
   refuse: (candidate, item) =>
-    item.site?.isBinding && !isAtSite(candidate, item)
+    item.site?.isBinding && !isAtRequestedSite(candidate, item)
       ? `not at site ${item.site.name}, where its data is to be created`
       : null,
 };
 
-export const isAtSite = (candidate: Candidate, item: Item): boolean => candidate.site === item.site?.name;
+export const isAtRequestedSite = (candidate: Candidate, item: TaskRequest): boolean => candidate.site === item.site?.name;

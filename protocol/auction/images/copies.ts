@@ -5,8 +5,8 @@ import type { Millis } from '../../base/time.ts';
 import { responsibleFor } from '../../membership/verdict/responsible.ts';
 import { isSameSite } from '../../membership/verdict/sites.ts';
 import { isDrained, liveHosts } from '../../membership/verdict/view.ts';
-import { isBuilt } from '../../model/services/options/built.ts';
-import { fetchImage } from './pull.ts';
+import { hasBuiltImage } from '../../model/services/options/built.ts';
+import { ensureImagePull } from './pull.ts';
 
 /** At each site, the first two hosts in the image's hash order keep a copy. Copies are per site, since a whole site may lose power. */
 const TURNS = [0, 1];
@@ -17,23 +17,23 @@ const LOOK_EVERY_MS: Millis = 60_000;
  * Pulls the built images that this host keeps a spare copy of, whether it runs the service or not. Called at
  * intervals.
  */
-export function keepCopies(state: State): void {
+export function pullSpareImages(state: State): void {
   const { isReady, engine, keptImages } = state.local;
   if (!isReady || engine === null || state.membership.load.disk?.isFull) return;
-  const services = [...state.services.values()].filter(({ spec }) => isBuilt(spec));
+  const services = [...state.services.values()].filter(({ spec }) => hasBuiltImage(spec));
   const images = new Set(services.map(({ spec }) => spec.TaskTemplate.ContainerSpec.Image));
   for (const image of keptImages.keys()) if (!images.has(image)) keptImages.delete(image);
   for (const service of services) {
     const image = service.spec.TaskTemplate.ContainerSpec.Image;
     const lookedAt = keptImages.get(image) ?? Number.NEGATIVE_INFINITY;
-    if (state.now - lookedAt < LOOK_EVERY_MS || !keepsCopy(state, image)) continue;
+    if (state.now - lookedAt < LOOK_EVERY_MS || !keepsSpareImage(state, image)) continue;
     keptImages.set(image, state.now);
-    fetchImage(state, service);
+    ensureImagePull(state, service);
   }
 }
 
 /** Returns true if this host keeps a spare copy of the image. All hosts compute the same answer. */
-export function keepsCopy(state: State, image: string): boolean {
+export function keepsSpareImage(state: State, image: string): boolean {
   const able = liveHosts(state).filter(
     (host) => !isDrained(state, host) && isSameSite(state, state.self, host),
   );

@@ -3,9 +3,9 @@
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { EngineOp } from '../../base/engine.ts';
 import { PULL_POLICY_LABEL } from '../../base/formats/labels.ts';
-import { askEngine, type State } from '../../base/state.ts';
+import { requestFromEngine, type State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
-import { isBuilt } from '../../model/services/options/built.ts';
+import { hasBuiltImage } from '../../model/services/options/built.ts';
 import { containerOptions } from '../../model/services/options/index.ts';
 import type { Service } from '../../model/services/read.ts';
 import { reportPull } from './reports.ts';
@@ -13,15 +13,15 @@ import { reportPull } from './reports.ts';
 /** An image that was seen this recently counts as present. If it is gone after all, the start of the container fails. */
 const SEEN_MS: Millis = 5_000;
 
-export const isSeen = (state: State, image: string): boolean =>
+export const wasImageJustSeen = (state: State, image: string): boolean =>
   state.now - (state.local.images.get(image) ?? Number.NEGATIVE_INFINITY) < SEEN_MS;
 
 /** Pulls the image of a service, unless a pull is under way or the image was seen a moment ago. */
-export function fetchImage(state: State, { spec }: Service): void {
+export function ensureImagePull(state: State, { spec }: Service): void {
   const image = spec.TaskTemplate.ContainerSpec.Image;
-  if (state.local.fetching.has(image) || isSeen(state, image)) return;
+  if (state.local.fetching.has(image) || wasImageJustSeen(state, image)) return;
   state.local.fetching.add(image);
-  askEngine(state, image, pullOf(spec));
+  requestFromEngine(state, image, pullOf(spec));
 }
 
 export function pullOf(spec: ServiceSpec): Extract<EngineOp, { op: 'pull' }> {
@@ -34,13 +34,13 @@ export function pullOf(spec: ServiceSpec): Extract<EngineOp, { op: 'pull' }> {
 }
 
 export const pullPolicyOf = (spec: ServiceSpec): string | undefined =>
-  isBuilt(spec) ? 'mesh' : spec.Labels?.[PULL_POLICY_LABEL];
+  hasBuiltImage(spec) ? 'mesh' : spec.Labels?.[PULL_POLICY_LABEL];
 
 /** Notes the end of a pull. `error`: why it has failed. */
-export function noteFetched(state: State, image: string, error: string | null): void {
+export function notePullEnded(state: State, image: string, error: string | null): void {
   const { fetching, images } = state.local;
   fetching.delete(image);
-  for (const other of images.keys()) if (!isSeen(state, other)) images.delete(other);
+  for (const other of images.keys()) if (!wasImageJustSeen(state, other)) images.delete(other);
   if (error === null) images.set(image, state.now);
   // A failure of the engine says nothing about the image.
   if (state.local.engine !== null) reportPull(state, image, error !== null);
@@ -50,7 +50,7 @@ export function noteFetched(state: State, image: string, error: string | null): 
   if (error !== null && kept.refusal === undefined) {
     kept.refusal = error;
     fetching.add(image);
-    askEngine(state, image, { op: 'pull', image, policy: 'mesh' });
+    requestFromEngine(state, image, { op: 'pull', image, policy: 'mesh' });
   } else {
     kept.error = error && (kept.refusal ?? error);
     delete kept.refusal;

@@ -1,58 +1,58 @@
 /** Hosts report in their records whether they have the images that may be hard to get (rule N30). */
 
-import { imageText } from '../../base/formats/image-name.ts';
+import { shortImageName } from '../../base/formats/image-name.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { publishHost } from '../../membership/verdict/self.ts';
-import { hostBody, liveHosts, viewOf } from '../../membership/verdict/view.ts';
-import { describeHost } from '../../model/services/constraints/describe.ts';
+import { hostBody, liveHosts, membershipView } from '../../membership/verdict/view.ts';
+import { hostAttributes } from '../../model/services/constraints/describe.ts';
 import { unmetConstraint } from '../../model/services/constraints/parse.ts';
-import { imageIn } from '../../model/services/image.ts';
-import { isBuilt } from '../../model/services/options/built.ts';
-import { isAtStop, isOneOff, type Service } from '../../model/services/read.ts';
-import { type ImageReport, MAX_IMAGE_NAME, MAX_IMAGE_REPORTS } from '../../rows/records/host.ts';
+import { specImage } from '../../model/services/image.ts';
+import { hasBuiltImage } from '../../model/services/options/built.ts';
+import { isStopped, isOneOff, type Service } from '../../model/services/read.ts';
+import { type ImageStatusReport, MAX_IMAGE_NAME_LENGTH, MAX_IMAGE_REPORTS } from '../../rows/records/host.ts';
 
-type Status = ImageReport['status'];
+type Status = ImageStatusReport['status'];
 
 const MIN_RETRY_MS: Millis = 5_000;
 const MAX_RETRY_MS: Millis = 10 * 60_000;
 
-export const reportsOf = (state: State, host: HostId): ImageReport[] => hostBody(state, host)?.images ?? [];
+export const imageReportsOf = (state: State, host: HostId): ImageStatusReport[] => hostBody(state, host)?.images ?? [];
 
 export const imageStatus = (state: State, host: HostId, image: string): Status | undefined =>
-  reportsOf(state, host).find((report) => report.image === image)?.status;
+  imageReportsOf(state, host).find((report) => report.image === image)?.status;
 
 /** Lists the live hosts whose last try to get the image has failed. */
-export const hostsThatFailed = (state: State, image: string): HostId[] =>
-  viewOf(state).withImageReports.filter(
+export const hostsWithFailedPull = (state: State, image: string): HostId[] =>
+  membershipView(state).withImageReports.filter(
     (host) => imageStatus(state, host, image) === 'failed' && liveHosts(state).includes(host),
   );
 
 /** Returns the services that a host leaves to others because it cannot get their images, each with that reason. */
 export function servicesWithoutImage(state: State, host: HostId): Map<string, string> {
   const reasons = new Map<string, string>();
-  for (const { image } of reportsOf(state, host).filter(({ status }) => status === 'failed'))
+  for (const { image } of imageReportsOf(state, host).filter(({ status }) => status === 'failed'))
     for (const { id, spec } of state.services.values())
-      if (imageIn(spec) === image) reasons.set(id, `has failed to get the image ${imageText(image)}`);
+      if (specImage(spec) === image) reasons.set(id, `has failed to get the image ${shortImageName(image)}`);
   return reasons;
 }
 
-export const isImageWatched = (service: Service): boolean => !isOneOff(service) && !isAtStop(service);
+export const needsImageReports = (service: Service): boolean => !isOneOff(service) && !isStopped(service);
 
 export const meetsConstraints = (state: State, host: HostId, { spec }: Service): boolean =>
-  unmetConstraint(describeHost(state, host), spec.TaskTemplate.Placement?.Constraints ?? []) === null;
+  unmetConstraint(hostAttributes(state, host), spec.TaskTemplate.Placement?.Constraints ?? []) === null;
 
 /** A failure counts only while this host may have to run the image, or to keep a spare copy of a build. */
 export const mayNeedImage = (state: State, image: string): boolean =>
   [...state.services.values()]
-    .filter((service) => imageIn(service.spec) === image && isImageWatched(service))
-    .some((service) => isBuilt(service.spec) || meetsConstraints(state, state.self, service));
+    .filter((service) => specImage(service.spec) === image && needsImageReports(service))
+    .some((service) => hasBuiltImage(service.spec) || meetsConstraints(state, state.self, service));
 
 /** Changes this host's report on an image. Without a status the report is removed. */
 export function reportImage(state: State, image: string, status?: Status): void {
-  if (imageStatus(state, state.self, image) === status || image.length > MAX_IMAGE_NAME) return;
-  const others = reportsOf(state, state.self).filter((report) => report.image !== image);
+  if (imageStatus(state, state.self, image) === status || image.length > MAX_IMAGE_NAME_LENGTH) return;
+  const others = imageReportsOf(state, state.self).filter((report) => report.image !== image);
   const reports = status ? [...others, { image, status }] : others;
   state.local.imageReports = reports.slice(0, MAX_IMAGE_REPORTS);
   publishHost(state);
@@ -74,7 +74,7 @@ export function reportPull(state: State, image: string, hasFailed: boolean): voi
 }
 
 /** Reports whether the engine has the image. A reported failure stays, since only a successful pull ends it. */
-export function reportLook(state: State, image: string, isHere: boolean): void {
+export function reportImagePresence(state: State, image: string, isHere: boolean): void {
   if (imageStatus(state, state.self, image) !== 'failed')
     reportImage(state, image, isHere ? 'present' : 'absent');
 }

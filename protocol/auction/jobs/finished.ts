@@ -5,20 +5,20 @@
 
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
-import { lookAgainAt, type State } from '../../base/state.ts';
-import { fallbackMs } from '../../gossip/bid-delay.ts';
+import { scheduleEvaluation, type State } from '../../base/state.ts';
+import { winnerBidWaitMs } from '../../gossip/bid-delay.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
 import { responsibleFor } from '../../membership/verdict/responsible.ts';
 import { hostBody, hostName, isDrained, liveHosts } from '../../membership/verdict/view.ts';
-import { joinsOf } from '../../model/services/options/joins.ts';
-import { isAtStop, type Service } from '../../model/services/read.ts';
-import { NO_CONTAINER, RUN } from '../../rows/records/claim.ts';
+import { containerJoins } from '../../model/services/options/joins.ts';
+import { isStopped, type Service } from '../../model/services/read.ts';
+import { NO_CONTAINER, CLAIM_PHASE } from '../../rows/records/claim.ts';
 import { type ClaimEntry, compareClaims } from '../claims/order.ts';
 import { writeClaim } from '../claims/write.ts';
 import { isWantedIn, wantedClaims } from '../slots/rollout-rows.ts';
 import { isDesired, isSpecified, type SlotView, viewSlot } from '../slots/slots.ts';
-import { formerRunOf } from './former-runs.ts';
-import { saysOnce, storedSuccess, successIn } from './once.ts';
+import { unfinishedFormerRun } from './former-runs.ts';
+import { isRunOnceJob, storedSuccess, successClaimIn } from './once.ts';
 
 /** Returns the best record of a finished job on this slot. Records of older versions do not count, since a changed job runs again. */
 const finishedOf = (state: State, service: Service, slot: Slot): ClaimEntry | undefined =>
@@ -28,7 +28,7 @@ const finishedOf = (state: State, service: Service, slot: Slot): ClaimEntry | un
 
 /** Returns the success of an older version that still counts, since the job has `runs: once` (rule C67). */
 function earlierSuccess(state: State, service: Service, slot: Slot): ClaimEntry | undefined {
-  const success = saysOnce(service.spec) ? successIn(state, service, slot) : undefined;
+  const success = isRunOnceJob(service.spec) ? successClaimIn(state, service, slot) : undefined;
   return success && success.row.group < service.generation ? success : undefined;
 }
 
@@ -36,13 +36,13 @@ const LOOK_AGAIN_MS = 1_000;
 
 /** True while a former run of a job with `runs: once` may still succeed. */
 function awaitsFormerRun(state: State, service: Service): boolean {
-  if (!saysOnce(service.spec) || !formerRunOf(state, service)) return false;
-  lookAgainAt(state, service.id, state.now + LOOK_AGAIN_MS);
+  if (!isRunOnceJob(service.spec) || !unfinishedFormerRun(state, service)) return false;
+  scheduleEvaluation(state, service.id, state.now + LOOK_AGAIN_MS);
   return true;
 }
 
 /** Returns the record of the slot's finished job, unless another host would have to run the job again. */
-export function lastingRecord(state: State, service: Service, slot: Slot): ClaimEntry | undefined {
+export function finishedJobRecord(state: State, service: Service, slot: Slot): ClaimEntry | undefined {
   const finished = finishedOf(state, service, slot) ?? earlierSuccess(state, service, slot);
   return finished && !givesFiles(state, service) ? finished : undefined;
 }
@@ -51,15 +51,15 @@ export function lastingRecord(state: State, service: Service, slot: Slot): Claim
  * Returns true if the job of this open slot has finished or may yet, so that nobody may bid for it. Takes over the job's
  * record if it is this host's turn.
  */
-export function keepFinished(state: State, service: Service, view: SlotView): boolean {
-  const finished = lastingRecord(state, service, view.slot);
+export function keepJobFinished(state: State, service: Service, view: SlotView): boolean {
+  const finished = finishedJobRecord(state, service, view.slot);
   if (!finished) return keepStoredSuccess(state, service, view.slot) || awaitsFormerRun(state, service);
   const { origin, group } = finished.row;
   const isWanted = isWantedIn(state, service, view.slot, group);
   // A drained host keeps its own record, which counts again once it is active.
   if (isDrained(state, state.self) || (isWanted && origin === state.self)) return true;
   // The host of an earlier success has the job's volumes, so the record stays there if it can.
-  const heir = isWanted ? recordHeirOf(state, view.slot) : origin;
+  const heir = isWanted ? jobRecordSuccessor(state, view.slot) : origin;
   if (takesTurn(state, view.slot, heir))
     takeOverRecord(state, view, finished, isWanted ? group : service.generation);
   return true;
@@ -67,9 +67,9 @@ export function keepFinished(state: State, service: Service, view: SlotView): bo
 
 /** True if this host is to write the slot's record now: it is the successor, or the successor has not done so in time. */
 function takesTurn(state: State, slot: Slot, heir: HostId | undefined): boolean {
-  const until = (state.openSlots.get(slot)?.since ?? state.now) + fallbackMs(state);
+  const until = (state.openSlots.get(slot)?.since ?? state.now) + winnerBidWaitMs(state);
   if (heir === state.self || state.now >= until) return true;
-  lookAgainAt(state, slotService(slot), until);
+  scheduleEvaluation(state, slotService(slot), until);
   return false;
 }
 
@@ -86,7 +86,7 @@ function keepStoredSuccess(state: State, job: Service, slot: Slot): boolean {
 export function writeSuccess(state: State, job: Service, slot: Slot, endedAt: number | undefined): void {
   writeClaim(state, slot, job.generation, {
     ...NO_CONTAINER,
-    run: RUN.healthy,
+    run: CLAIM_PHASE.healthy,
     ran: true,
     finished: true,
     exitCode: 0,
@@ -112,14 +112,14 @@ export function writeSuccess(state: State, job: Service, slot: Slot, endedAt: nu
 const givesFiles = ({ groups, services }: State, { name }: Service): boolean =>
   groups.size > 0 &&
   [...services.values()].some(({ spec }) =>
-    joinsOf(spec).some(({ part, service }) => part === 'volumes' && service === name),
+    containerJoins(spec).some(({ part, service }) => part === 'volumes' && service === name),
   );
 
 /**
  * Returns the host that is to take over the record. Other hosts step in after a delay, since the chosen host
  * may be about to fail.
  */
-export function recordHeirOf(state: State, slot: Slot): HostId | undefined {
+export function jobRecordSuccessor(state: State, slot: Slot): HostId | undefined {
   const able = liveHosts(state).filter((host) => !isDrained(state, host));
   return responsibleFor(slot, able);
 }
@@ -146,13 +146,13 @@ function takeOverRecord(
  * Takes over the records of jobs that have finished on a host which is about to be removed. All rows of that host become void
  * at once.
  */
-export function takeOverFinished(state: State, host: HostId): void {
+export function takeOverJobRecords(state: State, host: HostId): void {
   for (const entry of claimsOfHost(state, host)) {
     const { id, group } = entry.row;
     const service = state.services.get(slotService(id));
     if (!entry.body.finished || !service) continue;
     if (!isWantedIn(state, service, id, group) && earlierSuccess(state, service, id) !== entry) continue;
-    if (!(isAtStop(service) ? isSpecified : isDesired)(state, service, id)) continue;
+    if (!(isStopped(service) ? isSpecified : isDesired)(state, service, id)) continue;
     const view = viewSlot(state, service, id);
     if (view.holder === undefined || view.holder === entry) takeOverRecord(state, view, entry);
   }

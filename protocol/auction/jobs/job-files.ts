@@ -1,21 +1,21 @@
 /** Setting a config or secret by command does not run a job again. The job gets the new content with its next version (rule D11). */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { checkOf } from '../../base/formats/check.ts';
+import { httpCheckOf } from '../../base/formats/check.ts';
 import type { State } from '../../base/state.ts';
-import { stampedAt } from '../../base/time.ts';
-import { type Use, usesOf, withVersions } from '../../model/files/uses.ts';
-import { newestOf, type Version, versionsOf } from '../../model/objects/files/versions.ts';
+import { hlcOfStamp } from '../../base/time.ts';
+import { type FileUse, fileUses, withFileVersions } from '../../model/files/uses.ts';
+import { newestVersion, type FileVersion, fileVersionsOf } from '../../model/objects/files/versions.ts';
 import { isOneOff, portsOf, type Service } from '../../model/services/read.ts';
 import { type ClaimBody, hasWon } from '../../rows/records/claim.ts';
 import { wantedClaims } from '../slots/rollout-rows.ts';
 import { specifiedSlots } from '../slots/slots.ts';
-import { runsToEnd } from './former-runs.ts';
+import { isDeployJob } from './former-runs.ts';
 
 /** True if the task has ended the way a job does. A migration may be a plain service with `restart: "no"`. A crashed server with that policy differs by having a port or a health check. */
 export function isEndOfJob(spec: ServiceSpec, { finished, exitCode }: ClaimBody): boolean {
   const mayServe =
-    portsOf(spec).length > 0 || (spec.TaskTemplate.ContainerSpec.Healthcheck ?? checkOf(spec)) !== undefined;
+    portsOf(spec).length > 0 || (spec.TaskTemplate.ContainerSpec.Healthcheck ?? httpCheckOf(spec)) !== undefined;
   return finished && (exitCode === 0 || !mayServe);
 }
 
@@ -23,7 +23,7 @@ export function isEndOfJob(spec: ServiceSpec, { finished, exitCode }: ClaimBody)
 export function keepsFiles(state: State, service: Service): boolean {
   if (service.schedule) return false;
   const slots = specifiedSlots(state, service).map((slot) => wantedClaims(state, service, slot));
-  if (runsToEnd(state, service))
+  if (isDeployJob(state, service))
     return slots.flat().some(({ body }) => body.finished || (hasWon(body) && !body.attempts));
   return (
     slots.length > 0 && slots.every((claims) => claims.some(({ body }) => isEndOfJob(service.spec, body)))
@@ -32,29 +32,29 @@ export function keepsFiles(state: State, service: Service): boolean {
 
 /** True if the service may lack content that a command has set. */
 export const mayHaveOldFiles = (state: State, service: Service): boolean =>
-  runsToEnd(state, service) || keepsFiles(state, service);
+  isDeployJob(state, service) || keepsFiles(state, service);
 
 /** Returns the newest version of a file that a server among `peers` has. */
-function servedVersion(state: State, { kind, name }: Use, peers: readonly Service[]): Version | undefined {
+function servedVersion(state: State, { kind, name }: FileUse, peers: readonly Service[]): FileVersion | undefined {
   const servers = peers.filter((one) => !isOneOff(one) && !mayHaveOldFiles(state, one));
-  const used = new Set(servers.flatMap((one) => usesOf(one.spec)).map(({ id }) => id));
-  return versionsOf(state.table, kind, name).find(({ id }) => used.has(id));
+  const used = new Set(servers.flatMap((one) => fileUses(one.spec)).map(({ id }) => id));
+  return fileVersionsOf(state.table, kind, name).find(({ id }) => used.has(id));
 }
 
 /** Updates `spec` to the configs and secrets that commands have set since, unless the long-running services among `peers` were rolled back from those versions. */
-export function withSetFiles(state: State, spec: ServiceSpec, peers: readonly Service[]): ServiceSpec {
-  return withVersions(spec, (use) => {
+export function withCurrentFiles(state: State, spec: ServiceSpec, peers: readonly Service[]): ServiceSpec {
+  return withFileVersions(spec, (use) => {
     const { kind, name, id } = use;
-    const current = servedVersion(state, use, peers) ?? newestOf(state.table, kind, name);
-    return current?.stack === null && (id === '' || stampedAt(current.id) > stampedAt(id)) ? current.id : id;
+    const current = servedVersion(state, use, peers) ?? newestVersion(state.table, kind, name);
+    return current?.stack === null && (id === '' || hlcOfStamp(current.id) > hlcOfStamp(id)) ? current.id : id;
   });
 }
 
 /** Returns `wanted` with the config and secret versions that the next run of the stored service `held` needs. The spec of a long-running service is unchanged. Without `wanted`, the run follows a restore. It then uses the versions of the stack's long-running services, which may have been rolled back without the job. */
-export function forNextRun(state: State, held: Service, wanted?: ServiceSpec): ServiceSpec {
+export function specForNextRun(state: State, held: Service, wanted?: ServiceSpec): ServiceSpec {
   const spec = wanted ?? held.spec;
-  if (usesOf(spec).length === 0 || !mayHaveOldFiles(state, held)) return spec;
+  if (fileUses(spec).length === 0 || !mayHaveOldFiles(state, held)) return spec;
   const peers = [...state.services.values()].filter(({ stack }) => stack === held.stack);
-  const next = withSetFiles(state, spec, peers);
-  return wanted ? next : withVersions(next, (use) => servedVersion(state, use, peers)?.id ?? use.id);
+  const next = withCurrentFiles(state, spec, peers);
+  return wanted ? next : withFileVersions(next, (use) => servedVersion(state, use, peers)?.id ?? use.id);
 }

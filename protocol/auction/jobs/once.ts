@@ -1,14 +1,14 @@
 /** Finds the success of a job with `runs: once`, which also counts for its later versions (rule C67). */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { RUNS_LABEL } from '../../base/formats/labels.ts';
+import { RUN_POLICY_LABEL } from '../../base/formats/labels.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { stampedAt } from '../../base/time.ts';
+import { hlcOfStamp } from '../../base/time.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
-import { groupRow } from '../../model/services/rows.ts';
+import { fieldGroupRow } from '../../model/services/rows.ts';
 import { writeGroup } from '../../model/services/write.ts';
-import { endOf, hasSucceeded } from '../../model/volumes/repeat.ts';
+import { claimEndedAt, hasClaimSucceeded } from '../../model/volumes/repeat.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { type ClaimEntry, compareClaims } from '../claims/order.ts';
 import { specifiedSlots } from '../slots/slots.ts';
@@ -18,32 +18,32 @@ const FORCED_GROUP = 'Former.forced';
 /** The field group that stores when the job succeeded, in Unix ms. It is for jobs restored, cloned or scaled since, whose claims may not show the success. */
 const SUCCEEDED_GROUP = 'Former.succeeded';
 
-export const saysOnce = ({ Labels }: ServiceSpec): boolean => Labels?.[RUNS_LABEL] === 'once';
+export const isRunOnceJob = ({ Labels }: ServiceSpec): boolean => Labels?.[RUN_POLICY_LABEL] === 'once';
 
 /** Returns the best record of a success in this slot since the last `update --force`, of whatever version. */
-export function successIn({ table }: State, job: Service, slot: Slot): ClaimEntry | undefined {
-  const forced = groupRow(table, job.id, FORCED_GROUP)?.body.value;
-  const after = typeof forced === 'string' ? stampedAt(forced) : 0;
+export function successClaimIn({ table }: State, job: Service, slot: Slot): ClaimEntry | undefined {
+  const forced = fieldGroupRow(table, job.id, FORCED_GROUP)?.body.value;
+  const after = typeof forced === 'string' ? hlcOfStamp(forced) : 0;
   return entriesOf(table, 'claim', slot)
-    .filter(({ row, body }) => hasSucceeded(body) && stampedAt(row.group) > after)
+    .filter(({ row, body }) => hasClaimSucceeded(body) && hlcOfStamp(row.group) > after)
     .sort(compareClaims)[0];
 }
 
 /** Returns the success that is stored with the service, and the host that has stored it. Each host of a global job needs its own. */
 export function storedSuccess({ table }: State, job: Service, spec = job.spec) {
-  if (!saysOnce(spec) || isGlobal(spec)) return undefined;
-  const entry = groupRow(table, job.id, SUCCEEDED_GROUP);
+  if (!isRunOnceJob(spec) || isGlobal(spec)) return undefined;
+  const entry = fieldGroupRow(table, job.id, SUCCEEDED_GROUP);
   const endedAt = entry?.body.value;
   return entry && typeof endedAt === 'number' ? { endedAt, host: entry.row.origin } : undefined;
 }
 
 /** Returns when a `runs: once` job succeeded. Undefined if a new version with `spec` would run again. */
 export function succeededAt(state: State, job: Service, spec = job.spec): number | undefined {
-  if (!saysOnce(spec)) return undefined;
+  if (!isRunOnceJob(spec)) return undefined;
   const slots = specifiedSlots(state, job);
-  const successes = slots.flatMap((slot) => successIn(state, job, slot) ?? []);
+  const successes = slots.flatMap((slot) => successClaimIn(state, job, slot) ?? []);
   if (slots.length === 0 || successes.length < slots.length) return storedSuccess(state, job, spec)?.endedAt;
-  return Math.floor(Math.max(...successes.map(({ body }) => endOf(body))));
+  return Math.floor(Math.max(...successes.map(({ body }) => claimEndedAt(body))));
 }
 
 export const hasSucceededOnce = (state: State, job: Service, spec = job.spec): boolean =>

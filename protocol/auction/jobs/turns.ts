@@ -10,8 +10,8 @@ import { wantedClaims } from '../slots/rollout-rows.ts';
  * the same rows choose the same slots. A host that lacks rows sees fewer slots as finished, so it starts none
  * too early.
  */
-export function slotsInQueue(state: State, service: Service): ReadonlySet<Slot> {
-  if (!hasQueue(service)) return NONE;
+export function queuedJobSlots(state: State, service: Service): ReadonlySet<Slot> {
+  if (!hasConcurrencyLimit(service)) return NONE;
   const isFinished = (slot: Slot): boolean =>
     wantedClaims(state, service, slot).some(({ body }) => body.finished);
   return new Set(service.slots.filter((slot) => !isFinished(slot)).slice(concurrencyOf(service.spec)));
@@ -20,5 +20,5 @@ export function slotsInQueue(state: State, service: Service): ReadonlySet<Slot> 
 const NONE: ReadonlySet<Slot> = new Set();
 
 /** The queue of a scheduled job is part of its run (`schedules/due.ts`). */
-export const hasQueue = ({ spec, slots, schedule }: Service): boolean =>
+export const hasConcurrencyLimit = ({ spec, slots, schedule }: Service): boolean =>
   !schedule && concurrencyOf(spec) < slots.length;

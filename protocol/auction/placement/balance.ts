@@ -7,30 +7,30 @@
 import type { HostId } from '../../base/identity.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { bytes } from '../../base/text/bytes.ts';
-import { alikeOn } from '../candidates/anti-affinity.ts';
-import { candidatesOf, itemOf, reserve } from '../candidates/candidates.ts';
+import { formatBytes } from '../../base/text/bytes.ts';
+import { equivalentTasksOn } from '../candidates/anti-affinity.ts';
+import { candidatesOf, taskRequest, reserveTask } from '../candidates/candidates.ts';
 import { hasCpuFor } from '../candidates/loads.ts';
 import { hasMemoryFor } from '../candidates/memory.ts';
-import { replicasOn, zoneOf } from '../candidates/spread.ts';
+import { replicasOn, spreadZoneOf } from '../candidates/spread.ts';
 import type { ClaimEntry } from '../claims/order.ts';
-import type { Candidate, Item } from '../filters/filter.ts';
-import { firstRefusal } from '../filters/index.ts';
-import { offerIn, successorOf } from './moves.ts';
-import { differenceOf, measuresOf, SPREAD } from './rank.ts';
+import type { Candidate, TaskRequest } from '../filters/filter.ts';
+import { filterRefusal } from '../filters/index.ts';
+import { moveOfferIn, offerSuccessor } from './moves.ts';
+import { decidingCriterion, rankMeasures, SPREAD_CRITERIA } from './rank.ts';
 import { hasReservations, reservedShare } from './score.ts';
 
 /** Hosts count as even if the emptier one has this much of what the fuller one has. */
 const EVEN = 0.9;
 
 /** Describes the hosts as they will be once the offered tasks have moved. */
-export function hostsAfter(state: State, offers: readonly ClaimEntry[]): Candidate[] {
+export function candidatesAfterMoves(state: State, offers: readonly ClaimEntry[]): Candidate[] {
   const moving = new Set(offers);
   const hosts = candidatesOf(state, (claim) => moving.has(claim));
   for (const holder of offers) {
     const service = state.services.get(slotService(holder.row.id));
-    const to = hosts.find(({ host }) => host === offerIn(holder)?.to);
-    if (service && to && !successorOf(state, holder)) reserve(to, itemOf(service, holder.row.id));
+    const to = hosts.find(({ host }) => host === moveOfferIn(holder)?.to);
+    if (service && to && !offerSuccessor(state, holder)) reserveTask(to, taskRequest(service, holder.row.id));
   }
   return hosts;
 }
@@ -39,27 +39,27 @@ export function hostsAfter(state: State, offers: readonly ClaimEntry[]): Candida
  * Returns how much the move improves the balance, for comparison with other moves; 0: the task stays.
  * `countsLoad`: reservations and the number of tasks may justify the move too.
  */
-export function gainOf(
+export function rebalanceGain(
   hosts: readonly Candidate[],
-  item: Item,
+  item: TaskRequest,
   source: HostId,
   target: HostId,
   countsLoad = true,
 ): number {
   const [from, to] = [source, target].map((id) => hosts.find(({ host }) => host === id));
   if (!from || !to) return 0;
-  const { entry, lead } = differenceOf(measuresOf(item, hosts, SPREAD), to, from);
-  if (lead < 0 || (lead === 0 && !countsLoad) || !isWelcome(to, item)) return 0;
+  const { entry, lead } = decidingCriterion(rankMeasures(item, hosts, SPREAD_CRITERIA), to, from);
+  if (lead < 0 || (lead === 0 && !countsLoad) || !isMoveTarget(to, item)) return 0;
   const replicas = (host: Candidate): number => replicasOn(host, item.service);
   if (entry === 'zones') return 2 + lead + 1 / (1 + replicas(to));
   // Compare only with hosts of the two zones involved, since zones may differ in size.
-  const zones = [from, to].map((host) => zoneOf(host, item.spreadOver));
+  const zones = [from, to].map((host) => spreadZoneOf(host, item.spreadOver));
   // A host with more replicas can give one away, even if it could not take another.
   const isCompared = (host: Candidate): boolean =>
-    isWelcome(host, item) || (!host.paused && replicas(host) > replicas(from));
+    isMoveTarget(host, item) || (!host.paused && replicas(host) > replicas(from));
   const others = (): Candidate[] =>
     hosts.filter(
-      (host) => host === from || (zones.includes(zoneOf(host, item.spreadOver)) && isCompared(host)),
+      (host) => host === from || (zones.includes(spreadZoneOf(host, item.spreadOver)) && isCompared(host)),
     );
   if (lead > 0) {
     const [high, low] = [replicas(from), replicas(to)];
@@ -67,25 +67,25 @@ export function gainOf(
   }
   if (source === item.pathsOn) return 0;
   // A host with more replicas gives first. Otherwise it would have to refill this host afterwards.
-  const besideTarget = hosts.filter((host) => zoneOf(host, item.spreadOver) === zoneOf(to, item.spreadOver));
+  const besideTarget = hosts.filter((host) => spreadZoneOf(host, item.spreadOver) === spreadZoneOf(to, item.spreadOver));
   if (besideTarget.some((host) => replicas(host) > replicas(from))) return 0;
-  if (alikeOn(to, item) > alikeOn(from, item)) return 0;
+  if (equivalentTasksOn(to, item) > equivalentTasksOn(from, item)) return 0;
   return hasReservations(item)
     ? gainBy((host) => reservedShare(host), reservedShare(to, item), from, to, others)
     : gainBy(({ tasks }) => tasks, to.tasks + 1, from, to, others);
 }
 
-export const isWelcome = (host: Candidate, item: Item): boolean =>
-  !host.slots.has(item.slot) && whyUnwelcome(host, item) === null;
+export const isMoveTarget = (host: Candidate, item: TaskRequest): boolean =>
+  !host.slots.has(item.slot) && whyNotMoveTarget(host, item) === null;
 
 /** Returns why a task that runs well elsewhere does not move to this host, or null. */
-export function whyUnwelcome(host: Candidate, item: Item): string | null {
+export function whyNotMoveTarget(host: Candidate, item: TaskRequest): string | null {
   if (host.diskPressure > 0) return 'its disk is nearly full';
-  const refusal = host.quarantine.get(item.service) ?? firstRefusal(host, item)?.reason;
+  const refusal = host.quarantine.get(item.service) ?? filterRefusal(host, item)?.reason;
   if (refusal !== undefined) return refusal;
   if (host.strain.includes('memory') || host.headroomBytes <= 0) return 'its memory is nearly full';
   if (!hasCpuFor(host, item)) return 'it has too little idle CPU';
-  return hasMemoryFor(host, item) ? null : `it cannot spare ${bytes(host.needOf(item))} of memory`;
+  return hasMemoryFor(host, item) ? null : `it cannot spare ${formatBytes(host.needOf(item))} of memory`;
 }
 
 const meanOf = (values: number[]): number => values.reduce((sum, value) => sum + value, 0) / values.length;

@@ -1,7 +1,7 @@
 /** Writes this host's bid for a slot that the plan gives it, and begins the work on that claim. */
 
 import type { ClaimId } from '../../base/engine.ts';
-import type { Failed } from '../../base/reasons/reason.ts';
+import type { FailureRecord } from '../../base/reasons/reason.ts';
 import { claimId, type Slot, slotIndex } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { taskId } from '../../base/task-id.ts';
@@ -10,26 +10,26 @@ import { bidDelayMs } from '../../gossip/bid-delay.ts';
 import { floodWaitMs } from '../../gossip/spread.ts';
 import { hostBody, hostName, liveHosts } from '../../membership/verdict/view.ts';
 import { type Service, shortName } from '../../model/services/read.ts';
-import { repeatOf } from '../../model/volumes/repeat.ts';
-import { type ClaimReasons, isHealthy, isReleased, NO_CONTAINER, RUN } from '../../rows/records/claim.ts';
-import { ownerBody } from '../../rows/records/table.ts';
+import { rerunOrderOf } from '../../model/volumes/repeat.ts';
+import { type ClaimReasons, isHealthy, isReleased, NO_CONTAINER, CLAIM_PHASE } from '../../rows/records/claim.ts';
+import { bodyByOrigin } from '../../rows/records/table.ts';
 import { placementRequest } from '../candidates/candidates.ts';
-import type { Work } from '../claims/work.ts';
+import type { ClaimWork } from '../claims/work.ts';
 import { type Claim, writeClaim } from '../claims/write.ts';
-import { fetchImage } from '../images/pull.ts';
-import { runsToEnd } from '../jobs/former-runs.ts';
+import { ensureImagePull } from '../images/pull.ts';
+import { isDeployJob } from '../jobs/former-runs.ts';
 import { serviceInSlot, wantedClaims } from '../slots/rollout-rows.ts';
 import { type SlotView, viewSlot } from '../slots/slots.ts';
-import { listenedBefore } from '../updates/listened.ts';
-import { returnsTo } from '../updates/returns-to.ts';
+import { predecessorPorts } from '../updates/listened.ts';
+import { slotRollbackTarget } from '../updates/returns-to.ts';
 import { constraintsOf } from './misplaced.ts';
-import { EXPLAINED_BIDS, type Nomination } from './nominate.ts';
+import { MAX_EXPLAINED_BIDS, type Nomination } from './nominate.ts';
 import { meetsRequirements } from './requirements.ts';
 
 const MAX_REASONS = 100;
 /** Limits the bids and loads in a claim: they are most of its size, and every claim goes to every host. */
 const MAX_BIDS = 16;
-/** All slots that are open together share this many bids, down to `EXPLAINED_BIDS` for each. */
+/** All slots that are open together share this many bids, down to `MAX_EXPLAINED_BIDS` for each. */
 const MAX_SHARED_BIDS = 320;
 const MAX_REASON_LENGTH = 200;
 const MAX_AMOUNT = 1_000;
@@ -53,15 +53,15 @@ export function bidIfPlanned(state: State, service: Service, slot: Slot): void {
 function bid(state: State, service: Service, view: SlotView, nomination: Nomination): void {
   const id = claimId(view.slot, service.generation);
   if (state.local.work.has(id) || runsUnclaimed(state, id)) return;
-  const held = ownerBody(state.table, 'claim', view.slot, service.generation, state.self);
+  const held = bodyByOrigin(state.table, 'claim', view.slot, service.generation, state.self);
   // Claims of an earlier boot are resumed or released by `reconcile/containers/adopt.ts`.
   if (held && !isReleased(held) && held.boot !== bootOf(state)) return;
   const body = bidBody(state, service, view, nomination);
   if (!held || isReleased(held) || held.score !== body.score || held.term !== body.term) {
     writeClaim(state, view.slot, service.generation, body);
   }
-  state.local.work.set(id, createWork(state, service, view, nomination));
-  fetchImage(state, service);
+  state.local.work.set(id, createClaimWork(state, service, view, nomination));
+  ensureImagePull(state, service);
 }
 
 /**
@@ -76,15 +76,15 @@ const runsUnclaimed = (state: State, id: ClaimId): boolean =>
 const bootOf = (state: State): string => state.facts.boot;
 
 export function bidBody(state: State, service: Service, view: SlotView, nomination: Nomination): Claim {
-  const held = ownerBody(state.table, 'claim', view.slot, service.generation, state.self);
+  const held = bodyByOrigin(state.table, 'claim', view.slot, service.generation, state.self);
   return {
-    run: RUN.bidding,
+    run: CLAIM_PHASE.bidding,
     // A slot that has rolled back bids for its former version. The failed version would void a bid that never ran (rules C5, D8).
     ran: held?.ran === true || service.generation !== state.services.get(service.id)?.generation,
     finished: false,
     exitCode: undefined,
     ranOn: undefined,
-    repeats: repeatOf(state, service)?.stamp,
+    repeats: rerunOrderOf(state, service)?.stamp,
     term: view.nextTerm,
     score: nomination.score,
     keepsSpread: true,
@@ -101,9 +101,9 @@ export function bidBody(state: State, service: Service, view: SlotView, nominati
     since: state.wall,
     attempts: attemptsIn(state, service, view.slot),
     crashLoop: held?.crashLoop,
-    isJob: runsToEnd(state, service) || undefined,
-    listenedBefore: listenedBefore(state, service, view.slot),
-    returnsTo: returnsTo(state, service, view.slot),
+    isJob: isDeployJob(state, service) || undefined,
+    listenedBefore: predecessorPorts(state, service, view.slot),
+    returnsTo: slotRollbackTarget(state, service, view.slot),
     lastExit: held?.lastExit,
     placed: constraintsOf(service).length > 0 ? 'fits' : undefined,
     lastFailure: lastFailure(state, service, view.slot),
@@ -112,7 +112,7 @@ export function bidBody(state: State, service: Service, view: SlotView, nominati
 }
 
 /** Returns the latest failure of this slot on any host, unless the task has been healthy since. */
-export function lastFailure(state: State, service: Service, slot: Slot): Failed | undefined {
+export function lastFailure(state: State, service: Service, slot: Slot): FailureRecord | undefined {
   const latest = wantedClaims(state, service, slot)
     .filter(({ body }) => body.lastFailure || isHealthy(body) || body.reason?.kind === 'run-over')
     .sort((a, b) => b.body.since - a.body.since);
@@ -129,10 +129,10 @@ function attemptsIn(state: State, service: Service, slot: Slot): number | undefi
   return Math.max(0, ...counts) || undefined;
 }
 
-export function createWork(state: State, service: Service, view: SlotView, nomination: Nomination): Work {
+export function createClaimWork(state: State, service: Service, view: SlotView, nomination: Nomination): ClaimWork {
   const alone = nomination.alone || liveHosts(state).length === 1;
   const delayMs = alone ? 0 : floodWaitMs(state) + bidDelayMs(state);
-  const share = Math.max(EXPLAINED_BIDS, Math.floor(MAX_SHARED_BIDS / state.openSlots.size));
+  const share = Math.max(MAX_EXPLAINED_BIDS, Math.floor(MAX_SHARED_BIDS / state.openSlots.size));
   return {
     slot: view.slot,
     generation: service.generation,

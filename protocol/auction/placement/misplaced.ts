@@ -4,9 +4,9 @@ import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { unmetConstraint } from '../../model/services/constraints/parse.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
-import { anonymousFor } from '../../model/volumes/anonymous.ts';
+import { inheritedVolumes } from '../../model/volumes/anonymous.ts';
 import { hasVolumes } from '../../model/volumes/of-slot.ts';
-import { ableHosts, bareCandidate } from '../candidates/candidates.ts';
+import { ableHosts, emptyCandidate } from '../candidates/candidates.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { isJobOrNeverRestarts } from '../jobs/former-runs.ts';
 import { serviceInSlot } from '../slots/rollout-rows.ts';
@@ -31,28 +31,28 @@ export function misplacedTasks(state: State, service: Service): MisplacedTask[] 
     const claim = leaving.find(({ body }) => body.placed === 'leaves') ?? holder;
     if (!claim || claim.body.finished) return [];
     const constraints = constraintsOf(serviceInSlot(state, service, slot));
-    const unmet = unmetConstraint(bareCandidate(state, claim.row.origin), constraints);
+    const unmet = unmetConstraint(emptyCandidate(state, claim.row.origin), constraints);
     const isUnderWay = holder !== undefined && holder !== claim;
     return unmet === null ? [] : { claim, unmet, stays: isUnderWay ? null : whyStays(state, service, claim) };
   });
 }
 
 /** Returns why a running task cannot move by itself, or null. */
-export function whyTied(state: State, service: Service, slot: Slot): string | null {
+export function whyTaskCannotMove(state: State, service: Service, slot: Slot): string | null {
   const together = state.groups.has(slot)
     ? 'it must run on the same host as a task of another service'
     : null;
-  return whyTiedAlone(state, service, slot) ?? together;
+  return whyTaskIsPinned(state, service, slot) ?? together;
 }
 
 /** Returns why a running task cannot move even with its group, or null. */
-export function whyTiedAlone(state: State, service: Service, slot: Slot): string | null {
+export function whyTaskIsPinned(state: State, service: Service, slot: Slot): string | null {
   if (isJobOrNeverRestarts(state, service)) return 'it is a job';
-  return hasVolumes(service) || anonymousFor(state, slot).length > 0 ? 'its data is there' : null;
+  return hasVolumes(service) || inheritedVolumes(state, slot).length > 0 ? 'its data is there' : null;
 }
 
 function whyStays(state: State, service: Service, { row, body }: ClaimEntry): string | null {
-  const tied = whyTied(state, service, row.id);
+  const tied = whyTaskCannotMove(state, service, row.id);
   if (tied !== null) return tied;
   if (body.placed === undefined) return 'its host did not meet the constraints before the upgrade either';
   return ableHosts(state, service, row.id, 'pause').length > 0 ? null : 'no other host is suitable';

@@ -37,7 +37,7 @@ export function pauseMoves(
 }
 
 /** Call this after a move. Failures are not forgotten, since the task may yet crash there and come back. */
-export function forgetDeclined(state: State, service: Service, to: HostId): void {
+export function forgetDeclinedMoves(state: State, service: Service, to: HostId): void {
   const pauses = pausesOf(state).get(to);
   const lastMs = pauses?.get(keyOf(service))?.ms ?? 0;
   if (lastMs < FIRST_PAUSE_MS.failed) pauses?.delete(keyOf(service));

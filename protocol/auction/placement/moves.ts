@@ -5,16 +5,16 @@
 
 import type { ReasonOf } from '../../base/reasons/reason.ts';
 import type { State } from '../../base/state.ts';
-import { isHealthy, ranTerm } from '../../rows/records/claim.ts';
+import { isHealthy, highestTermRun } from '../../rows/records/claim.ts';
 import { entryOf } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 
-export const offerIn = ({ body }: ClaimEntry): ReasonOf<'offered'> | undefined =>
+export const moveOfferIn = ({ body }: ClaimEntry): ReasonOf<'offered'> | undefined =>
   isHealthy(body) && body.reason?.kind === 'offered' ? body.reason : undefined;
 
 /** Returns the claim with which the other host has accepted the holder's offer. That claim may have failed since. */
-export function successorOf({ table }: State, holder: ClaimEntry): ClaimEntry | undefined {
-  const offer = offerIn(holder);
+export function offerSuccessor({ table }: State, holder: ClaimEntry): ClaimEntry | undefined {
+  const offer = moveOfferIn(holder);
   const claim = offer && entryOf(table, 'claim', holder.row.id, holder.row.group, offer.to);
-  return offer && claim && ranTerm(claim.body) >= offer.term ? claim : undefined;
+  return offer && claim && highestTermRun(claim.body) >= offer.term ? claim : undefined;
 }

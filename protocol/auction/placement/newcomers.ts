@@ -8,22 +8,22 @@ import type { HostId } from '../../base/identity.ts';
 import { hash32 } from '../../base/random.ts';
 import type { State } from '../../base/state.ts';
 import type { Hlc, Millis } from '../../base/time.ts';
-import { claimsOfHost, isUnattended } from '../../membership/verdict/endpoints.ts';
+import { claimsOfHost, lacksAgentOrEngine } from '../../membership/verdict/endpoints.ts';
 import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
-import type { View } from '../../membership/verdict/state.ts';
+import type { MembershipView } from '../../membership/verdict/state.ts';
 import {
   availabilityOf,
-  changedSince,
+  hostsChangedSince,
   hostBody,
   hostState,
   isKnownHost,
   knownHosts,
-  viewOf,
+  membershipView,
 } from '../../membership/verdict/view.ts';
-import { REBALANCING } from '../../model/services/needs.ts';
+import { REBALANCING_FEATURE } from '../../model/services/needs.ts';
 import { hasWon } from '../../rows/records/claim.ts';
-import { latest } from '../../rows/records/table.ts';
-import { isLost } from '../claims/status.ts';
+import { latestEntry } from '../../rows/records/table.ts';
+import { isClaimLost } from '../claims/status.ts';
 import type { MovePauses } from './move-pauses.ts';
 
 /** `lost`: the host has failed, or other hosts have taken its tasks. `closed`: an operator has drained or paused it, or it reboots. */
@@ -36,9 +36,9 @@ interface Newcomer {
   isToCount: boolean;
 }
 
-export interface Arrivals {
+export interface NewcomerState {
   /** the view at the last check of the hosts; null: no check yet */
-  view: View | null;
+  view: MembershipView | null;
   presence: Map<HostId, Presence>;
   /**
    * stamp of each host's availability at the last check: a host may be drained and activated between two
@@ -51,7 +51,7 @@ export interface Arrivals {
   pauses: MovePauses;
 }
 
-export const createArrivals = (): Arrivals => ({
+export const createNewcomers = (): NewcomerState => ({
   view: null,
   presence: new Map(),
   stamps: new Map(),
@@ -70,27 +70,27 @@ const DAY_MS = 86_400_000;
 const STAGGER_MS = { perHost: 50, most: 20_000 };
 
 const stampOf = (state: State, host: HostId): Hlc | undefined =>
-  latest(state.table, 'node', host, 'availability')?.row.hlc;
+  latestEntry(state.table, 'node', host, 'availability')?.row.hlc;
 
 /**
  * Records the stored availability of all hosts at start-up, so that the first check finds later activations.
  */
-export function noteStoredHosts(state: State, { stamps }: Arrivals): void {
+export function noteStoredAvailability(state: State, { stamps }: NewcomerState): void {
   for (const host of knownHosts(state)) stamps.set(host, stampOf(state, host));
 }
 
-export function noteArrivals(state: State, arrivals: Arrivals): void {
+export function noteNewcomers(state: State, arrivals: NewcomerState): void {
   const { presence, stamps, newcomers, shares, pauses } = arrivals;
   for (const [host, { from }] of newcomers)
     if (state.now >= from + state.config.tunables.rebalanceForMs) newcomers.delete(host);
-  const view = viewOf(state);
+  const view = membershipView(state);
   // Keep checking while a host has no agent or engine: its tasks become lost by timeout, with no change of
   // the view.
   if (view === arrivals.view && view.withoutVote.size + state.membership.engineGone.size === 0) return;
   // A host without tasks notes no newcomer. The auctions that give it tasks later include the newcomer anyway.
   const hasTasks = claimsOfHost(state, state.self).some(({ body }) => hasWon(body));
   const unattended = [...view.withoutVote, ...state.membership.engineGone.keys()];
-  for (const host of [...changedSince(view, arrivals.view), ...unattended].sort()) {
+  for (const host of [...hostsChangedSince(view, arrivals.view), ...unattended].sort()) {
     if (!isKnownHost(state, host)) {
       for (const notes of [presence, stamps, newcomers, shares, pauses]) notes.delete(host);
       continue;
@@ -117,13 +117,13 @@ function presenceOf(state: State, host: HostId, before: Presence | undefined): P
   if (availabilityOf(state, host) !== 'active' || isShuttingDown(state, host)) return 'closed';
   const standing = hostState(state, host);
   if (standing === 'failed' || standing === 'left') return 'lost';
-  if (!isUnattended(state, host)) return 'here';
-  return before === 'lost' || claimsOfHost(state, host).some((claim) => isLost(state, claim))
+  if (!lacksAgentOrEngine(state, host)) return 'here';
+  return before === 'lost' || claimsOfHost(state, host).some((claim) => isClaimLost(state, claim))
     ? 'lost'
     : 'here';
 }
 
-function dueAt(state: State, { shares }: Arrivals, host: HostId, before: Presence | undefined): Millis {
+function dueAt(state: State, { shares }: NewcomerState, host: HostId, before: Presence | undefined): Millis {
   const staggerMs =
     hash32(state.self) % Math.min(STAGGER_MS.most, knownHosts(state).length * STAGGER_MS.perHost);
   const soon = state.now + state.config.tunables.rebalanceAfterMs + staggerMs;
@@ -132,7 +132,7 @@ function dueAt(state: State, { shares }: Arrivals, host: HostId, before: Presenc
 }
 
 /** Notes that the newcomer `host` has accepted a task. */
-export function noteShare(state: State, { newcomers, shares }: Arrivals, host: HostId): void {
+export function noteNewcomerTookTask(state: State, { newcomers, shares }: NewcomerState, host: HostId): void {
   const newcomer = newcomers.get(host);
   if (!newcomer?.isToCount) return;
   newcomer.isToCount = false;
@@ -140,15 +140,15 @@ export function noteShare(state: State, { newcomers, shares }: Arrivals, host: H
 }
 
 /** Returns true if the host takes part in rebalancing now. An agent may have it switched off. */
-export const takesPart = (state: State, host: HostId): boolean =>
+export const isRebalanceHost = (state: State, host: HostId): boolean =>
   hostState(state, host) === 'alive' &&
-  !isUnattended(state, host) &&
+  !lacksAgentOrEngine(state, host) &&
   availabilityOf(state, host) === 'active' &&
   !isShuttingDown(state, host) &&
-  hostBody(state, host)?.meets?.includes(REBALANCING) === true;
+  hostBody(state, host)?.meets?.includes(REBALANCING_FEATURE) === true;
 
 /** Returns true if the verdict on any host is open, or has changed lately. Tasks may then be about to be replaced or resumed. */
-export function isInDoubt(state: State): boolean {
+export function isMeshUnsettled(state: State): boolean {
   const { membership, now, config } = state;
   const since = now - config.tunables.rebalanceAfterMs;
   return (

@@ -8,18 +8,18 @@ import type { State } from '../../base/state.ts';
 import { confirmedSiteOf } from '../../membership/verdict/sites.ts';
 import type { Service } from '../../model/services/read.ts';
 import { beginCommand } from '../../model/services/write.ts';
-import { holdersOf, homeOf, writeHome } from '../../model/volumes/home.ts';
-import { remoteVolumesOf, usersOf } from '../../model/volumes/of-slot.ts';
-import { candidatesOf, dataElsewhere, placementRequest } from '../candidates/candidates.ts';
+import { copyHostsOf, volumeHome, writeHome } from '../../model/volumes/home.ts';
+import { remoteVolumesOf, volumeUsers } from '../../model/volumes/of-slot.ts';
+import { candidatesOf, whyDataElsewhere, placementRequest } from '../candidates/candidates.ts';
 import type { Candidate } from '../filters/filter.ts';
-import { firstRefusal } from '../filters/index.ts';
+import { filterRefusal } from '../filters/index.ts';
 import { bestOf } from './rank.ts';
 
 /**
  * Returns true if this host may hand over volumes of the service, once its last container that mounts them
  * has ended.
  */
-export const mayPassOn = (state: State, service: Service): boolean =>
+export const mayHandOverVolumes = (state: State, service: Service): boolean =>
   state.identity.role === 'operator' && volumesHere(state, service).length > 0;
 
 /**
@@ -28,23 +28,23 @@ export const mayPassOn = (state: State, service: Service): boolean =>
  */
 const volumesHere = (state: State, service: Service): string[] =>
   remoteVolumesOf(service).filter(
-    (name) => homeOf(state, name) === state.self && holdersOf(state, name).length === 0,
+    (name) => volumeHome(state, name) === state.self && copyHostsOf(state, name).length === 0,
   );
 
-export function passOnVolumes(
+export function handOverRemoteVolumes(
   state: State,
   service: Service,
   slot: Slot,
   hostsIn: (state: State) => Candidate[] = candidatesOf,
 ): void {
-  if (!mayPassOn(state, service)) return;
+  if (!mayHandOverVolumes(state, service)) return;
   const volumes = volumesHere(state, service);
   const item = placementRequest(state, service, slot);
   const candidates = hostsIn(state).map((candidate) => ({
     ...candidate,
-    dataElsewhere: () => dataElsewhere(state, candidate.host, slot, volumes),
+    dataElsewhere: () => whyDataElsewhere(state, candidate.host, slot, volumes),
   }));
-  const able = candidates.filter((candidate) => firstRefusal(candidate, item) === null);
+  const able = candidates.filter((candidate) => filterRefusal(candidate, item) === null);
   const isAble = able.some(({ host }) => host === state.self) || startsSoon(state, slot);
   if (isAble || volumes.some((name) => mayBeWritten(state, name))) return;
   const near = able.filter(({ site }) => site === confirmedSiteOf(state, state.self));
@@ -66,7 +66,7 @@ const SOON_MS = 10_000;
  * container are unknown, so it counts too.
  */
 function mayBeWritten(state: State, volume: string): boolean {
-  const users = new Set(usersOf(state, volume).map(({ id }) => id));
+  const users = new Set(volumeUsers(state, volume).map(({ id }) => id));
   const mayHave = (slot: Slot): boolean =>
     users.has(slotService(slot)) || !state.services.has(slotService(slot));
   return (

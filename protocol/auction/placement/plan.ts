@@ -5,25 +5,25 @@
 
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
-import { lookAgainAt, type State, startTimer } from '../../base/state.ts';
-import { fallbackMs } from '../../gossip/bid-delay.ts';
+import { scheduleEvaluation, type State, startTimer } from '../../base/state.ts';
+import { winnerBidWaitMs } from '../../gossip/bid-delay.ts';
 import { isEverybodyHeard } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
-import { candidatesOf, expectOn, itemOf } from '../candidates/candidates.ts';
+import { candidatesOf, reserveOnWinner, taskRequest } from '../candidates/candidates.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import type { Candidate } from '../filters/filter.ts';
 import { viewSlot } from '../slots/slots.ts';
 import { bidIfPlanned } from './bid.ts';
-import { nominateAmong, reserveExpected } from './nominate.ts';
-import { awaitPlan, createPlan, isPlanDue, PLAN_TIMER, passedOverIn } from './progress.ts';
+import { nominateAmong, reserveOpenSlots } from './nominate.ts';
+import { awaitPlannedBids, createAuctionPlan, isPlanDue, PLAN_TIMER, passedOverHostsIn } from './progress.ts';
 import { preferredSite } from './stack-site.ts';
-import type { Plan } from './state.ts';
+import type { AuctionPlan } from './state.ts';
 
 /** Bounds the work of one step. Further slots get the next plan, which goes on where this one ends. */
 const MAX_SLOTS = 500;
 
 interface Draft {
-  plan: Plan;
+  plan: AuctionPlan;
   candidates: Candidate[];
   /** by slot, the claims with which quicker hosts have taken slots of the queue already */
   holders: Map<Slot, ClaimEntry>;
@@ -32,7 +32,7 @@ interface Draft {
 }
 
 /** Plans the slots in the queue, and bids for those of this host. Returns their services. */
-export function planQueue(state: State): Service[] {
+export function planQueuedSlots(state: State): Service[] {
   const { auction } = state;
   if (!isPlanDue(state)) return [];
   const draft = createDraft(state);
@@ -43,7 +43,7 @@ export function planQueue(state: State): Service[] {
   }
   // A timer queues up behind the unread messages, so the bids of other hosts are read before the next plan.
   if (auction.queue.size > 0) startTimer(state, PLAN_TIMER, 1);
-  awaitPlan(state, draft.plan);
+  awaitPlannedBids(state, draft.plan);
   return [...draft.sites.keys()];
 }
 
@@ -56,8 +56,8 @@ function createDraft(state: State): Draft {
     if (holder && holder.row.origin !== state.self && !holder.body.finished) holders.set(slot, holder);
   }
   const candidates = candidatesOf(state, (entry) => holders.get(entry.row.id) === entry);
-  reserveExpected(state, candidates, state.auction.queue);
-  return { plan: createPlan(state), candidates, holders, sites: new Map() };
+  reserveOpenSlots(state, candidates, state.auction.queue);
+  return { plan: createAuctionPlan(state), candidates, holders, sites: new Map() };
 }
 
 function planSlot(state: State, draft: Draft, service: Service, slot: Slot): void {
@@ -67,7 +67,7 @@ function planSlot(state: State, draft: Draft, service: Service, slot: Slot): voi
   if (bidder) return leaveToBidder(state, draft, service, slot, bidder);
   if (!open) return;
   if (!sites.has(service)) sites.set(service, preferredSite(state, service));
-  const passedOver = passedOverIn(state, open);
+  const passedOver = passedOverHostsIn(state, open);
   const nomination = nominateAmong(state, candidates, service, slot, sites.get(service), passedOver);
   open.expected = nomination.expected;
   if (open.expected === null || awaitsUnheardHosts(state, service, open.since)) return;
@@ -80,7 +80,7 @@ function planSlot(state: State, draft: Draft, service: Service, slot: Slot): voi
 function leaveToBidder(state: State, draft: Draft, service: Service, slot: Slot, bidder: HostId): void {
   const { plan, candidates } = draft;
   const candidate = candidates.find(({ host }) => host === bidder);
-  if (candidate) expectOn(state, candidates, candidate, itemOf(service, slot));
+  if (candidate) reserveOnWinner(state, candidates, candidate, taskRequest(service, slot));
   plan.winners.set(slot, bidder);
   plan.bidders.add(bidder);
   const open = state.openSlots.get(slot);
@@ -90,8 +90,8 @@ function leaveToBidder(state: State, draft: Draft, service: Service, slot: Slot,
 /** True while this host should wait to hear from all others. Otherwise the first host to start would expect to win every slot, and take them all. */
 function awaitsUnheardHosts(state: State, service: Service, since: number): boolean {
   if (isEverybodyHeard(state)) return false;
-  const until = since + fallbackMs(state) + state.config.tunables.resumeAloneMs;
+  const until = since + winnerBidWaitMs(state) + state.config.tunables.resumeAloneMs;
   if (state.now >= until) return false;
-  lookAgainAt(state, service.id, until);
+  scheduleEvaluation(state, service.id, until);
   return true;
 }

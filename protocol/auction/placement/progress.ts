@@ -7,14 +7,14 @@ import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
-import { fallbackMs } from '../../gossip/bid-delay.ts';
-import { wasInStep } from '../../gossip/unlinked.ts';
+import { winnerBidWaitMs } from '../../gossip/bid-delay.ts';
+import { wasInSyncSince } from '../../gossip/unlinked.ts';
 import { isOneOff } from '../../model/services/parts.ts';
 import { hasVolumes } from '../../model/volumes/of-slot.ts';
 import { isAnyJob } from '../jobs/former-runs.ts';
 import type { SlotView } from '../slots/slots.ts';
-import type { PassedOver } from './nominate.ts';
-import type { OpenSlot, Plan } from './state.ts';
+import type { PassedOverHosts } from './nominate.ts';
+import type { OpenSlot, AuctionPlan } from './state.ts';
 
 /** What a very slow host needs for each further slot, to read its service and to place it. */
 const PER_SLOT_MS = 100;
@@ -26,7 +26,7 @@ export const PLAN_TIMER = 'plan';
 export const isPlanDue = ({ auction, timers }: State): boolean =>
   auction.queue.size > 0 && !timers.has(PLAN_TIMER);
 
-export const createPlan = ({ now }: State): Plan => ({
+export const createAuctionPlan = ({ now }: State): AuctionPlan => ({
   winners: new Map(),
   bidders: new Set(),
   backlog: 0,
@@ -38,7 +38,7 @@ export const createPlan = ({ now }: State): Plan => ({
 });
 
 /** Begins the wait for the bids of a new plan. */
-export function awaitPlan(state: State, plan: Plan): void {
+export function awaitPlannedBids(state: State, plan: AuctionPlan): void {
   if (plan.winners.size === 0) return;
   state.auction.plans.push(plan);
   const planned = [...state.openSlots.values()].filter((open) => open.planned);
@@ -51,7 +51,7 @@ export function awaitPlan(state: State, plan: Plan): void {
 }
 
 /** Notes the best claim on an open slot, which may have just become its holder. */
-export function noteClaims(state: State, { slot, current }: SlotView): void {
+export function noteBestClaim(state: State, { slot, current }: SlotView): void {
   const open = state.openSlots.get(slot);
   const best = current[0]?.row;
   if (!open || open.bid === best) return;
@@ -78,7 +78,7 @@ export function noteClaims(state: State, { slot, current }: SlotView): void {
 }
 
 /** True if the slot needs no periodic evaluation, since it is about to get a plan, or its plan makes progress. */
-export function isUnderWay({ auction, openSlots, now, config }: State, slot: Slot): boolean {
+export function isAuctionUnderWay({ auction, openSlots, now, config }: State, slot: Slot): boolean {
   if (auction.queue.has(slot)) return true;
   const plan = openSlots.get(slot)?.planned?.plan;
   return plan !== undefined && now - plan.progressAt < config.tunables.slowHostMs;
@@ -89,12 +89,12 @@ export function auctionDueAt(state: State): Millis {
   if (state.commands.readOnly !== null) return Number.POSITIVE_INFINITY;
   const { queue, plans } = state.auction;
   if (queue.size > 0) return isPlanDue(state) ? state.now : Number.POSITIVE_INFINITY;
-  const waitMs = plans.length > 0 ? fallbackMs(state) : 0;
+  const waitMs = plans.length > 0 ? winnerBidWaitMs(state) : 0;
   return plans.reduce((at, plan) => Math.min(at, dueAt(state, plan, waitMs)), Number.POSITIVE_INFINITY);
 }
 
 /** Returns when the plan times out. Unless the plan is in doubt, the wait grows with its size and with the time that its bids have taken so far. */
-function dueAt({ config }: State, plan: Plan, waitMs: Millis): Millis {
+function dueAt({ config }: State, plan: AuctionPlan, waitMs: Millis): Millis {
   if (plan.reviewAt !== undefined) return plan.reviewAt;
   if (plan.isInDoubt) return plan.bidAt + waitMs;
   const takenMs = Math.min(config.tunables.slowHostMs, plan.bidAt - plan.madeAt);
@@ -107,24 +107,24 @@ export function noteIdleWinners(state: State): void {
   const { auction, membership, self } = state;
   for (const plan of auction.plans) {
     const isIdle = (host: HostId): boolean =>
-      wasInStep(state, host, plan.bidAt + REVIEW_MS) &&
+      wasInSyncSince(state, host, plan.bidAt + REVIEW_MS) &&
       (membership.peers.get(host)?.mainAgeMs ?? 0) < REVIEW_MS;
     plan.isInDoubt ||= awaitedWinners(state, plan).every((host) => host === self || isIdle(host));
   }
 }
 
-const awaitedWinners = ({ openSlots }: State, plan: Plan): HostId[] =>
+const awaitedWinners = ({ openSlots }: State, plan: AuctionPlan): HostId[] =>
   [...plan.winners].flatMap(([slot, winner]) => {
     const open = openSlots.get(slot);
     return open?.planned?.plan === plan && !open.bid ? winner : [];
   });
 
 /** Handles the plans that have timed out, and forgets those whose slots are all decided. */
-export function reviewPlans(state: State): void {
+export function reviewAuctionPlans(state: State): void {
   const { auction, now, config } = state;
   // While this host is still planning, so are the others. A time-out would only lengthen the queue.
   if (auction.plans.length === 0 || auction.queue.size > 0) return;
-  const waitMs = fallbackMs(state);
+  const waitMs = winnerBidWaitMs(state);
   for (const plan of auction.plans) {
     const lateMs = now - dueAt(state, plan, waitMs);
     if (lateMs < 0) continue;
@@ -137,7 +137,7 @@ export function reviewPlans(state: State): void {
   auction.plans = auction.plans.filter(({ winners }) => winners.size > 0);
 }
 
-function timeOut(state: State, plan: Plan): void {
+function timeOut(state: State, plan: AuctionPlan): void {
   const awaited = awaitedWinners(state, plan);
   if (awaited.some((host) => plan.bidders.has(host))) planAfresh(state);
   else replaceWinners(state, plan, awaited);
@@ -159,7 +159,7 @@ function planAfresh(state: State): void {
 }
 
 /** Plans all slots of silent winners again, also those that others have just taken. So hosts that time out later get the same plan. */
-function replaceWinners(state: State, plan: Plan, silent: readonly HostId[]): void {
+function replaceWinners(state: State, plan: AuctionPlan, silent: readonly HostId[]): void {
   for (const [slot, winner] of plan.winners) {
     if (!silent.includes(winner)) continue;
     const open = state.openSlots.get(slot);
@@ -176,7 +176,7 @@ function planAgain(state: State, slot: Slot, open: OpenSlot): void {
   state.dirty.services.add(slotService(slot));
 }
 
-function expireBid(state: State, plan: Plan, slot: Slot, open: OpenSlot): void {
+function expireBid(state: State, plan: AuctionPlan, slot: Slot, open: OpenSlot): void {
   const { bid } = open;
   if (!bid || bid.origin === state.self || !mayExpire(state, slot, bid.origin)) return;
   open.expired = [...(open.expired ?? []), bid];
@@ -193,11 +193,11 @@ function mayExpire(state: State, slot: Slot, bidder: HostId): boolean {
   const service = state.services.get(slotService(slot));
   if (!service) return false;
   const isSingle = isAnyJob(state, service) || isOneOff(service) || hasVolumes(service);
-  const isInStep = wasInStep(state, bidder, state.now - state.config.tunables.slowHostMs);
+  const isInStep = wasInSyncSince(state, bidder, state.now - state.config.tunables.slowHostMs);
   return !isSingle || isInStep;
 }
 
-function passOver(plan: Plan, open: OpenSlot, host: HostId): void {
+function passOver(plan: AuctionPlan, open: OpenSlot, host: HostId): void {
   open.silent ??= { hosts: [], since: plan.bidAt };
   if (!open.silent.hosts.includes(host)) open.silent.hosts.push(host);
 }
@@ -210,7 +210,7 @@ const isNew = ({ now, membership, config }: State, host: HostId): boolean =>
 const overdueAt = ({ now, config }: State, { silent }: OpenSlot): Millis =>
   (silent?.since ?? now) + config.tunables.slowHostMs;
 
-export const passedOverIn = (state: State, open: OpenSlot): PassedOver | undefined =>
+export const passedOverHostsIn = (state: State, open: OpenSlot): PassedOverHosts | undefined =>
   open.silent && {
     hosts: open.silent.hosts.filter((host) => host !== state.self),
     isOverdue: state.now >= overdueAt(state, open),

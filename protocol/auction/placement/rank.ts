@@ -1,96 +1,96 @@
 /** The ranking of the hosts that can take a task (rule C64). To add a criterion, list it in `RANK_CRITERIA`. */
 
-import { hashAfter } from '../../base/random.ts';
-import { alikeOn } from '../candidates/anti-affinity.ts';
+import { prefixHasher } from '../../base/random.ts';
+import { equivalentTasksOn } from '../candidates/anti-affinity.ts';
 import { hasCpuFor } from '../candidates/loads.ts';
 import { hasMemoryFor } from '../candidates/memory.ts';
-import { othersInZones, othersOn } from '../candidates/spread.ts';
-import type { Candidate, Item } from '../filters/filter.ts';
-import { holdsPortOf, scoreOf } from './score.ts';
+import { zoneCounters, otherReplicasOn } from '../candidates/spread.ts';
+import type { Candidate, TaskRequest } from '../filters/filter.ts';
+import { oldTaskBlocksPort, scoreOf } from './score.ts';
 
-interface Entry {
+interface Criterion {
   /** stored in claims and shown by the API, so it never changes */
   name: string;
   /** for `why`: what the better host had */
   advantage: string;
   /** Returns what to count on each host, in order. Less is better. `hosts` includes those that refuse the task. */
-  measures(item: Item, hosts: readonly Candidate[]): ((host: Candidate) => number)[];
+  measures(item: TaskRequest, hosts: readonly Candidate[]): ((host: Candidate) => number)[];
 }
 
-const container: Entry = {
+const container: Criterion = {
   name: 'container',
   advantage: 'the stopped container of the task',
   measures: ({ keptOn }) => (keptOn ? [({ host }) => Number(host !== keptOn)] : []),
 };
 
-const memory: Entry = {
+const memory: Criterion = {
   name: 'memory',
   advantage: 'enough available memory for the task',
   measures: (item) => [(host) => Number(!hasMemoryFor(host, item))],
 };
 
-const cpu: Entry = {
+const cpu: Criterion = {
   name: 'cpu',
   advantage: 'enough idle CPU for an added replica',
   measures: (item) => (item.idleNanoCpus ? [(host) => Number(!hasCpuFor(host, item))] : []),
 };
 
-const zones: Entry = { name: 'zones', advantage: 'fewer replicas in its zone', measures: othersInZones };
+const zones: Criterion = { name: 'zones', advantage: 'fewer replicas in its zone', measures: zoneCounters };
 
-const replicas: Entry = {
+const replicas: Criterion = {
   name: 'replicas',
   advantage: 'fewer replicas of this service',
-  measures: (item) => [(host) => othersOn(host, item)],
+  measures: (item) => [(host) => otherReplicasOn(host, item)],
 };
 
 /** A free port is no reason to leave the task's followers or project paths. */
-const ports: Entry = {
+const ports: Criterion = {
   name: 'ports',
   advantage: 'free host ports, so that the old task could keep running',
   measures: (item) =>
     item.ports.length === 0
       ? []
-      : [(host) => Number(holdsPortOf(host, item) && ![item.near, item.pathsOn].includes(host.host))],
+      : [(host) => Number(oldTaskBlocksPort(host, item) && ![item.near, item.pathsOn].includes(host.host))],
 };
 
-const alike: Entry = {
+const alike: Criterion = {
   name: 'alike',
   advantage: 'fewer tasks with the same image and command',
-  measures: (item) => [(host) => alikeOn(host, item)],
+  measures: (item) => [(host) => equivalentTasksOn(host, item)],
 };
 
-const well: Entry = {
+const well: Criterion = {
   name: 'well',
   advantage: 'no strain',
   measures: () => [(host) => Number(host.strain.length > 0)],
 };
 
-const paths: Entry = {
+const paths: Criterion = {
   name: 'paths',
   advantage: 'the project paths that the task mounts',
   measures: ({ pathsOn }) => (pathsOn ? [({ host }) => Number(host !== pathsOn)] : []),
 };
 
 /** The first criterion in which two hosts differ decides. If they differ in none, their scores do. */
-export const ORDER: readonly Entry[] = [container, memory, cpu, zones, replicas, ports, alike, well, paths];
+export const RANK_CRITERIA: readonly Criterion[] = [container, memory, cpu, zones, replicas, ports, alike, well, paths];
 /** The criteria that spread a service evenly. Only these may move running tasks at any time (rule C65). */
-export const SPREAD: readonly Entry[] = [zones, replicas];
+export const SPREAD_CRITERIA: readonly Criterion[] = [zones, replicas];
 
 /** The first digit of a bid tells the rank, and the others the score. Hosts refuse a bid above 1,000,000. */
-export const RANK_STEP = 100_000;
+export const BID_POINTS_PER_RANK = 100_000;
 const MAX_RANK = 9;
 
-export interface Measure {
+export interface RankMeasure {
   entry: string;
   of(host: Candidate): number;
 }
 
-export const measuresOf = (item: Item, hosts: readonly Candidate[], entries = ORDER): Measure[] =>
+export const rankMeasures = (item: TaskRequest, hosts: readonly Candidate[], entries = RANK_CRITERIA): RankMeasure[] =>
   entries.flatMap(({ name, measures }) => measures(item, hosts).map((of) => ({ entry: name, of })));
 
 /** Returns the first criterion in which the hosts differ, with a lead that is positive if `a` is better. */
-export function differenceOf(
-  measures: readonly Measure[],
+export function decidingCriterion(
+  measures: readonly RankMeasure[],
   a: Candidate,
   b: Candidate,
 ): { entry: string; lead: number } {
@@ -102,13 +102,13 @@ interface Contender {
   candidate: Candidate;
   /** the result of each measure */
   counts: number[];
-  /** below `RANK_STEP` */
+  /** below `BID_POINTS_PER_RANK` */
   score: number;
   /** decides between equal hosts */
   hash: number;
 }
 
-export const contendersOf = (hosts: readonly Candidate[], measures: readonly Measure[]): Contender[] =>
+export const measureContenders = (hosts: readonly Candidate[], measures: readonly RankMeasure[]): Contender[] =>
   hosts.map((candidate) => ({
     candidate,
     counts: measures.map(({ of }) => of(candidate)),
@@ -116,26 +116,26 @@ export const contendersOf = (hosts: readonly Candidate[], measures: readonly Mea
     hash: 0,
   }));
 
-/** `emptiest`: the first host by `byTasks`. */
-export function scoreAmong(contenders: readonly Contender[], item: Item, emptiest: Contender): void {
-  const hashOf = hashAfter(`${item.slot}@`);
+/** `emptiest`: the first host by `byRankThenTasks`. */
+export function scoreContenders(contenders: readonly Contender[], item: TaskRequest, emptiest: Contender): void {
+  const hashOf = prefixHasher(`${item.slot}@`);
   for (const one of contenders) {
     const score = scoreOf(one.candidate, item, emptiest.candidate);
-    one.score = Math.min(RANK_STEP - 1, Math.floor(score / 10));
+    one.score = Math.min(BID_POINTS_PER_RANK - 1, Math.floor(score / 10));
     one.hash = hashOf(one.candidate.host);
   }
 }
 
-export function byCounts({ counts: a }: Contender, { counts: b }: Contender): number {
+export function byRank({ counts: a }: Contender, { counts: b }: Contender): number {
   for (let at = 0; at < a.length; at++) if (a[at] !== b[at]) return a[at]! - b[at]!;
   return 0;
 }
 
-export const byTasks = (a: Contender, b: Contender): number =>
-  byCounts(a, b) || a.candidate.tasks - b.candidate.tasks || a.candidate.unmeasured - b.candidate.unmeasured;
+export const byRankThenTasks = (a: Contender, b: Contender): number =>
+  byRank(a, b) || a.candidate.tasks - b.candidate.tasks || a.candidate.unmeasured - b.candidate.unmeasured;
 
-export const byScore = (a: Contender, b: Contender): number =>
-  byCounts(a, b) || b.score - a.score || b.hash - a.hash || (a.candidate.host > b.candidate.host ? -1 : 1);
+export const byRankThenScore = (a: Contender, b: Contender): number =>
+  byRank(a, b) || b.score - a.score || b.hash - a.hash || (a.candidate.host > b.candidate.host ? -1 : 1);
 
 interface Ranked {
   candidate: Candidate;
@@ -147,23 +147,23 @@ interface Ranked {
 }
 
 /** Sorts the best host first. The worse ones stay in the list, since they must bid if the best one does not. */
-export function rankHosts(takers: readonly Candidate[], item: Item, measures: readonly Measure[]): Ranked[] {
-  const contenders = contendersOf(takers, measures).sort(byTasks);
+export function rankHosts(takers: readonly Candidate[], item: TaskRequest, measures: readonly RankMeasure[]): Ranked[] {
+  const contenders = measureContenders(takers, measures).sort(byRankThenTasks);
   const [emptiest] = contenders;
   if (!emptiest) return [];
-  scoreAmong(contenders, item, emptiest);
-  contenders.sort(byScore);
+  scoreContenders(contenders, item, emptiest);
+  contenders.sort(byRankThenScore);
   let rank = 0;
   return contenders.map((one, at) => {
     const previous = contenders[at - 1];
-    if (previous && rank < MAX_RANK && byCounts(previous, one) !== 0) rank += 1;
-    const bid = (MAX_RANK - rank) * RANK_STEP + one.score;
+    if (previous && rank < MAX_RANK && byRank(previous, one) !== 0) rank += 1;
+    const bid = (MAX_RANK - rank) * BID_POINTS_PER_RANK + one.score;
     return { candidate: one.candidate, rank, bid, emptiest: emptiest.candidate };
   });
 }
 
 export const bestOf = (
   takers: readonly Candidate[],
-  item: Item,
+  item: TaskRequest,
   hosts: readonly Candidate[],
-): Candidate | undefined => rankHosts(takers, item, measuresOf(item, hosts))[0]?.candidate;
+): Candidate | undefined => rankHosts(takers, item, rankMeasures(item, hosts))[0]?.candidate;

@@ -3,37 +3,37 @@
  * stopped a moment later (rule C13).
  */
 
-import type { Reason } from '../../base/reasons/reason.ts';
+import type { TaskReason } from '../../base/reasons/reason.ts';
 import { claimId, slotService } from '../../base/slot.ts';
-import { lookAgainAt, type State } from '../../base/state.ts';
-import { pastTime } from '../../membership/verdict/past.ts';
+import { scheduleEvaluation, type State } from '../../base/state.ts';
+import { clampToPast } from '../../membership/verdict/past.ts';
 import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
 import { hostState, isDrained, isEverybodyHeard } from '../../membership/verdict/view.ts';
-import { ownRun } from '../../model/schedules/runs.ts';
+import { ownOpenRun } from '../../model/schedules/runs.ts';
 import { isRollback } from '../../model/services/history.ts';
-import { isAtStop, isGlobal, isOneOff, type Service } from '../../model/services/read.ts';
+import { isStopped, isGlobal, isOneOff, type Service } from '../../model/services/read.ts';
 import { writesAbandonedCopy } from '../../model/volumes/home.ts';
-import { isUndone } from '../../model/volumes/repeat.ts';
-import { isOnGivenUpData } from '../../model/volumes/volume-failover.ts';
-import { hasWon, isBidding, isHealthy, isStarting } from '../../rows/records/claim.ts';
-import { ableHosts, itemOf, ownCandidateNow } from '../candidates/candidates.ts';
+import { isRunUndone } from '../../model/volumes/repeat.ts';
+import { isOnSupersededData } from '../../model/volumes/volume-failover.ts';
+import { hasWon, isBidding, isHealthy, isClaimStarting } from '../../rows/records/claim.ts';
+import { ableHosts, taskRequest, ownCandidateNow } from '../candidates/candidates.ts';
 import { type ClaimEntry, compareClaims } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
 import { hasTurnedUnhealthy } from '../claims/unhealthy.ts';
-import type { Work } from '../claims/work.ts';
-import { firstRefusal } from '../filters/index.ts';
-import { endsFormerRuns, runsToEnd } from '../jobs/former-runs.ts';
-import { isAtWork } from '../slots/one-off.ts';
-import { isWantedIn, mayStartIn, serviceAt } from '../slots/rollout-rows.ts';
+import type { ClaimWork } from '../claims/work.ts';
+import { filterRefusal } from '../filters/index.ts';
+import { isForcedUpdate, isDeployJob } from '../jobs/former-runs.ts';
+import { isRunningJob } from '../slots/one-off.ts';
+import { isWantedIn, mayStartIn, serviceAtGeneration } from '../slots/rollout-rows.ts';
 import type { SlotView } from '../slots/slots.ts';
-import { isWithLeader } from '../slots/together.ts';
-import { staysInDrain } from '../start-order/leaving-host.ts';
+import { isGroupLeaderHere } from '../slots/together.ts';
+import { isKeptDuringDrain } from '../start-order/leaving-host.ts';
 import { reasonToStop } from '../start-order/stopping.ts';
-import { hasBudget } from '../updates/disruption-budget.ts';
+import { hasDisruptionBudget } from '../updates/disruption-budget.ts';
 import { keepsOldTasks } from '../updates/watch.ts';
-import { successorOf } from './moves.ts';
+import { offerSuccessor } from './moves.ts';
 import { probeRival } from './rivals.ts';
-import { keptSurplus } from './surplus.ts';
+import { keptSurplusReplicas } from './surplus.ts';
 
 export function reasonToRelease(
   state: State,
@@ -41,32 +41,32 @@ export function reasonToRelease(
   view: SlotView,
   own: ClaimEntry,
   desired: boolean,
-): Reason | null {
+): TaskReason | null {
   // Each further write to data that was given up would be lost, so such a task waits for no successor (rule F5).
-  if (!own.body.finished && isOnGivenUpData(state, service, view.slot)) return { kind: 'taken-over' };
-  const version = own.row.group === service.generation ? service : serviceAt(state, service, own.row.group);
+  if (!own.body.finished && isOnSupersededData(state, service, view.slot)) return { kind: 'taken-over' };
+  const version = own.row.group === service.generation ? service : serviceAtGeneration(state, service, own.row.group);
   if (!own.body.finished && writesAbandonedCopy(state, version, view.slot))
     return { kind: 'unsuitable', hasEnded: false };
   // A scheduled task that has begun runs to its end: on a drained host, in an older version, and beside its twin from a partition.
-  const run = hasWon(own.body) ? ownRun(state, service, view.slot) : undefined;
-  if (run && (run.result === undefined || !isAtStop(service))) return null;
-  if (isAtStop(service)) return reasonToStop(state, service, own);
+  const run = hasWon(own.body) ? ownOpenRun(state, service, view.slot) : undefined;
+  if (run && (run.result === undefined || !isStopped(service))) return null;
+  if (isStopped(service)) return reasonToStop(state, service, own);
   if (service.schedule) {
     if (!desired) return { kind: 'run-over' };
     if (!isWantedIn(state, service, view.slot, own.row.group)) return { kind: 'outdated' };
   }
   // Keep the record of a finished job of a global service. Otherwise this host would run the job again once it is no longer
   // drained.
-  const isOfJob = own.body.finished || isAtWork(service, own.body);
+  const isOfJob = own.body.finished || isRunningJob(service, own.body);
   if (!desired && isOfJob && isGlobal(service.spec) && isDrained(state, state.self)) return null;
-  if (!desired && staysInDrain(state, service, own)) return null;
-  if (!desired) return isKeptSurplus(state, service, own) ? null : reasonOfUnwanted(state, service);
+  if (!desired && isKeptDuringDrain(state, service, own)) return null;
+  if (!desired) return isKeptSurplus(state, service, own) ? null : unwantedSlotReason(state, service);
   if (!isWantedIn(state, service, view.slot, own.row.group)) return replacedByNew(state, service, view, own);
   // The record stays until the job can run again, since a restore or an undo makes it count again (rule J10).
-  if (isUndone(state, service, own.body)) return view.open || view.holder ? { kind: 'taken-over' } : null;
+  if (isRunUndone(state, service, own.body)) return view.open || view.holder ? { kind: 'taken-over' } : null;
   const rival = view.holder;
   // The holder has offered the task to this host, and decides itself which of the two stays (rule C41).
-  if (rival && successorOf(state, rival) === own) return null;
+  if (rival && offerSuccessor(state, rival) === own) return null;
   if (rival && rival !== own && rival.row.origin !== state.self) return yieldedTo(state, own, rival);
   if (isLeaving(state, own)) return drainedAway(state, service, view, own);
   return overReplicaLimit(state, service, own);
@@ -76,23 +76,23 @@ const SURPLUS_REVIEW_MS = 500;
 
 /** True if this surplus replica stays for now. Sets a timer, since the answer depends on other slots and services, whose changes do not trigger this slot. */
 function isKeptSurplus(state: State, service: Service, own: ClaimEntry): boolean {
-  if (!keptSurplus(state, service).includes(own)) return false;
-  lookAgainAt(state, service.id, state.now + SURPLUS_REVIEW_MS);
+  if (!keptSurplusReplicas(state, service).includes(own)) return false;
+  scheduleEvaluation(state, service.id, state.now + SURPLUS_REVIEW_MS);
   return true;
 }
 
 /** Releases a task that is starting beside a surplus replica, if that one is wanted again and the host may not run both (rule C85). */
-function overReplicaLimit(state: State, service: Service, own: ClaimEntry): Reason | null {
-  if (!service.spec.TaskTemplate.Placement?.MaxReplicas || !isStarting(own.body)) return null;
-  if (hasTurnedUnhealthy(own.body) || !hasBudget(service)) return null;
+function overReplicaLimit(state: State, service: Service, own: ClaimEntry): TaskReason | null {
+  if (!service.spec.TaskTemplate.Placement?.MaxReplicas || !isClaimStarting(own.body)) return null;
+  if (hasTurnedUnhealthy(own.body) || !hasDisruptionBudget(service)) return null;
   const host = ownCandidateNow(state, ({ body }) => !isHealthy(body));
-  const refusal = firstRefusal(host, itemOf(service, own.row.id));
+  const refusal = filterRefusal(host, taskRequest(service, own.row.id));
   return refusal?.filter === 'replicas' ? { kind: 'refused', text: refusal.reason } : null;
 }
 
 /** Returns why the service does not want this slot, or not on this host. */
-export function reasonOfUnwanted(state: State, service: Service): Reason {
-  if (isAtStop(service)) return { kind: 'stopped' };
+export function unwantedSlotReason(state: State, service: Service): TaskReason {
+  if (isStopped(service)) return { kind: 'stopped' };
   if (!isGlobal(service.spec)) return { kind: 'scaled-down' };
   return { kind: isDrained(state, state.self) ? 'drained' : 'unsuitable' };
 }
@@ -104,13 +104,13 @@ const isLeaving = (state: State, own: ClaimEntry): boolean =>
   (isDrained(state, state.self) || isShuttingDown(state, state.self)) && claimStatus(state, own).counts;
 
 /** Releases a claim of an older version once the slot's new container serves and the update is trusted (rule C28). Bids of older versions end at once. */
-function replacedByNew(state: State, service: Service, view: SlotView, own: ClaimEntry): Reason | null {
+function replacedByNew(state: State, service: Service, view: SlotView, own: ClaimEntry): TaskReason | null {
   const isTooLate = hasNoContainerYet(state, own) && !mayStartIn(state, service, view.slot, own.row.group);
   if (isBidding(own.body) || isTooLate) return { kind: 'outdated' };
   if (own.body.finished) return view.holder ? { kind: 'replaced', by: view.holder.row.origin } : null;
   const next = view.holder;
-  if (own.body.isJob && runsToEnd(state, service))
-    return endsFormerRuns(state, service) ? { kind: 'gives-way', to: next?.row.origin ?? state.self } : null;
+  if (own.body.isJob && isDeployJob(state, service))
+    return isForcedUpdate(state, service) ? { kind: 'gives-way', to: next?.row.origin ?? state.self } : null;
   if (next?.body.reason?.kind === 'awaits-end') return { kind: 'gives-way', to: next.row.origin };
   // A claim may still say "healthy" although its host, or its container, has ended.
   if (!isHealthy(next?.body) || !claimStatus(state, next).serves)
@@ -121,17 +121,17 @@ function replacedByNew(state: State, service: Service, view: SlotView, own: Clai
 }
 
 /** How long an old container waits for its successor to listen on ports that rule C57 does not demand. It is short, since such a port may be unused. */
-export const LISTEN_MS = 45_000;
+export const SUCCESSOR_LISTEN_MS = 45_000;
 
 /** True for a while if this container takes connections, and its successor does not yet (rule C32). */
 function isOnlyListener(state: State, own: ClaimEntry, { row, body }: ClaimEntry): boolean {
   const service = state.services.get(slotService(row.id));
   // The version that a rollback restores gets as long to start as it had at its deploy.
   const isReturn = body.isNotListening && service && isRollback(state.table, service);
-  const waitMs = isReturn ? state.config.tunables.startDeadlineMs : LISTEN_MS;
-  const leftMs = pastTime(state, body.since) + waitMs - state.wall;
+  const waitMs = isReturn ? state.config.tunables.startDeadlineMs : SUCCESSOR_LISTEN_MS;
+  const leftMs = clampToPast(state, body.since) + waitMs - state.wall;
   if (!body.isNotListening || !isHealthy(own.body) || own.body.isNotListening || leftMs <= 0) return false;
-  lookAgainAt(state, slotService(row.id), state.now + leftMs);
+  scheduleEvaluation(state, slotService(row.id), state.now + leftMs);
   return true;
 }
 
@@ -139,7 +139,7 @@ function isOnlyListener(state: State, own: ClaimEntry, { row, body }: ClaimEntry
  * Releases a claim of an older version if another host also runs an old container of the slot, and that claim is the better
  * one. Two can run after a partition or a drain, and one is enough until the update reaches the slot.
  */
-function outrankedByOld(state: State, service: Service, view: SlotView, own: ClaimEntry): Reason | null {
+function outrankedByOld(state: State, service: Service, view: SlotView, own: ClaimEntry): TaskReason | null {
   const [rival] = view.older
     .filter(({ row, body }) => row.origin !== state.self && isHealthy(body))
     .sort(compareClaims);
@@ -154,7 +154,7 @@ function outrankedByOld(state: State, service: Service, view: SlotView, own: Cla
  * Gives way to a better claim on the same slot, but only once that one is healthy and this host has reached its container
  * (rule C10). Otherwise a claim that serves nobody could take a service down.
  */
-function yieldedTo(state: State, own: ClaimEntry, rival: ClaimEntry): Reason | null {
+function yieldedTo(state: State, own: ClaimEntry, rival: ClaimEntry): TaskReason | null {
   // Most lost bids become void without a release (rule C5). Bids of a higher term do not, nor do bids of a
   // host that ran the task before.
   if (isBidding(own.body)) return { kind: 'outbid' };
@@ -163,13 +163,13 @@ function yieldedTo(state: State, own: ClaimEntry, rival: ClaimEntry): Reason | n
   const isRuledOut = own.body.placed === 'leaves';
   if (isRuledOut && rival.body.reason?.kind === 'awaits-end')
     return { kind: 'gives-way', to: rival.row.origin };
-  if (!isHealthy(rival.body) || isOnlyListener(state, own, rival) || !isReached(state, rival)) return null;
+  if (!isHealthy(rival.body) || isOnlyListener(state, own, rival) || !isRivalReached(state, rival)) return null;
   if (isRuledOut) return { kind: 'unsuitable' };
   if (isShuttingDown(state, state.self)) return { kind: 'drained', to: rival.row.origin, isShutdown: true };
   return { kind: isLeaving(state, own) ? 'drained' : 'yielded', to: rival.row.origin };
 }
 
-const BEFORE_START = new Set<Work['phase']>(['awaiting', 'pulling', 'clearing']);
+const BEFORE_START = new Set<ClaimWork['phase']>(['awaiting', 'pulling', 'clearing']);
 
 /**
  * Returns true if this host has won the slot but not started a container yet. Then nothing is lost by giving way to another
@@ -184,7 +184,7 @@ function hasNoContainerYet(state: State, own: ClaimEntry): boolean {
  * Returns true if the published TCP port of the rival has answered this host. A rival without such a port only has to be
  * alive.
  */
-export function isReached(state: State, rival: ClaimEntry): boolean {
+export function isRivalReached(state: State, rival: ClaimEntry): boolean {
   if (hostState(state, rival.row.origin) !== 'alive') return false;
   const port = rival.body.ports.find((p) => p.protocol === 'tcp' && p.published > 0);
   if (!port) return true;
@@ -199,14 +199,14 @@ export function isReached(state: State, rival: ClaimEntry): boolean {
  * Releases the claim of a drained host at once if no other host can take the task. Otherwise the task serves until another
  * host has taken over (rule C12).
  */
-function drainedAway(state: State, service: Service, view: SlotView, own: ClaimEntry): Reason | null {
+function drainedAway(state: State, service: Service, view: SlotView, own: ClaimEntry): TaskReason | null {
   if (!isDrained(state, state.self)) return null;
   if (isBidding(own.body)) return { kind: 'drained' };
   // A finished job waits until another host takes over its record (rule D11). A command of `shoal run` is run to its end here
   // (rule D13).
-  if (own.body.finished || isOneOff(service) || isAtWork(service, own.body)) return null;
+  if (own.body.finished || isOneOff(service) || isRunningJob(service, own.body)) return null;
   // The leader of the task's group is still on this host, and has to move first.
-  if (isWithLeader(state, view.slot)) return null;
+  if (isGroupLeaderHere(state, view.slot)) return null;
   // The only host that can take the task may not have been heard yet (rule C3).
   if (!isEverybodyHeard(state)) return null;
   const others = ableHosts(state, service, view.slot, 'followers').filter(({ host }) => host !== state.self);

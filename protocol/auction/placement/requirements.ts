@@ -4,16 +4,16 @@
  * (rule C30).
  */
 
-import type { EngineEvent, Requirement } from '../../base/engine.ts';
-import { askEngine, type State } from '../../base/state.ts';
+import type { EngineEvent, HostRequirement } from '../../base/engine.ts';
+import { requestFromEngine, type State } from '../../base/state.ts';
 import { publishHost } from '../../membership/verdict/self.ts';
 import type { Service } from '../../model/services/read.ts';
-import type { Item } from '../filters/filter.ts';
-import { reportLook } from '../images/reports.ts';
-import { serviceAt } from '../slots/rollout-rows.ts';
+import type { TaskRequest } from '../filters/filter.ts';
+import { reportImagePresence } from '../images/reports.ts';
+import { serviceAtGeneration } from '../slots/rollout-rows.ts';
 
 /** Returns whether this host has all that a task and its required followers need; null: its engine has not answered yet. */
-export function meetsRequirements(state: State, task: Pick<Item, 'requirements' | 'required'>) {
+export function meetsRequirements(state: State, task: Pick<TaskRequest, 'requirements' | 'required'>) {
   const requirements = [...new Set([task, ...(task.required ?? [])].flatMap((one) => one.requirements))];
   const { known, asked } = state.local.requirements;
   const unknown = requirements.filter((requirement) => !known.has(requirement));
@@ -22,13 +22,13 @@ export function meetsRequirements(state: State, task: Pick<Item, 'requirements' 
   return unknown.length > 0 ? null : requirements.every((requirement) => known.get(requirement));
 }
 
-function look(state: State, requirements: Requirement[]): void {
+function look(state: State, requirements: HostRequirement[]): void {
   if (requirements.length === 0) return;
   for (const requirement of requirements) state.local.requirements.asked.add(requirement);
-  askEngine(state, requirements.join(), { op: 'look', requirements });
+  requestFromEngine(state, requirements.join(), { op: 'look', requirements });
 }
 
-export function onLooked(
+export function onRequirementsChecked(
   state: State,
   { requirements, missing }: Extract<EngineEvent, { event: 'looked' }>,
 ): void {
@@ -37,7 +37,7 @@ export function onLooked(
     asked.delete(requirement);
     const isHere = !missing.includes(requirement);
     if (requirement.startsWith('image:')) {
-      reportLook(state, requirement.slice('image:'.length), isHere);
+      reportImagePresence(state, requirement.slice('image:'.length), isHere);
       continue;
     }
     if (known.get(requirement) === isHere) continue;
@@ -50,8 +50,8 @@ export function onLooked(
 }
 
 /** The last version that worked may start again, so its requirements count until the update is complete (rule C75). */
-function requirementsInUse(state: State, service: Service): Requirement[] {
-  const earlier = serviceAt(state, service, service.fallback?.generations.at(-1) ?? null);
+function requirementsInUse(state: State, service: Service): HostRequirement[] {
+  const earlier = serviceAtGeneration(state, service, service.fallback?.generations.at(-1) ?? null);
   return [...service.requirements, ...earlier.requirements];
 }
 
@@ -59,7 +59,7 @@ function requirementsInUse(state: State, service: Service): Requirement[] {
  * Checks the requirements again, since devices get plugged in and files get copied. Forgets requirements that
  * no service has any more.
  */
-export function lookAgain(state: State): void {
+export function recheckRequirements(state: State): void {
   const { local, now } = state;
   const { known, asked } = local.requirements;
   if (now < local.requirements.lookAt || known.size === 0 || asked.size > 0) return;

@@ -3,12 +3,12 @@
 import type { ProbeOutcome } from '../../base/input.ts';
 import { splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { connect, OTHER_SITE_MS } from '../../membership/verdict/probe.ts';
+import { startTcpProbe, OTHER_SITE_CONNECT_MS } from '../../membership/verdict/probe.ts';
 import { isAtOtherSite } from '../../membership/verdict/sites.ts';
-import { dialAddressOf } from '../../membership/verdict/way.ts';
+import { dialAddressOf } from '../../membership/verdict/reachability.ts';
 import { isOnOverlay } from '../../model/leases.ts';
 import type { ClaimBody } from '../../rows/records/claim.ts';
-import type { Entry } from '../../rows/records/kind.ts';
+import type { RowEntry } from '../../rows/records/kind.ts';
 
 type Port = ClaimBody['ports'][number];
 
@@ -16,7 +16,7 @@ type Port = ClaimBody['ports'][number];
  * Tries the published port, and on the overlay network also the container's own address. One answer is
  * enough, since firewalls between hosts may let only one of the two through.
  */
-export function probeRival(state: State, rival: Entry<ClaimBody>, claim: string, port: Port): void {
+export function probeRival(state: State, rival: RowEntry<ClaimBody>, claim: string, port: Port): void {
   const { origin: host } = rival.row;
   const { address } = rival.body;
   const at = dialAddressOf(state, host);
@@ -29,10 +29,10 @@ export function probeRival(state: State, rival: Entry<ClaimBody>, claim: string,
   if (isAtOtherSite(state, host)) {
     // Published ports are not open between sites, so the agent answers for a container outside the overlay network.
     const to = isOnOverlay(state, host, address) ? { address, port: port.target } : at;
-    return connect(state, to, OTHER_SITE_MS, target);
+    return startTcpProbe(state, to, OTHER_SITE_CONNECT_MS, target);
   }
-  connect(state, { address: at.address, port: port.published }, confirmMs, target);
-  if (isOnOverlay(state, host, address)) connect(state, { address, port: port.target }, confirmMs, target);
+  startTcpProbe(state, { address: at.address, port: port.published }, confirmMs, target);
+  if (isOnOverlay(state, host, address)) startTcpProbe(state, { address, port: port.target }, confirmMs, target);
 }
 
 export function onRivalProbed(state: State, claim: string, outcome: ProbeOutcome): void {
@@ -42,7 +42,7 @@ export function onRivalProbed(state: State, claim: string, outcome: ProbeOutcome
 }
 
 /** Forgets which rivals were reached; called at intervals. A host that has not given way by then connects once more. */
-export function retryRivals(state: State): void {
+export function resetRivalProbes(state: State): void {
   for (const name of state.local.reached.keys()) state.dirty.slots.add(splitClaimId(name).slot);
   state.local.reached.clear();
 }

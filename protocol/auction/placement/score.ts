@@ -6,8 +6,8 @@
  * no harm here: a bid is never raised, and nobody bids against a claim that has started (rule C2).
  */
 
-import { relatedOn } from '../candidates/anti-affinity.ts';
-import type { Candidate, Item, Packing } from '../filters/filter.ts';
+import { sameImagePenalty } from '../candidates/anti-affinity.ts';
+import type { Candidate, TaskRequest, BinPacking } from '../filters/filter.ts';
 
 /**
  * The term `tasks` fades as all hosts fill up. `excess` counts only the tasks above the emptiest host's, so one more task
@@ -31,39 +31,39 @@ const MOVES_OTHERS_FACTOR = 0.2;
 /** The terms of a score by name, before the factors that lower it. */
 type Parts = Record<string, number>;
 
-const partsOf = (candidate: Candidate, item: Item, emptiest: Candidate): Parts =>
+const partsOf = (candidate: Candidate, item: TaskRequest, emptiest: Candidate): Parts =>
   hasReservations(item) ? byReservations(candidate, item) : byLoad(candidate, item, emptiest);
 
 /** Returns the terms in thousandths, for `why`. */
-export const shownParts = (candidate: Candidate, item: Item, emptiest: Candidate): Parts =>
+export const scoreBreakdown = (candidate: Candidate, item: TaskRequest, emptiest: Candidate): Parts =>
   Object.fromEntries(
     Object.entries(partsOf(candidate, item, emptiest)).map(([name, part]) => [name, Math.round(1000 * part)]),
   );
 
 /** True if the slot's older container on this host has a port that the new one needs. */
-export const holdsPortOf = (candidate: Candidate, { ports, slot }: Item): boolean =>
+export const oldTaskBlocksPort = (candidate: Candidate, { ports, slot }: TaskRequest): boolean =>
   ports.some((port) => candidate.ports.get(port)?.includes(slot));
 
 /** `emptiest`: the host of the best rank with the fewest tasks. */
-export function scoreOf(candidate: Candidate, item: Item, emptiest = candidate): number {
+export function scoreOf(candidate: Candidate, item: TaskRequest, emptiest = candidate): number {
   const parts = partsOf(candidate, item, emptiest);
   let value = 0;
   for (const name in parts) value += parts[name]!;
   const movesOthers = item.near != null && item.near !== candidate.host;
   const fit =
     coarse(1 - candidate.diskPressure) *
-    (holdsPortOf(candidate, item) ? STOP_FIRST_FACTOR : 1) *
+    (oldTaskBlocksPort(candidate, item) ? STOP_FIRST_FACTOR : 1) *
     (movesOthers ? MOVES_OTHERS_FACTOR : 1);
   return Math.round(1_000_000 * value * fit);
 }
 
-export const hasReservations = ({ memoryBytes, nanoCpus }: Item): boolean => memoryBytes + nanoCpus > 0;
+export const hasReservations = ({ memoryBytes, nanoCpus }: TaskRequest): boolean => memoryBytes + nanoCpus > 0;
 
-function byLoad(candidate: Candidate, item: Item, emptiest: Candidate): Parts {
+function byLoad(candidate: Candidate, item: TaskRequest, emptiest: Candidate): Parts {
   const excess = Math.max(0, candidate.tasks - emptiest.tasks);
   const lead = Math.max(0, Math.min(excess, candidate.unmeasured - emptiest.unmeasured));
   const comingLoad = lead * NEW_TASK_LOAD;
-  const related = relatedOn(candidate, item);
+  const related = sameImagePenalty(candidate, item);
   const memoryUsed = Math.max(
     candidate.memoryMille / 1000,
     share(candidate.usedMemoryBytes, candidate.memoryBytes),
@@ -81,9 +81,9 @@ function byLoad(candidate: Candidate, item: Item, emptiest: Candidate): Parts {
  * Prefers the host with the least free capacity among the hosts that stay within the packing level. If no
  * host stays within it, the emptiest is best (rule C44).
  */
-function byReservations(candidate: Candidate, item: Item): Parts {
+function byReservations(candidate: Candidate, item: TaskRequest): Parts {
   const { spread, fit, level: levelWeight, measured, tasks } = RESERVING_WEIGHT;
-  const related = relatedOn(candidate, item);
+  const related = sameImagePenalty(candidate, item);
   const [after, level] = [Math.min(1, reservedShare(candidate, item)), item.packing?.level ?? 0];
   return {
     spread: spread / (1 + related),
@@ -95,7 +95,7 @@ function byReservations(candidate: Candidate, item: Item): Parts {
 }
 
 /** Returns 1 if the task fills the host, and a third if the capacity of a whole mean host stays free. */
-function tightness(host: Candidate, item: Item, mean: Packing): number {
+function tightness(host: Candidate, item: TaskRequest, mean: BinPacking): number {
   const memory = share(
     Math.max(0, host.memoryBytes - host.usedMemoryBytes - item.memoryBytes),
     mean.memoryBytes,
@@ -104,7 +104,7 @@ function tightness(host: Candidate, item: Item, mean: Packing): number {
   return 1 / (1 + memory + cpu);
 }
 
-export function packingOf(candidates: readonly Candidate[]): Packing {
+export function binPackingOf(candidates: readonly Candidate[]): BinPacking {
   const hosts = candidates.filter(({ drained, paused, engineUp }) => engineUp && !drained && !paused);
   let [memoryBytes, usedMemoryBytes, nanoCpus, usedNanoCpus] = [0, 0, 0, 0];
   for (const host of hosts) {
@@ -122,7 +122,7 @@ export function packingOf(candidates: readonly Candidate[]): Packing {
 }
 
 /** Returns the larger one of the reserved shares of memory and processors, with one more task if that is given. */
-export const reservedShare = (host: Candidate, more?: Item): number =>
+export const reservedShare = (host: Candidate, more?: TaskRequest): number =>
   Math.max(
     share(host.usedMemoryBytes + (more?.memoryBytes ?? 0), host.memoryBytes),
     share(host.usedNanoCpus + (more?.nanoCpus ?? 0), host.nanoCpus),

@@ -7,15 +7,15 @@ import type { State } from '../../base/state.ts';
 import { confirmedSiteOf, hasSites } from '../../membership/verdict/sites.ts';
 import { presentHosts } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
-import { leaderOf, servicesWith } from '../../model/services/groups.ts';
+import { colocationLeader, colocatedServices } from '../../model/services/groups.ts';
 import { isGlobal, isOneOff, type Service } from '../../model/services/read.ts';
-import { databasesOf } from '../../model/volumes/anonymous.ts';
-import { homeOf, homesElsewhere, lastFailover } from '../../model/volumes/home.ts';
-import { hasVolumes, volumesOf } from '../../model/volumes/of-slot.ts';
-import { alikeServices } from '../candidates/anti-affinity.ts';
-import { itemOf } from '../candidates/candidates.ts';
-import { canRun } from '../filters/feasible.ts';
-import type { Item } from '../filters/filter.ts';
+import { anonymousDatabases } from '../../model/volumes/anonymous.ts';
+import { volumeHome, homesOnOtherHosts, lastFailover } from '../../model/volumes/home.ts';
+import { hasVolumes, slotVolumes } from '../../model/volumes/of-slot.ts';
+import { equivalentServices } from '../candidates/anti-affinity.ts';
+import { taskRequest } from '../candidates/candidates.ts';
+import { canRunGroup } from '../filters/feasible.ts';
+import type { TaskRequest } from '../filters/filter.ts';
 import { viewSlot } from '../slots/slots.ts';
 
 export interface StackVolume {
@@ -36,7 +36,7 @@ export function siteNames(state: State): string[] {
 }
 
 /** Returns the site of `x-shoal.site`, as long as it has a host. */
-export function namedSite(state: State, { spec }: Service): string | null {
+export function configuredSite(state: State, { spec }: Service): string | null {
   const site = spec.Labels?.[STACK_SITE_LABEL];
   return site && hostsAt(state, site).length > 0 ? site : null;
 }
@@ -45,10 +45,10 @@ const MIN_CLUSTER = 3;
 
 /** True for the members of a database cluster that would have to share hosts, although their stack names no site (rule C46). */
 function isLargeCluster(state: State, service: Service): boolean {
-  if (!hasVolumes(service) || namedSite(state, service) !== null) return false;
-  const alike = alikeServices(state, service);
+  if (!hasVolumes(service) || configuredSite(state, service) !== null) return false;
+  const alike = equivalentServices(state, service);
   const members = [service, ...alike].flatMap((one) =>
-    one.slots.filter((slot) => hasVolumes(one) && leaderOf(state, slot) === slot),
+    one.slots.filter((slot) => hasVolumes(one) && colocationLeader(state, slot) === slot),
   );
   return members.length >= MIN_CLUSTER && members.length > hostsAt(state, siteNames(state)[0] ?? '').length;
 }
@@ -56,13 +56,13 @@ function isLargeCluster(state: State, service: Service): boolean {
 /** True for a service that is meant to run at all sites. */
 const isEverywhere = (state: State, service: Service): boolean =>
   isGlobal(service.spec) ||
-  itemOf(service, '').spreadOver.includes(`node.labels.${SITE_LABEL}`) ||
+  taskRequest(service, '').spreadOver.includes(`node.labels.${SITE_LABEL}`) ||
   isLargeCluster(state, service);
 
 /** True if a host of the site, alive or not, can run the service and those that share its host. */
 function suitsSite(state: State, service: Service, site: string): boolean {
-  const group = [service, ...servicesWith(state, service.slots[0] ?? '')];
-  return hostsAt(state, site).some((host) => canRun(state, host, group));
+  const group = [service, ...colocatedServices(state, service.slots[0] ?? '')];
+  return hostsAt(state, site).some((host) => canRunGroup(state, host, group));
 }
 
 function stackOf(state: State, service: Service): Service[] {
@@ -73,12 +73,12 @@ function stackOf(state: State, service: Service): Service[] {
 
 /** Lists the stack's volumes that decide the site of a service. Leaves out those of services that cannot run at the configured site. */
 export function stackVolumesOf(state: State, service: Service): StackVolume[] {
-  const named = namedSite(state, service);
+  const named = configuredSite(state, service);
   const present = presentHosts(state);
   return stackOf(state, service).flatMap((member) => {
     const homes = member.slots.flatMap((slot) => [
-      ...volumesOf(state, member, slot).map(({ name }) => ({ volume: name, host: homeOf(state, name) })),
-      ...databasesOf(state, slot),
+      ...slotVolumes(state, member, slot).map(({ name }) => ({ volume: name, host: volumeHome(state, name) })),
+      ...anonymousDatabases(state, slot),
     ]);
     if (homes.length > 0 && named !== null && !suitsSite(state, member, named)) return [];
     return homes.flatMap(({ volume, host }) =>
@@ -91,7 +91,7 @@ export function stackVolumesOf(state: State, service: Service): StackVolume[] {
 export function preferredSite(state: State, service: Service): string | null {
   if (!hasSites(state) || isEverywhere(state, service)) return null;
   const volumes = stackVolumesOf(state, service);
-  const named = namedSite(state, service);
+  const named = configuredSite(state, service);
   const [latest] = volumes.toSorted(
     (a, b) => lastFailover(state, b.volume) - lastFailover(state, a.volume) || (a.volume < b.volume ? -1 : 1),
   );
@@ -111,20 +111,20 @@ function siteForNewData(state: State, members: readonly Service[]): string | nul
 }
 
 /** True if the task would create volumes, and waits for the site that its stack names (rule C62). */
-export function isBoundTo(state: State, service: Service, slot: Slot, site: string): boolean {
-  const users = servicesWith(state, slot);
-  if (leaderOf(state, slot) !== slot || !users.some(hasVolumes) || site !== namedSite(state, service))
+export function isBoundToSite(state: State, service: Service, slot: Slot, site: string): boolean {
+  const users = colocatedServices(state, slot);
+  if (colocationLeader(state, slot) !== slot || !users.some(hasVolumes) || site !== configuredSite(state, service))
     return false;
-  if (homesElsewhere(state, service, slot, '').length > 0) return false;
-  const { maxReplicas } = itemOf(service, slot);
+  if (homesOnOtherHosts(state, service, slot, '').length > 0) return false;
+  const { maxReplicas } = taskRequest(service, slot);
   const isSurplus =
     maxReplicas > 0 && service.slots.indexOf(slot) >= maxReplicas * hostsAt(state, site).length;
   return !isSurplus && users.every((one) => suitsSite(state, one, site));
 }
 
 /** Returns the site for the auction of one slot. `name`: the preferred site of its service. */
-export function siteOfSlot(state: State, service: Service, slot: Slot, name: string): Item['site'] {
-  if (isBoundTo(state, service, slot, name)) return { name, isBinding: true };
+export function auctionSiteFor(state: State, service: Service, slot: Slot, name: string): TaskRequest['site'] {
+  if (isBoundToSite(state, service, slot, name)) return { name, isBinding: true };
   // Drop the preference once the slot is overdue. The site's hosts may be backing off after a failure, which only they know.
   const openMs = state.now - (state.openSlots.get(slot)?.since ?? state.now);
   const isOverdue = openMs > state.config.tunables.slowHostMs;

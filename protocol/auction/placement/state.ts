@@ -12,7 +12,7 @@ export interface OpenSlot {
   /** the best bidder, or else the winner by the plan; the slot counts as its load while other slots are decided (rule C7) */
   expected: HostId | null;
   /** absent while no host can take the slot; `nomination` is kept only by the winner, until it has bid */
-  planned?: { plan: Plan; service: Service; nomination?: Nomination | undefined } | undefined;
+  planned?: { plan: AuctionPlan; service: Service; nomination?: Nomination | undefined } | undefined;
   /** the best bid that counts */
   bid?: Row | undefined;
   /** bids that no longer count here, because their hosts never started them */
@@ -22,7 +22,7 @@ export interface OpenSlot {
 }
 
 /** The expected winners of slots that have opened together, and the progress of their auctions (rule C14). */
-export interface Plan {
+export interface AuctionPlan {
   /** in the order in which the slots were placed */
   winners: Map<Slot, HostId>;
   /** hosts that have bid for any slot since */
@@ -46,7 +46,7 @@ export interface AuctionState {
   /** slots that wait for a plan, in the order in which all hosts place them */
   queue: Set<Slot>;
   /** oldest first */
-  plans: Plan[];
+  plans: AuctionPlan[];
 }
 
 export const createAuction = (): AuctionState => ({ queue: new Set(), plans: [] });

@@ -9,7 +9,7 @@ import type { Service } from '../../model/services/read.ts';
 import { ableHosts } from '../candidates/candidates.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { viewSlot } from '../slots/slots.ts';
-import { whyTied } from './misplaced.ts';
+import { whyTaskCannotMove } from './misplaced.ts';
 
 interface Stray {
   claim: ClaimEntry;
@@ -19,19 +19,19 @@ interface Stray {
   stays: string | null;
 }
 
-export function straysOf(state: State, service: Service, site: string, slots = service.slots): Stray[] {
+export function strayReplicas(state: State, service: Service, site: string, slots = service.slots): Stray[] {
   const optOut = service.spec.Labels?.[REBALANCE_LABEL] === 'false' ? 'it has `rebalance: false`' : null;
   return slots.flatMap((slot) => {
     const { holder, leaving } = viewSlot(state, service, slot);
     const claim = leaving.find(({ body }) => body.placed === 'leaves') ?? holder;
     if (!claim || claim.body.finished || confirmedSiteOf(state, claim.row.origin) === site) return [];
     const isUnderWay = holder !== undefined && holder !== claim;
-    return { claim, isUnderWay, stays: whyTied(state, service, slot) ?? optOut };
+    return { claim, isUnderWay, stays: whyTaskCannotMove(state, service, slot) ?? optOut };
   });
 }
 
 /** Lists the hosts of a site that could start the task now. */
-export function takersAt(state: State, service: Service, slot: Slot, site: string): HostId[] {
+export function eligibleHostsAtSite(state: State, service: Service, slot: Slot, site: string): HostId[] {
   return ableHosts(state, service, slot)
     .filter((one) => one.site === site && !one.quarantine.has(service.id))
     .map(({ host }) => host);

@@ -2,31 +2,31 @@
 
 import { type Slot, slotIndex, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { isUnattended } from '../../membership/verdict/endpoints.ts';
-import { pastTime } from '../../membership/verdict/past.ts';
+import { lacksAgentOrEngine } from '../../membership/verdict/endpoints.ts';
+import { clampToPast } from '../../membership/verdict/past.ts';
 import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
 import { hostState, isDrained } from '../../membership/verdict/view.ts';
 import { allowsDowntime } from '../../model/services/downtime.ts';
-import { joinsOf } from '../../model/services/options/joins.ts';
-import { isAtStop, isGlobal, type Service } from '../../model/services/read.ts';
-import { holdsPartOfHost } from '../../model/volumes/replacement.ts';
+import { containerJoins } from '../../model/services/options/joins.ts';
+import { isStopped, isGlobal, type Service } from '../../model/services/read.ts';
+import { usesHostNetOrDevice } from '../../model/volumes/replacement.ts';
 import { entriesOfService } from '../../rows/records/table.ts';
 import { candidatesOf, placementRequest } from '../candidates/candidates.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import type { Candidate } from '../filters/filter.ts';
-import { firstRefusal } from '../filters/index.ts';
-import { awaitedInSlot } from '../slots/dependencies.ts';
+import { filterRefusal } from '../filters/index.ts';
+import { slotWaitsFor } from '../slots/dependencies.ts';
 import { takesNoRequests } from '../slots/no-requests.ts';
-import { isSpecified, publishedClaim, viewSlot } from '../slots/slots.ts';
-import { disruptionBudget, hasBudget } from '../updates/disruption-budget.ts';
+import { isSpecified, servingClaim, viewSlot } from '../slots/slots.ts';
+import { disruptionBudget, hasDisruptionBudget } from '../updates/disruption-budget.ts';
 
 /** Returns at most one serving surplus replica for each remaining one that is not ready. */
-export function keptSurplus(state: State, service: Service): ClaimEntry[] {
-  if (isGlobal(service.spec) || isAtStop(service) || service.slots.length === 0) return [];
+export function keptSurplusReplicas(state: State, service: Service): ClaimEntry[] {
+  if (isGlobal(service.spec) || isStopped(service) || service.slots.length === 0) return [];
   const surplus = servingSurplus(state, service);
-  if (surplus.length === 0 || !hasBudget(service) || allowsDowntime(state, service)) return [];
+  if (surplus.length === 0 || !hasDisruptionBudget(service) || allowsDowntime(state, service)) return [];
   // A surplus sidecar belongs to no group, so the container that it has joined may end at any time.
-  if (joinsOf(service.spec).length > 0) return [];
+  if (containerJoins(service.spec).length > 0) return [];
   const unready = unreadySlots(state, service, surplus);
   if (unready.length === 0) return [];
   const obstacle = findObstacle(state, service, unready, surplus);
@@ -40,9 +40,9 @@ function servingSurplus(state: State, service: Service): ClaimEntry[] {
     .map(({ row }) => row.id);
   return [...new Set(slots)]
     .sort((a, b) => Number(slotIndex(a)) - Number(slotIndex(b)))
-    .flatMap((slot) => publishedClaim(state, slot) ?? [])
+    .flatMap((slot) => servingClaim(state, slot) ?? [])
     .filter(({ row, body }) => !body.isJob && hostState(state, row.origin) !== 'suspect')
-    .filter(({ row }) => ![isDrained, isShuttingDown, isUnattended].some((is) => is(state, row.origin)));
+    .filter(({ row }) => ![isDrained, isShuttingDown, lacksAgentOrEngine].some((is) => is(state, row.origin)));
 }
 
 function unreadySlots(state: State, service: Service, surplus: readonly ClaimEntry[]): Slot[] {
@@ -56,10 +56,10 @@ function unreadySlots(state: State, service: Service, surplus: readonly ClaimEnt
       const held = viewSlot(state, service, slot).holder?.body;
       return !held?.finished || held.exitCode !== 0;
     }
-    const { row, body } = publishedClaim(state, slot)!;
+    const { row, body } = servingClaim(state, slot)!;
     if (hostState(state, row.origin) === 'suspect') return true;
     // A new version may never use the port, so this wait has a limit (rule C32).
-    const isNew = state.wall < pastTime(state, body.since) + state.config.tunables.startDeadlineMs;
+    const isNew = state.wall < clampToPast(state, body.since) + state.config.tunables.startDeadlineMs;
     return isAnyListening && body.isNotListening && isNew;
   });
 }
@@ -73,16 +73,16 @@ function findObstacle(
 ): ClaimEntry | undefined {
   const views = unready.map((slot) => viewSlot(state, service, slot));
   const neighbour = surplus.find(({ row }) => views.some(({ holder }) => holder?.row.origin === row.origin));
-  if (neighbour && holdsPartOfHost(service)) return neighbour;
+  if (neighbour && usesHostNetOrDevice(service)) return neighbour;
   const open = views.filter((view) => view.open).map(({ slot }) => slot);
   // The capacity may be needed by a service that the unready replicas wait for, directly or through others.
-  if (unready.some((slot) => awaitedInSlot(state, service, slot))) open.push(...state.openSlots.keys());
+  if (unready.some((slot) => slotWaitsFor(state, service, slot))) open.push(...state.openSlots.keys());
   if (open.length === 0) return undefined;
   const hosts = candidatesOf(state);
   const freed = candidatesOf(state, (claim) => surplus.includes(claim));
   for (const slot of open) {
     const item = placementRequest(state, state.services.get(slotService(slot)) ?? service, slot);
-    const isAble = (host: Candidate): boolean => firstRefusal(host, item, 'pause') === null;
+    const isAble = (host: Candidate): boolean => filterRefusal(host, item, 'pause') === null;
     if (hosts.some(isAble)) continue;
     const able = freed.filter(isAble).map(({ host }) => host);
     const obstacle = surplus.findLast(({ row }) => able.includes(row.origin));

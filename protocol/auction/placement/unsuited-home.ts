@@ -3,36 +3,36 @@
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
-import { slotsWith } from '../../model/services/groups.ts';
+import { colocatedSlots } from '../../model/services/groups.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import { beginCommand } from '../../model/services/write.ts';
-import { declineHomes, hasData, homeOf, isCreated, writeHome } from '../../model/volumes/home.ts';
-import { foldersReadBy, volumesOf } from '../../model/volumes/of-slot.ts';
-import { groupRequest, hasHostForGroup } from '../candidates/candidates.ts';
-import { hostFactsOf } from '../filters/feasible.ts';
-import type { Item } from '../filters/filter.ts';
+import { declineHomes, expectsData, volumeHome, volumeExists, writeHome } from '../../model/volumes/home.ts';
+import { foldersReadBy, slotVolumes } from '../../model/volumes/of-slot.ts';
+import { taskGroupRequest, hasHostForGroup } from '../candidates/candidates.ts';
+import { staticHostFacts } from '../filters/feasible.ts';
+import type { TaskRequest } from '../filters/filter.ts';
 import { whyInfeasible } from '../filters/index.ts';
 import { meetsRequirements } from './requirements.ts';
-import { movingWith, usersWith, whyNoRoom } from './volume-users.ts';
+import { tasksMovingWith, tasksTiedToVolume, whyCannotRunAll } from './volume-users.ts';
 
 /** Gives up the homes of volumes whose task group cannot run here, unless the group has data here. If only a follower cannot run here, another host must be able to take the whole group. */
-export function declineUnsuitedHomes(state: State, service: Service, slot: Slot): void {
-  const item = groupRequest(state, service, slot);
+export function declineUnfitVolumeHomes(state: State, service: Service, slot: Slot): void {
+  const item = taskGroupRequest(state, service, slot);
   if (isGlobal(service.spec) || meetsRequirements(state, item) === null) return;
   const group = [item, ...(item.followers ?? [])];
-  const userOf = (one: Item): Service => state.services.get(one.service) ?? service;
-  const own = group.flatMap((one) => volumesOf(state, userOf(one), one.slot).map(({ name }) => name));
+  const userOf = (one: TaskRequest): Service => state.services.get(one.service) ?? service;
+  const own = group.flatMap((one) => slotVolumes(state, userOf(one), one.slot).map(({ name }) => name));
   const volumes = [...own, ...foldersReadBy(state, service)];
-  const homed = volumes.find((name) => homeOf(state, name) === state.self);
-  if (homed === undefined || volumes.some((name) => hasData(state, name))) return;
-  const host = hostFactsOf(state, state.self);
+  const homed = volumes.find((name) => volumeHome(state, name) === state.self);
+  if (homed === undefined || volumes.some((name) => expectsData(state, name))) return;
+  const host = staticHostFacts(state, state.self);
   // For followers that are not required, only their constraints and CPU limits count (rule C71).
-  const needsOf = (one: Item): Item =>
+  const needsOf = (one: TaskRequest): TaskRequest =>
     one === item || item.required?.includes(one) ? one : { ...one, requirements: [] };
   if (whyInfeasible(host, group.map(needsOf)) === null) return;
   // Tasks outside the group would bid by themselves, and each might create the volume.
-  const users = volumes.flatMap((name) => usersWith(state, name));
-  const colocated = slotsWith(state, slot);
+  const users = volumes.flatMap((name) => tasksTiedToVolume(state, name));
+  const colocated = colocatedSlots(state, slot);
   const isShared = users.some((user) => !colocated.includes(user.slot));
   if (isShared && meetsRequirements(state, item)) return nameSuccessor(state, homed);
   const suitsLeader = whyInfeasible(host, [item]) === null;
@@ -43,14 +43,14 @@ export function declineUnsuitedHomes(state: State, service: Service, slot: Slot)
 /** Names a host that can run all tasks that are tied to the volume as the home of their volumes. Only the present home knows that none is being created. */
 function nameSuccessor(state: State, volume: string): void {
   if (state.identity.role !== 'operator') return;
-  const users = movingWith(state, volume);
+  const users = tasksMovingWith(state, volume);
   const volumes = new Set(users.flatMap(({ names }) => names));
-  const homed = [...volumes].filter((name) => homeOf(state, name) !== null);
-  if (homed.some((name) => homeOf(state, name) !== state.self || isCreated(state, name))) return;
+  const homed = [...volumes].filter((name) => volumeHome(state, name) !== null);
+  if (homed.some((name) => volumeHome(state, name) !== state.self || volumeExists(state, name))) return;
   const begun = [...state.local.work.values()].map(({ slot }) => slot);
   if (users.some(({ slot, names }) => names.length > 0 && begun.includes(slot))) return;
   const successor = liveHosts(state).find(
-    (host) => host !== state.self && whyNoRoom(state, host, users) === null,
+    (host) => host !== state.self && whyCannotRunAll(state, host, users) === null,
   );
   if (successor === undefined) return;
   beginCommand(state);

@@ -4,22 +4,22 @@
  * change. So a waiting service costs nothing in between.
  */
 
-import type { Condition, Dependency } from '../../base/contract/services.ts';
+import type { DependsOnCondition, Dependency } from '../../base/contract/services.ts';
 import type { ReasonOf } from '../../base/reasons/reason.ts';
 import type { Slot } from '../../base/slot.ts';
-import { lookAgainAt, type State } from '../../base/state.ts';
+import { scheduleEvaluation, type State } from '../../base/state.ts';
 import { hlcWall, type Millis } from '../../base/time.ts';
-import { pastTime } from '../../membership/verdict/past.ts';
+import { clampToPast } from '../../membership/verdict/past.ts';
 import { type Service, stopChangedAt } from '../../model/services/read.ts';
-import { type ClaimBody, isReleased, ranTerm } from '../../rows/records/claim.ts';
+import { type ClaimBody, isReleased, highestTermRun } from '../../rows/records/claim.ts';
 import type { Generation } from '../../rows/records/generation.ts';
 import { entriesOf, entriesOfService } from '../../rows/records/table.ts';
-import { awaitedByRepeat } from './repeats.ts';
+import { repeatAwaitedDependency } from './repeats.ts';
 
 /** The conditions that a service meets now, whether any of its tasks has failed, and whether an update of it is under way. */
-export type DependencyStatus = Record<Condition | 'hasFailed' | 'isUpdating', boolean>;
+export type DependencyStatus = Record<DependsOnCondition | 'hasFailed' | 'isUpdating', boolean>;
 
-export interface Order {
+export interface StartOrder {
   /** by the name of a dependency: the ids of the services that wait for it when they start */
   dependants: Map<string, Set<string>>;
   /** the state of each dependency, by name; absent if this host has never known that service */
@@ -30,7 +30,7 @@ export interface Order {
   healthyAt: Map<string, ReadonlyMap<string, Millis>>;
 }
 
-export const createOrder = (): Order => ({
+export const createStartOrder = (): StartOrder => ({
   dependants: new Map(),
   statuses: new Map(),
   releases: new Map(),
@@ -48,19 +48,19 @@ function awaitedByNew(state: State, service: Service): ReasonOf<'waits-for'> | n
   // The former release of a dependency may meet its condition, but the first tasks need the new one (rule C27).
   const [first] = service.next && !service.next.spec ? service.next.awaits : [];
   const seen = state.order.releases.get(service.id);
-  if (first && seen !== null && !hasRun(state, service, service.generation)) return seen ?? waitFor(first);
+  if (first && seen !== null && !hasRun(state, service, service.generation)) return seen ?? waitsForReason(first);
   const missing = service.dependsOn.find((one) => one.required && !state.order.statuses.has(one.service));
-  const leftMs = Math.min(ARRIVAL_MS, pastTime(state, service.createdAt) + ARRIVAL_MS - state.wall);
-  if (!missing || leftMs <= 0) return awaitedByKnown(state, service);
-  lookAgainAt(state, service.id, state.now + leftMs);
-  return { ...waitFor(missing), isMissing: true };
+  const leftMs = Math.min(ARRIVAL_MS, clampToPast(state, service.createdAt) + ARRIVAL_MS - state.wall);
+  if (!missing || leftMs <= 0) return awaitedKnownDependency(state, service);
+  scheduleEvaluation(state, service.id, state.now + leftMs);
+  return { ...waitsForReason(missing), isMissing: true };
 }
 
 /**
  * Like `awaitedByNew`, for a task that ran before its host lost power. Does not wait for services that were
  * removed since.
  */
-export function awaitedByKnown(state: State, service: Service): ReasonOf<'waits-for'> | null {
+export function awaitedKnownDependency(state: State, service: Service): ReasonOf<'waits-for'> | null {
   // Do not wait: the dependencies are being updated to a release that these tasks do not belong to (rule C27).
   if (service.next?.spec) return null;
   const unmet = service.dependsOn.find((one) => {
@@ -71,7 +71,7 @@ export function awaitedByKnown(state: State, service: Service): ReasonOf<'waits-
       one.condition !== 'service_completed_successfully' || !hasRun(state, service, service.generation, true)
     );
   });
-  return unmet ? waitFor(unmet) : null;
+  return unmet ? waitsForReason(unmet) : null;
 }
 
 /** Returns true if a task of the service has run and is still wanted. `generation`: only tasks of that one count. `orStopped`: stopped ones count too. */
@@ -85,15 +85,15 @@ export const hasRun = (
     ({ row, body }) =>
       row.kind === 'claim' &&
       (generation === undefined || row.group === generation || service.alike.includes(row.group)) &&
-      (!isOfNoRun(body as ClaimBody) || (orStopped && isOfStoppedRun(body as ClaimBody))),
+      (!countsAsNeverRun(body as ClaimBody) || (orStopped && isOfStoppedRun(body as ClaimBody))),
   );
 
-const isOfStoppedRun = (body: ClaimBody): boolean => ranTerm(body) >= 0 && body.reason?.kind === 'stopped';
+const isOfStoppedRun = (body: ClaimBody): boolean => highestTermRun(body) >= 0 && body.reason?.kind === 'stopped';
 
-export const isOfNoRun = (body: ClaimBody): boolean =>
-  ranTerm(body) < 0 || ['scaled-down', 'stopped', 'run-over'].includes(body.reason?.kind ?? '');
+export const countsAsNeverRun = (body: ClaimBody): boolean =>
+  highestTermRun(body) < 0 || ['scaled-down', 'stopped', 'run-over'].includes(body.reason?.kind ?? '');
 
-export const waitFor = ({
+export const waitsForReason = ({
   service,
   condition,
 }: Pick<Dependency, 'service' | 'condition'>): ReasonOf<'waits-for'> => ({
@@ -110,7 +110,7 @@ export const waitFor = ({
 const isNewTask = (state: State, service: Service, slot: Slot): boolean =>
   entriesOf(state.table, 'claim', slot).every(
     ({ row, body }) =>
-      isOfNoRun(body) ||
+      countsAsNeverRun(body) ||
       ((body.finished || isReleased(body)) &&
         row.group !== service.generation &&
         hlcWall(row.hlc) < stopChangedAt(state.table, service.id)) ||
@@ -118,9 +118,9 @@ const isNewTask = (state: State, service: Service, slot: Slot): boolean =>
   );
 
 /** Returns the dependency that keeps hosts from bidding for this slot, or null. */
-export function awaitedInSlot(state: State, service: Service, slot: Slot): ReasonOf<'waits-for'> | null {
+export function slotWaitsFor(state: State, service: Service, slot: Slot): ReasonOf<'waits-for'> | null {
   if (service.dependsOn.length === 0) return null;
-  const awaited = awaitedByRepeat(state, service, slot);
-  if (awaited) return waitFor(awaited);
+  const awaited = repeatAwaitedDependency(state, service, slot);
+  if (awaited) return waitsForReason(awaited);
   return isNewTask(state, service, slot) ? awaitedByNew(state, service) : null;
 }

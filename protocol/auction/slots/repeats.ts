@@ -2,12 +2,12 @@
 
 import type { Dependency } from '../../base/contract/services.ts';
 import type { Slot } from '../../base/slot.ts';
-import { lookAgainAt, type State } from '../../base/state.ts';
-import { idOfName, type Service } from '../../model/services/read.ts';
-import { homeOf, lastFailover } from '../../model/volumes/home.ts';
+import { scheduleEvaluation, type State } from '../../base/state.ts';
+import { serviceIdOf, type Service } from '../../model/services/read.ts';
+import { volumeHome, lastFailover } from '../../model/volumes/home.ts';
 import { writtenVolumesOf } from '../../model/volumes/of-slot.ts';
-import { type Repeat, repeatOf } from '../../model/volumes/repeat.ts';
-import { mustInstall } from '../../model/volumes/volume-failover.ts';
+import { type JobRerunOrder, rerunOrderOf } from '../../model/volumes/repeat.ts';
+import { mustInstallStandby } from '../../model/volumes/volume-failover.ts';
 import { hasWon, isHealthy } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { claimStatus } from '../claims/status.ts';
@@ -21,13 +21,13 @@ interface Needed {
 }
 
 /** Lists what a job depends on, also through other services such as a connection pool. */
-export function neededBy(state: State, job: Service): Needed[] {
+export function jobDependencies(state: State, job: Service): Needed[] {
   const needed: Needed[] = [];
   const seen = new Set([job]);
   // The loop also visits the services that are added meanwhile.
   for (const { dependsOn } of seen)
     for (const dependency of dependsOn) {
-      const service = state.services.get(idOfName(state.table, dependency.service) ?? '');
+      const service = state.services.get(serviceIdOf(state.table, dependency.service) ?? '');
       if (!service || service.id === job.id || service.schedule) continue;
       needed.push({ dependency, service });
       seen.add(service);
@@ -39,19 +39,19 @@ export const slotsThatWrite = (state: State, service: Service, volume: string): 
   service.slots.filter((slot) => writtenVolumesOf(state, service, slot).includes(volume));
 
 /** Returns the order to run the job again after a failover, if this slot has not carried it out yet. */
-export function dueRepeat(state: State, job: Service, slot: Slot): Repeat | undefined {
-  const repeat = repeatOf(state, job);
+export function dueJobRepeat(state: State, job: Service, slot: Slot): JobRerunOrder | undefined {
+  const repeat = rerunOrderOf(state, job);
   return repeat && !wantedClaims(state, job, slot).some(({ body }) => body.finished) ? repeat : undefined;
 }
 
-export function awaitedByRepeat(state: State, job: Service, slot: Slot): Dependency | undefined {
-  const repeat = dueRepeat(state, job, slot);
+export function repeatAwaitedDependency(state: State, job: Service, slot: Slot): Dependency | undefined {
+  const repeat = dueJobRepeat(state, job, slot);
   if (!repeat) return undefined;
-  const unmet = neededBy(state, job).find(
+  const unmet = jobDependencies(state, job).find(
     (needed) =>
       !isMet(state, needed.dependency) || !repeat.taken.every((one) => isOnNewData(state, needed, one)),
   );
-  if (unmet) lookAgainAt(state, job.id, state.now + LOOK_AGAIN_MS);
+  if (unmet) scheduleEvaluation(state, job.id, state.now + LOOK_AGAIN_MS);
   return unmet?.dependency;
 }
 
@@ -64,12 +64,12 @@ function isMet(state: State, { service, condition, required }: Dependency): bool
 function isOnNewData(
   state: State,
   { dependency, service }: Needed,
-  { volume, stamp }: Repeat['taken'][number],
+  { volume, stamp }: JobRerunOrder['taken'][number],
 ): boolean {
   if (dependency.condition === 'service_completed_successfully') return true;
-  const home = homeOf(state, volume);
+  const home = volumeHome(state, volume);
   const isInstalled =
-    home !== null && lastFailover(state, volume) >= stamp && !mustInstall(state, volume, home);
+    home !== null && lastFailover(state, volume) >= stamp && !mustInstallStandby(state, volume, home);
   const isReady = (slot: Slot): boolean =>
     entriesOf(state.table, 'claim', slot).some((claim) => {
       const { finished } = claim.body;

@@ -3,25 +3,25 @@
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotIndex, slotOf } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { isUnattended } from '../../membership/verdict/endpoints.ts';
+import { lacksAgentOrEngine } from '../../membership/verdict/endpoints.ts';
 import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
 import { availabilityOf, isDrained, liveHosts } from '../../membership/verdict/view.ts';
-import { type DueTask, dueTasks } from '../../model/schedules/due.ts';
-import { describeHost } from '../../model/services/constraints/describe.ts';
+import { type DueTask, dueJobTasks } from '../../model/schedules/due.ts';
+import { hostAttributes } from '../../model/services/constraints/describe.ts';
 import { unmetConstraint } from '../../model/services/constraints/parse.ts';
-import { isAtStop, isGlobal, type Service } from '../../model/services/read.ts';
-import { isAwayFromData } from '../../model/volumes/home.ts';
-import { isUndone } from '../../model/volumes/repeat.ts';
-import { hasWon, isHealthy, isReleased, isStarting, MAX_TERM, ranTerm } from '../../rows/records/claim.ts';
+import { isStopped, isGlobal, type Service } from '../../model/services/read.ts';
+import { runsOnOutdatedCopy } from '../../model/volumes/home.ts';
+import { isRunUndone } from '../../model/volumes/repeat.ts';
+import { hasWon, isHealthy, isReleased, isClaimStarting, MAX_CLAIM_TERM, highestTermRun } from '../../rows/records/claim.ts';
 import type { Generation } from '../../rows/records/generation.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { type ClaimEntry, compareClaims } from '../claims/order.ts';
-import { claimStatus, isAwaited, isLastResort } from '../claims/status.ts';
+import { claimStatus, isClaimAwaited, isLastResort } from '../claims/status.ts';
 import { hasTurnedUnhealthy } from '../claims/unhealthy.ts';
-import { awaitedInSlot } from './dependencies.ts';
-import { isAtWork } from './one-off.ts';
-import { isOutOfService, isWantedIn, rolloutAllows, wantedClaims } from './rollout-rows.ts';
-import { isLeftBehind } from './together.ts';
+import { slotWaitsFor } from './dependencies.ts';
+import { isRunningJob } from './one-off.ts';
+import { isInFailingRelease, isWantedIn, rolloutAllows, wantedClaims } from './rollout-rows.ts';
+import { hasLeaderMovedAway } from './together.ts';
 
 export interface SlotView {
   slot: Slot;
@@ -51,26 +51,26 @@ export function specifiedSlots(state: State, service: Service): readonly Slot[] 
 
 /** Returns the slots that are to be filled now. A stopped service has none, nor has a scheduled job between its runs. */
 export function desiredSlots(state: State, service: Service): readonly Slot[] {
-  if (isAtStop(service)) return [];
+  if (isStopped(service)) return [];
   const slots = specifiedSlots(state, service);
-  return service.schedule ? dueTasks(state, service, slots).map(({ slot }) => slot) : slots;
+  return service.schedule ? dueJobTasks(state, service, slots).map(({ slot }) => slot) : slots;
 }
 
 /** Like `desiredSlots`, but for a stopped service returns the slots of its next start. */
-export const lastingSlots = (state: State, service: Service): readonly Slot[] =>
+export const slotsWhenStarted = (state: State, service: Service): readonly Slot[] =>
   (service.schedule ? desiredSlots : specifiedSlots)(state, service);
 
 /** Returns the task of a scheduled job that is wanted in this slot now. */
 export function dueTaskIn(state: State, service: Service, slot: Slot): DueTask | undefined {
-  if (!service.schedule || isAtStop(service) || !isSpecified(state, service, slot)) return undefined;
+  if (!service.schedule || isStopped(service) || !isSpecified(state, service, slot)) return undefined;
   const slots = isGlobal(service.spec) ? [slot] : service.slots;
-  return dueTasks(state, service, slots).find((task) => task.slot === slot);
+  return dueJobTasks(state, service, slots).find((task) => task.slot === slot);
 }
 
 export const isDesired = (state: State, service: Service, slot: Slot): boolean =>
   service.schedule
     ? dueTaskIn(state, service, slot) !== undefined
-    : !isAtStop(service) && isSpecified(state, service, slot);
+    : !isStopped(service) && isSpecified(state, service, slot);
 
 export function isSpecified(state: State, service: Service, slot: Slot): boolean {
   const index = slotIndex(slot);
@@ -88,7 +88,7 @@ function isGlobalHost(state: State, service: Service, host: HostId): boolean {
   )
     return false;
   const { constraints } = service;
-  return constraints.length === 0 || unmetConstraint(describeHost(state, host), constraints) === null;
+  return constraints.length === 0 || unmetConstraint(hostAttributes(state, host), constraints) === null;
 }
 
 /** Computes from all claims on a slot how it stands, as this host sees it. */
@@ -105,8 +105,8 @@ export function viewSlot(state: State, service: Service, slot: Slot): SlotView {
     const { counts, opensAt } = claimStatus(state, entry);
     const isRunning = hasWon(body);
     const isCurrent = isWantedIn(state, service, slot, row.group);
-    if (isCurrent) highestTerm = Math.max(highestTerm, ranTerm(body));
-    if (isCurrent && isUndone(state, service, body)) continue;
+    if (isCurrent) highestTerm = Math.max(highestTerm, highestTermRun(body));
+    if (isCurrent && isRunUndone(state, service, body)) continue;
     if (!isRunning && state.openSlots.get(slot)?.expired?.includes(row)) continue;
     if (!counts) blocked ||= isRunning && state.now < opensAt;
     else if (isDrained(state, row.origin)) {
@@ -128,13 +128,13 @@ export function viewSlot(state: State, service: Service, slot: Slot): SlotView {
   }
   current.sort(compareClaims);
   const holder = current.find((entry) => hasWon(entry.body));
-  const nextTerm = Math.min(MAX_TERM, highestTerm + 1);
+  const nextTerm = Math.min(MAX_CLAIM_TERM, highestTerm + 1);
   const isMoving = leaving.some(({ row }) => row.group === service.generation);
   const allowed = older.length === 0 || isMoving || rolloutAllows(state, service, slot);
   const open = holder === undefined && !blocked && allowed && !isRunBegun(state, service, slot);
   const isWaiting =
     open &&
-    (awaitedInSlot(state, service, slot) !== null || leaving.some(({ body }) => isAtWork(service, body)));
+    (slotWaitsFor(state, service, slot) !== null || leaving.some(({ body }) => isRunningJob(service, body)));
   return { slot, current, holder, older, leaving, blocked, nextTerm, open: open && !isWaiting };
 }
 
@@ -146,10 +146,10 @@ const leavesForShutdown = (state: State, service: Service, { row, body }: ClaimE
   isShuttingDown(state, row.origin) && !body.finished && !isGlobal(service.spec);
 
 const isMisplaced = (state: State, service: Service, slot: Slot, host: HostId): boolean =>
-  isAwayFromData(state, service, slot, host) || isLeftBehind(state, slot, host);
+  runsOnOutdatedCopy(state, service, slot, host) || hasLeaderMovedAway(state, slot, host);
 
 /** Returns true if a host that is not heard yet has replaced this claim. Starting its task now could make two of them run. */
-export const isTakenOver = (state: State, { row, body }: ClaimEntry): boolean =>
+export const isTakenByUnheardHost = (state: State, { row, body }: ClaimEntry): boolean =>
   unheardHolders(state, row.id, row.group).some((other) => other.body.term > body.term);
 
 /**
@@ -158,11 +158,11 @@ export const isTakenOver = (state: State, { row, body }: ClaimEntry): boolean =>
  */
 export const unheardHolders = (state: State, slot: Slot, generation: Generation): ClaimEntry[] =>
   entriesOf(state.table, 'claim', slot).filter(
-    (entry) => entry.row.group === generation && hasWon(entry.body) && isAwaited(state, entry),
+    (entry) => entry.row.group === generation && hasWon(entry.body) && isClaimAwaited(state, entry),
   );
 
 /** Returns the claim that DNS answers with: the best healthy one of the slot, of whatever version. */
-export function publishedClaim(state: State, slot: Slot): ClaimEntry | undefined {
+export function servingClaim(state: State, slot: Slot): ClaimEntry | undefined {
   let best: ClaimEntry | undefined;
   for (const entry of entriesOf(state.table, 'claim', slot))
     if (isServing(state, entry) && (!best || isPreferred(state, entry, best))) best = entry;
@@ -172,7 +172,7 @@ export function publishedClaim(state: State, slot: Slot): ClaimEntry | undefined
 /** Returns the best claim of the slot whose container runs but is not healthy (rule N11). One that was healthy before comes first (rule C54). */
 export const startingClaim = (state: State, slot: Slot): ClaimEntry | undefined =>
   entriesOf(state.table, 'claim', slot)
-    .filter(({ body }) => isStarting(body) && body.container !== null && !body.finished)
+    .filter(({ body }) => isClaimStarting(body) && body.container !== null && !body.finished)
     .filter((entry) => claimStatus(state, entry).serves)
     .sort(
       (a, b) =>
@@ -182,12 +182,12 @@ export const startingClaim = (state: State, slot: Slot): ClaimEntry | undefined 
 /** Returns the claim of the slot whose container is healthy, or else one that has been healthy and still runs. */
 export function onceHealthyClaim(state: State, slot: Slot): ClaimEntry | undefined {
   const other = startingClaim(state, slot);
-  return publishedClaim(state, slot) ?? (other && hasTurnedUnhealthy(other.body) ? other : undefined);
+  return servingClaim(state, slot) ?? (other && hasTurnedUnhealthy(other.body) ? other : undefined);
 }
 
 /** Returns the slot's claim that DNS still answers with, although it no longer holds the slot (rule V21). */
-export function lastResortIn(state: State, slot: Slot): ClaimEntry | undefined {
-  const claim = publishedClaim(state, slot);
+export function lastResortClaim(state: State, slot: Slot): ClaimEntry | undefined {
+  const claim = servingClaim(state, slot);
   return claim && isLastResort(state, claim) ? claim : undefined;
 }
 
@@ -198,8 +198,8 @@ export function lastResortIn(state: State, slot: Slot): ClaimEntry | undefined {
 function isPreferred(state: State, entry: ClaimEntry, best: ClaimEntry): boolean {
   if (isLastResort(state, entry) !== isLastResort(state, best)) return isLastResort(state, best);
   if (entry.body.isNotListening !== best.body.isNotListening) return best.body.isNotListening === true;
-  if (isOutOfService(state, entry) !== isOutOfService(state, best)) return isOutOfService(state, best);
-  const [isHidden, isBestHidden] = [entry, best].map(({ row }) => isUnattended(state, row.origin));
+  if (isInFailingRelease(state, entry) !== isInFailingRelease(state, best)) return isInFailingRelease(state, best);
+  const [isHidden, isBestHidden] = [entry, best].map(({ row }) => lacksAgentOrEngine(state, row.origin));
   const isSameVersion = entry.row.group === best.row.group;
   return isSameVersion && isHidden !== isBestHidden ? !isHidden : compareClaims(entry, best) < 0;
 }

@@ -1,11 +1,11 @@
 /** Records in its claim which container a stopped task will start again (rule C70). */
 
 import { STOPPED_LABEL } from '../../base/formats/labels.ts';
-import { STOP } from '../../base/formats/stop.ts';
+import { STOP_MODES } from '../../base/formats/stop.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Service } from '../../model/services/read.ts';
-import { type ClaimBody, isReleased, MAX_TERM, NO_CONTAINER } from '../../rows/records/claim.ts';
+import { type ClaimBody, isReleased, MAX_CLAIM_TERM, NO_CONTAINER } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { updateClaim } from '../claims/write.ts';
@@ -17,14 +17,14 @@ const nextTurn = ({ table }: State, slot: Slot): number =>
   Math.max(0, ...entriesOf(table, 'claim', slot).map(({ body }) => (body.kept ?? body.resumed)?.turn ?? 0));
 
 /** Returns the record for a task that stops now. One that had no container yet keeps the record of its last stop. */
-export function keptAtStop(state: State, { row, body }: ClaimEntry): ClaimBody['kept'] {
+export function stoppedContainerRecord(state: State, { row, body }: ClaimEntry): ClaimBody['kept'] {
   const { container, address, kept } = body;
   if (container === null) return kept;
-  return { container, address, turn: Math.min(MAX_TERM, nextTurn(state, row.id)) };
+  return { container, address, turn: Math.min(MAX_CLAIM_TERM, nextTurn(state, row.id)) };
 }
 
 /** Returns the claim whose container has run last in this slot and waits to start again. A host that was away may have an older one. */
-export function keptClaim(state: State, service: Service, slot: Slot): ClaimEntry | undefined {
+export function stoppedContainerClaim(state: State, service: Service, slot: Slot): ClaimEntry | undefined {
   const claims = entriesOf(state.table, 'claim', slot);
   const isLatest = (turn: number): boolean =>
     claims.every(({ body }) => (body.kept?.turn ?? 0) <= turn && (body.resumed?.turn ?? 0) < turn);
@@ -36,15 +36,15 @@ export function keptClaim(state: State, service: Service, slot: Slot): ClaimEntr
 }
 
 /** Drops this host's records of containers that will not start again. They then count as any other ended container. */
-export function dropKept(state: State, service: Service, { slot, holder }: SlotView): void {
+export function dropStoppedRecords(state: State, service: Service, { slot, holder }: SlotView): void {
   for (const entry of entriesOf(state.table, 'claim', slot)) {
     if (!entry.body.kept || entry.row.origin !== state.self) continue;
-    const stop = service.spec.Labels?.[STOPPED_LABEL] ?? STOP.kept;
-    const isWanted = stop === STOP.kept && !service.schedule && isSpecified(state, service, slot);
+    const stop = service.spec.Labels?.[STOPPED_LABEL] ?? STOP_MODES.kept;
+    const isWanted = stop === STOP_MODES.kept && !service.schedule && isSpecified(state, service, slot);
     const runsElsewhere = holder?.body.container && holder.row.origin !== state.self;
-    const isRemoved = stop === STOP.removed && isReleased(entry.body);
+    const isRemoved = stop === STOP_MODES.removed && isReleased(entry.body);
     if (isRemoved) updateClaim(state, entry, { ...NO_CONTAINER, kept: undefined });
-    else if (!isWanted || runsElsewhere || keptClaim(state, service, slot) !== entry)
+    else if (!isWanted || runsElsewhere || stoppedContainerClaim(state, service, slot) !== entry)
       updateClaim(state, entry, { kept: undefined });
   }
 }

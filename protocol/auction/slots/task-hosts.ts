@@ -5,15 +5,15 @@ import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { bindsPath } from '../../model/services/options/mounts.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
-import { hasWon, isActive } from '../../rows/records/claim.ts';
+import { hasWon, isClaimActive } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
-import { desiredSlots, publishedClaim, specifiedSlots } from './slots.ts';
+import { desiredSlots, servingClaim, specifiedSlots } from './slots.ts';
 
 /** True if a task of the service runs, is still stopping, or will start without a further command. */
 export function hasLiveTasks(state: State, service: Service): boolean {
-  const isDue = desiredSlots(state, service).some((slot) => !publishedClaim(state, slot)?.body.finished);
+  const isDue = desiredSlots(state, service).some((slot) => !servingClaim(state, slot)?.body.finished);
   const claims = specifiedSlots(state, service).flatMap((slot) => entriesOf(state.table, 'claim', slot));
-  return isDue || claims.some(({ body }) => isActive(body));
+  return isDue || claims.some(({ body }) => isClaimActive(body));
 }
 
 /** A stopped container counts unless the task runs elsewhere. One on a lost host counts, since that may only be cut off. */

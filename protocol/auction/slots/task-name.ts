@@ -2,7 +2,7 @@
 
 import { type Slot, slotIndex, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import type { Happening } from '../../membership/verdict/happened.ts';
+import type { EventDraft } from '../../membership/verdict/mesh-event.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import { isGlobal } from '../../model/services/read.ts';
 
@@ -14,7 +14,7 @@ export function taskName(state: State, slot: Slot): string {
 }
 
 /** Returns the task's names for any event about a slot. */
-export function ofTask(state: State, slot: Slot): Pick<Happening, 'task' | 'service' | 'serviceId'> {
+export function taskFields(state: State, slot: Slot): Pick<EventDraft, 'task' | 'service' | 'serviceId'> {
   const serviceId = slotService(slot);
   const service = state.services.get(serviceId)?.name ?? serviceId;
   return { task: taskName(state, slot), service, serviceId };

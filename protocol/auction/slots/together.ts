@@ -7,7 +7,7 @@ import type { HostId } from '../../base/identity.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { hostName, hostState } from '../../membership/verdict/view.ts';
-import { leaderOf } from '../../model/services/groups.ts';
+import { colocationLeader } from '../../model/services/groups.ts';
 import { hasWon } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { compareClaims } from '../claims/order.ts';
@@ -23,8 +23,8 @@ function hostOfSlot(state: State, slot: Slot): HostId | null {
 }
 
 /** Returns why the slot cannot run on this host, or null. */
-export function leaderElsewhere(state: State, host: HostId, slot: Slot): string | null {
-  const leader = leaderOf(state, slot);
+export function whyLeaderElsewhere(state: State, host: HostId, slot: Slot): string | null {
+  const leader = colocationLeader(state, slot);
   if (leader === slot) return null;
   const place = hostOfSlot(state, leader) ?? state.openSlots.get(leader)?.expected ?? null;
   if (place === host) return null;
@@ -38,15 +38,15 @@ export function leaderElsewhere(state: State, host: HostId, slot: Slot): string 
  * Returns true if the task's leader has moved to another host. The task serves until its replacement runs
  * there.
  */
-export function isLeftBehind(state: State, slot: Slot, host: HostId): boolean {
-  const leader = leaderOf(state, slot);
+export function hasLeaderMovedAway(state: State, slot: Slot, host: HostId): boolean {
+  const leader = colocationLeader(state, slot);
   const place = leader === slot ? null : hostOfSlot(state, leader);
   return place !== null && place !== host && hostState(state, place) === 'alive';
 }
 
 /** Returns true if the leader of this slot is on this host, so that the slot cannot move without it. */
-export function isWithLeader(state: State, slot: Slot): boolean {
-  const leader = leaderOf(state, slot);
+export function isGroupLeaderHere(state: State, slot: Slot): boolean {
+  const leader = colocationLeader(state, slot);
   return leader !== slot && hostOfSlot(state, leader) === state.self;
 }
 
@@ -54,7 +54,7 @@ export function isWithLeader(state: State, slot: Slot): boolean {
  * Returns the host on which tasks of this slot's group run. Null: none of them runs, or the slot has no
  * group.
  */
-export function hostOfOthers(state: State, slot: Slot): HostId | null {
+export function taskGroupHost(state: State, slot: Slot): HostId | null {
   for (const one of state.groups.get(slot) ?? []) {
     const host = hostOfSlot(state, one);
     if (host !== null) return host;

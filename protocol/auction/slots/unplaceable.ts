@@ -7,7 +7,7 @@ import { hostBody, isDrained, liveHosts } from '../../membership/verdict/view.ts
 import { reservationsOf, type Service } from '../../model/services/read.ts';
 import type { ClaimBody } from '../../rows/records/claim.ts';
 import { entriesOfService } from '../../rows/records/table.ts';
-import { canRun } from '../filters/feasible.ts';
+import { canRunGroup } from '../filters/feasible.ts';
 
 /** True if the wanted version has never run, and no host could hold its task even if the host were idle. */
 export function isUnplaceable(state: State, service: Service): boolean {
@@ -22,5 +22,5 @@ function couldHold(state: State, host: HostId, service: Service): boolean {
   const reserved = reservationsOf(service.spec.TaskTemplate);
   const { memoryBytes = 0, nanoCpus = 0 } = hostBody(state, host) ?? {};
   const isLargeEnough = reserved.memoryBytes <= memoryBytes && reserved.nanoCpus <= nanoCpus;
-  return isLargeEnough && !isDrained(state, host) && canRun(state, host, [service]);
+  return isLargeEnough && !isDrained(state, host) && canRunGroup(state, host, [service]);
 }

@@ -1,30 +1,30 @@
 /** Has the agent install, set aside and delete data, and records the results. */
 
-import type { HeldCopy, StandbyAction } from '../../base/contract/standby.ts';
-import type { Event } from '../../base/input.ts';
+import type { LocalStandby, StandbyAction } from '../../base/contract/standby.ts';
+import type { CoreEvent } from '../../base/input.ts';
 import { hash32 } from '../../base/random.ts';
 import { emit, log, type State } from '../../base/state.ts';
 import { hlcWall } from '../../base/time.ts';
-import { happened } from '../../membership/verdict/happened.ts';
-import { noteLastWrite, undatedCopies } from '../../model/volumes/abandoned.ts';
-import { allAside, asideName, noteAside, recordedFailovers } from '../../model/volumes/aside.ts';
+import { emitEvent } from '../../membership/verdict/mesh-event.ts';
+import { recordLastWrite, undatedAbandonedCopies } from '../../model/volumes/abandoned.ts';
+import { setAsideVolumes, setAsideName, recordSetAside, recordedFailovers } from '../../model/volumes/aside.ts';
 import {
-  homeOf,
-  isSuperseded,
+  volumeHome,
+  isCopySuperseded,
   lastFailover,
-  noteGone,
+  recordCopyGone,
   ownCopy,
   writeCopy,
 } from '../../model/volumes/home.ts';
-import { latestHome } from '../../model/volumes/home-row.ts';
-import { copyHostnames } from '../../model/volumes/hostnames.ts';
-import { volumesOf } from '../../model/volumes/of-slot.ts';
-import { formerPrimary, mustInstall } from '../../model/volumes/volume-failover.ts';
-import type { Aside } from '../../rows/records/copy.ts';
-import { isMounted, ownMark } from './final.ts';
-import { hasFirstLease } from './lease.ts';
-import { setOf, sourceOf } from './sets.ts';
-import { fateOf, noteHeld } from './standby-host.ts';
+import { latestHomeRow } from '../../model/volumes/home-row.ts';
+import { copyVolumeHostnames } from '../../model/volumes/hostnames.ts';
+import { slotVolumes } from '../../model/volumes/of-slot.ts';
+import { formerPrimary, mustInstallStandby } from '../../model/volumes/volume-failover.ts';
+import type { SetAsideInfo } from '../../rows/records/copy.ts';
+import { isMounted, ownFinalMark } from './final.ts';
+import { hasFirstVolumeLease } from './lease.ts';
+import { volumeSetOf, primaryCopyOf } from './sets.ts';
+import { standbyDisposal, noteStoredStandbys } from './standby-host.ts';
 
 const RETRY_MS = 5_000;
 /** An action may have to finish a large journal first. */
@@ -36,12 +36,12 @@ const saltOf = (volume: string): number => hash32(volume) % 2 ** 24;
 const volumeOfAction = (action: StandbyAction): string => (action.do === 'follow' ? '' : action.volume);
 
 /** True unless the last action of this volume has just failed. */
-export const mayTry = ({ now, standbys }: State, volume: string): boolean =>
+export const mayTryStandbyAction = ({ now, standbys }: State, volume: string): boolean =>
   now - (standbys.failures.get(volume)?.at ?? Number.NEGATIVE_INFINITY) >= RETRY_MS;
 
-export function beginAction(state: State, action: StandbyAction): void {
+export function beginStandbyAction(state: State, action: StandbyAction): void {
   // The row comes first. Otherwise a crash after the rename would leave a volume that no command shows.
-  if ('as' in action) noteAside(state, action.as, describe(state, action));
+  if ('as' in action) recordSetAside(state, action.as, describe(state, action));
   const token = state.nextToken++;
   state.standbys.actions.set(token, action);
   emit(state, { kind: 'duty', type: 'standby', action, timeoutMs: TIMEOUT_MS, token });
@@ -52,31 +52,31 @@ export function dateAbandonedCopies(state: State): void {
   const { local, standbys } = state;
   const isAble = local.isReady && local.nextEpoch === null && local.engine !== null && local.hasInventory;
   if (!isAble || standbys.actions.size > 0) return;
-  const due = undatedCopies(state).find(({ volume }) => mayTry(state, volume) && !isMounted(state, volume));
-  if (due) beginAction(state, { do: 'date', volume: due.volume });
+  const due = undatedAbandonedCopies(state).find(({ volume }) => mayTryStandbyAction(state, volume) && !isMounted(state, volume));
+  if (due) beginStandbyAction(state, { do: 'date', volume: due.volume });
 }
 
 /** Names data that is set aside by the time until which it was in use. An action repeated after a crash gets the same name. */
 function nameForFormerData(state: State, volume: string): string {
   const { takeover: stamp, at } = formerData(state, volume);
-  const isSame = (other: Aside | undefined): boolean =>
+  const isSame = (other: SetAsideInfo | undefined): boolean =>
     other?.takeover === stamp && other?.kind !== 'restore';
-  if (stamp === undefined) return asideName(state, volume, at, isSame);
-  const begun = allAside(state).find((one) => one.of === volume && one.host === state.self && isSame(one));
+  if (stamp === undefined) return setAsideName(state, volume, at, isSame);
+  const begun = setAsideVolumes(state).find((one) => one.of === volume && one.host === state.self && isSame(one));
   // An install notes its name only afterwards, so that name must not depend on what this agent remembers.
-  const time = at === 0 || mustInstall(state, volume) ? hlcWall(stamp) : at;
-  return begun?.name ?? asideName(state, volume, time, isSame);
+  const time = at === 0 || mustInstallStandby(state, volume) ? hlcWall(stamp) : at;
+  return begun?.name ?? setAsideName(state, volume, time, isSame);
 }
 
 /** Returns the action that is due for a volume on this host. */
-export function actionFor(state: State, volume: string): StandbyAction | null {
+export function dueStandbyAction(state: State, volume: string): StandbyAction | null {
   const failover = lastFailover(state, volume);
   const aside = (): string => nameForFormerData(state, volume);
-  if (mustInstall(state, volume)) {
-    const { awaitsLease, fromAside } = latestHome(state.table, volume) ?? {};
-    if (awaitsLease && !hasFirstLease(state, volume)) return null;
-    const mounted = setOf(state, volume).users.flatMap(({ service, slot }) =>
-      volumesOf(state, service, slot),
+  if (mustInstallStandby(state, volume)) {
+    const { awaitsLease, fromAside } = latestHomeRow(state.table, volume) ?? {};
+    if (awaitsLease && !hasFirstVolumeLease(state, volume)) return null;
+    const mounted = volumeSetOf(state, volume).users.flatMap(({ service, slot }) =>
+      slotVolumes(state, service, slot),
     );
     const labels = mounted.find(({ name }) => name === volume)?.how.labels;
     const id = failover + saltOf(volume);
@@ -90,28 +90,28 @@ export function actionFor(state: State, volume: string): StandbyAction | null {
     };
   }
   // The data stays in its place until the standby is installed, so that `volume use` can still go back to it.
-  const isReplaced = sourceOf(state, volume) !== null || homeOf(state, volume) === null;
-  if (isSuperseded(state, volume, state.self) && isReplaced && !isMounted(state, volume))
+  const isReplaced = primaryCopyOf(state, volume) !== null || volumeHome(state, volume) === null;
+  if (isCopySuperseded(state, volume, state.self) && isReplaced && !isMounted(state, volume))
     return { do: 'set-aside', volume, as: aside() };
   const held = state.standbys.held?.get(volume);
-  const fate = held && fateOf(state, held);
+  const fate = held && standbyDisposal(state, held);
   if (fate === 'keep')
     return {
       do: 'keep',
       volume,
-      as: asideName(state, volume, held?.takenAt ?? 0, (other) => (other?.kind ?? 'standby') === 'standby'),
+      as: setAsideName(state, volume, held?.takenAt ?? 0, (other) => (other?.kind ?? 'standby') === 'standby'),
     };
   return fate ? { do: 'discard', volume } : null;
 }
 
 /** Describes this host's copy from before the last failover. `writtenAt`: the last change of its files. */
-function formerData(state: State, of: string, writtenAt = 0): Aside {
+function formerData(state: State, of: string, writtenAt = 0): SetAsideInfo {
   const since = ownCopy(state, of)?.takeover ?? 0;
   const taken = recordedFailovers(state)
     .filter(({ volume, fromId, stamp }) => volume === of && fromId === state.self && stamp > since)
     .toSorted((a, b) => b.stamp - a.stamp)[0];
   // A former primary that takes over again has set its data aside long ago, and that volume must keep its description.
-  const isDealtWith = ownCopy(state, of)?.gone === true && mustInstall(state, of);
+  const isDealtWith = ownCopy(state, of)?.gone === true && mustInstallStandby(state, of);
   if (isDealtWith || (!taken && formerPrimary(state, of) !== state.self))
     return {
       of,
@@ -122,26 +122,26 @@ function formerData(state: State, of: string, writtenAt = 0): Aside {
   let at = Math.max(writtenAt, state.standbys.leases.ranUntil.get(of) ?? taken?.until ?? 0);
   if (taken?.finalMark !== undefined) {
     const syncedAt = taken.until ?? 0;
-    const isUntouched = ownMark(state, of) === taken.finalMark && writtenAt <= syncedAt;
+    const isUntouched = ownFinalMark(state, of) === taken.finalMark && writtenAt <= syncedAt;
     // The failover becomes a problem only if the time is in a later second than the reported one, so add a second (rule D43).
     at = isUntouched ? syncedAt : Math.max(at, syncedAt + 1_000);
   }
   return { of, kind: 'owner', at, takeover: taken?.stamp ?? lastFailover(state, of) };
 }
 
-function describe(state: State, action: Exclude<StandbyAction, { do: 'follow' }>, writtenAt?: number): Aside {
+function describe(state: State, action: Exclude<StandbyAction, { do: 'follow' }>, writtenAt?: number): SetAsideInfo {
   const of = action.volume;
   return action.do === 'keep'
     ? { of, kind: 'standby', at: state.standbys.held?.get(of)?.takenAt ?? 0 }
     : formerData(state, of, writtenAt);
 }
 
-function tellAside(state: State, as: string, aside: Aside): void {
-  noteAside(state, as, aside);
-  happened(state, { kind: 'volume.set-aside', detail: aside.of, cause: `it is now the volume ${as}` });
+function tellAside(state: State, as: string, aside: SetAsideInfo): void {
+  recordSetAside(state, as, aside);
+  emitEvent(state, { kind: 'volume.set-aside', detail: aside.of, cause: `it is now the volume ${as}` });
 }
 
-export function onActionEnded(state: State, { token, outcome }: Extract<Event, { kind: 'duty' }>): void {
+export function onStandbyOutcome(state: State, { token, outcome }: Extract<CoreEvent, { kind: 'duty' }>): void {
   const { standbys } = state;
   const action = standbys.actions.get(token);
   if (!action) return;
@@ -164,21 +164,21 @@ export function onActionEnded(state: State, { token, outcome }: Extract<Event, {
 }
 
 function finish(state: State, action: StandbyAction, result: unknown): void {
-  if (action.do === 'follow') return noteHeld(state, result as HeldCopy[]);
+  if (action.do === 'follow') return noteStoredStandbys(state, result as LocalStandby[]);
   const { volume } = action;
   const { isKept, writtenAt } = (result ?? {}) as { isKept?: boolean; writtenAt?: number };
-  if (action.do === 'date') return noteLastWrite(state, volume, writtenAt ?? 0);
+  if (action.do === 'date') return recordLastWrite(state, volume, writtenAt ?? 0);
   const aside = describe(state, action, writtenAt);
   if (action.do === 'install') {
     if (isKept) tellAside(state, action.aside, aside);
     writeCopy(state, volume, action.id - saltOf(volume));
-    if (action.from) copyHostnames(state, action.from, volume);
-    if (action.from) return void noteGone(state, action.from);
+    if (action.from) copyVolumeHostnames(state, action.from, volume);
+    if (action.from) return void recordCopyGone(state, action.from);
   } else if (action.do === 'keep') tellAside(state, action.as, aside);
   else if (action.do === 'set-aside') {
     if (isKept) tellAside(state, action.as, aside);
-    else noteGone(state, action.as);
-    return void noteGone(state, volume);
+    else recordCopyGone(state, action.as);
+    return void recordCopyGone(state, volume);
   }
   state.standbys.held?.delete(volume);
 }

@@ -1,7 +1,7 @@
 /** Decides when volumes fail over to this host automatically, for `failover: auto` and `fenced` (rules F7, F8). */
 
 import type { StandbySettings } from '../../base/contract/standby.ts';
-import { timeWord } from '../../base/formats/auto-update.ts';
+import { formatInterval } from '../../base/formats/auto-update.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { Command } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';
@@ -9,14 +9,14 @@ import { shorten } from '../../base/text/shorten.ts';
 import { refuseWhileTooOld } from '../../membership/verdict/level.ts';
 import { hostName, hostState, liveHosts, presentHosts } from '../../membership/verdict/view.ts';
 import { isFailure } from '../../model/services/find.ts';
-import { homeOf } from '../../model/volumes/home.ts';
-import { isUndoneStandby, planOf, standbysOf } from '../../model/volumes/standbys.ts';
-import { MAX_WHY } from '../../rows/records/standby.ts';
-import { seesImages } from './images.ts';
-import { isClear } from './lease.ts';
-import { setsOf } from './sets.ts';
-import type { Refusal } from './state.ts';
-import { setsInSamePause } from './together.ts';
+import { volumeHome } from '../../model/volumes/home.ts';
+import { isUndoneStandby, standbyPlan, standbysOf } from '../../model/volumes/standbys.ts';
+import { MAX_STANDBY_TEXT } from '../../rows/records/standby.ts';
+import { checkStandbyImages } from './images.ts';
+import { haveOtherLeasesExpired } from './lease.ts';
+import { volumeSetsOf } from './sets.ts';
+import type { FailoverRefusal } from './state.ts';
+import { setsSyncedTogether } from './together.ts';
 
 /** After a longer gap between two reviews, this host's verdicts may be out of date. */
 const STANDSTILL_MS = 5_000;
@@ -24,7 +24,7 @@ const STANDSTILL_MS = 5_000;
 const TURN_MS = 5_000;
 
 /** Checks and executes a command like an operator's. */
-export type CarryOut = (state: State, command: Extract<Command, { command: 'takeOver' }>) => unknown;
+export type FailoverExecutor = (state: State, command: Extract<Command, { command: 'takeOver' }>) => unknown;
 
 const isMajority = (state: State, hosts: readonly HostId[]): boolean =>
   2 * hosts.length > presentHosts(state).length;
@@ -39,18 +39,18 @@ export function watchMajority(state: State): void {
 }
 
 /** Fails over each set whose conditions hold, and notes why the others wait. */
-export function failOverIfDue(state: State, carryOut: CarryOut): void {
+export function failOverIfDue(state: State, carryOut: FailoverExecutor): void {
   const { held, refusals } = state.standbys;
   const isOrphan = (volume: string): boolean =>
-    hostState(state, homeOf(state, volume) ?? state.self) === 'failed';
+    hostState(state, volumeHome(state, volume) ?? state.self) === 'failed';
   const orphans = [...(held?.keys() ?? [])].filter(isOrphan);
   refusals.clear();
-  for (const { volumes, settings } of setsOf(state, orphans)) {
+  for (const { volumes, settings } of volumeSetsOf(state, orphans)) {
     // The failover of one set may have taken others along.
     const volume = volumes.find((one) => orphans.includes(one) && isOrphan(one));
     if (volume === undefined || !settings?.isAuto) continue;
     // Sets that are synced together fail over together, so the conditions must hold for each of them.
-    const along = setsInSamePause(state, volume).flatMap(
+    const along = setsSyncedTogether(state, volume).flatMap(
       (set) => set.volumes.find((one) => orphans.includes(one)) ?? [],
     );
     const [early = null] = along.flatMap((one) => whyNotYet(state, one, settings) ?? []);
@@ -62,16 +62,16 @@ export function failOverIfDue(state: State, carryOut: CarryOut): void {
   }
 }
 
-const barred = (why: string): Refusal => ({ waits: shorten(why, MAX_WHY), isDue: false });
-const due = (why: string): Refusal => ({ ...barred(why), isDue: true });
+const barred = (why: string): FailoverRefusal => ({ waits: shorten(why, MAX_STANDBY_TEXT), isDue: false });
+const due = (why: string): FailoverRefusal => ({ ...barred(why), isDue: true });
 
 function whyNotYet(
   state: State,
   volume: string,
   { afterMs, maxAgeMs, isFenced }: StandbySettings,
-): Refusal | null {
+): FailoverRefusal | null {
   const { now, self, membership, standbys } = state;
-  const primary = homeOf(state, volume) ?? self;
+  const primary = volumeHome(state, volume) ?? self;
   const here = hostName(state, self);
   if (state.identity.role !== 'operator') return barred(`${here} is a worker`);
   const suspension = refuseWhileTooOld(state, 'automatic failover is suspended');
@@ -83,21 +83,21 @@ function whyNotYet(
   const ranked = standbysOf(state, volume).filter(({ host }) => liveHosts(state).includes(host));
   const turn = ranked.findIndex(({ host }) => host === self);
   if ((ranked[turn]?.lostMs ?? Number.POSITIVE_INFINITY) > maxAgeMs)
-    return barred(`the copy is older than max_age (${timeWord(maxAgeMs)})`);
+    return barred(`the copy is older than max_age (${formatInterval(maxAgeMs)})`);
   if (ranked[turn] && isUndoneStandby(state, volume, ranked[turn]))
     return barred('the copy has the data that an undo has given up');
   const fault = ranked[turn]?.fault;
   if (fault !== undefined) return barred(fault);
   const failedMs = now - Math.max(since, membership.peers.get(primary)?.stateSince ?? now);
   if (failedMs < afterMs + turn * TURN_MS)
-    return due(`${hostName(state, primary)} has not been down for ${timeWord(afterMs)} yet`);
-  const { fence } = planOf(state, volume) ?? {};
+    return due(`${hostName(state, primary)} has not been down for ${formatInterval(afterMs)} yet`);
+  const { fence } = standbyPlan(state, volume) ?? {};
   if (isFenced && !fence?.heirs.includes(self))
     return barred(
       `${hostName(state, primary)} has not confirmed that it will pause its tasks, and may still be writing`,
     );
   // A primary that has not heard of a change of `failover` still counts on its lease.
-  if (fence?.heirs.includes(self) && !isClear(state, volume))
+  if (fence?.heirs.includes(self) && !haveOtherLeasesExpired(state, volume))
     return due(`${hostName(state, primary)} may not have paused its tasks yet`);
-  return seesImages(state, volume) ? null : due(`${here} is checking the images`);
+  return checkStandbyImages(state, volume) ? null : due(`${here} is checking the images`);
 }

@@ -1,7 +1,7 @@
 /** Chooses the hosts that keep the standbys of a set of volumes (rules F2, F11). */
 
 import type { StandbySettings } from '../../base/contract/standby.ts';
-import { MAX_COPIES } from '../../base/formats/standby.ts';
+import { MAX_STANDBY_COPIES } from '../../base/formats/standby.ts';
 import type { HostId } from '../../base/identity.ts';
 import { hash32 } from '../../base/random.ts';
 import type { State } from '../../base/state.ts';
@@ -10,10 +10,10 @@ import { confirmedSiteOf, hasSites, isSameSite } from '../../membership/verdict/
 import { hostName, hostState, isDrained, liveHosts, presentHosts } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
 import { standbysOf } from '../../model/volumes/standbys.ts';
-import { bareCandidate } from '../candidates/candidates.ts';
-import { needsOf } from '../filters/feasible.ts';
+import { emptyCandidate } from '../candidates/candidates.ts';
+import { hostNeedsOf } from '../filters/feasible.ts';
 import { whyInfeasible } from '../filters/index.ts';
-import { whyNoRoom } from '../placement/volume-users.ts';
+import { whyCannotRunAll } from '../placement/volume-users.ts';
 import type { VolumeSet } from './sets.ts';
 
 /** A standby host that is away is not replaced at once, since a new one needs all data while a reboot is soon over. */
@@ -22,17 +22,17 @@ const AWAY_MS = 60_000;
 const MAX_REASONS = 3;
 
 /** Returns why the tasks could never run on this host, or null. */
-export function whyUnfit(state: State, { users }: VolumeSet, host: HostId): string | null {
-  const candidate = bareCandidate(state, host);
+export function whyUnfitAsStandby(state: State, { users }: VolumeSet, host: HostId): string | null {
+  const candidate = emptyCandidate(state, host);
   const services = users.map(({ service }) => service);
-  const group = services.map((service) => needsOf(service, services));
+  const group = services.map((service) => hostNeedsOf(service, services));
   const [unreadable = null] = users.flatMap(({ service }) => candidate.filesMissing(service.id) ?? []);
   return whyInfeasible(candidate, group) ?? unreadable;
 }
 
 /** Returns why the host is no good standby host at present, or null. `isStandbyHost`: it was chosen before. */
 function whyNotNow(state: State, host: HostId, isStandbyHost: boolean): string | null {
-  const { isShuttingDown, paused, engineUp, disk } = bareCandidate(state, host);
+  const { isShuttingDown, paused, engineUp, disk } = emptyCandidate(state, host);
   if (isDrained(state, host)) return 'drained';
   if (isStandbyHost && isRebooting(state, host)) return null;
   if (isShuttingDown) return 'shut down';
@@ -57,7 +57,7 @@ export function chooseStandbyHosts(
   primary: HostId,
   before: readonly HostId[],
 ): HostId[] {
-  const isFit = (host: HostId): boolean => whyUnfit(state, set, host) === null;
+  const isFit = (host: HostId): boolean => whyUnfitAsStandby(state, set, host) === null;
   const isReady = (host: HostId): boolean => whyNotNow(state, host, before.includes(host)) === null;
   const canDecide = (host: HostId): boolean => !isAuto || isOperator(state, host);
   const others = othersThan(state, primary);
@@ -67,7 +67,7 @@ export function chooseStandbyHosts(
   // If a cut leaves neither side a majority, a fenced primary runs on only while it reaches its standby hosts (rule F8).
   const staysNear = isFenced === true && 2 * others.filter(isApart).length === others.length + 1;
   const isAtBestSite = (host: HostId): boolean => (staysNear ? !isApart(host) : isApart(host));
-  const hasRoom = (host: HostId): boolean => whyNoRoom(state, host, set.users) === null;
+  const hasRoom = (host: HostId): boolean => whyCannotRunAll(state, host, set.users) === null;
   const areGood = staying.length === copies && staying.every((host) => isReady(host) && canDecide(host));
   if (areGood && (!hasSites(state) || staying.some(isAtBestSite))) return staying;
   const able = others.filter((host) => staying.includes(host) || (isReady(host) && isFit(host)));
@@ -95,7 +95,7 @@ export function chooseStandbyHosts(
   const better = hosts.find((host) => isWellPlaced(host) && isReady(host) && canDecide(host));
   if (better === undefined || best.some(isAtBestSite)) return best.sort();
   // The first sync to another site may take hours, so the present standby hosts go on until it is done.
-  return [...best.slice(0, MAX_COPIES - 1), better].sort();
+  return [...best.slice(0, MAX_STANDBY_COPIES - 1), better].sort();
 }
 
 const hasCurrentCopy = (state: State, { volumes }: VolumeSet, host: HostId): boolean =>
@@ -104,7 +104,7 @@ const hasCurrentCopy = (state: State, { volumes }: VolumeSet, host: HostId): boo
   );
 
 /** Says why there are fewer standby hosts than copies. Null: there are enough. */
-export function whyTooFew(
+export function whyTooFewStandbys(
   state: State,
   set: VolumeSet,
   { copies }: StandbySettings,
@@ -115,7 +115,7 @@ export function whyTooFew(
   const reasons = othersThan(state, primary)
     .filter((host) => !standbyHosts.includes(host))
     .flatMap((host) => {
-      const why = whyUnfit(state, set, host) ?? whyNotNow(state, host, false);
+      const why = whyUnfitAsStandby(state, set, host) ?? whyNotNow(state, host, false);
       return why === null ? [] : `${hostName(state, host)}: ${why}`;
     })
     .slice(0, MAX_REASONS);

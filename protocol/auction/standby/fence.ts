@@ -9,20 +9,20 @@ import type { HostId } from '../../base/identity.ts';
 import { slotService, splitClaimId } from '../../base/slot.ts';
 import { emit, type State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
-import { happened } from '../../membership/verdict/happened.ts';
+import { emitEvent } from '../../membership/verdict/mesh-event.ts';
 import { hasTooOldHost } from '../../membership/verdict/level.ts';
 import { hostName, hostState, presentHosts } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
 import { failoverCommand } from '../../model/volumes/failover-name.ts';
-import { homeOf, homeSince, isSuperseded } from '../../model/volumes/home.ts';
-import { latestHome } from '../../model/volumes/home-row.ts';
-import { isLostHost, planOf, standbyRow } from '../../model/volumes/standbys.ts';
-import { isOnGivenUpData, mustInstall } from '../../model/volumes/volume-failover.ts';
+import { volumeHome, homeChosenAt, isCopySuperseded } from '../../model/volumes/home.ts';
+import { latestHomeRow } from '../../model/volumes/home-row.ts';
+import { isLostHost, standbyPlan, standbyRow } from '../../model/volumes/standbys.ts';
+import { isOnSupersededData, mustInstallStandby } from '../../model/volumes/volume-failover.ts';
 import type { StandbyPlan } from '../../rows/records/standby.ts';
-import { volumesIn } from './final.ts';
-import { askForLeases, hasLease, heirsOf, mayGoOn } from './lease.ts';
-import { setOf } from './sets.ts';
-import { volumesWithRows } from './write.ts';
+import { slotVolumeNames } from './final.ts';
+import { askForLeases, hasLease, failoverHosts, mayRunUnderLease } from './lease.ts';
+import { volumeSetOf } from './sets.ts';
+import { volumesWithStandbyRows } from './write.ts';
 
 /** A freeze is repeated after this time, since somebody may have run `docker unpause`. */
 const REFREEZE_MS = 5_000;
@@ -30,7 +30,7 @@ const REFREEZE_MS = 5_000;
 const ownFence = (state: State, volume: string) => standbyRow(state, volume, state.self)?.plan?.fence;
 
 /** Returns the hosts that have or will get a standby, and could find a majority without this host. A host with too old a version grants no leases. While the mesh has one, there are no successors and nothing freezes (rule K6). */
-function possibleHeirs(state: State, volume: string): HostId[] {
+function possibleSuccessors(state: State, volume: string): HostId[] {
   const hosts = presentHosts(state);
   if (hosts.length < 3 || hasTooOldHost(state)) return [];
   return hosts.filter((host) => {
@@ -41,45 +41,45 @@ function possibleHeirs(state: State, volume: string): HostId[] {
 }
 
 /** True if an operator has chosen this host since the fence was written. That choice rewrites the row of the home. */
-function isChosenAnew(state: State, volume: string): boolean {
-  const since = homeSince(state, volume);
+function isChosenAgain(state: State, volume: string): boolean {
+  const since = homeChosenAt(state, volume);
   const fencedSince = ownFence(state, volume)?.home ?? since;
   return fencedSince !== since;
 }
 
-function nextHeirs(state: State, volume: string, isChosen: boolean): HostId[] {
-  const possible = possibleHeirs(state, volume);
+function nextSuccessors(state: State, volume: string, isChosen: boolean): HostId[] {
+  const possible = possibleSuccessors(state, volume);
   if (hasLease(state, volume, possible)) return possible;
-  return isChosen ? [] : heirsOf(state, volume);
+  return isChosen ? [] : failoverHosts(state, volume);
 }
 
 /** Returns the fences for the plans of volumes that are copied together. A fence changes only under a lease, so that the change itself never freezes or thaws a task. The exception is an operator who chooses this host: the fences then have no successors until there is a lease again. */
-export function fencesFor(
+export function plannedFences(
   state: State,
   volumes: readonly string[],
   isWanted: boolean,
 ): StandbyPlan['fence'][] {
-  const isChosen = volumes.some((volume) => isChosenAnew(state, volume));
+  const isChosen = volumes.some((volume) => isChosenAgain(state, volume));
   return volumes.map((volume) => {
     const mayChange = isChosen || hasLease(state, volume);
     if (!mayChange) return ownFence(state, volume);
     if (!isWanted) return undefined;
-    return { heirs: nextHeirs(state, volume, isChosen), home: homeSince(state, volume) };
+    return { heirs: nextSuccessors(state, volume, isChosen), home: homeChosenAt(state, volume) };
   });
 }
 
 const volumesOfContainer = (state: State, { claim }: ObservedContainer): string[] =>
-  volumesIn(state, splitClaimId(claim).slot);
+  slotVolumeNames(state, splitClaimId(claim).slot);
 
 /** True if a fenced volume has failed over from this host to another. */
 const isGivenUp = (state: State, volume: string): boolean =>
-  isSuperseded(state, volume, state.self) && setOf(state, volume).settings?.isFenced === true;
+  isCopySuperseded(state, volume, state.self) && volumeSetOf(state, volume).settings?.isFenced === true;
 
 /** True if the container's data has failed over to another host, with or without a fence. */
 function hasFailedOver(state: State, { claim }: ObservedContainer): boolean {
   const { slot } = splitClaimId(claim);
   const service = state.services.get(slotService(slot));
-  return service !== undefined && isOnGivenUpData(state, service, slot);
+  return service !== undefined && isOnSupersededData(state, service, slot);
 }
 
 /** True if shoal has frozen the container. A restarted agent does not remember that, so a paused container with a reason to be frozen counts too. */
@@ -93,21 +93,21 @@ export function isFrozen(state: State, container: ObservedContainer): boolean {
 }
 
 /** Returns why the tasks with these volumes must not run, or null. */
-export function whyNoLease(state: State, volumes: readonly string[]): string | null {
+export function whyNoVolumeLease(state: State, volumes: readonly string[]): string | null {
   const volume = volumes.find((one) => !hasLease(state, one));
   if (volume === undefined) return null;
-  const heirs = heirsOf(state, volume).map((host) => hostName(state, host));
+  const heirs = failoverHosts(state, volume).map((host) => hostName(state, host));
   const use = `\`${failoverCommand(state, volume)} --force\``;
   return `${hostName(state, state.self)} has fenced ${volume}, since it can reach neither a majority of the hosts nor ${heirs.join(' and ')}, which may take over: wait for them. Only if you know that they are off, resume its tasks with ${use}`;
 }
 
 export const whyFrozen = (state: State, container: ObservedContainer): string =>
-  `is paused: ${whyNoLease(state, volumesOfContainer(state, container)) ?? 'its data has failed over to another host'}`;
+  `is paused: ${whyNoVolumeLease(state, volumesOfContainer(state, container)) ?? 'its data has failed over to another host'}`;
 
 /** Warns an operator who chooses the primary of a fenced volume while it could fail over to other hosts. */
-export function choiceWarning(state: State, volume: string, host: HostId): string[] {
-  const away = planOf(state, volume)?.fence?.heirs.filter((one) => hostState(state, one) !== 'alive') ?? [];
-  if (homeOf(state, volume) !== host || away.length === 0) return [];
+export function unfencedPrimaryWarning(state: State, volume: string, host: HostId): string[] {
+  const away = standbyPlan(state, volume)?.fence?.heirs.filter((one) => hostState(state, one) !== 'alive') ?? [];
+  if (volumeHome(state, volume) !== host || away.length === 0) return [];
   const here = hostName(state, host);
   const there = away.map((one) => hostName(state, one)).join(' or ');
   return [
@@ -117,19 +117,19 @@ export function choiceWarning(state: State, volume: string, host: HostId): strin
 
 /** True if this host is a successor of a lost primary, or is the new primary and waits for its first lease. */
 function wantsFirstLease(state: State, volume: string): boolean {
-  const isHeir = planOf(state, volume)?.fence?.heirs.includes(state.self);
-  const primary = homeOf(state, volume) ?? state.self;
+  const isHeir = standbyPlan(state, volume)?.fence?.heirs.includes(state.self);
+  const primary = volumeHome(state, volume) ?? state.self;
   if (isHeir && isLostHost(state, primary)) return true;
-  return mustInstall(state, volume) && Boolean(latestHome(state.table, volume)?.awaitsLease);
+  return mustInstallStandby(state, volume) && Boolean(latestHomeRow(state.table, volume)?.awaitsLease);
 }
 
 function requestLeases(state: State): void {
   const owned = new Map<string, HostId[]>();
   const wanted: string[] = [];
-  for (const volume of volumesWithRows(state)) {
+  for (const volume of volumesWithStandbyRows(state)) {
     if (wantsFirstLease(state, volume)) wanted.push(volume);
     else if (ownFence(state, volume))
-      owned.set(volume, [...heirsOf(state, volume), ...possibleHeirs(state, volume)]);
+      owned.set(volume, [...failoverHosts(state, volume), ...possibleSuccessors(state, volume)]);
   }
   askForLeases(state, owned, wanted);
 }
@@ -163,17 +163,17 @@ function decide(state: State, container: ObservedContainer): Decision {
 function mayThaw(state: State, volumes: readonly string[]): boolean {
   // A task whose service was removed has no volumes any more. It stays frozen until it is killed.
   if (volumes.length === 0) return false;
-  return volumes.every((volume) => homeOf(state, volume) === state.self && hasLease(state, volume));
+  return volumes.every((volume) => volumeHome(state, volume) === state.self && hasLease(state, volume));
 }
 
 const mayKeepRunning = (state: State, volumes: readonly string[]): boolean =>
-  volumes.every((volume) => mayGoOn(state, volume) && !isGivenUp(state, volume));
+  volumes.every((volume) => mayRunUnderLease(state, volume) && !isGivenUp(state, volume));
 
 /** Notes until when the task could write. A failover reports that time as the end of the lost writes (rule F10). */
 function noteLastRun(state: State, { volumes, wasFrozen, mayRun }: Decision): void {
   const { ranUntil } = state.standbys.leases;
   for (const volume of volumes) {
-    const mayLoseWrites = !wasFrozen && (!mayRun || isSuperseded(state, volume, state.self));
+    const mayLoseWrites = !wasFrozen && (!mayRun || isCopySuperseded(state, volume, state.self));
     if (mayLoseWrites) ranUntil.set(volume, state.wall);
     else if (mayRun) ranUntil.delete(volume);
   }
@@ -203,12 +203,12 @@ function rewriteHealth(container: ObservedContainer): void {
 /** A repeated freeze writes no event. */
 function writeEvent(state: State, { volumes, wasFrozen, mayRun }: Decision): void {
   const detail = volumes.join(', ');
-  if (wasFrozen && mayRun) happened(state, { kind: 'volume.thawed', detail });
-  if (!wasFrozen && !mayRun) happened(state, { kind: 'volume.frozen', detail });
+  if (wasFrozen && mayRun) emitEvent(state, { kind: 'volume.thawed', detail });
+  if (!wasFrozen && !mayRun) emitEvent(state, { kind: 'volume.frozen', detail });
 }
 
 /** Asks for leases, and freezes and thaws containers. Returns the containers that it has changed. Call this at each review. */
-export function keepFences(state: State): ObservedContainer[] {
+export function enforceFences(state: State): ObservedContainer[] {
   if (!state.table.kinds.get('standby')?.size) return [];
   requestLeases(state);
   forgetStoppedContainers(state);
@@ -243,12 +243,12 @@ export function freezeWhileWaiting(waiting: State, now: Millis, wall: Millis): E
     writeEvent(state, decision);
   }
   waiting.lastEvent = state.lastEvent;
-  repeatFences(waiting, state.out.effects);
+  resendFenceOps(waiting, state.out.effects);
   return state.out.effects;
 }
 
 /** Makes the next review freeze or thaw these containers again, because their engine operations were dropped or may arrive out of order. */
-export function repeatFences({ standbys }: State, effects: readonly Effect[]): void {
+export function resendFenceOps({ standbys }: State, effects: readonly Effect[]): void {
   for (const effect of effects) {
     if (effect.kind === 'engine' && effect.op.op === 'fence')
       standbys.leases.frozen.set(effect.op.name, Number.NEGATIVE_INFINITY);

@@ -3,20 +3,20 @@
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { isStoppingAll, wholeWall } from '../../membership/verdict/shutdown.ts';
+import { isStoppingAllTasks, integerWallMs } from '../../membership/verdict/shutdown.ts';
 import { isDrained, liveHosts } from '../../membership/verdict/view.ts';
-import { homeOf, isSuperseded } from '../../model/volumes/home.ts';
-import { volumesOf } from '../../model/volumes/of-slot.ts';
-import { planOf, standbyRow, standbysOf } from '../../model/volumes/standbys.ts';
+import { volumeHome, isCopySuperseded } from '../../model/volumes/home.ts';
+import { slotVolumes } from '../../model/volumes/of-slot.ts';
+import { standbyPlan, standbyRow, standbysOf } from '../../model/volumes/standbys.ts';
 import { hasLease } from './lease.ts';
-import { volumesWithRows, writeOwn } from './write.ts';
+import { volumesWithStandbyRows, writeStandbyRow } from './write.ts';
 
-export const ownMark = (state: State, volume: string): number | undefined =>
+export const ownFinalMark = (state: State, volume: string): number | undefined =>
   standbyRow(state, volume, state.self)?.finalMark;
 
-export function volumesIn(state: State, slot: Slot): string[] {
+export function slotVolumeNames(state: State, slot: Slot): string[] {
   const service = state.services.get(slotService(slot));
-  return service ? volumesOf(state, service, slot).map(({ name }) => name) : [];
+  return service ? slotVolumes(state, service, slot).map(({ name }) => name) : [];
 }
 
 /** True if a container of a task with this volume runs here, or is about to. */
@@ -28,46 +28,46 @@ export function isMounted(state: State, volume: string): boolean {
     ),
     ...[...work.values()].flatMap(({ phase, slot }) => (phase === 'starting' ? slot : [])),
   ];
-  return slots.some((slot) => volumesIn(state, slot).includes(volume));
+  return slots.some((slot) => slotVolumeNames(state, slot).includes(volume));
 }
 
 /** Call this before a container of the slot starts. */
-export function dropMarks(state: State, slot: Slot): void {
+export function dropFinalMarks(state: State, slot: Slot): void {
   if (!state.table.kinds.get('standby')?.size) return;
-  for (const volume of volumesIn(state, slot)) {
-    if (ownMark(state, volume) !== undefined) writeOwn(state, volume, { finalMark: undefined });
+  for (const volume of slotVolumeNames(state, slot)) {
+    if (ownFinalMark(state, volume) !== undefined) writeStandbyRow(state, volume, { finalMark: undefined });
   }
 }
 
-export function reviewMarks(state: State): void {
+export function reviewFinalMarks(state: State): void {
   if (state.local.engine === null || !state.local.hasInventory) return;
-  for (const volume of volumesWithRows(state)) {
+  for (const volume of volumesWithStandbyRows(state)) {
     const finalMark = nextMark(state, volume);
-    if (finalMark !== ownMark(state, volume)) writeOwn(state, volume, { finalMark });
+    if (finalMark !== ownFinalMark(state, volume)) writeStandbyRow(state, volume, { finalMark });
   }
 }
 
 function nextMark(state: State, volume: string): number | undefined {
-  const mark = ownMark(state, volume);
-  const isLeaving = isDrained(state, state.self) || isStoppingAll(state);
+  const mark = ownFinalMark(state, volume);
+  const isLeaving = isDrained(state, state.self) || isStoppingAllTasks(state);
   if ((mark === undefined && !isLeaving) || isMounted(state, volume)) return undefined;
   // A former primary needs its mark until it has set its data aside (rule D43).
-  if (homeOf(state, volume) !== state.self) return isSuperseded(state, volume, state.self) ? mark : undefined;
-  if (isLeaving) return mark ?? wholeWall(state);
+  if (volumeHome(state, volume) !== state.self) return isCopySuperseded(state, volume, state.self) ? mark : undefined;
+  if (isLeaving) return mark ?? integerWallMs(state);
   // A primary without a lease may not have heard of a failover yet.
   return hasLease(state, volume) ? undefined : mark;
 }
 
 /** Lists the standbys of this primary's volumes that are not final. `isPossible`: both hosts are able to make that sync. */
-export function missingFinals(
+export function missingFinalSyncs(
   state: State,
   primary: HostId,
 ): { volume: string; keeper: HostId; isPossible: boolean }[] {
   const isAble = (host: HostId): boolean => liveHosts(state).includes(host);
-  const owned = volumesWithRows(state).filter((volume) => homeOf(state, volume) === primary);
+  const owned = volumesWithStandbyRows(state).filter((volume) => volumeHome(state, volume) === primary);
   return owned.flatMap((volume) => {
     const done = standbysOf(state, volume).flatMap(({ host, isFinal }) => (isFinal ? host : []));
-    const standbyHosts = planOf(state, volume)?.keepers.filter((host) => !done.includes(host)) ?? [];
+    const standbyHosts = standbyPlan(state, volume)?.keepers.filter((host) => !done.includes(host)) ?? [];
     return standbyHosts.map((standbyHost) => ({
       volume,
       keeper: standbyHost,

@@ -4,20 +4,20 @@ import type { StandbyInfo } from '../../base/contract/standby.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { hostName, hostState, liveHosts } from '../../membership/verdict/view.ts';
-import { isOut } from '../../model/volumes/advice.ts';
+import { isHostGone } from '../../model/volumes/advice.ts';
 import {
   isLostHost,
   type KnownStandby,
-  planOf,
+  standbyPlan,
   standbyRow,
   standbysOf,
 } from '../../model/volumes/standbys.ts';
 import type { StandbyPlan } from '../../rows/records/standby.ts';
-import { whyTooFew } from './choose.ts';
-import { allAskedVolumes, lateMs, setsOf, sourceOf, type VolumeSet } from './sets.ts';
-import { ageOf } from './standby-host.ts';
-import { allCopiedWith } from './together.ts';
-import { volumesWithRows } from './write.ts';
+import { whyTooFewStandbys } from './choose.ts';
+import { allVolumesWantingStandby, lateAfterMs, volumeSetsOf, primaryCopyOf, type VolumeSet } from './sets.ts';
+import { standbyAgeMs } from './standby-host.ts';
+import { jointlySyncedSet } from './together.ts';
+import { volumesWithStandbyRows } from './write.ts';
 
 type Copy = StandbyInfo['copies'][number];
 
@@ -26,20 +26,20 @@ const HINDERED_MS = 60_000;
 
 /** Lists the volumes that are to have standbys, or still have one. */
 export function volumesWithStandby(state: State): string[] {
-  const asked = setsOf(state, allAskedVolumes(state)).flatMap(({ volumes }) => volumes);
-  const held = volumesWithRows(state).filter((volume) => standbysOf(state, volume).length > 0);
+  const asked = volumeSetsOf(state, allVolumesWantingStandby(state)).flatMap(({ volumes }) => volumes);
+  const held = volumesWithStandbyRows(state).filter((volume) => standbysOf(state, volume).length > 0);
   return [...new Set([...asked, ...held])].sort();
 }
 
 /** Null: the volume has no standby, and is not to have one. */
 export function standbyOf(state: State, volume: string): StandbyInfo | null {
   const held = standbysOf(state, volume);
-  if (held.length === 0 && allAskedVolumes(state).length === 0) return null;
-  const set = allCopiedWith(state, volume);
+  if (held.length === 0 && allVolumesWantingStandby(state).length === 0) return null;
+  const set = jointlySyncedSet(state, volume);
   const settings = set.volumes.includes(volume) ? set.settings : null;
   if (!settings && held.length === 0) return null;
-  const plan = planOf(state, volume);
-  const standbyHosts = (plan?.keepers ?? []).filter((host) => !isOut(state, host));
+  const plan = standbyPlan(state, volume);
+  const standbyHosts = (plan?.keepers ?? []).filter((host) => !isHostGone(state, host));
   const hosts = new Set([...standbyHosts, ...held.map(({ host }) => host)]);
   const copies = [...hosts].map((host) =>
     copyInfo(
@@ -50,13 +50,13 @@ export function standbyOf(state: State, volume: string): StandbyInfo | null {
       held.find((one) => one.host === host),
     ),
   );
-  const primary = sourceOf(state, volume)?.host;
+  const primary = primaryCopyOf(state, volume)?.host;
   const isHeard =
     primary !== undefined && !isLostHost(state, primary) && hostState(state, primary) !== 'unknown';
   const about = { settings, volumes: set.volumes, copies };
   if (!settings || !isHeard) return { ...about, isLate: false, why: null };
   const why = whyBehind(state, set, primary, plan);
-  const graceMs = Math.min(lateMs(settings.everyMs), why === null ? Number.POSITIVE_INFINITY : HINDERED_MS);
+  const graceMs = Math.min(lateAfterMs(settings.everyMs), why === null ? Number.POSITIVE_INFINITY : HINDERED_MS);
   const isDue = plan !== null && Math.abs(state.wall - plan.since) >= graceMs;
   const isLate = isDue && copies.filter(({ stage }) => stage === 'current').length < settings.copies;
   const unready = isLate
@@ -89,7 +89,7 @@ function copyInfo(
     ...about,
     stage,
     takenAt: own?.takenAt ?? null,
-    lostMs: own ? Math.ceil(ageOf(state, own)) : held.lostMs,
+    lostMs: own ? Math.ceil(standbyAgeMs(state, own)) : held.lostMs,
   };
 }
 
@@ -101,5 +101,5 @@ function whyBehind(state: State, set: VolumeSet, primary: HostId, plan: StandbyP
   const away = plan.keepers.find((host) => !liveHosts(state).includes(host));
   if (away !== undefined)
     return `${hostName(state, away)}, which keeps a standby, is ${hostState(state, away)}`;
-  return plan.error ?? whyTooFew(state, set, set.settings, primary, plan.keepers);
+  return plan.error ?? whyTooFewStandbys(state, set, set.settings, primary, plan.keepers);
 }

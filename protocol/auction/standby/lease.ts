@@ -1,17 +1,17 @@
 /** Asks for, grants and counts the leases of `failover: fenced`, which a majority of the hosts grants (rule F8). */
 import type { HostId } from '../../base/identity.ts';
-import type { Granted, Message } from '../../base/message.ts';
+import type { LeaseGrantMessage, Message } from '../../base/message.ts';
 import { emit, type State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { hostState, presentHosts } from '../../membership/verdict/view.ts';
-import { homeOf } from '../../model/volumes/home.ts';
+import { volumeHome } from '../../model/volumes/home.ts';
 import { standbyRow } from '../../model/volumes/standbys.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 
 /** Counted from the primary's request. A restart of another agent fits into this time. */
 const LEASE_MS = 15_000;
 /** How long a granting host honours a lease, from the grant. The margin covers the primary's next review, its engine, and clock drift. */
-export const GRANT_MS = LEASE_MS + 5_000;
+export const LEASE_GRANT_MS = LEASE_MS + 5_000;
 const RENEW_MS = 3_000;
 /** The successors are asked first. All hosts are asked once the lease is this old. */
 const ASK_ALL_MS = 5_000;
@@ -20,7 +20,7 @@ const ASK_PAUSE_MS = 900;
 const NEVER = Number.NEGATIVE_INFINITY;
 
 /** Returns the hosts to which this host's volume may fail over automatically. Without any, its tasks need no lease. */
-export const heirsOf = (state: State, volume: string): HostId[] =>
+export const failoverHosts = (state: State, volume: string): HostId[] =>
   standbyRow(state, volume, state.self)?.plan?.fence?.heirs.filter(
     (host) => !isRemovedHost(state.table, host),
   ) ?? [];
@@ -44,31 +44,31 @@ const leasedAt = (state: State, heirs: readonly HostId[], answers: Answers): Mil
 const ageOfLease = (state: State, volume: string, heirs: readonly HostId[]): Millis =>
   state.now - leasedAt(state, heirs, answersIn(state.standbys.leases.owned, volume));
 
-export const hasLease = (state: State, volume: string, heirs = heirsOf(state, volume)): boolean =>
+export const hasLease = (state: State, volume: string, heirs = failoverHosts(state, volume)): boolean =>
   heirs.length === 0 || ageOfLease(state, volume, heirs) < LEASE_MS;
 
 /** True while running tasks may continue. A restarted agent assumes that all hosts, except failed ones, renewed the lease at its start. */
-export function mayGoOn(state: State, volume: string): boolean {
+export function mayRunUnderLease(state: State, volume: string): boolean {
   const { owned, since } = state.standbys.leases;
   const assumed: Answers = (host) =>
     owned.get(volume)?.get(host) ?? (hostState(state, host) === 'failed' ? NEVER : (since ?? NEVER));
-  return state.now - leasedAt(state, heirsOf(state, volume), assumed) < LEASE_MS;
+  return state.now - leasedAt(state, failoverHosts(state, volume), assumed) < LEASE_MS;
 }
 
 /** True if a lease that this host has granted to another host than `asker` may still run. An earlier agent may have granted one to any host. */
 function hasGranted({ now, standbys: { leases } }: State, volume: string, asker: HostId): boolean {
   const last = leases.granted.get(volume);
   const at = (last?.to === asker ? last.formerAt : last?.at) ?? NEVER;
-  return now - Math.max(at, leases.since ?? now) < GRANT_MS;
+  return now - Math.max(at, leases.since ?? now) < LEASE_GRANT_MS;
 }
 
 /** True if neither this host nor a majority has granted another host a lease that may still run. */
-export const isClear = (state: State, volume: string): boolean =>
+export const haveOtherLeasesExpired = (state: State, volume: string): boolean =>
   !hasGranted(state, volume, state.self) &&
   state.now - byMajority(state, answersIn(state.standbys.leases.clear, volume)) < RENEW_MS;
 
 /** True if a majority has stored that this host is the home, and so grants the former primary no lease again. */
-export function hasFirstLease(state: State, volume: string): boolean {
+export function hasFirstVolumeLease(state: State, volume: string): boolean {
   const { owned, clear } = state.standbys.leases;
   const both: Answers = (host) => {
     const at = answersIn(owned, volume)(host);
@@ -96,13 +96,13 @@ export function askForLeases(state: State, owned: ReadonlyMap<string, HostId[]>,
   }
 }
 
-export function grantLease(
+export function grantVolumeLeases(
   state: State,
   from: HostId,
   { token, volumes }: Message & { type: 'lease' },
 ): void {
   const { granted } = state.standbys.leases;
-  const owned = volumes.filter((volume) => homeOf(state, volume) === from);
+  const owned = volumes.filter((volume) => volumeHome(state, volume) === from);
   // A host that cannot store would forget a failover at its next start.
   const clear = volumes.filter(
     (volume) => state.commands.readOnly === null && !hasGranted(state, volume, from),
@@ -116,11 +116,11 @@ export function grantLease(
   emit(state, { kind: 'send', to: from, message: { type: 'granted', token, owned, clear } });
 }
 
-export function onGranted(state: State, from: HostId, granted: Granted): void {
+export function onLeaseGranted(state: State, from: HostId, granted: LeaseGrantMessage): void {
   const { leases } = state.standbys;
   if (granted.token > leases.askedAt) return;
   const isOwnMatter = (volume: string): boolean =>
-    standbyRow(state, volume, state.self) !== undefined || homeOf(state, volume) === state.self;
+    standbyRow(state, volume, state.self) !== undefined || volumeHome(state, volume) === state.self;
   for (const kind of ['owned', 'clear'] as const)
     for (const volume of granted[kind].filter(isOwnMatter)) {
       const answers = leases[kind].get(volume) ?? new Map<HostId, Millis>();

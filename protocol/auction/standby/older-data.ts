@@ -3,11 +3,11 @@
 import type { State } from '../../base/state.ts';
 import { hlcWall, type Millis } from '../../base/time.ts';
 import { isOneOff, type Service } from '../../model/services/read.ts';
-import { type LostWork, lostWorkOf, writeLostWork } from '../../model/volumes/lost-work.ts';
-import { recordReturn } from '../../model/volumes/returns.ts';
-import { firstEndOf, isRolledBack, runsOf, worksOn } from './repeat-jobs.ts';
+import { type LostJobWork, outstandingLostWork, writeLostWork } from '../../model/volumes/lost-work.ts';
+import { recordDataRewind } from '../../model/volumes/rewinds.ts';
+import { firstJobSuccessAt, areDependantsRolledBack, currentJobRuns, affectsVolume } from './repeat-jobs.ts';
 
-export interface OlderData {
+export interface VolumeRewind {
   volume: string;
   /** the moment of the data that comes back; 0: not known */
   since: Millis;
@@ -17,18 +17,18 @@ export interface OlderData {
   rejectsNothing?: boolean;
 }
 
-const jobsOn = (state: State, data: readonly OlderData[]): Service[] =>
+const jobsOn = (state: State, data: readonly VolumeRewind[]): Service[] =>
   [...state.services.values()]
     .filter((one) => !one.schedule && !isOneOff(one))
-    .filter((one) => data.some(({ volume }) => worksOn(state, one, volume)));
+    .filter((one) => data.some(({ volume }) => affectsVolume(state, one, volume)));
 
-function lossesBy(state: State, job: Service, data: readonly OlderData[]): LostWork[] {
-  const endedAt = firstEndOf(state, job);
+function lossesBy(state: State, job: Service, data: readonly VolumeRewind[]): LostJobWork[] {
+  const endedAt = firstJobSuccessAt(state, job);
   if (endedAt === undefined) return [];
-  const known = lostWorkOf(state, job, runsOf(state, job));
+  const known = outstandingLostWork(state, job, currentJobRuns(state, job));
   const now = Math.ceil(Math.max(state.wall, hlcWall(state.meta.hlc), endedAt));
   return data
-    .filter(({ volume }) => worksOn(state, job, volume))
+    .filter(({ volume }) => affectsVolume(state, job, volume))
     .flatMap(({ volume, since }) => {
       const earlier = known.find((one) => one.volume === volume);
       if (since < endedAt) return earlier ?? { volume, at: now };
@@ -38,19 +38,19 @@ function lossesBy(state: State, job: Service, data: readonly OlderData[]): LostW
 }
 
 /** Lists the jobs whose work the present release needs, and this data lacks. */
-export const jobsLostBy = (state: State, data: readonly OlderData[]): Service[] =>
-  jobsOn(state, data).filter((job) => lossesBy(state, job, data).length > 0 && !isRolledBack(state, job));
+export const jobsMissingFromData = (state: State, data: readonly VolumeRewind[]): Service[] =>
+  jobsOn(state, data).filter((job) => lossesBy(state, job, data).length > 0 && !areDependantsRolledBack(state, job));
 
-export function noteOlderData(state: State, data: readonly OlderData[]): null {
+export function recordVolumeRewinds(state: State, data: readonly VolumeRewind[]): null {
   const now = Math.max(state.wall, hlcWall(state.meta.hlc));
   for (const { volume, since, at = now, rejectsNothing } of data)
-    recordReturn(state, volume, { since: rejectsNothing ? at : since, at });
-  return noteLostWork(state, data);
+    recordDataRewind(state, volume, { since: rejectsNothing ? at : since, at });
+  return recordLostJobWork(state, data);
 }
 
-export function noteLostWork(state: State, data: readonly OlderData[]): null {
+export function recordLostJobWork(state: State, data: readonly VolumeRewind[]): null {
   for (const job of jobsOn(state, data)) {
-    const known = lostWorkOf(state, job, runsOf(state, job));
+    const known = outstandingLostWork(state, job, currentJobRuns(state, job));
     const others = known.filter((one) => !data.some(({ volume }) => volume === one.volume));
     writeLostWork(state, job, [...others, ...lossesBy(state, job, data)]);
   }

@@ -1,14 +1,14 @@
 /** This host's work on standby copies. Nothing of this is stored: the agent lists the copies on its disk after each start. */
 
-import type { HeldCopy, StandbyAction, StandbySend } from '../../base/contract/standby.ts';
+import type { LocalStandby, StandbyAction, StandbySyncPlan } from '../../base/contract/standby.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { Millis } from '../../base/time.ts';
 
 export interface StandbysState {
   /** complete standbys on this host's disk, by volume; null: the agent has not listed them yet */
-  held: Map<string, HeldCopy> | null;
+  held: Map<string, LocalStandby> | null;
   /** the syncs that the agent was told to run; null: it must be told again */
-  sends: StandbySend[] | null;
+  sends: StandbySyncPlan[] | null;
   /** the actions that the agent is doing, by their tokens */
   actions: Map<number, StandbyAction>;
   /** failed actions, by their volume; `follow` has the empty name */
@@ -18,18 +18,18 @@ export interface StandbysState {
   /** what to do about pauses that are near their limit, by volume */
   warnings: Map<string, string | undefined>;
   /** why the last automatic failover was refused, by volume */
-  refusals: Map<string, Refusal>;
+  refusals: Map<string, FailoverRefusal>;
   /** the last pull of each image of the kept volumes' tasks: its start, and why it has failed; `refusal`: the registry's, while other hosts are asked */
   pulls: Map<string, { at: Millis; error: string | null; refusal?: string }>;
   /** when the joint pause of each volume was last too long */
   tooLong: Map<string, Millis>;
-  leases: Leases;
+  leases: VolumeLeases;
   /** since when this host has heard a majority of the mesh without a break, and when it last looked */
   majority: { since: Millis | null; lookedAt: Millis };
 }
 
 /** The leases of `failover: fenced` (rule F8). They outlive a reload of the core, and all times are by the monotonic clock. */
-export interface Leases {
+export interface VolumeLeases {
   /** the start of this agent */
   since: Millis | null;
   /** by volume, the time of the last request that each host has granted; `clear` has only answers that no other host holds a lease */
@@ -44,7 +44,7 @@ export interface Leases {
   ranUntil: Map<string, Millis>;
 }
 
-const createLeases = (): Leases => ({
+const createLeases = (): VolumeLeases => ({
   since: null,
   askedAt: Number.NEGATIVE_INFINITY,
   owned: new Map(),
@@ -69,4 +69,4 @@ export const createStandbys = (leases = createLeases()): StandbysState => ({
 });
 
 /** Why a volume has not failed over to this host, as the host's row has it. */
-export type Refusal = { waits: string; isDue: boolean };
+export type FailoverRefusal = { waits: string; isDue: boolean };

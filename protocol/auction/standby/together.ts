@@ -6,26 +6,26 @@ import { withoutDigest } from '../../base/formats/image-name.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { hostName, hostWord, liveHosts, presentHosts } from '../../membership/verdict/view.ts';
-import { homeOf } from '../../model/volumes/home.ts';
+import { hostName, hostArgument, liveHosts, presentHosts } from '../../membership/verdict/view.ts';
+import { volumeHome } from '../../model/volumes/home.ts';
 import { writtenVolumesOf } from '../../model/volumes/of-slot.ts';
-import { planOf } from '../../model/volumes/standbys.ts';
+import { standbyPlan } from '../../model/volumes/standbys.ts';
 import { isAnyJob } from '../jobs/former-runs.ts';
 import type { VolumeUser } from '../placement/volume-users.ts';
-import { whyUnfit } from './choose.ts';
-import { askedVolumes, setOf, setsOf, type VolumeSet } from './sets.ts';
+import { whyUnfitAsStandby } from './choose.ts';
+import { volumesWantingStandby, volumeSetOf, volumeSetsOf, type VolumeSet } from './sets.ts';
 
 /** The first volume of a set stands for all of them, since they share a host. */
 const firstVolume = (set: VolumeSet): string => set.volumes[0] ?? '';
 
-const primaryOf = (state: State, set: VolumeSet): HostId | null => homeOf(state, firstVolume(set));
+const primaryOf = (state: State, set: VolumeSet): HostId | null => volumeHome(state, firstVolume(set));
 
 const writtenBy = (state: State, { service, slot }: VolumeUser): string[] =>
   writtenVolumesOf(state, service, slot);
 
 /** Returns the image of the program that keeps the data, rather than that of a reader or a job. */
-export function imageOf(state: State, set: VolumeSet): string {
-  const stack = owningStack(state, set);
+export function writerImageOf(state: State, set: VolumeSet): string {
+  const stack = stackWritingSet(state, set);
   const writers = set.users.filter(
     (user) => user.service.stack === stack && writtenBy(state, user).length > 0,
   );
@@ -35,7 +35,7 @@ export function imageOf(state: State, set: VolumeSet): string {
 }
 
 /** Returns the one stack that writes the set, or null. A stack that only reads another one's volume does not count (rule D34). */
-export function owningStack(state: State, { users }: VolumeSet): string | null {
+export function stackWritingSet(state: State, { users }: VolumeSet): string | null {
   const stacks = [...Map.groupBy(users, ({ service }) => service.stack)].map(([stack, own]) => ({
     stack,
     mounted: own.flatMap(({ names }) => names),
@@ -51,12 +51,12 @@ export function owningStack(state: State, { users }: VolumeSet): string | null {
 /** Lists the sets for which a stack asks for copies, without those that other services write too. */
 function copiedInStack(state: State, stack: string): VolumeSet[] {
   const services = [...state.services.values()].filter((service) => service.stack === stack);
-  const volumes = services.flatMap((service) => askedVolumes(state, service)).sort();
-  return setsOf(state, volumes).filter((set) => owningStack(state, set) === stack);
+  const volumes = services.flatMap((service) => volumesWantingStandby(state, service)).sort();
+  return volumeSetsOf(state, volumes).filter((set) => stackWritingSet(state, set) === stack);
 }
 
 /** Makes one set out of several that have equal settings. */
-export const mergeSets = (sets: readonly VolumeSet[]): VolumeSet => ({
+export const mergeVolumeSets = (sets: readonly VolumeSet[]): VolumeSet => ({
   users: sets.flatMap(({ users }) => users),
   volumes: sets.flatMap(({ volumes }) => volumes).sort(),
   fixed: sets.flatMap(({ fixed }) => fixed).sort(),
@@ -66,19 +66,19 @@ export const mergeSets = (sets: readonly VolumeSet[]): VolumeSet => ({
 /** Counts how many of the copies that a set asks for these hosts could keep. */
 function possibleCopies(state: State, set: VolumeSet, hosts: readonly HostId[]): number {
   const wanted = set.settings?.copies ?? 0;
-  const suitable = hosts.filter((host) => whyUnfit(state, set, host) === null);
+  const suitable = hosts.filter((host) => whyUnfitAsStandby(state, set, host) === null);
   return Math.min(wanted, suitable.length);
 }
 
 /** Returns why sets with the same primary and equal settings cannot share a pause, or null if they can. */
 function whyApart(state: State, sets: readonly VolumeSet[]): string | null {
   const volumes = sets.flatMap((set) => set.volumes);
-  const wasPauseTooLong = volumes.some((volume) => planOf(state, volume)?.isApart);
+  const wasPauseTooLong = volumes.some((volume) => standbyPlan(state, volume)?.isApart);
   if (wasPauseTooLong)
     return 'pausing them together would take too long: shorten the pause with `shoal host volumes`, or raise `max_pause`';
   const primary = primaryOf(state, sets[0]!);
   const otherHosts = presentHosts(state).filter((host) => host !== primary);
-  const copiesTogether = possibleCopies(state, mergeSets(sets), otherHosts);
+  const copiesTogether = possibleCopies(state, mergeVolumeSets(sets), otherHosts);
   const wouldLoseCopies = sets.some((set) => possibleCopies(state, set, otherHosts) !== copiesTogether);
   return wouldLoseCopies
     ? 'no other host meets the constraints of every service that uses these volumes'
@@ -93,10 +93,10 @@ const hasPrimaryAndSettings = (
 ): boolean => primaryOf(state, set) === primary && sameValue(set.settings, settings);
 
 /** Returns the volume's own set, followed by the other sets that are copied in the same pause. */
-export function setsInSamePause(state: State, volume: string): [VolumeSet, ...VolumeSet[]] {
-  const own = setOf(state, volume);
+export function setsSyncedTogether(state: State, volume: string): [VolumeSet, ...VolumeSet[]] {
+  const own = volumeSetOf(state, volume);
   const isCopied = own.settings !== null && own.volumes.includes(volume);
-  const stack = isCopied ? owningStack(state, own) : null;
+  const stack = isCopied ? stackWritingSet(state, own) : null;
   if (stack === null) return [own];
   const primary = primaryOf(state, own);
   const others = copiedInStack(state, stack).filter((set) => !set.volumes.includes(volume));
@@ -107,21 +107,21 @@ export function setsInSamePause(state: State, volume: string): [VolumeSet, ...Vo
 }
 
 /** Returns everything that is copied in the same pause as this volume, as one set. */
-export const allCopiedWith = (state: State, volume: string): VolumeSet =>
-  mergeSets(setsInSamePause(state, volume));
+export const jointlySyncedSet = (state: State, volume: string): VolumeSet =>
+  mergeVolumeSets(setsSyncedTogether(state, volume));
 
-export interface Move {
+export interface AdvisedMove {
   volume: string;
   to: HostId;
 }
 
 /** Writes the command that brings sets to one host: where `advised` sends one of them, or else where the first one is. */
-function moveCommand(state: State, sets: readonly VolumeSet[], advised: readonly Move[]): string {
+function moveCommand(state: State, sets: readonly VolumeSet[], advised: readonly AdvisedMove[]): string {
   const move = advised.find(({ volume }) => sets.some((set) => set.volumes.includes(volume)));
   const to = move?.to ?? primaryOf(state, sets[0]!)!;
   return sets
     .filter((set) => primaryOf(state, set) !== to)
-    .map((set) => `shoal volume move ${firstVolume(set)} --to ${hostWord(state, to)}`)
+    .map((set) => `shoal volume move ${firstVolume(set)} --to ${hostArgument(state, to)}`)
     .join(' && ');
 }
 
@@ -131,7 +131,7 @@ function explainSeparation(
   first: VolumeSet,
   other: VolumeSet,
   setsOfStack: readonly VolumeSet[],
-  advised: readonly Move[],
+  advised: readonly AdvisedMove[],
 ): string | null {
   const primary = primaryOf(state, first)!;
   const otherPrimary = primaryOf(state, other)!;
@@ -151,13 +151,13 @@ function explainSeparation(
 
 /** A release that waits for its migration brings its settings later than the database does. */
 const withNextSettings = (state: State, set: VolumeSet): VolumeSet =>
-  setOf(state, firstVolume(set), ({ spec, next }) => next?.spec ?? spec);
+  volumeSetOf(state, firstVolume(set), ({ spec, next }) => next?.spec ?? spec);
 
 /** Warns of the volumes of a stack that would fail over to different points in time. `advised`: the moves that `shoal status` recommends. */
-export function momentNotes(
+export function splitSyncWarnings(
   state: State,
   stack: string | null,
-  advised: readonly Move[] = [],
+  advised: readonly AdvisedMove[] = [],
 ): { volumes: string[]; text: string }[] {
   if (stack === null) return [];
   const sets = copiedInStack(state, stack)
@@ -171,7 +171,7 @@ export function momentNotes(
   return others.flatMap((set) => {
     const other = firstVolume(set);
     // Tasks with the same image are replicas or members of a quorum, which are meant to be apart.
-    if (imageOf(state, set) === imageOf(state, first)) return [];
+    if (writerImageOf(state, set) === writerImageOf(state, first)) return [];
     const why = explainSeparation(state, first, set, sets, advised);
     if (why === null) return [];
     return {

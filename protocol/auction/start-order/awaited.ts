@@ -1,28 +1,28 @@
 /** Tells what the next release of a service still waits for (rule C27). */
 
-import type { Condition } from '../../base/contract/services.ts';
+import type { DependsOnCondition } from '../../base/contract/services.ts';
 import type { State } from '../../base/state.ts';
-import { hlcWall, stampedAt } from '../../base/time.ts';
-import { type Awaited, NEXT_GROUP, type NextRelease } from '../../model/services/next-release.ts';
-import { idOfName, type Service } from '../../model/services/read.ts';
-import { groupRow } from '../../model/services/rows.ts';
+import { hlcWall, hlcOfStamp } from '../../base/time.ts';
+import { type AwaitedRelease, NEXT_RELEASE_GROUP, type NextRelease } from '../../model/services/next-release.ts';
+import { serviceIdOf, type Service } from '../../model/services/read.ts';
+import { fieldGroupRow } from '../../model/services/rows.ts';
 import { type ClaimBody, hasWon, isHealthy } from '../../rows/records/claim.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
-import { isStopped, wantedClaims } from '../slots/rollout-rows.ts';
+import { hasRolledBackSlot, wantedClaims } from '../slots/rollout-rows.ts';
 import { specifiedSlots } from '../slots/slots.ts';
 import { isProvenHealthy } from './unchecked.ts';
 
-export interface Unmet extends Awaited {
+export interface UnmetDependency extends AwaitedRelease {
   /** the awaited release has failed for good, so only an operator can end the wait */
   hasFailed: boolean;
 }
 
 /** Returns the first dependency whose new release does not meet its condition yet, or null. */
-export function unmetOf(state: State, next: NextRelease, skipped?: ReadonlySet<string>): Unmet | null {
+export function unmetDependency(state: State, next: NextRelease, skipped?: ReadonlySet<string>): UnmetDependency | null {
   for (const awaited of next.awaits) {
     if (skipped?.has(awaited.service)) continue;
-    const other = state.services.get(idOfName(state.table, awaited.service) ?? '');
+    const other = state.services.get(serviceIdOf(state.table, awaited.service) ?? '');
     // No service waits for a removed one (rule C25).
     const outcome = other ? outcomeOf(state, other, awaited, next) : 'met';
     if (outcome === 'met' || (!awaited.required && outcome !== 'open')) continue;
@@ -34,17 +34,17 @@ export function unmetOf(state: State, next: NextRelease, skipped?: ReadonlySet<s
 /** `failing`: a task has failed and is tried again. */
 type Outcome = 'met' | 'open' | 'failing' | 'failed';
 
-function outcomeOf(state: State, other: Service, awaited: Awaited, next: NextRelease): Outcome {
-  const stamp = stampedAt(other.generation);
+function outcomeOf(state: State, other: Service, awaited: AwaitedRelease, next: NextRelease): Outcome {
+  const stamp = hlcOfStamp(other.generation);
   if (other.next?.spec) return 'open';
   if (stamp < awaited.since) {
     // The awaited release has not arrived here yet, or an operator has dropped it.
-    const droppedAt = groupRow(state.table, other.id, NEXT_GROUP)?.row.hlc ?? 0;
+    const droppedAt = fieldGroupRow(state.table, other.id, NEXT_RELEASE_GROUP)?.row.hlc ?? 0;
     return droppedAt > awaited.since ? 'failed' : 'open';
   }
   // A migration that an operator has taken back has not prepared the way for this release.
   const isTakenBack = other.alike.length > 0 && hlcWall(stamp) > hlcWall(next.stamp);
-  if (isTakenBack || other.back || isStopped(state, other)) return 'failed';
+  if (isTakenBack || other.back || hasRolledBackSlot(state, other)) return 'failed';
   if (other.schedule) return 'met';
   const claims = specifiedSlots(state, other).map((slot) => wantedClaims(state, other, slot));
   const meets = (ofSlot: ClaimEntry[]): boolean =>
@@ -55,7 +55,7 @@ function outcomeOf(state: State, other: Service, awaited: Awaited, next: NextRel
   return claims.flat().some(({ body }) => body.lastFailure) ? 'failing' : 'open';
 }
 
-function isMet(state: State, claim: ClaimEntry, condition: Condition): boolean {
+function isMet(state: State, claim: ClaimEntry, condition: DependsOnCondition): boolean {
   const { finished, exitCode, run, container } = claim.body;
   if (condition === 'service_completed_successfully') return finished && exitCode === 0;
   if (finished) return condition === 'service_started';

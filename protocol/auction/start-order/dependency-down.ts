@@ -2,11 +2,11 @@
 
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { pastTime } from '../../membership/verdict/past.ts';
+import { clampToPast } from '../../membership/verdict/past.ts';
 import { hostState, presentHosts } from '../../membership/verdict/view.ts';
-import { isAtStop, isJob, isOneOff, type Service } from '../../model/services/read.ts';
-import { keepsData } from '../slots/rollout-rows.ts';
-import { desiredSlots, publishedClaim, type SlotView, viewSlot } from '../slots/slots.ts';
+import { isStopped, hasJobMode, isOneOff, type Service } from '../../model/services/read.ts';
+import { isStateful } from '../slots/rollout-rows.ts';
+import { desiredSlots, servingClaim, type SlotView, viewSlot } from '../slots/slots.ts';
 
 /** A database may refuse clients for this long after its container has started. */
 const WARM_UP_MS = 30_000;
@@ -20,7 +20,7 @@ export const stackMates = (state: State, service: Service): Service[] =>
   );
 
 /** Returns the service that gets the requests, and all that it depends on. */
-export function behindOf(entry: Service, stack: readonly Service[]): Set<Service> {
+export function withDependencies(entry: Service, stack: readonly Service[]): Set<Service> {
   const found = new Set([entry]);
   for (const { dependsOn } of found)
     for (const other of stack)
@@ -39,7 +39,7 @@ export const isHostJustLost = (state: State): boolean =>
  * True if the task has finished, or exits on purpose between its runs, so that its absence explains nothing. A single
  * exit with 0 and a quick restart may be a database that somebody has stopped.
  */
-export function endsOnPurpose({ holder }: SlotView): boolean {
+export function exitsOnPurpose({ holder }: SlotView): boolean {
   const { cleanEnds = 0, pauseMs = 0 } = holder?.body.lastExit ?? {};
   return holder?.body.finished === true || cleanEnds > 1 || (cleanEnds === 1 && pauseMs > WARM_UP_MS);
 }
@@ -54,8 +54,8 @@ const dependsOn = (service: Service, other: Service): boolean =>
 export function isDependencyDown(state: State, service: Service): boolean {
   const isNeeded = (other: Service): boolean =>
     dependsOn(service, other) ||
-    (keepsData(state, other) && !keepsData(state, service) && !dependsOn(other, service));
-  const others = stackMates(state, service).filter(({ id, spec }) => id !== service.id && !isJob(spec));
+    (isStateful(state, other) && !isStateful(state, service) && !dependsOn(other, service));
+  const others = stackMates(state, service).filter(({ id, spec }) => id !== service.id && !hasJobMode(spec));
   return others.filter(isNeeded).some((other) => isAway(state, other));
 }
 
@@ -63,12 +63,12 @@ function isAway(state: State, service: Service): boolean {
   if (service.schedule) return false;
   const slots = desiredSlots(state, service);
   // A service that stays off must not hide failures for ever.
-  if (isAtStop(service) || slots.length === 0)
-    return Math.abs(state.wall - pastTime(state, service.updatedAt)) < state.config.tunables.trialMs;
-  const warmUpMs = keepsData(state, service) ? WARM_UP_MS : 0;
+  if (isStopped(service) || slots.length === 0)
+    return Math.abs(state.wall - clampToPast(state, service.updatedAt)) < state.config.tunables.trialMs;
+  const warmUpMs = isStateful(state, service) ? WARM_UP_MS : 0;
   const isReady = (slot: Slot): boolean => {
-    if (endsOnPurpose(viewSlot(state, service, slot))) return true;
-    const claim = publishedClaim(state, slot);
+    if (exitsOnPurpose(viewSlot(state, service, slot))) return true;
+    const claim = servingClaim(state, slot);
     return claim !== undefined && Math.abs(state.wall - claim.body.since) >= warmUpMs;
   };
   return !slots.every(isReady);

@@ -6,24 +6,24 @@
 import type { Dependency } from '../../base/contract/services.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { isOfOneCommand, stampedAt } from '../../base/time.ts';
+import { isFromSameCommand, hlcOfStamp } from '../../base/time.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { isOutdated } from '../../membership/verdict/verdict.ts';
+import { isHostRecordOutdated } from '../../membership/verdict/verdict.ts';
 import { hostBody } from '../../membership/verdict/view.ts';
-import { isSameRelease } from '../../model/services/auto-release.ts';
-import { joinsOf } from '../../model/services/options/joins.ts';
-import { idOfName, type Service } from '../../model/services/read.ts';
+import { isSameAutoRelease } from '../../model/services/auto-release.ts';
+import { containerJoins } from '../../model/services/options/joins.ts';
+import { serviceIdOf, type Service } from '../../model/services/read.ts';
 import { hasWon, isHealthy } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
 import type { DependencyStatus } from '../slots/dependencies.ts';
 import { wantedClaims } from '../slots/rollout-rows.ts';
-import { desiredSlots, publishedClaim, specifiedSlots, viewSlot } from '../slots/slots.ts';
-import { isProvenHealthy, watchUnchecked } from './unchecked.ts';
+import { desiredSlots, servingClaim, specifiedSlots, viewSlot } from '../slots/slots.ts';
+import { isProvenHealthy, timeUncheckedContainers } from './unchecked.ts';
 
 /** Stores a newly read service, and records its dependencies. Without that record it would wait for them for ever. */
-export function learnService(state: State, service: Service): void {
+export function registerService(state: State, service: Service): void {
   const before = state.services.get(service.id);
   state.services.set(service.id, service);
   noteDependencies(state, before, service);
@@ -75,12 +75,12 @@ export function refreshDependencyStatus(state: State, name: string): void {
     statuses.delete(name);
     return;
   }
-  const service = state.services.get(idOfName(state.table, name) ?? '');
+  const service = state.services.get(serviceIdOf(state.table, name) ?? '');
   const former = statuses.get(name);
   const asked = [...waiting]
     .flatMap((id) => state.services.get(id)?.dependsOn ?? [])
     .filter((one) => one.service === name);
-  if (asksHealth(asked)) watchUnchecked(state, name);
+  if (asksHealth(asked)) timeUncheckedContainers(state, name);
   const status = service ? statusOf(state, service, asked) : former && REMOVED;
   if (!status || sameValue(former, status)) return;
   statuses.set(name, status);
@@ -102,7 +102,7 @@ function statusOf(state: State, service: Service, asked: readonly Dependency[]):
   const areHealthy =
     slots.length === 0 ||
     slots.some((slot) => {
-      const claim = publishedClaim(state, slot);
+      const claim = servingClaim(state, slot);
       return (
         claim !== undefined &&
         isOfPresentStart(state, claim) &&
@@ -128,7 +128,7 @@ function statusOf(state: State, service: Service, asked: readonly Dependency[]):
  */
 function isOfPresentStart(state: State, { row: { origin } }: ClaimEntry): boolean {
   const [body, peer] = [hostBody(state, origin), state.membership.peers.get(origin)];
-  return !body || !peer || !isOutdated(body, peer);
+  return !body || !peer || !isHostRecordOutdated(body, peer);
 }
 
 const hasEnded = (state: State, service: Service, slot: Slot): boolean =>
@@ -150,18 +150,18 @@ const isUpdating = (state: State, service: Service): boolean =>
  * Returns the dependency whose update must finish first: it has `restart: true`, and one command has updated
  * both services (rule C26). Null: there is none, or its update is complete.
  */
-export function updatedBefore(
+export function updatingDependency(
   state: State,
   { dependsOn, generation, spec, auto }: Service,
   skipped?: ReadonlySet<string>,
 ): string | null {
-  const own = auto?.stamp === stampedAt(generation) ? auto : undefined;
+  const own = auto?.stamp === hlcOfStamp(generation) ? auto : undefined;
   for (const { service, restart } of dependsOn) {
     if (skipped?.has(service)) continue;
     // Requests go to the other service's new container at once, and nothing would listen in its network (rule C40).
-    if (joinsOf(spec).some((join) => join.part === 'network' && join.service === service)) continue;
-    const other = restart && state.services.get(idOfName(state.table, service) ?? '');
-    if (!other || !(isOfOneCommand(generation, other.generation) || isSameRelease(own, other.auto))) continue;
+    if (containerJoins(spec).some((join) => join.part === 'network' && join.service === service)) continue;
+    const other = restart && state.services.get(serviceIdOf(state.table, service) ?? '');
+    if (!other || !(isFromSameCommand(generation, other.generation) || isSameAutoRelease(own, other.auto))) continue;
     if (isUpdating(state, other)) return service;
   }
   return null;

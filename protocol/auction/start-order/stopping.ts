@@ -1,12 +1,12 @@
 /** Ends the tasks of stopped services in the reverse order of `depends_on` (rule C50). */
 
 import type { HostId } from '../../base/identity.ts';
-import type { Reason } from '../../base/reasons/reason.ts';
-import { lookAgainAt, type State } from '../../base/state.ts';
-import { fromNanos, type Millis } from '../../base/time.ts';
-import { pastTime } from '../../membership/verdict/past.ts';
+import type { TaskReason } from '../../base/reasons/reason.ts';
+import { scheduleEvaluation, type State } from '../../base/state.ts';
+import { nanosToMs, type Millis } from '../../base/time.ts';
+import { clampToPast } from '../../membership/verdict/past.ts';
 import { hostState, sortedNames } from '../../membership/verdict/view.ts';
-import { isAtStop, type Service } from '../../model/services/read.ts';
+import { isStopped, type Service } from '../../model/services/read.ts';
 import { type ClaimBody, hasWon } from '../../rows/records/claim.ts';
 import { entriesOfService } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
@@ -26,10 +26,10 @@ const hostsAtWork = ({ table }: State, { id }: Service): HostId[] =>
 
 /** True while a stopped service still has containers on live hosts. Hosts that do not answer are not waited for. */
 export const isStopping = (state: State, service: Service): boolean =>
-  isAtStop(service) && hostsAtWork(state, service).some((host) => hostState(state, host) === 'alive');
+  isStopped(service) && hostsAtWork(state, service).some((host) => hostState(state, host) === 'alive');
 
 /** Names the hosts that do not answer, and may still run tasks of a stopped service. */
-export const silentAtWork = (state: State, service: Service): string[] =>
+export const silentHostsWithTasks = (state: State, service: Service): string[] =>
   sortedNames(
     state,
     [...new Set(hostsAtWork(state, service))].filter(
@@ -40,7 +40,7 @@ export const silentAtWork = (state: State, service: Service): string[] =>
 /** Returns how long these services may take to end, one after the other. */
 export const stopAllowanceMs = ({ config }: State, services: readonly Service[]): Millis =>
   services.reduce((sum, { spec }) => {
-    const grace = fromNanos(spec.TaskTemplate.ContainerSpec['StopGracePeriod']);
+    const grace = nanosToMs(spec.TaskTemplate.ContainerSpec['StopGracePeriod']);
     return sum + (grace || config.tunables.stopGraceMs) + REPORT_MS;
   }, 0);
 
@@ -50,17 +50,17 @@ function stoppedDependants({ order, services }: State, service: Service): Servic
   for (const { ownName } of found)
     for (const id of order.dependants.get(ownName) ?? []) {
       const other = services.get(id);
-      if (other && isAtStop(other)) found.add(other);
+      if (other && isStopped(other)) found.add(other);
     }
   return [...found].slice(1);
 }
 
 /** Returns the reason to release a stopped service's claim, once its dependants have ended. A finished job keeps its record, so that a start does not run it again. */
-export function reasonToStop(state: State, service: Service, { body }: ClaimEntry): Reason | null {
+export function reasonToStop(state: State, service: Service, { body }: ClaimEntry): TaskReason | null {
   if (body.finished) return null;
   const dependants = body.container === null ? [] : stoppedDependants(state, service);
-  const isInTime = state.wall < pastTime(state, service.stoppedAt ?? 0) + stopAllowanceMs(state, dependants);
+  const isInTime = state.wall < clampToPast(state, service.stoppedAt ?? 0) + stopAllowanceMs(state, dependants);
   if (!isInTime || !dependants.some((one) => isStopping(state, one))) return { kind: 'stopped' };
-  lookAgainAt(state, service.id, state.now + LOOK_MS);
+  scheduleEvaluation(state, service.id, state.now + LOOK_MS);
   return null;
 }

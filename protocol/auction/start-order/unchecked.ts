@@ -4,17 +4,17 @@
  */
 
 import { slotService } from '../../base/slot.ts';
-import { lookAgainAt, type State } from '../../base/state.ts';
+import { scheduleEvaluation, type State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
-import { idOfName } from '../../model/services/read.ts';
+import { serviceIdOf } from '../../model/services/read.ts';
 import { isHealthy } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { specifiedSlots } from '../slots/slots.ts';
 
 /** Notes when the running containers of the named service will count as healthy, and has it evaluated then. */
-export function watchUnchecked(state: State, name: string): void {
-  const service = state.services.get(idOfName(state.table, name) ?? '');
+export function timeUncheckedContainers(state: State, name: string): void {
+  const service = state.services.get(serviceIdOf(state.table, name) ?? '');
   if (!service) return;
   const before = state.order.healthyAt.get(service.id);
   const times = new Map<string, Millis>();
@@ -25,7 +25,7 @@ export function watchUnchecked(state: State, name: string): void {
     times.set(body.container, at);
     if (at <= state.now) continue;
     state.atRest.delete(service.id);
-    lookAgainAt(state, service.id, at);
+    scheduleEvaluation(state, service.id, at);
   }
   state.order.healthyAt.set(service.id, times);
 }

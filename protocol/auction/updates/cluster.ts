@@ -2,9 +2,9 @@
 
 import { withoutDigest } from '../../base/formats/image-name.ts';
 import type { State } from '../../base/state.ts';
-import { idOfName, isGlobal, isJobModeOrOneOff, type Service } from '../../model/services/read.ts';
+import { serviceIdOf, isGlobal, isJobModeOrOneOff, type Service } from '../../model/services/read.ts';
 import { writtenSourcesOf } from '../../model/volumes/of-slot.ts';
-import { runsToEnd } from '../jobs/former-runs.ts';
+import { isDeployJob } from '../jobs/former-runs.ts';
 
 /** The fewest services that count as a cluster. Two are not enough, since unrelated databases often share an image. */
 const MIN_MEMBERS = 3;
@@ -31,14 +31,14 @@ function traitsOf(service: Service): Traits {
 }
 
 /** Returns the other members of the service's cluster, or none if it is in no cluster. */
-export function otherMembers(state: State, service: Service): Service[] {
+export function otherClusterMembers(state: State, service: Service): Service[] {
   const { images, volumes } = traitsOf(service);
   if (volumes.length === 0) return [];
   const related = [...state.services.values()]
     .filter(
       (one) => one.stack === service.stack && traitsOf(one).images.some((image) => images.includes(image)),
     )
-    .filter((one) => !runsToEnd(state, one));
+    .filter((one) => !isDeployJob(state, one));
   const writers = new Map<string, number>();
   for (const volume of related.flatMap((one) => traitsOf(one).volumes))
     writers.set(volume, (writers.get(volume) ?? 0) + 1);
@@ -48,9 +48,9 @@ export function otherMembers(state: State, service: Service): Service[] {
 }
 
 /** Returns the ids of the services that this one depends on, also through others. Within a cycle there is no order, so it returns none. */
-export function dependenciesOf(state: State, service: Service): Set<string> {
+export function transitiveDependencyIds(state: State, service: Service): Set<string> {
   const directOf = (id: string): string[] =>
-    (state.services.get(id)?.dependsOn ?? []).flatMap((one) => idOfName(state.table, one.service) ?? []);
+    (state.services.get(id)?.dependsOn ?? []).flatMap((one) => serviceIdOf(state.table, one.service) ?? []);
   const found = new Set(directOf(service.id));
   for (const id of found) for (const next of directOf(id)) found.add(next);
   return found.has(service.id) ? new Set() : found;

@@ -5,29 +5,29 @@
 
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { isOfOneCommand } from '../../base/time.ts';
-import { isUnattended } from '../../membership/verdict/endpoints.ts';
-import { pastTime } from '../../membership/verdict/past.ts';
+import { isFromSameCommand } from '../../base/time.ts';
+import { lacksAgentOrEngine } from '../../membership/verdict/endpoints.ts';
+import { clampToPast } from '../../membership/verdict/past.ts';
 import { allowsDowntime } from '../../model/services/downtime.ts';
-import { isGlobal, isJob, type Service } from '../../model/services/read.ts';
-import { configGroupOf, updatePolicyOf, watchTimesOf } from '../../model/services/update-policy.ts';
+import { isGlobal, hasJobMode, type Service } from '../../model/services/read.ts';
+import { updateConfigKeyOf, updatePolicyOf, monitorTimesOf } from '../../model/services/update-policy.ts';
 import { hasWon } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
-import { ableHosts, itemOf } from '../candidates/candidates.ts';
+import { ableHosts, taskRequest } from '../candidates/candidates.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
-import { mustMakeRoom } from '../filters/room.ts';
-import { isOfNoRun } from '../slots/dependencies.ts';
+import { fitsOnlyAfterStop } from '../filters/room.ts';
+import { countsAsNeverRun } from '../slots/dependencies.ts';
 import { replacementInSlot, takesNoRequests } from '../slots/no-requests.ts';
 import {
-  allowedSlots,
-  isPausedBy,
+  rolloutAllowedSlots,
+  isUpdatePaused,
   isWantedIn,
   rolloutAllows,
   updateFailures,
 } from '../slots/rollout-rows.ts';
-import { desiredSlots, publishedClaim, type SlotView } from '../slots/slots.ts';
-import { dependenciesOf, otherMembers } from './cluster.ts';
+import { desiredSlots, servingClaim, type SlotView } from '../slots/slots.ts';
+import { transitiveDependencyIds, otherClusterMembers } from './cluster.ts';
 
 /** A slot that counts against the budget. It belongs to the service itself, or to another member of its cluster. */
 export interface Disruption {
@@ -47,14 +47,14 @@ interface Budget {
 }
 
 /** Jobs have no disruption budget, since they serve no requests. */
-export const hasBudget = (service: Service): boolean => !isJob(service.spec) && !service.schedule;
+export const hasDisruptionBudget = (service: Service): boolean => !hasJobMode(service.spec) && !service.schedule;
 
 /** `isInPlace`: the task restarts in its container, so it stops first whatever the service's update order. */
 export function disruptionBudget(state: State, service: Service, isInPlace = false): Budget {
-  const serving = new Set(desiredSlots(state, service).filter((slot) => publishedClaim(state, slot)));
-  const disruptions = hasBudget(service) ? disruptionsAround(state, service) : [];
+  const serving = new Set(desiredSlots(state, service).filter((slot) => servingClaim(state, slot)));
+  const disruptions = hasDisruptionBudget(service) ? disruptionsAround(state, service) : [];
   const awaitedBy = (slot: Slot, busy: ReadonlySet<Slot> = new Set()): Disruption[] => {
-    if (disruptions.length === 0 || !publishedClaim(state, slot)) return [];
+    if (disruptions.length === 0 || !servingClaim(state, slot)) return [];
     const countsLost = waitsForLostHosts(state, service, slot);
     const counted = disruptions.filter((one) => one.slot !== slot && (countsLost || !one.isHostLost));
     const spent = new Set([...busy, ...counted.map((one) => one.slot)]).size;
@@ -66,14 +66,14 @@ export function disruptionBudget(state: State, service: Service, isInPlace = fal
 
 /** Returns the slots whose old task waits for the steward's permission. One that has a holder needs none, since nobody may bid for it. */
 export function pendingSlots(state: State, service: Service, views: readonly SlotView[]): Slot[] {
-  const allowed = allowedSlots(state, service);
+  const allowed = rolloutAllowedSlots(state, service);
   return views
     .filter(({ slot, older, holder }) => older.length > 0 && !allowed.has(slot) && holder === undefined)
     .map(({ slot }) => slot);
 }
 
 /** Returns what keeps the service's update from replacing any further task; nothing if the budget does not. */
-export function awaitedByUpdate(state: State, service: Service, views: readonly SlotView[]): Disruption[] {
+export function budgetBlockers(state: State, service: Service, views: readonly SlotView[]): Disruption[] {
   const pending = pendingSlots(state, service, views);
   if (pending.length === 0 || allowsDowntime(state, service)) return [];
   const budget = disruptionBudget(state, service);
@@ -82,31 +82,31 @@ export function awaitedByUpdate(state: State, service: Service, views: readonly 
 }
 
 function waitsForLostHosts(state: State, service: Service, slot: Slot): boolean {
-  if (isGlobal(service.spec) || configGroupOf(service) === 'RollbackConfig') return false;
+  if (isGlobal(service.spec) || updateConfigKeyOf(service) === 'RollbackConfig') return false;
   return !takesNoRequests(state, service, slot);
 }
 
 function stopsFirstOrLacksRoom(state: State, service: Service, slot: Slot): boolean {
   const { isStopFirst, makesRoom } = replacementInSlot(state, service, slot);
   if (isStopFirst) return true;
-  const item = itemOf(service, slot);
+  const item = taskRequest(service, slot);
   if (!makesRoom || item.memoryBytes + item.nanoCpus === 0) return false;
-  return ableHosts(state, service, slot, 'pause').every((host) => mustMakeRoom(host, item));
+  return ableHosts(state, service, slot, 'pause').every((host) => fitsOnlyAfterStop(host, item));
 }
 
 function disruptionsAround(state: State, service: Service): Disruption[] {
-  const others = otherMembers(state, service);
-  const dependencies = others.length > 0 ? dependenciesOf(state, service) : new Set();
+  const others = otherClusterMembers(state, service);
+  const dependencies = others.length > 0 ? transitiveDependencyIds(state, service) : new Set();
   return [service, ...others].flatMap((member) => {
-    const isSameChange = isOfOneCommand(member.generation, service.generation);
+    const isSameChange = isFromSameCommand(member.generation, service.generation);
     const relation = { isSameChange, isDependency: dependencies.has(member.id) };
     const slots = desiredSlots(state, member);
     const failed = updateFailures(state, member).slots;
     // The update settings may ask to go on after failures.
-    const isTolerant = isSameChange && !isPausedBy(member, failed.size, slots.length);
+    const isTolerant = isSameChange && !isUpdatePaused(member, failed.size, slots.length);
     return slots.flatMap((slot): Disruption | [] => {
       if (isTolerant && failed.has(slot)) return [];
-      const task = publishedClaim(state, slot);
+      const task = servingClaim(state, slot);
       const isInTurn = task && member !== service && hasTurn(state, member, task, relation);
       const isDown = task ? hasJustCrashed(state, task) : hasRun(state, slot);
       if (!isInTurn && !isDown) return [];
@@ -133,24 +133,24 @@ function hasTurn(state: State, member: Service, { row, body }: ClaimEntry, relat
   if (row.group !== member.generation) return isAllowed && isSameChange;
   if (!entriesOf(state.table, 'claim', slot).some((old) => old.row.group < row.group)) return false;
   if (isSameChange && updateFailures(state, member).slots.has(slot)) return true;
-  const { firstMs } = watchTimesOf(member, state.config.tunables);
-  return state.wall < pastTime(state, body.since) + firstMs;
+  const { firstMs } = monitorTimesOf(member, state.config.tunables);
+  return state.wall < clampToPast(state, body.since) + firstMs;
 }
 
 /** A task in a crash loop serves for moments at a time. It counts as down, so that no other task stops in such a moment. */
 const hasJustCrashed = (state: State, { body }: ClaimEntry): boolean =>
-  (body.attempts ?? 0) > 0 && state.wall < pastTime(state, body.since) + state.config.tunables.steadyMs;
+  (body.attempts ?? 0) > 0 && state.wall < clampToPast(state, body.since) + state.config.tunables.steadyMs;
 
 /** True if the slot's task has run before, unless it is a job or has finished successfully. */
 function hasRun({ table }: State, slot: Slot): boolean {
-  const runs = entriesOf(table, 'claim', slot).filter(({ body }) => !isOfNoRun(body));
+  const runs = entriesOf(table, 'claim', slot).filter(({ body }) => !countsAsNeverRun(body));
   return runs.length > 0 && !runs.some(({ body }) => body.isJob || (body.finished && body.exitCode === 0));
 }
 
 function isOnLostHost(state: State, slot: Slot): boolean {
-  const held = entriesOf(state.table, 'claim', slot).filter(({ body }) => !isOfNoRun(body));
+  const held = entriesOf(state.table, 'claim', slot).filter(({ body }) => !countsAsNeverRun(body));
   const isLost = (claim: ClaimEntry): boolean =>
-    isUnattended(state, claim.row.origin) || !claimStatus(state, claim).counts;
+    lacksAgentOrEngine(state, claim.row.origin) || !claimStatus(state, claim).counts;
   return held.some(isLost) && held.every((claim) => isLost(claim) || !hasWon(claim.body));
 }
 

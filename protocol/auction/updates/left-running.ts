@@ -1,41 +1,41 @@
 /** Finds the tasks that are never stopped for their health check, not even by a failed update (rule C53). */
 
-import { UNHEALTHY_LABEL } from '../../base/formats/labels.ts';
+import { UNHEALTHY_POLICY_LABEL } from '../../base/formats/labels.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Service } from '../../model/services/read.ts';
-import { anonymousFor } from '../../model/volumes/anonymous.ts';
+import { inheritedVolumes } from '../../model/volumes/anonymous.ts';
 import { writesData } from '../../model/volumes/of-slot.ts';
-import { isStarting } from '../../rows/records/claim.ts';
+import { isClaimStarting } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
-import { failedCheckIn, isAwaitedAtPorts } from '../claims/unhealthy.ts';
+import { failedCheckIn, updateAwaitsPorts } from '../claims/unhealthy.ts';
 import { serviceInSlot } from '../slots/rollout-rows.ts';
 import type { SlotView } from '../slots/slots.ts';
 
 /** Returns null if the task of this slot may be stopped for its check. */
-export function whyNeverStopped(state: State, service: Service, slot: Slot): 'setting' | 'data' | null {
-  const setting = service.spec.Labels?.[UNHEALTHY_LABEL];
+export function whyKeptIfUnhealthy(state: State, service: Service, slot: Slot): 'setting' | 'data' | null {
+  const setting = service.spec.Labels?.[UNHEALTHY_POLICY_LABEL];
   if (setting === 'restart' && !isAwaitedToListen(state, slot)) return null;
   if (setting === 'keep') return 'setting';
-  const hasData = writesData(serviceInSlot(state, service, slot)) || anonymousFor(state, slot).length > 0;
+  const hasData = writesData(serviceInSlot(state, service, slot)) || inheritedVolumes(state, slot).length > 0;
   return hasData ? 'data' : null;
 }
 
 /** `unhealthy: restart` is about health checks, so it does not apply to such a task (rule C57). */
 const isAwaitedToListen = ({ table }: State, slot: Slot): boolean =>
-  entriesOf(table, 'claim', slot).some(({ body }) => isStarting(body) && isAwaitedAtPorts(body));
+  entriesOf(table, 'claim', slot).some(({ body }) => isClaimStarting(body) && updateAwaitsPorts(body));
 
 /** True if the container of this claim fails its check, and will not be stopped for that. */
-export const isLeftRunning = (state: State, service: Service, { row, body }: ClaimEntry): boolean =>
-  failedCheckIn(body) !== undefined && whyNeverStopped(state, service, row.id) !== null;
+export const isKeptUnhealthy = (state: State, service: Service, { row, body }: ClaimEntry): boolean =>
+  failedCheckIn(body) !== undefined && whyKeptIfUnhealthy(state, service, row.id) !== null;
 
 /** Returns the first new task of an update that was left running. The update waits for it. */
-export const firstLeftRunning = (
+export const firstKeptUnhealthy = (
   state: State,
   service: Service,
   views: readonly SlotView[],
 ): ClaimEntry | undefined =>
   views.find(
-    ({ holder }) => holder?.row.group === service.generation && isLeftRunning(state, service, holder),
+    ({ holder }) => holder?.row.group === service.generation && isKeptUnhealthy(state, service, holder),
   )?.holder;

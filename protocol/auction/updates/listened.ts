@@ -4,13 +4,13 @@ import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { isRollback } from '../../model/services/history.ts';
 import type { Service } from '../../model/services/read.ts';
-import { isActive } from '../../rows/records/claim.ts';
+import { isClaimActive } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { isAnyJob } from '../jobs/former-runs.ts';
 
 /** Returns undefined if the new task need not listen. */
-export function listenedBefore(state: State, service: Service, slot: Slot): number[] | undefined {
+export function predecessorPorts(state: State, service: Service, slot: Slot): number[] | undefined {
   if (isAnyJob(state, service) || service.back) return undefined;
   const own = entriesOf(state.table, 'claim', slot);
   // A replica that the release adds is held to the ports of the first one.
@@ -26,7 +26,7 @@ export function listenedBefore(state: State, service: Service, slot: Slot): numb
 /** Returns the claim whose ports the new task must listen on: that of the oldest version still running, since later ones have not completed their updates. If that version was stopped first, the latest try to replace it has its ports. */
 function predecessorIn(claims: readonly ClaimEntry[], { generation }: Service): ClaimEntry | undefined {
   const [oldest] = claims
-    .filter(({ row, body }) => row.group < generation && isActive(body))
+    .filter(({ row, body }) => row.group < generation && isClaimActive(body))
     .sort((a, b) => (a.row.group < b.row.group ? -1 : 1));
   if (oldest) return oldest;
   const tries = claims.filter(({ body }) => body.ran);

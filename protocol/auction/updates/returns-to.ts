@@ -8,7 +8,7 @@ import type { Generation } from '../../rows/records/generation.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { replacementInSlot, takesNoRequests } from '../slots/no-requests.ts';
 
-export function returnsTo(state: State, service: Service, slot: Slot): Generation | undefined {
+export function slotRollbackTarget(state: State, service: Service, slot: Slot): Generation | undefined {
   const claims = entriesOf(state.table, 'claim', slot);
   const old = claims.find(
     ({ row, body }) => row.group < service.generation && isHealthy(body) && !body.finished,

@@ -18,7 +18,7 @@ export const workingGeneration = ({ table }: State, { id }: Service): Generation
   lastWorking(formerVersions(table, id))?.generations.at(-1) ?? null;
 
 /** True if the service would roll back further than a worker may send it (rule T12). */
-export function needsOperator(state: State, service: Service): boolean {
+export function rollbackNeedsOperator(state: State, service: Service): boolean {
   const to = workingGeneration(state, service);
   return to !== null && !mayWorkerRollBack(state.table, service.id, to);
 }
@@ -32,7 +32,7 @@ interface Obstacle {
 
 /** Returns why a service does not roll back now although its update has failed; null: it may roll back. */
 export function obstacleToRollback(state: State, service: Service): Obstacle | null {
-  if (needsOperator(state, service) && !liveHosts(state).some((host) => !isWorker(state.table, host)))
+  if (rollbackNeedsOperator(state, service) && !liveHosts(state).some((host) => !isWorker(state.table, host)))
     return {
       why: 'only an operator host can roll back by more than one version',
       until: Number.POSITIVE_INFINITY,

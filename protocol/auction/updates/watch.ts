@@ -4,14 +4,14 @@
  */
 
 import type { HostId } from '../../base/identity.ts';
-import type { Failed } from '../../base/reasons/reason.ts';
+import type { FailureRecord } from '../../base/reasons/reason.ts';
 import type { Slot } from '../../base/slot.ts';
-import { lookAgainAt, type State } from '../../base/state.ts';
+import { scheduleEvaluation, type State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { isEngineGone } from '../../membership/verdict/endpoints.ts';
 import type { Service } from '../../model/services/read.ts';
-import { updatePolicyOf, type WatchTimes, watchTimesOf } from '../../model/services/update-policy.ts';
+import { updatePolicyOf, type MonitorTimes, monitorTimesOf } from '../../model/services/update-policy.ts';
 import { isHealthy } from '../../rows/records/claim.ts';
 import type { Generation } from '../../rows/records/generation.ts';
 import { entriesOf } from '../../rows/records/table.ts';
@@ -20,20 +20,20 @@ import type { ClaimEntry } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
 import { lastFailureText } from '../claims/texts.ts';
 import {
-  configStamp,
-  formerInSlot,
-  isGivenUp,
-  keepsData,
+  updateConfigStamp,
+  rolledBackGeneration,
+  isUpdateGivenUp,
+  isStateful,
   rolloutAllows,
   updateFailures,
 } from '../slots/rollout-rows.ts';
 import { desiredSlots, type SlotView, viewSlot } from '../slots/slots.ts';
 import { taskName } from '../slots/task-name.ts';
 import { hasEndedBadly } from '../start-order/awaited.ts';
-import { whyNeverStopped } from './left-running.ts';
+import { whyKeptIfUnhealthy } from './left-running.ts';
 
 /** This host's observations of an update. */
-export interface Watch extends WatchTimes {
+export interface UpdateWatch extends MonitorTimes {
   generation: Generation;
   /** settings by which the update is judged */
   config: string;
@@ -41,7 +41,7 @@ export interface Watch extends WatchTimes {
   /** true once a new task has outlasted the first watch */
   isProven: boolean;
   /** failures that had paused the update before an operator resumed it: only new failures count */
-  before: Map<Slot, Failed | undefined>;
+  before: Map<Slot, FailureRecord | undefined>;
   seenAt: Millis;
 }
 
@@ -60,12 +60,12 @@ interface NewTask {
 const MAX_RECOVERY_MS = 60_000;
 
 /** Notes how the new tasks fare by now. */
-export function watchUpdate(state: State, service: Service, views: readonly SlotView[]): Watch {
-  const config = configStamp(state.table, service);
+export function watchUpdate(state: State, service: Service, views: readonly SlotView[]): UpdateWatch {
+  const config = updateConfigStamp(state.table, service);
   const held = state.watches.get(service.id);
   const isSame = held?.generation === service.generation && held.config === config;
   const watch = isSame ? held : beginWatch(state, service, config, views);
-  Object.assign(watch, watchTimesOf(service, state.config.tunables), { seenAt: state.now });
+  Object.assign(watch, monitorTimesOf(service, state.config.tunables), { seenAt: state.now });
   state.watches.set(service.id, watch);
   for (const view of views) {
     const task = watchSlot(state, service, watch, view);
@@ -77,7 +77,7 @@ export function watchUpdate(state: State, service: Service, views: readonly Slot
   return watch;
 }
 
-function beginWatch(state: State, service: Service, config: string, views: readonly SlotView[]): Watch {
+function beginWatch(state: State, service: Service, config: string, views: readonly SlotView[]): UpdateWatch {
   const { generation } = service;
   const isResumed = entriesOf(state.table, 'rollout', service.id).some(
     ({ body }) => body.generation === generation && body.failed && body.failed.config !== config,
@@ -85,7 +85,7 @@ function beginWatch(state: State, service: Service, config: string, views: reado
   const failures = isResumed
     ? views.map(({ slot }) => [slot, triesOf(state, service, slot).failed] as const)
     : [];
-  const times = watchTimesOf(service, state.config.tunables);
+  const times = monitorTimesOf(service, state.config.tunables);
   return {
     ...times,
     generation,
@@ -97,7 +97,7 @@ function beginWatch(state: State, service: Service, config: string, views: reado
   };
 }
 
-function watchSlot(state: State, service: Service, watch: Watch, { slot, holder }: SlotView): NewTask {
+function watchSlot(state: State, service: Service, watch: UpdateWatch, { slot, holder }: SlotView): NewTask {
   const task = watch.slots.get(slot) ?? { firstAt: null, upAt: null, attempts: 0, recoveryMs: 0 };
   watch.slots.set(slot, task);
   const body = holder?.row.group === service.generation ? holder.body : undefined;
@@ -124,20 +124,20 @@ function hasFailed(state: State, service: Service, slot: Slot): boolean {
 /** Returns true if `since` is at least `ms` ago, and otherwise schedules an evaluation for that moment. */
 function hasRunFor(state: State, service: Service, since: Millis | null | undefined, ms: Millis): boolean {
   if (since === null || since === undefined) return false;
-  if (state.now < since + ms) lookAgainAt(state, service.id, since + ms);
+  if (state.now < since + ms) scheduleEvaluation(state, service.id, since + ms);
   return state.now >= since + ms;
 }
 
 /** Returns true if the new task of a slot became healthy less than `ms` ago. */
-export function isRecent(state: State, service: Service, watch: Watch, slot: Slot, ms: Millis): boolean {
+export function isNewlyHealthy(state: State, service: Service, watch: UpdateWatch, slot: Slot, ms: Millis): boolean {
   const upAt = watch.slots.get(slot)?.upAt ?? null;
   return upAt !== null && !hasRunFor(state, service, upAt, ms);
 }
 
 /** Returns true if the new task of a slot has failed, and has not recovered. */
-export const isShaky = (state: State, service: Service, { slots }: Watch, slot: Slot): boolean =>
+export const isUnrecovered = (state: State, service: Service, { slots }: UpdateWatch, slot: Slot): boolean =>
   (slots.get(slot)?.recoveryMs ?? 0) > 0 &&
-  !awaitsTurn(state, service, slot) &&
+  !awaitsUpdateTurn(state, service, slot) &&
   !awaitsEngine(state, service, slot);
 
 /** A pull that has failed on a host whose engine is down says nothing about the release. A failed start might. */
@@ -149,16 +149,16 @@ function awaitsEngine(state: State, { generation }: Service, slot: Slot): boolea
 }
 
 /** Returns true if a new task has failed and not recovered, unless the service's update settings tolerate that. */
-export function isAnyShaky(state: State, service: Service, watch: Watch): boolean {
+export function hasUnrecoveredTask(state: State, service: Service, watch: UpdateWatch): boolean {
   const slots = desiredSlots(state, service);
   const noted = updateFailures(state, service).slots;
   const tolerates =
-    updatePolicyOf(service).onFailure !== 'wait' && !isGivenUp(service, noted.size, slots.length);
-  return slots.some((slot) => isShaky(state, service, watch, slot) && !(tolerates && noted.has(slot)));
+    updatePolicyOf(service).onFailure !== 'wait' && !isUpdateGivenUp(service, noted.size, slots.length);
+  return slots.some((slot) => isUnrecovered(state, service, watch, slot) && !(tolerates && noted.has(slot)));
 }
 
 /** True if the old task has the slot again, as after a drain was undone. No new task can recover there before the update reaches it. */
-export function awaitsTurn(state: State, service: Service, slot: Slot): boolean {
+export function awaitsUpdateTurn(state: State, service: Service, slot: Slot): boolean {
   const { holder, older } = viewSlot(state, service, slot);
   return holder === undefined && older.length > 0 && !rolloutAllows(state, service, slot);
 }
@@ -170,7 +170,7 @@ export function keepsOldTasks(state: State, service: Service): boolean {
   const held = state.watches.get(service.id);
   const isFresh = held?.generation === service.generation && held.seenAt === state.now;
   const watch = isFresh ? held : watchUpdate(state, service, viewsOf(state, service));
-  return !watch.isProven || isAnyShaky(state, service, watch);
+  return !watch.isProven || hasUnrecoveredTask(state, service, watch);
 }
 
 export const viewsOf = (state: State, service: Service): SlotView[] =>
@@ -181,20 +181,20 @@ export const viewsOf = (state: State, service: Service): SlotView[] =>
  * count once the task's watch is over. The failed check of a task that is left running never counts, since a
  * rollback would stop the task (rule C53).
  */
-export function failureOf(
+export function whyNewTaskFailed(
   state: State,
   service: Service,
-  watch: Watch,
+  watch: UpdateWatch,
   { slot, holder, current }: SlotView,
 ): string | null {
-  const isPutBack = formerInSlot(state, service, slot) !== null && !keepsData(state, service);
+  const isPutBack = rolledBackGeneration(state, service, slot) !== null && !isStateful(state, service);
   const isLimited = !isPutBack && watch.isProven && updatePolicyOf(service).onFailure !== 'wait';
   if (isLimited && hasRunFor(state, service, watch.slots.get(slot)?.firstAt, watch.laterMs)) return null;
   const { hosts, failed } = triesOf(state, service, slot);
   if (!failed || sameValue(failed, watch.before.get(slot))) return null;
   const isOfCheck = failed.reason.kind === 'unhealthy' || failed.reason.kind === 'never-healthy';
   const isHeld = holder?.row.group === service.generation;
-  if (isOfCheck && isHeld && whyNeverStopped(state, service, slot) !== null) return null;
+  if (isOfCheck && isHeld && whyKeptIfUnhealthy(state, service, slot) !== null) return null;
   const isLeft = holder === undefined && current.length === 0 && !isPutBack;
   // Another host may still be able to start a task that failed on one host.
   if (isLeft && !isTriedEverywhere(state, service, slot, hosts)) return null;
@@ -206,7 +206,7 @@ function triesOf(
   state: State,
   service: Service,
   slot: Slot,
-): { hosts: HostId[]; failed: Failed | undefined } {
+): { hosts: HostId[]; failed: FailureRecord | undefined } {
   const tries = entriesOf(state.table, 'claim', slot)
     .filter((entry) => entry.row.group === service.generation && claimStatus(state, entry).counts)
     .flatMap((entry) => {
@@ -217,7 +217,7 @@ function triesOf(
 }
 
 /** The failure that a claim shows, unless its task has become healthy since. */
-function failedIn({ row, body }: ClaimEntry): Failed | undefined {
+function failedIn({ row, body }: ClaimEntry): FailureRecord | undefined {
   if (body.finished && body.exitCode !== 0) {
     const told =
       body.reason?.kind === 'exited' || body.reason?.kind === 'out-of-memory' ? body.reason : undefined;

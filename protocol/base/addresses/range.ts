@@ -2,41 +2,41 @@
 import { parseIpv4, parseSubnet, type Subnet } from './subnet.ts';
 
 /** The first 24 bits of an address: `10.208.17.x` is in block 10 x 65536 + 208 x 256 + 17. */
-export type Block = number;
+export type IpBlock = number;
 
 /** A range of addresses. `bits` is the length of its prefix, as in `10.208.0.0/12`. */
-export interface Range {
-  first: Block;
+export interface AddressRange {
+  first: IpBlock;
   bits: number;
 }
 
 export const BLOCK_BITS = 24;
 /** Smallest and largest prefix: a /23 has blocks for two hosts, and no private range is wider than a /8. */
-export const RANGE_BITS = { min: 8, max: 23 } as const;
+export const RANGE_PREFIX_LIMITS = { min: 8, max: 23 } as const;
 
-export const blocksIn = ({ bits }: Range): number => 2 ** (BLOCK_BITS - bits);
+export const blockCount = ({ bits }: AddressRange): number => 2 ** (BLOCK_BITS - bits);
 
-export const isInRange = (range: Range, block: Block): boolean =>
-  block >= range.first && block < range.first + blocksIn(range);
+export const isInRange = (range: AddressRange, block: IpBlock): boolean =>
+  block >= range.first && block < range.first + blockCount(range);
 
-export const addressIn = (block: Block, last: number): string =>
+export const addressIn = (block: IpBlock, last: number): string =>
   [block >>> 16, (block >>> 8) & 255, block & 255, last].join('.');
 
 /** Returns the block of an address. Undefined: the text is not an IPv4 address. */
-export function blockWith(address: string): Block | undefined {
+export function ipBlockOf(address: string): IpBlock | undefined {
   const number = parseIpv4(address);
   return number === undefined ? undefined : number >>> 8;
 }
 
-export const blockText = (block: Block): string => `${addressIn(block, 0)}/${BLOCK_BITS}`;
+export const blockCidr = (block: IpBlock): string => `${addressIn(block, 0)}/${BLOCK_BITS}`;
 
-export const rangeText = ({ first, bits }: Range): string => `${addressIn(first, 0)}/${bits}`;
+export const rangeCidr = ({ first, bits }: AddressRange): string => `${addressIn(first, 0)}/${bits}`;
 
 /** Reads a range. Undefined: the text is not an IPv4 subnet of a fitting size. */
-export function parseRange(text: string): Range | undefined {
+export function parseRange(text: string): AddressRange | undefined {
   const subnet = parseSubnet(text);
   const bits = Number(text.split('/')[1]);
-  if (!subnet || !(bits >= RANGE_BITS.min && bits <= RANGE_BITS.max)) return undefined;
+  if (!subnet || !(bits >= RANGE_PREFIX_LIMITS.min && bits <= RANGE_PREFIX_LIMITS.max)) return undefined;
   return { first: subnet.address >>> 8, bits };
 }
 
@@ -45,8 +45,8 @@ const PRIVATE = ['10.0.0.0/8', '100.64.0.0/10', '172.16.0.0/12', '192.168.0.0/16
 );
 
 /** True for private ranges. With a public range, one member could hide addresses of the internet from all hosts. */
-export const isPrivate = ({ first, bits }: Range): boolean =>
-  first % blocksIn({ first, bits }) === 0 &&
+export const isPrivateRange = ({ first, bits }: AddressRange): boolean =>
+  first % blockCount({ first, bits }) === 0 &&
   PRIVATE.some((range) => bits >= range.bits && isInRange(range, first));
 
 /** Ranges for a new mesh, all private. The first ones are hardly ever used by offices, clouds and Docker. The last are Tailscale's. */
@@ -57,12 +57,12 @@ const CANDIDATES = [
 ].map((text) => parseRange(text)!);
 
 /** Returns the first range that overlaps none of these subnets, which are the routes of a host. */
-export const freeRange = (taken: readonly Subnet[]): Range | undefined =>
+export const findFreeRange = (taken: readonly Subnet[]): AddressRange | undefined =>
   CANDIDATES.find((range) => !taken.some((subnet) => touches(subnet, range.first, range.bits)));
 
-export const touchesBlock = (subnet: Subnet, block: Block): boolean => touches(subnet, block, BLOCK_BITS);
+export const overlapsBlock = (subnet: Subnet, block: IpBlock): boolean => touches(subnet, block, BLOCK_BITS);
 
-function touches(subnet: Subnet, first: Block, bits: number): boolean {
+function touches(subnet: Subnet, first: IpBlock, bits: number): boolean {
   const address = first * 256;
   const mask = (0xffffffff << (32 - bits)) >>> 0;
   const common = (subnet.mask & mask) >>> 0;

@@ -11,7 +11,7 @@ const ZERO = 0x30;
 /** Prefix by which a dual-stack socket shows an IPv4 peer. */
 const MAPPED = '::ffff:';
 
-export const plainAddress = (text: string): string =>
+export const unmapIpv4 = (text: string): string =>
   text.startsWith(MAPPED) ? text.slice(MAPPED.length) : text;
 
 /**
@@ -58,4 +58,4 @@ export function parseSubnet(text: string): Subnet | undefined {
 export const contains = (subnet: Subnet, address: number): boolean =>
   (address & subnet.mask) >>> 0 === subnet.address;
 
-export const isOneAddress = ({ mask }: Subnet): boolean => mask === 0xffffffff;
+export const isSingleAddress = ({ mask }: Subnet): boolean => mask === 0xffffffff;

@@ -4,7 +4,7 @@ export interface AccessRoutes {
   /** Lists the access rules, what stands behind them, and the proxies that have not confirmed that. */
   'GET /access': { out: AccessInfo };
   /** Creates an access rule, or changes the given parts of it. `notes` warns of a proxy that is not safe for the rule, and of rules that it replaces. */
-  'POST /access': { body: RuleChange; out: { name: string; notes?: string[] } };
+  'POST /access': { body: AccessRuleChange; out: { name: string; notes?: string[] } };
   /** Removes an access rule that nothing uses. */
   'DELETE /access/:name': { out: { removed: string } };
   /** Serves the console read-only under a domain, behind a rule that signs people in. */
@@ -13,7 +13,7 @@ export interface AccessRoutes {
   'DELETE /console': { out: { removed: string } };
 }
 
-export interface RuleChange {
+export interface AccessRuleChange {
   name: string;
   /** addresses and CIDR ranges, which replace the present ones */
   allow?: string[];

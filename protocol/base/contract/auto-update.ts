@@ -1,6 +1,6 @@
 /** Automatic updates to new images: the label that asks for them, and their state as the API shows it. */
 
-export interface UpdateSettings {
+export interface AutoUpdateSettings {
   /** time between two checks of the registry */
   everyMs: number;
   /** how long the tag must have had a digest before services get it */

@@ -9,16 +9,16 @@ export interface Backup {
   host: string;
   at: string;
   shoal: string;
-  services: BackupService[];
-  hosts: BackupHost[];
+  services: ServiceInBackup[];
+  hosts: HostInBackup[];
   /** absent from older agents */
-  volumes?: BackupVolume[];
+  volumes?: VolumeInBackup[];
   /** absent from older agents */
-  files?: BackupFile[];
+  files?: FileInBackup[];
   /** networks that operators have created; absent from older agents */
   networks?: NetworkInput[];
   /** objects of all other types that backups have; absent if there are none */
-  objects?: BackupObject[];
+  objects?: ObjectInBackup[];
   /** all rows of this host as stored, in base64, for finding out what happened; `restore` does not read them */
   rows: string[];
   /** this host's key files; `root` is null unless the mesh's root key lies beside them */
@@ -29,7 +29,7 @@ export interface Backup {
  * A service. `name` differs from the name in `spec` if an older service has the same name. `stamp` is the
  * stamp of the last write.
  */
-export interface BackupService {
+export interface ServiceInBackup {
   name: string;
   spec: ServiceSpec;
   /** services that have left the compose file and write this service's volumes, so that it never runs together with them */
@@ -46,7 +46,7 @@ export interface BackupService {
 }
 
 /** A config, secret or login. `content`: null for secrets and logins if the backup was made without keys. */
-export interface BackupFile {
+export interface FileInBackup {
   kind: FileKind;
   name: string;
   stack: string | null;
@@ -58,7 +58,7 @@ export interface BackupFile {
 }
 
 /** `content`: base64; null for a sealed object if the backup was made without keys. */
-export interface BackupObject {
+export interface ObjectInBackup {
   type: string;
   name: string;
   content: string | null;
@@ -75,7 +75,7 @@ export interface NetworkInput {
 }
 
 /** Settings that operators gave a host. A null label was removed; a null availability was never set. */
-export interface BackupHost {
+export interface HostInBackup {
   id: HostId;
   name: string;
   availability: 'active' | 'drain' | null;
@@ -86,7 +86,7 @@ export interface BackupHost {
 }
 
 /** A volume with data, and the host that has it. */
-export interface BackupVolume {
+export interface VolumeInBackup {
   name: string;
   host: HostId;
   hostName: string;
@@ -102,8 +102,8 @@ export interface BackupVolume {
 }
 
 /** Describes a volume of a backup whose files a restore looks for. */
-export interface LocateRequest {
-  hostnames?: BackupVolume['hostnames'];
+export interface LocateVolumeRequest {
+  hostnames?: VolumeInBackup['hostnames'];
   /** name of the host that had it */
   hostName: string;
   /** id of the host that replaces the host `hostName` */
@@ -117,7 +117,7 @@ export interface LocateRequest {
 }
 
 /** found: the host has its files · lost: its tasks wait · settled: tasks have it already, or an operator has let them start empty */
-export type Located = 'found' | 'lost' | 'settled';
+export type LocateResult = 'found' | 'lost' | 'settled';
 
 /** The file that `shoal backup` writes. */
 export interface BackupDocument {

@@ -2,7 +2,7 @@
 import type { OperationLine } from './operations.ts';
 
 /** A repository of restic, with the content of its secrets. */
-export interface Repository {
+export interface ResticRepo {
   to: string;
   password: string;
   credentials: string | null;
@@ -11,7 +11,7 @@ export interface Repository {
 
 /** The rules of `restic forget`, each with its flag `--keep-RULE`. */
 export const KEEP_RULES = ['last', 'hourly', 'daily', 'weekly', 'monthly', 'yearly'] as const;
-export type Keep = Partial<Record<(typeof KEEP_RULES)[number], number | undefined>>;
+export type Retention = Partial<Record<(typeof KEEP_RULES)[number], number | undefined>>;
 
 /** One entry of a service's label `shoal.backup`. */
 export interface BackupSettings {
@@ -21,7 +21,7 @@ export interface BackupSettings {
   schedule: string;
   timezone?: string | undefined;
   /** absent: no backup is ever forgotten */
-  keep?: Keep | undefined;
+  keep?: Retention | undefined;
   /** names of secrets */
   password: string;
   credentials?: string | undefined;
@@ -41,7 +41,7 @@ export interface MeshBackupSettings {
   schedule: string;
   timezone?: string | undefined;
   /** absent: no backup is ever forgotten */
-  keep?: Keep | undefined;
+  keep?: Retention | undefined;
   exclude?: string[] | undefined;
   image?: string | undefined;
   /** also backs up each stack before its releases */
@@ -50,18 +50,18 @@ export interface MeshBackupSettings {
 
 /** A setting that is absent stays as it is. At first, backups are nightly, and 7 daily, 4 weekly and 6 monthly ones are kept. */
 interface MeshBackupRequest {
-  repository: Repository;
+  repository: ResticRepo;
   schedule?: string | undefined;
   timezone?: string | undefined;
   /** null: keep all */
-  keep?: Keep | null | undefined;
+  keep?: Retention | null | undefined;
   exclude?: string[] | undefined;
   beforeRelease?: boolean | undefined;
   /** creates the repository again if it is gone */
   init?: boolean | undefined;
 }
 
-export interface MeshBackupSet {
+export interface MeshBackupResult {
   settings: MeshBackupSettings;
   /** the stacks whose backups go to this repository */
   stacks: string[];
@@ -69,7 +69,7 @@ export interface MeshBackupSet {
 }
 
 /** The test of new settings or secrets, in which the hosts of the data open the repository and write a lock. */
-export interface BackupTrial {
+export interface RepositoryTest {
   /** changes with the address, the image and the secrets */
   id: string;
   /** waiting: no live host has the data, or a restore has paused the backups */
@@ -125,12 +125,12 @@ export interface BackupInfo {
   /** a restore has paused it, as `error` explains */
   isHeld?: true;
   /** absent for the mesh's repository, which is tested when it is set, and from older agents */
-  trial?: BackupTrial;
+  trial?: RepositoryTest;
   stack: string | null;
   to: string;
   schedule: string;
   timezone: string;
-  keep: Keep | null;
+  keep: Retention | null;
   /** the stack is also backed up before each release */
   beforeRelease?: true;
   /** the volumes that a backup would hold now, and the others with the reason */
@@ -167,7 +167,7 @@ export interface BackupRoutes {
    */
   'POST /backups/:name/before-release': { out: OperationLine<BackupInfo> };
   /** Gives the mesh a repository for its settings and for each stack without a `backup`. Changes nothing unless all live operator hosts can write to it. */
-  'POST /backups': { body: MeshBackupRequest; out: OperationLine<MeshBackupSet> };
+  'POST /backups': { body: MeshBackupRequest; out: OperationLine<MeshBackupResult> };
   /** Ends the backups into the mesh's repository, and deletes none. */
   'DELETE /backups': { out: { to: string } };
 }

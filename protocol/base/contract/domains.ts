@@ -2,7 +2,7 @@
 
 import type { Finding } from './findings.ts';
 import type { AddressHealth } from './status.ts';
-import type { Pointing } from './zones.ts';
+import type { DnsRecordStatus } from './zones.ts';
 
 export interface DomainRoutes {
   /** Lists the domains with their routes, certificates and faults. Asks the proxies of all hosts, and public DNS. */
@@ -26,7 +26,7 @@ export interface DomainRoutes {
   /** Changes the given settings, and keeps all other settings. */
   'POST /domain-settings': { body: Partial<DomainSettings>; out: DomainSettings };
   /** Lets each host try the domains and published ports of services. Takes some seconds. */
-  'GET /entry': { out: EntryInfo };
+  'GET /entry': { out: EntryCheckInfo };
   /** Requests the front pages of a stack's or a service's domains from its tasks. Takes up to ten seconds. */
   'GET /visits/:name': { out: VisitInfo[] };
   /** Returns a line for each front page of a stack or a service that answers with status 500, also at published web ports. */
@@ -91,7 +91,7 @@ export interface DomainInfo {
   /** a CDN, load balancer or router answers at one of `addresses`, but HTTPS fails there; `faults` says why */
   failsHttps?: boolean;
   /** the records of the name, if a zone of the mesh keeps them */
-  records?: Pointing;
+  records?: DnsRecordStatus;
   /** faults and how to fix them, one line each */
   faults: string[];
   /** advice about a domain that works, one line each; absent in answers of agents before 0.3 */
@@ -106,7 +106,7 @@ interface VisitInfo {
   faults: string[];
 }
 
-export interface EntryInfo {
+export interface EntryCheckInfo {
   /** numbers of the domains and TCP ports that were tried, and of the hosts that tried them */
   names: number;
   ports: number;

@@ -10,7 +10,7 @@ export interface NetworkRoutes {
 }
 
 /** `mixed`: some pairs of hosts have not switched yet, or a host cannot encrypt. */
-export type Traffic = 'encrypted' | 'plain' | 'mixed';
+export type TrafficEncryption = 'encrypted' | 'plain' | 'mixed';
 
 export interface ListedNetwork {
   name: string;
@@ -21,13 +21,13 @@ export interface ListedNetwork {
   /** the network has Docker's option `encrypted`, so encryption cannot be turned off */
   needsEncryption: boolean;
   /** whether traffic between hosts is encrypted; the same for all networks */
-  traffic: Traffic;
+  traffic: TrafficEncryption;
 }
 
 export interface EncryptionInfo {
   /** the setting */
   isOn: boolean;
-  traffic: Traffic;
+  traffic: TrafficEncryption;
   /** why encryption cannot be turned on now; null: it can */
   obstacle: string | null;
   hosts: ({ host: string } & HostEncryption)[];
@@ -41,5 +41,5 @@ export interface HostEncryption {
   /** null: the host cannot encrypt */
   wireGuard: 'kernel' | 'wireguard-go' | null;
   /** towards the other hosts; `cut-off`: encryption is on and the host cannot encrypt, so no other host's containers talk to it */
-  traffic: Traffic | 'cut-off';
+  traffic: TrafficEncryption | 'cut-off';
 }

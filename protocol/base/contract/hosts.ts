@@ -1,17 +1,17 @@
 /** Answers about hosts, and about the network between them. */
 
 import type { HostId } from '../identity.ts';
-import type { Load } from '../load.ts';
+import type { HostLoad } from '../load.ts';
 import type { HostEncryption } from './encryption.ts';
 
 export type HostState = 'alive' | 'unknown' | 'suspect' | 'stalled' | 'agent-down' | 'failed' | 'left';
 
 /** What a host is short of, by its own measurements. `slow`: its disk or its agent responds slowly. */
-export type Strain = 'memory' | 'disk' | 'slow' | 'processor';
+export type HostStrain = 'memory' | 'disk' | 'slow' | 'processor';
 
 export type HostCondition = 'well' | 'strained' | 'stalled';
 
-export interface Reserved {
+export interface ReservedResources {
   nanoCpus: number;
   memoryBytes: number;
 }
@@ -24,7 +24,7 @@ export interface HostInfo {
   state: HostState;
   /** null while its agent is not heard; absent in answers before 0.6, like `strain` */
   condition?: HostCondition | null;
-  strain?: Strain[];
+  strain?: HostStrain[];
   availability: 'active' | 'pause' | 'drain';
   /** only during an orderly shutdown, and for as long as the host is expected back */
   shutdown?: 'reboot' | 'power-off';
@@ -55,8 +55,8 @@ export interface HostInfo {
   nanoCpus: number;
   memoryBytes: number;
   /** sum of the reservations of its tasks; absent in answers of 0.1 and 0.2 */
-  reserved?: Reserved;
-  load: (Load & { ageMs: number }) | null;
+  reserved?: ReservedResources;
+  load: (HostLoad & { ageMs: number }) | null;
   tasks: number;
   clockOffsetMs: number | null;
   rttMs: number | null;
@@ -66,7 +66,7 @@ export interface HostInfo {
   observers: { host: string; says: string }[];
 }
 
-export interface NetworkInfo {
+export interface NetworkCheckInfo {
   /** addresses of all containers, `10.208.0.0/12`; null if no host is on the overlay network */
   range: string | null;
   hosts: {

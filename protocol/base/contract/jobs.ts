@@ -40,7 +40,7 @@ export interface JobInfo {
 }
 
 /** The answer to a request for a run now. */
-export interface JobRequested {
+export interface JobRunReceipt {
   service: string;
   id: string;
   /** a tick that falls due before the run begins takes its place, so a run may have a later time */

@@ -14,7 +14,7 @@ export interface LocalFileRoutes {
       services: ServiceSpec[];
       prune?: boolean;
       files?: FileInput[];
-      local: LocalFile[];
+      local: LocalBindSource[];
     } & PartialDeploy;
     out: { notes: string[] };
   };
@@ -30,7 +30,7 @@ export interface ProjectFolder {
   /** `KIND NAME` of the config or secret with the copy */
   key: string;
   path: string;
-  /** as in `LocalFile` */
+  /** as in `LocalBindSource` */
   inode: string;
 }
 
@@ -45,7 +45,7 @@ export interface LiveFolder {
 }
 
 /** The source of a bind mount that is a file, or a folder with files, on the client's machine. */
-export interface LocalFile {
+export interface LocalBindSource {
   path: string;
   /** the path as the compose file has it */
   written: string;

@@ -1,10 +1,10 @@
 /** The operations that move tasks and their data away from a host. */
 
-import type { Envelope } from './api.ts';
+import type { ApiEnvelope } from './api.ts';
 import type { HostInfo } from './hosts.ts';
 import type { OperationLine } from './operations.ts';
 import type { TaskInfo } from './services.ts';
-import type { RestoredTask } from './sessions.ts';
+import type { RestartedTask } from './sessions.ts';
 import type { VolumeInfo } from './volume-info.ts';
 
 export interface ShutdownProgress {
@@ -14,9 +14,9 @@ export interface ShutdownProgress {
   unsynced: string[];
 }
 
-export interface Restarting {
+export interface RestartingTasks {
   /** the tasks that now start again, with their previous containers; absent from agents before 0.5 */
-  restarting?: RestoredTask[];
+  restarting?: RestartedTask[];
 }
 
 export interface MoveRoutes {
@@ -32,7 +32,7 @@ export interface MoveRoutes {
    */
   'POST /hosts/:host/drain': {
     body: { withData?: boolean; timeoutMs?: number; bytesPerSecond?: number };
-    out: OperationLine<Drain> | Copied | Drained;
+    out: OperationLine<DrainResult> | MoveProgressLine | DrainedLine;
   };
   /**
    * Moves a volume, with the tasks that need it, to the host `to`; by default to the target of a broken move, or else to the host that suits them
@@ -40,12 +40,12 @@ export interface MoveRoutes {
    */
   'POST /volumes/:volume/move': {
     body: { to?: string; bytesPerSecond?: number };
-    out: OperationLine<VolumeInfo & Restarting> | Copied;
+    out: OperationLine<VolumeInfo & RestartingTasks> | MoveProgressLine;
   };
 }
 
 /** The progress of a move. The numbers also count the volumes that move together with this one. */
-export interface Copied {
+export interface MoveProgressLine {
   progress: string[];
   copied: MoveProgress & { volume: string };
 }
@@ -66,18 +66,18 @@ export interface MoveProgress {
 }
 
 /** The line of a drain operation which says that the host now counts as drained. */
-export interface Drained {
-  drained: Envelope<HostInfo>;
+export interface DrainedLine {
+  drained: ApiEnvelope<HostInfo>;
 }
 
-export interface Drain extends Left {
+export interface DrainResult extends DrainRemainder {
   host: HostInfo;
   /** false: the time was up before the host was empty; its tasks still move */
   converged: boolean;
   waitedMs: number;
 }
 
-export interface Left {
+export interface DrainRemainder {
   /** tasks that have not left the host */
   tasks: TaskInfo[];
   /** running containers once no task is left, by the host's last report: some stop only after their tasks have moved; null: no report yet */

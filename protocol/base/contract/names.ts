@@ -1,11 +1,11 @@
 /** Answers of the API about DNS. */
-import type { Address } from '../identity.ts';
+import type { SocketAddress } from '../identity.ts';
 
 /** Addresses at which an agent answers DNS, and those that failed with their reasons. */
-export interface DnsPlaces {
+export interface DnsListeners {
   domain: string;
-  listen: Address[];
-  failed: (Address & { reason: string })[];
+  listen: SocketAddress[];
+  failed: (SocketAddress & { reason: string })[];
 }
 
 export interface DnsAnswer {

@@ -2,11 +2,11 @@
 import type { Problem, ProblemKind } from './problems.ts';
 
 /** A watcher gets no alerts. The mesh calls it regularly, and it raises its own alarm when the calls stop. */
-export const TARGET_KINDS = ['webhook', 'ntfy', 'slack', 'discord', 'mail', 'watcher'] as const;
-export type TargetKind = (typeof TARGET_KINDS)[number];
+export const ALERT_TARGET_KINDS = ['webhook', 'ntfy', 'slack', 'discord', 'mail', 'watcher'] as const;
+export type AlertTargetKind = (typeof ALERT_TARGET_KINDS)[number];
 
-export interface Target {
-  kind: TargetKind;
+export interface AlertTarget {
+  kind: AlertTargetKind;
   url: string;
   /** recipients of mail */
   to?: string[] | undefined;
@@ -39,12 +39,12 @@ export interface AlertMessage {
 }
 
 /** The longest pause. Each pause ends by itself, so that nobody forgets one. */
-export const MAX_PAUSE_MS = 30 * 86_400_000;
+export const MAX_ALERT_PAUSE_MS = 30 * 86_400_000;
 
-export interface ListedTarget {
+export interface ListedAlertTarget {
   name: string;
   /** null: this host cannot read the target, as a worker never can */
-  kind: TargetKind | null;
+  kind: AlertTargetKind | null;
   /** time between two calls of a watcher; null for other kinds */
   everyMs: number | null;
   /** Unix ms; null: not paused */
@@ -59,7 +59,7 @@ export interface ListedTarget {
   exposedTo: string[];
 }
 
-export interface TestedTarget {
+export interface TargetTestResult {
   name: string;
   /** null: the target took the message */
   error: string | null;
@@ -71,19 +71,19 @@ export interface NotifyRoutes {
   /** Mutes the alerts of the present problems whose subject or kind is `name`, for `forMs`. 0 unmutes them. `names` has each as `KIND:SUBJECT`. */
   'POST /alerts/mute': { body: { name: string; forMs: number }; out: { names: string[] } };
   /** Lists the targets of alerts, without their addresses. */
-  'GET /notify': { out: ListedTarget[] };
+  'GET /notify': { out: ListedAlertTarget[] };
   /**
    * Stores a target of alerts, encrypted. The default of `kind` follows from `url`, and that of `name` from the kind. A given
    * `name` replaces the target that has it. `to` and `from` are for mail, `everyMs` is for a watcher.
    */
   'POST /notify': {
-    body: { url: string; name?: string; kind?: TargetKind; to?: string[]; from?: string; everyMs?: number };
-    out: { name: string; kind: TargetKind; replaced: boolean; notes: string[] };
+    body: { url: string; name?: string; kind?: AlertTargetKind; to?: string[]; from?: string; everyMs?: number };
+    out: { name: string; kind: AlertTargetKind; replaced: boolean; notes: string[] };
   };
   /** Removes a target of alerts, and drops the messages that wait for it. */
   'DELETE /notify/:name': { out: { removed: string } };
   /** Sends a test message from this host to the targets in `names`, by default to all. Takes up to 10 s, and for mail up to 90 s. */
-  'POST /notify/test': { body: { names?: string[] }; out: TestedTarget[] };
+  'POST /notify/test': { body: { names?: string[] }; out: TargetTestResult[] };
   /** Pauses the targets in `names`, by default all but watchers. With 0 as `forMs` it ends their pause. `until` is Unix time in ms. */
   'POST /notify/pause': {
     body: { names?: string[]; forMs: number };

@@ -1,6 +1,6 @@
 /** Operations: long changes that the agent carries to their end, and whose progress it streams to a client. */
 
-import type { Envelope } from './api.ts';
+import type { ApiEnvelope } from './api.ts';
 import type { Failure } from './errors.ts';
 import type { FileInput } from './files.ts';
 import type { ProjectFolder } from './local-files.ts';
@@ -18,7 +18,7 @@ export interface OperationRoutes {
    * Replaces the running Compose project named `stack` by these services, on whatever host it runs. If they do not run within
    * `timeoutMs` (default: 60 s after the last progress) and for `monitorMs`, the stack is removed and the project starts again. `dryRun` changes nothing.
    */
-  'POST /deploy/replace-compose': { body: ReplaceRequest; out: OperationLine<Replacement> };
+  'POST /deploy/replace-compose': { body: ReplaceRequest; out: OperationLine<ReplaceResult> };
 }
 
 export interface OperationInfo {
@@ -43,19 +43,19 @@ export interface OperationInfo {
  */
 export type OperationLine<T> =
   | { operation: OperationInfo }
-  | OperationNews
-  | { result: Envelope<T>; shortfall?: Failure }
+  | OperationProgress
+  | { result: ApiEnvelope<T>; shortfall?: Failure }
   | { error: Failure };
 
 /**
  * `step` says what begins now, `message` what has happened, and `note` is a remark for the operator. `progress` replaces the lines of the last
  * `progress`, and `rows` says the same as a table. `output` is a line of a job, after the name of its task.
  */
-export type OperationNews =
+export type OperationProgress =
   | { step: string }
   | { message: string }
   | { note: string }
-  | { progress: string[]; rows?: WaitRow[] | undefined }
+  | { progress: string[]; rows?: ProgressRow[] | undefined }
   | { output: string };
 
 export interface ReplaceRequest {
@@ -72,7 +72,7 @@ export interface ReplaceRequest {
   dryRun?: boolean;
 }
 
-export interface Replacement {
+export interface ReplaceResult {
   /** host of the Compose project */
   host: string;
   /** containers that ran, in the order in which they stop */
@@ -83,7 +83,7 @@ export interface Replacement {
   services: DeployResult[] | DeployPlan[];
 }
 
-export interface WaitRow {
+export interface ProgressRow {
   /** a service, a task or an image */
   name: string;
   host: string | null;

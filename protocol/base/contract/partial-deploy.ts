@@ -23,18 +23,18 @@ export interface PartialDeploy {
   /** files and folders that the agent's host only watches, to report an outdated copy; ignored for a deployer, and refused by agents before 0.6 */
   copiedPaths?: ProjectFolder[];
   /** agents before 0.6 refuse this key */
-  project?: ProjectFacts;
+  project?: ComposeProjectFacts;
 }
 
 /** What the compose files say besides their services. The guards use it for their findings. */
-export interface ProjectFacts {
+export interface ComposeProjectFacts {
   /** the stack that the folder or `name:` gives */
   ownStack?: string;
   /** variables for which the files give an empty default */
   mayBeEmpty?: string[];
 }
 
-export interface TagRoutes {
+export interface ImageTagRoutes {
   /** Looks up the image tags that a deploy of these services would look up. Changes nothing. */
   'POST /deploy/tags': { body: { stack: string; services: ServiceSpec[] }; out: CheckedTag[] };
 }

@@ -1,10 +1,10 @@
 /** The routes that bring a mesh, a stack or a volume back from a scheduled backup. */
-import type { Repository } from './backups.ts';
+import type { ResticRepo } from './backups.ts';
 import type { OperationLine } from './operations.ts';
-import type { Wanted } from './results.ts';
-import type { RestoredTask } from './sessions.ts';
+import type { DeployedService } from './results.ts';
+import type { RestartedTask } from './sessions.ts';
 
-export interface RecoverRoutes {
+export interface RecoveryRoutes {
   /**
    * Brings a stack back from a scheduled backup: first its volumes and images, then its configs, secrets and services. Nothing that exists is
    * overwritten without `overwrite`. After a failure or a cancel, the volumes that have arrived whole stay.
@@ -13,19 +13,19 @@ export interface RecoverRoutes {
   /** Brings back all that one mesh has saved in a repository: settings, volumes, services, and then DNS names. It waits for the tasks. The same request continues a restore that broke off. */
   'POST /repository/restore': { body: MeshRestoreRequest; out: OperationLine<RestoredMesh> };
   /** Lists the backups in a repository, the newest first. It writes nothing. */
-  'POST /repository/list': { body: { from: Repository }; out: OperationLine<RepositoryEntry[]> };
+  'POST /repository/list': { body: { from: ResticRepo }; out: OperationLine<RepositoryEntry[]> };
   /** Fills one volume from a scheduled backup. The files take the volume's place only when all have arrived. */
   'POST /volumes/:volume/restore': { body: VolumeRestoreRequest; out: OperationLine<RestoredVolume> };
 }
 
-export interface BackupChoice {
+export interface BackupSelector {
   /** absent: the repository that the backup settings in this mesh name */
-  from?: Repository;
+  from?: ResticRepo;
   /** Unix ms; takes the newest backup that began in this second or before. Absent: the newest of all. */
   atMs?: number;
 }
 
-interface StackRestoreRequest extends BackupChoice {
+interface StackRestoreRequest extends BackupSelector {
   /** uses the volumes that have data as they are; otherwise such a volume refuses the restore */
   keepData?: boolean;
   /** like `keepData`, but a volume of another mesh's backup is missing if a deploy has created it empty here */
@@ -43,13 +43,13 @@ export interface RestoredStack {
   at: string;
   /** ISO time of its newest data; agents of 0.4 leave it out */
   dataAt?: string;
-  items: StackItem[];
+  items: RecoveredItem[];
   notes: string[];
   /** the stack's services, for a client that waits for their tasks; empty in a dry run */
-  services: Wanted[];
+  services: DeployedService[];
 }
 
-export interface StackItem {
+export interface RecoveredItem {
   type: string;
   name: string;
   /** `kept`: the mesh has something else under this name, which stays · `missing`: `detail` says what to do · `skipped`: left out on purpose */
@@ -57,7 +57,7 @@ export interface StackItem {
   detail: string | null;
 }
 
-interface VolumeRestoreRequest extends BackupChoice {
+interface VolumeRestoreRequest extends BackupSelector {
   /** the host that gets the files; by default one on which the volume's tasks can run */
   host?: string;
   /** fills this volume instead, and leaves the original alone */
@@ -74,11 +74,11 @@ export interface RestoredVolume {
   bytes: number;
   notes: string[];
   /** the tasks that start again on the restored files */
-  tasks: RestoredTask[];
+  tasks: RestartedTask[];
 }
 
-interface MeshRestoreRequest extends BackupChoice {
-  from: Repository;
+interface MeshRestoreRequest extends BackupSelector {
+  from: ResticRepo;
   /** `OLD=NEW` gives a new host the labels, volumes and constraints of a former one */
   hosts?: string[];
   /** also admits the users of the backup */
@@ -95,7 +95,7 @@ export interface RestoredMesh {
   mesh: string;
   /** a domain at which that mesh still answers. Without `force`, the restore is then a rehearsal. */
   answersAt: string | null;
-  items: StackItem[];
+  items: RecoveredItem[];
   notes: string[];
 }
 

@@ -8,7 +8,7 @@ export interface RestoreRoutes {
    * Brings back what a backup has and the mesh lacks or holds in an older state. The body is the file of `shoal backup`, of up to 64 MiB.
    * A line with `progress` names each change. Cancelling stops before the next change, and undoes none.
    */
-  'POST /restore': { body: RestoreRequest; out: OperationLine<Restored[]> };
+  'POST /restore': { body: RestoreRequest; out: OperationLine<RestoredItem[]> };
 }
 
 /** The file of a backup, with options beside its keys. */
@@ -25,7 +25,7 @@ export interface RestoreRequest extends BackupDocument {
 }
 
 /** One item of a backup. The item is not back if `action` is `impossible`, or if `error` or `waits` is set. */
-export interface Restored {
+export interface RestoredItem {
   type: 'service' | 'host' | 'volume' | 'network' | 'object' | FileKind;
   name: string;
   /**

@@ -30,7 +30,7 @@ export interface Caller {
 }
 
 /** With the value `read`, this header lowers the right of one request. No header raises a right. */
-export const RIGHT_HEADER = 'x-shoal-right';
+export const LOWER_RIGHT_HEADER = 'x-shoal-right';
 export const CALLER_HEADER = 'x-shoal-caller';
 export const MAX_CALLER_CHARACTERS = 64;
-export const CALLER_NAME = new RegExp(`^[ -~]{1,${MAX_CALLER_CHARACTERS}}$`);
+export const CALLER_NAME_PATTERN = new RegExp(`^[ -~]{1,${MAX_CALLER_CHARACTERS}}$`);

@@ -10,12 +10,12 @@ export interface RunRoutes {
    * Runs one command with a service's settings, as a service of its own. The agent removes that service when the command has ended, when
    * the operation is cancelled, and when no client has followed it for 5 s.
    */
-  'POST /run': { body: RunRequest; out: OperationLine<RunResult> | RunNews };
+  'POST /run': { body: RunRequest; out: OperationLine<RunResult> | RunProgress };
   /**
    * Waits for a one-off command whose operation is lost, as after a restart of the agent, and removes it as `POST /run` does.
    * Any host can do so. The answer has none of the command's output.
    */
-  'POST /run/:service/resume': { out: OperationLine<RunResult> | RunNews };
+  'POST /run/:service/resume': { out: OperationLine<RunResult> | RunProgress };
   /**
    * Lets a one-off command with `attach` start, and carries its input and output as `POST /exec` does. Answers BUSY after 10 s if
    * no host is ready to start it: ask again. If the connection breaks, a command with input is killed, and any other runs on.
@@ -27,19 +27,19 @@ export interface RunRoutes {
  * `service` names the one-off service. `log` is a line of output, which only the clients that follow at that moment get.
  * `attachTo` names the service again, once it waits for `POST /run/:service/attach`.
  */
-export type RunNews = { service: string } | { log: LogLine } | { attachTo: string };
+export type RunProgress = { service: string } | { log: LogLine } | { attachTo: string };
 
-export interface RunRequest extends RunSettings {
+export interface RunRequest extends RunOverrides {
   /** service whose image and settings the command has */
   service: string;
   /** is used instead of the deployed service, which then need not exist */
-  fromFile?: ServiceOfFile;
+  fromFile?: ServiceToRun;
   /** runs nothing, and ends with exit code 0 unless the command would be refused */
   dryRun?: boolean;
 }
 
 /** A service as a deploy would send it. The command starts once its `depends_on` is met, and gets its own copies of `files`. */
-export interface ServiceOfFile {
+export interface ServiceToRun {
   stack: string;
   spec: ServiceSpec;
   files?: FileInput[];
@@ -47,7 +47,7 @@ export interface ServiceOfFile {
 }
 
 /** How a one-off command differs from the specification that it is made from. */
-export interface RunSettings {
+export interface RunOverrides {
   /** replaces the entrypoint, and drops the service's own command; an empty list removes the entrypoint */
   entrypoint?: string[];
   /** default: the service's own command */

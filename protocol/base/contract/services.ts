@@ -2,10 +2,10 @@
 
 import type { HostId } from '../identity.ts';
 import type { Finding } from './findings.ts';
-import type { Reserved } from './hosts.ts';
+import type { ReservedResources } from './hosts.ts';
 import type { RunOutcome } from './jobs.ts';
 import type { Problem, RollbackOffer } from './problems.ts';
-import type { DeployQuery, KeptPart, Monitor } from './results.ts';
+import type { DeployQuery, DeferredPart, MonitorOptions } from './results.ts';
 import type { ServiceSpec } from './spec.ts';
 
 export interface ServiceInfo {
@@ -43,7 +43,7 @@ export interface ServiceInfo {
   /** only while the new version of a job waits for a run of a previous version to end */
   awaitsFormerRun?: true;
   /** only while its update stops no task because it waits for these tasks; `allowDowntime` ends that wait */
-  heldBackBy?: AwaitedTask[];
+  heldBackBy?: BlockingTask[];
   /** names of its networks; absent in answers of 0.1 and 0.2, like the next two */
   networks?: string[];
   dependsOn?: Dependency[];
@@ -60,11 +60,11 @@ export interface ServiceInfo {
   /** only if tasks without a check have refused connections at its ports since their start, 45 s ago or more: one line that says so */
   notListening?: string;
   /** only while it has something that the last file no longer has */
-  kept?: KeptPart[];
+  kept?: DeferredPart[];
   /** only with `x-shoal: {autoscale: ...}` */
   autoscale?: AutoscaleInfo;
   /** only on request: whether its wanted version is good; absent before 0.6 */
-  outcome?: Outcome;
+  outcome?: ReleaseOutcome;
   /** only for a failed job whose release was rolled back; `desired` is 0 */
   isWithdrawn?: true;
   /** only after `shoal stop`: `stopping` until the live hosts have ended its tasks; `desired` is 0 */
@@ -97,10 +97,10 @@ export interface AutoscaleInfo {
   /** the replicas that are wanted now */
   count: number;
   /** null: the count comes from a command, not from the load */
-  lastChange: Scaling | null;
+  lastChange: AutoscaleChange | null;
 }
 
-export interface Scaling {
+export interface AutoscaleChange {
   /** ISO time */
   at: string;
   /** the count before */
@@ -110,7 +110,7 @@ export interface Scaling {
 }
 
 /** A task that holds an update back: a replica of the same service, or of another member of its cluster. */
-export interface AwaitedTask {
+export interface BlockingTask {
   name: string;
   serviceId: string;
   /** true: the task is down for another reason than this change; false: the change is replacing it now */
@@ -118,15 +118,15 @@ export interface AwaitedTask {
 }
 
 /** What a problem means for a release. A problem of weight `delays` may still heal, so a command waits until its timeout. */
-export type Weight = 'fails' | 'delays' | 'warns';
+export type ProblemWeight = 'fails' | 'delays' | 'warns';
 
 export interface WeighedProblem extends Problem {
-  weight: Weight;
+  weight: ProblemWeight;
   /** for `not-listening`: the closed ports that domains lead to */
   ports?: number[];
 }
 
-export interface Outcome {
+export interface ReleaseOutcome {
   state: 'waiting' | 'good' | 'bad';
   /** what shoal has yet to find out about tasks that run; null: nothing */
   awaited: string | null;
@@ -188,7 +188,7 @@ export interface TaskInfo {
   /** only while it starts: how long its container may take to become healthy, or to listen */
   startLimitMs?: number;
   /** absent in answers of 0.1 and 0.2, like the next two */
-  reserved?: Reserved;
+  reserved?: ReservedResources;
   /** restarts since the task got its version, as its restart policy counts them */
   restarts?: number;
   /** only while its service is stopped: the exit code of its container; absent before 0.6 */
@@ -214,11 +214,11 @@ export interface TaskInfo {
   /** one line that explains a state other than `running`, or warns about a running task */
   message: string | null;
   /** only on request, and once the host of a task that pulls or starts has answered */
-  activity?: Activity;
+  activity?: StartupActivity;
 }
 
 /** The progress of a starting task, as its host reports it. */
-export interface Activity {
+export interface StartupActivity {
   isPulling?: boolean | undefined;
   /** the image that it waits for, or another condition of its start */
   step?: string | undefined;
@@ -228,17 +228,17 @@ export interface Activity {
   moves?: number | undefined;
 }
 
-export const CONDITIONS = ['service_started', 'service_healthy', 'service_completed_successfully'] as const;
-export type Condition = (typeof CONDITIONS)[number];
+export const START_CONDITIONS = ['service_started', 'service_healthy', 'service_completed_successfully'] as const;
+export type DependsOnCondition = (typeof START_CONDITIONS)[number];
 
 export interface Dependency {
   /** whole name of the other service, with its stack */
   service: string;
-  condition: Condition;
+  condition: DependsOnCondition;
   /** restart when an operator's update has replaced the other service's tasks */
   restart: boolean;
   /** false: start even if the other service fails or does not exist */
   required: boolean;
 }
 
-export type UpdateQuery = Monitor & Pick<DeployQuery, 'noBackup'>;
+export type ServiceUpdateQuery = MonitorOptions & Pick<DeployQuery, 'noBackup'>;

@@ -14,7 +14,7 @@ export interface ExecRequest {
 }
 
 /** The limit of forwarded connections of one agent. They share the streams of its socket and of its links with failovers. */
-export const MAX_FORWARDED = 64;
+export const MAX_FORWARDED_CONNECTIONS = 64;
 
 export interface ForwardRequest {
   /** a task or container, as in ExecRequest */
@@ -29,7 +29,7 @@ export interface ForwardPlan {
   target: string;
 }
 
-export interface CopyRequest {
+export interface FileCopyRequest {
   /** a task or container, as in ExecRequest */
   target: string;
   /** look: returns FileInfo as JSON, or null; read: returns a tar of the path; write: unpacks a tar into that folder */
@@ -38,7 +38,7 @@ export interface CopyRequest {
   path: string;
 }
 
-export interface VolumeDataRequest {
+export interface VolumeTarRequest {
   volume: string;
   /** read: returns the files; write: replaces them by a tar, plain or with gzip or zstd, and returns RestoredTask[] as JSON */
   action: 'read' | 'write';
@@ -53,7 +53,7 @@ export interface VolumeDataRequest {
 }
 
 /** A task that starts again after a restore. */
-export interface RestoredTask {
+export interface RestartedTask {
   serviceId: string;
   /** as in TaskInfo */
   slot: string;
@@ -61,7 +61,7 @@ export interface RestoredTask {
   containerId: string | null;
 }
 
-export interface ImageDataRequest {
+export interface ImageUploadRequest {
   image: string;
 }
 

@@ -20,26 +20,26 @@ export interface StandbySettings {
 }
 
 /** Settings as a compose file has them. */
-export type GivenStandby = { copies: number } & {
+export type StandbyInput = { copies: number } & {
   [K in Exclude<keyof StandbySettings, 'copies'>]?: StandbySettings[K] | undefined;
 };
 
 /** A whole standby copy on this host's disk. */
-export interface HeldCopy {
+export interface LocalStandby {
   volume: string;
   from: HostId;
-  /** as in the `StandbySend` of its sync */
+  /** as in the `StandbySyncPlan` of its sync */
   line: number;
   /** the moment of the freeze, in Unix ms by the sender's clock */
   takenAt: number;
-  /** as in the `StandbySend` of its sync */
+  /** as in the `StandbySyncPlan` of its sync */
   finalMark?: number | undefined;
   /** set if its primary now has another folder under this name */
   newFolder?: 'empty' | 'filled' | undefined;
 }
 
 /** Volumes that this host copies in one freeze. */
-export interface StandbySend {
+export interface StandbySyncPlan {
   volumes: string[];
   to: HostId[];
   everyMs: number;
@@ -56,8 +56,8 @@ export interface StandbySend {
 
 /** An action of the duty effect `standby`. An action may come again after a crash, and must then give the same result. */
 export type StandbyAction =
-  /** Sends these volumes from now on, and no others. Result: `HeldCopy[]`. */
-  | { do: 'follow'; sends: StandbySend[] }
+  /** Sends these volumes from now on, and no others. Result: `LocalStandby[]`. */
+  | { do: 'follow'; sends: StandbySyncPlan[] }
   /**
    * Renames the standby, or the volume `from`, into its volume's place, and a volume that is there to `aside`. Changes nothing if the standby is missing.
    * Result: `{ isKept: boolean, writtenAt?: number }`: true if a volume was renamed, and the last change of its files.

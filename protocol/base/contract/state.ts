@@ -1,6 +1,6 @@
 /** The stream of the state: a snapshot of the mesh, then changes. */
 
-import type { Freshness } from './api.ts';
+import type { AnswerFreshness } from './api.ts';
 import type { DomainInfo } from './domains.ts';
 import type { StoredFile } from './files.ts';
 import type { HostInfo } from './hosts.ts';
@@ -9,35 +9,35 @@ import type { ServiceInfo, TaskInfo } from './services.ts';
 import type { AddressHealth } from './status.ts';
 import type { VolumeInfo } from './volume-info.ts';
 
-export interface StateRoutes {
+export interface StateStreamRoutes {
   /** Streams the state of the mesh: first a snapshot, then changes. A line comes at least every 2 s. */
-  'GET /state': { out: StateLine };
+  'GET /state': { out: StateStreamLine };
 }
 
 /** The first line has `snapshot`. A line with neither `snapshot` nor `change` only shows that the agent is there. */
-export interface StateLine {
+export interface StateStreamLine {
   snapshot?: MeshState;
   change?: StateChange;
-  freshness: Freshness;
+  freshness: AnswerFreshness;
 }
 
 /** The key is unique in its list and means nothing else. Each list is sorted by key. */
-export type Keyed<T> = T & { key: string };
+export type WithListKey<T> = T & { key: string };
 
 export interface MeshState {
   /** `load` and the other measured values are renewed every 2 s at most; `freshness` says when a host was last heard */
-  hosts: Keyed<HostInfo>[];
-  services: Keyed<ServiceInfo>[];
+  hosts: WithListKey<HostInfo>[];
+  services: WithListKey<ServiceInfo>[];
   /** as `GET /tasks` lists them; two tasks have one `name` while one replaces the other */
-  tasks: Keyed<TaskInfo>[];
+  tasks: WithListKey<TaskInfo>[];
   /** without sizes */
-  volumes: Keyed<VolumeInfo>[];
-  domains: Keyed<KnownDomain>[];
+  volumes: WithListKey<VolumeInfo>[];
+  domains: WithListKey<KnownDomain>[];
   /** configs and secrets, without their content */
-  files: Keyed<StoredFile>[];
+  files: WithListKey<StoredFile>[];
   troubles: Problem[];
   /** the domains and published ports; absent before 0.8 */
-  addresses?: Keyed<AddressHealth>[] | undefined;
+  addresses?: WithListKey<AddressHealth>[] | undefined;
 }
 
 /** A domain as the rows describe it. `GET /domains` adds what only proxies and public DNS can tell. */

@@ -2,7 +2,7 @@
 
 import type { Finding } from './findings.ts';
 import type { Problem } from './problems.ts';
-import type { KeptPart } from './results.ts';
+import type { DeferredPart } from './results.ts';
 
 /** Something that would hurt on a bad day. */
 export interface Risk {
@@ -17,7 +17,7 @@ export interface Risk {
 }
 
 /** A service whose new version is on trial. */
-export interface TrialStatus {
+export interface ReleaseTrialStatus {
   service: string;
   /** ISO time; null while its update is under way */
   endsAt: string | null;
@@ -53,11 +53,11 @@ export interface StatusInfo {
   /** only if there are any: names of the services that are stopped */
   stopped?: string[];
   /** absent in answers of agents before 0.5 */
-  trials?: TrialStatus[];
+  trials?: ReleaseTrialStatus[];
   /** only if there are any: how releases on trial answer differently than their predecessors; these are not problems */
   differences?: Finding[];
   /** only if there are any: the services that have something which their last file no longer has */
-  kept?: { service: string; parts: KeptPart[] }[] | undefined;
+  kept?: { service: string; parts: DeferredPart[] }[] | undefined;
 }
 
 export interface StatusRoutes {

@@ -5,17 +5,17 @@ export interface UserRoutes {
   /** Lists the users, and asks the operator hosts whom they admit. */
   'GET /users': { out: { users: UserInfo[]; notes: string[] } };
   /** Adds a user, or replaces all keys and rights of the user with this name. Answers once the operator hosts have it, or after 5 s. */
-  'POST /users': { body: NewUser; out: UserChange & { isNew: boolean; hosts: string[] } };
+  'POST /users': { body: NewUser; out: UserChangeResult & { isNew: boolean; hosts: string[] } };
   /** Removes a user, and ends its open connections. Answers once the operator hosts know that, or after 5 s. */
-  'DELETE /users/:name': { out: UserChange };
+  'DELETE /users/:name': { out: UserChangeResult };
   /** Changes the keys of a user or when they expire, and keeps its rights. Answers once the operator hosts know that, or after 5 s. */
-  'POST /users/:name': { body: UserUpdate; out: UserChange };
+  'POST /users/:name': { body: UserUpdate; out: UserChangeResult };
   /** Lists the grants of all stacks, or those that apply to one. */
   'GET /grants': { query: { stack?: string }; out: GrantInfo[] };
   /** Adds grants to a stack, or to a pattern such as `pr-*`. */
-  'POST /grants': { body: GrantRequest; out: GrantChange };
+  'POST /grants': { body: GrantRequest; out: GrantResult };
   /** Ends grants. Services keep what they have until a deploy drops it. */
-  'POST /grants/revoke': { body: GrantRequest; out: GrantChange };
+  'POST /grants/revoke': { body: GrantRequest; out: GrantResult };
 }
 
 export interface NewUser {
@@ -40,7 +40,7 @@ export interface UserInfo extends User {
   hosts: string[];
 }
 
-export interface UserChange {
+export interface UserChangeResult {
   name: string;
   /** operator hosts that have not confirmed the change, and may admit the user as before */
   unconfirmed: string[];
@@ -78,6 +78,6 @@ interface GrantRequest {
   grants: { kind: GrantKind; name: string }[];
 }
 
-export interface GrantChange extends GrantRequest {
+export interface GrantResult extends GrantRequest {
   notes: string[];
 }

@@ -15,7 +15,7 @@ export interface VolumePause {
 }
 
 /** Data that can take the place of a volume's lost copy. */
-export interface Recovery {
+export interface RecoveryOption {
   /** `copy`: one that is no longer in use, as after a move; `aside`: a set-aside volume */
   kind: 'standby' | 'copy' | 'aside' | 'backup';
   /** the host that has the data, or for a backup one that could get it; null: there is none */
@@ -62,7 +62,7 @@ export interface VolumeInfo {
   /** set while tasks wait for the files of a restored backup: the name of the host that had them; empty for a global service */
   lostOn?: string;
   /** Only while the host of the copy in use is failed or out of the mesh: its other data, the newest first. */
-  recoveries?: Recovery[];
+  recoveries?: RecoveryOption[];
   /** Targets of broken moves, which keep what has arrived until that ISO time. Only the routes below `GET /volumes` list them. */
   partialMoves?: { host: string; hostId: HostId; until: string }[];
   /** The last pause for a standby, backup or clone since the agent of its host has started. Only the routes below `GET /volumes` have it. */

@@ -5,15 +5,15 @@ export interface WhatIfRoutes {
    * Answers what would happen if the hosts in `lose` failed and those in `drain` were drained, all at once. Changes nothing. Without
    * hosts, the answer has one case for the loss of each host that has not failed. `site:NAME` stands for all hosts of a site.
    */
-  'POST /whatif': { body: { lose?: string[]; drain?: string[] }; out: WhatIf };
+  'POST /whatif': { body: { lose?: string[]; drain?: string[] }; out: WhatIfReport };
 }
 
-export interface WhatIf {
+export interface WhatIfReport {
   /** false if a task would find no host in any case, or finds none today; tasks that wait for their data do not count */
   fits: boolean;
   cases: WhatIfCase[];
   /** tasks that wait already, and the outages that exist already; the cases do not repeat them */
-  today: { tasks: WhatIfTask[]; dark: Dark[] };
+  today: { tasks: WhatIfTask[]; dark: Outage[] };
   /** reasons why the answer may be too pessimistic or out of date, one line each */
   notes: string[];
 }
@@ -27,7 +27,7 @@ export interface WhatIfCase {
   isTight: boolean;
   /** the tasks that this case affects; all other tasks stay as they are */
   tasks: WhatIfTask[];
-  dark: Dark[];
+  dark: Outage[];
   /** further consequences, one line each */
   notes: string[];
 }
@@ -49,7 +49,7 @@ export interface WhatIfTask {
 }
 
 /** A service, domain or published port at which no task would answer. */
-export interface Dark {
+export interface Outage {
   type: 'service' | 'domain' | 'port';
   /** such as `shop_web`, `example.com/api` or `8080/tcp` */
   name: string;

@@ -1,12 +1,12 @@
 /** The explanation of where a task runs. */
 
-import type { Load } from '../load.ts';
+import type { HostLoad } from '../load.ts';
 import type { TaskState } from './api.ts';
-import type { Strain } from './hosts.ts';
+import type { HostStrain } from './hosts.ts';
 import type { Fix } from './problems.ts';
 import type { AutoscaleInfo } from './services.ts';
 
-export interface WhyInfo {
+export interface PlacementInfo {
   task: string;
   holder: string | null;
   state: TaskState;
@@ -32,5 +32,5 @@ export interface WhyInfo {
   /** hosts that could not take the task, and the constraint that refused it */
   refused: { host: string; filter: string; reason: string }[];
   /** the loads by which hosts were ranked, and their age at that time; null: unknown, or placed before 0.6 */
-  loads: { host: string; load: Load | null; ageMs: number | null; tasks: number; strain?: Strain[] }[];
+  loads: { host: string; load: HostLoad | null; ageMs: number | null; tasks: number; strain?: HostStrain[] }[];
 }

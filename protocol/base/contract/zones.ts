@@ -8,7 +8,7 @@ export interface ZoneRoutes {
   /** Forgets the key of a zone. All records stay. */
   'DELETE /zones/:zone': { out: { removed: string } };
   /** Lets shoal take over a name that has other records. Without `replace` it only shows these records; `replace` must list them as shown. */
-  'POST /domains/:name/take': { body: { replace?: string[] }; out: Taken };
+  'POST /domains/:name/take': { body: { replace?: string[] }; out: DnsTakeoverResult };
 }
 
 export interface NewZone {
@@ -26,7 +26,7 @@ export interface NewZone {
   isPrivate?: boolean;
 }
 
-export interface Taken {
+export interface DnsTakeoverResult {
   name: string;
   /** records such as `A 203.0.113.7` */
   before: string[];
@@ -39,7 +39,7 @@ export interface ZoneInfo {
   /** null: the answering host has no key for the zone */
   provider: NewZone['provider'] | null;
   isCertificatesOnly: boolean;
-  names: ({ name: string } & Pointing)[];
+  names: ({ name: string } & DnsRecordStatus)[];
   /** all hosts that could serve. `whyOut`: why DNS does not list the host, or null if it does; `cachedMs`: how long resolvers may still list it, or null while DNS does */
   hosts: { name: string; addresses: string[]; whyOut: string | null; cachedMs: number | null }[];
   /** the host that looks after the records */
@@ -48,7 +48,7 @@ export interface ZoneInfo {
   notes: string[];
 }
 
-export interface Pointing {
+export interface DnsRecordStatus {
   /** own: shoal keeps its records; wildcard: shoal's wildcard answers it; foreign: shoal leaves it alone; empty: no host can be named yet */
   state: 'unchecked' | 'empty' | 'own' | 'wildcard' | 'foreign';
   /** addresses, or the target of a CNAME */

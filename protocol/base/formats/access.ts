@@ -1,11 +1,11 @@
 /** Reads the labels `shoal.access` and `shoal.proxy-options`. */
 import type { ServiceSpec } from '../contract/spec.ts';
-import { hint } from '../text/nearest.ts';
-import { FILE_NAME } from './files.ts';
+import { didYouMean } from '../text/nearest.ts';
+import { FILE_NAME_PATTERN } from './files.ts';
 import { ACCESS_LABEL, ACCESS_RULE_LABEL } from './labels.ts';
 
 /** The value of `shoal.access` that removes an access rule. */
-export const PUBLIC = 'public';
+export const PUBLIC_ACCESS = 'public';
 
 export interface AccessRule {
   rule: string;
@@ -16,17 +16,17 @@ export interface AccessRule {
 }
 
 /** One part of an open path. It has no `..`, `;`, `%` or `\`, which applications read in different ways. */
-export const SEGMENT = String.raw`/\.?[\w~@+=-]+(?:\.[\w~@+=-]+)*`;
-const OPEN_PATH = new RegExp(String.raw`^(?=.{1,200}$)(?:/|(?:${SEGMENT})+(?:/\*?)?)$`);
+export const PATH_SEGMENT = String.raw`/\.?[\w~@+=-]+(?:\.[\w~@+=-]+)*`;
+const OPEN_PATH = new RegExp(String.raw`^(?=.{1,200}$)(?:/|(?:${PATH_SEGMENT})+(?:/\*?)?)$`);
 
 const wordsOf = (text: string): string[] => text.split(/[\s,]+/).filter((word) => word !== '');
 
 export function readAccessRule(text: string): AccessRule | { why: string } {
   const [rule = '', ...rest] = wordsOf(text);
-  const isScoped = rule !== PUBLIC && (rest[0] === 'only' || rest[0] === 'except');
-  if (!FILE_NAME.test(rule) || (rest.length > 0 && !isScoped))
+  const isScoped = rule !== PUBLIC_ACCESS && (rest[0] === 'only' || rest[0] === 'except');
+  if (!FILE_NAME_PATTERN.test(rule) || (rest.length > 0 && !isScoped))
     return {
-      why: `write the name of a rule, as in 'staff', 'staff, only /admin' or 'staff, except /api/health', or '${PUBLIC}'`,
+      why: `write the name of a rule, as in 'staff', 'staff, only /admin' or 'staff, except /api/health', or '${PUBLIC_ACCESS}'`,
     };
   const exceptAt = rest.includes('except') ? rest.indexOf('except') : rest.length;
   const only = rest.slice(0, exceptAt).filter((word) => word !== 'only');
@@ -43,24 +43,24 @@ export function readAccessRule(text: string): AccessRule | { why: string } {
   return { rule, except, only: only.map((path) => path.replace(/\/\*?$/, '')) };
 }
 
-export function textOfAccessRule({ rule, only = [], except }: AccessRule): string {
+export function formatAccessRule({ rule, only = [], except }: AccessRule): string {
   return [[rule, ...only].join(', only '), ...except].join(', except ');
 }
 
 /** Matches the decoded paths that `only` covers, if letter case is ignored. Some applications take `İ` and `ı` for `i`. */
-export function patternOfOnly(only: readonly string[]): string {
+export function ruleScopePattern(only: readonly string[]): string {
   const starts = only.map((path) => path.replace(/[.+]/g, '\\$&').replace(/i/gi, '[iİı]'));
   return `^(?:${starts.join('|')})(?:[^\\w-]|$)`;
 }
 
-export const isWithinOnly = ({ only }: AccessRule, path: string): boolean =>
-  !only || new RegExp(patternOfOnly(only), 'i').test(path);
+export const isInRuleScope = ({ only }: AccessRule, path: string): boolean =>
+  !only || new RegExp(ruleScopePattern(only), 'i').test(path);
 
-export const writtenLabel = ({ Labels, TaskTemplate }: ServiceSpec, key: string): string | undefined =>
+export const serviceOrTaskLabel = ({ Labels, TaskTemplate }: ServiceSpec, key: string): string | undefined =>
   Labels?.[key] ?? TaskTemplate.ContainerSpec.Labels?.[key];
 
-export const unlessPublic = (text: string | undefined): string | undefined =>
-  wordsOf(text ?? '').join() === PUBLIC ? undefined : text;
+export const ruleUnlessPublic = (text: string | undefined): string | undefined =>
+  wordsOf(text ?? '').join() === PUBLIC_ACCESS ? undefined : text;
 
 /** Release 0.5 has stored this prefix before the rule of a service while the mesh had a host of 0.4 (rule E23). */
 const CLOSED_MARK = '(domain)';
@@ -72,35 +72,35 @@ export function storedAccessRule(spec: ServiceSpec | undefined): string | undefi
 
 /** Releases before 0.4 have stored `shoal.access` like any other label, so that label counts if no rule is stored. */
 export const accessRuleText = (spec: ServiceSpec): string | undefined =>
-  storedAccessRule(spec) ?? unlessPublic(writtenLabel(spec, ACCESS_LABEL));
+  storedAccessRule(spec) ?? ruleUnlessPublic(serviceOrTaskLabel(spec, ACCESS_LABEL));
 
 /** Reads an access rule. An unreadable text gives the rule `?`, which does not exist. */
-export function accessRuleIn(text: string | undefined): AccessRule | undefined {
+export function accessRuleFromText(text: string | undefined): AccessRule | undefined {
   const accessRule = text === undefined ? undefined : readAccessRule(text);
   return accessRule && 'why' in accessRule ? { rule: '?', except: [] } : accessRule;
 }
 
-export const accessRuleOf = (spec: ServiceSpec): AccessRule | undefined => accessRuleIn(accessRuleText(spec));
+export const accessRuleOf = (spec: ServiceSpec): AccessRule | undefined => accessRuleFromText(accessRuleText(spec));
 
 export const PROXY_OPTIONS = ['sticky', 'strip-path', 'https-task', 'compress'] as const;
 export type ProxyOption = (typeof PROXY_OPTIONS)[number];
 
 /** Reads `shoal.proxy-options`. `route` is a name and path in lower case, or undefined for all routes of the service. */
-export const readOptions = (text = ''): { option: string; route: string | undefined }[] =>
+export const readProxyOptions = (text = ''): { option: string; route: string | undefined }[] =>
   wordsOf(text.toLowerCase()).map((word) => {
     const [option = '', route] = word.split(/=(.*)/);
     return { option, route };
   });
 
-export function optionsFault(text: string | undefined): string | null {
-  const wrong = readOptions(text).find(({ option }) => !PROXY_OPTIONS.some((one) => one === option))?.option;
+export function proxyOptionsFault(text: string | undefined): string | null {
+  const wrong = readProxyOptions(text).find(({ option }) => !PROXY_OPTIONS.some((one) => one === option))?.option;
   if (wrong === undefined) return null;
-  return `'${wrong.slice(0, 100)}' is not one of ${PROXY_OPTIONS.join(', ')}${hint(wrong, PROXY_OPTIONS)}`;
+  return `'${wrong.slice(0, 100)}' is not one of ${PROXY_OPTIONS.join(', ')}${didYouMean(wrong, PROXY_OPTIONS)}`;
 }
 
-export const accessOf = (spec: ServiceSpec | undefined): string | undefined =>
-  spec && writtenLabel(spec, ACCESS_LABEL);
+export const accessLabelOf = (spec: ServiceSpec | undefined): string | undefined =>
+  spec && serviceOrTaskLabel(spec, ACCESS_LABEL);
 
 /** Lists the keys of a service's labels and of its containers' labels. */
-export const labelKeysOf = ({ Labels, TaskTemplate }: ServiceSpec): string[] =>
+export const allLabelKeys = ({ Labels, TaskTemplate }: ServiceSpec): string[] =>
   Object.keys({ ...Labels, ...TaskTemplate.ContainerSpec.Labels });

@@ -10,7 +10,7 @@ export const MAX_RESTORE_BYTES = 64 * 1024 * 1024;
 
 type Hash = (text: string) => string;
 
-export const documentOf = (backup: Backup, sha256: Hash): BackupDocument => ({
+export const toBackupDocument = (backup: Backup, sha256: Hash): BackupDocument => ({
   format: FORMAT,
   version: VERSION,
   sha256: sha256(JSON.stringify(backup)),
@@ -18,7 +18,7 @@ export const documentOf = (backup: Backup, sha256: Hash): BackupDocument => ({
 });
 
 /** Says why a file's JSON cannot be restored, in words that follow the file's name. Null: the file is whole. */
-export function faultOfDocument(value: unknown, sha256: Hash): string | null {
+export function backupDocumentFault(value: unknown, sha256: Hash): string | null {
   const { format, version, sha256: sum, backup } = (value ?? {}) as Partial<BackupDocument>;
   if (format !== FORMAT || typeof version !== 'number' || backup === undefined)
     return 'is not a shoal backup';

@@ -1,16 +1,16 @@
 /** Checks and describes the settings of scheduled backups. */
-import { KEEP_RULES, type Keep, type ListedBackup, type MeshBackupSettings } from '../contract/backups.ts';
+import { KEEP_RULES, type Retention, type ListedBackup, type MeshBackupSettings } from '../contract/backups.ts';
 
-export const TESTED_RESTIC = '0.18.1';
-export const RESTIC_IMAGE = `restic/restic:${TESTED_RESTIC}`;
+export const TESTED_RESTIC_VERSION = '0.18.1';
+export const RESTIC_IMAGE = `restic/restic:${TESTED_RESTIC_VERSION}`;
 
 /** The name of the backup with the mesh's settings. No stack or volume can have it. */
-export const MESH_BACKUP = '@mesh';
-export const DEFAULT_SCHEDULE = '30 2 * * *';
-export const DEFAULT_KEEP: Keep = { daily: 7, weekly: 4, monthly: 6 };
+export const MESH_BACKUP_NAME = '@mesh';
+export const DEFAULT_BACKUP_CRON = '30 2 * * *';
+export const DEFAULT_RETENTION: Retention = { daily: 7, weekly: 4, monthly: 6 };
 
-export const MAX_KEPT = 100_000;
-export const kindOfAddress = (to: string): 's3' | 'sftp' | 'folder' =>
+export const MAX_RETENTION = 100_000;
+export const repositoryKind = (to: string): 's3' | 'sftp' | 'folder' =>
   to.startsWith('s3:') ? 's3' : to.startsWith('sftp:') ? 'sftp' : 'folder';
 
 const FORMS = {
@@ -25,35 +25,35 @@ const EXAMPLES = {
 };
 
 /** Returns what is wrong with the address of a repository, or null. The line omits the address, which may contain a password. */
-export function addressFault(to: string): string | null {
-  const kind = kindOfAddress(to);
+export function repositoryFault(to: string): string | null {
+  const kind = repositoryKind(to);
   return FORMS[kind].test(to) && to.length <= 500 ? null : `expected an address such as ${EXAMPLES[kind]}`;
 }
 
 /** Returns one spelling for all usual ways to write the address of a repository. */
-export const plainAddress = (to: string): string => to.replace(/^s3:https?:\/\//, 's3:').replace(/\/+$/, '');
+export const normalizeRepository = (to: string): string => to.replace(/^s3:https?:\/\//, 's3:').replace(/\/+$/, '');
 
 /** True if the repositories are the same, or one lies in the other. */
-export function addressesOverlap(one: string, other: string): boolean {
-  const [a, b] = [`${plainAddress(one)}/`, `${plainAddress(other)}/`];
+export function repositoriesOverlap(one: string, other: string): boolean {
+  const [a, b] = [`${normalizeRepository(one)}/`, `${normalizeRepository(other)}/`];
   return a.startsWith(b) || b.startsWith(a);
 }
 
 /** restic ignores a byte order mark, and the space around a password. */
-export const isSamePassword = (one: string, other: string): boolean => one.trim() === other.trim();
+export const isSameResticPassword = (one: string, other: string): boolean => one.trim() === other.trim();
 
-export const keepText = (keep: Keep | null): string =>
+export const describeRetention = (keep: Retention | null): string =>
   keep ? KEEP_RULES.flatMap((rule) => (keep[rule] ? `${rule} ${keep[rule]}` : [])).join(', ') : 'all';
 
-export const scheduleText = (settings: Omit<MeshBackupSettings, 'keep'>): string =>
+export const describeBackupSchedule = (settings: Omit<MeshBackupSettings, 'keep'>): string =>
   `${settings.schedule} (${settings.timezone ?? 'UTC'})${settings.beforeRelease ? ', and before each release' : ''}`;
 
 /** Cuts an ISO time to whole seconds, as commands show and take it. */
-export const secondOf = (time: string): string => `${time.slice(0, 19)}Z`;
+export const truncateToSeconds = (time: string): string => `${time.slice(0, 19)}Z`;
 
-export const deletedText = (deleted: readonly ListedBackup[]): string =>
-  deleted.map(({ id, at, dataAt }) => `${id.slice(0, 8)} of ${secondOf(dataAt ?? at)}`).join(', ');
+export const describeBackups = (deleted: readonly ListedBackup[]): string =>
+  deleted.map(({ id, at, dataAt }) => `${id.slice(0, 8)} of ${truncateToSeconds(dataAt ?? at)}`).join(', ');
 
 /** The message for a restore whose host was lost after it had received all files. */
-export const unknownOutcome = (volume: string): string =>
+export const unknownRestoreMessage = (volume: string): string =>
   `the outcome is unknown: ${volume} is complete, but may have either the restored files or its previous ones. It was restored if \`shoal volume ls\` shows the previous ones as set aside; otherwise check its contents`;

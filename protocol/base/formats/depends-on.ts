@@ -1,4 +1,4 @@
-import { CONDITIONS, type Dependency } from '../contract/services.ts';
+import { START_CONDITIONS, type Dependency } from '../contract/services.ts';
 
 export const dependsOnText = (dependencies: readonly Dependency[]): string =>
   dependencies
@@ -15,7 +15,7 @@ export function readDependsOn(text: string): Dependency[] | null {
 
 function readDependency(text: string): Dependency | null {
   const [service, condition, ...words] = text.split(':');
-  const known = CONDITIONS.find((one) => one === condition);
+  const known = START_CONDITIONS.find((one) => one === condition);
   if (!service || !known || !words.every((word) => word === 'restart' || word === 'optional')) return null;
   return {
     service,
@@ -29,7 +29,7 @@ function readDependency(text: string): Dependency | null {
  * Returns the names of services that form a dependency cycle, with the first name repeated at the end. Null:
  * no cycle can be reached from `names`.
  */
-export function findCircle(
+export function findDependencyCycle(
   names: readonly string[],
   waitsFor: (name: string) => readonly string[],
 ): string[] | null {

@@ -4,14 +4,14 @@ import type { AccessRuleInfo } from '../contract/access.ts';
 import type { KnownDomain } from '../contract/state.ts';
 
 /** Directories of the certificate authorities that have a short name. */
-export const AUTHORITIES = {
+export const ACME_DIRECTORIES = {
   letsencrypt: 'https://acme-v02.api.letsencrypt.org/directory',
   staging: 'https://acme-staging-v02.api.letsencrypt.org/directory',
 } as const;
 
 /** A mesh gets this Caddy with its first domain, and keeps it through upgrades of shoal (rule E9). */
-export const DEFAULT_CADDY = '2.11.9';
-export const DEFAULT_PROXY_IMAGE = `caddy:${DEFAULT_CADDY}`;
+export const DEFAULT_CADDY_VERSION = '2.11.9';
+export const DEFAULT_PROXY_IMAGE = `caddy:${DEFAULT_CADDY_VERSION}`;
 
 /** Returns one line for each fault, prefixed with all names that have this fault. */
 export function faultLines(all: readonly { name: string; faults: readonly string[] }[]): string[] {
@@ -25,16 +25,16 @@ export function faultLines(all: readonly { name: string; faults: readonly string
   );
 }
 
-export const unconfirmedText = ({
+export const unconfirmedRuleMessage = ({
   name,
   unconfirmed,
 }: Pick<AccessRuleInfo, 'name' | 'unconfirmed'>): string =>
   `the access rule of ${name} has not been confirmed by ${unconfirmed.map(({ host, state }) => `${host} (${state})`).join(', ')}`;
 
-export const NO_PORT = -1;
+export const NO_ROUTE_PORT = -1;
 
-/** The rows of a domain in a table. A user's wildcard has no route, and gets a row with `NO_PORT`. */
-export const shownRoutes = ({ routes }: Pick<KnownDomain, 'routes'>): KnownDomain['routes'] =>
+/** The rows of a domain in a table. A user's wildcard has no route, and gets a row with `NO_ROUTE_PORT`. */
+export const domainTableRoutes = ({ routes }: Pick<KnownDomain, 'routes'>): KnownDomain['routes'] =>
   routes.length > 0
     ? routes.toReversed()
-    : [{ path: '', service: '', port: NO_PORT, redirect: null, tasks: 0, access: '' }];
+    : [{ path: '', service: '', port: NO_ROUTE_PORT, redirect: null, tasks: 0, access: '' }];

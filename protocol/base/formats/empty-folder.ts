@@ -11,7 +11,7 @@ type Open = (path: string) => {
 const PLACEHOLDER =
   /^(\.git(keep|ignore)|\.keep(me)?|\.placeholder|\.empty|\.DS_Store|lost\+found|readme(\.\w+)?)$/i;
 
-export const isPlaceholder = (name: string): boolean => PLACEHOLDER.test(name);
+export const isPlaceholderFile = (name: string): boolean => PLACEHOLDER.test(name);
 
 /** A folder with more entries counts as filled, so that the search ends soon. */
 const MAX_ENTRIES = 100;
@@ -24,7 +24,7 @@ export function isEmptyFolder(path: string, open: Open): boolean {
     try {
       for (let entry = dir.readSync(); entry; entry = dir.readSync()) {
         if (++entries > MAX_ENTRIES) return false;
-        if (isPlaceholder(entry.name)) continue;
+        if (isPlaceholderFile(entry.name)) continue;
         if (!entry.isDirectory() || !isEmpty(`${folder}/${entry.name}`)) return false;
       }
       return true;

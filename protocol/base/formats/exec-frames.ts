@@ -40,7 +40,7 @@ export function exitFrame(code: number): Uint8Array {
   return execFrame(EXEC_FRAME.exit, payload);
 }
 
-export const exitCodeOf = ({ payload }: ExecFrame): number =>
+export const readExitFrame = ({ payload }: ExecFrame): number =>
   payload.length === 4 ? new DataView(payload.buffer, payload.byteOffset).getInt32(0) : -1;
 
 export function resizeFrame(columns: number, rows: number): Uint8Array {
@@ -52,7 +52,7 @@ export function resizeFrame(columns: number, rows: number): Uint8Array {
 }
 
 /** Reads the size in a `resize` frame; null if the frame is wrong. */
-export function sizeOf({ payload }: ExecFrame): { columns: number; rows: number } | null {
+export function readResizeFrame({ payload }: ExecFrame): { columns: number; rows: number } | null {
   if (payload.length !== 4) return null;
   const view = new DataView(payload.buffer, payload.byteOffset);
   return { columns: view.getUint16(0), rows: view.getUint16(2) };

@@ -1,11 +1,11 @@
 /** The names and limits of configs, secrets and logins. */
-import { DOMAIN_KINDS, type DomainKind, type FileKind, type StoredFile } from '../contract/files.ts';
+import { DOMAIN_FILE_KINDS, type DomainFileKind, type FileKind, type StoredFile } from '../contract/files.ts';
 
-export const isDomainKind = (kind: string): kind is DomainKind => DOMAIN_KINDS.some((one) => one === kind);
+export const isDomainFileKind = (kind: string): kind is DomainFileKind => DOMAIN_FILE_KINDS.some((one) => one === kind);
 
 const SMALL = 64 * 1024;
 /** Size limit of one version, as with Docker. */
-export const MAX_BYTES: Record<FileKind, number> = {
+export const MAX_BYTES_BY_FILE_KIND: Record<FileKind, number> = {
   config: 1000 * 1024,
   secret: 500 * 1024,
   login: SMALL,
@@ -16,14 +16,14 @@ export const MAX_BYTES: Record<FileKind, number> = {
   certificate: SMALL,
 };
 /** Size limit of all present files of one stack: they must fit into one request. */
-export const MAX_STACK_BYTES = 2000 * 1024;
+export const MAX_STACK_FILE_BYTES = 2000 * 1024;
 
-export const FILE_NAME = /^[a-zA-Z0-9][\w.-]{0,99}$/;
+export const FILE_NAME_PATTERN = /^[a-zA-Z0-9][\w.-]{0,99}$/;
 /** A registry name may have a port. */
-export const REGISTRY_NAME = /^[a-zA-Z0-9][\w.-]{0,200}(:\d{1,5})?$/;
+export const REGISTRY_NAME_PATTERN = /^[a-zA-Z0-9][\w.-]{0,200}(:\d{1,5})?$/;
 
 /** Names a file in a list of files of all kinds. */
-export function titleOf({ kind, name }: Pick<StoredFile, 'kind' | 'name'>): string {
+export function storedFileTitle({ kind, name }: Pick<StoredFile, 'kind' | 'name'>): string {
   if (kind === 'account') return 'the ACME account';
-  return isDomainKind(kind) ? `the ${kind} of ${name}` : name;
+  return isDomainFileKind(kind) ? `the ${kind} of ${name}` : name;
 }

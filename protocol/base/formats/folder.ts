@@ -10,17 +10,17 @@ const SYSTEM =
 export const isSystemPath = (path: string): boolean => SYSTEM.test(path);
 
 /** True for the paths of the kernel and for sockets, which hold no files of users. */
-export const isVolatilePath = (path: string): boolean =>
+export const isKernelOrSocketPath = (path: string): boolean =>
   /^\/$|^\/(?:proc|sys|dev|run|var\/run)(?:\/|$)|\.sock$/.test(path);
 
 /** True for a system path at which a user may keep data. That excludes the paths of the kernel, of Docker and of the time zone. */
-export const mayHoldData = (path: string): boolean =>
+export const isSystemDataPath = (path: string): boolean =>
   isSystemPath(path) &&
-  !isVolatilePath(path) &&
+  !isKernelOrSocketPath(path) &&
   !/^\/(?:var\/lib\/(?:docker|containerd)|etc\/(?:localtime|timezone))(?:\/|$)/.test(path);
 
 /** True for paths such as `/library`, which `isSystemPath` matches only because its pattern also covers `/lib64`. */
-export const onlyLooksLikeSystemPath = (path: string): boolean =>
+export const isFalseSystemPath = (path: string): boolean =>
   /^\/lib(?!(?:x?32|64|exec)?(?:\/|$))/.test(path);
 
 /** Normalizes an absolute path: without `.`, `..` and needless slashes. One folder must not count as two. */
@@ -34,18 +34,18 @@ export function cleanPath(path: string): string {
 }
 
 /** True if the path lies below the folder, or is the folder itself. */
-export const isBelow = (path: string, folder: string): boolean =>
+export const isWithin = (path: string, folder: string): boolean =>
   folder === '/' || `${path}/`.startsWith(`${folder}/`);
 
 /** True if a name as in `shoal volume ls` is that of a bind mount. Names of named volumes contain no slash. */
-export const isFolder = (name: string): boolean => name.startsWith('/');
+export const isBindPath = (name: string): boolean => name.startsWith('/');
 
 /** True for the types of file systems that other machines may have too. */
-export const isServerType = (type: string): boolean =>
+export const isNetworkFileSystem = (type: string): boolean =>
   /^(nfs4?|cifs|smb3?|9p|ceph|glusterfs|fuse\..+)$/.test(type);
 
 /** True if a volume of this driver, with this `type` among its options, is the same on every host. Plugins count as file servers. */
-export const isOnServer = (driver: string, type = ''): boolean => driver !== 'local' || isServerType(type);
+export const isRemoteDriver = (driver: string, type = ''): boolean => driver !== 'local' || isNetworkFileSystem(type);
 
 /** Docker's bind propagation modes: how later mounts below a folder spread between host and container. */
-export const PROPAGATIONS = ['private', 'rprivate', 'shared', 'rshared', 'slave', 'rslave'] as const;
+export const BIND_PROPAGATIONS = ['private', 'rprivate', 'shared', 'rshared', 'slave', 'rslave'] as const;

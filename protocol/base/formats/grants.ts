@@ -1,8 +1,8 @@
 /** Reads, compares and prints grants (rule A10). */
 import type { Grant, GrantKind } from '../contract/users.ts';
-import { shellWord } from '../text/shell-word.ts';
-import { unlessPublic } from './access.ts';
-import { FILE_NAME } from './files.ts';
+import { shellQuote } from '../text/shell-word.ts';
+import { ruleUnlessPublic } from './access.ts';
+import { FILE_NAME_PATTERN } from './files.ts';
 import { isPortText, readRoutes, routeText } from './route.ts';
 
 /** Stands for the number of a port that the engine chooses. */
@@ -25,14 +25,14 @@ function cleanName({ kind, name }: Grant): string | null {
     const [, number = ''] = PORT.exec(name) ?? [];
     return isPortText(number) || number === AUTO_PORT ? name.toLowerCase().replace(/\/tcp$/, '') : null;
   }
-  if (kind !== 'domain') return (kind === 'volume' ? VOLUME : FILE_NAME).test(name) ? name : null;
+  if (kind !== 'domain') return (kind === 'volume' ? VOLUME : FILE_NAME_PATTERN).test(name) ? name : null;
   const routes = readRoutes(name);
   const [route, ...more] = 'why' in routes ? [] : routes;
   return route && more.length === 0 ? routeText({ ...route, port: null, redirect: null }) : null;
 }
 
 /** Converts a grant that an admin has typed into its stored form. */
-export function readGrant(typed: Grant): Grant | { why: string } {
+export function normalizeGrant(typed: Grant): Grant | { why: string } {
   const { kind } = typed;
   const name = cleanName(typed);
   return name === null ? { why: `--${kind} ${typed.name}: write it like ${EXAMPLES[kind]}` } : { kind, name };
@@ -46,7 +46,7 @@ export function baseName({ kind, name }: Grant): string {
 }
 
 /** Returns a key that is equal for all grants of one port, domain, volume, network or file. */
-export const subjectOf = (grant: Grant): string => `${grant.kind} ${baseName(grant)}`;
+export const grantSubject = (grant: Grant): string => `${grant.kind} ${baseName(grant)}`;
 
 export const grantText = ({ kind, name }: Grant): string => `the ${kind} ${name}`;
 
@@ -56,16 +56,16 @@ export const uniqueGrants = <One extends Grant>(all: readonly One[]): One[] => [
 ];
 
 /** True for the grants that only one stack can have. */
-export const isExclusive = ({ kind }: Grant): boolean => kind === 'port' || kind === 'domain';
+export const isExclusiveGrant = ({ kind }: Grant): boolean => kind === 'port' || kind === 'domain';
 
 /** True if this text of `shoal.access` leaves a domain or some of its paths open. */
-export const isOpening = (access: string | undefined): boolean =>
-  access !== undefined && (unlessPublic(access) === undefined || /[\s,](?:except|only)[\s,]/.test(access));
+export const leavesPathsOpen = (access: string | undefined): boolean =>
+  access !== undefined && (ruleUnlessPublic(access) === undefined || /[\s,](?:except|only)[\s,]/.test(access));
 
-export function covers(held: Grant, needed: Grant): boolean {
+export function grantCovers(held: Grant, needed: Grant): boolean {
   if (held.kind !== needed.kind) return false;
   if (held.kind === 'domain') {
-    const isFree = unlessPublic(held.access) === undefined && !isOpening(needed.access);
+    const isFree = ruleUnlessPublic(held.access) === undefined && !leavesPathsOpen(needed.access);
     return held.name === needed.name && (isFree || held.access === needed.access);
   }
   const base = baseName(needed);
@@ -73,10 +73,10 @@ export function covers(held: Grant, needed: Grant): boolean {
   return [needed.name, base, ...readOnly].includes(held.name);
 }
 
-export function grantWords(verb: 'grant' | 'revoke', stack: string, grants: readonly Grant[]): string[] {
+export function grantArgs(verb: 'grant' | 'revoke', stack: string, grants: readonly Grant[]): string[] {
   const flags = uniqueGrants(grants).flatMap(({ kind, name }) => [`--${kind}`, name]);
   return ['shoal', 'stack', verb, stack, ...flags];
 }
 
 export const grantCommand = (verb: 'grant' | 'revoke', stack: string, grants: readonly Grant[]): string =>
-  `\`${grantWords(verb, stack, grants).map(shellWord).join(' ')}\``;
+  `\`${grantArgs(verb, stack, grants).map(shellQuote).join(' ')}\``;

@@ -20,11 +20,11 @@ export function withoutDigest(image: string): string {
 }
 
 /** Removes tag and digest: `nginx` for `docker.io/library/nginx:1.31`. */
-export const repositoryOf = (image: string): string =>
+export const imageRepository = (image: string): string =>
   familiarImage(image.replace(/@.*/, '')).replace(/:[^:/]*$/, '');
 
 /** Registry at the start of a name; null means Docker's own. */
-export function registryIn(image: string): string | null {
+export function imageRegistry(image: string): string | null {
   const [first = '', ...rest] = image.split('/');
   const isHost = rest.length > 0 && (/[.:A-Z]/.test(first) || first === 'localhost');
   return isHost ? first : null;
@@ -38,7 +38,7 @@ const TAG = /^\w[\w.-]{0,127}$/;
 const DIGEST = /^(sha256:[0-9a-f]{64}|sha384:[0-9a-f]{96}|sha512:[0-9a-f]{128})$/;
 
 /** Says why Docker would refuse this name and how to write it; null if the name is correct. */
-export function imageFault(image: string): string | null {
+export function imageNameFault(image: string): string | null {
   const fault = image === '' ? 'it is empty: write NAME:TAG' : faultOf(image);
   return fault && `'${image}' is not a valid image name: ${fault}`;
 }
@@ -72,7 +72,7 @@ function nameFault(name: string): string | null {
     .join('/');
   if (filled === '') return 'there is no name: write NAME:TAG';
   if (filled !== name) return `there is nothing before or after a '/': write '${filled}'`;
-  const host = registryIn(name);
+  const host = imageRegistry(name);
   if (host !== null && !HOST.test(host)) return `'${host}' is not a registry address: write HOST:PORT/NAME`;
   const path = host === null ? name : name.slice(host.length + 1);
   const wrong = path.split('/').find((part) => !PART.test(part));
@@ -86,11 +86,11 @@ function nameFault(name: string): string | null {
 }
 
 /** Short name of an image: with its tag, or with the first letters of its digest if it has no tag or is an upload. */
-export const imageText = (image: string): string =>
+export const shortImageName = (image: string): string =>
   withoutDigest(image).replace(/((?:sha\d+|^shoal\.invalid\/.*):[0-9a-f]{12})[0-9a-f]+$/, '$1');
 
 /** `nginx:1.31 (869a757fa1ed)`: tag and digest, for lists in which one tag stands for several images. */
-export const pinnedText = (image: string): string => {
+export const imageWithShortDigest = (image: string): string => {
   const digest = withoutDigest(image) === image ? undefined : digestOf(image)?.split(':')[1];
-  return imageText(image) + (digest === undefined ? '' : ` (${digest.slice(0, 12)})`);
+  return shortImageName(image) + (digest === undefined ? '' : ` (${digest.slice(0, 12)})`);
 };

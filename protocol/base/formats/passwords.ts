@@ -5,7 +5,7 @@ const SECRET = /pass|pwd|secret|token|key|credential/i;
 /** Values that have a password in them: `--requirepass x`, `password=x`, `postgres://ann:x@db`. */
 const HAS_SECRET = /(pass(word|wd)?|pwd|secret|token|key)["']?[\s=:,]|:[^/:@\s]+@/i;
 
-export const HIDDEN = '(hidden)';
+export const REDACTED_TEXT = '(hidden)';
 
 export const looksSecret = (name: string, value: string): boolean =>
   SECRET.test(name) || HAS_SECRET.test(value);

@@ -1,7 +1,7 @@
 /** Groups a list of problems by `causedBy`, so that each cause is shown once. */
 
 import type { Fix, Problem } from '../contract/problems.ts';
-import { roleOf, subjectId } from './problem-kinds.ts';
+import { causalRoleOf, problemSubjectId } from './problem-kinds.ts';
 
 export interface ProblemGroup {
   cause: Problem;
@@ -29,7 +29,7 @@ const isAboutData = ({ kind, failover }: Problem): boolean =>
 
 /** Returns the problems of a group whose fixes are shown. Fixing these also ends the other problems of the group (rule U16). */
 export function problemsToFix({ cause, effects }: ProblemGroup): Problem[] {
-  if (roleOf(cause) === 'loss') {
+  if (causalRoleOf(cause) === 'loss') {
     const waiting = effects.filter(isAboutData);
     return waiting.length === 0 || cause.fixes?.some(({ command }) => command) ? [cause] : waiting;
   }
@@ -41,23 +41,23 @@ export function problemsToFix({ cause, effects }: ProblemGroup): Problem[] {
 }
 
 /** For lists that are not grouped: removes the fixes of problems that end when another problem is fixed. */
-export function withShownFixes(problems: readonly Problem[]): Problem[] {
+export function withoutRedundantFixes(problems: readonly Problem[]): Problem[] {
   const toFix = new Set(groupProblems(problems).flatMap(problemsToFix));
   return problems.map((problem) => (toFix.has(problem) ? problem : { ...problem, fixes: [] }));
 }
 
 /** Returns the problem whose command helps most: data that waits needs a decision, and failing tasks have logs. */
-export const nextStepOf = ({ cause, effects }: ProblemGroup): Problem =>
+export const mostActionableProblem = ({ cause, effects }: ProblemGroup): Problem =>
   [cause, ...effects].find(isAboutData) ??
-  [cause, ...effects].find((one) => roleOf(one) === 'failure' && subjectId(one) === subjectId(cause)) ??
+  [cause, ...effects].find((one) => causalRoleOf(one) === 'failure' && problemSubjectId(one) === problemSubjectId(cause)) ??
   cause;
 
 /** True if a fix runs this command, with or without more flags. */
-export const isAmongFixes = (command: string, fixes: readonly Fix[] = []): boolean =>
+export const isCommandOfFixes = (command: string, fixes: readonly Fix[] = []): boolean =>
   fixes.some((fix) => `${fix.command} `.startsWith(`${command} `));
 
 /** Returns the command that tells more, unless it is one of the fixes. */
-export function furtherCommand(group: ProblemGroup): string | undefined {
-  const { command } = nextStepOf(group);
-  return problemsToFix(group).some(({ fixes }) => isAmongFixes(command, fixes)) ? undefined : command;
+export function detailsCommand(group: ProblemGroup): string | undefined {
+  const { command } = mostActionableProblem(group);
+  return problemsToFix(group).some(({ fixes }) => isCommandOfFixes(command, fixes)) ? undefined : command;
 }

@@ -1,6 +1,6 @@
 /** Declares how each kind of problem is treated. A new kind does not compile until it has every answer. */
 import type { Problem, ProblemKind } from '../contract/problems.ts';
-import type { Weight } from '../contract/services.ts';
+import type { ProblemWeight } from '../contract/services.ts';
 
 interface Treatment {
   /** for how many seconds it must last before an alert is sent */
@@ -18,7 +18,7 @@ interface Treatment {
   /** problems of this kind that begin together make one alert, as after a power cut */
   isShared: boolean;
   /** the highest weight that such a problem can have for a service's release; null: none */
-  weight: Weight | null;
+  weight: ProblemWeight | null;
   /** a reboot mutes it if the host affects its subject, has one of its standby copies, or is in the mesh at all; null: never */
   reboot: 'subject' | 'copies' | 'mesh' | null;
 }
@@ -85,8 +85,8 @@ export const PROBLEM_KINDS: Record<ProblemKind, Treatment> = {
 };
 
 /** A later version may report kinds that this one does not know. */
-export const roleOf = ({ kind }: Pick<Problem, 'kind'>): Treatment['role'] =>
+export const causalRoleOf = ({ kind }: Pick<Problem, 'kind'>): Treatment['role'] =>
   PROBLEM_KINDS[kind]?.role ?? 'alone';
 
 /** Returns the id of the problem's subject, which follows the topic in its key. */
-export const subjectId = ({ key }: Pick<Problem, 'key'>): string => key.slice(key.indexOf(':') + 1);
+export const problemSubjectId = ({ key }: Pick<Problem, 'key'>): string => key.slice(key.indexOf(':') + 1);

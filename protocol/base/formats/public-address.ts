@@ -1,13 +1,13 @@
 /** Recognizes and normalizes addresses whose packets may cross the internet. */
-import { blockWith, isPrivate } from '../addresses/range.ts';
+import { ipBlockOf, isPrivateRange } from '../addresses/range.ts';
 
-export function isPublic(address: string): boolean {
-  const first = blockWith(address);
-  return first !== undefined && !isPrivate({ first, bits: 24 }) && !/^(?:127|169\.254)\./.test(address);
+export function isPublicIpv4(address: string): boolean {
+  const first = ipBlockOf(address);
+  return first !== undefined && !isPrivateRange({ first, bits: 24 }) && !/^(?:127|169\.254)\./.test(address);
 }
 
 /** Returns the one way in which shoal writes an IPv4 or IPv6 address (RFC 5952). Null: the text is neither. */
-export function plainAddress(written: string): string | null {
+export function canonicalIpAddress(written: string): string | null {
   if (/^(?:(?:25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)\.){4}$/.test(`${written}.`)) return written;
   const [head = [], tail, ...more] = written.split('::').map((half) => (half === '' ? [] : half.split(':')));
   const given = [...head, ...(tail ?? [])];
@@ -20,7 +20,7 @@ export function plainAddress(written: string): string | null {
 }
 
 /** Reads the label `shoal.public-address`. Null: it has something else than one or two addresses. */
-export function addressesIn(label: string): string[] | null {
-  const found = label.split(/[\s,]+/).flatMap((word) => (word === '' ? [] : [plainAddress(word)]));
+export function readPublicAddresses(label: string): string[] | null {
+  const found = label.split(/[\s,]+/).flatMap((word) => (word === '' ? [] : [canonicalIpAddress(word)]));
   return found.length <= 2 && found.every((one) => one !== null) ? found : null;
 }

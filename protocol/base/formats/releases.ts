@@ -1,6 +1,6 @@
 /** Tells by their version numbers which releases work in one mesh (rule K6). */
 
-export const RELEASE = '0.8';
+export const CURRENT_RELEASE = '0.8';
 export const PREVIOUS_RELEASE = '0.7';
 
 /** Releases before this one work with all earlier releases. */
@@ -10,7 +10,7 @@ const numbersOf = (version: string): number[] =>
   version.split('.').map((part) => Number.parseInt(part, 10) || 0);
 
 /** Compares versions number by number. A missing number counts as 0. */
-export function isOlder(version: string, than: string): boolean {
+export function isOlderVersion(version: string, than: string): boolean {
   const own = numbersOf(version);
   const differences = numbersOf(than).map((number, at) => (own[at] ?? 0) - number);
   const first = differences.find((difference) => difference !== 0) ?? 0;
@@ -21,8 +21,8 @@ export function isOlder(version: string, than: string): boolean {
  * Returns the oldest release that works in one mesh with this version, such as `0.4` for `0.5.1`. Null: there is no limit, or
  * the number does not tell it, as for `1.0.0`.
  */
-export function oldestPartnerOf(version: string): string | null {
+export function oldestCompatibleRelease(version: string): string | null {
   const [major, minor = 0] = numbersOf(version);
-  const hasLimit = minor > 0 && !isOlder(version, FIRST_STRICT_RELEASE);
+  const hasLimit = minor > 0 && !isOlderVersion(version, FIRST_STRICT_RELEASE);
   return hasLimit ? `${major}.${minor - 1}` : null;
 }

@@ -3,7 +3,7 @@
 export const HTTP_PORT = 80;
 
 /** Written as `[http://]NAME[:PORT][/PATH]`, or as `[http://]NAME -> OTHER` for a redirect. */
-export interface Route {
+export interface DomainRoute {
   /** in lower case; `*.example.com` stands for all names one level below */
   name: string;
   /** such as `/api`; '': all paths */
@@ -17,7 +17,7 @@ export interface Route {
 }
 
 const PART = '[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?';
-export const DOMAIN_NAME = new RegExp(`^(?=.{1,253}$)(?![\\d.]+$)(?:\\*\\.)?${PART}(?:\\.${PART})*$`);
+export const DOMAIN_NAME_PATTERN = new RegExp(`^(?=.{1,253}$)(?![\\d.]+$)(?:\\*\\.)?${PART}(?:\\.${PART})*$`);
 /** Caddy gives `{`, `*` and `%` a meaning in paths, so they are left out. */
 const PATH = /^(?=.{0,200}$)(?:\/(?!\.\.?(?:\/|$))[\w.~@+=-]+)*$/;
 const FORM = /^(?:(https?):\/\/)?([^:/]*)(?::([^/]*))?(.*)$/is;
@@ -25,14 +25,14 @@ const FORM = /^(?:(https?):\/\/)?([^:/]*)(?::([^/]*))?(.*)$/is;
 export const isWildcard = (name: string): boolean => name.startsWith('*.');
 
 /** Returns a name that can be looked up or visited, also for a wildcard domain. */
-export const sampleName = (name: string): string => name.replace('*', 'any-name');
+export const sampleDomainName = (name: string): string => name.replace('*', 'any-name');
 
 /** The form in which names are compared. */
-export const cleanName = (written: string): string => written.trim().toLowerCase().replace(/\.$/, '');
+export const normalizeDomain = (written: string): string => written.trim().toLowerCase().replace(/\.$/, '');
 
 /** Returns why the name is not a valid domain, or null. */
-export function nameFault(name: string): string | null {
-  if (DOMAIN_NAME.test(name)) return null;
+export function domainNameFault(name: string): string | null {
+  if (DOMAIN_NAME_PATTERN.test(name)) return null;
   if (/[^\0-~]/.test(name)) return 'write the name as it appears in DNS, with xn-- for non-ASCII characters';
   if (/^[\d.]+$/.test(name))
     return 'write a domain name, not an IP address: use `ports` to publish a service on IP addresses';
@@ -41,14 +41,14 @@ export function nameFault(name: string): string | null {
 
 export const isPortText = (text: string): boolean => /^[1-9]\d{0,4}$/.test(text) && Number(text) <= 65_535;
 
-function readRoute(written: string): Route | { why: string } {
+function readRoute(written: string): DomainRoute | { why: string } {
   const refused = (why: string) => ({ why: `'${written.slice(0, 100)}': ${why}` });
   const [from = '', to, ...more] = written.split('->');
   const [, scheme = '', host = '', port, rest = ''] = FORM.exec(from) ?? [];
-  const name = cleanName(host);
+  const name = normalizeDomain(host);
   const path = rest.replace(/\/\*?$/, '');
-  const redirect = to === undefined ? null : cleanName(to.replace(/^https?:\/\/|\/$/gi, ''));
-  const fault = nameFault(name) ?? (redirect === null ? null : nameFault(redirect));
+  const redirect = to === undefined ? null : normalizeDomain(to.replace(/^https?:\/\/|\/$/gi, ''));
+  const fault = domainNameFault(name) ?? (redirect === null ? null : domainNameFault(redirect));
   if (fault !== null) return refused(fault);
   if (port !== undefined && !isPortText(port))
     return refused('after the colon write the port of the container, 1 to 65535');
@@ -62,16 +62,16 @@ function readRoute(written: string): Route | { why: string } {
 }
 
 /** The routes of a service are stored in a label, and no host reads a longer one. */
-export const MAX_ROUTES_LENGTH = 4_096;
-export const TOO_MANY_ROUTES = `the domains of a service may have ${MAX_ROUTES_LENGTH} characters together: use a wildcard such as *.example.com, or spread them over several services`;
+export const MAX_ROUTES_LABEL_LENGTH = 4_096;
+export const TOO_MANY_ROUTES = `the domains of a service may have ${MAX_ROUTES_LABEL_LENGTH} characters together: use a wildcard such as *.example.com, or spread them over several services`;
 
 /** Reads routes that commas, spaces or new lines separate. */
-export function readRoutes(text: string): Route[] | { why: string } {
+export function readRoutes(text: string): DomainRoute[] | { why: string } {
   const words = text
     .replace(/\s+/g, ' ')
     .replace(/ ?-> ?/g, '->')
     .split(/[ ,]/);
-  const routes: Route[] = [];
+  const routes: DomainRoute[] = [];
   for (const word of words.filter((one) => one !== '')) {
     const route = readRoute(word);
     if ('why' in route) return route;
@@ -80,8 +80,8 @@ export function readRoutes(text: string): Route[] | { why: string } {
   return routes;
 }
 
-export const routeText = ({ name, path, port, isPlain, redirect }: Route): string =>
+export const routeText = ({ name, path, port, isPlain, redirect }: DomainRoute): string =>
   `${isPlain ? 'http://' : ''}${name}${port ? `:${port}` : ''}${path}${redirect ? ` -> ${redirect}` : ''}`;
 
 /** Two routes with one key would take the same requests. Caddy ignores the letter case of paths. */
-export const routeKey = ({ name, path }: Pick<Route, 'name' | 'path'>): string => name + path.toLowerCase();
+export const routeKey = ({ name, path }: Pick<DomainRoute, 'name' | 'path'>): string => name + path.toLowerCase();

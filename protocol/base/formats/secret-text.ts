@@ -21,7 +21,7 @@ function ofUtf16(bytes: Uint8Array, isLittleEndian: boolean): string | null {
  * Returns null if the bytes are no text. Only a byte order mark makes them UTF-16, as in restic's `--password-file`, so the same file
  * opens the repository without shoal.
  */
-export function decodeSecret(bytes: Uint8Array): string | null {
+export function decodeSecretText(bytes: Uint8Array): string | null {
   const [first, second] = bytes;
   if (first === 0xff && second === 0xfe) return ofUtf16(bytes, true);
   if (first === 0xfe && second === 0xff) return ofUtf16(bytes, false);

@@ -10,14 +10,14 @@ export const DOMAINS_LABEL = 'shoal.host';
 /** the [access rule](../guides/domains-and-https.md#restrict-access) for all domains of the service, such as `staff, only /admin` or `staff, except /api/health`; `public`: none */
 export const ACCESS_LABEL = 'shoal.access';
 /** [`compress`, `sticky`, `strip-path` and `https-task`](../guides/domains-and-https.md#set-proxy-options), with commas; `sticky=a.example.com/api` is for one route */
-export const OPTIONS_LABEL = 'shoal.proxy-options';
+export const PROXY_OPTIONS_LABEL = 'shoal.proxy-options';
 
 // ## In `Labels` of a ServiceSpec
 
 /** `expose`: the port of domains that name none, unless the first published port may serve HTTP */
 export const DEFAULT_PORT_LABEL = 'shoal.default-port';
 /** `expose`: its TCP ports, such as `80,8000-8010`, unless `shoal.default-port` has the only one. `none` for `expose: []`: new tasks need not listen. */
-export const LISTENS_LABEL = 'shoal.listens'; // rule C57
+export const LISTEN_PORTS_LABEL = 'shoal.listens'; // rule C57
 /** `x-shoal: {allow_other_writers: true}`: tasks wait for no other writer of their volumes */
 export const OTHER_WRITERS_LABEL = 'shoal.allow-other-writers'; // rule D16
 /** `:z` and `:Z`: the sources of bind mounts that get an SELinux label, as in `{"/srv/db":"Z"}` */
@@ -25,13 +25,13 @@ export const SELINUX_LABEL = 'shoal.selinux';
 /** `x-shoal: {metrics: true}`: the tasks may read the metrics of all agents */
 export const METRICS_LABEL = 'shoal.metrics';
 /** `x-shoal: {once: ...}`: `true` or `false` */
-export const ONCE_LABEL = 'shoal.once'; // rule C67
+export const RUN_ONCE_LABEL = 'shoal.once'; // rule C67
 /** `x-shoal: {runs: ...}`: `once`, `changed` or `always` */
-export const RUNS_LABEL = 'shoal.runs'; // rule C67
+export const RUN_POLICY_LABEL = 'shoal.runs'; // rule C67
 /** written by `shoal compose up` for a service without `restart` or `deploy`: a task that exits with code 0 has finished */
-export const FINISHES_LABEL = 'shoal.finishes'; // rule C67
+export const MAY_FINISH_LABEL = 'shoal.finishes'; // rule C67
 /** `build`: the checksum of the sources, and the id of the image that was built from them */
-export const SOURCES_LABEL = 'shoal.sources'; // rule N20
+export const BUILD_SOURCES_LABEL = 'shoal.sources'; // rule N20
 /** `x-shoal: {autoscale: ...}`: such as `max=8,cpus=0.6` */
 export const AUTOSCALE_LABEL = 'shoal.autoscale'; // rule U20
 /** `x-shoal: {rebalance: ...}`: `true` or `false` */
@@ -39,11 +39,11 @@ export const REBALANCE_LABEL = 'shoal.rebalance'; // rule C43
 /** `x-shoal: {site: ...}` of the file: the site at which the service prefers to run */
 export const STACK_SITE_LABEL = 'shoal.site'; // rule C61
 /** `x-shoal: {unhealthy: ...}`: `restart` or `keep` */
-export const UNHEALTHY_LABEL = 'shoal.unhealthy'; // rule C53
+export const UNHEALTHY_POLICY_LABEL = 'shoal.unhealthy'; // rule C53
 /** `x-shoal: {watch_requests: ...}`: `true` or `false` */
 export const WATCH_REQUESTS_LABEL = 'shoal.watch-requests'; // rule C29
 /** `x-shoal: {update: ...}`: `false`, or settings such as `every=1h,min_age=1d,with_volumes` */
-export const UPDATE_LABEL = 'shoal.update'; // rule I1
+export const AUTO_UPDATE_LABEL = 'shoal.update'; // rule I1
 /** `x-shoal: {backup: ...}` of the file and of its volumes: a list in JSON, with [one entry for each backup](limits.md#back-up) */
 export const BACKUP_LABEL = 'shoal.backup'; // rule G1
 /** `x-shoal: {copies: ...}` at its volumes: settings such as `shop_data:copies=1,failover=auto,every=1m`, separated by `;` */
@@ -51,7 +51,7 @@ export const STANDBY_LABEL = 'shoal.copies'; // rule F1
 /** `x-shoal: {failover: fenced}` at its volumes: their names, separated by commas. `shoal.copies` has their other settings. */
 export const FENCED_LABEL = 'shoal.fenced'; // rule F8
 /** `x-shoal: {max_pause: ...}` at its volumes: such as `shop_data=10s`, separated by commas. `shoal.copies` has their other settings. */
-export const MAX_PAUSE_LABEL = 'shoal.max-pause'; // rule M5
+export const MAX_SYNC_PAUSE_LABEL = 'shoal.max-pause'; // rule M5
 /** `x-shoal: {shared: true}` at its bind mounts, and at volumes that bind a folder: the paths, as a list in JSON */
 export const SHARED_FOLDERS_LABEL = 'shoal.shared-folders'; // rule D26
 /** `x-shoal: {data: true}` at its bind mounts, and written by each deploy: the [system paths that hold its data](../guides/volumes.md#keep-data-in-a-system-folder), as a list in JSON */
@@ -67,17 +67,17 @@ export const DEPENDS_ON_LABEL = 'shoal.depends-on';
 /** `pull_policy`: `always`, `missing` or `never` */
 export const PULL_POLICY_LABEL = 'shoal.pull-policy';
 /** `external` volumes of the service, separated by commas: all replicas use the same ones */
-export const EXTERNAL_LABEL = 'shoal.external'; // A mark in the mounts would replace containers.
+export const EXTERNAL_VOLUMES_LABEL = 'shoal.external'; // A mark in the mounts would replace containers.
 /** the numbers that the mesh has chosen for ports of Docker's clients, separated by commas */
 export const CHOSEN_PORTS_LABEL = 'shoal.chosen-ports';
 /** `attachable`: those of its networks that plain containers may join, separated by commas */
 export const ATTACHABLE_LABEL = 'shoal.attachable';
 /** `driver_opts: {encrypted: ...}`: those of its networks that need encryption, separated by commas */
-export const ENCRYPTED_LABEL = 'shoal.encrypted';
+export const ENCRYPTED_NETWORKS_LABEL = 'shoal.encrypted';
 /** the routes of `shoal domain add`; a deploy keeps them */
-export const EXPOSED_LABEL = 'shoal.exposed';
+export const ADDED_ROUTES_LABEL = 'shoal.exposed';
 /** the proxy options of `shoal domain add`; a deploy keeps them */
-export const EXPOSED_OPTIONS_LABEL = 'shoal.exposed-options';
+export const ADDED_PROXY_OPTIONS_LABEL = 'shoal.exposed-options';
 /** the access rule in force, from `shoal.access` or `shoal domain add --access` */
 export const ACCESS_RULE_LABEL = 'shoal.locked'; // rule E17
 /** written by `shoal stop`: the service runs no task. A deploy removes it. */

@@ -1,9 +1,9 @@
 /** Reads public ssh keys, as `ssh-keygen` and `authorized_keys` have them. */
 import { fromBase64url, toBase64url } from '../wire/base64url.ts';
 
-export const MAX_KEYS = 10;
+export const MAX_SSH_KEYS = 10;
 /** A key as it is stored. sshd would take anything before or after it for an option or a further key. */
-export const KEY_LINE = /^[a-z][\w@.-]{1,60} [A-Za-z0-9+/]{16,3000}={0,2}$/;
+export const SSH_KEY_PATTERN = /^[a-z][\w@.-]{1,60} [A-Za-z0-9+/]{16,3000}={0,2}$/;
 
 const MIN_RSA_BITS = 2_048;
 /** The number of fields in a key of each type. The first one repeats the type. */
@@ -46,7 +46,7 @@ function readKey(line: string): string | { why: string } {
       .replaceAll('/', '_')
       .replace(/={1,2}$/, ''),
   );
-  const fields = bytes && KEY_LINE.test(`${type} ${written}`) ? fieldsOf(bytes) : [];
+  const fields = bytes && SSH_KEY_PATTERN.test(`${type} ${written}`) ? fieldsOf(bytes) : [];
   if (!bytes || fields.length !== FIELDS.get(type) || String.fromCharCode(...fields[0]!) !== type)
     return { why: 'the key is damaged or cut off: copy it again, as one line' };
   if (type === 'ssh-rsa' && bitsOf(fields[2]!) < MIN_RSA_BITS)
@@ -58,7 +58,7 @@ function readKey(line: string): string | { why: string } {
 }
 
 /** Returns the keys of a file, or what is wrong with it. The reason repeats no part of a key. */
-export function readKeys(text: string): string[] | { why: string } {
+export function readSshKeys(text: string): string[] | { why: string } {
   if (/PRIVATE KEY|^PuTTY-User-Key-File/m.test(text))
     return { why: 'this is a private key: keep it secret, and use the file that ends with .pub' };
   if (/^-+ ?BEGIN /m.test(text))
@@ -68,8 +68,8 @@ export function readKeys(text: string): string[] | { why: string } {
     if (/^\s*(?:#|$)/.test(line)) continue;
     const key = readKey(line.trim());
     if (typeof key !== 'string') return { why: `line ${at + 1}: ${key.why}` };
-    if (keys.add(key).size > MAX_KEYS)
-      return { why: `a user can have at most ${MAX_KEYS} keys: add more users` };
+    if (keys.add(key).size > MAX_SSH_KEYS)
+      return { why: `a user can have at most ${MAX_SSH_KEYS} keys: add more users` };
   }
   return keys.size > 0 ? [...keys] : { why: `there is no key: ${MAKE}` };
 }

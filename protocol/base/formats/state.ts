@@ -1,7 +1,7 @@
 /** Applies the changes of `GET /state` to its first answer. */
 import type { ListChange, MeshState, StateChange } from '../contract/state.ts';
 
-export const STATE_LISTS = [
+export const MESH_STATE_LISTS = [
   'hosts',
   'services',
   'tasks',
@@ -12,12 +12,12 @@ export const STATE_LISTS = [
   'addresses',
 ] as const;
 
-export const byKey = (a: { key: string }, b: { key: string }): number =>
+export const compareByKey = (a: { key: string }, b: { key: string }): number =>
   a.key < b.key ? -1 : Number(a.key > b.key);
 
 /** Returns the state after a change. Lists and entries that have not changed stay the same objects. */
-export function applyChange(state: MeshState, change: StateChange): MeshState {
-  const changed = STATE_LISTS.map((list) => [
+export function applyStateChange(state: MeshState, change: StateChange): MeshState {
+  const changed = MESH_STATE_LISTS.map((list) => [
     list,
     changedList<{ key: string }>(state[list] ?? [], change[list]),
   ]);
@@ -27,5 +27,5 @@ export function applyChange(state: MeshState, change: StateChange): MeshState {
 function changedList<T extends { key: string }>(list: T[], change: ListChange<T> | undefined): T[] {
   if (!change) return list;
   const dropped = new Set([...change.gone, ...change.put.map(({ key }) => key)]);
-  return [...list.filter(({ key }) => !dropped.has(key)), ...change.put].sort(byKey);
+  return [...list.filter(({ key }) => !dropped.has(key)), ...change.put].sort(compareByKey);
 }

@@ -11,44 +11,44 @@ interface TarPiece {
   isHeader: boolean;
 }
 
-export const BLOCK = 512;
+export const TAR_BLOCK_BYTES = 512;
 const MAX_PAX_BYTES = 1024 * 1024;
 
 /** Reads ASCII up to the first zero byte. */
-export function textOf(bytes: Uint8Array): string {
+export function readTarText(bytes: Uint8Array): string {
   const end = bytes.indexOf(0);
   return Array.from(end < 0 ? bytes : bytes.subarray(0, end), (byte) => String.fromCharCode(byte)).join('');
 }
 
-export const padded = (size: number): number => Math.ceil(size / BLOCK) * BLOCK;
+export const paddedTarSize = (size: number): number => Math.ceil(size / TAR_BLOCK_BYTES) * TAR_BLOCK_BYTES;
 
 /** Sizes from 8 GiB on are binary, or are given in a PAX header. */
 function sizeIn(header: Uint8Array): number {
   const field = header.subarray(124, 136);
   return field[0] === 0x80
     ? field.subarray(1).reduce((sum, byte) => sum * 256 + byte, 0)
-    : Math.max(0, Number.parseInt(textOf(field), 8) || 0);
+    : Math.max(0, Number.parseInt(readTarText(field), 8) || 0);
 }
 
 /** Returns the length of a file's headers. A PAX header has records and the ordinary header behind it. */
 function headersLength(first: Uint8Array): number {
-  if (textOf(first.subarray(156, 157)) !== 'x') return BLOCK;
+  if (readTarText(first.subarray(156, 157)) !== 'x') return TAR_BLOCK_BYTES;
   if (sizeIn(first) > MAX_PAX_BYTES) throw new Error('the archive has an oversized header');
-  return padded(sizeIn(first)) + 2 * BLOCK;
+  return paddedTarSize(sizeIn(first)) + 2 * TAR_BLOCK_BYTES;
 }
 
 function fileOf(headers: Uint8Array): { name: string; size: number } {
-  const header = headers.subarray(-BLOCK);
-  const records = textOf(headers.subarray(BLOCK, -BLOCK));
+  const header = headers.subarray(-TAR_BLOCK_BYTES);
+  const records = readTarText(headers.subarray(TAR_BLOCK_BYTES, -TAR_BLOCK_BYTES));
   const size = Number(/^\d+ size=(\d+)$/m.exec(records)?.[1] ?? sizeIn(header));
-  return { name: textOf(header.subarray(0, 100)), size };
+  return { name: readTarText(header.subarray(0, 100)), size };
 }
 
 /** Returns a function that takes the next bytes of the archive. */
 export function tarSplitter(): (bytes: Uint8Array) => Iterable<TarPiece> {
   let file = { name: '', size: 0 };
   let left = 0;
-  let headers = new Uint8Array(BLOCK);
+  let headers = new Uint8Array(TAR_BLOCK_BYTES);
   let filled = 0;
   return function* (more) {
     for (let at = 0; at < more.length; ) {
@@ -61,16 +61,16 @@ export function tarSplitter(): (bytes: Uint8Array) => Iterable<TarPiece> {
       }
       headers.set(bytes, filled);
       filled += bytes.length;
-      if (filled === BLOCK && headersLength(headers) > BLOCK) {
+      if (filled === TAR_BLOCK_BYTES && headersLength(headers) > TAR_BLOCK_BYTES) {
         const longer = new Uint8Array(headersLength(headers));
         longer.set(headers);
         headers = longer;
       }
       if (filled < headers.length) continue;
       file = fileOf(headers);
-      left = padded(file.size);
+      left = paddedTarSize(file.size);
       yield { ...file, bytes: headers, isHeader: true };
-      headers = new Uint8Array(BLOCK);
+      headers = new Uint8Array(TAR_BLOCK_BYTES);
       filled = 0;
     }
   };

@@ -1,13 +1,13 @@
 /** Docker's templates for services, such as `{{.Task.Slot}}`. They stand for facts about a task and its host. Other text in braces stays as it is, since programs have templates of their own. */
 
 /** Names and ids of a task, its host and its service. */
-export interface TaskFacts {
+export interface TemplateContext {
   node: { hostname: string; id: string; os: string; arch: string };
   task: { slot: string; name: string; id: string };
   service: { name: string; id: string; labels: Record<string, string> };
 }
 
-const FORMS: Record<string, (facts: TaskFacts) => string> = {
+const FORMS: Record<string, (facts: TemplateContext) => string> = {
   '.Node.Hostname': ({ node }) => node.hostname,
   '.Node.ID': ({ node }) => node.id,
   '.Node.Platform.OS': ({ node }) => node.os,
@@ -30,7 +30,7 @@ const TEMPLATE = /\{\{-?\s*([^{}]*?)\s*-?\}\}/g;
 const IS_OURS = /\.(Service|Node|Task)\b/;
 
 /** Undefined for an expression that Docker would compute and shoal cannot. */
-function readForm(expression: string): ((facts: TaskFacts) => string) | undefined {
+function readForm(expression: string): ((facts: TemplateContext) => string) | undefined {
   const label = LABEL.exec(expression);
   if (label) return ({ service }) => service.labels[label[1] ?? label[2] ?? ''] ?? '';
   return Object.hasOwn(FORMS, expression) ? FORMS[expression] : undefined;
@@ -49,7 +49,7 @@ export function templateFault(text: string): string | undefined {
   return `{{${wrong}}} is not a known template; write one of ${known.join(', ')}`;
 }
 
-export const fillTemplates = (text: string, facts: TaskFacts): string =>
+export const fillTemplates = (text: string, facts: TemplateContext): string =>
   text.includes('{{')
     ? text.replace(TEMPLATE, (whole, expression: string) => readForm(expression)?.(facts) ?? whole)
     : text;
@@ -57,10 +57,10 @@ export const fillTemplates = (text: string, facts: TaskFacts): string =>
 const SLOT = /\{\{-?\s*\.Task\.Slot\s*-?\}\}/g;
 
 /** Fills the number of the replica into the name of a volume or bind mount. */
-export const withSlot = (text: string, slot: string): string => text.replace(SLOT, slot);
+export const fillSlotTemplate = (text: string, slot: string): string => text.replace(SLOT, slot);
 
 /** Names of volumes must not change while the task lives, or the task would lose its data. */
-export const mountFault = (source: string): string | undefined =>
-  hasTemplate(withSlot(source, '1'))
+export const mountTemplateFault = (source: string): string | undefined =>
+  hasTemplate(fillSlotTemplate(source, '1'))
     ? 'the name of a volume or bind mount can have {{.Task.Slot}} and no other template: the task would lose its data whenever the name changed'
     : undefined;

@@ -1,5 +1,5 @@
 /** The names of images that deployers upload: `shoal.invalid/STACK/NAME:DIGEST`. No registry can answer for them (rule A12). */
-import { registryIn } from './image-name.ts';
+import { imageRegistry } from './image-name.ts';
 
 const REGISTRY = 'shoal.invalid';
 const WORDS = '[a-z0-9]+(?:[_-][a-z0-9]+)*';
@@ -32,7 +32,7 @@ export function uploadName(image: string, { stack, id }: Upload): string {
 }
 
 /** Returns null if the name is not that of an upload. */
-export function uploadOf(image: string): Upload | null {
+export function parseUploadName(image: string): Upload | null {
   const [, part, digest] = UPLOAD.exec(image) ?? [];
   if (part === undefined) return null;
   const stack = stackOf(part);
@@ -40,4 +40,4 @@ export function uploadOf(image: string): Upload | null {
 }
 
 /** Also true for other spellings by which Docker could find an upload, such as one with a digest. */
-export const isAmongUploads = (image: string): boolean => registryIn(image)?.toLowerCase() === REGISTRY;
+export const isInUploadRegistry = (image: string): boolean => imageRegistry(image)?.toLowerCase() === REGISTRY;

@@ -1,16 +1,16 @@
 /** All word lists by which shoal guesses something from the names that users have chosen. Don't add to them: when a user renames something, nothing else should change. The lists for resets and dumps prevent data loss, and a match prints a note. The other lists only tell what 0.5 did with a service. */
 
 /** as in `artisan migrate:fresh --seed` */
-export const OF_RESETS =
+export const DATA_RESET_PATTERN =
   /seed|\b((re)?fresh|reset|clean|drop(all)?|rollback|redo|down(grade)?|loaddata|fixtures?)\b/i;
 
-export const DUMP_FOLDER = /[/_.-](backup|dump)s?(\/|$)/i;
-export const DUMP_FILE = /\.(sql|dump|pgdump|bak|backup|archive|rdb|db|sqlite3?|tar|tgz|zip|gz|bz2|xz|zst)$/i;
+export const DUMP_FOLDER_PATTERN = /[/_.-](backup|dump)s?(\/|$)/i;
+export const DUMP_FILE_PATTERN = /\.(sql|dump|pgdump|bak|backup|archive|rdb|db|sqlite3?|tar|tgz|zip|gz|bz2|xz|zst)$/i;
 
-export const OF_MIGRATIONS = /migrat|flyway|liquibase|alembic/i;
+export const MIGRATION_PATTERN = /migrat|flyway|liquibase|alembic/i;
 
 /** Each entry lists words that must all occur. A cron in the background of a web server has no `-f`. */
-export const SCHEDULERS = [
+export const SCHEDULER_COMMANDS = [
   ['cron', '-f'],
   ['crond', '-f'],
   ['crond', '-n'],
@@ -20,4 +20,4 @@ export const SCHEDULERS = [
   ['artisan', 'schedule:work'],
 ];
 
-export const SCHEDULER_NAME = /(^|[_-])(crond?|scheduler|(celery)?beat)$/;
+export const SCHEDULER_NAME_PATTERN = /(^|[_-])(crond?|scheduler|(celery)?beat)$/;

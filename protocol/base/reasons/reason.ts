@@ -2,23 +2,23 @@
  * Why a task waits, failed or was given up, as data in its claim. The code decides by `kind`; words.ts makes
  * sentences for people (rule C20).
  */
-import { CONDITIONS } from '../contract/services.ts';
+import { START_CONDITIONS } from '../contract/services.ts';
 import type { HostId } from '../identity.ts';
-import { flag, integer, list, type OneKind, object, oneKind, oneOf, optional, text } from '../wire/shape.ts';
+import { flag, integer, list, type TaggedUnion, object, taggedUnion, oneOf, optional, text } from '../wire/shape.ts';
 
 /** Longest text in a reason. Longer ones are cut in the middle, see claims/write.ts. */
-export const MAX_TEXT = 500;
+export const MAX_REASON_LENGTH = 500;
 
-const line = text(MAX_TEXT);
+const line = text(MAX_REASON_LENGTH);
 const host = text(40);
 /** The last line of output of the container or of its health check. */
 const wrote = { output: optional(line) };
 
 /** Limit of the listening ports that a claim names. */
-export const MAX_LISTENING = 64;
-export const portList = list(integer(1, 65535), MAX_LISTENING);
+export const MAX_LISTEN_PORTS = 64;
+export const portListShape = list(integer(1, 65535), MAX_LISTEN_PORTS);
 /** Set if a task without a health check has yet to listen on these ports; empty: on any port (rule C57). */
-const unopened = { ports: optional(portList) };
+const unopened = { ports: optional(portListShape) };
 
 const FAILURES = {
   /** `text`: the engine's own words, here and below */
@@ -89,7 +89,7 @@ const WAITS = {
   'starts-again': { pauseMs: integer(), isJob: optional(flag) },
   'given-up': { restarts: integer() },
   /** `service`: name of a dependency, which must first run, be healthy or have finished */
-  'waits-for': { service: text(80), condition: oneOf(...CONDITIONS), isMissing: optional(flag) },
+  'waits-for': { service: text(80), condition: oneOf(...START_CONDITIONS), isMissing: optional(flag) },
   /** this service's update waits for the update of a dependency */
   follows: { service: text(80) },
   resumed: {},
@@ -111,34 +111,34 @@ const WAITS = {
 
 const SHAPES = { ...FAILURES, ...RELEASES, ...WAITS };
 
-export type Failure = OneKind<typeof FAILURES>;
-export type Reason = OneKind<typeof SHAPES>;
-export type ReasonOf<K extends Reason['kind']> = Extract<Reason, { kind: K }>;
+export type FailureReason = TaggedUnion<typeof FAILURES>;
+export type TaskReason = TaggedUnion<typeof SHAPES>;
+export type ReasonOf<K extends TaskReason['kind']> = Extract<TaskReason, { kind: K }>;
 
-export const reasonCheck = oneKind(SHAPES);
+export const taskReasonShape = taggedUnion(SHAPES);
 
 /** A failure, and how often it has happened lately. */
-export const failedCheck = object({
+export const failureRecordShape = object({
   /** the host of the failure; absent if the text names it */
   host: optional(host),
   /** failures of this task */
   times: integer(),
   /** failures of all tasks of the service; present only in a crash loop */
   loop: optional(integer()),
-  reason: oneKind(FAILURES),
+  reason: taggedUnion(FAILURES),
 });
-export interface Failed {
+export interface FailureRecord {
   host?: HostId | undefined;
   times: number;
   loop?: number | undefined;
-  reason: Failure;
+  reason: FailureReason;
 }
 
-const AFTER_FAILURE = new Set<Reason['kind']>(['starts-again', 'given-up', 'left-to-others', 'put-back']);
+const AFTER_FAILURE = new Set<TaskReason['kind']>(['starts-again', 'given-up', 'left-to-others', 'put-back']);
 
 /** True if the reason follows a failure that the claim names in `lastFailure`. */
-export const isAfterFailure = ({ kind }: Reason): boolean => AFTER_FAILURE.has(kind);
+export const followsFailure = ({ kind }: TaskReason): boolean => AFTER_FAILURE.has(kind);
 
 /** True if the task is in its present state because it failed. */
-export const isFailed = (reason: Reason | undefined): boolean =>
-  reason?.kind === 'told' ? reason.isFailure === true : reason !== undefined && isAfterFailure(reason);
+export const isFailureReason = (reason: TaskReason | undefined): boolean =>
+  reason?.kind === 'told' ? reason.isFailure === true : reason !== undefined && followsFailure(reason);

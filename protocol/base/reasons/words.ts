@@ -1,13 +1,13 @@
 /** Turns reasons into sentences, for answers of the API, events and logs. */
 
-import type { Condition } from '../contract/services.ts';
-import { IF_INTENDED } from '../formats/check.ts';
+import type { DependsOnCondition } from '../contract/services.ts';
+import { WATCH_REQUESTS_HINT } from '../formats/check.ts';
 import { SCHEDULE_LABEL } from '../formats/labels.ts';
 import type { HostId } from '../identity.ts';
-import { fewOf } from '../text/few-of.ts';
-import type { Reason, ReasonOf } from './reason.ts';
+import { shortList } from '../text/few-of.ts';
+import type { TaskReason, ReasonOf } from './reason.ts';
 
-export interface Names {
+export interface ReasonContext {
   host(id: HostId): string;
   /** ` (7 tries)`, or empty */
   tries: string;
@@ -20,7 +20,7 @@ const JOB_HINT = ', since restart: is not set; for a job write restart: "no"';
 /** `docker stack deploy` drops `x-shoal`, and with it a schedule. */
 const SCHEDULE_HINT = `, and for a schedule the label ${SCHEDULE_LABEL}`;
 
-const GOALS: Record<Condition, string> = {
+const GOALS: Record<DependsOnCondition, string> = {
   service_started: 'to start',
   service_healthy: 'to become healthy',
   service_completed_successfully: 'to complete',
@@ -32,7 +32,7 @@ const within = ({ afterMs = 0 }: ReasonOf<'never-healthy'>): string =>
   afterMs < 1_000 ? 'in time' : `within ${Math.round(afterMs / 1_000)} s`;
 
 const portsText = (ports: readonly number[]): string =>
-  ports.length === 0 ? 'any port' : `port${ports.length > 1 ? 's' : ''} ${fewOf(ports.map(String), 3)}`;
+  ports.length === 0 ? 'any port' : `port${ports.length > 1 ? 's' : ''} ${shortList(ports.map(String), 3)}`;
 
 function neverListened(ports: readonly number[], time: string): string {
   const declare =
@@ -42,7 +42,7 @@ function neverListened(ports: readonly number[], time: string): string {
   return `did not listen on ${portsText(ports)} ${time}, though the previous version could be reached (check the port, and that it listens on 0.0.0.0; for a slower start set \`healthcheck: {start_period: 5m}\`; ${declare})`;
 }
 
-const WORDS: { [K in Reason['kind']]: (reason: ReasonOf<K>, names: Names) => string } = {
+const WORDS: { [K in TaskReason['kind']]: (reason: ReasonOf<K>, names: ReasonContext) => string } = {
   'image-failed': ({ text }, { tries }) => `image cannot be pulled${tries}: ${text}`,
   'start-failed': ({ text }, { tries }) => `start failed${tries}: ${text}`,
   'port-held': () => 'its host port is in use by another task on this host',
@@ -52,7 +52,7 @@ const WORDS: { [K in Reason['kind']]: (reason: ReasonOf<K>, names: Names) => str
   unhealthy: (it) => `became unhealthy${last(it)}`,
   'never-healthy': (it) => {
     if (it.ports) return neverListened(it.ports, within(it));
-    if (it.output?.endsWith(IF_INTENDED)) return it.output;
+    if (it.output?.endsWith(WATCH_REQUESTS_HINT)) return it.output;
     if (it.isRefused) return `did not become healthy (correct the path of its check)${last(it)}`;
     return `did not become healthy ${within(it)} (raise start_period if it needs longer)${last(it)}`;
   },
@@ -103,5 +103,5 @@ const WORDS: { [K in Reason['kind']]: (reason: ReasonOf<K>, names: Names) => str
   offered: ({ to }, { host }) => `moving to ${host(to)} to balance the hosts`,
 };
 
-export const wordsFor = <K extends Reason['kind']>(reason: ReasonOf<K>, names: Names): string =>
-  (WORDS[reason.kind as K] as (reason: ReasonOf<K>, names: Names) => string)(reason, names);
+export const describeReason = <K extends TaskReason['kind']>(reason: ReasonOf<K>, names: ReasonContext): string =>
+  (WORDS[reason.kind as K] as (reason: ReasonOf<K>, names: ReasonContext) => string)(reason, names);

@@ -1,7 +1,7 @@
 /** Finds the known name that a user most likely meant. */
 
 /** Number of edits (insert, delete, replace, swap of neighbours) between two short words. */
-export const distance = (a: string, b: string): number => {
+export const editDistance = (a: string, b: string): number => {
   let before: number[] = [];
   let row = Array.from({ length: b.length + 1 }, (_, column) => column);
   for (let i = 1; i <= a.length; i++) {
@@ -31,10 +31,10 @@ const MIN_PART = 3;
  * Finds the known name nearest to `word`, or undefined if none is near. Parts between `_`, `-` or `.` count too, so that
  * `web` and `wbe` find `shop_web`.
  */
-export const nearest = (word: string, known: Iterable<string>): string | undefined => {
+export const nearestName = (word: string, known: Iterable<string>): string | undefined => {
   const wanted = word.toLowerCase();
   const editsTo = (other: string): number =>
-    Math.abs(wanted.length - other.length) > tolerance(wanted) ? Infinity : distance(wanted, other);
+    Math.abs(wanted.length - other.length) > tolerance(wanted) ? Infinity : editDistance(wanted, other);
   let best: { name: string; edits: number } | undefined;
   for (const name of known) {
     const candidate = name.toLowerCase();
@@ -47,8 +47,8 @@ export const nearest = (word: string, known: Iterable<string>): string | undefin
 };
 
 /** Ends an error about an unknown name: `; did you mean NAME?`, or nothing if no name is near. */
-export const hint = (word: string, known: Iterable<string>): string => {
-  const name = nearest(word, known);
+export const didYouMean = (word: string, known: Iterable<string>): string => {
+  const name = nearestName(word, known);
   return name === undefined ? '' : `; did you mean ${name}?`;
 };
 
@@ -63,7 +63,7 @@ const isNegation = (word: string, of: string): boolean =>
 const isOpposite = (typed: string, known: string): boolean => {
   const [word = '', name = ''] = [typed, known].map((one) => one.toLowerCase().replace(/^-+/, ''));
   if (isNegation(word, name) || isNegation(name, word)) return true;
-  return NEGATIVE.test(word) !== NEGATIVE.test(name) && distance(word, name) > 1;
+  return NEGATIVE.test(word) !== NEGATIVE.test(name) && editDistance(word, name) > 1;
 };
 
 /** Words with which people ask to read, and the commands that only read. */
@@ -71,8 +71,8 @@ const READING =
   /^(get|cat|show|view|read|print|dump|export|list|ls|ps|inspect|describe|stat|stats|status|top|logs?|events|history|why|version|hosts|stacks|services|updates)$/;
 
 /** Like `hint`, for flags and commands. It never proposes the opposite of what was typed, nor a command that changes something for one that reads. */
-export const wordHint = (word: string, known: readonly string[]): string =>
-  hint(
+export const didYouMeanCommand = (word: string, known: readonly string[]): string =>
+  didYouMean(
     word,
     known.filter((name) => !isOpposite(word, name) && (!READING.test(word) || READING.test(name))),
   );

@@ -1,12 +1,12 @@
 /** Decides whose output a wait follows, and how long it waits for the last lines. The command line and the agent read the logs. */
-import type { Standing } from './standing.ts';
+import type { ServiceProgress } from './standing.ts';
 
 /** Longest wait for the last lines of a job that has ended, and of one that goes on or starts again. */
 const LAST_LINES_MS = { ended: 15_000, goesOn: 1_500 };
 
 interface JobOutput {
   /** Returns the ids of the jobs that have begun since the last call. */
-  begun(standings: readonly Standing[]): string[];
+  begun(standings: readonly ServiceProgress[]): string[];
   /** Notes that the log of a job has ended or broken off. */
   close(id: string, how: 'whole' | 'broken'): void;
   /** true while last lines may come, `ms` after the end of the wait */
@@ -15,13 +15,13 @@ interface JobOutput {
   notes(): string[];
 }
 
-const hasEnded = ({ arrived, troubled }: Standing): boolean =>
+const hasEnded = ({ arrived, troubled }: ServiceProgress): boolean =>
   [...arrived, ...troubled].every(({ exitCode }) => typeof exitCode === 'number');
 
-export function createJobOutput(): JobOutput {
-  const jobs = new Map<string, Standing>();
+export function createJobLogTracker(): JobOutput {
+  const jobs = new Map<string, ServiceProgress>();
   const closed = new Map<string, 'whole' | 'broken'>();
-  const isCut = (job: Standing): boolean =>
+  const isCut = (job: ServiceProgress): boolean =>
     closed.has(job.id) ? closed.get(job.id) === 'broken' : hasEnded(job);
   return {
     begun(standings) {

@@ -2,11 +2,11 @@
 
 import type { DeployResult, ServiceDetail, ServiceInfo, TaskInfo } from '../contract/api.ts';
 import type { Problem } from '../contract/problems.ts';
-import type { Wanted } from '../contract/results.ts';
+import type { DeployedService } from '../contract/results.ts';
 import type { ServiceSpec } from '../contract/spec.ts';
-import { RUNS_LABEL } from '../formats/labels.ts';
+import { RUN_POLICY_LABEL } from '../formats/labels.ts';
 
-export interface Standing {
+export interface ServiceProgress {
   id: string;
   name: string;
   /** includes finished tasks */
@@ -51,21 +51,21 @@ export interface Standing {
 /** Changes of these field groups make a new version of a service. */
 const NEW_VERSION = new Set(['TaskTemplate', 'HostPorts']);
 
-export const makesVersion = (groups: readonly string[]): boolean =>
+export const changesVersion = (groups: readonly string[]): boolean =>
   groups.some((one) => NEW_VERSION.has(one));
 
-export const isSettled = ({ state }: TaskInfo): boolean => state === 'running' || state === 'finished';
+export const isRunningOrDone = ({ state }: TaskInfo): boolean => state === 'running' || state === 'finished';
 
 /**
  * Judges one service. A service that the agent does not list yet, or only in an earlier release, runs nothing.
  * `wasForward`: an earlier answer has shown the command's release before any rollback.
  */
-export const judge = (
-  { result, spec }: Wanted,
+export const assessProgress = (
+  { result, spec }: DeployedService,
   listed: ServiceInfo | undefined,
   tasks: TaskInfo[],
   wasForward = false,
-): Standing => {
+): ServiceProgress => {
   const [asked, known] = [result.release ?? listed?.release ?? '', listed?.release ?? result.release ?? ''];
   const service = known < asked ? undefined : listed;
   const isScheduled = service?.schedule !== undefined;
@@ -74,15 +74,15 @@ export const judge = (
   const own = tasks.filter(({ serviceId, state }) => awaited?.id === serviceId && state !== 'stopping');
   const { running = 0, desired = 0, update = null, progress = null } = awaited ?? {};
   const troubled = own.filter(
-    (task) => !isSettled(task) || (update === 'paused' && task.message !== null && task.message !== progress),
+    (task) => !isRunningOrDone(task) || (update === 'paused' && task.message !== null && task.message !== progress),
   );
-  const arrived = own.filter((task) => isSettled(task) && !task.isFormer);
+  const arrived = own.filter((task) => isRunningOrDone(task) && !task.isFormer);
   const jobs = own.filter(
     ({ state, isFormer }) =>
       state === 'running' && (isFormer ? service?.awaitsFormerRun : service?.isAwaited),
   );
   // Ignore an earlier rollback if this command made no new version: the service is then as the command asked.
-  const wentBack = service?.wentBack === true && (makesVersion(result.changed) || wasForward);
+  const wentBack = service?.wentBack === true && (changesVersion(result.changed) || wasForward);
   const isReplaced = known > asked;
   const isOver = ({ state, isFormer, exitCode }: TaskInfo): boolean =>
     state === 'failed' &&
@@ -97,9 +97,9 @@ export const judge = (
   const surplus = own.find(({ isSurplus }) => isSurplus);
   const isComplete =
     update === null && troubled.length + jobs.length === 0 && running >= desired && !hasFormer && !surplus;
-  const isNew = result.result === 'created' || makesVersion(result.changed);
+  const isNew = result.result === 'created' || changesVersion(result.changed);
   // A new version of a job with `runs: once` may never get a container.
-  const started = spec.Labels?.[RUNS_LABEL] === 'once' ? own.filter((task) => task.containerId) : own;
+  const started = spec.Labels?.[RUN_POLICY_LABEL] === 'once' ? own.filter((task) => task.containerId) : own;
   const hasBegun = started.some(
     ({ isFormer, state }) => isFormer === false && (isNew || state !== 'finished'),
   );
@@ -138,14 +138,14 @@ const restText = (jobs: readonly TaskInfo[], hasFormer: boolean, surplus?: TaskI
 };
 
 /** Pairs the specifications of a deploy with its results. */
-export const wantedOf = (specs: readonly ServiceSpec[], results: readonly DeployResult[]): Wanted[] =>
+export const pairResults = (specs: readonly ServiceSpec[], results: readonly DeployResult[]): DeployedService[] =>
   specs.flatMap((spec) => {
     const result = results.find(({ service, result }) => service === spec.Name && result !== 'removed');
     return result ? [{ result, spec }] : [];
   });
 
 /** For a command that waits for a service without changing it. */
-export const wantedAsItIs = ({ id, name, spec }: ServiceDetail): Wanted => ({
+export const unchangedService = ({ id, name, spec }: ServiceDetail): DeployedService => ({
   result: { id, service: name, result: 'unchanged', changed: [] },
   spec,
 });

@@ -6,7 +6,7 @@ import type { StatusInfo } from '../contract/status.ts';
 const HEAL_MS = 30_000;
 
 /** Returns a function that takes the agent's answers one after the other. `now`: milliseconds of a clock that never jumps. */
-export function createTrialWait(): (now: number, status: StatusInfo) => boolean {
+export function createReleaseTrialWait(): (now: number, status: StatusInfo) => boolean {
   let wrongSince: number | undefined;
   return (now, { trials = [], hasBadRelease, isWell }) => {
     wrongSince = isWell ? undefined : (wrongSince ?? now);

@@ -1,13 +1,13 @@
 /** Describes the progress of the services that a command waits for, as the rows of a table. */
 
-import type { WaitRow } from '../contract/operations.ts';
+import type { ProgressRow } from '../contract/operations.ts';
 import type { TaskInfo, TaskState } from '../contract/services.ts';
-import type { Standing } from './standing.ts';
+import type { ServiceProgress } from './standing.ts';
 
 /** limit for each service: more rows would push other services off the screen */
 const SHOWN_TASKS = 8;
 
-const kindOf = ({ isDone, isWatched }: Standing): WaitRow['kind'] => {
+const kindOf = ({ isDone, isWatched }: ServiceProgress): ProgressRow['kind'] => {
   if (isDone) return 'done';
   return isWatched ? 'watch' : 'wait';
 };
@@ -16,18 +16,18 @@ const hasFailed = ({ state, isFormer }: TaskInfo): boolean =>
   (state === 'failed' || state === 'unhealthy') && !isFormer;
 
 /** Joins a task's message with the start-up step that its host has reported. */
-export const taskText = ({ message, activity }: TaskInfo): string | null =>
+export const taskMessage = ({ message, activity }: TaskInfo): string | null =>
   [activity?.step, message].filter((text) => text).join('; ') || null;
 
 /** Returns `pulling` if the task's host reports a pull, since no other host knows of it. */
-export const shownState = ({ state, activity }: TaskInfo): TaskState =>
+export const shownTaskState = ({ state, activity }: TaskInfo): TaskState =>
   activity?.isPulling ? 'pulling' : state;
 
-const taskRow = (task: TaskInfo): WaitRow => ({
+const taskRow = (task: TaskInfo): ProgressRow => ({
   name: task.name,
   host: task.host,
-  state: shownState(task),
-  message: taskText(task),
+  state: shownTaskState(task),
+  message: taskMessage(task),
   detail: task.activity?.detail ?? null,
   kind: hasFailed(task) ? 'failure' : 'wait',
 });
@@ -36,7 +36,7 @@ const taskRow = (task: TaskInfo): WaitRow => ({
 const rank = (task: TaskInfo): number => (hasFailed(task) ? 2 : Number(Boolean(task.activity?.moves)));
 
 /** Returns a row for the service, and one for each of its tasks that does not run. */
-export function rowsOf(standing: Standing): WaitRow[] {
+export function progressRowsOf(standing: ServiceProgress): ProgressRow[] {
   const { name, running, finished, desired, update, progress, troubled, isDone } = standing;
   const hasFinished = isDone && finished > 0 && finished >= desired;
   const state = hasFinished ? 'finished' : `${running} of ${desired} running`;

@@ -1,19 +1,19 @@
 /** Decides when a command has waited enough for its services. The command line and the agent wait by these rules. */
 
 import type { ServiceInfo, TaskInfo } from '../contract/api.ts';
-import type { Wanted } from '../contract/results.ts';
-import { fromNanos } from '../time.ts';
+import type { DeployedService } from '../contract/results.ts';
+import { nanosToMs } from '../time.ts';
 import { hasChange } from '../words/older.ts';
-import { isCrash, narrowed, type Scope, withOutcomes } from './scope.ts';
-import { judge, makesVersion, type Standing } from './standing.ts';
+import { isCrashProblem, narrowToTasks, type WaitScope, withReleaseOutcomes } from './scope.ts';
+import { assessProgress, changesVersion, type ServiceProgress } from './standing.ts';
 
-export const DEFAULT_TIMEOUT_MS = 60_000;
+export const DEFAULT_WAIT_TIMEOUT_MS = 60_000;
 
 /** A changed service must stay complete for this long, so that other hosts learn of it. The command's own monitoring period counts towards this. */
 const SETTLE_MS = 500;
 
 export interface WaitLimits {
-  /** longest time to wait, not counting monitoring periods; absent: `DEFAULT_TIMEOUT_MS` after the last progress */
+  /** longest time to wait, not counting monitoring periods; absent: `DEFAULT_WAIT_TIMEOUT_MS` after the last progress */
   timeoutMs?: number;
   /** how long new tasks must run; absent: as their services say */
   monitorMs?: number;
@@ -22,7 +22,7 @@ export interface WaitLimits {
 }
 
 /** One answer of the agent. */
-export interface Look {
+export interface WaitSnapshot {
   /** returns the milliseconds since an ISO time */
   ageOf(time: string): number;
   services: ServiceInfo[];
@@ -30,7 +30,7 @@ export interface Look {
 }
 
 interface Verdict {
-  standings: Standing[];
+  standings: ServiceProgress[];
   /** all services are done, one can no longer become so, or the time is up */
   isOver: boolean;
 }
@@ -39,10 +39,10 @@ interface Verdict {
  * Returns a function that takes the agent's answers one after the other. `now`: milliseconds of a clock that never
  * jumps. `look` is null if the agent did not answer, which proves nothing about the tasks. `silence` says why.
  */
-export function createWait(
-  wanted: readonly Wanted[],
-  limits: WaitLimits & Scope,
-): (now: number, look: Look | null, silence?: string) => Verdict {
+export function createDeployWait(
+  wanted: readonly DeployedService[],
+  limits: WaitLimits & WaitScope,
+): (now: number, look: WaitSnapshot | null, silence?: string) => Verdict {
   const watch = createWatch(limits);
   const changed = wanted.filter(({ result }) => result.result !== 'unchanged');
   const known = new Set<string>();
@@ -50,11 +50,11 @@ export function createWait(
   const forward = new Set<string>();
   const isProgress = createProgressCheck();
   const isStarting = createStartCheck(wanted);
-  const hasNoUpdate = ({ id }: Standing): boolean =>
+  const hasNoUpdate = ({ id }: ServiceProgress): boolean =>
     limits.tasks !== undefined ||
     changed.some(({ result }) => result.id === id && result.result === 'created');
   // If several services have changed, one may be crashing only until its database is ready.
-  const isInLoop = (all: Standing[]): boolean => {
+  const isInLoop = (all: ServiceProgress[]): boolean => {
     const late = all.filter(({ isDone }) => !isDone);
     return (
       changed.length <= 1 &&
@@ -62,13 +62,13 @@ export function createWait(
       late.every((one) => hasNoUpdate(one) && (limits.tasks ? hasCrashedAgain(one) : hasUsedItsTries(one)))
     );
   };
-  const standingOf = (now: number, look: Look, one: Wanted): Standing => {
+  const standingOf = (now: number, look: WaitSnapshot, one: DeployedService): ServiceProgress => {
     const listed = look.services.find(({ id }) => id === one.result.id);
     const { service, tasks } =
       listed && limits.tasks
-        ? narrowed(listed, look.tasks, limits.tasks)
+        ? narrowToTasks(listed, look.tasks, limits.tasks)
         : { service: listed, tasks: look.tasks };
-    const standing = judge(one, service, tasks, forward.has(one.result.id));
+    const standing = assessProgress(one, service, tasks, forward.has(one.result.id));
     if (!service) return known.has(one.result.id) ? { ...standing, ...REMOVED } : standing;
     known.add(service.id);
     if (!service.stopped) started.add(service.id);
@@ -77,7 +77,7 @@ export function createWait(
     if (service.wentBack === false && service.release === one.result.release) forward.add(service.id);
     return watch(now, look, one, service, standing);
   };
-  let standings = wanted.map((one) => judge(one, undefined, []));
+  let standings = wanted.map((one) => assessProgress(one, undefined, []));
   let lastAt: number | undefined;
   let completeAt: number | undefined;
   let spentMs = 0;
@@ -85,7 +85,7 @@ export function createWait(
   return (now, look, silence = 'the agent does not answer') => {
     before ??= look?.services.concat(limits.before ?? []);
     standings = look
-      ? withOutcomes(
+      ? withReleaseOutcomes(
           wanted.map((one) => standingOf(now, look, one)),
           wanted,
           { ...limits, before },
@@ -99,7 +99,7 @@ export function createWait(
     const isComplete = standings.every((one) => one.isDone || (one.isWatched && one.update === null));
     completeAt = isComplete ? (completeAt ?? now) : undefined;
     const isStable = isDone && (changed.length === 0 || now - (completeAt ?? now) >= SETTLE_MS);
-    const isSpent = spentMs >= (limits.timeoutMs ?? DEFAULT_TIMEOUT_MS);
+    const isSpent = spentMs >= (limits.timeoutMs ?? DEFAULT_WAIT_TIMEOUT_MS);
     // A monitoring period that is under way may still end well, unless another service is not done either.
     const mayEndWell = spentMs > 0 && !isDone && standings.every((one) => one.isDone || one.isWatched);
     const isHopeless = limits.timeoutMs === undefined && isInLoop(standings);
@@ -111,17 +111,17 @@ export function createWait(
 /** A first deploy has no update that could stop, so its wait gives up on a task after this many restarts. */
 const MAX_RESTARTS = 5;
 
-const hasUsedItsTries = ({ troubled }: Standing): boolean =>
+const hasUsedItsTries = ({ troubled }: ServiceProgress): boolean =>
   troubled.some(({ state, restarts = 0 }) => state === 'failed' && restarts >= MAX_RESTARTS);
 
-const hasCrashedAgain = ({ troubled, problems }: Standing): boolean =>
-  problems.some(isCrash) && troubled.some(({ state }) => state === 'failed');
+const hasCrashedAgain = ({ troubled, problems }: ServiceProgress): boolean =>
+  problems.some(isCrashProblem) && troubled.some(({ state }) => state === 'failed');
 
 /** True if the time does not count towards the timeout. Each restart begins another monitoring period, so only the first one is exempt. */
-function isFreeWatch({ isWatched, fault, arrived }: Standing, hasNoUpdate: boolean): boolean {
+function isFreeWatch({ isWatched, fault, arrived }: ServiceProgress, hasNoUpdate: boolean): boolean {
   if (!hasNoUpdate) return isWatched;
   // The tasks have run for their monitoring period, and will either crash again or soon count as recovered.
-  if (fault) return isCrash(fault);
+  if (fault) return isCrashProblem(fault);
   return isWatched && !arrived.some(({ restarts }) => restarts);
 }
 
@@ -129,7 +129,7 @@ function isFreeWatch({ isWatched, fault, arrived }: Standing, hasNoUpdate: boole
 const FREE_ATTEMPTS = 3;
 
 /** Returns a function that tells whether more tasks run, bytes of an image have moved, or an awaited job works. */
-function createProgressCheck(): (now: number, standings: readonly Standing[]) => boolean {
+function createProgressCheck(): (now: number, standings: readonly ServiceProgress[]) => boolean {
   const counts = new Map<string, { last: number; attempts: number; best: number }>();
   const begunAt = new Map<string, number>();
   let mostArrived = 0;
@@ -166,13 +166,13 @@ const MAX_OPENING_MS = 120_000;
  * host allows. A restart renews neither, or the wait could last for ever.
  */
 function createStartCheck(
-  wanted: readonly Wanted[],
-): (now: number, standings: readonly Standing[]) => boolean {
+  wanted: readonly DeployedService[],
+): (now: number, standings: readonly ServiceProgress[]) => boolean {
   const firsts = new Map<string, { at: number; containerId: string | null }>();
   const isWithin = (now: number, task: TaskInfo): boolean => {
     const { name, serviceId, isFormer, containerId, startLimitMs = 0 } = task;
     const spec = wanted.find(({ result }) => result.id === serviceId)?.spec;
-    const periodMs = fromNanos(spec?.TaskTemplate.ContainerSpec.Healthcheck?.StartPeriod);
+    const periodMs = nanosToMs(spec?.TaskTemplate.ContainerSpec.Healthcheck?.StartPeriod);
     const key = `${name} ${isFormer}`;
     const first = firsts.get(key) ?? { at: now, containerId };
     firsts.set(key, first);
@@ -180,7 +180,7 @@ function createStartCheck(
     const limitMs = first.containerId === containerId && !isFormer ? startLimitMs : 0;
     return now < first.at + Math.max(periodMs, limitMs);
   };
-  const startingOf = ({ troubled, arrived, outcome }: Standing): TaskInfo[] => [
+  const startingOf = ({ troubled, arrived, outcome }: ServiceProgress): TaskInfo[] => [
     ...troubled.filter(({ state, containerId }) => state === 'starting' && containerId),
     ...(outcome?.awaited ? arrived : []),
   ];
@@ -199,16 +199,16 @@ const STOPPED = { ...REMOVED, isDone: false, progress: 'another command has stop
  * Returns a function that holds a service back until each of its containers has run long enough (rule C28). After a
  * first deploy a health check is proof enough.
  */
-function createWatch({ monitorMs, watchesAll, tasks }: WaitLimits & Scope) {
+function createWatch({ monitorMs, watchesAll, tasks }: WaitLimits & WaitScope) {
   const seenAt = new Map<string, number>();
   return (
     now: number,
-    { ageOf }: Look,
-    { result }: Wanted,
+    { ageOf }: WaitSnapshot,
+    { result }: DeployedService,
     service: ServiceInfo,
-    standing: Standing,
-  ): Standing => {
-    const isUpdate = result.result === 'updated' && makesVersion(result.changed);
+    standing: ServiceProgress,
+  ): ServiceProgress => {
+    const isUpdate = result.result === 'updated' && changesVersion(result.changed);
     const watchMs = monitorMs ?? service.monitorMs ?? 0;
     const young = standing.arrived.filter(({ state, name, containerId, since, hasHealthCheck, lastExit }) => {
       if (tasks && lastExit?.isClean && ageOf(lastExit.at) < watchMs) return false;

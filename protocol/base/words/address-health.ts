@@ -1,7 +1,7 @@
 /** The words for what visitors get at domains and published ports, which the command line and the console share. */
 import type { Problem } from '../contract/problems.ts';
 import type { AddressHealth } from '../contract/status.ts';
-import { fewOf } from '../text/few-of.ts';
+import { shortList } from '../text/few-of.ts';
 
 export const HEALTH_WORDS: Record<AddressHealth['health'], string> = {
   down: 'down',
@@ -14,21 +14,21 @@ export const HEALTH_WORDS: Record<AddressHealth['health'], string> = {
 const WORST_FIRST = Object.keys(HEALTH_WORDS);
 const MAX_NAMES = 5;
 
-export const worstFirst = <T extends AddressHealth>(addresses: readonly T[]): T[] =>
+export const sortByWorstHealth = <T extends AddressHealth>(addresses: readonly T[]): T[] =>
   addresses.toSorted((a, b) => WORST_FIRST.indexOf(a.health) - WORST_FIRST.indexOf(b.health));
 
-export const addressName = ({ type, name }: AddressHealth): string =>
+export const addressDisplayName = ({ type, name }: AddressHealth): string =>
   type === 'port' ? `port ${name}` : name;
 
 /** Returns lines such as `shop.test is down: ...`, the worst first. Addresses with the same fault share one. */
 export function outageLines(addresses: readonly AddressHealth[]): string[] {
-  const troubled = worstFirst(addresses).filter(({ reason }) => reason !== null);
+  const troubled = sortByWorstHealth(addresses).filter(({ reason }) => reason !== null);
   const groups = Map.groupBy(troubled, ({ health, reason }) => `${HEALTH_WORDS[health]}: ${reason}`);
   return [...groups].map(([fault, alike]) => {
-    const names = [...new Set(alike.map(addressName))];
-    return `${fewOf(names, MAX_NAMES)} ${names.length === 1 ? 'is' : 'are'} ${fault}`;
+    const names = [...new Set(alike.map(addressDisplayName))];
+    return `${shortList(names, MAX_NAMES)} ${names.length === 1 ? 'is' : 'are'} ${fault}`;
   });
 }
 
-export const outagesOfProblems = (problems: readonly Problem[]): string[] =>
+export const problemOutageLines = (problems: readonly Problem[]): string[] =>
   outageLines(problems.flatMap(({ addresses = [] }) => addresses));

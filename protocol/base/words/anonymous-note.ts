@@ -6,17 +6,17 @@ const fact = (service: string, path: string): string =>
 const keyOf = (service: string, path: string): string =>
   `${service.replace(/^[^_]*_/, '')}-${path.split('/').at(-1)}`.replace(/[^\w.-]/g, '-');
 
-export function anonymousNote(service: string, path: string): string {
+export function anonymousVolumeNote(service: string, path: string): string {
   const key = keyOf(service, path);
   return `${fact(service, path)}. For a new, empty named volume, add \`${key}:${path}\` to the service's volumes, and \`${key}:\` to the top-level volumes`;
 }
 
 /** The note for an anonymous volume that the image fills. A database whose image brings seed data looks like a folder of code, so only the operator can tell which it is. */
-export const filledNote = (service: string, path: string): string =>
+export const prefilledVolumeNote = (service: string, path: string): string =>
   `${service}: each update deletes what tasks have written in ${path}, since the image has files there. If that is data, mount a named volume at this path`;
 
-/** Like `anonymousNote`, for Docker's clients, which may have no compose file. */
-export const anonymousWarning = (service: string, path: string): string =>
+/** Like `anonymousVolumeNote`, for Docker's clients, which may have no compose file. */
+export const anonymousMountNote = (service: string, path: string): string =>
   `${fact(service, path)}. For a new, empty named volume mount \`source=${keyOf(service, path)},target=${path}\``;
 
 /** The agent's host may lack the image, so the note must also be true of an older Redis. */

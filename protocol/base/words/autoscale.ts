@@ -1,6 +1,6 @@
 /** The words for a service whose replicas follow its load, which the commands and the console share. */
 
-import type { AutoscaleInfo, Scaling } from '../contract/services.ts';
+import type { AutoscaleInfo, AutoscaleChange } from '../contract/services.ts';
 
 export function coresText(cpus: number): string {
   const rounded = Number(cpus.toFixed(cpus < 0.1 ? 3 : 2));
@@ -8,20 +8,20 @@ export function coresText(cpus: number): string {
 }
 
 /** Returns the autoscale bounds that follow a replica count, as in `5/5 (auto 2-8)`. */
-export const boundsSuffix = (info: AutoscaleInfo | undefined): string =>
+export const autoscaleSuffix = (info: AutoscaleInfo | undefined): string =>
   info && info.min > 0 ? ` (auto ${info.min}-${info.max})` : '';
 
-export const scalingText = (from: number, to: number): string =>
+export const describeScaling = (from: number, to: number): string =>
   `${to > from ? 'grew' : 'shrank'} from ${from} to ${to}`;
 
-export const scalingCause = ({ usedCpus }: Pick<Scaling, 'usedCpus'>): string =>
+export const describeScalingCause = ({ usedCpus }: Pick<AutoscaleChange, 'usedCpus'>): string =>
   `replicas used ${coresText(usedCpus)} each`;
 
-export function lastScalingText(info: AutoscaleInfo | undefined): string | null {
+export function describeLastScaling(info: AutoscaleInfo | undefined): string | null {
   if (!info?.lastChange) return null;
   const { from, at } = info.lastChange;
   const time = `${at.slice(0, 10)} ${at.slice(11, 16)} UTC`;
-  return `${scalingText(from, info.count)} at ${time}: ${scalingCause(info.lastChange)}`;
+  return `${describeScaling(from, info.count)} at ${time}: ${describeScalingCause(info.lastChange)}`;
 }
 
 /** Describes the autoscaling of a service, in words that follow its name. */
@@ -29,6 +29,6 @@ export function autoscaleText(info: AutoscaleInfo): string {
   const { min, max, cpus } = info;
   if (min === 0) return 'does not follow its load while it is scaled to 0';
   const rule = `runs ${min} to ${max} replicas, with a target of ${coresText(cpus)} each`;
-  const last = lastScalingText(info);
+  const last = describeLastScaling(info);
   return last === null ? rule : `${rule}. It ${last}`;
 }

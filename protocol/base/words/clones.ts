@@ -1,5 +1,5 @@
 /** Recognizes the stacks of drills, and describes their results. */
-import type { DrillFigures } from '../contract/clones.ts';
+import type { DrillMetrics } from '../contract/clones.ts';
 
 export const DRILL_TIMEOUT_MS = 300_000;
 
@@ -13,5 +13,5 @@ function roughly(ms: number): string {
   return seconds < 172_800 ? `${Math.round(seconds / 3_600)} h` : `${Math.round(seconds / 86_400)} d`;
 }
 
-export const figuresText = ({ recoveredMs, dataAgeMs, checks }: DrillFigures): string =>
+export const describeDrill = ({ recoveredMs, dataAgeMs, checks }: DrillMetrics): string =>
   `recovered in ${roughly(recoveredMs)}, data ${roughly(dataAgeMs)} old${checks === 0 ? ', not checked' : ''}`;

@@ -1,2 +1,2 @@
 /** Matches Docker's error when it cannot create a network or publish a port because a reload of the firewall has deleted its chains. */
-export const NO_CHAIN = /No chain\/target\/match by that name|Failed to program (?:NAT|FILTER) chain/i;
+export const MISSING_CHAIN_PATTERN = /No chain\/target\/match by that name|Failed to program (?:NAT|FILTER) chain/i;

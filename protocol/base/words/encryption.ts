@@ -1,18 +1,18 @@
 /** Describes the state of encryption between hosts. */
 import type { EncryptionInfo } from '../contract/encryption.ts';
-import { fewOf } from '../text/few-of.ts';
+import { shortList } from '../text/few-of.ts';
 
 /** UDP port of WireGuard, which carries the tunnel's packets when the network is encrypted */
 export const WIREGUARD_PORT = 7949;
 
 export const ENCRYPT_COMMAND = 'shoal network encrypt on';
 
-export const SITES_ENCRYPT = 'a mesh with sites needs encryption';
+export const SITES_NEED_ENCRYPTION = 'a mesh with sites needs encryption';
 
 /** Says in one line why `traffic` is `mixed`, and what to do. */
-export function mixedText({ isOn, hosts, pairs, openPairs, obstacle }: EncryptionInfo): string {
+export function describeMixedEncryption({ isOn, hosts, pairs, openPairs, obstacle }: EncryptionInfo): string {
   const cutOff = hosts.filter(({ traffic }) => traffic === 'cut-off').map(({ host }) => host);
-  const named = fewOf(
+  const named = shortList(
     pairs.map((pair) => pair.hosts.join(' <-> ')),
     undefined,
     openPairs,
@@ -22,7 +22,7 @@ export function mixedText({ isOn, hosts, pairs, openPairs, obstacle }: Encryptio
     pairs.some(({ isAway }) => isAway) && 'start or remove the failed hosts',
   ].filter(Boolean);
   return [
-    cutOff.length > 0 && `the containers of ${fewOf(cutOff)} are cut off, since ${obstacle}`,
+    cutOff.length > 0 && `the containers of ${shortList(cutOff)} are cut off, since ${obstacle}`,
     openPairs > 0 &&
       `${named} ${openPairs > 1 ? 'are' : 'is'} ${isOn ? 'not encrypted yet' : 'still switching'}: ${fixes.join(', and ') || 'run `shoal doctor`'}`,
   ]
@@ -30,11 +30,11 @@ export function mixedText({ isOn, hosts, pairs, openPairs, obstacle }: Encryptio
     .join('; ');
 }
 
-export const slowText = (hosts: readonly string[]): string =>
-  `${fewOf(hosts)} ${hosts.length > 1 ? 'have' : 'has'} no WireGuard in the kernel, so the slower wireguard-go encrypts there: Linux 5.6 and later have the module`;
+export const slowWireGuardWarning = (hosts: readonly string[]): string =>
+  `${shortList(hosts)} ${hosts.length > 1 ? 'have' : 'has'} no WireGuard in the kernel, so the slower wireguard-go encrypts there: Linux 5.6 and later have the module`;
 
 /** The fix for a host without WireGuard's programs. */
-export const INSTALL_TEXT =
+export const INSTALL_WIREGUARD_ADVICE =
   'install wireguard-tools there, and wireguard-go too if the kernel has no WireGuard';
 
 /** Reads the value of Docker's option `encrypted`, which is usually empty. */

@@ -7,25 +7,25 @@ export const manualFix = (does: string): Fix => ({ command: null, does, loses: n
 export const hasCommand = ({ command }: Fix): boolean => command !== null;
 
 /** Says what a fix does and what it loses. */
-export const effectText = ({ does, loses }: Fix): string =>
+export const describeFixEffect = ({ does, loses }: Fix): string =>
   loses === null ? does : `${does}, and loses ${loses}`;
 
 /** Describes a fix, for use in the middle of a message. */
 export const fixText = (fix: Fix): string =>
-  fix.command === null ? effectText(fix) : `\`${fix.command}\` ${effectText(fix)}`;
+  fix.command === null ? describeFixEffect(fix) : `\`${fix.command}\` ${describeFixEffect(fix)}`;
 
 type Advised = Pick<Problem, 'done' | 'fixes'>;
 
 const allFixesText = ({ fixes = [] }: Advised): string => fixes.map(fixText).join('; or ');
 
 /** Appends the fixes to the text in `done`, where programs that were written before `fixes` existed read their advice. */
-export function withFixesInDone<T extends Advised>(problem: T): T {
+export function withFixAdvice<T extends Advised>(problem: T): T {
   const done = [problem.done, allFixesText(problem)].filter(Boolean).join('; ');
   return { ...problem, done: done || null };
 }
 
-/** Undoes `withFixesInDone`, for a view that shows the fixes on lines of their own. */
-export function withoutFixesInDone(problem: Problem): Problem {
+/** Undoes `withFixAdvice`, for a view that shows the fixes on lines of their own. */
+export function withoutFixAdvice(problem: Problem): Problem {
   const fixes = allFixesText(problem);
   if (fixes === '' || !problem.done?.endsWith(fixes)) return problem;
   return { ...problem, done: problem.done.slice(0, -fixes.length).replace(/; $/, '') || null };
@@ -38,7 +38,7 @@ interface LabelledFix {
 }
 
 /** Joins the fixes of several problems, so that each is shown once. */
-export function labelFixes(lists: readonly (readonly Fix[])[]): LabelledFix[] {
+export function mergeFixLists(lists: readonly (readonly Fix[])[]): LabelledFix[] {
   const shown = new Map<string, LabelledFix>();
   for (const list of lists) {
     const fresh = list.filter(({ command, does }) => !shown.has(command ?? does));

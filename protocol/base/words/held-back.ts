@@ -1,26 +1,26 @@
 /** Words for a change that waits for the disruption budget. */
 import type { Fix } from '../contract/problems.ts';
-import type { AwaitedTask } from '../contract/services.ts';
-import { fewOf } from '../text/few-of.ts';
+import type { BlockingTask } from '../contract/services.ts';
+import { shortList } from '../text/few-of.ts';
 import { manualFix } from './fixes.ts';
 
 const MAX_NAMED = 3;
 
-export function heldBackText(awaited: readonly AwaitedTask[]): string {
+export function blockedUpdateMessage(awaited: readonly BlockingTask[]): string {
   const down = awaited.filter(({ isDown }) => isDown);
   const names = (down.length > 0 ? down : awaited).map(({ name }) => name);
-  const tasks = fewOf(names, MAX_NAMED);
+  const tasks = shortList(names, MAX_NAMED);
   if (down.length === 0) return `waiting for its turn after ${tasks}`;
   return `waiting for ${tasks}, which ${down.length === 1 ? 'is' : 'are'} down, before stopping another task`;
 }
 
-export const goAheadFix = (services: readonly string[]): Fix => ({
+export const allowDowntimeFix = (services: readonly string[]): Fix => ({
   command: `shoal update --allow-downtime ${services.join(' ')}`,
   does: 'goes ahead anyway',
   loses: 'requests while too few tasks run',
 });
 
-export const heldBackFixes = (services: readonly string[]): [Fix, Fix] => [
+export const blockedUpdateFixes = (services: readonly string[]): [Fix, Fix] => [
   manualFix('bring back the tasks that are down'),
-  goAheadFix(services),
+  allowDowntimeFix(services),
 ];

@@ -1,43 +1,43 @@
 /** Describes what a move has copied, and what is left on a drained host. */
 
 import type { HostInfo } from '../contract/hosts.ts';
-import type { Copied, Left } from '../contract/moves.ts';
+import type { MoveProgressLine, DrainRemainder } from '../contract/moves.ts';
 import type { VolumeInfo } from '../contract/volume-info.ts';
 import type { WhatIfCase } from '../contract/whatif.ts';
-import { bytes } from '../text/bytes.ts';
-import { shellWord } from '../text/shell-word.ts';
+import { formatBytes } from '../text/bytes.ts';
+import { shellQuote } from '../text/shell-word.ts';
 
-export const MIN_BYTES_PER_SECOND = 65_536;
+export const MIN_MOVE_BYTES_PER_SECOND = 65_536;
 /** The target of a broken move keeps what has arrived for this long. */
-export const PARTIAL_HOURS = 24;
+export const PARTIAL_MOVE_KEPT_HOURS = 24;
 
 const STAGES = { first: 'copying', changes: 'copying the changes of', stopped: 'copying the rest of' };
 
-export function copiedText(copied: Copied['copied']): string {
+export function describeMoveProgress(copied: MoveProgressLine['copied']): string {
   const { volume, stage, to, doneBytes = 0, totalBytes, bytesPerSecond } = copied;
   const done = totalBytes
-    ? `${bytes(Math.min(doneBytes, totalBytes))} of ${bytes(totalBytes)}`
-    : `${bytes(copied.bytes)} sent`;
-  return `${STAGES[stage]} ${volume}${to ? ` to ${to}` : ''}: ${done}${bytesPerSecond ? `, ${bytes(bytesPerSecond)}/s` : ''}`;
+    ? `${formatBytes(Math.min(doneBytes, totalBytes))} of ${formatBytes(totalBytes)}`
+    : `${formatBytes(copied.bytes)} sent`;
+  return `${STAGES[stage]} ${volume}${to ? ` to ${to}` : ''}: ${done}${bytesPerSecond ? `, ${formatBytes(bytesPerSecond)}/s` : ''}`;
 }
 
 /** Says what a move that broke off after this progress has left on its target; null if nothing. */
-export const keptText = (copied: Copied['copied'] | undefined): string | null =>
+export const partialMoveMessage = (copied: MoveProgressLine['copied'] | undefined): string | null =>
   copied?.isKept
-    ? `${copied.to} keeps the data copied so far for ${PARTIAL_HOURS} hours, so the same command resumes from there; \`shoal volume rm ${shellWord(copied.volume)} --host ${copied.to}\` deletes it`
+    ? `${copied.to} keeps the data copied so far for ${PARTIAL_MOVE_KEPT_HOURS} hours, so the same command resumes from there; \`shoal volume rm ${shellQuote(copied.volume)} --host ${copied.to}\` deletes it`
     : null;
 
 /** True if a move has failed because it filled the target's disk. The target then keeps nothing. */
-export const isNoSpace = (why: string): boolean => /no space/i.test(why);
+export const isNoSpaceError = (why: string): boolean => /no space/i.test(why);
 
-export const leftText = ({ tasks, containers }: Left): string =>
+export const describeRemainder = ({ tasks, containers }: DrainRemainder): string =>
   tasks.length > 0
     ? `${tasks.length} still to move (${tasks.map(({ name }) => name).join(', ')})`
     : containers === null
       ? 'the number of its remaining containers is not known yet'
       : `${containers} container${containers === 1 ? ' is still stopping' : 's are still stopping'}`;
 
-export const isEmpty = ({ tasks, containers }: Left): boolean => tasks.length === 0 && containers === 0;
+export const isDrainComplete = ({ tasks, containers }: DrainRemainder): boolean => tasks.length === 0 && containers === 0;
 
 /** A report may be this much older than its arrival. */
 const REPORT_LAG_MS = 1_500;
@@ -45,29 +45,29 @@ const REPORT_LAG_MS = 1_500;
 const REPORT_MS = 5_000;
 
 /** Returns the number of containers on a host, or null until a load report has come that was made during the wait. An older report may lack containers that have just started, and an agent that has just started has no report. A host that is down counts as empty, since its containers cannot be listed. */
-export function containersOn({ state, self, load }: HostInfo, waitedMs: number): number | null {
+export function containerCountOn({ state, self, load }: HostInfo, waitedMs: number): number | null {
   if (!['alive', 'unknown', 'suspect'].includes(state)) return 0;
   if (load && (self || load.containers > 0 || load.ageMs + REPORT_LAG_MS <= waitedMs)) return load.containers;
   return waitedMs < REPORT_MS ? null : 0;
 }
 
-export const leftLines = (left: Left, host: string): string[] => [
-  `${host}: ${leftText(left)}`,
+export const remainderLines = (left: DrainRemainder, host: string): string[] => [
+  `${host}: ${describeRemainder(left)}`,
   ...left.tasks.map(
     (task) => `  ${[task.name, task.host, task.state, task.message].filter((word) => word).join('  ')}`,
   ),
 ];
 
 /** Returns the volumes that bind tasks to this host. */
-export const usedOn = (volumes: readonly VolumeInfo[], host: string): VolumeInfo[] =>
+export const volumesUsedOn = (volumes: readonly VolumeInfo[], host: string): VolumeInfo[] =>
   volumes.filter(({ hostId, usedBy, isRemote }) => hostId === host && usedBy.length > 0 && !isRemote);
 
 /** Returns the volumes that a drain with data takes along, also those of services that are scaled to 0. */
-export const movedByDrain = (volumes: readonly VolumeInfo[], host: string): VolumeInfo[] =>
+export const volumesMovedByDrain = (volumes: readonly VolumeInfo[], host: string): VolumeInfo[] =>
   volumes.filter((one) => one.hostId === host && one.services.length > 0 && !one.isRemote && !one.unnamed);
 
 /** Returns a line for each anonymous volume among these: either its task loses the files on another host, or it stops because it cannot move. */
-export const leftBehind = (volumes: readonly VolumeInfo[]): string[] =>
+export const anonymousDataLines = (volumes: readonly VolumeInfo[]): string[] =>
   volumes.flatMap(({ name, host, unnamed }) =>
     unnamed?.isDatabase
       ? `${unnamed.task} stops, since its data is in an anonymous volume on ${host}: to move it, mount \`data:${unnamed.path}\` and write \`data: {external: true, name: ${name}}\` under volumes, then run \`shoal deploy --detach\` and \`shoal host drain ${host} --with-data\``
@@ -77,27 +77,27 @@ export const leftBehind = (volumes: readonly VolumeInfo[]): string[] =>
   );
 
 /** Names the files that tasks would lose in a drain of this host. A task with a named volume stays, unless the drain moves data. */
-export function lossLines(volumes: readonly VolumeInfo[], host: string, withData: boolean): string[] {
-  const used = usedOn(volumes, host);
+export function drainLossLines(volumes: readonly VolumeInfo[], host: string, withData: boolean): string[] {
+  const used = volumesUsedOn(volumes, host);
   const staying = withData ? [] : used.flatMap(({ unnamed, usedBy }) => (unnamed ? [] : usedBy));
-  return leftBehind(
+  return anonymousDataLines(
     used.filter(({ unnamed, usedBy }) => unnamed?.losesFiles && !usedBy.some((one) => staying.includes(one))),
   );
 }
 
 /** Names the tasks that wait until the host is active again, and what would move them. */
-export function stayingLines(volumes: readonly VolumeInfo[], { id, name: host }: HostInfo): string[] {
-  const used = usedOn(volumes, id);
+export function pinnedTaskLines(volumes: readonly VolumeInfo[], { id, name: host }: HostInfo): string[] {
+  const used = volumesUsedOn(volumes, id);
   const staying = used.filter(({ unnamed }) => !unnamed);
   const lines = staying.map(({ name, usedBy }) => {
-    const advice = `\`shoal volume move ${shellWord(name)} --to HOST\` moves it`;
+    const advice = `\`shoal volume move ${shellQuote(name)} --to HOST\` moves it`;
     return `${usedBy.join(', ')} stops, since its data is in ${name} on ${host}: ${advice}`;
   });
   if (staying.length > 0) lines.push(`\`shoal host drain ${host} --with-data\` moves all of them`);
-  return [...leftBehind(used), ...lines];
+  return [...anonymousDataLines(used), ...lines];
 }
 
-/** Lists the warnings of `whatif` about a drain. Tasks that wait for their data are left to `stayingLines`. */
+/** Lists the warnings of `whatif` about a drain. Tasks that wait for their data are left to `pinnedTaskLines`. */
 export function drainWarnings({ tasks, dark, notes }: WhatIfCase): string[] {
   const unplaced = tasks.filter(({ outcome }) => outcome === 'no-host');
   const unserved = dark.filter(({ isBrief }) => !isBrief);

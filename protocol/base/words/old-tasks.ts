@@ -3,7 +3,7 @@ import type { Millis } from '../time.ts';
 
 const graceText = (graceMs: Millis): string => `its \`stop_grace_period\` of ${graceMs / 1000} s`;
 
-export const killedCause = (graceMs: Millis): string => `it did not exit within ${graceText(graceMs)}`;
+export const killedMessage = (graceMs: Millis): string => `it did not exit within ${graceText(graceMs)}`;
 
-export const stoppingText = (graceMs: Millis): string =>
+export const stopGraceWarning = (graceMs: Millis): string =>
   `will be killed unless it exits within ${graceText(graceMs)}`;

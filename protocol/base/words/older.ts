@@ -1,10 +1,10 @@
 /** Reads the sentences that older rows and agents have in place of kinds. No other file may base a decision on the text of shoal's own messages. The texts here are fixed copies: they stay as they are when a message is reworded. */
 import type { FailureKind } from '../contract/errors.ts';
-import type { ChangeKind, DeployResult, Difference, ListedChange } from '../contract/results.ts';
-import type { Failed, Failure, Reason } from '../reasons/reason.ts';
+import type { ChangeKind, DeployResult, SpecDifference, ListedChange } from '../contract/results.ts';
+import type { FailureRecord, FailureReason, TaskReason } from '../reasons/reason.ts';
 
 /** Texts of a claim, as release 0.1 has stored them. */
-export interface Lines {
+export interface LegacyClaimTexts {
   /** why the task waits, failed or was released */
   note: string;
   /** why the attempt before this one failed, and on which host */
@@ -13,21 +13,21 @@ export interface Lines {
   quarantine?: string | undefined;
 }
 
-export interface Reasons {
-  reason: Reason | undefined;
-  lastFailure: Failed | undefined;
-  crashLoop: Failed | undefined;
+export interface TaskReasons {
+  reason: TaskReason | undefined;
+  lastFailure: FailureRecord | undefined;
+  crashLoop: FailureRecord | undefined;
 }
 
 /** Reasons as read from a row. A kind that only later versions know is undefined. */
 interface Typed {
-  reason: Reason | undefined;
+  reason: TaskReason | undefined;
   lastFailure: Read | undefined;
   crashLoop: Read | undefined;
 }
-type Read = Omit<Failed, 'reason'> & { reason: Failure | undefined };
+type Read = Omit<FailureRecord, 'reason'> & { reason: FailureReason | undefined };
 
-export function reasonsOf(typed: Typed, lines: Lines): Reasons {
+export function readClaimReasons(typed: Typed, lines: LegacyClaimTexts): TaskReasons {
   const isFailure = isOfFailure(lines);
   return {
     reason: typed.reason ?? (lines.note === '' ? undefined : { kind: 'told', text: lines.note, isFailure }),
@@ -36,7 +36,7 @@ export function reasonsOf(typed: Typed, lines: Lines): Reasons {
   };
 }
 
-function failedBy(read: Read | undefined, line: string | undefined): Failed | undefined {
+function failedBy(read: Read | undefined, line: string | undefined): FailureRecord | undefined {
   if (read?.reason) return { ...read, reason: read.reason };
   return line === undefined ? undefined : { times: 1, reason: { kind: 'told', text: line } };
 }
@@ -45,7 +45,7 @@ function failedBy(read: Read | undefined, line: string | undefined): Failed | un
  * True if the note repeats the failure. Then both lines end with the same cause; `failure`
  * begins with the name of its host.
  */
-const isOfFailure = ({ note, failure }: Lines): boolean =>
+const isOfFailure = ({ note, failure }: LegacyClaimTexts): boolean =>
   failure !== undefined && note.startsWith(failure.slice(failure.indexOf(': ') + 2));
 
 const kindBy = <Kind>(words: [Kind, RegExp][], text: string): Kind | undefined =>
@@ -77,14 +77,14 @@ export const hasChange = (result: Changes, kind: ChangeKind): boolean =>
   changeListOf(result).some((one) => one.kind === kind);
 
 /** Reads what a stored deploy has changed besides the containers. */
-export const restOf = ({ rest, restKinds }: { rest: string[]; restKinds: string[] | undefined }) =>
+export const otherChangesOf = ({ rest, restKinds }: { rest: string[]; restKinds: string[] | undefined }) =>
   rest.map((text, at) => ({ kind: restKinds?.[at] ?? olderChange(text).kind, text }));
 
 /** An agent of 0.5 does not say which mounts and networks have options, so all of them count as private. */
 const PRIVATE_KEYS =
   /^(environment|(container )?label|command|entrypoint|healthcheck test|log driver options|mounts|networks|resources reservations devices)\b/;
 
-export const isPrivateDifference = ({ key, isPrivate }: Difference): boolean =>
+export const isSensitiveDifference = ({ key, isPrivate }: SpecDifference): boolean =>
   isPrivate ?? PRIVATE_KEYS.test(key);
 
 const FAILURES: [FailureKind, RegExp][] = [
@@ -97,12 +97,12 @@ const FAILURES: [FailureKind, RegExp][] = [
   ['no-mirror', /cannot copy by blocks: that needs Linux/],
 ];
 
-export const olderFailureKind = (message: string): FailureKind | undefined => kindBy(FAILURES, message);
+export const failureKindFromMessage = (message: string): FailureKind | undefined => kindBy(FAILURES, message);
 
 /** True for the answer of a release that has no `shoal connect`. */
-export const lacksConnect = (said: string): boolean => said.startsWith('no such command');
+export const isConnectUnsupported = (said: string): boolean => said.startsWith('no such command');
 
-export const causeOfReturn = ({ why, isOfRequests }: { why: string; isOfRequests: boolean | undefined }) => ({
+export const rollbackCause = ({ why, isOfRequests }: { why: string; isOfRequests: boolean | undefined }) => ({
   why,
   isOfRequests: isOfRequests ?? why.includes('failed with the new release'),
 });
@@ -116,4 +116,4 @@ export const isCleanExit = ({
 }): boolean => (cleanEnds === undefined ? text.startsWith('exited with code 0') : cleanEnds > 0);
 
 /** True if the reason of a standby host says that it only has to wait. */
-export const onlyWaits = (reason: string): boolean => / yet$|is checking the images$/.test(reason);
+export const isWaitingReason = (reason: string): boolean => / yet$|is checking the images$/.test(reason);

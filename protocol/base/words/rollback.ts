@@ -1,8 +1,8 @@
 import type { Fix, RollbackOffer } from '../contract/problems.ts';
-import { shellWord } from '../text/shell-word.ts';
+import { shellQuote } from '../text/shell-word.ts';
 
 export function rollbackFix({ type, name, to, isAmbiguous, firstDeploy }: RollbackOffer): Fix {
-  const target = shellWord(isAmbiguous ? `stack:${name}` : name);
+  const target = shellQuote(isAmbiguous ? `stack:${name}` : name);
   const command = `shoal rollback ${target}${to === undefined ? '' : ` --to ${to}`}`;
   if (type === 'stack') {
     const request = { route: 'POST /stacks/:stack/rollback', params: { stack: name } } as const;

@@ -1,2 +1,2 @@
 /** The state that lists show for a host in an orderly shutdown. */
-export const SHUTDOWN_WORDS = { reboot: 'rebooting', 'power-off': 'shutting down' } as const;
+export const SHUTDOWN_STATE_WORDS = { reboot: 'rebooting', 'power-off': 'shutting down' } as const;

@@ -1,8 +1,8 @@
 /** Words for a service or stack that an operator has stopped. */
 
-export const stoppedText = (name: string): string => `${name} is stopped: \`shoal start ${name}\` starts it`;
+export const stoppedMessage = (name: string): string => `${name} is stopped: \`shoal start ${name}\` starts it`;
 
-export const endedText = (mayRunOn: readonly string[]): string =>
+export const tasksStoppedMessage = (mayRunOn: readonly string[]): string =>
   mayRunOn.length === 0
     ? 'all tasks have stopped'
     : `the tasks have stopped on all reachable hosts; on ${mayRunOn.join(', ')} they may keep running until the agent is back`;

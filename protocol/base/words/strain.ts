@@ -1,19 +1,19 @@
 /** The words for a strained host. */
-import type { Strain } from '../contract/hosts.ts';
+import type { HostStrain } from '../contract/hosts.ts';
 
-const WORDS: Record<Strain, string> = {
+const WORDS: Record<HostStrain, string> = {
   memory: 'low on memory',
   disk: 'low on disk space',
   slow: 'slow',
   processor: 'busy',
 };
 
-export const STRAINS = Object.keys(WORDS) as Strain[];
+export const STRAINS = Object.keys(WORDS) as HostStrain[];
 
 /** Leaves out the names that this version does not know. */
-export const strainsAmong = (names: readonly string[] = []): Strain[] =>
+export const knownStrains = (names: readonly string[] = []): HostStrain[] =>
   STRAINS.filter((name) => names.includes(name));
 
 /** Completes "h2 is ...". An agent of a later version may send other names. */
-export const strainText = (strain: readonly Strain[] = []): string =>
+export const strainText = (strain: readonly HostStrain[] = []): string =>
   strain.map((name) => WORDS[name] ?? name).join(' and ');

@@ -1,8 +1,8 @@
 /** Describes the copies of a volume. */
 
-import type { Recovery, StandbyLine, VolumeCopy, VolumeInfo } from '../contract/volume-info.ts';
-import { isSetAside } from '../formats/standby.ts';
-import { shellWord } from '../text/shell-word.ts';
+import type { RecoveryOption, StandbyLine, VolumeCopy, VolumeInfo } from '../contract/volume-info.ts';
+import { isSetAsideName } from '../formats/standby.ts';
+import { shellQuote } from '../text/shell-word.ts';
 import { isoText } from '../time.ts';
 
 /** Describes the standbys of a volume. `ageOf` turns an ISO time into a span such as `40 s`. */
@@ -32,13 +32,13 @@ export function standbyLines({ standby }: VolumeInfo, ageOf: (time: string) => s
 const TONES = { first: 'busy', current: 'ok', behind: 'idle', former: 'idle' } as const;
 
 /** Returns `2026-03-01 14:05:09 UTC` for an ISO time, or one in Unix ms. */
-export const secondText = (time: string | number): string =>
+export const formatUtc = (time: string | number): string =>
   `${(typeof time === 'string' ? time : isoText(time)).slice(0, 19).replace('T', ' ')} UTC`;
 
 const seconds = (ms: number): string => `${Number((ms / 1_000).toFixed(2))} s`;
 
 /** Null unless the last pause took half of its limit or more. */
-export const pauseWarning = ({ name, lastPause }: VolumeInfo): string | null =>
+export const longPauseWarning = ({ name, lastPause }: VolumeInfo): string | null =>
   lastPause?.advice
     ? `the last pause of ${name} took ${seconds(lastPause.ms)}, and a sync is aborted at ${seconds(lastPause.limitMs)}: ${lastPause.advice}`
     : null;
@@ -50,10 +50,10 @@ const ASIDE = {
   restore: (of: string) => `${of} before the restore of`,
 };
 
-export const isOffered = ({ isRejected, obstacle }: Recovery): boolean => !isRejected && obstacle === null;
+export const isRecoveryOffered = ({ isRejected, obstacle }: RecoveryOption): boolean => !isRejected && obstacle === null;
 
 /** Names the data with its time, as in `the copy on h1 of 2026-03-01 14:05:09 UTC`. */
-export function recoveryName({ kind, until }: Recovery, host: string): string {
+export function describeRecovery({ kind, until }: RecoveryOption, host: string): string {
   const what = {
     standby: 'the standby copy',
     copy: 'the copy',
@@ -61,34 +61,34 @@ export function recoveryName({ kind, until }: Recovery, host: string): string {
     backup: 'the backup',
   };
   const where = kind === 'backup' ? '' : ` on ${host}`;
-  return until === null ? 'a backup if you have made one' : `${what[kind]}${where} of ${secondText(until)}`;
+  return until === null ? 'a backup if you have made one' : `${what[kind]}${where} of ${formatUtc(until)}`;
 }
 
 const OWN_WRITES = 'may have writes that no other copy has';
 
 /** Advises how to delete a copy that may have writes of its own (rule D20). The caller supplies the subject of the sentence. */
-export function saveFirstText(volume: string, host = 'HOST'): string {
-  const copy = `${shellWord(volume)} --host ${host}`;
+export function saveFirstAdvice(volume: string, host = 'HOST'): string {
+  const copy = `${shellQuote(volume)} --host ${host}`;
   return `${OWN_WRITES}: save it with \`shoal volume backup ${copy} > FILE\` before you delete it with \`shoal volume rm ${copy}\``;
 }
 
 function unusedText({ hasLostWrites, mayHaveOwnWrites, unusedSince }: VolumeCopy): string {
   if (hasLostWrites) return 'previous primary, with the writes that the failover lost';
   const what = mayHaveOwnWrites ? `other copy, ${OWN_WRITES}` : 'other copy';
-  return unusedSince ? `${what}, without the writes since ${secondText(unusedSince)}` : what;
+  return unusedSince ? `${what}, without the writes since ${formatUtc(unusedSince)}` : what;
 }
 
 /**
  * Describes the state of one copy of a volume: missing, not the copy in use, without a task or service, or on a host that is not
  * alive.
  */
-export const copyText = (volume: VolumeInfo, copy: VolumeCopy): string => {
+export const describeVolumeCopy = (volume: VolumeInfo, copy: VolumeCopy): string => {
   const { unnamed, aside } = volume;
   const parts = [
     unnamed ? `${unnamed.isFormer ? 'previous ' : ''}${unnamed.path} of ${unnamed.task}` : '',
     aside
-      ? `set aside: ${ASIDE[aside.kind](aside.of)} ${secondText(aside.at)}`
-      : isSetAside(volume.name)
+      ? `set aside: ${ASIDE[aside.kind](aside.of)} ${formatUtc(aside.at)}`
+      : isSetAsideName(volume.name)
         ? 'set aside'
         : '',
     copy.isMissing ? 'missing on its host' : '',

@@ -1,8 +1,8 @@
 /** The words of `shoal why`, which the console shares. */
-import type { WhyInfo } from '../contract/why.ts';
+import type { PlacementInfo } from '../contract/why.ts';
 
 /** The first sentence says what is the matter with a task or, if nothing is, why it has its host. */
-export function whySentences(info: WhyInfo): string[] {
+export function explainPlacement(info: PlacementInfo): string[] {
   const { task, state, holder, message, choice, decidedBy, updateFailure } = info;
   if (updateFailure !== undefined)
     return [
@@ -17,7 +17,7 @@ export function whySentences(info: WhyInfo): string[] {
 }
 
 /** Lists the hosts that could take the task, best first. */
-export function comparedHosts({ bids, loads, refused }: WhyInfo) {
+export function candidateHostsOf({ bids, loads, refused }: PlacementInfo) {
   const others = loads.filter(({ host }) => !refused.some((one) => one.host === host));
   const ranked = bids.toSorted((a, b) => b.score - a.score);
   const names = new Set([...ranked, ...others].map(({ host }) => host));

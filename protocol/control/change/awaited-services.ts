@@ -6,26 +6,26 @@ import { serviceNamed } from '../../model/services/find.ts';
 import type { Service } from '../../model/services/read.ts';
 import { serviceInfo } from '../../views/queries/services.ts';
 import { updateInfo } from '../../views/queries/update.ts';
-import { crashesOf } from '../../views/trial/crashes.ts';
-import type { Step } from '../guards/change.ts';
+import { repeatedCrashes } from '../../views/trial/crashes.ts';
+import type { ChangeStep } from '../guards/change.ts';
 
-export const isUnfinished = (state: State, service: Service): boolean =>
+export const hasUnfinishedUpdate = (state: State, service: Service): boolean =>
   updateInfo(state, service, viewsOf(state, service)).update !== null;
 
-export function isFailing(state: State, service: Service): boolean {
+export function isServiceFailing(state: State, service: Service): boolean {
   const { running, desired } = serviceInfo(state, service);
   return (
     service.back !== undefined ||
     running < desired ||
-    isUnfinished(state, service) ||
-    crashesOf(state, service) !== undefined
+    hasUnfinishedUpdate(state, service) ||
+    repeatedCrashes(state, service) !== undefined
   );
 }
 
 /** True if the service has deferred removals that wait for another service, which still fails and is not among `steps`. */
-export function waitsForOthers(state: State, { deferred }: Service, steps: readonly Step[]): boolean {
+export function waitsForFailingService(state: State, { deferred }: Service, steps: readonly ChangeStep[]): boolean {
   return (deferred?.awaits ?? [])
     .filter((name) => steps.every(({ spec }) => spec.Name !== name))
     .flatMap((name) => serviceNamed(state, name) ?? [])
-    .some((other) => isFailing(state, other));
+    .some((other) => isServiceFailing(state, other));
 }

@@ -7,41 +7,41 @@ import { failure } from '../../base/failures/errors.ts';
 import { BUILT_ID_LABEL, ONE_OFF_LABEL } from '../../base/formats/labels.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
 import type { State } from '../../base/state.ts';
-import { fewOf } from '../../base/text/few-of.ts';
+import { shortList } from '../../base/text/few-of.ts';
 import { shorten } from '../../base/text/shorten.ts';
 import type { Millis } from '../../base/time.ts';
-import { makesVersion } from '../../base/wait/standing.ts';
+import { changesVersion } from '../../base/wait/standing.ts';
 import { fixText } from '../../base/words/fixes.ts';
-import { restoreOffer } from '../../base/words/restore.ts';
+import { createRestoreOffer } from '../../base/words/restore.ts';
 import { refuseUntilUpgraded, SINCE_0_8 } from '../../membership/verdict/level.ts';
-import { followersOf } from '../../model/autoupdate/followers.ts';
+import { restartingDependants } from '../../model/autoupdate/followers.ts';
 import { meshBackupOf } from '../../model/objects/mesh-backup.ts';
-import { put, read } from '../../model/objects/store.ts';
-import { backedUpReleases } from '../../model/objects/types/backed-up-releases.ts';
-import { backupRequest } from '../../model/objects/types/backup-request.ts';
+import { saveObject, loadObject } from '../../model/objects/store.ts';
+import { backedUpReleasesType } from '../../model/objects/types/backed-up-releases.ts';
+import { backupRequestType } from '../../model/objects/types/backup-request.ts';
 import { backupSettingsOf } from '../../model/services/backups.ts';
 import { readService } from '../../model/services/read.ts';
-import { spanText } from '../../rows/trust/certificate.ts';
-import { usableBackup, wantedVersion } from '../../views/backups/before-release.ts';
-import { contentsOf } from '../../views/backups/contents.ts';
+import { formatDuration } from '../../rows/trust/certificate.ts';
+import { releaseBackupTime, wantedVersion } from '../../views/backups/before-release.ts';
+import { backupContents } from '../../views/backups/contents.ts';
 import {
   type BackupPlan,
-  backsUpFirst,
+  backsUpBeforeRelease,
   backupPlans,
   servicesOfPlan,
-  stackPlan,
+  stackBackupPlan,
 } from '../../views/backups/plans.ts';
-import { memoryOf } from '../../views/backups/standing.ts';
-import type { Change, Origin, Step } from '../guards/change.ts';
+import { backupMemory } from '../../views/backups/status.ts';
+import type { Change, ChangeOrigin, ChangeStep } from '../guards/change.ts';
 import { addNotes } from '../notes/findings.ts';
-import { hasFailedTask, renewalEffect } from './renewal.ts';
+import { hasFailedTask, rerunOrRestartEffect } from './renewal.ts';
 import { groupsToWrite } from './spec-rows.ts';
 
-const RELEASING: Origin[] = ['file', 'docker', 'update', 'automatic'];
+const RELEASING: ChangeOrigin[] = ['file', 'docker', 'update', 'automatic'];
 const MAX_RECORDED = 20;
 
 /** A stack with backups and data, to which a change gives a new image or in which it runs a job again. */
-interface Released {
+interface ReleasedStack {
   plan: BackupPlan;
   volumes: string[];
   rerunsJob: boolean;
@@ -56,43 +56,43 @@ interface Released {
 
 const imageKey = ({ TaskTemplate: { ContainerSpec } }: ServiceSpec): string =>
   `${ContainerSpec.Image} ${ContainerSpec.Labels?.[BUILT_ID_LABEL]}`;
-const stackIn = ({ spec }: Step): string | undefined => spec.Labels?.[STACK_LABEL];
-const stackSettings = ({ spec }: Step) => backupSettingsOf(spec).find(({ volume }) => volume === undefined);
+const stackIn = ({ spec }: ChangeStep): string | undefined => spec.Labels?.[STACK_LABEL];
+const stackSettings = ({ spec }: ChangeStep) => backupSettingsOf(spec).find(({ volume }) => volume === undefined);
 
 /** Call this before the change is written. */
-export function releasedStacks(state: State, change: Change): Released[] {
+export function stacksBeingReleased(state: State, change: Change): ReleasedStack[] {
   if (!RELEASING.includes(change.origin) || backupPlans(state).length === 0) return [];
   const steps = change.services.filter(({ part, spec }) => !part && !spec.Labels?.[ONE_OFF_LABEL]);
-  const isRenewed = ({ held, spec }: Step) => !held || makesVersion(groupsToWrite(state, held.id, spec));
+  const isRenewed = ({ held, spec }: ChangeStep) => !held || changesVersion(groupsToWrite(state, held.id, spec));
   const renewed = steps.filter(isRenewed);
   const replaced = renewed.flatMap(({ held }) => held ?? []);
-  const followers = followersOf(state, replaced).filter((held) => !change.spares?.(held));
+  const followers = restartingDependants(state, replaced).filter((held) => !change.spares?.(held));
   const restarted = [...renewed, ...followers.map((held) => ({ held, spec: held.spec }))];
-  const reruns = restarted.filter(({ held, spec }) => held && renewalEffect(state, held, spec) === 'rerun');
+  const reruns = restarted.filter(({ held, spec }) => held && rerunOrRestartEffect(state, held, spec) === 'rerun');
   const newImages = renewed.filter(({ held, spec }) => !held || imageKey(held.spec) !== imageKey(spec));
   return [...new Set([...reruns, ...newImages].map(stackIn))].flatMap((stack) => {
-    const plan = stackPlan(state, stack ?? null);
-    const volumes = plan ? contentsOf(state, plan).volumes.map(({ name }) => name) : [];
+    const plan = stackBackupPlan(state, stack ?? null);
+    const volumes = plan ? backupContents(state, plan).volumes.map(({ name }) => name) : [];
     if (!plan || volumes.length === 0) return [];
     const settings = steps.filter((step) => stackIn(step) === stack).map(stackSettings);
     return {
       plan,
       volumes,
       rerunsJob: reruns.some((step) => stackIn(step) === stack),
-      wantsBackup: backsUpFirst(plan) || settings.some((one) => one?.beforeRelease),
-      backupAt: usableBackup(state, plan),
+      wantsBackup: backsUpBeforeRelease(plan) || settings.some((one) => one?.beforeRelease),
+      backupAt: releaseBackupTime(state, plan),
       failed: servicesOfPlan(state, plan).flatMap((one) => (hasFailedTask(state, one) ? one.id : [])),
       movesBackups: settings.some((one) => (one ?? meshBackupOf(state))?.to !== plan.settings.to),
     };
   });
 }
 
-export const lacksBackup = ({ wantsBackup, backupAt }: Released): boolean =>
+export const lacksReleaseBackup = ({ wantsBackup, backupAt }: ReleasedStack): boolean =>
   wantsBackup && backupAt === undefined;
 
 /** Exempts Docker's clients, which cannot try again, and `--replace-compose`, which has already stopped its containers. */
-export function refuseWithoutBackup(change: Change, all: readonly Released[]): Failure | null {
-  const stack = all.find(lacksBackup)?.plan.name;
+export function refuseWithoutBackup(change: Change, all: readonly ReleasedStack[]): Failure | null {
+  const stack = all.find(lacksReleaseBackup)?.plan.name;
   if (stack === undefined || change.backup || change.origin === 'docker' || change.replacesCompose)
     return null;
   return failure(
@@ -104,22 +104,22 @@ export function refuseWithoutBackup(change: Change, all: readonly Released[]): F
 
 /** Only stores a request. The duty `backup` then makes the backup. */
 export function requestBackup(state: State, stack: string): Failure | null {
-  const plan = stackPlan(state, stack);
+  const plan = stackBackupPlan(state, stack);
   if (!plan) return failure('NOT_FOUND', `the stack ${stack} has no backups: see \`shoal backups ls\``);
   const request = { id: String(state.meta.hlc), plan: plan.id, mayInit: false, isForRelease: true };
   return (
     refuseUntilUpgraded(state, SINCE_0_8, 'a backup before a release') ??
-    put(state, backupRequest, stack, request)
+    saveObject(state, backupRequestType, stack, request)
   );
 }
 
 function lastBackupText(state: State, plan: BackupPlan): string {
-  const last = memoryOf(state, plan)?.last;
-  return last ? `its last backup is ${spanText(state.wall - last.at)} old` : 'it has no backup yet';
+  const last = backupMemory(state, plan)?.last;
+  return last ? `its last backup is ${formatDuration(state.wall - last.at)} old` : 'it has no backup yet';
 }
 
 /** Stores which backup came before the release, and returns the note with the way back. */
-function recordBackup(state: State, released: Released, backupAt: Millis, results: readonly DeployResult[]) {
+function recordBackup(state: State, released: ReleasedStack, backupAt: Millis, results: readonly DeployResult[]) {
   const { name: stack, settings } = released.plan;
   const services = results.flatMap(({ id, result }) => {
     const service = readService(state.table, id);
@@ -130,17 +130,17 @@ function recordBackup(state: State, released: Released, backupAt: Millis, result
     at: Math.floor(state.wall),
     backupAt,
     to: settings.to,
-    volumes: shorten(fewOf(released.volumes), 300),
+    volumes: shorten(shortList(released.volumes), 300),
     services,
   };
-  const all = [...(read(state, backedUpReleases, stack) ?? []), release].slice(-MAX_RECORDED);
+  const all = [...(loadObject(state, backedUpReleasesType, stack) ?? []), release].slice(-MAX_RECORDED);
   // A full row loses its oldest releases.
-  for (const at of all.keys()) if (put(state, backedUpReleases, stack, all.slice(at)) === null) break;
-  return fixText(restoreOffer(stack, release, released.movesBackups ? settings.to : undefined));
+  for (const at of all.keys()) if (saveObject(state, backedUpReleasesType, stack, all.slice(at)) === null) break;
+  return fixText(createRestoreOffer(stack, release, released.movesBackups ? settings.to : undefined));
 }
 
 /** Call this once the change is written. */
-export function noteBackup(state: State, change: Change, released: Released, results: DeployResult[]): void {
+export function noteReleaseBackup(state: State, change: Change, released: ReleasedStack, results: DeployResult[]): void {
   const { plan, wantsBackup, rerunsJob, backupAt } = released;
   const stack = plan.name;
   const note = (text: string): void => addNotes(results[0], 'release-backup', [text], { stack });

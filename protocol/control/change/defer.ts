@@ -5,23 +5,23 @@ import type { UnfinishedDeploy } from '../../base/contract/results.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { failure } from '../../base/failures/errors.ts';
 import type { State } from '../../base/state.ts';
-import { makesVersion } from '../../base/wait/standing.ts';
+import { changesVersion } from '../../base/wait/standing.ts';
 import { meshLevel, SINCE_0_8 } from '../../membership/verdict/level.ts';
 import {
-  DEFERRED_GROUP,
+  DEFERRED_REMOVALS_GROUP,
   type DeferredRemovals,
-  keepsAnything,
+  hasDeferredRemovals,
   NO_REMOVALS,
 } from '../../model/services/deferred.ts';
-import { askedSpec } from '../../model/services/owners.ts';
+import { ownAddressSpec } from '../../model/services/owners.ts';
 import { publishedAddresses } from '../../model/services/published.ts';
 import { isGlobal, replicasOf, type Service } from '../../model/services/read.ts';
 import { writeGroup } from '../../model/services/write.ts';
 import { rowSizeFault } from '../../rows/records/write.ts';
-import { type Change, type Step, untouchedBy } from '../guards/change.ts';
-import { isFailing, isUnfinished, waitsForOthers } from './awaited-services.ts';
-import { droppedForSuccessors, keptAddresses, keptNetworks } from './kept-parts.ts';
-import { prunedLast } from './pruned-last.ts';
+import { type Change, type ChangeStep, untouchedServices } from '../guards/change.ts';
+import { isServiceFailing, hasUnfinishedUpdate, waitsForFailingService } from './awaited-services.ts';
+import { addressesForSuccessors, deferAddressRemovals, deferNetworkRemovals } from './kept-parts.ts';
+import { servicesPrunedLast } from './pruned-last.ts';
 import { groupsToWrite } from './spec-rows.ts';
 
 interface Deferral {
@@ -32,11 +32,11 @@ interface Deferral {
 }
 
 /** An update that is unfinished or has failed counts too, so that a repeated deploy keeps the same things. */
-const isUpdating = (state: State, { held, spec }: Step): boolean =>
-  !held || makesVersion(groupsToWrite(state, held.id, spec)) || isUnfinished(state, held);
+const isUpdating = (state: State, { held, spec }: ChangeStep): boolean =>
+  !held || changesVersion(groupsToWrite(state, held.id, spec)) || hasUnfinishedUpdate(state, held);
 
 /** Call this before the change is written. */
-export function planDeferral(state: State, change: Change): Deferral {
+export function planDeferredRemovals(state: State, change: Change): Deferral {
   const { origin, services: steps, stack = null, waits } = change;
   const held = steps.flatMap((step) => step.held ?? []);
   const isDeploy = origin === 'file' && stack !== null;
@@ -44,11 +44,11 @@ export function planDeferral(state: State, change: Change): Deferral {
     return { removals: new Map(held.map((one) => [one, NO_REMOVALS])), awaits: [] };
   if (!isDeploy)
     return origin === 'rollback' ? { removals: new Map(), awaits: [] } : keepYielded(state, held);
-  const mates = untouchedBy(state, change).filter((one) => one.stack === stack);
+  const mates = untouchedServices(state, change).filter((one) => one.stack === stack);
   const deferral = deferRemovals(state, change, mates);
   // With `--only`, a service keeps its deferred removals while they wait for a failing service outside this deploy.
   for (const service of held)
-    if (waits && !service.deferred?.pruned && waitsForOthers(state, service, steps))
+    if (waits && !service.deferred?.pruned && waitsForFailingService(state, service, steps))
       deferral.removals.delete(service);
   for (const mate of mates) takeOver(state, deferral, mate, change);
   return { ...deferral, awaits: [...new Set(deferral.awaits)] };
@@ -64,7 +64,7 @@ function takeOver(
   if (!mate.deferred || mate.deferred.pruned) return;
   const { stamp: _, ...kept } = mate.deferred;
   const mended = steps.map(({ spec }) => spec.Name).filter((name) => kept.awaits.includes(name));
-  if (mended.length === 0 || waitsForOthers(state, mate, steps)) return;
+  if (mended.length === 0 || waitsForFailingService(state, mate, steps)) return;
   removals.set(mate, waits ? kept : NO_REMOVALS);
   awaits.push(...mended);
 }
@@ -76,7 +76,7 @@ function keepYielded(state: State, held: readonly Service[]): Deferral {
     const mates = [...state.services.values()].filter(
       (one) => one !== service && one.stack && one.stack === service.stack,
     );
-    removals.set(service, keptAddresses(state, service, mates.map(askedSpec).flatMap(publishedAddresses)));
+    removals.set(service, deferAddressRemovals(state, service, mates.map(ownAddressSpec).flatMap(publishedAddresses)));
   }
   return { removals, awaits: [] };
 }
@@ -84,42 +84,42 @@ function keepYielded(state: State, held: readonly Service[]): Deferral {
 function deferRemovals(state: State, change: Change, mates: readonly Service[]): Deferral {
   const { services: steps, waits = false } = change;
   const hasTasks = (spec: ServiceSpec): boolean => isGlobal(spec) || replicasOf(spec) > 0;
-  const owners = waits ? [...steps.map(({ spec }) => spec), ...mates.map(askedSpec)].filter(hasTasks) : [];
+  const owners = waits ? [...steps.map(({ spec }) => spec), ...mates.map(ownAddressSpec)].filter(hasTasks) : [];
   const updating = steps.filter((step) => isUpdating(state, step));
   const { successors, dropped } = waits
-    ? droppedForSuccessors(state, change)
+    ? addressesForSuccessors(state, change)
     : { successors: [], dropped: [] };
   const asked = [...owners.flatMap(publishedAddresses), ...dropped];
   const removals = new Map<Service, DeferredRemovals>();
   for (const { held, spec } of steps) {
     const ofOthers = asked.filter((address) => !publishedAddresses(spec).includes(address));
-    if (held) removals.set(held, keptAddresses(state, held, ofOthers));
+    if (held) removals.set(held, deferAddressRemovals(state, held, ofOthers));
   }
-  for (const service of waits ? prunedLast(state, change, updating, asked) : [])
-    removals.set(service, { ...keptAddresses(state, service, asked), pruned: 'running' });
+  for (const service of waits ? servicesPrunedLast(state, change, updating, asked) : [])
+    removals.set(service, { ...deferAddressRemovals(state, service, asked), pruned: 'running' });
   const moved = [...removals.values()].flatMap((one) => one.moved);
   // The command cannot wait for a new owner that is not part of this deploy. The finishing request checks that owner anyway.
   const isAwaited = ({ Name }: ServiceSpec): boolean =>
-    mates.every((mate) => mate.ownName !== Name || isFailing(state, mate));
+    mates.every((mate) => mate.ownName !== Name || isServiceFailing(state, mate));
   const newOwners = owners.filter(
     (spec) => publishedAddresses(spec).some((one) => moved.includes(one)) && isAwaited(spec),
   );
   const awaits = [...[...updating, ...successors].map(({ spec }) => spec), ...newOwners].map(
     ({ Name }) => Name,
   );
-  const networksOf = keptNetworks(change, updating, waits && awaits.length > 0);
+  const networksOf = deferNetworkRemovals(change, updating, waits && awaits.length > 0);
   for (const step of steps)
     if (step.held) removals.set(step.held, networksOf(step, removals.get(step.held)!));
   return { removals, awaits };
 }
 
 const isEmpty = (removals: DeferredRemovals): boolean =>
-  !keepsAnything(removals) && removals.early.length + removals.handedOver.length === 0;
+  !hasDeferredRemovals(removals) && removals.early.length + removals.handedOver.length === 0;
 
-export function refuseOversized({ config }: State, { removals, awaits }: Deferral): Failure | null {
+export function refuseOversizedDeferral({ config }: State, { removals, awaits }: Deferral): Failure | null {
   for (const [{ name }, kept] of removals) {
     const body = { writes: Number.MAX_SAFE_INTEGER, value: { ...kept, awaits } };
-    const misfit = isEmpty(kept) ? null : rowSizeFault(config.tunables, DEFERRED_GROUP, body);
+    const misfit = isEmpty(kept) ? null : rowSizeFault(config.tunables, DEFERRED_REMOVALS_GROUP, body);
     if (!misfit) continue;
     const why = `service ${name} has too many domains to keep them until this deploy has worked (${misfit})`;
     return failure('BAD_SPEC', `${why}: deploy with --detach, which moves them at once`, 'release-size');
@@ -128,12 +128,12 @@ export function refuseOversized({ config }: State, { removals, awaits }: Deferra
 }
 
 export function writeDeferred(state: State, { id, deferred }: Service, removals: DeferredRemovals): void {
-  if (!isEmpty(removals)) writeGroup(state, id, DEFERRED_GROUP, removals);
-  else if (deferred) writeGroup(state, id, DEFERRED_GROUP, null);
+  if (!isEmpty(removals)) writeGroup(state, id, DEFERRED_REMOVALS_GROUP, removals);
+  else if (deferred) writeGroup(state, id, DEFERRED_REMOVALS_GROUP, null);
 }
 
 /** Writes all rows with one stamp. Returns undefined if nothing is deferred, so that the deploy needs no second request. */
 export function writeDeferral(state: State, { removals, awaits }: Deferral): UnfinishedDeploy | undefined {
   for (const [service, kept] of removals) writeDeferred(state, service, { ...kept, awaits });
-  return [...removals.values()].some(keepsAnything) ? { stamp: state.meta.hlc, awaits } : undefined;
+  return [...removals.values()].some(hasDeferredRemovals) ? { stamp: state.meta.hlc, awaits } : undefined;
 }

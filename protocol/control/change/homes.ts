@@ -3,47 +3,47 @@
  * follows at once would create a volume.
  */
 
-import { bareCandidate, dataElsewhere } from '../../auction/candidates/candidates.ts';
-import { canRun } from '../../auction/filters/feasible.ts';
+import { emptyCandidate, whyDataElsewhere } from '../../auction/candidates/candidates.ts';
+import { canRunGroup } from '../../auction/filters/feasible.ts';
 import { nominate } from '../../auction/placement/nominate.ts';
-import { isBoundTo, preferredSite } from '../../auction/placement/stack-site.ts';
-import { usersWith, whyNoRoom } from '../../auction/placement/volume-users.ts';
+import { isBoundToSite, preferredSite } from '../../auction/placement/stack-site.ts';
+import { tasksTiedToVolume, whyCannotRunAll } from '../../auction/placement/volume-users.ts';
 import { specifiedSlots, viewSlot } from '../../auction/slots/slots.ts';
-import { hostOfOthers } from '../../auction/slots/together.ts';
-import { learnService } from '../../auction/start-order/dependency-status.ts';
+import { taskGroupHost } from '../../auction/slots/together.ts';
+import { registerService } from '../../auction/start-order/dependency-status.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { isFolder } from '../../base/formats/folder.ts';
+import { isBindPath } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { confirmedSiteOf, hasSites } from '../../membership/verdict/sites.ts';
-import { groupSlots, leaderOf, servicesWith } from '../../model/services/groups.ts';
+import { findColocationGroups, colocationLeader, colocatedServices } from '../../model/services/groups.ts';
 import { isGlobal, isOneOff, readService, type Service } from '../../model/services/read.ts';
-import { followedFoldersOf } from '../../model/services/read-folders.ts';
+import { writersFoldersReadBy } from '../../model/services/read-folders.ts';
 import { isServiceRow } from '../../model/services/rows.ts';
-import { homeOf, isCreated, writeHome, writeSharing } from '../../model/volumes/home.ts';
+import { volumeHome, volumeExists, writeHome, writeSharedFlag } from '../../model/volumes/home.ts';
 import {
   decideSharing,
   hasVolumes,
-  heldSharing,
+  storedSharing,
   remoteVolumesOf,
-  sourcesOf,
-  usersOf,
-  volumesOf,
+  volumeSources,
+  volumeUsers,
+  slotVolumes,
 } from '../../model/volumes/of-slot.ts';
 import type { VolumeFindings } from '../../model/volumes/search.ts';
-import { areStrangers } from '../../model/volumes/strangers.ts';
-import { succeededBy } from '../../model/volumes/writers.ts';
+import { areFromDifferentFiles } from '../../model/volumes/sharers.ts';
+import { predecessorIdsOf } from '../../model/volumes/writers.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import { isRemovedService } from '../../rows/records/service.ts';
-import { volumeOfId } from '../../rows/records/volume.ts';
-import { protectedSets } from '../../views/backups/mates.ts';
-import { hostWithMates, type Lacking } from './one-host.ts';
+import { volumeNameOfRowId } from '../../rows/records/volume.ts';
+import { protectedSets } from '../../views/backups/companions.ts';
+import { hostForCompanions, type HostsLackingImage } from './one-host.ts';
 
 /** Call this after the rows of a command were written. `found` lists the hosts that already have each volume: such a host becomes its home (rule D3). */
-export function chooseHomes(state: State, found: VolumeFindings['found'] = {}, lacking: Lacking = {}): void {
+export function chooseVolumeHomes(state: State, found: VolumeFindings['found'] = {}, lacking: HostsLackingImage = {}): void {
   const changed = [...servicesToPlace(state)].flatMap((id) => readService(state.table, id) ?? []);
-  const isReader = ({ spec }: Service): boolean => followedFoldersOf(spec).length > 0;
+  const isReader = ({ spec }: Service): boolean => writersFoldersReadBy(spec).length > 0;
   // Writers choose first, since the other volumes of their readers must follow them.
   const services = [
     ...changed.filter((service) => !isReader(service) && hasVolumes(service) && !isGlobal(service.spec)),
@@ -52,27 +52,27 @@ export function chooseHomes(state: State, found: VolumeFindings['found'] = {}, l
   if (services.length === 0) return;
   // Placement reads `state.services`, so put all changed services there first: they may share a volume or a
   // host. Later steps find them unchanged.
-  for (const service of changed) learnService(state, service);
-  state.groups = groupSlots(state.services);
+  for (const service of changed) registerService(state, service);
+  state.groups = findColocationGroups(state.services);
   for (const service of services)
     for (const slot of specifiedSlots(state, service)) voidHomes(state, service, slot);
-  for (const source of new Set(services.flatMap(({ spec }) => sourcesOf(spec)))) {
+  for (const source of new Set(services.flatMap(({ spec }) => volumeSources(spec)))) {
     const isShared = decideSharing(state, source, sharersOf(state, source));
-    if (heldSharing(state, source) !== isShared) writeSharing(state, source, isShared);
+    if (storedSharing(state, source) !== isShared) writeSharedFlag(state, source, isShared);
   }
   // Data that exists already decides at which site the rest of its stack begins (rule C62).
   const isFound = (service: Service): boolean =>
-    hasSites(state) && !isReader(service) && sourcesOf(service.spec).some((name) => found[name]?.length);
+    hasSites(state) && !isReader(service) && volumeSources(service.spec).some((name) => found[name]?.length);
   for (const service of new Set([...services.filter(isFound), ...services]))
     for (const slot of specifiedSlots(state, service)) chooseHome(state, service, slot, found, lacking);
 }
 
 /** Returns the services that are meant to share the volume. Removed and renamed services are left out, and so is a duplicate with the same name. Otherwise a rename would make later replicas of a database write one volume (rule D9). */
 function sharersOf(state: State, source: string): ServiceSpec[] {
-  const users = usersOf(state, source).filter(({ id }) => !isRemovedService(state.table, id));
+  const users = volumeUsers(state, source).filter(({ id }) => !isRemovedService(state.table, id));
   const isReplacedBy = ({ id, ownName }: Service, other: Service): boolean =>
-    succeededBy(state, other.id).includes(id) ||
-    (other.id < id && (other.ownName === ownName || areStrangers(state, id, other.id)));
+    predecessorIdsOf(state, other.id).includes(id) ||
+    (other.id < id && (other.ownName === ownName || areFromDifferentFiles(state, id, other.id)));
   return users.filter((user) => !users.some((other) => isReplacedBy(user, other))).map(({ spec }) => spec);
 }
 
@@ -84,20 +84,20 @@ function sharersOf(state: State, source: string): ServiceSpec[] {
 function voidHomes(state: State, service: Service, slot: Slot): void {
   const holder = holderOf(state, service, slot);
   for (const name of remoteVolumesOf(service)) {
-    const home = homeOf(state, name);
+    const home = volumeHome(state, name);
     if (holder !== undefined && home !== holder) writeHome(state, name, holder, true);
     else if (home !== null && isRemovedHost(state.table, home)) writeHome(state, name, null, false);
   }
   for (const name of dataOf(state, service, slot)) {
-    const home = homeOf(state, name);
-    if (home === null || isCreated(state, name)) continue;
+    const home = volumeHome(state, name);
+    if (home === null || volumeExists(state, name)) continue;
     // Readers may be running at the home of a folder that no writer has created yet.
-    if (isOneOff(service) && isFolder(name)) continue;
-    const candidate = bareCandidate(state, home);
+    if (isOneOff(service) && isBindPath(name)) continue;
+    const candidate = emptyCandidate(state, home);
     if (
       candidate.drained ||
       candidate.paused ||
-      !canRun(state, home, [service, ...servicesWith(state, slot)])
+      !canRunGroup(state, home, [service, ...colocatedServices(state, slot)])
     )
       writeHome(state, name, null, false);
   }
@@ -105,15 +105,15 @@ function voidHomes(state: State, service: Service, slot: Slot): void {
 
 /** Names the volumes of a task, and the folders that it reads. Their writer may belong to a profile that is not deployed yet. */
 const dataOf = (state: State, service: Service, slot: Slot): string[] => [
-  ...volumesOf(state, service, slot).map(({ name }) => name),
-  ...followedFoldersOf(service.spec),
+  ...slotVolumes(state, service, slot).map(({ name }) => name),
+  ...writersFoldersReadBy(service.spec),
 ];
 
 /** Services that this command has changed, and those whose volume it has given up. */
 const servicesToPlace = (state: State): Set<string> =>
   new Set(
     state.out.written.flatMap(({ row }) => {
-      if (row.kind === 'volume') return usersOf(state, volumeOfId(row.id)).map(({ id }) => id);
+      if (row.kind === 'volume') return volumeUsers(state, volumeNameOfRowId(row.id)).map(({ id }) => id);
       return isServiceRow(row) ? row.id : [];
     }),
   );
@@ -128,17 +128,17 @@ function chooseHome(
   service: Service,
   slot: Slot,
   found: VolumeFindings['found'],
-  lacking: Lacking,
+  lacking: HostsLackingImage,
 ): void {
-  const homeless = dataOf(state, service, slot).filter((name) => homeOf(state, name) === null);
+  const homeless = dataOf(state, service, slot).filter((name) => volumeHome(state, name) === null);
   const remote = remoteVolumesOf(service);
   const missing = homeless.filter((name) => {
-    const [host] = isFolder(name) || remote.includes(name) ? [] : (found[name] ?? []);
+    const [host] = isBindPath(name) || remote.includes(name) ? [] : (found[name] ?? []);
     if (host !== undefined) writeHome(state, name, host, true);
     return host === undefined;
   });
   if (missing.length === 0) return;
-  const host = hostOfOthers(state, slot) ?? suitingHost(state, slot, missing, found, lacking);
+  const host = taskGroupHost(state, slot) ?? suitingHost(state, slot, missing, found, lacking);
   if (!host) return;
   // The home of a volume on a file server is final at once, even if that host fails before it reports the
   // volume (rule D7).
@@ -153,14 +153,14 @@ function suitingHost(
   slot: Slot,
   volumes: string[],
   found: VolumeFindings['found'],
-  lacking: Lacking,
+  lacking: HostsLackingImage,
 ): HostId | null {
-  const leader = leaderOf(state, slot);
+  const leader = colocationLeader(state, slot);
   const service = state.services.get(slotService(leader));
   const [nomination] = service ? nominate(state, service, [leader], null) : [];
   if (!service || !nomination) return null;
-  const sets = service.stack === null || volumes.some(isFolder) ? [] : protectedSets(state, service.stack);
-  const folders = volumes.filter(isFolder);
+  const sets = service.stack === null || volumes.some(isBindPath) ? [] : protectedSets(state, service.stack);
+  const folders = volumes.filter(isBindPath);
   const ranked = nomination.ranking.map(({ host }) => host);
   const hasFolder = (host: HostId): boolean => folders.some((name) => found[name]?.includes(host));
   const suiting =
@@ -168,13 +168,13 @@ function suitingHost(
   const able = nearTiedData(state, preferring(suiting, hasFolder), volumes, found);
   const site = preferredSite(state, service);
   const isAtSite = (host: HostId): boolean => confirmedSiteOf(state, host) === site;
-  const isBound = site !== null && isBoundTo(state, service, leader, site);
+  const isBound = site !== null && isBoundToSite(state, service, leader, site);
   if (isBound && !ranked.some(isAtSite) && !able.some(hasFolder)) return null;
   // The files that the operator's compose file names are on this host.
   if (able.includes(state.self) && hasFolder(state.self)) return state.self;
   const best = preferring(able, isAtSite);
   if (folders.length > 0 && best.includes(state.self)) return state.self;
-  return hostWithMates(state, slot, best, sets, found, lacking) ?? best[0] ?? null;
+  return hostForCompanions(state, slot, best, sets, found, lacking) ?? best[0] ?? null;
 }
 
 /** Prefers the hosts that suit all tasks that share these volumes, and have their other data. A task with data on two hosts could never start. */
@@ -185,17 +185,17 @@ function nearTiedData(
   found: VolumeFindings['found'],
 ): HostId[] {
   // One task mounts all these volumes, so the first volume is enough to find the users of all.
-  const users = usersWith(state, volumes[0]!);
+  const users = tasksTiedToVolume(state, volumes[0]!);
   // A global service runs on every host, so it ties nothing together.
   if (users.some(({ service }) => isGlobal(service.spec))) return hosts;
   const tied = users.flatMap(({ names }) => names).filter((name) => !volumes.includes(name));
   const services = [...new Set(users.map(({ service }) => service))];
-  const suitAll = (some: HostId[]): HostId[] => preferring(some, (host) => canRun(state, host, services));
+  const suitAll = (some: HostId[]): HostId[] => preferring(some, (host) => canRunGroup(state, host, services));
   if (tied.length === 0) return suitAll(hosts);
-  const holders = tied.flatMap((name) => homeOf(state, name) ?? found[name] ?? []);
+  const holders = tied.flatMap((name) => volumeHome(state, name) ?? found[name] ?? []);
   const near = suitAll(preferring(hosts, (host) => holders.includes(host)));
-  const roomy = preferring(near, (host) => whyNoRoom(state, host, users) === null);
-  return tied.some(isFolder) ? preferring(roomy, (host) => host === state.self) : roomy;
+  const roomy = preferring(near, (host) => whyCannotRunAll(state, host, users) === null);
+  return tied.some(isBindPath) ? preferring(roomy, (host) => host === state.self) : roomy;
 }
 
 const preferring = (hosts: HostId[], isBetter: (host: HostId) => boolean): HostId[] =>
@@ -204,11 +204,11 @@ const preferring = (hosts: HostId[], isBetter: (host: HostId) => boolean): HostI
 /** True if the needs and the data of all readers of these folders, and of their other writers, allow this host. */
 function suitsReaders(state: State, host: HostId, folders: readonly string[]): boolean {
   const readers = [...state.services.values()].filter(({ spec }) =>
-    followedFoldersOf(spec).some((path) => folders.includes(path)),
+    writersFoldersReadBy(spec).some((path) => folders.includes(path)),
   );
-  const followed = readers.flatMap(({ spec }) => followedFoldersOf(spec));
-  const writers = followed.flatMap((path) => usersOf(state, path)).filter(({ spec }) => !isGlobal(spec));
+  const followed = readers.flatMap(({ spec }) => writersFoldersReadBy(spec));
+  const writers = followed.flatMap((path) => volumeUsers(state, path)).filter(({ spec }) => !isGlobal(spec));
   const group = [...readers, ...writers].filter((service) => specifiedSlots(state, service).length > 0);
   const slots = group.flatMap((service) => specifiedSlots(state, service));
-  return canRun(state, host, group) && slots.every((slot) => !dataElsewhere(state, host, slot));
+  return canRunGroup(state, host, group) && slots.every((slot) => !whyDataElsewhere(state, host, slot));
 }

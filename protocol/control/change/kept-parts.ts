@@ -2,33 +2,33 @@
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { accessRuleText } from '../../base/formats/access.ts';
-import { DOMAINS_LABEL, ENCRYPTED_LABEL, OPTIONS_LABEL } from '../../base/formats/labels.ts';
+import { DOMAINS_LABEL, ENCRYPTED_NETWORKS_LABEL, PROXY_OPTIONS_LABEL } from '../../base/formats/labels.ts';
 import { routeKey } from '../../base/formats/route.ts';
 import type { State } from '../../base/state.ts';
 import { aliasesOf, networksOf } from '../../model/services/attachments.ts';
 import {
   type DeferredRemovals,
-  keptSpec,
+  deferredSpec,
   NO_REMOVALS,
-  servedAliases,
-  servedNetworks,
+  activeAliasesOf,
+  activeNetworksOf,
 } from '../../model/services/deferred.ts';
 import { portKey, publishedAddresses, routesLabel } from '../../model/services/published.ts';
 import { hostPortsOf, type Service, shortName } from '../../model/services/read.ts';
-import { optionsOf } from '../../model/services/routes.ts';
+import { proxyOptionsOf } from '../../model/services/routes.ts';
 import {
   routesOfReleases,
   servedPorts,
   servedReleases,
   servingClaims,
 } from '../../network/domains/served.ts';
-import { encryptedOf } from '../../network/overlay/needs-encryption.ts';
+import { encryptedNetworks } from '../../network/overlay/needs-encryption.ts';
 import { labelGroup } from '../../rows/records/label.ts';
-import type { Change, Step } from '../guards/change.ts';
-import { isFailing } from './awaited-services.ts';
+import type { Change, ChangeStep } from '../guards/change.ts';
+import { isServiceFailing } from './awaited-services.ts';
 
 /** Keeps those of the service's addresses that other services have `asked` for, if it has a serving task. */
-export function keptAddresses(state: State, service: Service, asked: readonly string[]): DeferredRemovals {
+export function deferAddressRemovals(state: State, service: Service, asked: readonly string[]): DeferredRemovals {
   const releases = servedReleases(state, service);
   const Ports = servedPorts(releases).filter(
     (port) => port.PublishMode !== 'host' && asked.includes(portKey(port)),
@@ -37,24 +37,24 @@ export function keptAddresses(state: State, service: Service, asked: readonly st
   const moved = [...Ports.map(portKey), ...routes.map(routeKey)];
   if (moved.length === 0 || servingClaims(state, service).length === 0) return NO_REMOVALS;
   const options = routes.flatMap((route) =>
-    optionsOf(route.spec, route).map((option) => `${option}=${routeKey(route)}`),
+    proxyOptionsOf(route.spec, route).map((option) => `${option}=${routeKey(route)}`),
   );
   const settings = {
     Ports,
     [labelGroup(DOMAINS_LABEL)]: routesLabel(routes),
-    [labelGroup(OPTIONS_LABEL)]: options.join(),
+    [labelGroup(PROXY_OPTIONS_LABEL)]: options.join(),
   };
   const accessRule = routes.map(({ spec }) => accessRuleText(spec)).find((rule) => rule !== undefined);
   return { ...NO_REMOVALS, moved, settings, accessRule };
 }
 
 /** A new service with addresses may replace an old one, so the addresses that the file drops stay until the new service works. */
-export function droppedForSuccessors(state: State, { services: steps, removed = [] }: Change) {
+export function addressesForSuccessors(state: State, { services: steps, removed = [] }: Change) {
   const former = [...steps.flatMap(({ held }) => held ?? []), ...removed];
   const unproven = steps.filter(
-    ({ held, spec }) => publishedAddresses(spec).length > 0 && (!held || isFailing(state, held)),
+    ({ held, spec }) => publishedAddresses(spec).length > 0 && (!held || isServiceFailing(state, held)),
   );
-  const waitsFor = ({ deferred }: Service, { spec }: Step): boolean =>
+  const waitsFor = ({ deferred }: Service, { spec }: ChangeStep): boolean =>
     deferred?.awaits.includes(spec.Name) ?? false;
   // A repeated deploy keeps the same addresses. But a service that has been failing for weeks delays the removal of no further addresses.
   const keeping = former.filter(
@@ -79,18 +79,18 @@ export const dnsNamesOf = (spec: ServiceSpec, stack: string | null): string[] =>
 ];
 
 /** Returns a function that adds one step's dropped networks and aliases to its deferred removals. If `keeps` is false, they are removed at once. */
-export function keptNetworks(
+export function deferNetworkRemovals(
   { services: steps, stack = null }: Change,
-  updating: readonly Step[],
+  updating: readonly ChangeStep[],
   keeps: boolean,
 ) {
-  const networksIn = compareNames(steps, servedNetworks, (spec) => networksOf({ spec, stack }));
+  const networksIn = compareNames(steps, activeNetworksOf, (spec) => networksOf({ spec, stack }));
   const aliasesIn = compareNames(
     steps,
-    (held) => [shortName(held), ...servedAliases(held)],
+    (held) => [shortName(held), ...activeAliasesOf(held)],
     (spec) => dnsNamesOf(spec, stack),
   );
-  return (step: Step, kept: DeferredRemovals): DeferredRemovals => {
+  return (step: ChangeStep, kept: DeferredRemovals): DeferredRemovals => {
     const networks = networksIn(step);
     const aliases = aliasesIn(step);
     const removals = { ...kept };
@@ -104,13 +104,13 @@ export function keptNetworks(
     }
     const encrypted = encryptedNetworksOf(step.held!).filter((name) => removals.networks.includes(name));
     if (encrypted.length > 0)
-      removals.settings = { ...kept.settings, [labelGroup(ENCRYPTED_LABEL)]: encrypted.join() };
+      removals.settings = { ...kept.settings, [labelGroup(ENCRYPTED_NETWORKS_LABEL)]: encrypted.join() };
     return removals;
   };
 }
 
 const encryptedNetworksOf = (service: Service): string[] =>
-  [service.spec, keptSpec(service)].flatMap(encryptedOf);
+  [service.spec, deferredSpec(service)].flatMap(encryptedNetworks);
 
 const without = (all: readonly string[], some: readonly string[]): string[] =>
   all.filter((one) => !some.includes(one));
@@ -120,20 +120,20 @@ const without = (all: readonly string[], some: readonly string[]): string[] =>
  * is then neither `dropped` nor `missing`.
  */
 function compareNames(
-  steps: readonly Step[],
+  steps: readonly ChangeStep[],
   before: (held: Service) => string[],
   after: (spec: ServiceSpec) => string[],
 ) {
   const inRelease = (held: Service | undefined): string[] => (held ? after(held.spec) : []);
-  const dropped = ({ held, spec }: Step): string[] => without(held ? before(held) : [], after(spec));
-  const added = ({ held, spec }: Step): string[] => without(after(spec), held ? before(held) : []);
+  const dropped = ({ held, spec }: ChangeStep): string[] => without(held ? before(held) : [], after(spec));
+  const added = ({ held, spec }: ChangeStep): string[] => without(after(spec), held ? before(held) : []);
   const allAdded = steps.flatMap(added);
   // When a failed deploy is repeated, the new owner already has the name, so look at the earlier handovers too.
   const earlier = steps.flatMap(({ held }) =>
     held?.back || held?.fallback || held?.next?.spec ? (held.deferred?.handedOver ?? []) : [],
   );
   const passing = [...steps.flatMap(dropped).filter((name) => allAdded.includes(name)), ...earlier];
-  return (step: Step) => ({
+  return (step: ChangeStep) => ({
     dropped: without(dropped(step), passing),
     missing: without(after(step.spec), [...inRelease(step.held), ...passing]),
     handedOver: [

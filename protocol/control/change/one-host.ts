@@ -1,39 +1,39 @@
 /** Lets the protected volumes of a stack begin on one host (rule D32). */
 
-import { whyNoRoom } from '../../auction/placement/volume-users.ts';
-import { isFolder } from '../../base/formats/folder.ts';
+import { whyCannotRunAll } from '../../auction/placement/volume-users.ts';
+import { isBindPath } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { imageIn } from '../../model/services/image.ts';
+import { specImage } from '../../model/services/image.ts';
 import type { VolumeFindings } from '../../model/volumes/search.ts';
-import { hostOfSet, matesOf, namesIn, type Protected, twinsOf } from '../../views/backups/mates.ts';
+import { homeOfSet, companionSets, volumesInSet, type ProtectedSet, sameImageSets } from '../../views/backups/companions.ts';
 
 /** For each image name, the hosts that cannot get that image. */
-export type Lacking = Record<string, HostId[]>;
+export type HostsLackingImage = Record<string, HostId[]>;
 
 /** A task that cannot get its image gives up the host of its new volume, which would separate that volume from its companions. */
-const hasImages = (host: HostId, { users }: Protected, lacking: Lacking): boolean =>
+const hasImages = (host: HostId, { users }: ProtectedSet, lacking: HostsLackingImage): boolean =>
   !Object.entries(lacking).some(
-    ([image, hosts]) => hosts.includes(host) && users.some(({ service }) => imageIn(service.spec) === image),
+    ([image, hosts]) => hosts.includes(host) && users.some(({ service }) => specImage(service.spec) === image),
   );
 
 /** Chooses the host in `ranked` (best first) that best keeps the slot's volumes with their companions. Returns undefined if they have none. */
-export function hostWithMates(
+export function hostForCompanions(
   state: State,
   slot: Slot,
   ranked: readonly HostId[],
-  sets: readonly Protected[],
+  sets: readonly ProtectedSet[],
   found: VolumeFindings['found'],
-  lacking: Lacking,
+  lacking: HostsLackingImage,
 ): HostId | undefined {
   const own = sets.find(({ users }) => users.some((user) => user.slot === slot));
-  const mates = own ? matesOf(own, sets) : [];
+  const mates = own ? companionSets(own, sets) : [];
   if (!own || mates.length === 0) return undefined;
-  const ofTwins = twinsOf(own, sets).flatMap((twin) => hostOfSet(state, twin) ?? []);
+  const ofTwins = sameImageSets(own, sets).flatMap((twin) => homeOfSet(state, twin) ?? []);
   if (ofTwins.length > 0) return ranked.find((host) => !ofTwins.includes(host));
   const able = ranked.filter(
-    (host) => hasImages(host, own, lacking) && whyNoRoom(state, host, own.users) === null,
+    (host) => hasImages(host, own, lacking) && whyCannotRunAll(state, host, own.users) === null,
   );
   const counts = able.map((host) => matesOn(state, host, own, mates, found, lacking));
   return able[counts.indexOf(Math.max(...counts))];
@@ -43,10 +43,10 @@ export function hostWithMates(
 function matesOn(
   state: State,
   host: HostId,
-  own: Protected,
-  mates: readonly Protected[],
+  own: ProtectedSet,
+  mates: readonly ProtectedSet[],
   found: VolumeFindings['found'],
-  lacking: Lacking,
+  lacking: HostsLackingImage,
 ): number {
   let { users } = own;
   let count = 0;
@@ -56,7 +56,7 @@ function matesOn(
     else if (
       free &&
       hasImages(host, free, lacking) &&
-      whyNoRoom(state, host, [...users, ...free.users]) === null
+      whyCannotRunAll(state, host, [...users, ...free.users]) === null
     ) {
       users = [...users, ...free.users];
       count += 1;
@@ -66,10 +66,10 @@ function matesOn(
 }
 
 /** Returns the host that has the data, or that is about to get it because of a bind mount. */
-function boundTo(state: State, set: Protected, found: VolumeFindings['found']): HostId | undefined {
-  const home = hostOfSet(state, set);
+function boundTo(state: State, set: ProtectedSet, found: VolumeFindings['found']): HostId | undefined {
+  const home = homeOfSet(state, set);
   if (home !== undefined) return home;
-  const holders = namesIn(set).flatMap((name) => found[name] ?? []);
-  const prefersSelf = set.fixed.some(isFolder) && (holders.length === 0 || holders.includes(state.self));
-  return prefersSelf && whyNoRoom(state, state.self, set.users) === null ? state.self : holders[0];
+  const holders = volumesInSet(set).flatMap((name) => found[name] ?? []);
+  const prefersSelf = set.fixed.some(isBindPath) && (holders.length === 0 || holders.includes(state.self));
+  return prefersSelf && whyCannotRunAll(state, state.self, set.users) === null ? state.self : holders[0];
 }

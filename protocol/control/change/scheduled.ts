@@ -5,16 +5,16 @@ import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { SCHEDULE_LABEL, STOPPED_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { declaredDependencies } from '../../model/services/parts.ts';
-import { isAtStop, type Service } from '../../model/services/read.ts';
+import { isStopped, type Service } from '../../model/services/read.ts';
 
 const hasSchedule = (spec: ServiceSpec): boolean =>
   spec.TaskTemplate.ContainerSpec.Labels?.[SCHEDULE_LABEL] !== undefined;
 
 /** True if the job runs on a schedule both before and after the change. */
-export const staysScheduled = (held: Service, spec: ServiceSpec): boolean =>
+export const staysScheduledJob = (held: Service, spec: ServiceSpec): boolean =>
   hasSchedule(held.spec) &&
   hasSchedule(spec) &&
-  !isAtStop(held) &&
+  !isStopped(held) &&
   spec.Labels?.[STOPPED_LABEL] === undefined;
 
 /** Lists the jobs that some service requires. Those that depend on a scheduled job are left out, since both would wait for ever. */

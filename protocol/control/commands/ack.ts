@@ -2,7 +2,7 @@
  * Answers commands once their rows are on this host's disk. Waits briefly for neighbours to confirm them, so that the answer
  * says on how many hosts the change is saved.
  */
-import type { Kept } from '../../base/effect.ts';
+import type { WriteAcks } from '../../base/effect.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { RequestId } from '../../base/input.ts';
 import { emit, type State, startTimer, stopTimer } from '../../base/state.ts';
@@ -10,7 +10,7 @@ import { isRevoked } from '../../membership/verdict/revoked.ts';
 
 const TIMER = 'ack ';
 
-export function awaitStored(state: State, request: RequestId, data: unknown, seqBefore: number): void {
+export function replyWhenStored(state: State, request: RequestId, data: unknown, seqBefore: number): void {
   // The command changed nothing. Still write to the disk first: the present state may rest on rows that are
   // not saved yet.
   const isUnchanged = state.meta.seq === seqBefore;
@@ -23,7 +23,7 @@ export function awaitStored(state: State, request: RequestId, data: unknown, seq
   const waiting = new Map(neighbours.map((host) => [host, new Set(seqs)]));
   const pending = { request, data, waiting, of: neighbours.length };
   if (neighbours.length === 0) {
-    const kept: Kept = { others: 0, of: 0, ...(isUnchanged && { unchanged: true }) };
+    const kept: WriteAcks = { others: 0, of: 0, ...(isUnchanged && { unchanged: true }) };
     emit(state, { kind: 'reply', request, result: { ok: true, data, kept } });
     return;
   }
@@ -43,7 +43,7 @@ function heardNeighbours(state: State): HostId[] {
   });
 }
 
-export function onStored(state: State, from: HostId, seqs: number[]): void {
+export function onRowsConfirmed(state: State, from: HostId, seqs: number[]): void {
   for (const pending of [...state.commands.pending.values()]) {
     const missing = pending.waiting.get(from);
     if (!missing) continue;

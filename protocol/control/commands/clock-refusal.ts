@@ -4,20 +4,20 @@ import type { Failure } from '../../base/contract/errors.ts';
 import { failure } from '../../base/failures/errors.ts';
 import type { State } from '../../base/state.ts';
 import { hlcTick, hlcWall, type Millis } from '../../base/time.ts';
-import { type HeardClock, heardClocks, soundClocks } from '../../membership/verdict/clocks.ts';
-import { acceptedUpTo } from '../../membership/verdict/set-back.ts';
+import { type HeardClock, heardClocks, plausibleClocks } from '../../membership/verdict/clocks.ts';
+import { stampsAcceptedUpTo } from '../../membership/verdict/set-back.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 
 const seconds = (ms: Millis): number => Math.round(ms / 1000);
 
-export function clockRefusal(state: State): Failure | null {
+export function refuseSkewedClock(state: State): Failure | null {
   const { maxClockSkewMs } = state.config.tunables;
   const stampedAt = hlcWall(hlcTick(state.meta.hlc, state.wall));
   const differs = ({ offsetMs }: HeardClock): boolean => Math.abs(offsetMs) > maxClockSkewMs;
   const holdsAside = ({ host, offsetMs }: HeardClock): boolean =>
     stampedAt > state.wall + offsetMs + maxClockSkewMs &&
-    stampedAt > acceptedUpTo(state, host) + maxClockSkewMs;
-  const sound = soundClocks(state);
+    stampedAt > stampsAcceptedUpTo(state, host) + maxClockSkewMs;
+  const sound = plausibleClocks(state);
   // If all clocks have gone back together, no neighbour has a better one to judge by.
   const clocks = sound.length > 0 ? sound : heardClocks(state).filter((clock) => !differs(clock));
   const off = clocks.filter((clock) => differs(clock) || holdsAside(clock));

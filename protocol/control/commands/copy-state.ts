@@ -3,7 +3,7 @@ import type { State } from '../../base/state.ts';
 import { copyTable } from '../../rows/records/table.ts';
 
 /** Copies every part of the state that commands and placement change. */
-export const copyOf = (state: State): State => ({
+export const copyState = (state: State): State => ({
   ...state,
   meta: { ...state.meta },
   random: { ...state.random },

@@ -3,76 +3,76 @@
  * real deploy.
  */
 
-import { isLost } from '../../auction/claims/status.ts';
+import { isClaimLost } from '../../auction/claims/status.ts';
 import { reasonText } from '../../auction/claims/texts.ts';
-import { mayAppear } from '../../auction/filters/feasible.ts';
-import { saysOnce, storedSuccess, successIn } from '../../auction/jobs/once.ts';
+import { mayBeCreatedByTask } from '../../auction/filters/feasible.ts';
+import { isRunOnceJob, storedSuccess, successClaimIn } from '../../auction/jobs/once.ts';
 import { type Nomination, nominate } from '../../auction/placement/nominate.ts';
-import { waitFor } from '../../auction/slots/dependencies.ts';
+import { waitsForReason } from '../../auction/slots/dependencies.ts';
 import type { SlotView } from '../../auction/slots/slots.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
 import { viewsOf } from '../../auction/updates/watch.ts';
 import type { Failure } from '../../base/contract/errors.ts';
 import type { DeployPlan, DeployResult, PlannedTask } from '../../base/contract/results.ts';
-import type { Requirement } from '../../base/engine.ts';
+import type { HostRequirement } from '../../base/engine.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { Deploy } from '../../base/input.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { hostName } from '../../membership/verdict/view.ts';
-import { differencesOf } from '../../model/services/differences.ts';
+import { specDifferences } from '../../model/services/differences.ts';
 import { isFailure } from '../../model/services/find.ts';
-import { groupSlots, leaderOf } from '../../model/services/groups.ts';
+import { findColocationGroups, colocationLeader } from '../../model/services/groups.ts';
 import { nextReleaseOf } from '../../model/services/next-release.ts';
-import { requirementsOf } from '../../model/services/options/index.ts';
+import { hostRequirementsOf } from '../../model/services/options/index.ts';
 import { readService, type Service } from '../../model/services/read.ts';
-import { sourcesOf } from '../../model/volumes/of-slot.ts';
-import { specsAfter } from '../../model/volumes/search.ts';
-import { isActive } from '../../rows/records/claim.ts';
+import { volumeSources } from '../../model/volumes/of-slot.ts';
+import { specsAfterCommand } from '../../model/volumes/search.ts';
+import { isClaimActive } from '../../rows/records/claim.ts';
 import { entriesOf, entriesOfService } from '../../rows/records/table.ts';
-import { keptKey } from '../../views/queries/kept.ts';
-import { whyNowhere } from '../../views/queries/open-task.ts';
-import { putInPlace } from '../change/release.ts';
+import { keptPartsField } from '../../views/queries/kept.ts';
+import { whyUnplaceable } from '../../views/queries/open-task.ts';
+import { applyPendingRelease } from '../change/release.ts';
 import { sharedSecretNotes } from '../notes/earlier-files.ts';
 import { addNotes } from '../notes/findings.ts';
 import { addRunNote } from '../notes/next-run.ts';
-import { copyOf } from './copy-state.ts';
-import { carryOut, withAssumedBackup } from './execute.ts';
+import { copyState } from './copy-state.ts';
+import { executeCommand, withAssumedBackup } from './execute.ts';
 import { readOnlyRefusal } from './state.ts';
 
 /** For each host, the requirements of `requirementsToCheck` that it does not meet. Null: the host has not answered. */
-export type Lacks = ReadonlyMap<HostId, readonly Requirement[] | null>;
+export type UnmetByHost = ReadonlyMap<HostId, readonly HostRequirement[] | null>;
 
 /**
  * Lists the requirements to ask the hosts for, since they check only those of stored services by themselves (rule C30). A path that
  * a service of the deploy may still create is left out.
  */
-export function requirementsToCheck(state: State, command: Deploy): Requirement[] {
-  const specs = specsAfter(state, command);
-  const written = specs.flatMap(sourcesOf);
-  return [...new Set(specs.flatMap(requirementsOf))].filter((one) => !mayAppear(one, written));
+export function requirementsToCheck(state: State, command: Deploy): HostRequirement[] {
+  const specs = specsAfterCommand(state, command);
+  const written = specs.flatMap(volumeSources);
+  return [...new Set(specs.flatMap(hostRequirementsOf))].filter((one) => !mayBeCreatedByTask(one, written));
 }
 
-export function planDeploy(state: State, command: Deploy, lacks: Lacks = new Map()): DeployPlan[] | Failure {
+export function dryRunDeploy(state: State, command: Deploy, lacks: UnmetByHost = new Map()): DeployPlan[] | Failure {
   if (state.commands.readOnly !== null) return readOnlyRefusal(state.commands);
-  const after = copyOf(state);
+  const after = copyState(state);
   after.foundLacks = lacks;
-  const results = carryOut(after, withAssumedBackup(command)) as DeployResult[] | Failure;
+  const results = executeCommand(after, withAssumedBackup(command)) as DeployResult[] | Failure;
   if (isFailure(results)) return results;
   const waits = new Map<string, string>();
   const kept = new Map(
-    results.map(({ id }) => [id, command.waits ? keptKey(after, readService(after.table, id)) : {}]),
+    results.map(({ id }) => [id, command.waits ? keptPartsField(after, readService(after.table, id)) : {}]),
   );
   for (const { id, result } of results) {
     const next = nextReleaseOf(after.table, id);
     const [first] = next?.spec ? next.awaits : [];
-    if (next) putInPlace(after, id, next);
-    if (first) waits.set(id, reasonText(state, waitFor(first)));
+    if (next) applyPendingRelease(after, id, next);
+    if (first) waits.set(id, reasonText(state, waitsForReason(first)));
     const service = result === 'removed' ? undefined : readService(after.table, id);
     if (service) after.services.set(id, service);
     else after.services.delete(id);
   }
-  after.groups = groupSlots(after.services);
+  after.groups = findColocationGroups(after.services);
   // All hosts place services in the order of their ids, since each service counts as load for the next.
   // Co-located tasks come after their leaders.
   const rank = (id: string): string => `${isFollower(after, id) ? 1 : 0}${id}`;
@@ -93,14 +93,14 @@ export function planDeploy(state: State, command: Deploy, lacks: Lacks = new Map
     return {
       ...result,
       ...kept.get(result.id),
-      differences: differencesOf(state.services.get(result.id)?.spec, service?.spec),
+      differences: specDifferences(state.services.get(result.id)?.spec, service?.spec),
       tasks: planned,
     };
   });
 }
 
 /** Names the hosts that would get a task, but have not told whether they meet its requirements. */
-function uncheckedNotes(state: State, service: Service, planned: PlannedTask[], lacks: Lacks): string[] {
+function uncheckedNotes(state: State, service: Service, planned: PlannedTask[], lacks: UnmetByHost): string[] {
   if (service.requirements.length === 0) return [];
   return [...lacks]
     .flatMap(([host, found]) => (found === null ? hostName(state, host) : []))
@@ -112,7 +112,7 @@ function uncheckedNotes(state: State, service: Service, planned: PlannedTask[], 
 }
 
 const isFollower = (state: State, id: string): boolean =>
-  state.services.get(id)?.slots.some((slot) => leaderOf(state, slot) !== slot) ?? false;
+  state.services.get(id)?.slots.some((slot) => colocationLeader(state, slot) !== slot) ?? false;
 
 function tasksAfter(before: State, after: State, id: string): PlannedTask[] {
   const service = after.services.get(id);
@@ -137,7 +137,7 @@ function plannedTask(
 ): PlannedTask {
   const name = (host: HostId | null | undefined): string | null => (host ? hostName(state, host) : null);
   const task = taskName(state, slot);
-  const kept = holder ?? (saysOnce(service.spec) ? successIn(state, service, slot) : undefined);
+  const kept = holder ?? (isRunOnceJob(service.spec) ? successClaimIn(state, service, slot) : undefined);
   if (kept || !nomination || storedSuccess(state, service))
     return { task, action: 'keep', from: name(kept?.row.origin), to: name(kept?.row.origin), why: null };
   const former = older[0] ?? leaving[0];
@@ -146,7 +146,7 @@ function plannedTask(
     action: former ? 'replace' : 'create',
     from: name(former?.row.origin),
     to: name(nomination.expected),
-    why: whyNowhere(state, service, nomination),
+    why: whyUnplaceable(state, service, nomination),
   };
 }
 
@@ -156,7 +156,7 @@ function endedTasks(state: State, id: string, wanted: ReadonlySet<Slot>): Planne
   const slots = [...new Set(claimed.map(({ row }) => row.id))].filter((slot) => !wanted.has(slot));
   return slots.flatMap((slot) =>
     entriesOf(state.table, 'claim', slot)
-      .filter((entry) => isActive(entry.body) && !isLost(state, entry))
+      .filter((entry) => isClaimActive(entry.body) && !isClaimLost(state, entry))
       .map(({ row }) => ({
         task: taskName(state, slot),
         action: 'end',

@@ -21,7 +21,7 @@ export interface CommandsState {
   readOnly: string | null;
 }
 
-export const createCommands = (): CommandsState => ({ pending: new Map(), readOnly: null });
+export const createCommandsState = (): CommandsState => ({ pending: new Map(), readOnly: null });
 
 export const readOnlyRefusal = ({ readOnly }: CommandsState): Failure =>
   failure('READ_ONLY', `this host cannot store anything: ${readOnly}; it is read-only until that is fixed`);

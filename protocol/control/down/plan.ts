@@ -6,36 +6,36 @@ import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { DownPlan, DownRequest } from '../../base/contract/stacks.ts';
 import type { VolumeInfo } from '../../base/contract/volume-info.ts';
 import { failure } from '../../base/failures/errors.ts';
-import { ownSourcesOf } from '../../base/formats/own-volumes.ts';
-import { limited } from '../../base/formats/rights.ts';
+import { declaredVolumeNames } from '../../base/formats/own-volumes.ts';
+import { restrictedUser } from '../../base/formats/rights.ts';
 import { routeKey } from '../../base/formats/route.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { isFailure, serviceNamed } from '../../model/services/find.ts';
 import type { Service } from '../../model/services/read.ts';
-import { holdersOf } from '../../model/volumes/home.ts';
+import { copyHostsOf } from '../../model/volumes/home.ts';
 import { anonymousUseOf, isOfSource } from '../../model/volumes/of-slot.ts';
-import { endingAccessRules, protectedByHand } from '../../network/domains/access/kept.ts';
-import { exposedDomains } from '../../network/domains/routes.ts';
-import { membersOf } from '../../views/queries/stacks.ts';
+import { rulesEndingWithService, protectedByHand } from '../../network/domains/access/kept.ts';
+import { manualDomains } from '../../network/domains/routes.ts';
+import { stackServices } from '../../views/queries/stacks.ts';
 import { listVolumes } from '../../views/queries/volumes.ts';
-import { copyOf } from '../commands/copy-state.ts';
-import { carryOut } from '../commands/execute.ts';
+import { copyState } from '../commands/copy-state.ts';
+import { executeCommand } from '../commands/execute.ts';
 import { readOnlyRefusal } from '../commands/state.ts';
-import { isTakenSilently, openedPaths } from '../guards/opened-paths.ts';
-import { firstOf } from '../users/asked.ts';
-import { refuseReturn } from '../users/changes.ts';
-import { refusal, refuseService } from '../users/host-access.ts';
+import { opensImplicitly, newlyPublicPaths } from '../guards/opened-paths.ts';
+import { firstRefusal } from '../users/asked.ts';
+import { refuseRedeploy } from '../users/changes.ts';
+import { userRefusal, refuseAccess } from '../users/host-access.ts';
 
 const namesOf = (all: readonly { name: string }[]): string[] => all.map(({ name }) => name);
 
-export function planDown(
+export function planComposeDown(
   state: State,
   stack: string,
   request: DownRequest,
   user: User | undefined,
 ): DownPlan | Failure {
-  const members = membersOf(state, stack);
+  const members = stackServices(state, stack);
   const meant = members.filter(({ name }) => request.services?.includes(name) ?? true);
   const others = members.filter((one) => !meant.includes(one));
   const orphans = others.filter(({ name }) => request.inFile?.includes(name) === false);
@@ -49,7 +49,7 @@ export function planDown(
   return {
     removed: namesOf(removed),
     left: namesOf(members.filter((one) => !removed.includes(one))),
-    domains: removed.flatMap(exposedDomains),
+    domains: removed.flatMap(manualDomains),
     unprotected: meant.flatMap((one) => unprotectedDomains(state, one, removed)),
     deleted: volumes
       .filter((volume) => staysWith(volume).length === 0)
@@ -75,33 +75,33 @@ function refuseDown(
   { deleteVolumes, services }: DownRequest,
   user: User | undefined,
 ): Failure | null {
-  const deployer = limited(user);
-  const barred = deployer && firstOf(removed, (one) => refuseService(state, deployer, one, 'remove'));
+  const deployer = restrictedUser(user);
+  const barred = deployer && firstRefusal(removed, (one) => refuseAccess(state, deployer, one, 'remove'));
   if (barred) return barred;
-  const isWhole = services === null || meant.length === membersOf(state, stack).length;
+  const isWhole = services === null || meant.length === stackServices(state, stack).length;
   const stop = `\`shoal stop ${isWhole ? `stack:${stack}` : namesOf(meant).join(' ')}\``;
   const advice = meant.length > 0 ? `use ${stop} instead, or ask an admin` : 'ask an admin';
-  if (deployer && deleteVolumes) return refusal(deployer, 'delete volumes', advice);
+  if (deployer && deleteVolumes) return userRefusal(deployer, 'delete volumes', advice);
   if (removed.length === 0) return null;
   if (state.commands.readOnly !== null) return readOnlyRefusal(state.commands);
-  const after = copyOf(state);
-  const tried = carryOut(after, { command: 'removeServices', services: namesOf(removed), user });
+  const after = copyState(state);
+  const tried = executeCommand(after, { command: 'removeServices', services: namesOf(removed), user });
   if (isFailure(tried)) return deployer && tried.code === 'NOT_ALLOWED' ? advised(tried, '', advice) : tried;
   if (!deployer) return null;
   for (const { id } of removed) after.services.delete(id);
   const specs = meant.map(({ spec, next }) => next?.spec ?? spec);
-  const [byHand] = meant.flatMap((one) => [...exposedDomains(one), ...protectedByHand(one).map(routeKey)]);
+  const [byHand] = meant.flatMap((one) => [...manualDomains(one), ...protectedByHand(one).map(routeKey)]);
   const later = byHand
-    ? refusal(deployer, `repeat the \`shoal domain add\` for the domain ${byHand}`)
-    : (refuseReturn(after, deployer, stack, specs) ?? refuseReopening(after, deployer, specs));
+    ? userRefusal(deployer, `repeat the \`shoal domain add\` for the domain ${byHand}`)
+    : (refuseRedeploy(after, deployer, stack, specs) ?? refuseReopening(after, deployer, specs));
   return later && advised(later, '`up` could not undo this `down`, because ', advice);
 }
 
 function refuseReopening(after: State, deployer: User, specs: ServiceSpec[]): Failure | null {
   const services = specs.map((spec) => ({ held: undefined, spec }));
   const change = { origin: 'file', services } as const;
-  const opened = openedPaths(after, change).find((one) => isTakenSilently(after, change, one));
-  return opened ? refusal(deployer, `open ${opened.path} below a private path of that domain`) : null;
+  const opened = newlyPublicPaths(after, change).find((one) => opensImplicitly(after, change, one));
+  return opened ? userRefusal(deployer, `open ${opened.path} below a private path of that domain`) : null;
 }
 
 /** Replaces the advice of a deployer's refusal, which concerns a deploy. */
@@ -109,7 +109,7 @@ const advised = ({ code, message }: Failure, lead: string, advice: string): Fail
   failure(code, `${lead}${message.replace(/: (ask an admin|write ).*$/, '')}: ${advice}`);
 
 const unprotectedDomains = (state: State, service: Service, removed: Service[]): string[] =>
-  endingAccessRules(state, service, removed).flatMap(({ route, canStay }) =>
+  rulesEndingWithService(state, service, removed).flatMap(({ route, canStay }) =>
     canStay ? [] : routeKey(route),
   );
 
@@ -121,7 +121,7 @@ function hostsOf({ copies, standby }: VolumeInfo): string[] {
 
 /** The copy of a lost host no longer counts after `volume forget`. */
 const hasData = (state: State, { name, copies }: VolumeInfo): boolean =>
-  holdersOf(state, name).length > 0 || copies.some((copy) => copy.isUsed || copy.state === 'alive');
+  copyHostsOf(state, name).length > 0 || copies.some((copy) => copy.isUsed || copy.state === 'alive');
 
 /** Returns the volumes with data that the project declares, for all replicas, and the anonymous volumes of the removed services. */
 function ownVolumes(
@@ -139,12 +139,12 @@ function ownVolumes(
       `${stack} has no services, so only its compose file can tell which volumes are its own: add -f FILE, or run \`shoal volume rm ${namesOf(unused).join(' ')}\``,
     );
   // `docker stack deploy` does not mark external volumes, so without the file only those with the stack's prefix count.
-  const mounted = removed.flatMap(({ spec }) => ownSourcesOf(spec));
+  const mounted = removed.flatMap(({ spec }) => declaredVolumeNames(spec));
   const sources = declared ?? mounted.filter((source) => source.startsWith(`${stack}_`));
   const isAnonymous = (name: string): boolean =>
     removed.some(({ id }) => id === slotService(anonymousUseOf(state, name)?.slot ?? ''));
   const own = all.filter(({ name }) => isAnonymous(name) || sources.some((one) => isOfSource(one, name)));
-  return firstOf(own, (volume) => refuseShared(state, stack, volume)) ?? own;
+  return firstRefusal(own, (volume) => refuseShared(state, stack, volume)) ?? own;
 }
 
 function refuseShared(state: State, stack: string, { name, services }: VolumeInfo): Failure | null {

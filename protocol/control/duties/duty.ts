@@ -2,10 +2,10 @@
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
-import type { Remembered, Subject } from '../../rows/records/duty.ts';
+import type { DutyMemorySpec, DutySubject } from '../../rows/records/duty.ts';
 
 /** The end of an action. `error` is stored unsealed and shown, so it must hold no secret. */
-export type Outcome<Result = unknown> =
+export type ActionOutcome<Result = unknown> =
   { ok: true; result?: Result } | { ok: false; error: string; retryAfterMs?: Millis | undefined };
 
 interface Turn<About, Memory, Notes> {
@@ -20,12 +20,12 @@ interface Turn<About, Memory, Notes> {
  * duty. An `Action` is a call to the outside, which `agent/serve/duties.ts` makes.
  */
 export interface Duty<
-  About extends Subject = Subject,
+  About extends DutySubject = DutySubject,
   Memory = unknown,
   Action = unknown,
   Result = unknown,
   Notes = null,
-> extends Remembered<Memory> {
+> extends DutyMemorySpec<Memory> {
   /** An action that takes longer has failed. */
   timeoutMs: Millis;
   /** The pause after a failed action doubles up to this. */
@@ -52,4 +52,4 @@ export interface Duty<
   finish?(state: State, turn: Turn<About, Memory, Notes>, action: Action, result: Result): Memory | null;
 }
 
-export type AnyDuty = Duty<Subject, unknown, unknown, unknown, unknown>;
+export type AnyDuty = Duty<DutySubject, unknown, unknown, unknown, unknown>;

@@ -2,32 +2,32 @@
 
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { hostsApart, isOutnumbered } from '../../gossip/unlinked.ts';
+import { hostsOutOfSync, isOnMinoritySide } from '../../gossip/unlinked.ts';
 import { isTooOld } from '../../membership/verdict/level.ts';
 import { responsibleFor } from '../../membership/verdict/responsible.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
-import { dutyId, type Subject, turnsOf } from '../../rows/records/duty.ts';
+import { dutyId, type DutySubject, dutyTurns } from '../../rows/records/duty.ts';
 import type { AnyDuty } from './duty.ts';
 
 /** Retries of a failed action rotate among only this many hosts, since each of them leaves a row. */
 const HOSTS_TRIED = 5;
 
-export const doesDuties = (state: State, host: HostId): boolean =>
+export const canDoDuties = (state: State, host: HostId): boolean =>
   isOperator(state, host) && !isTooOld(state, host);
 
 /**
  * The host of the last turn keeps a duty, so a host that returns interrupts nothing. After each failed action the next host tries,
  * since one host may be unable to reach the outside.
  */
-export function hostOfDuty(state: State, duty: AnyDuty, subject: Subject): HostId | undefined {
+export function hostOfDuty(state: State, duty: AnyDuty, subject: DutySubject): HostId | undefined {
   const isAble = (host: HostId): boolean =>
-    doesDuties(state, host) && (duty.isAble?.(state, subject, host) ?? true);
-  const [last] = turnsOf(state.table, duty.type, subject);
+    canDoDuties(state, host) && (duty.isAble?.(state, subject, host) ?? true);
+  const [last] = dutyTurns(state.table, duty.type, subject);
   const failure = last?.body.failure;
   // A host that gets no rows would never learn that it is next, so the larger side chooses among its own (rule V30).
-  const apart = duty.isForEachSide || !last || failure ? hostsApart(state) : [];
-  const isOnSmallerSide = apart.length > 0 && isOutnumbered(state, (host) => !apart.includes(host));
+  const apart = duty.isForEachSide || !last || failure ? hostsOutOfSync(state) : [];
+  const isOnSmallerSide = apart.length > 0 && isOnMinoritySide(state, (host) => !apart.includes(host));
   if (isOnSmallerSide && !duty.isForEachSide) return undefined;
   const able = liveHosts(state).filter((host) => !apart.includes(host) && isAble(host));
   return responsibleFor(

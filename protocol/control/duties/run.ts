@@ -5,12 +5,12 @@ import { shorten } from '../../base/text/shorten.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { hasTooOldHost } from '../../membership/verdict/level.ts';
 import { isEverybodyHeard } from '../../membership/verdict/view.ts';
-import { type DutyBody, dutyId, ERROR_LENGTH, MAX_TURN, readDuty, turnsOf } from '../../rows/records/duty.ts';
+import { type DutyBody, dutyId, MAX_DUTY_ERROR_LENGTH, MAX_DUTY_TURN, readDuty, dutyTurns } from '../../rows/records/duty.ts';
 import { writeRow } from '../../rows/records/write.ts';
-import type { AnyDuty, Outcome } from './duty.ts';
-import { doesDuties, hostOfDuty } from './host.ts';
+import type { AnyDuty, ActionOutcome } from './duty.ts';
+import { canDoDuties, hostOfDuty } from './host.ts';
 import { DUTIES } from './index.ts';
-import type { Held } from './state.ts';
+import type { AssignedDuty } from './state.ts';
 
 /** After a longer gap between two runs of the duties, other hosts may have taken over. */
 const STANDSTILL_MS = 5_000;
@@ -49,16 +49,16 @@ const isSuspended = (state: State, duty: AnyDuty): boolean =>
 function mayAct(state: State): boolean {
   const awakeMs = state.now - state.duties.awakeSince;
   if (!state.local.isReady || state.local.nextEpoch !== null || awakeMs < CATCH_UP_MS) return false;
-  return doesDuties(state, state.self) && (awakeMs >= UNHEARD_MS || isEverybodyHeard(state));
+  return canDoDuties(state, state.self) && (awakeMs >= UNHEARD_MS || isEverybodyHeard(state));
 }
 
-const memoryOf = ({ table }: State, { duty, subject }: Held): unknown =>
+const memoryOf = ({ table }: State, { duty, subject }: AssignedDuty): unknown =>
   readDuty(table, duty, subject)?.memory ?? null;
 
-const failureOf = ({ table }: State, { duty, subject }: Held): DutyBody['failure'] =>
-  turnsOf(table, duty.type, subject)[0]?.body.failure ?? null;
+const failureOf = ({ table }: State, { duty, subject }: AssignedDuty): DutyBody['failure'] =>
+  dutyTurns(table, duty.type, subject)[0]?.body.failure ?? null;
 
-function look(state: State, held: Held): void {
+function look(state: State, held: AssignedDuty): void {
   const { duty, subject, notes } = held;
   const [memory, failure] = [memoryOf(state, held), failureOf(state, held)];
   const { memory: next = memory, action, isUrgent } = duty.look(state, { subject, memory, notes }) ?? {};
@@ -73,7 +73,7 @@ function look(state: State, held: Held): void {
 }
 
 /** Stores the outcome of an action, also if another host has the duty by now. */
-export function onOutcome(state: State, token: number, outcome: Outcome): void {
+export function onActionOutcome(state: State, token: number, outcome: ActionOutcome): void {
   const held = [...state.duties.held.values()].find(({ running }) => running?.token === token);
   if (!held?.running) return;
   const { duty, notes, running } = held;
@@ -88,25 +88,25 @@ export function onOutcome(state: State, token: number, outcome: Outcome): void {
     if (failure || !sameValue(next, memory)) writeTurn(state, held, next, null);
     return;
   }
-  const tries = Math.min(MAX_TURN, (failure?.tries ?? 0) + 1);
+  const tries = Math.min(MAX_DUTY_TURN, (failure?.tries ?? 0) + 1);
   const usualMs = Math.min(duty.longestPauseMs, FIRST_PAUSE_MS * 2 ** (tries - 1));
   const pauseMs = Math.ceil(Math.max(usualMs, Math.min(MAX_ASKED_MS, outcome.retryAfterMs || 0)));
-  const error = shorten(outcome.error, ERROR_LENGTH);
+  const error = shorten(outcome.error, MAX_DUTY_ERROR_LENGTH);
   log(state, 'warn', 'a background operation has failed', { duty: dutyId(duty.type, subject), error, tries });
   writeTurn(state, held, memory, { tries, error, at: Math.max(0, Math.floor(state.wall)), pauseMs });
 }
 
 function writeTurn(
   state: State,
-  { duty, subject }: Held,
+  { duty, subject }: AssignedDuty,
   memory: unknown,
   failure: DutyBody['failure'],
 ): void {
-  const turns = turnsOf(state.table, duty.type, subject);
+  const turns = dutyTurns(state.table, duty.type, subject);
   const others = turns.filter(({ row }) => row.origin !== state.self);
   writeRow(state, 'duty', dutyId(duty.type, subject), 'turn', {
     of: subject.id,
-    turn: Math.min(MAX_TURN, (turns[0]?.body.turn ?? 0) + 1),
+    turn: Math.min(MAX_DUTY_TURN, (turns[0]?.body.turn ?? 0) + 1),
     seen: Object.fromEntries(others.map(({ row, body }) => [row.origin, body.turn])),
     memory,
     failure,

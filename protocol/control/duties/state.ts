@@ -1,12 +1,12 @@
 /** The duties that this host has at present. Nothing of this is stored. */
 
 import type { Millis } from '../../base/time.ts';
-import type { Subject } from '../../rows/records/duty.ts';
+import type { DutySubject } from '../../rows/records/duty.ts';
 import type { AnyDuty } from './duty.ts';
 
-export interface Held {
+export interface AssignedDuty {
   duty: AnyDuty;
-  subject: Subject;
+  subject: DutySubject;
   notes: unknown;
   /** the action that the agent is doing */
   running: { token: number; action: unknown } | null;
@@ -14,13 +14,13 @@ export interface Held {
 
 export interface DutiesState {
   /** by type and id of the subject */
-  held: Map<string, Held>;
+  held: Map<string, AssignedDuty>;
   /** when the duties last ran, and when they first ran after a start or a stall */
   lookedAt: Millis;
   awakeSince: Millis;
 }
 
-export const createDuties = (): DutiesState => ({
+export const createDutiesState = (): DutiesState => ({
   held: new Map(),
   lookedAt: Number.NEGATIVE_INFINITY,
   awakeSince: 0,

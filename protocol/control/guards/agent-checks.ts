@@ -1,16 +1,16 @@
 /** Finds an `x-shoal` check that the agents could not perform (rule C31). */
 
-import { CHECK_FORMS, checkOf, readCheck } from '../../base/formats/check.ts';
-import { CHECK_LABEL } from '../../base/formats/labels.ts';
+import { HTTP_CHECK_SYNTAX, httpCheckOf, readHttpCheck } from '../../base/formats/check.ts';
+import { HTTP_CHECK_LABEL } from '../../base/formats/labels.ts';
 import { hasNoNetwork } from '../../model/services/options/network-mode.ts';
-import type { Guard } from './change.ts';
-import { faultsOfEach } from './change.ts';
+import type { ChangeGuard } from './change.ts';
+import { faultsPerService } from './change.ts';
 
-export const agentChecks: Guard = (_state, change) =>
-  faultsOfEach(change, ({ spec }) => {
-    const check = checkOf(spec);
+export const agentChecksGuard: ChangeGuard = (_state, change) =>
+  faultsPerService(change, ({ spec }) => {
+    const check = httpCheckOf(spec);
     if (check === undefined) return null;
-    if (!readCheck(check)) return `label ${CHECK_LABEL}: write ${CHECK_FORMS}`;
+    if (!readHttpCheck(check)) return `label ${HTTP_CHECK_LABEL}: write ${HTTP_CHECK_SYNTAX}`;
     return hasNoNetwork(spec)
       ? 'the agent cannot check a task that has no network: use `healthcheck` instead of `check`'
       : null;

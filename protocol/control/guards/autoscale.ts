@@ -8,14 +8,14 @@ import type { State } from '../../base/state.ts';
 import { coresText } from '../../base/words/autoscale.ts';
 import { refuseUntilUpgraded, SINCE_0_8 } from '../../membership/verdict/level.ts';
 import { cpuLimitOf } from '../../model/services/autoscale.ts';
-import { joinsOf } from '../../model/services/options/joins.ts';
+import { containerJoins } from '../../model/services/options/joins.ts';
 import { hasAnonymousVolumes } from '../../model/services/options/mounts.ts';
 import { isOnHostNetwork } from '../../model/services/options/network-mode.ts';
 import { awaitsCompletion, isDeclaredJob, isGlobal, replicasOf } from '../../model/services/parts.ts';
 import { scheduleOf } from '../../model/services/schedule.ts';
-import { decideSharing, sourcesOf, writtenSourcesOf } from '../../model/volumes/of-slot.ts';
+import { decideSharing, volumeSources, writtenSourcesOf } from '../../model/volumes/of-slot.ts';
 import { needsHostPort } from '../../model/volumes/replacement.ts';
-import { type Change, faultsOfEach, type Guard, type Step, specsAfterChange } from './change.ts';
+import { type Change, faultsPerService, type ChangeGuard, type ChangeStep, specsAfterChange } from './change.ts';
 
 /** Replicas must be able to use clearly more than their target, or they would never seem busy. */
 const MAX_TARGET_SHARE = 0.8;
@@ -25,7 +25,7 @@ const SETTING_FORM = `settings such as max=8,cpus=0.6, with max up to ${MAX_REPL
 const isAutoscaled = ({ Labels }: ServiceSpec): boolean => Labels?.[AUTOSCALE_LABEL] !== undefined;
 
 /** Returns why shoal must not add and remove replicas of this service, or null. */
-export function whyFixed(spec: ServiceSpec): string | null {
+export function whyNotAutoscalable(spec: ServiceSpec): string | null {
   if (isDeclaredJob(spec) || scheduleOf(spec.TaskTemplate))
     return 'a job cannot have autoscale, since its tasks end by themselves: remove autoscale';
   if (isGlobal(spec))
@@ -35,14 +35,14 @@ export function whyFixed(spec: ServiceSpec): string | null {
     return `autoscale would add and remove replicas that write to ${written ?? 'an anonymous volume'}: make it read-only, use a tmpfs or shared storage, or remove autoscale`;
   if (needsHostPort({ spec }) || isOnHostNetwork(spec))
     return 'autoscale cannot add replicas that need a port of their host: use a domain or a port that is published on every host, or remove autoscale';
-  const [joined] = joinsOf(spec);
+  const [joined] = containerJoins(spec);
   return joined ? sidecarText(spec.Name, joined.service) : null;
 }
 
 const sidecarText = (sidecar: string, joined: string): string =>
   `autoscale cannot add replicas to containers that must run together, as ${sidecar} and ${joined} do: connect them by a network, or remove autoscale`;
 
-function settingFault({ origin }: Change, { held, spec }: Step): string | null {
+function settingFault({ origin }: Change, { held, spec }: ChangeStep): string | null {
   const label = spec.Labels?.[AUTOSCALE_LABEL] ?? '';
   const setting = readAutoscaleLabel(label);
   if (!setting) return `label ${AUTOSCALE_LABEL}: expected ${SETTING_FORM}, found '${label}'`;
@@ -60,22 +60,22 @@ function settingFault({ origin }: Change, { held, spec }: Step): string | null {
 function faultAmong(state: State, spec: ServiceSpec, all: ServiceSpec[]): string | null {
   if (all.some((other) => awaitsCompletion(other, spec.Name)))
     return 'a job cannot have autoscale, and another service waits for this one to complete: remove autoscale';
-  const own = sourcesOf(spec).find((source) => !decideSharing(state, source, all));
+  const own = volumeSources(spec).find((source) => !decideSharing(state, source, all));
   if (own !== undefined)
     return `each replica that autoscale adds would get an empty volume in place of ${own}: give that volume x-shoal: {same_host: true}, or remove autoscale`;
-  const sidecar = all.find((other) => joinsOf(other).some(({ service }) => service === spec.Name));
+  const sidecar = all.find((other) => containerJoins(other).some(({ service }) => service === spec.Name));
   return sidecar ? sidecarText(sidecar.Name, spec.Name) : null;
 }
 
-export const autoscale: Guard = (state, change) => {
+export const autoscaleGuard: ChangeGuard = (state, change) => {
   const all = specsAfterChange(state, change);
   const scaled = all.filter(isAutoscaled);
   if (scaled.length === 0) return [];
-  const faults = faultsOfEach(change, (step) => {
+  const faults = faultsPerService(change, (step) => {
     const { spec } = step;
     if (isAutoscaled(spec))
-      return whyFixed(spec) ?? settingFault(change, step) ?? faultAmong(state, spec, all);
-    const joined = scaled.find(({ Name }) => joinsOf(spec).some(({ service }) => service === Name));
+      return whyNotAutoscalable(spec) ?? settingFault(change, step) ?? faultAmong(state, spec, all);
+    const joined = scaled.find(({ Name }) => containerJoins(spec).some(({ service }) => service === Name));
     return joined && sidecarText(spec.Name, joined.Name);
   });
   // Hosts of 0.7 would end the added replicas.

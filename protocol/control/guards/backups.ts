@@ -2,9 +2,9 @@
 
 import { type BackupSettings, KEEP_RULES, type MeshBackupSettings } from '../../base/contract/backups.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { addressesOverlap, addressFault, kindOfAddress } from '../../base/formats/backups.ts';
-import { FILE_NAME } from '../../base/formats/files.ts';
-import { imageFault } from '../../base/formats/image-name.ts';
+import { repositoriesOverlap, repositoryFault, repositoryKind } from '../../base/formats/backups.ts';
+import { FILE_NAME_PATTERN } from '../../base/formats/files.ts';
+import { imageNameFault } from '../../base/formats/image-name.ts';
 import { BACKUP_LABEL } from '../../base/formats/labels.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
 import type { State } from '../../base/state.ts';
@@ -12,27 +12,27 @@ import { escapeBreaks } from '../../base/text/line-breaks.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { ShapeError } from '../../base/wire/shape.ts';
 import { refuseUntilUpgraded, SINCE_0_8 } from '../../membership/verdict/level.ts';
-import { newestOf } from '../../model/objects/files/versions.ts';
+import { newestVersion } from '../../model/objects/files/versions.ts';
 import { meshBackupOf } from '../../model/objects/mesh-backup.ts';
 import { backupSecretsOf, backupSettingsOf, parseBackupLabel } from '../../model/services/backups.ts';
-import { isJob } from '../../model/services/read.ts';
-import { mountedBy, whyLeftOut } from '../../views/backups/contents.ts';
-import { nameOfPlan } from '../../views/backups/plans.ts';
-import { type Change, type Fault, faultsOfEach } from './change.ts';
+import { hasJobMode } from '../../model/services/read.ts';
+import { dataMountsOf, whyNotBackedUp } from '../../views/backups/contents.ts';
+import { backupPlanName } from '../../views/backups/plans.ts';
+import { type Change, type GuardFault, faultsPerService } from './change.ts';
 
-export function backups(state: State, change: Change): Fault[] {
+export function backupSettingsGuard(state: State, change: Change): GuardFault[] {
   /** For each name of a backup, whether it is that of a stack. */
   const kinds = new Map<string, boolean>();
   const faultOfPlan = (spec: ServiceSpec, settings: BackupSettings): string | null => {
-    const name = nameOfPlan(spec, settings);
+    const name = backupPlanName(spec, settings);
     const isOfStack = settings.volume === undefined;
     if (kinds.get(name) === !isOfStack)
       return `a stack and a volume both have backups named ${name}: rename the volume`;
     kinds.set(name, isOfStack);
-    const why = settingsFault(state, settings) ?? accessFault(state, settings) ?? mountFault(spec, settings);
+    const why = backupSettingsFault(state, settings) ?? accessFault(state, settings) ?? mountFault(spec, settings);
     return why && `the backup of ${name}: ${why}`;
   };
-  return faultsOfEach(change, ({ spec }) => {
+  return faultsPerService(change, ({ spec }) => {
     const ofPlans = backupSettingsOf(spec).map((settings) => faultOfPlan(spec, settings));
     const whys = [labelFault(spec), secretFault(state, spec, change), ...ofPlans];
     return whys.map((why) => why && escapeBreaks(why));
@@ -54,44 +54,44 @@ function labelFault({ Labels }: ServiceSpec): string | null {
 function secretFault(state: State, spec: ServiceSpec, { files }: Change): string | null {
   for (const name of backupSecretsOf(spec)) {
     const isOfFile = files?.has('secret', name);
-    if (!isOfFile && !newestOf(state.table, 'secret', name))
+    if (!isOfFile && !newestVersion(state.table, 'secret', name))
       return `its backup needs the secret ${name}; create it with \`shoal secret set --standalone ${name} FILE\``;
   }
   return null;
 }
 
-export function settingsFault(state: State, settings: MeshBackupSettings): string | null {
+export function backupSettingsFault(state: State, settings: MeshBackupSettings): string | null {
   const { to, schedule, timezone = 'UTC', keep, image, beforeRelease } = settings;
   // A host of 0.7 would accept a release without its backup, and count such backups for `keep`.
   const tooEarly = beforeRelease && refuseUntilUpgraded(state, SINCE_0_8, 'a backup before each release');
   if (tooEarly) return tooEarly.message;
   if (keep && !KEEP_RULES.some((rule) => keep[rule])) return '`keep` has no rule: add one, or remove `keep`';
-  if (addressFault(to)) return `to: ${addressFault(to)}`;
-  return state.calendar.fault(schedule, timezone) ?? (image === undefined ? null : imageFault(image));
+  if (repositoryFault(to)) return `to: ${repositoryFault(to)}`;
+  return state.calendar.fault(schedule, timezone) ?? (image === undefined ? null : imageNameFault(image));
 }
 
 function accessFault(state: State, { to, credentials }: BackupSettings): string | null {
-  if (kindOfAddress(to) !== 'folder' && credentials === undefined)
+  if (repositoryKind(to) !== 'folder' && credentials === undefined)
     return 'S3 and SFTP need `credentials`: set it to the name of a secret';
   const ofMesh = meshBackupOf(state);
-  if (!ofMesh || !addressesOverlap(ofMesh.to, to)) return null;
+  if (!ofMesh || !repositoriesOverlap(ofMesh.to, to)) return null;
   return `${ofMesh.to} is the mesh's repository: remove \`backup\` to use that one, or choose a separate address`;
 }
 
 function mountFault(spec: ServiceSpec, settings: BackupSettings): string | null {
   const { volume, to, exclude = [], before, after } = settings;
-  const sources = mountedBy(spec).filter((one) => (volume ?? one) === one && !exclude.includes(one));
-  if (!FILE_NAME.test(nameOfPlan(spec, settings))) return 'the name must have at most 100 characters';
+  const sources = dataMountsOf(spec).filter((one) => (volume ?? one) === one && !exclude.includes(one));
+  if (!FILE_NAME_PATTERN.test(backupPlanName(spec, settings))) return 'the name must have at most 100 characters';
   if (volume === undefined && spec.Labels?.[STACK_LABEL] === undefined)
     return 'the service is not in a stack: specify a volume';
   if (volume !== undefined && settings.beforeRelease) return 'only a stack is backed up before its releases';
   if (volume !== undefined && sources.length === 0) return 'the service does not mount this volume';
-  const why = volume !== undefined && whyLeftOut({ spec }, volume);
+  const why = volume !== undefined && whyNotBackedUp({ spec }, volume);
   if (why) return `${why}; remove \`backup\``;
-  const held = sources.filter((one) => whyLeftOut({ spec }, one) === null);
+  const held = sources.filter((one) => whyNotBackedUp({ spec }, one) === null);
   const outer = held.find((one) => `${to}/`.startsWith(`${one}/`));
   if (outer) return `it would contain its own repository, which is in ${outer}: choose another folder`;
-  const hasTasks = !isJob(spec) && held.length > 0;
+  const hasTasks = !hasJobMode(spec) && held.length > 0;
   return (before ?? after) === undefined || hasTasks
     ? null
     : '`before` and `after` need a service that keeps running and has a volume in the backup';

@@ -1,7 +1,7 @@
 /** Finds a port or a network by which visitors would get round a service's access rule (rule E17). */
 
-import { bypassOf } from '../../network/domains/access/guards.ts';
-import type { Guard } from './change.ts';
-import { faultsOfEach } from './change.ts';
+import { ruleBypassFault } from '../../network/domains/access/guards.ts';
+import type { ChangeGuard } from './change.ts';
+import { faultsPerService } from './change.ts';
 
-export const bypass: Guard = (_state, change) => faultsOfEach(change, ({ spec }) => bypassOf(spec));
+export const accessBypassGuard: ChangeGuard = (_state, change) => faultsPerService(change, ({ spec }) => ruleBypassFault(spec));

@@ -2,21 +2,21 @@
 
 import { viewsOf } from '../../auction/updates/watch.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { MAX_LISTENING } from '../../base/reasons/reason.ts';
+import { MAX_LISTEN_PORTS } from '../../base/reasons/reason.ts';
 import type { State } from '../../base/state.ts';
-import { fewOf } from '../../base/text/few-of.ts';
-import { makesVersion } from '../../base/wait/standing.ts';
+import { shortList } from '../../base/text/few-of.ts';
+import { changesVersion } from '../../base/wait/standing.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { tcpPortsByAddress } from '../../model/services/published.ts';
 import type { Service } from '../../model/services/read.ts';
-import { groupsOf } from '../../model/services/write.ts';
+import { fieldGroupsOf } from '../../model/services/write.ts';
 import { isHealthy } from '../../rows/records/claim.ts';
-import { hasVisiblePorts } from '../../views/queries/closed-ports.ts';
-import { faultsOfEach, type Guard } from './change.ts';
+import { canSeeListeningPorts } from '../../views/queries/closed-ports.ts';
+import { faultsPerService, type ChangeGuard } from './change.ts';
 
 const replacesContainers = (before: ServiceSpec, after: ServiceSpec): boolean => {
-  const [old, wanted] = [groupsOf(before), groupsOf(after)];
-  return makesVersion([...wanted.keys()].filter((group) => !sameValue(old.get(group), wanted.get(group))));
+  const [old, wanted] = [fieldGroupsOf(before), fieldGroupsOf(after)];
+  return changesVersion([...wanted.keys()].filter((group) => !sameValue(old.get(group), wanted.get(group))));
 };
 
 /** Returns nothing unless the ports of all serving tasks are known. */
@@ -24,13 +24,13 @@ function openPorts(state: State, service: Service): number[] {
   const serving = viewsOf(state, service).flatMap(({ holder }) =>
     holder && isHealthy(holder.body) ? holder.body : [],
   );
-  const areKnown = serving.every(({ listening }) => listening && listening.length < MAX_LISTENING);
-  if (!areKnown || !hasVisiblePorts(service.spec)) return [];
+  const areKnown = serving.every(({ listening }) => listening && listening.length < MAX_LISTEN_PORTS);
+  if (!areKnown || !canSeeListeningPorts(service.spec)) return [];
   return [...new Set(serving.flatMap(({ listening = [] }) => listening))];
 }
 
-export const closedPort: Guard = (state, change) =>
-  faultsOfEach(change, ({ held, spec }) => {
+export const closedPortGuard: ChangeGuard = (state, change) =>
+  faultsPerService(change, ({ held, spec }) => {
     if (!held) return null;
     const before = tcpPortsByAddress(held.spec);
     const moved = [...tcpPortsByAddress(spec)].filter(
@@ -42,6 +42,6 @@ export const closedPort: Guard = (state, change) =>
       .filter(([address, port]) => open.includes(before.get(address) ?? 0) && !open.includes(port))
       .map(
         ([address, port]) =>
-          `${address} would lead to container port ${port}, but its tasks listen only on ${fewOf(open.map(String), 5)}: correct the port, or change it together with the image or setting that opens it`,
+          `${address} would lead to container port ${port}, but its tasks listen only on ${shortList(open.map(String), 5)}: correct the port, or change it together with the image or setting that opens it`,
       );
   });

@@ -1,21 +1,21 @@
 /** Finds tasks that could never reach their data (rule D9). Otherwise they would wait for ever. */
 
-import { bareCandidate } from '../../auction/candidates/candidates.ts';
+import { emptyCandidate } from '../../auction/candidates/candidates.ts';
 import type { Failure } from '../../base/contract/errors.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { failure } from '../../base/failures/errors.ts';
-import { isFolder } from '../../base/formats/folder.ts';
+import { isBindPath } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { hostBody, hostName, knownHosts } from '../../membership/verdict/view.ts';
 import { unmetConstraint } from '../../model/services/constraints/parse.ts';
 import { isGlobal, replicasOf } from '../../model/services/read.ts';
-import { followedFoldersOf } from '../../model/services/read-folders.ts';
-import { homeOf, isCreated } from '../../model/volumes/home.ts';
-import { isLostHome } from '../../model/volumes/lost.ts';
-import { decideSharing, nameOfReplica, remoteVolumesOf, sourcesOf } from '../../model/volumes/of-slot.ts';
-import type { Change, Fault } from './change.ts';
-import { faultsOfEach } from './change.ts';
+import { writersFoldersReadBy } from '../../model/services/read-folders.ts';
+import { volumeHome, volumeExists } from '../../model/volumes/home.ts';
+import { isLostHomeMarker } from '../../model/volumes/lost.ts';
+import { decideSharing, replicaVolumeName, remoteVolumesOf, volumeSources } from '../../model/volumes/of-slot.ts';
+import type { Change, GuardFault } from './change.ts';
+import { faultsPerService } from './change.ts';
 
 interface Data {
   volume: string;
@@ -23,19 +23,19 @@ interface Data {
 }
 
 /** Names the volumes and folders that tie a service to a host. */
-const tiesOf = (spec: ServiceSpec): string[] => [...sourcesOf(spec), ...followedFoldersOf(spec)];
+const tiesOf = (spec: ServiceSpec): string[] => [...volumeSources(spec), ...writersFoldersReadBy(spec)];
 
-export function dataApart(state: State, change: Change): Fault[] {
+export function dataApartGuard(state: State, change: Change): GuardFault[] {
   const found = change.facts?.volumes?.found ?? {};
   const services = change.services.filter(({ spec }) => !isGlobal(spec) && tiesOf(spec).length > 0);
-  const ofReplicas = faultsOfEach({ ...change, services }, ({ spec }) => {
-    const shared = new Set(sourcesOf(spec).filter((source) => decideSharing(state, source)));
+  const ofReplicas = faultsPerService({ ...change, services }, ({ spec }) => {
+    const shared = new Set(volumeSources(spec).filter((source) => decideSharing(state, source)));
     // Volumes on a file server can go to another host.
     const remote = remoteVolumesOf({ spec });
-    const local = sourcesOf(spec).filter((source) => !remote.includes(nameOfReplica(source, 1)));
+    const local = volumeSources(spec).filter((source) => !remote.includes(replicaVolumeName(source, 1)));
     return Array.from({ length: replicasOf(spec) }, (_, at) => {
-      const names = local.map((source) => (shared.has(source) ? source : nameOfReplica(source, at + 1)));
-      return faultOf(state, spec, dataOf(state, [...names, ...followedFoldersOf(spec)], found));
+      const names = local.map((source) => (shared.has(source) ? source : replicaVolumeName(source, at + 1)));
+      return faultOf(state, spec, dataOf(state, [...names, ...writersFoldersReadBy(spec)], found));
     });
   });
   const nowhere = nowhereFault(
@@ -52,11 +52,11 @@ export function dataApart(state: State, change: Change): Fault[] {
 function nowhereFault(state: State, specs: ServiceSpec[]): Failure | null {
   const singles = [...new Set(specs.flatMap(tiesOf))].map((source) => [source]);
   // A reader ties all the folders that it follows to one host.
-  for (const group of [...singles, ...specs.map(followedFoldersOf)]) {
+  for (const group of [...singles, ...specs.map(writersFoldersReadBy)]) {
     const users = specs.filter((spec) => tiesOf(spec).some((source) => group.includes(source)));
-    const isNew = (source: string) => !isCreated(state, source) && decideSharing(state, source, specs);
+    const isNew = (source: string) => !volumeExists(state, source) && decideSharing(state, source, specs);
     if (users.length < 2 || !group.some(isNew)) continue;
-    const hosts = knownHosts(state).map((host) => bareCandidate(state, host));
+    const hosts = knownHosts(state).map((host) => emptyCandidate(state, host));
     const suiting = users.map(({ TaskTemplate }) =>
       hosts.filter((host) => unmetConstraint(host, TaskTemplate.Placement?.Constraints ?? []) === null),
     );
@@ -76,12 +76,12 @@ function nowhereFault(state: State, specs: ServiceSpec[]): Failure | null {
 /** Returns the volumes in `names` that exist, each with the host that its task has to run on. */
 const dataOf = (state: State, names: string[], found: Record<string, HostId[]>): Data[] =>
   names.flatMap((volume) => {
-    const host = isCreated(state, volume)
-      ? homeOf(state, volume)
-      : isFolder(volume)
+    const host = volumeExists(state, volume)
+      ? volumeHome(state, volume)
+      : isBindPath(volume)
         ? null
         : found[volume]?.[0];
-    return host && !isLostHome(host) ? { volume, host } : [];
+    return host && !isLostHomeMarker(host) ? { volume, host } : [];
   });
 
 function faultOf(state: State, spec: ServiceSpec, [first, ...others]: Data[]): string | null {
@@ -93,7 +93,7 @@ function faultOf(state: State, spec: ServiceSpec, [first, ...others]: Data[]): s
   // The labels of a removed host are unknown, so its constraints cannot be checked.
   if (!hostBody(state, first.host)) return null;
   const constraints = spec.TaskTemplate.Placement?.Constraints ?? [];
-  const unmet = unmetConstraint(bareCandidate(state, first.host), constraints);
+  const unmet = unmetConstraint(emptyCandidate(state, first.host), constraints);
   return unmet === null
     ? null
     : `its data is in ${at(first)}, but its constraints rule out that host (${unmet})`;

@@ -6,12 +6,12 @@ import { STACK_LABEL } from '../../base/formats/spec.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { ShapeError } from '../../base/wire/shape.ts';
-import { drillShape } from '../../views/clone/drills.ts';
-import type { Guard } from './change.ts';
-import { namedFaultsOfEach } from './change.ts';
+import { drillSettingsShape } from '../../views/clone/drills.ts';
+import type { ChangeGuard } from './change.ts';
+import { rawFaultsPerService } from './change.ts';
 
-export const drills: Guard = (state, change) =>
-  namedFaultsOfEach(change, ({ spec }) => drillFault(state, spec));
+export const drillSettingsGuard: ChangeGuard = (state, change) =>
+  rawFaultsPerService(change, ({ spec }) => drillFault(state, spec));
 
 function drillFault({ calendar }: State, { Name, Labels }: ServiceSpec): string | null {
   const label = Labels?.[DRILL_LABEL];
@@ -19,7 +19,7 @@ function drillFault({ calendar }: State, { Name, Labels }: ServiceSpec): string 
   const about = `service ${Name}: label ${DRILL_LABEL}`;
   if (Labels?.[STACK_LABEL] === undefined) return `${about} needs a stack`;
   try {
-    const settings = drillShape(JSON.parse(label), '');
+    const settings = drillSettingsShape(JSON.parse(label), '');
     const isWhole = sameValue(JSON.parse(JSON.stringify(settings)), JSON.parse(label));
     const fault = calendar.fault(settings.schedule ?? '@daily', settings.timezone ?? 'UTC');
     if (!isWhole) return `${about} has a key that is not a drill setting: remove it`;

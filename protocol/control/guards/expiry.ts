@@ -2,24 +2,24 @@
 
 import { failure } from '../../base/failures/errors.ts';
 import type { State } from '../../base/state.ts';
-import { read } from '../../model/objects/store.ts';
-import { stackVolumes } from '../../model/objects/types/stack-volumes.ts';
+import { loadObject } from '../../model/objects/store.ts';
+import { stackVolumesType } from '../../model/objects/types/stack-volumes.ts';
 import {
   foundVolumes,
-  isUnanswered,
-  plainVolumes,
+  isSearchIncomplete,
+  ownLocalVolumesOf,
   recordedVolumes,
-  UNANSWERED,
+  VOLUME_SEARCH_FAILURE,
 } from '../../model/volumes/fresh.ts';
 import { isOfSource } from '../../model/volumes/of-slot.ts';
-import { membersOf } from '../../views/queries/stacks.ts';
-import type { Change, Fault } from './change.ts';
+import { stackServices } from '../../views/queries/stacks.ts';
+import type { Change, GuardFault } from './change.ts';
 
-export function expiry(
+export function stackExpiryGuard(
   state: State,
   { origin, stack, services, facts, expiresMs, replacesCompose }: Change,
-): Fault[] {
-  const record = read(state, stackVolumes, stack ?? '');
+): GuardFault[] {
+  const record = loadObject(state, stackVolumesType, stack ?? '');
   if (replacesCompose && record?.expiry)
     return [
       failure(
@@ -30,19 +30,19 @@ export function expiry(
   if (!expiresMs) return [];
   if (!stack || origin === 'restore')
     return [failure('BAD_REQUEST', '--expires only works for a stack: specify a stack name')];
-  const isThere = membersOf(state, stack).length > 0 || services.some(({ held }) => held);
+  const isThere = stackServices(state, stack).length > 0 || services.some(({ held }) => held);
   if (isThere && !record?.expiry)
     return [keepsData(`${stack} already exists and was deployed without --expires`)];
   const exists = (source: string): boolean =>
     !(record?.expiry && record.volumes.includes(source)) &&
     (recordedVolumes(state, source).length > 0 ||
       foundVolumes(facts?.volumes).some((name) => isOfSource(source, name)));
-  const volume = services.flatMap(({ spec }) => plainVolumes(spec)).find(exists);
+  const volume = services.flatMap(({ spec }) => ownLocalVolumesOf(spec)).find(exists);
   if (!isThere && volume) return [keepsData(`the volume ${volume} already exists`)];
-  return isUnanswered(state, facts?.volumes) ? [UNANSWERED] : [];
+  return isSearchIncomplete(state, facts?.volumes) ? [VOLUME_SEARCH_FAILURE] : [];
 }
 
-const keepsData = (why: string): Fault =>
+const keepsData = (why: string): GuardFault =>
   failure(
     'BAD_REQUEST',
     `${why}, and its data must not be deleted by an expiry: omit --expires, or choose another name for the stack`,

@@ -2,40 +2,40 @@
 
 import { isWantedIn } from '../../auction/slots/rollout-rows.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import type { StaleFolder } from '../../base/engine.ts';
+import type { StaleBindMount } from '../../base/engine.ts';
 import { READS_FOLDERS_LABEL, SHARED_FOLDERS_LABEL } from '../../base/formats/labels.ts';
 import { hasTemplate } from '../../base/formats/templates.ts';
 import type { HostId } from '../../base/identity.ts';
 import { slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { shellWord } from '../../base/text/shell-word.ts';
-import { hostName, hostWord } from '../../membership/verdict/view.ts';
-import { readPaths, readSharedFolders } from '../../model/services/shared-folders.ts';
-import { foldersOf } from '../../model/volumes/folders.ts';
+import { shellQuote } from '../../base/text/shell-word.ts';
+import { hostName, hostArgument } from '../../membership/verdict/view.ts';
+import { readPathListLabel, readSharedFolders } from '../../model/services/shared-folders.ts';
+import { folderPlansOf } from '../../model/volumes/folders.ts';
 import { isOfSource } from '../../model/volumes/of-slot.ts';
-import type { Guard } from './change.ts';
-import { type Change, faultsOfEach, type Step } from './change.ts';
+import type { ChangeGuard } from './change.ts';
+import { type Change, faultsPerService, type ChangeStep } from './change.ts';
 
-export const folders: Guard = (state, change) =>
-  faultsOfEach(change, (step) => [
+export const bindFoldersGuard: ChangeGuard = (state, change) =>
+  faultsPerService(change, (step) => [
     sharingFault(step.spec),
     followingFault(step.spec),
     lossOf(state, change, step),
   ]);
 
 /** The parts of a change that are known before its services are. */
-export type Source = Pick<Change, 'origin' | 'facts'>;
+export type ChangeContext = Pick<Change, 'origin' | 'facts'>;
 
 /** Lists the service's bind-mounted folders that were replaced, removed or unmounted under its containers. Only the deploy of a file is checked: Docker's clients send a whole service just to scale it, and a restore deploys what has run before. */
-export function staleOf(
+export function staleFoldersOf(
   state: State,
-  { origin, facts }: Source,
-  { held, spec }: Step,
-): (StaleFolder & { host: HostId })[] {
+  { origin, facts }: ChangeContext,
+  { held, spec }: ChangeStep,
+): (StaleBindMount & { host: HostId })[] {
   if (!held || origin !== 'file') return [];
-  const counts = ({ claim, path, isWritten, change }: StaleFolder): boolean => {
+  const counts = ({ claim, path, isWritten, change }: StaleBindMount): boolean => {
     const { slot, generation } = splitClaimId(claim);
-    if (slotService(slot) !== held.id || !foldersOf(spec).some((one) => isOfSource(one.path, path)))
+    if (slotService(slot) !== held.id || !folderPlansOf(spec).some((one) => isOfSource(one.path, path)))
       return false;
     // A container of an older version is being replaced anyway, so only its data matters.
     return isWantedIn(state, held, slot, generation) || (isWritten && change !== 'accepted');
@@ -45,7 +45,7 @@ export function staleOf(
   );
 }
 
-export const HAPPENED = {
+export const FOLDER_CHANGE_TEXTS = {
   replaced: 'was replaced',
   accepted: 'was replaced',
   gone: 'is gone',
@@ -59,28 +59,28 @@ function sharingFault(spec: ServiceSpec): string | null {
   const filled = shared.find(hasTemplate);
   if (filled !== undefined)
     return `the path of the shared folder ${filled} contains a template: share its parent folder instead`;
-  const unknown = shared.find((path) => !foldersOf(spec).some((folder) => folder.path === path));
+  const unknown = shared.find((path) => !folderPlansOf(spec).some((folder) => folder.path === path));
   return unknown === undefined
     ? null
     : `the shared folder ${unknown} is not one of its bind-mounted data folders: remove it from ${SHARED_FOLDERS_LABEL}`;
 }
 
 function followingFault(spec: ServiceSpec): string | null {
-  if (readPaths(spec.Labels?.[READS_FOLDERS_LABEL])) return null;
+  if (readPathListLabel(spec.Labels?.[READS_FOLDERS_LABEL])) return null;
   return `write the label ${READS_FOLDERS_LABEL} as a list of paths, such as ["/srv/shop/media"]`;
 }
 
 /** Returns why a new container might not get the data that the running one has written. */
-function lossOf(state: State, source: Source, step: Step): string | null {
-  const lost = staleOf(state, source, step).filter(
+function lossOf(state: State, source: ChangeContext, step: ChangeStep): string | null {
+  const lost = staleFoldersOf(state, source, step).filter(
     ({ isWritten, change }) => isWritten && change !== 'accepted',
   );
   const [first] = lost;
   if (!first) return null;
   const { path, host, change } = first;
   const isOnSeveral = change !== 'bare' && lost.some((one) => one.path === path && one.host !== host);
-  const accept = `shoal volume accept ${shellWord(path)}${isOnSeveral ? '' : ` --host ${shellWord(hostWord(state, host))}`}`;
+  const accept = `shoal volume accept ${shellQuote(path)}${isOnSeveral ? '' : ` --host ${shellQuote(hostArgument(state, host))}`}`;
   const back =
     change === 'bare' ? 'mount its disk again' : `put the old one back, or copy it out with \`shoal cp\``;
-  return `${path} on ${hostName(state, host)} ${HAPPENED[change]}, and the task is still writing to the old one, which may have its data: ${back}. To continue with what is there now, run \`${accept}\``;
+  return `${path} on ${hostName(state, host)} ${FOLDER_CHANGE_TEXTS[change]}, and the task is still writing to the old one, which may have its data: ${back}. To continue with what is there now, run \`${accept}\``;
 }

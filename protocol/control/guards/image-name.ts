@@ -1,7 +1,7 @@
 /** Finds images whose name Docker would refuse. */
 
-import { checkImage } from '../../model/services/check.ts';
-import type { Guard } from './change.ts';
-import { namedFaultsOfEach } from './change.ts';
+import { specImageFault } from '../../model/services/check.ts';
+import type { ChangeGuard } from './change.ts';
+import { rawFaultsPerService } from './change.ts';
 
-export const imageName: Guard = (_state, change) => namedFaultsOfEach(change, ({ spec }) => checkImage(spec));
+export const imageNameGuard: ChangeGuard = (_state, change) => rawFaultsPerService(change, ({ spec }) => specImageFault(spec));

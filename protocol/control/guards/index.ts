@@ -4,45 +4,45 @@ import type { Failure } from '../../base/contract/errors.ts';
 import type { GuardKind } from '../../base/contract/findings.ts';
 import { failure } from '../../base/failures/errors.ts';
 import type { State } from '../../base/state.ts';
-import { accessRules } from './access-rules.ts';
-import { addedDomains } from './added-domains.ts';
-import { agentChecks } from './agent-checks.ts';
-import { autoUpdates } from './auto-updates.ts';
-import { autoscale } from './autoscale.ts';
-import { backups } from './backups.ts';
-import { bypass } from './bypass.ts';
-import { type Change, type Fault, type Guard, ORIGINS, unchanged } from './change.ts';
-import { closedPort } from './closed-port.ts';
-import { dataApart } from './data-apart.ts';
-import { compression, domains } from './domains.ts';
-import { drills } from './drills.ts';
-import { encryptedNetworks } from './encryption.ts';
-import { expiry } from './expiry.ts';
-import { folders } from './folders.ts';
-import { imageName } from './image-name.ts';
-import { isolation } from './isolation.ts';
-import { keptFolders } from './kept-folders.ts';
-import { lostFiles } from './lost-files.ts';
-import { otherFolder } from './other-folder.ts';
-import { otherStack } from './other-stack.ts';
-import { overtaken } from './overtaken.ts';
-import { ports } from './ports.ts';
-import { processors } from './processors.ts';
-import { registry } from './registry.ts';
-import { releaseSize } from './release-size.ts';
-import { renamedStack } from './renamed-stack.ts';
-import { reserved } from './reserved.ts';
-import { rowSize } from './row-size.ts';
-import { runsSetting } from './runs.ts';
-import { schedule } from './schedule.ts';
-import { shape } from './shape.ts';
-import { knownSite } from './site.ts';
-import { socket } from './socket.ts';
-import { standbys } from './standbys.ts';
-import { startOrder } from './start-order.ts';
-import { unhealthySetting } from './unhealthy.ts';
-import { volumeSearch } from './volume-search.ts';
-import { wayBack } from './way-back.ts';
+import { accessRulesGuard } from './access-rules.ts';
+import { addedDomainsGuard } from './added-domains.ts';
+import { agentChecksGuard } from './agent-checks.ts';
+import { autoUpdatesGuard } from './auto-updates.ts';
+import { autoscaleGuard } from './autoscale.ts';
+import { backupSettingsGuard } from './backups.ts';
+import { accessBypassGuard } from './bypass.ts';
+import { type Change, type GuardFault, type ChangeGuard, CHANGE_ORIGINS, noOpChange } from './change.ts';
+import { closedPortGuard } from './closed-port.ts';
+import { dataApartGuard } from './data-apart.ts';
+import { compressionGuard, domainsGuard } from './domains.ts';
+import { drillSettingsGuard } from './drills.ts';
+import { encryptionGuard } from './encryption.ts';
+import { stackExpiryGuard } from './expiry.ts';
+import { bindFoldersGuard } from './folders.ts';
+import { imageNameGuard } from './image-name.ts';
+import { cloneIsolationGuard } from './isolation.ts';
+import { keptFoldersGuard } from './kept-folders.ts';
+import { lostFilesGuard } from './lost-files.ts';
+import { otherFolderGuard } from './other-folder.ts';
+import { otherStackGuard } from './other-stack.ts';
+import { overtakenGuard } from './overtaken.ts';
+import { portsGuard } from './ports.ts';
+import { architectureGuard } from './processors.ts';
+import { registryGuard } from './registry.ts';
+import { releaseSizeGuard } from './release-size.ts';
+import { renamedStackGuard } from './renamed-stack.ts';
+import { reservedGuard } from './reserved.ts';
+import { rowSizeGuard } from './row-size.ts';
+import { jobRunsGuard } from './runs.ts';
+import { scheduleGuard } from './schedule.ts';
+import { specShapeGuard } from './shape.ts';
+import { knownSiteGuard } from './site.ts';
+import { dockerSocketGuard } from './socket.ts';
+import { standbysGuard } from './standbys.ts';
+import { startOrderGuard } from './start-order.ts';
+import { unhealthySettingGuard } from './unhealthy.ts';
+import { volumeSearchGuard } from './volume-search.ts';
+import { rollbackClashGuard } from './way-back.ts';
 
 const REFUSE = 'refuse';
 const WARN = 'warn';
@@ -50,7 +50,7 @@ const SKIP = 'skip';
 type Answer = typeof REFUSE | typeof WARN | typeof SKIP;
 
 type OneForEach<Origins> = { [Column in keyof Origins]: Answer };
-type Line = [Guard, GuardKind, ...OneForEach<typeof ORIGINS>];
+type Line = [ChangeGuard, GuardKind, ...OneForEach<typeof CHANGE_ORIGINS>];
 
 /**
  * The guards run in this order, and the first refusal is the answer. Choose REFUSE unless there is a reason against it:
@@ -59,69 +59,69 @@ type Line = [Guard, GuardKind, ...OneForEach<typeof ORIGINS>];
  *   what it takes from another service, and of a missing site.
  * - A rollback is wanted in an emergency. It is refused only if it could not run, would harm another service, or would expose data.
  *   It has a note of its own for another volume.
- * - `wayBack` only warns, because the update that it concerns may be the very repair.
+ * - `rollbackClashGuard` only warns, because the update that it concerns may be the very repair.
  * - Nothing may keep an operator from taking a domain off the internet.
  * - Docker's clients may move a service to another stack.
- * - A release waits in one row only after a deploy, and `lostFiles` and `keptFolders` concern only earlier versions.
- * - Only a file is planned before a build, or renames a service, so `overtaken` and `addedDomains` concern no other origin.
+ * - A release waits in one row only after a deploy, and `lostFilesGuard` and `keptFoldersGuard` concern only earlier versions.
+ * - Only a file is planned before a build, or renames a service, so `overtaken` and `addedDomainsGuard` concern no other origin.
  * - An operator may pin an image by hand although it has automatic updates, and those check their services themselves.
  */
 // biome-ignore format: the columns stay aligned
 export const GUARDS: readonly Line[] = [
   //                  kind                file    docker  restore update  scale   label   rollback secret  automatic remove
-  [shape,             'shape',            REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [overtaken,         'overtaken',        REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
-  [isolation,         'isolation',        REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [drills,            'drills',           REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [expiry,            'expiry-settings',  REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [volumeSearch,      'volume-search',    REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [otherFolder,       'other-folder',     REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, SKIP,    REFUSE, REFUSE,   REFUSE],
-  [renamedStack,      'renamed-stack',    REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [standbys,          'standby-settings', REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
-  [dataApart,         'data-apart',       REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [registry,          'registry',         REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [otherStack,        'other-stack',      REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [imageName,         'image-name',       REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [schedule,          'schedule',         REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [socket,            'socket',           REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
-  [rowSize,           'row-size',         REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [releaseSize,       'release-size',     REFUSE, REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,    REFUSE, REFUSE,   REFUSE],
-  [startOrder,        'start-order',      REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [ports,             'ports',            REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [closedPort,        'closed-port',      REFUSE, WARN,   SKIP,   WARN,   SKIP,   REFUSE, SKIP,    SKIP,   SKIP,     SKIP],
-  [reserved,          'reserved',         REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   SKIP],
-  [agentChecks,       'agent-checks',     REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
-  [unhealthySetting,  'unhealthy',        REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
-  [runsSetting,       'job-runs',         REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
-  [autoscale,         'autoscale',        REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
-  [knownSite,         'unknown-site',     REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
-  [autoUpdates,       'auto-updates',     REFUSE, REFUSE, SKIP,   WARN,   REFUSE, REFUSE, WARN,    REFUSE, SKIP,     REFUSE],
-  [folders,           'folders',          REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
-  [backups,           'backup-settings',  REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
-  [processors,        'processors',       REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
-  [domains,           'domains',          REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   SKIP],
-  [compression,       'domains',          REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, SKIP,    REFUSE, REFUSE,   SKIP],
-  [addedDomains,      'added-domains',    REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
-  [wayBack,           'way-back',         WARN,   WARN,   WARN,   WARN,   WARN,   WARN,   WARN,    WARN,   WARN,     WARN],
-  [accessRules,       'access-rules',     REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   SKIP],
-  [bypass,            'bypass',           REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [encryptedNetworks, 'encryption',       REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [lostFiles,         'lost-files',       SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   REFUSE,  SKIP,   SKIP,     SKIP],
-  [keptFolders,       'kept-folders',     SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   WARN,    SKIP,   SKIP,     SKIP],
+  [specShapeGuard,             'shape',            REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [overtakenGuard,         'overtaken',        REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
+  [cloneIsolationGuard,         'isolation',        REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [drillSettingsGuard,            'drills',           REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [stackExpiryGuard,            'expiry-settings',  REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [volumeSearchGuard,      'volume-search',    REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [otherFolderGuard,       'other-folder',     REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, SKIP,    REFUSE, REFUSE,   REFUSE],
+  [renamedStackGuard,      'renamed-stack',    REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [standbysGuard,          'standby-settings', REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [dataApartGuard,         'data-apart',       REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [registryGuard,          'registry',         REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [otherStackGuard,        'other-stack',      REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [imageNameGuard,         'image-name',       REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [scheduleGuard,          'schedule',         REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [dockerSocketGuard,            'socket',           REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [rowSizeGuard,           'row-size',         REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [releaseSizeGuard,       'release-size',     REFUSE, REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,    REFUSE, REFUSE,   REFUSE],
+  [startOrderGuard,        'start-order',      REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [portsGuard,             'ports',            REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [closedPortGuard,        'closed-port',      REFUSE, WARN,   SKIP,   WARN,   SKIP,   REFUSE, SKIP,    SKIP,   SKIP,     SKIP],
+  [reservedGuard,          'reserved',         REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   SKIP],
+  [agentChecksGuard,       'agent-checks',     REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [unhealthySettingGuard,  'unhealthy',        REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [jobRunsGuard,       'job-runs',         REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [autoscaleGuard,         'autoscale',        REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [knownSiteGuard,         'unknown-site',     REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [autoUpdatesGuard,       'auto-updates',     REFUSE, REFUSE, SKIP,   WARN,   REFUSE, REFUSE, WARN,    REFUSE, SKIP,     REFUSE],
+  [bindFoldersGuard,           'folders',          REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [backupSettingsGuard,           'backup-settings',  REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [architectureGuard,        'processors',       REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [domainsGuard,           'domains',          REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   SKIP],
+  [compressionGuard,       'domains',          REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, SKIP,    REFUSE, REFUSE,   SKIP],
+  [addedDomainsGuard,      'added-domains',    REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
+  [rollbackClashGuard,           'way-back',         WARN,   WARN,   WARN,   WARN,   WARN,   WARN,   WARN,    WARN,   WARN,     WARN],
+  [accessRulesGuard,       'access-rules',     REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   SKIP],
+  [accessBypassGuard,            'bypass',           REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [encryptionGuard, 'encryption',       REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [lostFilesGuard,         'lost-files',       SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   REFUSE,  SKIP,   SKIP,     SKIP],
+  [keptFoldersGuard,       'kept-folders',     SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   WARN,    SKIP,   SKIP,     SKIP],
 ];
 
-type Warning = Fault & { kind: GuardKind };
+type Warning = GuardFault & { kind: GuardKind };
 
 /** Returns the first refusal of a change, or else its warnings. It writes nothing. */
 export function checkChange(state: State, change: Change): Failure | { warnings: Warning[] } {
-  const column = ORIGINS.indexOf(change.origin);
+  const column = CHANGE_ORIGINS.indexOf(change.origin);
   const warnings: Warning[] = [];
   for (const [guard, kind, ...answers] of GUARDS) {
     const answer = answers[column];
     if (answer === SKIP) continue;
     const faults = guard(state, change);
     if (faults.length === 0) continue;
-    const old = guard(state, unchanged(change));
+    const old = guard(state, noOpChange(change));
     const added = faults.filter((fault) => !old.some((one) => isSame(one, fault)));
     const [first] = added;
     if (first && answer === REFUSE) return failure(first.code, first.message, kind);
@@ -132,4 +132,4 @@ export function checkChange(state: State, change: Change): Failure | { warnings:
   return { warnings: warnings.filter((fault, at) => warnings.findIndex((one) => isSame(one, fault)) === at) };
 }
 
-const isSame = (a: Fault, b: Fault): boolean => a.service === b.service && a.message === b.message;
+const isSame = (a: GuardFault, b: GuardFault): boolean => a.service === b.service && a.message === b.message;

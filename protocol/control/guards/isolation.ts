@@ -4,16 +4,16 @@ import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { failure } from '../../base/failures/errors.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
 import type { State } from '../../base/state.ts';
-import { cloneOf } from '../../model/services/options/clone.ts';
+import { clonedFrom } from '../../model/services/options/clone.ts';
 import { routesOf } from '../../model/services/routes.ts';
-import { breachesOf } from '../../views/clone/isolation.ts';
-import type { Change, Fault } from './change.ts';
-import { namedFaultsOfEach } from './change.ts';
+import { isolationBreaches } from '../../views/clone/isolation.ts';
+import type { Change, GuardFault } from './change.ts';
+import { rawFaultsPerService } from './change.ts';
 
-export function isolation(state: State, change: Change): Fault[] {
-  if (change.origin !== 'label') return namedFaultsOfEach(change, ({ spec }) => faultsOf(state, spec));
+export function cloneIsolationGuard(state: State, change: Change): GuardFault[] {
+  if (change.origin !== 'label') return rawFaultsPerService(change, ({ spec }) => faultsOf(state, spec));
   const exposed = change.services.filter(
-    ({ spec }) => cloneOf(spec) !== undefined && routesOf(spec).length > 0,
+    ({ spec }) => clonedFrom(spec) !== undefined && routesOf(spec).length > 0,
   );
   return exposed.map(({ spec }) =>
     failure('NOT_ALLOWED', `${spec.Name} is part of a clone, which stays isolated and cannot have a domain`),
@@ -23,14 +23,14 @@ export function isolation(state: State, change: Change): Fault[] {
 function faultsOf(state: State, spec: ServiceSpec): string | string[] | null {
   const stack = spec.Labels?.[STACK_LABEL] ?? null;
   const held = [...state.services.values()].find(
-    (one) => cloneOf(one.spec) !== undefined && (one.stack === stack || one.ownName === spec.Name),
+    (one) => clonedFrom(one.spec) !== undefined && (one.stack === stack || one.ownName === spec.Name),
   );
-  const [clone, of] = [held?.stack ?? stack, cloneOf(held?.spec ?? spec)];
+  const [clone, of] = [held?.stack ?? stack, clonedFrom(held?.spec ?? spec)];
   if (of === undefined) return null;
   if (clone === null) return `service ${spec.Name} is not in a stack, so it cannot be a clone`;
-  if (cloneOf(spec) === undefined || stack !== clone)
+  if (clonedFrom(spec) === undefined || stack !== clone)
     return `${clone} is a clone of ${of}, and this would break its isolation: change its services with \`shoal update\`, or run \`shoal stack rm ${clone}\` first`;
-  return breachesOf(spec, clone).map(
+  return isolationBreaches(spec, clone).map(
     (breach) => `${clone} is a clone of ${of} and stays isolated, but the new ${spec.Name} ${breach}`,
   );
 }

@@ -5,24 +5,24 @@
  */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { cleanPath, isFolder } from '../../base/formats/folder.ts';
-import { repositoryOf } from '../../base/formats/image-name.ts';
+import { cleanPath, isBindPath } from '../../base/formats/folder.ts';
+import { imageRepository } from '../../base/formats/image-name.ts';
 import { ONE_OFF_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import { serviceNamed } from '../../model/services/find.ts';
-import { imageIn } from '../../model/services/image.ts';
-import { allMountsIn } from '../../model/services/options/mounts.ts';
+import { specImage } from '../../model/services/image.ts';
+import { checkedMountsOf } from '../../model/services/options/mounts.ts';
 import { isGlobal, isOneOff, type Service } from '../../model/services/read.ts';
 import { isDatabasePath } from '../../model/volumes/anonymous.ts';
-import { homeOf, isCreated } from '../../model/volumes/home.ts';
-import { sourcesByTarget, sourcesOf } from '../../model/volumes/of-slot.ts';
-import { filledHosts } from '../../model/volumes/search.ts';
-import type { Change, Guard } from './change.ts';
-import { faultsOfEach, untouchedBy } from './change.ts';
+import { volumeHome, volumeExists } from '../../model/volumes/home.ts';
+import { sourcesByTarget, volumeSources } from '../../model/volumes/of-slot.ts';
+import { hostsWithData } from '../../model/volumes/search.ts';
+import type { Change, ChangeGuard } from './change.ts';
+import { faultsPerService, untouchedServices } from './change.ts';
 
-export const otherFolder: Guard = (state, change) =>
-  faultsOfEach(change, ({ held: own, spec }) => {
+export const otherFolderGuard: ChangeGuard = (state, change) =>
+  faultsPerService(change, ({ held: own, spec }) => {
     // A one-off command would create the empty volume, and the next deploy would then accept it.
     const held = own ?? serviceNamed(state, spec.Labels?.[ONE_OFF_LABEL] ?? '');
     if (isGlobal(spec)) return null;
@@ -33,7 +33,7 @@ export const otherFolder: Guard = (state, change) =>
   });
 
 const isSameProgram = (a: ServiceSpec, b: ServiceSpec): boolean =>
-  repositoryOf(imageIn(a)) === repositoryOf(imageIn(b));
+  imageRepository(specImage(a)) === imageRepository(specImage(b));
 
 /** Finds the services of the same image that have left the file, with a volume that no other service of the file takes over. */
 function renamedFrom(state: State, change: Change, spec: ServiceSpec): Service[] {
@@ -41,11 +41,11 @@ function renamedFrom(state: State, change: Change, spec: ServiceSpec): Service[]
   if (origin !== 'file' || !stack) return [];
   // A file that has none of the stack's services may only add to it.
   const isSameFile = kept.length > 0 || services.some(({ held }) => held);
-  const mounted = services.flatMap((step) => sourcesOf(step.spec));
+  const mounted = services.flatMap((step) => volumeSources(step.spec));
   const targets = sourcesByTarget(spec);
   const leavesData = (one: Service): boolean =>
     [...sourcesByTarget(one.spec)].some(([target, old]) => targets.has(target) && !mounted.includes(old));
-  return [...removed, ...(isSameFile ? untouchedBy(state, change) : [])]
+  return [...removed, ...(isSameFile ? untouchedServices(state, change) : [])]
     .filter((one) => one.stack === stack && !kept.includes(one) && !isGlobal(one.spec) && !isOneOff(one))
     .filter((one) => isSameProgram(one.spec, spec) && leavesData(one));
 }
@@ -62,13 +62,13 @@ function swapFaults(state: State, change: Change, held: Service, spec: ServiceSp
   return [...sourcesByTarget(spec)].map(([target, source]) => {
     const old = before.get(target);
     const isSwapped =
-      old !== undefined && old !== source && isCreated(state, old) && !isCreated(state, source);
+      old !== undefined && old !== source && volumeExists(state, old) && !volumeExists(state, source);
     return isSwapped ? swapFault(state, change, { ...spec, Name: held.name }, old, source) : null;
   });
 }
 
 const writesAt = ({ TaskTemplate }: ServiceSpec, source: string, path: string): boolean =>
-  allMountsIn(TaskTemplate).some(
+  checkedMountsOf(TaskTemplate).some(
     (one) => one.Type !== 'tmpfs' && !one.ReadOnly && one.Source === source && cleanPath(one.Target) === path,
   );
 
@@ -78,12 +78,12 @@ function unmountFaults(state: State, change: Change, held: Service, spec: Servic
   const { Env, Command, Args } = spec.TaskTemplate.ContainerSpec;
   const inFile = [...change.services, ...(change.kept ?? [])];
   const settings = JSON.stringify([Env, Command, Args]);
-  const mounts = allMountsIn(spec.TaskTemplate).filter((one) => one.Type === 'tmpfs' || one.Source);
-  return allMountsIn(held.spec.TaskTemplate).flatMap((mount) => {
+  const mounts = checkedMountsOf(spec.TaskTemplate).filter((one) => one.Type === 'tmpfs' || one.Source);
+  return checkedMountsOf(held.spec.TaskTemplate).flatMap((mount) => {
     if (mount.Type === 'tmpfs' || mount.ReadOnly) return [];
     const path = cleanPath(mount.Target);
     const old = sourcesByTarget(held.spec).get(mount.Target);
-    if (old === undefined || !isDatabasePath(path) || !isCreated(state, old)) return [];
+    if (old === undefined || !isDatabasePath(path) || !volumeExists(state, old)) return [];
     // A helper, such as one for dumps, may give up a mount that the database keeps.
     if (inFile.some((one) => writesAt(one.spec, old, path))) return [];
     // The data folder may move with a new version of the image, or by a setting such as PGDATA.
@@ -103,26 +103,26 @@ function swapFault(
   old: string,
   source: string,
 ): string | null {
-  const home = homeOf(state, old);
+  const home = volumeHome(state, old);
   if (home === null) return null;
   const volumes = change.facts?.volumes ?? { found: {}, silent: [] };
   const host = hostName(state, home);
-  const filled = filledHosts(volumes, source);
+  const filled = hostsWithData(volumes, source);
   const where = `its data is in ${old} on ${host}`;
-  if (isFolder(old) && isFolder(source)) {
+  if (isBindPath(old) && isBindPath(source)) {
     // The operator has moved or copied the folder on its host, and no other host has files at the new path.
     if (filled.length === 1 && filled[0] === home) return null;
     return `${where}. Use that path, or copy the folder and run \`shoal volume use ${source} ${host}\``;
   }
   // A Docker client swaps mounts explicitly, and a volume that exists was created by an operator. Both get only a note.
-  const holders = isFolder(source) ? filled : volumes.found[source];
+  const holders = isBindPath(source) ? filled : volumes.found[source];
   const isMeant = change.origin === 'docker' || holders?.length !== 0;
-  if (isMeant || sourcesOf(spec).includes(old)) return null;
-  return `${where}, and ${source} would start empty: ${howToKeep(old)}, or run \`shoal service rm ${spec.Name}\` first to start empty`;
+  if (isMeant || volumeSources(spec).includes(old)) return null;
+  return `${where}, and ${source} would start empty: ${keepVolumeAdvice(old)}, or run \`shoal service rm ${spec.Name}\` first to start empty`;
 }
 
 /** Tells how a compose file mounts existing data. */
-export const howToKeep = (volume: string): string =>
-  isFolder(volume)
+export const keepVolumeAdvice = (volume: string): string =>
+  isBindPath(volume)
     ? `mount ${volume} to keep the data`
     : `set \`name: ${volume}\` on the volume to keep the data`;

@@ -1,11 +1,11 @@
 /** Finds a name that two stacks share. The service `x_db` of `shop` and `db` of `shop_x` would replace each other's containers. */
 
 import { STACK_LABEL } from '../../base/formats/spec.ts';
-import type { Guard } from './change.ts';
-import { namedFaultsOfEach } from './change.ts';
+import type { ChangeGuard } from './change.ts';
+import { rawFaultsPerService } from './change.ts';
 
-export const otherStack: Guard = (_state, change) =>
-  namedFaultsOfEach(change, ({ held, spec }) => {
+export const otherStackGuard: ChangeGuard = (_state, change) =>
+  rawFaultsPerService(change, ({ held, spec }) => {
     const stack = spec.Labels?.[STACK_LABEL];
     if (!held?.stack || stack === undefined || held.stack === stack) return null;
     return `service ${spec.Name} belongs to the stack ${held.stack}: give the service or the stack ${stack} another name`;

@@ -3,18 +3,18 @@
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { failure } from '../../base/failures/errors.ts';
 import { hlcFromWall } from '../../base/time.ts';
-import { read } from '../../model/objects/store.ts';
-import { stackDeploys } from '../../model/objects/types/stack-deploys.ts';
-import { changesOf } from '../../model/services/changes.ts';
-import type { Guard, Step } from './change.ts';
+import { loadObject } from '../../model/objects/store.ts';
+import { stackDeploysType } from '../../model/objects/types/stack-deploys.ts';
+import { describeSpecChanges } from '../../model/services/changes.ts';
+import type { ChangeGuard, ChangeStep } from './change.ts';
 
-export const overtaken: Guard = (state, { stack, plannedAt, services, removed = [] }) => {
+export const overtakenGuard: ChangeGuard = (state, { stack, plannedAt, services, removed = [] }) => {
   if (!stack || plannedAt === undefined) return [];
   const changing = [
     ...services.filter(isChange).map(({ spec }) => spec.Name),
     ...removed.map(({ ownName }) => ownName),
   ];
-  const later = (read(state, stackDeploys, stack) ?? []).filter(
+  const later = (loadObject(state, stackDeploysType, stack) ?? []).filter(
     (deploy) => !deploy.undone && (deploy.plannedAt ?? hlcFromWall(deploy.at)) > plannedAt,
   );
   return later.flatMap(({ services: touched, caller, by }) => {
@@ -28,10 +28,10 @@ export const overtaken: Guard = (state, { stack, plannedAt, services, removed = 
 };
 
 /** A job that only runs again undoes nothing, so parallel deploys of single services may share it. */
-function isChange({ held, spec }: Step): boolean {
+function isChange({ held, spec }: ChangeStep): boolean {
   const unforced = (one: ServiceSpec): ServiceSpec => ({
     ...one,
     TaskTemplate: { ...one.TaskTemplate, ForceUpdate: 0 },
   });
-  return !held || changesOf(unforced(held.next?.spec ?? held.spec), unforced(spec)).length > 0;
+  return !held || describeSpecChanges(unforced(held.next?.spec ?? held.spec), unforced(spec)).length > 0;
 }

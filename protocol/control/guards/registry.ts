@@ -4,16 +4,16 @@ import { failure } from '../../base/failures/errors.ts';
 import { familiarImage } from '../../base/formats/image-name.ts';
 import { PULL_POLICY_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
-import type { TagUse } from '../../views/queries/tags.ts';
-import { isSameTag, needOf } from '../../views/queries/tags.ts';
-import type { Change, Fault } from './change.ts';
+import type { ImageTagUse } from '../../views/queries/tags.ts';
+import { keepsSameTag, digestRequirement } from '../../views/queries/tags.ts';
+import type { Change, GuardFault } from './change.ts';
 
-export function registry(state: State, { origin, facts = {}, replacesCompose }: Change): Fault[] {
+export function registryGuard(state: State, { origin, facts = {}, replacesCompose }: Change): GuardFault[] {
   const tags = new Map(Object.entries(facts.tags ?? {}));
   const failed = (facts.tagUses ?? []).flatMap((use) => {
     const finding = tags.get(use.image);
     if (!finding || !('why' in finding)) return [];
-    const need = needOf(state, use);
+    const need = digestRequirement(state, use);
     const willDo = finding.isLocal || (use.policy === 'missing' && finding.isPresent);
     // The present release of a Compose project is the image that its host has.
     const hasRelease = need === 'unlessLocal' || (replacesCompose && !use.held && finding.isPresent);
@@ -29,11 +29,11 @@ export function registry(state: State, { origin, facts = {}, replacesCompose }: 
   ];
 }
 
-function wayOut(failed: readonly TagUse[], isDockers: boolean): string {
+function wayOut(failed: readonly ImageTagUse[], isDockers: boolean): string {
   const missing = isDockers
     ? `give the service the label ${PULL_POLICY_LABEL}=missing`
     : 'add `--pull missing` or write `pull_policy: missing`';
-  if (failed.every((use) => !use.held || isSameTag(use)))
+  if (failed.every((use) => !use.held || keepsSameTag(use)))
     return `try again, or ${missing} if the current version will do`;
   if (failed.some(({ policy }) => policy === 'missing'))
     return 'correct the tag, try again, or load the image on the hosts, including this one';

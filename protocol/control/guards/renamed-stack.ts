@@ -6,20 +6,20 @@
 
 import { hasLiveTasks } from '../../auction/slots/task-hosts.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
-import { isBuilt } from '../../model/services/options/built.ts';
+import { hasBuiltImage } from '../../model/services/options/built.ts';
 import { isOneOff, shortName } from '../../model/services/read.ts';
 import { writtenSourcesOf } from '../../model/volumes/of-slot.ts';
 import { allowsOtherWriters } from '../../model/volumes/writers.ts';
-import { faultsOfEach, type Guard, untouchedBy } from './change.ts';
+import { faultsPerService, type ChangeGuard, untouchedServices } from './change.ts';
 
-export const renamedStack: Guard = (state, change) =>
-  faultsOfEach(change, ({ held, spec }) => {
+export const renamedStackGuard: ChangeGuard = (state, change) =>
+  faultsPerService(change, ({ held, spec }) => {
     const stack = spec.Labels?.[STACK_LABEL];
-    if (held || !stack || !isBuilt(spec) || isOneOff({ spec }) || allowsOtherWriters(spec)) return null;
+    if (held || !stack || !hasBuiltImage(spec) || isOneOff({ spec }) || allowsOtherWriters(spec)) return null;
     const key = shortName({ name: spec.Name, stack });
-    const twins = untouchedBy(state, change).filter(
+    const twins = untouchedServices(state, change).filter(
       (other) =>
-        other.stack !== null && other.stack !== stack && shortName(other) === key && isBuilt(other.spec),
+        other.stack !== null && other.stack !== stack && shortName(other) === key && hasBuiltImage(other.spec),
     );
     return twins.map((twin) => {
       const volume = writtenSourcesOf(spec).find((source) => writtenSourcesOf(twin.spec).includes(source));

@@ -1,13 +1,13 @@
 /** Finds specifications with a field group that is too large for a row. */
 
-import { groupsOf } from '../../model/services/write.ts';
+import { fieldGroupsOf } from '../../model/services/write.ts';
 import { rowSizeFault } from '../../rows/records/write.ts';
-import type { Guard } from './change.ts';
-import { faultsOfEach } from './change.ts';
+import type { ChangeGuard } from './change.ts';
+import { faultsPerService } from './change.ts';
 
-export const rowSize: Guard = (state, change) =>
-  faultsOfEach(change, ({ spec }) =>
-    [...groupsOf(spec)].map(([group, value]) =>
+export const rowSizeGuard: ChangeGuard = (state, change) =>
+  faultsPerService(change, ({ spec }) =>
+    [...fieldGroupsOf(spec)].map(([group, value]) =>
       rowSizeFault(state.config.tunables, group, { writes: Number.MAX_SAFE_INTEGER, value }),
     ),
   );

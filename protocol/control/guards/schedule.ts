@@ -1,8 +1,8 @@
 /** Finds jobs whose schedule cannot work. */
 
 import { scheduleFault } from '../../model/services/schedule.ts';
-import type { Guard } from './change.ts';
-import { namedFaultsOfEach } from './change.ts';
+import type { ChangeGuard } from './change.ts';
+import { rawFaultsPerService } from './change.ts';
 
-export const schedule: Guard = (state, change) =>
-  namedFaultsOfEach(change, ({ spec }) => scheduleFault(state.calendar, spec));
+export const scheduleGuard: ChangeGuard = (state, change) =>
+  rawFaultsPerService(change, ({ spec }) => scheduleFault(state.calendar, spec));

@@ -3,28 +3,28 @@
 import { siteNames } from '../../auction/placement/stack-site.ts';
 import { failure } from '../../base/failures/errors.ts';
 import { SITE_LABEL, STACK_SITE_LABEL } from '../../base/formats/labels.ts';
-import { fewOf } from '../../base/text/few-of.ts';
-import { shellWord } from '../../base/text/shell-word.ts';
-import { hostWord, viewOf } from '../../membership/verdict/view.ts';
-import type { Guard } from './change.ts';
+import { shortList } from '../../base/text/few-of.ts';
+import { shellQuote } from '../../base/text/shell-word.ts';
+import { hostArgument, membershipView } from '../../membership/verdict/view.ts';
+import type { ChangeGuard } from './change.ts';
 
 const MAX_NAMED = 5;
 
-export const knownSite: Guard = (state, { services }) => {
+export const knownSiteGuard: ChangeGuard = (state, { services }) => {
   const named = new Set(services.flatMap(({ spec }) => spec.Labels?.[STACK_SITE_LABEL] ?? []));
   return [...named].flatMap((site) => {
     const sites = siteNames(state).filter((one) => one !== '');
     if (sites.includes(site)) return [];
-    const [worker] = [...viewOf(state).sites].find(([, stated]) => stated === site) ?? [];
+    const [worker] = [...membershipView(state).sites].find(([, stated]) => stated === site) ?? [];
     if (worker !== undefined) {
-      const confirm = `shoal host label ${hostWord(state, worker)} ${shellWord(`${SITE_LABEL}=${site}`)}`;
+      const confirm = `shoal host label ${hostArgument(state, worker)} ${shellQuote(`${SITE_LABEL}=${site}`)}`;
       return failure(
         'BAD_SPEC',
         `x-shoal.site: only a worker says that it is at site '${site}': confirm that with \`${confirm}\``,
       );
     }
-    const fix = sites.length > 0 ? `use an existing site (${fewOf(sites, MAX_NAMED)})` : 'remove the setting';
-    const add = `shoal host add USER@HOST --site ${shellWord(site)}`;
+    const fix = sites.length > 0 ? `use an existing site (${shortList(sites, MAX_NAMED)})` : 'remove the setting';
+    const add = `shoal host add USER@HOST --site ${shellQuote(site)}`;
     return failure('BAD_SPEC', `x-shoal.site: no host is at site '${site}': ${fix}, or run \`${add}\``);
   });
 };

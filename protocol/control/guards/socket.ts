@@ -1,16 +1,16 @@
 /** Finds a read-only `docker.sock` that would not be read-only (rule A3). */
 
-import { ENGINE_SOCKET_LABEL, SOCKET_LABEL } from '../../base/formats/labels.ts';
-import { asksReadOnly, isDockerSocket, mountsOf } from '../../model/services/options/mesh-socket.ts';
-import type { Guard } from './change.ts';
-import { faultsOfEach } from './change.ts';
+import { ENGINE_SOCKET_LABEL, SOCKET_ACCESS_LABEL } from '../../base/formats/labels.ts';
+import { asksReadOnlySocket, isDockerSocket, rawMountsOf } from '../../model/services/options/mesh-socket.ts';
+import type { ChangeGuard } from './change.ts';
+import { faultsPerService } from './change.ts';
 
-export const socket: Guard = (_state, change) =>
-  faultsOfEach(change, ({ spec }) => {
+export const dockerSocketGuard: ChangeGuard = (_state, change) =>
+  faultsPerService(change, ({ spec }) => {
     const { Labels } = spec.TaskTemplate.ContainerSpec;
-    if (!asksReadOnly(Labels)) return null;
+    if (!asksReadOnlySocket(Labels)) return null;
     if (Labels?.[ENGINE_SOCKET_LABEL] === 'true')
       return "the container engine's own socket cannot be read-only: remove either `engine-socket` or `socket`";
-    if (mountsOf(spec).some(isDockerSocket)) return null;
-    return `${SOCKET_LABEL} only applies to a bind mount of /var/run/docker.sock: add that mount`;
+    if (rawMountsOf(spec).some(isDockerSocket)) return null;
+    return `${SOCKET_ACCESS_LABEL} only applies to a bind mount of /var/run/docker.sock: add that mount`;
   });

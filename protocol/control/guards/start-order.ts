@@ -2,22 +2,22 @@
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { failure } from '../../base/failures/errors.ts';
-import { findCircle, readDependsOn } from '../../base/formats/depends-on.ts';
+import { findDependencyCycle, readDependsOn } from '../../base/formats/depends-on.ts';
 import { DEPENDS_ON_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
-import { joinsOf } from '../../model/services/options/joins.ts';
+import { containerJoins } from '../../model/services/options/joins.ts';
 import { declaredDependencies } from '../../model/services/parts.ts';
-import type { Change, Fault } from './change.ts';
-import { namedFaultsOfEach } from './change.ts';
+import type { Change, GuardFault } from './change.ts';
+import { rawFaultsPerService } from './change.ts';
 
 /** Finds services that depend on an unknown one, or that wait for each other in a cycle. */
-export function startOrder(state: State, change: Change): Fault[] {
+export function startOrderGuard(state: State, change: Change): GuardFault[] {
   const specs = change.services.map(({ spec }) => spec);
   const present = [...state.services.values()].map(({ spec }) => spec);
   const all = new Map([...present, ...specs].map((spec) => [spec.Name, spec]));
-  const faults = namedFaultsOfEach(change, ({ spec }) => faultsOf(spec, all));
+  const faults = rawFaultsPerService(change, ({ spec }) => faultsOf(spec, all));
   const names = specs.map(({ Name }) => Name);
-  const circle = findCircle(names, (name) => awaitedBy(all.get(name)));
+  const circle = findDependencyCycle(names, (name) => awaitedBy(all.get(name)));
   if (!circle) return faults;
   return [...faults, failure('BAD_SPEC', `services depend on each other in a cycle: ${circle.join(' -> ')}`)];
 }
@@ -38,4 +38,4 @@ function faultsOf({ Name, Labels }: ServiceSpec, all: ReadonlyMap<string, Servic
  * processes or volumes this one uses.
  */
 const awaitedBy = (spec: ServiceSpec | undefined): string[] =>
-  spec ? [...declaredDependencies(spec), ...joinsOf(spec)].map(({ service }) => service) : [];
+  spec ? [...declaredDependencies(spec), ...containerJoins(spec)].map(({ service }) => service) : [];

@@ -1,11 +1,11 @@
 /** Finds an `x-shoal: {unhealthy: ...}` that is misspelled (rule C53). */
 
-import { UNHEALTHY_LABEL } from '../../base/formats/labels.ts';
-import { faultsOfEach, type Guard } from './change.ts';
+import { UNHEALTHY_POLICY_LABEL } from '../../base/formats/labels.ts';
+import { faultsPerService, type ChangeGuard } from './change.ts';
 
-export const unhealthySetting: Guard = (_state, change) =>
-  faultsOfEach(change, ({ spec }) => {
-    const setting = spec.Labels?.[UNHEALTHY_LABEL];
+export const unhealthySettingGuard: ChangeGuard = (_state, change) =>
+  faultsPerService(change, ({ spec }) => {
+    const setting = spec.Labels?.[UNHEALTHY_POLICY_LABEL];
     if (setting === undefined || setting === 'restart' || setting === 'keep') return null;
-    return `label ${UNHEALTHY_LABEL}: expected restart or keep, found '${setting}'`;
+    return `label ${UNHEALTHY_POLICY_LABEL}: expected restart or keep, found '${setting}'`;
   });

@@ -2,14 +2,14 @@
 
 import type { Failure } from '../../base/contract/errors.ts';
 import { failure } from '../../base/failures/errors.ts';
-import { isFolder } from '../../base/formats/folder.ts';
+import { isBindPath } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { sortedNames } from '../../membership/verdict/view.ts';
-import { filledHosts, type VolumeFindings } from '../../model/volumes/search.ts';
-import type { Change, Fault } from './change.ts';
+import { hostsWithData, type VolumeFindings } from '../../model/volumes/search.ts';
+import type { Change, GuardFault } from './change.ts';
 
-export function volumeSearch(state: State, { facts }: Change): Fault[] {
+export function volumeSearchGuard(state: State, { facts }: Change): GuardFault[] {
   const volumes = facts?.volumes;
   const fault = volumes && (absentFault(state, volumes) ?? severalFault(state, volumes));
   return fault ? [fault] : [];
@@ -33,8 +33,8 @@ function absentFault(state: State, { absent = [], silent }: VolumeFindings): Fai
  */
 function severalFault(state: State, facts: VolumeFindings): Failure | null {
   const isOwnFolder = (name: string, hosts: HostId[]): boolean => {
-    const filled = filledHosts(facts, name);
-    return isFolder(name) && (filled.length > 0 ? filled : hosts).includes(state.self);
+    const filled = hostsWithData(facts, name);
+    return isBindPath(name) && (filled.length > 0 ? filled : hosts).includes(state.self);
   };
   const [several] = Object.entries(facts.found).filter(
     ([name, hosts]) => hosts.length > 1 && !isOwnFolder(name, hosts),
@@ -42,9 +42,9 @@ function severalFault(state: State, facts: VolumeFindings): Failure | null {
   if (!several) return null;
   const [name, hosts] = several;
   const namesOf = (some: HostId[]): string[] => sortedNames(state, some);
-  const filled = namesOf(filledHosts(facts, name));
+  const filled = namesOf(hostsWithData(facts, name));
   const empty = namesOf(facts.empty?.[name] ?? []);
-  const what = `${isFolder(name) ? 'bind mount' : 'volume'} ${name} exists on ${namesOf(hosts).join(' and ')}`;
+  const what = `${isBindPath(name) ? 'bind mount' : 'volume'} ${name} exists on ${namesOf(hosts).join(' and ')}`;
   const but = empty.length > 0 && filled.length > 0 ? `, and is empty on ${empty.join(' and ')}` : '';
   const ways = (filled.length > 0 ? filled : empty).map((host) => `\`shoal volume use ${name} ${host}\``);
   return failure('BAD_REQUEST', `${what}${but}: choose one with ${ways.join(' or ')}, then try again`);

@@ -3,28 +3,28 @@
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { hostBody, hostName } from '../../membership/verdict/view.ts';
-import type { InviteNote } from '../../model/objects/types/invite.ts';
+import type { InviteRecord } from '../../model/objects/types/invite.ts';
 import { hasServiceRows } from '../../model/services/rows.ts';
-import { type Certificate, decodeChain, sameBytes, spanText } from '../../rows/trust/certificate.ts';
+import { type MeshCertificate, decodeChain, sameBytes, formatDuration } from '../../rows/trust/certificate.ts';
 import { keyId } from '../../rows/trust/crypto.ts';
 import { isAdmissionFor } from './admission.ts';
-import { isEnded } from './records.ts';
-import { allUses, hostsText, type Use, usesIn } from './uses.ts';
+import { isInviteRevoked } from './records.ts';
+import { allInviteUses, hostCountText, type InviteUse, inviteUsesIn } from './uses.ts';
 
 /** Begins each refusal of a host's own invite. A joining host tries no other member after such a refusal. */
-export const INVITE_REFUSED = 'its invite ';
+export const INVITE_REFUSAL_PREFIX = 'its invite ';
 
 interface Evidence {
   /** the admissions that the host shows */
   admissions?: readonly Uint8Array[];
   /** uses by hosts that were let in here, and whose certificates may still be on their way */
-  admitted?: readonly Use[];
+  admitted?: readonly InviteUse[];
 }
 
 /** Returns one line on why the chain's host may not connect, or null. `wall` is this host's clock. */
-export function refuseStranger(
+export function whyNotAdmitted(
   state: State,
-  chain: readonly Certificate[],
+  chain: readonly MeshCertificate[],
   wall: Millis,
   { admissions = [], admitted = [] }: Evidence = {},
 ): string | null {
@@ -36,47 +36,47 @@ export function refuseStranger(
   if (gossip.members.has(host) && !hostBody(state, host)?.withdrawn) return null;
   if (first.kind !== ownFirst.kind || !sameBytes(first.subject, ownFirst.subject))
     return 'its certificate does not chain to the first host of this mesh: join with an invite';
-  if (!canJudge(state)) return null;
+  if (!canJudgeJoins(state)) return null;
   // An admission replaces the invite. Otherwise a host that was away would refuse all hosts that have joined meanwhile.
   const hasAdmission = admissions.some((admission) => isAdmissionFor(state, host, admission));
-  return faultOfChain(state, usesIn(chain, crypto.hash), wall, allUses(state, admitted), hasAdmission);
+  return faultOfChain(state, inviteUsesIn(chain, crypto.hash), wall, allInviteUses(state, admitted), hasAdmission);
 }
 
 /** The whole chain counts, since the holder of an old invite could make up a host and let that host sign a new invite. */
 function faultOfChain(
   state: State,
-  own: Use[],
+  own: InviteUse[],
   wall: Millis,
-  spent: Use[],
+  spent: InviteUse[],
   hasAdmission: boolean,
 ): string | null {
   for (const [place, { host, invite }] of own.entries()) {
     if (spent.some((use) => use.host === host)) return null;
     // A host can get an admission and leave without a trace, so the removal of an invite must end its admissions too.
-    if (hasAdmission && !isEnded(state, invite)) continue;
+    if (hasAdmission && !isInviteRevoked(state, invite)) continue;
     const used = spent.filter((use) => use.invite.id === invite.id).length;
     const fault = faultOf(state, invite, wall, used);
     if (fault === null) continue;
     return place === 0
-      ? `${INVITE_REFUSED}${fault}: ask for a new one (shoal invite)`
+      ? `${INVITE_REFUSAL_PREFIX}${fault}: ask for a new one (shoal invite)`
       : `the host that invited it is not a member here, and that host's invite ${fault}: create the invite on another host`;
   }
   return null;
 }
 
-function faultOf(state: State, invite: InviteNote, wall: Millis, used: number): string | null {
+function faultOf(state: State, invite: InviteRecord, wall: Millis, used: number): string | null {
   const { expiresAt, uses } = invite;
-  if (isEnded(state, invite)) return 'was revoked';
+  if (isInviteRevoked(state, invite)) return 'was revoked';
   if (wall > expiresAt)
-    return `expired ${spanText(wall - expiresAt)} ago, by the clock of ${hostName(state, state.self).slice(0, 64)}`;
-  return uses !== undefined && used >= uses ? `was for ${hostsText(uses)}, and is used up` : null;
+    return `expired ${formatDuration(wall - expiresAt)} ago, by the clock of ${hostName(state, state.self).slice(0, 64)}`;
+  return uses !== undefined && used >= uses ? `was for ${hostCountText(uses)}, and is used up` : null;
 }
 
 /**
  * False while this host's store is new or lost, and lacks the members. Most members' invites have expired, so this host would
  * refuse them all.
  */
-export function canJudge({ gossip, identity, crypto, table }: State): boolean {
+export function canJudgeJoins({ gossip, identity, crypto, table }: State): boolean {
   const inviters = decodeChain(identity.chain).filter(({ kind }, place) => kind === 'host' && place > 0);
   if (inviters.length > 0)
     return inviters.some(({ subject }) => gossip.members.has(keyId(subject, crypto.hash)));

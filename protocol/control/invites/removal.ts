@@ -6,12 +6,12 @@ import type { State } from '../../base/state.ts';
 import { isRevoked } from '../../membership/verdict/revoked.ts';
 import { hostName, sortedNames } from '../../membership/verdict/view.ts';
 import { knownInvites } from './list.ts';
-import { endInvite, isCurrent } from './records.ts';
-import { usesOfMember } from './uses.ts';
+import { revokeInvite, isInviteValid } from './records.ts';
+import { inviteUsesOfMember } from './uses.ts';
 
 /** With an operator's invite, whoever has the removed machine could take over the mesh. */
-export function refuseKeptInvite(state: State, hosts: HostId[]): Failure | null {
-  const operator = hosts.find((host) => usesOfMember(state, host)[0]?.invite.role !== 'worker');
+export function refuseKeepingInvite(state: State, hosts: HostId[]): Failure | null {
+  const operator = hosts.find((host) => inviteUsesOfMember(state, host)[0]?.invite.role !== 'worker');
   if (operator === undefined) return null;
   return failure(
     'BAD_REQUEST',
@@ -20,13 +20,13 @@ export function refuseKeptInvite(state: State, hosts: HostId[]): Failure | null 
 }
 
 /** Revokes the invites that admitted these hosts, which they could use again, and returns a note for each invite that ends or is kept. Call this before their keys are revoked, which ends the invites that they have created. */
-export function endInvitesOf(state: State, removed: HostId[], keepInvite: boolean): string[] {
+export function revokeInvitesOfHosts(state: State, removed: HostId[], keepInvite: boolean): string[] {
   const notes: string[] = [];
   for (const { invite, by, hosts } of knownInvites(state)) {
-    if (!isCurrent(state, invite)) continue;
-    const joined = removed.filter((host) => usesOfMember(state, host)[0]?.invite.id === invite.id);
+    if (!isInviteValid(state, invite)) continue;
+    const joined = removed.filter((host) => inviteUsesOfMember(state, host)[0]?.invite.id === invite.id);
     const isUsed = joined.length > 0;
-    if (isUsed && !keepInvite) endInvite(state, invite);
+    if (isUsed && !keepInvite) revokeInvite(state, invite);
     if (isRevoked(state, by)) continue;
     const used = `the invite ${invite.id}, with which ${sortedNames(state, joined).join(', ')} joined,`;
     const hasUsesLeft = invite.uses === undefined || hosts.length < invite.uses;

@@ -3,12 +3,12 @@
 import { METRICS_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
-import { blockOf } from '../../model/leases.ts';
-import { canHaveAddresses, saysDnsrr, storedBlock } from '../../model/services/addresses.ts';
+import { blockOfHost } from '../../model/leases.ts';
+import { canHaveVirtualIps, isDnsrrMode, storedServiceBlock } from '../../model/services/addresses.ts';
 import type { Change } from '../guards/change.ts';
 
 const hasOverlay = (state: State): boolean =>
-  liveHosts(state).some((host) => blockOf(state, host) !== undefined);
+  liveHosts(state).some((host) => blockOfHost(state, host) !== undefined);
 
 export function metricsNotes(state: State, { services }: Change): string[] {
   const readers = hasOverlay(state)
@@ -17,10 +17,10 @@ export function metricsNotes(state: State, { services }: Change): string[] {
   return readers.map(({ spec }) => `${spec.Name} cannot read metrics: no host has the overlay network`);
 }
 
-export function addressNotes(state: State, { services: deployed }: Change): string[] {
+export function noVirtualIpNotes(state: State, { services: deployed }: Change): string[] {
   if (!hasOverlay(state)) return [];
-  const wanting = deployed.filter(({ spec }) => canHaveAddresses(spec) && !saysDnsrr(spec));
-  const without = wanting.filter(({ held }) => held && storedBlock(state.table, held.id) === null);
+  const wanting = deployed.filter(({ spec }) => canHaveVirtualIps(spec) && !isDnsrrMode(spec));
+  const without = wanting.filter(({ held }) => held && storedServiceBlock(state.table, held.id) === null);
   return without.length > 0 ? [keptAnswers(without.map(({ spec }) => spec.Name))] : [];
 }
 

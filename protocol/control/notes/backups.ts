@@ -2,22 +2,22 @@
 
 import type { BackupSettings } from '../../base/contract/backups.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { kindOfAddress } from '../../base/formats/backups.ts';
+import { repositoryKind } from '../../base/formats/backups.ts';
 import { BACKUP_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { presentHosts } from '../../membership/verdict/view.ts';
 import { meshBackupOf } from '../../model/objects/mesh-backup.ts';
 import { isOperator } from '../../model/objects/readers.ts';
 import { backupSettingsOf } from '../../model/services/backups.ts';
-import { mountedBy, whyLeftOut } from '../../views/backups/contents.ts';
-import { backupPlans, nameOfPlan } from '../../views/backups/plans.ts';
-import type { Change, Step } from '../guards/change.ts';
+import { dataMountsOf, whyNotBackedUp } from '../../views/backups/contents.ts';
+import { backupPlans, backupPlanName } from '../../views/backups/plans.ts';
+import type { Change, ChangeStep } from '../guards/change.ts';
 
 /** Tells what a new or changed backup lacks. The services are not stored yet. */
 export function backupNotes(state: State, { services: deployed }: Change): string[] {
   const ending = meshBackupOf(state) ? 'no longer has a backup of its own' : 'is no longer backed up';
   return deployed.flatMap(({ spec, held }) => {
-    const names = (one: ServiceSpec) => backupSettingsOf(one).map((settings) => nameOfPlan(one, settings));
+    const names = (one: ServiceSpec) => backupSettingsOf(one).map((settings) => backupPlanName(one, settings));
     const ended = (held ? names(held.spec) : [])
       .filter((name) => !deployed.some((one) => names(one.spec).includes(name)))
       .filter((name) => isAskedOnlyBy(state, name, deployed))
@@ -26,21 +26,21 @@ export function backupNotes(state: State, { services: deployed }: Change): strin
     return [
       ...ended,
       ...backupSettingsOf(spec).flatMap((settings) => [
-        ...(isSame ? [] : newNotes(state, nameOfPlan(spec, settings), settings)),
+        ...(isSame ? [] : newNotes(state, backupPlanName(spec, settings), settings)),
         ...gapNotes(spec, settings),
       ]),
     ];
   });
 }
 
-const isAskedOnlyBy = (state: State, name: string, deployed: readonly Step[]): boolean =>
+const isAskedOnlyBy = (state: State, name: string, deployed: readonly ChangeStep[]): boolean =>
   backupPlans(state)
     .find((plan) => plan.name === name)
     ?.members.every(({ service }) => deployed.some(({ held }) => held === service)) ?? true;
 
 const newNotes = (state: State, name: string, { to, password, volume }: BackupSettings): string[] => [
   `run \`shoal backups run ${name}\` to make a backup now. Keep a copy of the secret ${password} outside of this mesh: nothing can be restored without it`,
-  ...(kindOfAddress(to) === 'folder'
+  ...(repositoryKind(to) === 'folder'
     ? [
         `the backups of ${name} go to ${to} on the same host as the data: unless that folder is a mounted share, they are lost if that host is lost`,
       ]
@@ -53,7 +53,7 @@ const newNotes = (state: State, name: string, { to, password, volume }: BackupSe
 ];
 
 const gapNotes = (spec: ServiceSpec, { volume, exclude = [] }: BackupSettings): string[] =>
-  (volume === undefined ? mountedBy(spec) : []).flatMap((source) => {
-    const why = !exclude.includes(source) && whyLeftOut({ spec }, source);
+  (volume === undefined ? dataMountsOf(spec) : []).flatMap((source) => {
+    const why = !exclude.includes(source) && whyNotBackedUp({ spec }, source);
     return why ? `backups omit ${source}, since ${why}` : [];
   });

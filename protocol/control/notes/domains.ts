@@ -1,23 +1,23 @@
 /** Says where the domains of a service may not work as its author expects. */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { accessOf, accessRuleOf, labelKeysOf } from '../../base/formats/access.ts';
+import { accessLabelOf, accessRuleOf, allLabelKeys } from '../../base/formats/access.ts';
 import { ACCESS_LABEL, DEFAULT_PORT_LABEL, DOMAINS_LABEL } from '../../base/formats/labels.ts';
-import { type Route, routeKey, routeText } from '../../base/formats/route.ts';
+import { type DomainRoute, routeKey, routeText } from '../../base/formats/route.ts';
 import { mayServeHttp } from '../../base/formats/web-port.ts';
 import type { State } from '../../base/state.ts';
-import { defaultPort, givenRoutes, routesOf } from '../../model/services/routes.ts';
-import { openPortNotes, stillPrivateNotes } from '../../network/domains/access/notes.ts';
-import { bypassedPaths } from '../../network/domains/access/ruled-routes.ts';
-import { deepNameNotes } from '../../network/domains/zones/deep-names.ts';
-import { newOpenName } from '../guards/access-rules.ts';
-import { type Change, type Step, specsAfterChange, untouchedBy } from '../guards/change.ts';
+import { defaultRoutePort, declaredRoutes, routesOf } from '../../model/services/routes.ts';
+import { openPortNotes, stillProtectedNotes } from '../../network/domains/access/notes.ts';
+import { bypassablePaths } from '../../network/domains/access/ruled-routes.ts';
+import { cloudflareDepthNotes } from '../../network/domains/zones/deep-names.ts';
+import { newlyPublicDomain } from '../guards/access-rules.ts';
+import { type Change, type ChangeStep, specsAfterChange, untouchedServices } from '../guards/change.ts';
 
-export const withoutPort = (spec: ServiceSpec): Route | undefined =>
-  givenRoutes(spec).find(({ port, redirect }) => port === null && !redirect);
+export const routeWithoutPort = (spec: ServiceSpec): DomainRoute | undefined =>
+  declaredRoutes(spec).find(({ port, redirect }) => port === null && !redirect);
 
 export function defaultPortNotes(_state: State, spec: ServiceSpec): string[] {
-  const [route, port] = [withoutPort(spec), defaultPort(spec)];
+  const [route, port] = [routeWithoutPort(spec), defaultRoutePort(spec)];
   if (!route || mayServeHttp(port)) return [];
   const example = routeText({ ...route, port: 3000 });
   return [
@@ -26,13 +26,13 @@ export function defaultPortNotes(_state: State, spec: ServiceSpec): string[] {
 }
 
 /** Warns when a deploy moves a domain to another port. Versions that ignored `expose` used port 80, which may have been right. */
-export function routeNotes(_state: State, { held, spec }: Step): string[] {
+export function movedRouteNotes(_state: State, { held, spec }: ChangeStep): string[] {
   if (!held) return [];
-  const [before, port] = [defaultPort(held.spec), defaultPort(spec)];
+  const [before, port] = [defaultRoutePort(held.spec), defaultRoutePort(spec)];
   const keys = new Set(
     routesOf(held.spec).flatMap((route) => (route.port === before ? routeKey(route) : [])),
   );
-  const moved = givenRoutes(spec).find(
+  const moved = declaredRoutes(spec).find(
     (one) => one.port === null && !one.redirect && keys.has(routeKey(one)),
   );
   if (!moved || before === port || spec.Labels?.[DEFAULT_PORT_LABEL] === undefined) return [];
@@ -43,7 +43,7 @@ export function routeNotes(_state: State, { held, spec }: Step): string[] {
 }
 
 export function accessRuleNotes(_state: State, spec: ServiceSpec): string[] {
-  const label = labelKeysOf(spec).find((key) =>
+  const label = allLabelKeys(spec).find((key) =>
     /^traefik\..*\.(basicauth|forwardauth|ip(allow|white)list)\./i.test(key),
   );
   const lock = accessRuleOf(spec);
@@ -55,18 +55,18 @@ export function accessRuleNotes(_state: State, spec: ServiceSpec): string[] {
     : [];
 }
 
-export function newDeepNameNotes(state: State, { held, spec }: Step): string[] {
+export function deepSubdomainNotes(state: State, { held, spec }: ChangeStep): string[] {
   const old = held ? routesOf(held.spec).map(({ name }) => name) : [];
-  return routesOf(spec).flatMap(({ name }) => (old.includes(name) ? [] : deepNameNotes(state, name)));
+  return routesOf(spec).flatMap(({ name }) => (old.includes(name) ? [] : cloudflareDepthNotes(state, name)));
 }
 
 export const domainRuleNotes = (state: State, spec: ServiceSpec): string[] =>
-  stillPrivateNotes(state, spec, accessOf(spec));
+  stillProtectedNotes(state, spec, accessLabelOf(spec));
 
 /** Names the public addresses at which anyone can reach content that is private under another domain. */
 export function openPathNotes(state: State, change: Change): string[] {
   const changed = change.services.map(({ spec }) => spec);
-  const ofPaths = bypassedPaths(state, specsAfterChange(state, change))
+  const ofPaths = bypassablePaths(state, specsAfterChange(state, change))
     .filter(({ spec, closed }) => changed.includes(spec) || changed.includes(closed.spec))
     .map(
       ({ open, spec, closed, rule }) =>
@@ -74,7 +74,7 @@ export function openPathNotes(state: State, change: Change): string[] {
     );
   const ofNames = change.services
     .filter(({ spec }) => accessRuleOf(spec)?.only)
-    .flatMap((step) => newOpenName(state, step) ?? [])
+    .flatMap((step) => newlyPublicDomain(state, step) ?? [])
     .map(
       (name) =>
         `anyone can visit ${name} outside the paths of 'only', although its service was private so far: \`shoal access set RULE --domain '${name}'\` protects all paths`,
@@ -84,6 +84,6 @@ export function openPathNotes(state: State, change: Change): string[] {
 
 export function publishedPortNotes(state: State, change: Change): string[] {
   const deployed = change.services.map(({ spec }) => spec);
-  const others = untouchedBy(state, change).map(({ spec }) => spec);
+  const others = untouchedServices(state, change).map(({ spec }) => spec);
   return openPortNotes(state, deployed, others);
 }

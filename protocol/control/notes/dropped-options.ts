@@ -1,12 +1,12 @@
 /** Returns notes for a deploy about options that the engine accepts and then leaves out. */
 
-import { bareCandidate } from '../../auction/candidates/candidates.ts';
+import { emptyCandidate } from '../../auction/candidates/candidates.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
 import { hostBody, hostName, liveHosts } from '../../membership/verdict/view.ts';
 import { unmetConstraint } from '../../model/services/constraints/parse.ts';
 import { containerOptions } from '../../model/services/options/index.ts';
-import { joinsOf } from '../../model/services/options/joins.ts';
+import { containerJoins } from '../../model/services/options/joins.ts';
 
 const START_INTERVAL_SINCE = 25;
 
@@ -25,7 +25,7 @@ function startIntervalNotes(state: State, { TaskTemplate }: ServiceSpec): string
     .flatMap((host) => {
       const { engineKind, engineVersion = '' } = hostBody(state, host) ?? {};
       const isOld = engineKind === 'docker' && Number.parseInt(engineVersion, 10) < START_INTERVAL_SINCE;
-      const isAble = unmetConstraint(bareCandidate(state, host), constraints) === null;
+      const isAble = unmetConstraint(emptyCandidate(state, host), constraints) === null;
       return isOld && isAble ? `${hostName(state, host)} (${engineVersion})` : [];
     })
     .sort();
@@ -42,7 +42,7 @@ function hostConfigNotes(spec: ServiceSpec): string[] {
     containerOptions(spec).HostConfig ?? {};
   const { Limits, Reservations } = spec.TaskTemplate.Resources ?? {};
   const hasOwnShm =
-    IpcMode !== 'host' && IpcMode !== 'none' && !joinsOf(spec).some(({ part }) => part === 'ipc');
+    IpcMode !== 'host' && IpcMode !== 'none' && !containerJoins(spec).some(({ part }) => part === 'ipc');
   const notes = [
     MemorySwappiness !== undefined && `mem_swappiness ${CGROUP_V2}`,
     OomKillDisable === true && `oom_kill_disable ${CGROUP_V2}`,

@@ -1,18 +1,18 @@
 /** Says when tasks keep or get back the content that a secret or config had before. */
 
 import type { State } from '../../base/state.ts';
-import { fewOf } from '../../base/text/few-of.ts';
-import { type Use, usesOf } from '../../model/files/uses.ts';
-import { newestOf } from '../../model/objects/files/versions.ts';
+import { shortList } from '../../base/text/few-of.ts';
+import { type FileUse, fileUses } from '../../model/files/uses.ts';
+import { newestVersion } from '../../model/objects/files/versions.ts';
 import { hasFailedUpdate } from '../../views/queries/update-outcome.ts';
-import type { Step } from '../guards/change.ts';
+import type { ChangeStep } from '../guards/change.ts';
 
-export function earlierSecretNotes({ table }: State, { held, spec }: Step): string[] {
-  const present = usesOf(held?.spec ?? spec).map(({ id }) => id);
-  return usesOf(spec)
+export function earlierSecretNotes({ table }: State, { held, spec }: ChangeStep): string[] {
+  const present = fileUses(held?.spec ?? spec).map(({ id }) => id);
+  return fileUses(spec)
     .filter(
       ({ kind, name, id }) =>
-        kind === 'secret' && !present.includes(id) && newestOf(table, kind, name)?.id !== id,
+        kind === 'secret' && !present.includes(id) && newestVersion(table, kind, name)?.id !== id,
     )
     .map(
       ({ name }) =>
@@ -20,7 +20,7 @@ export function earlierSecretNotes({ table }: State, { held, spec }: Step): stri
     );
 }
 
-export function failedUpdateNotes(state: State, { held }: Step): string[] {
+export function failedUpdateNotes(state: State, { held }: ChangeStep): string[] {
   if (!held || !hasFailedUpdate(state, held)) return [];
   return [
     `the failed update of ${held.name} is tried again, and its old tasks keep the earlier content: to change that, run \`shoal rollback ${held.name}\` and repeat this command`,
@@ -29,9 +29,9 @@ export function failedUpdateNotes(state: State, { held }: Step): string[] {
 
 /** A shared secret cannot have two values, so old tasks lose access as soon as another service has the new one. */
 export function sharedSecretNotes(before: State, after: State, id: string): string[] {
-  const secretsOf = (state: State, service: string): Use[] => {
+  const secretsOf = (state: State, service: string): FileUse[] => {
     const spec = state.services.get(service)?.spec;
-    return spec ? usesOf(spec).filter(({ kind }) => kind === 'secret') : [];
+    return spec ? fileUses(spec).filter(({ kind }) => kind === 'secret') : [];
   };
   return secretsOf(after, id)
     .filter((use) => secretsOf(before, id).some((old) => old.name === use.name && old.id !== use.id))
@@ -41,6 +41,6 @@ export function sharedSecretNotes(before: State, after: State, id: string): stri
       );
       const names = users.map((one) => one.name).sort();
       if (users.length < 2 || after.services.get(id)?.name !== names[0]) return [];
-      return `${fewOf(names, 5)} share the secret ${name}, which changes: if an update fails, they have different values until you roll back the stack`;
+      return `${shortList(names, 5)} share the secret ${name}, which changes: if an update fails, they have different values until you roll back the stack`;
     });
 }

@@ -2,7 +2,7 @@
 
 import { viewsOf } from '../../auction/updates/watch.ts';
 import type { State } from '../../base/state.ts';
-import { fewOf } from '../../base/text/few-of.ts';
+import { shortList } from '../../base/text/few-of.ts';
 import type { Service } from '../../model/services/read.ts';
 import { isHealthy } from '../../rows/records/claim.ts';
 import type { Change } from '../guards/change.ts';
@@ -18,7 +18,7 @@ export function prepareEarlyPruneNotes(
     const names = serving.filter((one) => gone.includes(one)).map(({ name }) => name);
     if (!unproven || names.length === 0) return [];
     return [
-      `this deploy removes ${fewOf(names, 5)} immediately, before ${unproven.spec.Name} is known to work, and no rollback brings a removed service back: for a rename, deploy your other changes under the old name first`,
+      `this deploy removes ${shortList(names, 5)} immediately, before ${unproven.spec.Name} is known to work, and no rollback brings a removed service back: for a rename, deploy your other changes under the old name first`,
     ];
   };
 }

@@ -1,13 +1,13 @@
 /** Tells when a deploy takes the value from a variable, as it does when the shell that deploys lacks that value. */
 
 import type { State } from '../../base/state.ts';
-import type { Change, Step } from '../guards/change.ts';
+import type { Change, ChangeStep } from '../guards/change.ts';
 
 /** An entry is `NAME=value`, or `NAME` alone for a key without a value. */
 const nameOf = (entry: string): string => entry.replace(/=.*/s, '');
 const hasValue = (entry: string): boolean => entry.length > `${nameOf(entry)}=`.length;
 
-export function emptiedNotes(_state: State, { held, spec }: Step, { facts }: Change): string[] {
+export function emptiedVariableNotes(_state: State, { held, spec }: ChangeStep, { facts }: Change): string[] {
   const before = held?.spec.TaskTemplate.ContainerSpec.Env ?? [];
   const filled = new Set(before.filter(hasValue).map(nameOf));
   const after = spec.TaskTemplate.ContainerSpec.Env ?? [];

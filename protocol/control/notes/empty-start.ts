@@ -1,27 +1,27 @@
 /** Keeps a deploy from starting a task on an empty volume unnoticed, while its data may exist under another name or on another host (rule D20). */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { cleanPath, isFolder } from '../../base/formats/folder.ts';
-import { repositoryOf } from '../../base/formats/image-name.ts';
+import { cleanPath, isBindPath } from '../../base/formats/folder.ts';
+import { imageRepository } from '../../base/formats/image-name.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
 import type { State } from '../../base/state.ts';
-import { fewOf } from '../../base/text/few-of.ts';
+import { shortList } from '../../base/text/few-of.ts';
 import { isDrillStack } from '../../base/words/clones.ts';
 import { hostName, sortedNames } from '../../membership/verdict/view.ts';
-import { filePlans } from '../../model/files/uses.ts';
-import { imageIn } from '../../model/services/image.ts';
+import { fileMountPlans } from '../../model/files/uses.ts';
+import { specImage } from '../../model/services/image.ts';
 import { isGlobal, isOneOff, type Service, shortName } from '../../model/services/read.ts';
-import { homeOf, isCreated } from '../../model/volumes/home.ts';
-import { sourcesByTarget, sourcesOf, usersOf } from '../../model/volumes/of-slot.ts';
-import { filledHosts, type VolumeFindings } from '../../model/volumes/search.ts';
+import { volumeHome, volumeExists } from '../../model/volumes/home.ts';
+import { sourcesByTarget, volumeSources, volumeUsers } from '../../model/volumes/of-slot.ts';
+import { hostsWithData, type VolumeFindings } from '../../model/volumes/search.ts';
 import { listVolumes } from '../../views/queries/volumes.ts';
-import type { Change, Step } from '../guards/change.ts';
-import { howToKeep } from '../guards/other-folder.ts';
+import type { Change, ChangeStep } from '../guards/change.ts';
+import { keepVolumeAdvice } from '../guards/other-folder.ts';
 
 /** Tells of each new volume whose data may exist under another name. */
 export function emptyStartNotes(
   state: State,
-  { spec }: Step,
+  { spec }: ChangeStep,
   { services, kept = [], facts }: Change,
 ): string[] {
   const inFile = [...services, ...kept].map((one) => one.spec);
@@ -41,11 +41,11 @@ function mountTargets({ TaskTemplate }: ServiceSpec): string[] {
 }
 
 /** Tells of each path at which the service loses a volume or folder, and gets nothing in its place. */
-export function unmountedNotes(state: State, { held, spec }: Step): string[] {
+export function lostMountNotes(state: State, { held, spec }: ChangeStep): string[] {
   if (!held) return [];
-  const covered = [...mountTargets(spec), ...filePlans(spec).map(({ target }) => cleanPath(target))];
+  const covered = [...mountTargets(spec), ...fileMountPlans(spec).map(({ target }) => cleanPath(target))];
   return [...sourcesByTarget(held.spec)]
-    .filter(([target, old]) => !covered.includes(cleanPath(target)) && isCreated(state, old))
+    .filter(([target, old]) => !covered.includes(cleanPath(target)) && volumeExists(state, old))
     .map(
       ([target, old]) =>
         `${spec.Name} no longer mounts ${old} at ${target}, so it finds none of those files there. They are not deleted`,
@@ -53,12 +53,12 @@ export function unmountedNotes(state: State, { held, spec }: Step): string[] {
 }
 
 /** Tells of each path at which a service gets another volume in place of one with data. `emptyStartNotes` has the new volumes. */
-export function swapNotes(state: State, { held, spec }: Step, { facts }: Change): string[] {
+export function swappedVolumeNotes(state: State, { held, spec }: ChangeStep, { facts }: Change): string[] {
   if (!held) return [];
   const before = sourcesByTarget(held.spec);
   return [...sourcesByTarget(spec)].flatMap(([target, source]) => {
     const old = before.get(target);
-    if (old === undefined || old === source || isFresh(source, facts?.volumes) || !isCreated(state, old))
+    if (old === undefined || old === source || isFresh(source, facts?.volumes) || !volumeExists(state, old))
       return [];
     return `${spec.Name}: ${target} now mounts ${source}. Its previous data is kept in ${old}`;
   });
@@ -66,7 +66,7 @@ export function swapNotes(state: State, { held, spec }: Step, { facts }: Change)
 
 /** True if the search has found no files for a volume that has no home yet. */
 const isFresh = (source: string, findings: VolumeFindings | undefined): boolean =>
-  findings?.found[source] !== undefined && filledHosts(findings, source).length === 0;
+  findings?.found[source] !== undefined && hostsWithData(findings, source).length === 0;
 
 interface NewMount {
   spec: ServiceSpec;
@@ -86,15 +86,15 @@ interface Former {
 function dataElsewhere(former: readonly Former[]): string {
   const free = former.filter(({ owner }) => owner === undefined);
   if (free[0])
-    return `while there is data in ${listed(free)}. Ignore this if that data is unrelated. If you renamed something, ${howToKeep(free[0].name)}`;
+    return `while there is data in ${listed(free)}. Ignore this if that data is unrelated. If you renamed something, ${keepVolumeAdvice(free[0].name)}`;
   const owners = [...new Set(former.flatMap(({ owner }) => owner ?? []))];
   const stacks = owners.length === 1 ? 'stack' : 'stacks';
-  return `while the data in ${listed(former)} stays with the ${stacks} ${fewOf(owners, MAX_NAMED)}`;
+  return `while the data in ${listed(former)} stays with the ${stacks} ${shortList(owners, MAX_NAMED)}`;
 }
 
 /** Returns the other stack that uses a volume, or else the one that it is named after. */
 function otherOwner(state: State, volume: string, own: string | null): string | undefined {
-  const users = usersOf(state, volume).flatMap(({ stack }) => stack ?? []);
+  const users = volumeUsers(state, volume).flatMap(({ stack }) => stack ?? []);
   if (users.length > 0) return users.find((stack) => stack !== own);
   const stacks = [own, ...[...state.services.values()].map(({ stack }) => stack)];
   const prefixes = stacks.flatMap((stack) => (stack !== null && volume.startsWith(`${stack}_`) ? stack : []));
@@ -115,15 +115,15 @@ function formerNames(
     .flatMap(({ spec }) => sourcesByTarget(spec).get(target) ?? []);
   const key = stack !== null && source.startsWith(`${stack}_`) ? source.slice(stack.length) : null;
   const isAlike = (name: string): boolean =>
-    key !== null && !isFolder(name) && (name.endsWith(key) || name.startsWith(`${stack}_`));
+    key !== null && !isBindPath(name) && (name.endsWith(key) || name.startsWith(`${stack}_`));
   const unused = listVolumes(state).filter(({ name, services }) => services.length === 0 && isAlike(name));
-  const kept = specs.flatMap(sourcesOf);
+  const kept = specs.flatMap(volumeSources);
   const known = [...new Set([...ofServices, ...unused.map(({ name }) => name)])].flatMap((name) => {
-    const home = isCreated(state, name) ? homeOf(state, name) : null;
+    const home = volumeExists(state, name) ? volumeHome(state, name) : null;
     return home === null ? [] : { name, host: home };
   });
   const ofCompose = (findings?.ofCompose ?? []).filter(
-    ({ name }) => key !== null && name.endsWith(key) && !isCreated(state, name),
+    ({ name }) => key !== null && name.endsWith(key) && !volumeExists(state, name),
   );
   return (
     [...known, ...ofCompose]
@@ -138,7 +138,7 @@ function formerNames(
 function mayBeFormerSelf(other: Service, { spec, stack }: NewMount, specs: readonly ServiceSpec[]): boolean {
   if (other.ownName === spec.Name) return true;
   if (stack === null || isOneOff(other) || isGlobal(other.spec)) return false;
-  if (repositoryOf(imageIn(other.spec)) !== repositoryOf(imageIn(spec))) return false;
+  if (imageRepository(specImage(other.spec)) !== imageRepository(specImage(spec))) return false;
   return other.stack === stack
     ? specs.every(({ Name }) => Name !== other.ownName)
     : shortName(other) === shortName({ name: spec.Name, stack });
@@ -148,27 +148,27 @@ const MAX_NAMED = 3;
 
 function listed(former: readonly Former[]): string {
   const names = former.map(({ name, host }) => `${name} on ${host}`);
-  return fewOf(names, MAX_NAMED);
+  return shortList(names, MAX_NAMED);
 }
 
 /** Names the hosts that have files in a folder for which the command has chosen another host. */
-export function passedOverNotes(state: State, { spec }: Step, { facts }: Change): string[] {
+export function ignoredFilesNotes(state: State, { spec }: ChangeStep, { facts }: Change): string[] {
   const volumes = facts?.volumes;
   if (!volumes) return [];
-  return [...new Set(sourcesOf(spec))].filter(isFolder).flatMap((folder) => {
-    const home = homeOf(state, folder);
-    const others = filledHosts(volumes, folder).filter((host) => host !== home);
+  return [...new Set(volumeSources(spec))].filter(isBindPath).flatMap((folder) => {
+    const home = volumeHome(state, folder);
+    const others = hostsWithData(volumes, folder).filter((host) => host !== home);
     if (home === null || others.length === 0) return [];
     const names = sortedNames(state, others);
-    const own = filledHosts(volumes, folder).includes(home) ? 'uses' : 'starts empty in';
+    const own = hostsWithData(volumes, folder).includes(home) ? 'uses' : 'starts empty in';
     return `${spec.Name} ${own} ${folder} on ${hostName(state, home)}, and ignores the files in that folder on ${names.join(' and ')}: \`shoal volume use ${folder} ${names.length > 1 ? 'HOST' : names[0]}\` switches to those files`;
   });
 }
 
 /** Names the hosts on which the tasks of a global service do not find its `external` volume. */
-export function lackingNotes(state: State, { spec }: Step, { facts }: Change): string[] {
+export function missingVolumeNotes(state: State, { spec }: ChangeStep, { facts }: Change): string[] {
   const lacking = facts?.volumes?.lacking ?? {};
-  return [...new Set(isGlobal(spec) ? sourcesOf(spec) : [])].flatMap((source) => {
+  return [...new Set(isGlobal(spec) ? volumeSources(spec) : [])].flatMap((source) => {
     const names = (lacking[source] ?? []).map((host) => hostName(state, host)).sort();
     if (names.length === 0) return [];
     return `${spec.Name}: external volume ${source} does not exist on ${names.join(', ')}, so a task there starts with an empty one`;

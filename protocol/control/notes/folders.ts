@@ -1,50 +1,50 @@
 /** Says which folders of bind mounts were replaced, which of them hosts share, and which are no data (rules D6, D25, D26). */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import type { StaleFolder } from '../../base/engine.ts';
-import { isServerType } from '../../base/formats/folder.ts';
+import type { StaleBindMount } from '../../base/engine.ts';
+import { isNetworkFileSystem } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { sortedNames } from '../../membership/verdict/view.ts';
-import { deviceOf } from '../../model/services/options/mounts.ts';
-import { isGlobal, isJob, isOneOff, replicasOf } from '../../model/services/read.ts';
+import { bindDeviceOf } from '../../model/services/options/mounts.ts';
+import { isGlobal, hasJobMode, isOneOff, replicasOf } from '../../model/services/read.ts';
 import { sharedFoldersOf } from '../../model/services/shared-folders.ts';
-import { foldersOf, unlistedDataOf } from '../../model/volumes/folders.ts';
-import { madeOf } from '../../model/volumes/of-slot.ts';
+import { folderPlansOf, unlistedDataPaths } from '../../model/volumes/folders.ts';
+import { volumeDrivers } from '../../model/volumes/of-slot.ts';
 import { claimsOfOrigin } from '../../rows/records/table.ts';
-import type { Step } from '../guards/change.ts';
-import { HAPPENED, type Source, staleOf } from '../guards/folders.ts';
+import type { ChangeStep } from '../guards/change.ts';
+import { FOLDER_CHANGE_TEXTS, type ChangeContext, staleFoldersOf } from '../guards/folders.ts';
 
-export const mountsOf = ({ facts }: Source, path: string) =>
+export const hostMountsAt = ({ facts }: ChangeContext, path: string) =>
   (facts?.volumes?.folders ?? []).flatMap(({ mounts }) => mounts.filter((mount) => mount.path === path));
 
-export const isRenewed = ({ change }: StaleFolder): boolean => change === 'replaced' || change === 'accepted';
+export const isFolderReplaced = ({ change }: StaleBindMount): boolean => change === 'replaced' || change === 'accepted';
 
-export function replacedFolderNotes(state: State, step: Step, source: Source): string[] {
+export function replacedFolderNotes(state: State, step: ChangeStep, source: ChangeContext): string[] {
   const { spec } = step;
   const stale = Map.groupBy(
-    isJob(spec) ? [] : staleOf(state, source, step),
+    hasJobMode(spec) ? [] : staleFoldersOf(state, source, step),
     ({ path, change }) => `${path} ${change}`,
   );
   return [...stale.values()].map((all) => {
     const first = all[0]!;
     const hosts = sortedNames(state, [...new Set(all.map(({ host }) => host))]).join(', ');
-    const then = isRenewed(first)
+    const then = isFolderReplaced(first)
       ? 'its tasks get new containers'
       : 'its tasks keep the old files, and cannot be restarted there';
-    const isDevice = madeOf(spec).some(([, made]) => deviceOf(made) === first.path);
+    const isDevice = volumeDrivers(spec).some(([, made]) => bindDeviceOf(made) === first.path);
     const but =
-      isDevice && isRenewed(first)
+      isDevice && isFolderReplaced(first)
         ? '. Docker keeps the old folder while any container uses its volume: if several do, scale them to 0 first'
         : '';
-    return `${spec.Name}: ${first.path} on ${hosts} ${HAPPENED[first.change]}, so ${then}${but}`;
+    return `${spec.Name}: ${first.path} on ${hosts} ${FOLDER_CHANGE_TEXTS[first.change]}, so ${then}${but}`;
   });
 }
 
-export function sharedFolderNotes(_state: State, { held, spec }: Step, source: Source): string[] {
-  const notes = foldersOf(spec).flatMap(({ path, isWritten, sharedAt }) => {
-    const server = mountsOf(source, path).find(({ type }) => isServerType(type));
+export function sharedFolderNotes(_state: State, { held, spec }: ChangeStep, source: ChangeContext): string[] {
+  const notes = folderPlansOf(spec).flatMap(({ path, isWritten, sharedAt }) => {
+    const server = hostMountsAt(source, path).find(({ type }) => isNetworkFileSystem(type));
     if (sharedAt === undefined)
       return server && isWritten && !isGlobal(spec)
         ? `${path} is on ${server.type}. If all hosts share it, \`x-shoal: {shared: true}\` on its mount lets the tasks spread and move; in a network partition even a single replica may then write from two hosts at once`
@@ -69,18 +69,18 @@ export function sharedFolderNotes(_state: State, { held, spec }: Step, source: S
 
 export function systemFolderNotes(_state: State, spec: ServiceSpec): string[] {
   if (isOneOff({ spec })) return [];
-  return unlistedDataOf(spec).map(
+  return unlistedDataPaths(spec).map(
     (path) =>
       `${spec.Name}: the system path ${path} does not count as data, so a new task may start without its files, or beside the old one. If the service only reads it, add :ro. Otherwise add \`x-shoal: {data: true}\` to the mount, and run all tasks that mount it on one host`,
   );
 }
 
-export function uncheckedFolderNotes(state: State, { held, spec }: Step, source: Source): string[] {
+export function uncheckedFolderNotes(state: State, { held, spec }: ChangeStep, source: ChangeContext): string[] {
   const runsOn = (host: HostId): boolean =>
     claimsOfOrigin(state.table, host).some(
       ({ row, body }) => slotService(row.id) === held?.id && body.container !== null,
     );
-  const silent = foldersOf(spec).length > 0 ? (source.facts?.volumes?.unjudged?.filter(runsOn) ?? []) : [];
+  const silent = folderPlansOf(spec).length > 0 ? (source.facts?.volumes?.unjudged?.filter(runsOn) ?? []) : [];
   return sortedNames(state, silent).map(
     (host) =>
       `${spec.Name}: ${host} did not answer, so shoal could not check whether its bind mounts were replaced`,

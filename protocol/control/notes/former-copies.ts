@@ -3,21 +3,21 @@
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { cleanPath } from '../../base/formats/folder.ts';
 import type { State } from '../../base/state.ts';
-import { filePlans } from '../../model/files/uses.ts';
-import { followedFoldersOf, readOnlyBindsOf } from '../../model/services/read-folders.ts';
-import type { Step } from '../guards/change.ts';
+import { fileMountPlans } from '../../model/files/uses.ts';
+import { writersFoldersReadBy, readOnlyBindsOf } from '../../model/services/read-folders.ts';
+import type { ChangeStep } from '../guards/change.ts';
 
 /** Returns the sources of those mounts. */
-export function formerCopiesOf(held: ServiceSpec | undefined, spec: ServiceSpec): string[] {
-  const copied = held ? filePlans(held).map(({ target }) => cleanPath(target)) : [];
+export function formerlyCopiedPaths(held: ServiceSpec | undefined, spec: ServiceSpec): string[] {
+  const copied = held ? fileMountPlans(held).map(({ target }) => cleanPath(target)) : [];
   const replacing = readOnlyBindsOf(spec).filter(({ Target }) => copied.includes(cleanPath(Target)));
   return replacing.map(({ Source }) => Source);
 }
 
-export function formerCopyNotes(_state: State, { held, spec }: Step): string[] {
-  const isFollower = followedFoldersOf(spec).length > 0;
+export function formerCopyNotes(_state: State, { held, spec }: ChangeStep): string[] {
+  const isFollower = writersFoldersReadBy(spec).length > 0;
   const how = isFollower ? ', and run on the host of the service that writes there' : ' from their host';
-  return formerCopiesOf(held?.spec, spec).map(
+  return formerlyCopiedPaths(held?.spec, spec).map(
     (path) => `${spec.Name}: its tasks no longer get a copy of ${path}: they now mount it directly${how}`,
   );
 }

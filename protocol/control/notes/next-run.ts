@@ -3,7 +3,7 @@
 import type { DeployResult } from '../../base/contract/api.ts';
 import type { State } from '../../base/state.ts';
 import { scheduleOf } from '../../model/services/schedule.ts';
-import { whyNoRun } from '../../views/queries/job-room.ts';
+import { whyJobCannotRun } from '../../views/queries/job-room.ts';
 import { jobInfo } from '../../views/queries/jobs.ts';
 import { addNotes } from './findings.ts';
 
@@ -15,7 +15,7 @@ export function addRunNote(state: State, result: DeployResult): void {
   const schedule = scheduleOf((service.next?.spec ?? service.spec).TaskTemplate);
   const job = jobInfo(state, { ...service, schedule });
   if (!job) return;
-  const why = job.isRunning ? null : whyNoRun(state, service);
+  const why = job.isRunning ? null : whyJobCannotRun(state, service);
   const next = job.next
     ? `next run at ${state.calendar.localTime(job.next, job.timezone)} ${job.timezone}`
     : 'no run is scheduled';

@@ -3,29 +3,29 @@
  * `start-first`, or its ports answer no IPv6 clients.
  */
 
-import { bareCandidate } from '../../auction/candidates/candidates.ts';
-import { unmetEverywhere } from '../../auction/filters/expression.ts';
+import { emptyCandidate } from '../../auction/candidates/candidates.ts';
+import { unmetConstraintMessage } from '../../auction/filters/expression.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
-import { fewOf } from '../../base/text/few-of.ts';
+import { shortList } from '../../base/text/few-of.ts';
 import { hostBody, hostName, knownHosts, liveHosts, sortedNames } from '../../membership/verdict/view.ts';
-import { usesOf } from '../../model/files/uses.ts';
-import { hasKey } from '../../model/objects/keys.ts';
+import { fileUses } from '../../model/files/uses.ts';
+import { hasObjectKey } from '../../model/objects/keys.ts';
 import { isOperator } from '../../model/objects/readers.ts';
-import { confirmAdvice, unconfirmed } from '../../model/services/constraints/confirmed.ts';
+import { confirmAdvice, unconfirmedConstraints } from '../../model/services/constraints/confirmed.ts';
 import { unmetConstraint } from '../../model/services/constraints/parse.ts';
-import { isGlobal, sharedPortsOf } from '../../model/services/read.ts';
-import { isExclusive } from '../../model/volumes/replacement.ts';
+import { isGlobal, ingressPortsOf } from '../../model/services/read.ts';
+import { cannotOverlap } from '../../model/volumes/replacement.ts';
 
 export function constraintNotes(state: State, { Name, TaskTemplate }: ServiceSpec): string[] {
   const constraints = TaskTemplate.Placement?.Constraints ?? [];
-  const hosts = liveHosts(state).map((host) => bareCandidate(state, host));
+  const hosts = liveHosts(state).map((host) => emptyCandidate(state, host));
   const [first] = hosts;
   if (!first || hosts.some((host) => unmetConstraint(host, constraints) === null)) return [];
   const single = constraints.find((one) => hosts.every((host) => unmetConstraint(host, [one]) !== null));
   const reason = single === undefined ? null : unmetConstraint(first, [single]);
   const isAll = hosts.length === knownHosts(state).length;
-  const why = reason === null ? undefined : unmetEverywhere({ constraints }, reason, isAll);
+  const why = reason === null ? undefined : unmetConstraintMessage({ constraints }, reason, isAll);
   return [`${Name}: ${why ?? 'no host meets all its constraints'}, so its tasks wait`];
 }
 
@@ -33,18 +33,18 @@ export function constraintNotes(state: State, { Name, TaskTemplate }: ServiceSpe
 const MAX_WORKERS = 3;
 
 /** Names the workers that meet the constraints only by what they report themselves, and so get no secret (rule S3). */
-export function workerNotes(state: State, spec: ServiceSpec): string[] {
+export function workerSecretNotes(state: State, spec: ServiceSpec): string[] {
   const constraints = spec.TaskTemplate.Placement?.Constraints ?? [];
-  const secrets = usesOf(spec).filter(({ kind }) => kind === 'secret');
+  const secrets = fileUses(spec).filter(({ kind }) => kind === 'secret');
   if (constraints.length === 0 || secrets.length === 0) return [];
   const hosts = liveHosts(state).filter(
-    (host) => unmetConstraint(bareCandidate(state, host), constraints) === null,
+    (host) => unmetConstraint(emptyCandidate(state, host), constraints) === null,
   );
   // Until roles are labelled, every worker meets `node.role==manager`. Such a service is meant for the operator hosts.
   const hasManager = !isGlobal(spec) && hosts.some((host) => isOperator(state, host));
   const notes = hosts.flatMap((host) => {
-    const secret = !isOperator(state, host) && secrets.find(({ id }) => !hasKey(state, id, host));
-    const missing = (secret && unconfirmed(state, host, constraints)) || [];
+    const secret = !isOperator(state, host) && secrets.find(({ id }) => !hasObjectKey(state, id, host));
+    const missing = (secret && unconfirmedConstraints(state, host, constraints)) || [];
     if (!secret || missing.every(({ subject }) => hasManager && subject === 'node.role')) return [];
     return `${spec.Name}: the worker ${hostName(state, host)} cannot decrypt secret ${secret.name}, since ${confirmAdvice(state, host, missing)}`;
   });
@@ -54,14 +54,14 @@ export function workerNotes(state: State, spec: ServiceSpec): string[] {
     : notes;
 }
 
-export const orderNotes = (_state: State, spec: ServiceSpec): string[] =>
-  spec.UpdateConfig?.Order === 'start-first' && isExclusive({ spec })
+export const updateOrderNotes = (_state: State, spec: ServiceSpec): string[] =>
+  spec.UpdateConfig?.Order === 'start-first' && cannotOverlap({ spec })
     ? [`${spec.Name}: old tasks stop before new ones start, since both need the same volume or host port`]
     : [];
 
 /** Says that ports on every host answer no IPv6 clients, if a host has IPv6. Docker's `-p` would answer them. */
 export function ipv6Notes(state: State, spec: ServiceSpec): string[] {
-  const ports = sharedPortsOf(spec).map(
+  const ports = ingressPortsOf(spec).map(
     ({ PublishedPort, Protocol = 'tcp' }) => `${PublishedPort}/${Protocol}`,
   );
   if (ports.length === 0) return [];
@@ -75,4 +75,4 @@ export function ipv6Notes(state: State, spec: ServiceSpec): string[] {
 
 const NAMED = 3;
 
-const firstOf = (all: readonly string[]): string => fewOf(all, NAMED);
+const firstOf = (all: readonly string[]): string => shortList(all, NAMED);

@@ -2,22 +2,22 @@
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { cleanPath } from '../../base/formats/folder.ts';
-import { SOCKET_LABEL } from '../../base/formats/labels.ts';
+import { SOCKET_ACCESS_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
-import { asksReadOnly, isDockerSocket, mountsOf } from '../../model/services/options/mesh-socket.ts';
-import type { Mount } from '../../model/services/options/mounts.ts';
-import type { Step } from '../guards/change.ts';
+import { asksReadOnlySocket, isDockerSocket, rawMountsOf } from '../../model/services/options/mesh-socket.ts';
+import type { SpecMount } from '../../model/services/options/mounts.ts';
+import type { ChangeStep } from '../guards/change.ts';
 
 const labelsOf = (spec: ServiceSpec) => spec.TaskTemplate.ContainerSpec.Labels;
 
 /** Folders of a host that contain the engine's or the agent's socket. */
 const WITH_SOCKETS = /^(\/|\/var|(\/var)?\/run(\/shoal(\/shoal\.sock)?)?)$/;
 
-const REMEDY = `\`x-shoal: {socket: read-only}\`, or the container label ${SOCKET_LABEL}=read-only, makes it read-only`;
+const REMEDY = `\`x-shoal: {socket: read-only}\`, or the container label ${SOCKET_ACCESS_LABEL}=read-only, makes it read-only`;
 
-export function socketNotes(_state: State, { held, spec }: Step): string[] {
-  const binds = mountsOf(spec).filter((mount): mount is Mount & { Type: 'bind' } => mount.Type === 'bind');
-  if (asksReadOnly(labelsOf(spec)))
+export function dockerSocketNotes(_state: State, { held, spec }: ChangeStep): string[] {
+  const binds = rawMountsOf(spec).filter((mount): mount is SpecMount & { Type: 'bind' } => mount.Type === 'bind');
+  if (asksReadOnlySocket(labelsOf(spec)))
     return binds
       .filter(({ Source }) => WITH_SOCKETS.test(cleanPath(Source)))
       .map(
@@ -25,7 +25,7 @@ export function socketNotes(_state: State, { held, spec }: Step): string[] {
           `${spec.Name} has full access to the socket of Docker or shoal through its bind mount of ${Source}`,
       );
   const sockets = binds.filter(isDockerSocket);
-  if (sockets.length > 0 && held && asksReadOnly(labelsOf(held.spec)))
+  if (sockets.length > 0 && held && asksReadOnlySocket(labelsOf(held.spec)))
     return [`the docker.sock of ${spec.Name} is no longer read-only, so it can deploy anything; ${REMEDY}`];
   return sockets.some(({ ReadOnly }) => ReadOnly)
     ? [`:ro on docker.sock protects nothing, and ${spec.Name} can deploy anything; ${REMEDY}`]

@@ -1,11 +1,11 @@
 /** Names the labels `shoal.*` that shoal does not know. They are stored like any other label, and have no effect. */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { labelKeysOf } from '../../base/formats/access.ts';
+import { allLabelKeys } from '../../base/formats/access.ts';
 import * as labels from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
-import { nearest } from '../../base/text/nearest.ts';
-import { mountsOf } from '../../model/services/options/mesh-socket.ts';
+import { nearestName } from '../../base/text/nearest.ts';
+import { rawMountsOf } from '../../model/services/options/mesh-socket.ts';
 
 const { DOMAINS_LABEL, LABEL_PREFIX } = labels;
 const KNOWN: string[] = Object.values(labels).filter((label) => !label.endsWith('.'));
@@ -21,14 +21,14 @@ const LABEL_OF_WORD = new Map([
 ]);
 
 export function unknownLabelNotes(_state: State, spec: ServiceSpec): string[] {
-  const ofVolumes = mountsOf(spec).flatMap((mount) =>
+  const ofVolumes = rawMountsOf(spec).flatMap((mount) =>
     mount.Type === 'volume' ? Object.keys(mount.VolumeOptions?.Labels ?? {}) : [],
   );
-  const unknown = [...labelKeysOf(spec), ...ofVolumes].filter(
+  const unknown = [...allLabelKeys(spec), ...ofVolumes].filter(
     (key) => key.toLowerCase().startsWith(LABEL_PREFIX) && !KNOWN.includes(key),
   );
   return unknown.map((key) => {
-    const word = nearest(wordOf(key), LABEL_OF_WORD.keys());
+    const word = nearestName(wordOf(key), LABEL_OF_WORD.keys());
     const advice = word ? `did you mean ${LABEL_OF_WORD.get(word)}?` : 'remove it, or give it another prefix';
     return `${spec.Name}: shoal does not know the label ${key}, so it has no effect; ${advice}`;
   });

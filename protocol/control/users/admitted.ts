@@ -2,9 +2,9 @@
 
 import type { State } from '../../base/state.ts';
 import { type KnownUser, knownUsers } from '../../model/objects/users.ts';
-import { jobTime } from '../../model/schedules/ticks.ts';
+import { scheduleNow } from '../../model/schedules/ticks.ts';
 
 export const admittedUsers = (state: State): KnownUser[] =>
   state.identity.role === 'operator'
-    ? knownUsers(state).filter(({ until }) => until === null || jobTime(state) < until)
+    ? knownUsers(state).filter(({ until }) => until === null || scheduleNow(state) < until)
     : [];

@@ -4,22 +4,22 @@ import type { Failure } from '../../base/contract/errors.ts';
 import type { User } from '../../base/contract/rights.ts';
 import type { ServiceSpec, TaskTemplate } from '../../base/contract/spec.ts';
 import { BUILT_ID_LABEL } from '../../base/formats/labels.ts';
-import { isAmongUploads, uploadName, uploadOf } from '../../base/formats/upload-name.ts';
+import { isInUploadRegistry, uploadName, parseUploadName } from '../../base/formats/upload-name.ts';
 import type { Deploy } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { keptVersions } from '../../model/services/history.ts';
-import { specsAfter } from '../../model/volumes/search.ts';
-import { membersOf } from '../../views/queries/stacks.ts';
-import { refusal, refuseStack, specsOf, whyBarred } from './host-access.ts';
+import { rollbackCandidates } from '../../model/services/history.ts';
+import { specsAfterCommand } from '../../model/volumes/search.ts';
+import { stackServices } from '../../views/queries/stacks.ts';
+import { userRefusal, refuseStackAccess, specsOf, whyAdminOnly } from './host-access.ts';
 
-export function refuseUpload(user: User, image: string): Failure | null {
-  const upload = uploadOf(image);
+export function refuseImageUpload(user: User, image: string): Failure | null {
+  const upload = parseUploadName(image);
   if (!upload) {
     const advice = 'deploy with shoal 0.6 or later, or push the image to a registry';
-    return refusal(user, 'send an image under this name', advice);
+    return userRefusal(user, 'send an image under this name', advice);
   }
-  return refuseStack(user, upload.stack);
+  return refuseStackAccess(user, upload.stack);
 }
 
 const buildIn = ({ ContainerSpec }: TaskTemplate) => ({
@@ -29,18 +29,18 @@ const buildIn = ({ ContainerSpec }: TaskTemplate) => ({
 
 /** Lists the builds of the present and former versions of the services that the user may change. */
 function knownBuilds(state: State, user: User, stack: string) {
-  const services = membersOf(state, stack).filter((one) => whyBarred(state, user, one) === null);
+  const services = stackServices(state, stack).filter((one) => whyAdminOnly(state, user, one) === null);
   const present = services.flatMap(specsOf).map((spec) => spec.TaskTemplate);
-  const former = services.flatMap(({ id }) => keptVersions(state.table, id)).map(({ task }) => task);
+  const former = services.flatMap(({ id }) => rollbackCandidates(state.table, id)).map(({ task }) => task);
   return [...present, ...former].map(buildIn);
 }
 
 /** Returns the built image of a specification unless it is the stack's own. Name and id count together, since a host tags that id with that name. */
-export function foreignBuild(state: State, user: User, stack: string, spec: ServiceSpec) {
+export function foreignBuildOf(state: State, user: User, stack: string, spec: ServiceSpec) {
   const build = buildIn(spec.TaskTemplate);
   const { image, id } = build;
-  if (id === null && !isAmongUploads(image)) return null;
-  const isOwnUpload = sameValue(uploadOf(image), { stack, id });
+  if (id === null && !isInUploadRegistry(image)) return null;
+  const isOwnUpload = sameValue(parseUploadName(image), { stack, id });
   if (isOwnUpload) return null;
   if (knownBuilds(state, user, stack).some((known) => sameValue(known, build))) return null;
   return { what: `the build ${image}`, value: build };
@@ -51,7 +51,7 @@ const NO_ID = `sha256:${'0'.repeat(64)}`;
 /** A dry run comes before the build, so its image has the id `none`. That image is judged as the upload that the build will become. */
 export function withPlannedUploads(state: State, command: Deploy): Deploy {
   const { stack } = command;
-  if (stack === null || specsAfter(state, command).length < command.services.length) return command;
+  if (stack === null || specsAfterCommand(state, command).length < command.services.length) return command;
   const services = command.services.map((spec) => {
     const { image, id } = buildIn(spec.TaskTemplate);
     if (id !== 'none') return spec;

@@ -7,102 +7,102 @@ import type { Failure } from '../../base/contract/errors.ts';
 import type { User } from '../../base/contract/rights.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { accessRuleText } from '../../base/formats/access.ts';
-import { isFolder } from '../../base/formats/folder.ts';
+import { isBindPath } from '../../base/formats/folder.ts';
 import { baseName } from '../../base/formats/grants.ts';
-import { hasStack } from '../../base/formats/rights.ts';
+import { isStackOfUser } from '../../base/formats/rights.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { readVersion } from '../../model/objects/files/versions.ts';
-import { changesOf } from '../../model/services/changes.ts';
-import { DEFERRED_GROUP } from '../../model/services/deferred.ts';
+import { readFileVersion } from '../../model/objects/files/versions.ts';
+import { describeSpecChanges } from '../../model/services/changes.ts';
+import { DEFERRED_REMOVALS_GROUP } from '../../model/services/deferred.ts';
 import {
-  asksRollback,
+  asksAutoRollback,
   formerVersions,
   lastWorking,
   PREVIOUS_GROUP,
-  previousVersion,
-  withMade,
+  previousSetup,
+  withSetup,
 } from '../../model/services/history.ts';
-import { KEPT_GROUP } from '../../model/services/kept-defaults.ts';
+import { KEPT_DEFAULTS_GROUP } from '../../model/services/kept-defaults.ts';
 import { ORIGINS_GROUP } from '../../model/services/origins.ts';
 import { PLATFORMS_GROUP } from '../../model/services/platforms.ts';
-import { GROUPS, readService, type Service } from '../../model/services/read.ts';
+import { SERVICE_GROUPS, readService, type Service } from '../../model/services/read.ts';
 import { specOfVersion } from '../../model/services/releases.ts';
 import { isRepeatedRow, isServiceRow } from '../../model/services/rows.ts';
-import { foundVolumes, isUnanswered, UNANSWERED } from '../../model/volumes/fresh.ts';
-import { nameOfReplica } from '../../model/volumes/of-slot.ts';
+import { foundVolumes, isSearchIncomplete, VOLUME_SEARCH_FAILURE } from '../../model/volumes/fresh.ts';
+import { replicaVolumeName } from '../../model/volumes/of-slot.ts';
 import type { VolumeFindings } from '../../model/volumes/search.ts';
-import { SHARES_GROUP } from '../../model/volumes/strangers.ts';
-import { SUCCEEDS_GROUP } from '../../model/volumes/writers.ts';
+import { SHARERS_GROUP } from '../../model/volumes/sharers.ts';
+import { PREDECESSORS_GROUP } from '../../model/volumes/writers.ts';
 import type { Row } from '../../rows/records/row.ts';
-import { firstOf, refuseAsked } from './asked.ts';
-import { grantsOf, wantedSpec } from './grants.ts';
-import { hostAccess, refusal, refuseService, refuseStack, specsOf, whyBarred } from './host-access.ts';
-import { asRoot, type Obstacle, refuseObstacles, ungranted } from './obstacles.ts';
-import { protectionOf } from './reach.ts';
-import { withoutRepeats } from './repeats.ts';
-import { ownsFile, type Place } from './shared-things.ts';
+import { firstRefusal, refuseDeployerCommand } from './asked.ts';
+import { effectiveGrants, latestSpec } from './grants.ts';
+import { rootSettings, userRefusal, refuseAccess, refuseStackAccess, specsOf, whyAdminOnly } from './host-access.ts';
+import { rootObstacles, type DeployObstacle, refuseObstacles, grantObstacles } from './obstacles.ts';
+import { dataProtectionOf } from './reach.ts';
+import { withoutReruns } from './repeats.ts';
+import { stackOwnsFile, type UserScope } from './shared-resources.ts';
 
 /** A deploy writes these groups for unchanged services too. They change no container. */
-const NOTES = [DEFERRED_GROUP, KEPT_GROUP, ORIGINS_GROUP, PLATFORMS_GROUP, SHARES_GROUP, SUCCEEDS_GROUP];
+const NOTES = [DEFERRED_REMOVALS_GROUP, KEPT_DEFAULTS_GROUP, ORIGINS_GROUP, PLATFORMS_GROUP, SHARERS_GROUP, PREDECESSORS_GROUP];
 
 /** Adds the version that a failed update would go back to. A forced update makes no version, so that may be one of an admin. */
 function specsToJudge({ table }: State, service: Service, rows: readonly Row[]): ServiceSpec[] {
   const updates = rows.some(
-    ({ id, group }) => id === service.id && [GROUPS.task, GROUPS.update].some((one) => one === group),
+    ({ id, group }) => id === service.id && [SERVICE_GROUPS.task, SERVICE_GROUPS.update].some((one) => one === group),
   );
-  const former = updates && asksRollback(service.spec.UpdateConfig) && previousVersion(table, service.id);
+  const former = updates && asksAutoRollback(service.spec.UpdateConfig) && previousSetup(table, service.id);
   if (!former) return specsOf(service);
   // After a new version, the settings that would return are those that the service has had until now.
   const makesVersion = rows.some(({ id, group }) => id === service.id && group === PREVIOUS_GROUP);
   const older = makesVersion ? undefined : lastWorking(formerVersions(table, service.id));
   return [
     ...specsOf(service),
-    withMade(service.spec, former),
+    withSetup(service.spec, former),
     ...(older ? [specOfVersion(service.spec, older)] : []),
   ];
 }
 
-const obstaclesOf = (place: Place, held: Service | undefined, spec: ServiceSpec): Obstacle[] => [
-  ...ungranted(place, held, spec),
-  ...asRoot(place.stack, spec, hostAccess(place.state, place.user, spec)),
+const obstaclesOf = (place: UserScope, held: Service | undefined, spec: ServiceSpec): DeployObstacle[] => [
+  ...grantObstacles(place, held, spec),
+  ...rootObstacles(place.stack, spec, rootSettings(place.state, place.user, spec)),
 ];
 
 function refuseOtherRule(user: User, held: Service | undefined, spec: ServiceSpec): Failure | null {
   const accessRule = held && accessRuleText(held.spec);
   if (accessRule === undefined || accessRuleText(spec) === accessRule) return null;
-  return refusal(user, `change or remove the access rule of ${spec.Name}`);
+  return userRefusal(user, `change or remove the access rule of ${spec.Name}`);
 }
 
 /** Says what would change in each service that only an admin may change. */
 function refuseBarred(state: State, trial: State, user: User, held: readonly Service[]): Failure | null {
   const clauses = held.flatMap((service) => {
-    const why = whyBarred(state, user, service);
+    const why = whyAdminOnly(state, user, service);
     if (why === null) return [];
     const after = readService(trial.table, service.id);
-    const changes = after ? changesOf(wantedSpec(service), wantedSpec(after)) : ['removed'];
+    const changes = after ? describeSpecChanges(latestSpec(service), latestSpec(after)) : ['removed'];
     const what = changes.length > 0 ? ` (${changes.join(', ')})` : '';
     return `${service.name}${what}, since it ${why}`;
   });
-  return clauses.length > 0 ? refusal(user, `change ${clauses.join('; nor ')}`) : null;
+  return clauses.length > 0 ? userRefusal(user, `change ${clauses.join('; nor ')}`) : null;
 }
 
 /** Refuses a volume that no record knows although a host has it, unless it is granted. */
 function refuseFound(state: State, user: User, stacks: string[], findings?: VolumeFindings): Failure | null {
   const hasGrant = (stack: string, name: string): boolean =>
-    grantsOf(state, stack).some((one) => one.kind === 'volume' && nameOfReplica(baseName(one), 1) === name);
+    effectiveGrants(state, stack).some((one) => one.kind === 'volume' && replicaVolumeName(baseName(one), 1) === name);
   const found = foundVolumes(findings).find(
-    (name) => !isFolder(name) && !stacks.some((stack) => hasGrant(stack, name)),
+    (name) => !isBindPath(name) && !stacks.some((stack) => hasGrant(stack, name)),
   );
-  return found ? refusal(user, `use the volume ${found}, which already exists on a host`) : null;
+  return found ? userRefusal(user, `use the volume ${found}, which already exists on a host`) : null;
 }
 
 /** Judges the deploy that would create these services again. `state` is a copy from which they were removed. */
-export function refuseReturn(state: State, user: User, stack: string, specs: ServiceSpec[]): Failure | null {
+export function refuseRedeploy(state: State, user: User, stack: string, specs: ServiceSpec[]): Failure | null {
   const place = { state, user, stack, created: specs.map(({ Name }) => Name) };
   return (
-    refuseAsked(state, user, { command: 'deploy', stack, services: specs }) ??
+    refuseDeployerCommand(state, user, { command: 'deploy', stack, services: specs }) ??
     refuseObstacles(
       user,
       specs.flatMap((spec) => obstaclesOf(place, undefined, spec)),
@@ -113,7 +113,7 @@ export function refuseReturn(state: State, user: User, stack: string, specs: Ser
 /** Compares whole stacks, since each service has the label of a stack's backup. */
 function refuseProtection(state: State, trial: State, user: User, ids: readonly string[], stack: string) {
   const [before = [], after = []] = [state, trial].map(({ table }) =>
-    protectionOf(
+    dataProtectionOf(
       [...new Set([...state.services.keys(), ...ids])].flatMap((id) => {
         const service = ids.includes(id) ? readService(table, id) : state.services.get(id);
         return service?.stack === stack ? (service.next?.spec ?? service.spec) : [];
@@ -124,12 +124,12 @@ function refuseProtection(state: State, trial: State, user: User, ids: readonly 
     before.find((one) => !after.some((other) => sameValue(one, other))) ??
     after.find((one) => one.volume === null && !before.some((other) => sameValue(one, other)));
   return changed
-    ? refusal(user, `change how ${changed.volume ?? stack} is protected (label ${changed.key})`)
+    ? userRefusal(user, `change how ${changed.volume ?? stack} is protected (label ${changed.key})`)
     : null;
 }
 
 /** `trial`: a copy of `state` with an empty outbox, on which the command has been carried out. */
-export function refuseChanges(
+export function refuseDeployerWrites(
   state: State,
   trial: State,
   user: User,
@@ -139,16 +139,16 @@ export function refuseChanges(
   const all = [...trial.gossip.outbox.values()].filter(
     (row) => isServiceRow(row) && !NOTES.includes(row.group) && !isRepeatedRow(trial.table, row),
   );
-  const rows = withoutRepeats(state, trial, dueJobs, all);
+  const rows = withoutReruns(state, trial, dueJobs, all);
   const ids = [...new Set(rows.map(({ id }) => id))];
   const held = ids.flatMap((id) => state.services.get(id) ?? []);
   const written = ids.flatMap((id) => readService(trial.table, id) ?? []);
-  if (isUnanswered(state, findings)) return UNANSWERED;
+  if (isSearchIncomplete(state, findings)) return VOLUME_SEARCH_FAILURE;
   const stacks = [...new Set([...held, ...written].flatMap(({ stack }) => stack ?? []))];
   const judged = written.flatMap((one) =>
     specsToJudge(trial, one, rows).map((spec) => ({ spec, before: state.services.get(one.id) })),
   );
-  const obstaclesIn = ({ spec, before }: (typeof judged)[number]): Obstacle[] => {
+  const obstaclesIn = ({ spec, before }: (typeof judged)[number]): DeployObstacle[] => {
     const stack = spec.Labels?.[STACK_LABEL] ?? '';
     const created = written.flatMap((one) =>
       one.stack === stack && !state.services.has(one.id) ? one.name : [],
@@ -156,24 +156,24 @@ export function refuseChanges(
     return obstaclesOf({ state, user, stack, findings, created }, before, spec);
   };
   return (
-    firstOf(held, ({ stack }) => refuseStack(user, stack)) ??
-    firstOf(judged, ({ spec }) => refuseStack(user, spec.Labels?.[STACK_LABEL])) ??
+    firstRefusal(held, ({ stack }) => refuseStackAccess(user, stack)) ??
+    firstRefusal(judged, ({ spec }) => refuseStackAccess(user, spec.Labels?.[STACK_LABEL])) ??
     refuseBarred(state, trial, user, held) ??
-    firstOf(judged, ({ spec, before }) => refuseOtherRule(user, before, spec)) ??
+    firstRefusal(judged, ({ spec, before }) => refuseOtherRule(user, before, spec)) ??
     refuseObstacles(user, judged.flatMap(obstaclesIn)) ??
     refuseFound(state, user, stacks, findings) ??
     // An admin's service may wait to join a service of this name.
-    firstOf(written, (one) =>
-      state.services.has(one.id) ? null : refuseService(state, user, one, 'create'),
+    firstRefusal(written, (one) =>
+      state.services.has(one.id) ? null : refuseAccess(state, user, one, 'create'),
     ) ??
-    firstOf(
-      ids.flatMap((id) => readVersion(trial.table, id) ?? []),
+    firstRefusal(
+      ids.flatMap((id) => readFileVersion(trial.table, id) ?? []),
       (file) => {
         const stack = file.stack ?? file.formerStack;
-        const isOwn = hasStack(user, stack) && ownsFile({ state, user, stack }, file);
-        return isOwn ? null : refusal(user, `change the ${file.kind} ${file.name}`);
+        const isOwn = isStackOfUser(user, stack) && stackOwnsFile({ state, user, stack }, file);
+        return isOwn ? null : userRefusal(user, `change the ${file.kind} ${file.name}`);
       },
     ) ??
-    firstOf(stacks, (stack) => refuseProtection(state, trial, user, ids, stack))
+    firstRefusal(stacks, (stack) => refuseProtection(state, trial, user, ids, stack))
   );
 }

@@ -4,22 +4,22 @@ import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { tryOr } from '../../base/failures/try-or.ts';
 import { cleanPath } from '../../base/formats/folder.ts';
 import { READS_FOLDERS_LABEL, SELINUX_LABEL } from '../../base/formats/labels.ts';
-import { hasStack } from '../../base/formats/rights.ts';
+import { isStackOfUser } from '../../base/formats/rights.ts';
 import type { Command, Deploy } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { unpackFolder } from '../../model/files/folder.ts';
-import { READABLE, type Use, usesOf } from '../../model/files/uses.ts';
-import { type Content, readContent } from '../../model/objects/files/content.ts';
+import { DEFAULT_FILE_MODE, type FileUse, fileUses } from '../../model/files/uses.ts';
+import { type StoredFileContent, readFileContent } from '../../model/objects/files/content.ts';
 import { serviceNamed } from '../../model/services/find.ts';
-import { mountsOf } from '../../model/services/options/mesh-socket.ts';
-import { withLabels } from '../../model/services/write.ts';
-import { specsAfter } from '../../model/volumes/search.ts';
-import { wantedSpec } from './grants.ts';
-import { whyBarred } from './host-access.ts';
+import { rawMountsOf } from '../../model/services/options/mesh-socket.ts';
+import { withSpecLabels } from '../../model/services/write.ts';
+import { specsAfterCommand } from '../../model/volumes/search.ts';
+import { latestSpec } from './grants.ts';
+import { whyAdminOnly } from './host-access.ts';
 
 type Checkout = ReadonlyMap<string, string>;
-type Bytes = Pick<Content, 'bytes' | 'isFolder'>;
+type Bytes = Pick<StoredFileContent, 'bytes' | 'isFolder'>;
 
 const OWNER = 0o7700;
 const OWNER_WRITES = 0o200;
@@ -48,8 +48,8 @@ function withContainer(spec: ServiceSpec, changes: object): ServiceSpec {
 }
 
 function withStoredPaths(checkout: Checkout, given: ServiceSpec, stored: ServiceSpec): ServiceSpec {
-  const Mounts = mountsOf(given).map((mount) => {
-    const held = mountsOf(stored).find(({ Target }) => Target === mount.Target);
+  const Mounts = rawMountsOf(given).map((mount) => {
+    const held = rawMountsOf(stored).find(({ Target }) => Target === mount.Target);
     if (mount.Type !== 'bind' || held?.Type !== 'bind') return mount;
     return isSamePath(checkout, mount.Source, held.Source) ? { ...mount, Source: held.Source } : mount;
   });
@@ -62,14 +62,14 @@ function withStoredPaths(checkout: Checkout, given: ServiceSpec, stored: Service
     return paths.length === held.length && paths.every(isHeld);
   });
   const labels = Object.fromEntries(same.map((key) => [key, stored.Labels?.[key]]));
-  return withLabels(withContainer(given, { Mounts }), labels);
+  return withSpecLabels(withContainer(given, { Mounts }), labels);
 }
 
 /** True if two uses of a file differ only by the umask. A file that others cannot read is sent as a secret, with its owner, so the umask changes the kind and the owner too. */
-function isSameUse(given: Use, stored: Use): boolean {
+function isSameUse(given: FileUse, stored: FileUse): boolean {
   if (given.name !== stored.name || given.place.Name !== stored.place.Name) return false;
-  const { Mode: mode = READABLE, ...place } = given.place;
-  const { Mode: held = READABLE, ...heldPlace } = stored.place;
+  const { Mode: mode = DEFAULT_FILE_MODE, ...place } = given.place;
+  const { Mode: held = DEFAULT_FILE_MODE, ...heldPlace } = stored.place;
   if ((mode & OWNER_WRITES) === 0) return sameValue(given.place, stored.place);
   const hasOwner = (mode & held & OTHERS_READ) === 0;
   return (mode & OWNER) === (held & OWNER) && (hasOwner || sameValue(place, heldPlace));
@@ -82,27 +82,27 @@ function withoutUmask({ bytes, isFolder }: Bytes): unknown {
   );
 }
 
-const isFile = (one: Pick<Use, 'kind' | 'name'>, other: Pick<Use, 'kind' | 'name'>): boolean =>
+const isFile = (one: Pick<FileUse, 'kind' | 'name'>, other: Pick<FileUse, 'kind' | 'name'>): boolean =>
   one.kind === other.kind && one.name === other.name;
 
 /** Pairs each file of a service with the stored one. Returns none if they differ by more than a umask explains. */
-function pairUses(given: ServiceSpec, stored: ServiceSpec): [Use, Use][] {
-  const pairs = usesOf(stored).flatMap((held): [Use, Use][] => {
-    const use = usesOf(given).find((one) => isSameUse(one, held));
+function pairUses(given: ServiceSpec, stored: ServiceSpec): [FileUse, FileUse][] {
+  const pairs = fileUses(stored).flatMap((held): [FileUse, FileUse][] => {
+    const use = fileUses(given).find((one) => isSameUse(one, held));
     return use ? [[use, held]] : [];
   });
-  return [given, stored].every((spec) => usesOf(spec).length === pairs.length) ? pairs : [];
+  return [given, stored].every((spec) => fileUses(spec).length === pairs.length) ? pairs : [];
 }
 
 function storedParts(state: State, user: User, command: Deploy): Partial<Deploy> {
-  const specs = specsAfter(state, command);
-  if (!hasStack(user, command.stack) || specs.length < command.services.length) return {};
+  const specs = specsAfterCommand(state, command);
+  if (!isStackOfUser(user, command.stack) || specs.length < command.services.length) return {};
   const checkout = new Map(Object.entries(command.checkout ?? {}));
-  const pairs: [Use, Use][] = [];
+  const pairs: [FileUse, FileUse][] = [];
   const services = command.services.map((given) => {
     const held = serviceNamed(state, given.Name);
-    if (held?.stack !== command.stack || whyBarred(state, user, held) === null) return given;
-    const stored = wantedSpec(held);
+    if (held?.stack !== command.stack || whyAdminOnly(state, user, held) === null) return given;
+    const stored = latestSpec(held);
     const own = pairUses(given, stored);
     pairs.push(...own);
     const { Configs, Secrets } = stored.TaskTemplate.ContainerSpec;
@@ -112,10 +112,10 @@ function storedParts(state: State, user: User, command: Deploy): Partial<Deploy>
   const files = (command.files ?? []).flatMap((file) => {
     const [, held] = pairs.find(([use]) => isFile(use, file)) ?? [];
     if (!held) return [file];
-    const content = readContent(state, held.id);
+    const content = readFileContent(state, held.id);
     const isSame = content !== null && sameValue(withoutUmask(content), withoutUmask(file));
     const kept = { ...file, ...(isSame && content), kind: held.kind };
-    const isNeeded = held.kind !== file.kind && services.flatMap(usesOf).some((use) => isFile(use, file));
+    const isNeeded = held.kind !== file.kind && services.flatMap(fileUses).some((use) => isFile(use, file));
     return isNeeded ? [kept, file] : [kept];
   });
   return { services, files };

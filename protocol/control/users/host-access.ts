@@ -4,24 +4,24 @@ import type { Failure } from '../../base/contract/errors.ts';
 import type { User } from '../../base/contract/rights.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { failure } from '../../base/failures/errors.ts';
-import { isBelow } from '../../base/formats/folder.ts';
-import { LABEL_PREFIX, SAME_HOST_LABEL, SHARED_LABEL } from '../../base/formats/labels.ts';
-import { hasStack } from '../../base/formats/rights.ts';
+import { isWithin } from '../../base/formats/folder.ts';
+import { LABEL_PREFIX, SAME_HOST_LABEL, SHARED_VOLUME_LABEL } from '../../base/formats/labels.ts';
+import { isStackOfUser } from '../../base/formats/rights.ts';
 import type { State } from '../../base/state.ts';
-import { usesOf } from '../../model/files/uses.ts';
-import { list } from '../../model/objects/store.ts';
-import { access } from '../../model/objects/types/access.ts';
+import { fileUses } from '../../model/files/uses.ts';
+import { loadObjects } from '../../model/objects/store.ts';
+import { accessRuleType } from '../../model/objects/types/access.ts';
 import { knownUsers } from '../../model/objects/users.ts';
 import { backupSecretsOf } from '../../model/services/backups.ts';
 import { checkSpec } from '../../model/services/check.ts';
-import { keptVersions, withMade } from '../../model/services/history.ts';
-import { joinsOf } from '../../model/services/options/joins.ts';
-import { allMountsIn, driverOf, folderOf, type Mount } from '../../model/services/options/mounts.ts';
+import { rollbackCandidates, withSetup } from '../../model/services/history.ts';
+import { containerJoins } from '../../model/services/options/joins.ts';
+import { checkedMountsOf, driverOf, hostPathOf, type SpecMount } from '../../model/services/options/mounts.ts';
 import { isOnHostNetwork } from '../../model/services/options/network-mode.ts';
 import type { Service } from '../../model/services/read.ts';
-import { followedFoldersOf } from '../../model/services/read-folders.ts';
-import { tasksOf } from '../../views/queries/tasks.ts';
-import { settingsOf } from './reach.ts';
+import { writersFoldersReadBy } from '../../model/services/read-folders.ts';
+import { serviceTasks } from '../../views/queries/tasks.ts';
+import { settingsWithReach } from './reach.ts';
 
 const TIME_ZONE = ['/etc/localtime', '/etc/timezone'];
 const PLAIN_TMPFS = /^(?:r[ow]|(?:no)?exec|nosuid|nodev|noatime|[ug]id|size|mode|nr_inodes)$/;
@@ -31,10 +31,10 @@ export const specsOf = ({ spec, next }: Service): ServiceSpec[] => (next?.spec ?
 const allSpecs = ({ services }: State): ServiceSpec[] => [...services.values()].flatMap(specsOf);
 
 /** Finds a mount above or below a folder. The container of the upper one could put a symbolic link in place of the lower one. */
-export function nestedWith(state: State, path: string): string | undefined {
+export function nestedMountOf(state: State, path: string): string | undefined {
   const mounted = allSpecs(state).flatMap(({ TaskTemplate }) =>
-    allMountsIn(TaskTemplate).map((one) => ({
-      folder: folderOf(one),
+    checkedMountsOf(TaskTemplate).map((one) => ({
+      folder: hostPathOf(one),
       writes: !('ReadOnly' in one && one.ReadOnly),
     })),
   );
@@ -43,33 +43,33 @@ export function nestedWith(state: State, path: string): string | undefined {
   );
   return [...mounted, ...granted].find(
     ({ folder = path, writes }) =>
-      folder !== path && (isBelow(folder, path) || (writes && isBelow(path, folder))),
+      folder !== path && (isWithin(folder, path) || (writes && isWithin(path, folder))),
   )?.folder;
 }
 
 const bindText = (path: string): string => `the bind mount ${path}`;
 
-/** Names the bind mounts that may hold ordinary files, as `hostAccess` does. */
-export function bindsOfFiles(spec: ServiceSpec): string[] {
-  const sources = allMountsIn(spec.TaskTemplate).flatMap((mount) =>
+/** Names the bind mounts that may hold ordinary files, as `rootSettings` does. */
+export function describeFileBinds(spec: ServiceSpec): string[] {
+  const sources = checkedMountsOf(spec.TaskTemplate).flatMap((mount) =>
     mount.Type === 'bind' ? mount.Source : [],
   );
-  return [...sources, ...followedFoldersOf(spec)].filter((path) => !path.endsWith('.sock')).map(bindText);
+  return [...sources, ...writersFoldersReadBy(spec)].filter((path) => !path.endsWith('.sock')).map(bindText);
 }
 
-function hostMount(state: State, { mounts }: User, mount: Mount): string[] {
+function hostMount(state: State, { mounts }: User, mount: SpecMount): string[] {
   if (mount.Type === 'tmpfs')
     return (mount.TmpfsOptions?.Options ?? []).flatMap(([word = '']) =>
       PLAIN_TMPFS.test(word) ? [] : `a tmpfs with ${word}`,
     );
   if (mount.Type === 'volume') {
     const isOwn = (key: string) =>
-      key.startsWith(LABEL_PREFIX) && key !== SAME_HOST_LABEL && key !== SHARED_LABEL;
+      key.startsWith(LABEL_PREFIX) && key !== SAME_HOST_LABEL && key !== SHARED_VOLUME_LABEL;
     const isPlain = !driverOf(mount) && !Object.keys(mount.VolumeOptions?.Labels ?? {}).some(isOwn);
     return isPlain ? [] : [`the volume ${mount.Source || mount.Target} with a driver or options`];
   }
   const { Source, ReadOnly, BindOptions } = mount;
-  const isGranted = mounts.includes(Source) && nestedWith(state, Source) === undefined;
+  const isGranted = mounts.includes(Source) && nestedMountOf(state, Source) === undefined;
   const isHarmless = isGranted || (ReadOnly && TIME_ZONE.includes(Source));
   return isHarmless && !BindOptions?.Propagation?.endsWith('shared') ? [] : [bindText(Source)];
 }
@@ -79,26 +79,26 @@ export const isBackupSecret = (state: State, { kind, name }: { kind: string; nam
   kind === 'secret' && allSpecs(state).some((spec) => backupSecretsOf(spec).includes(name));
 
 /** Lists the settings of a specification that amount to root access on its host. */
-export const hostAccess = (state: State, user: User, spec: ServiceSpec): string[] => [
-  ...allMountsIn(spec.TaskTemplate).flatMap((mount) => hostMount(state, user, mount)),
-  ...followedFoldersOf(spec).flatMap((path) => (user.mounts.includes(path) ? [] : bindText(path))),
-  ...settingsOf(spec).flatMap(({ reach, what }) => (reach === 'host' ? what : [])),
-  ...usesOf(spec).flatMap((use) => (isBackupSecret(state, use) ? `the secret ${use.name} of a backup` : [])),
-  ...list(state, access).flatMap(({ name, value }) =>
+export const rootSettings = (state: State, user: User, spec: ServiceSpec): string[] => [
+  ...checkedMountsOf(spec.TaskTemplate).flatMap((mount) => hostMount(state, user, mount)),
+  ...writersFoldersReadBy(spec).flatMap((path) => (user.mounts.includes(path) ? [] : bindText(path))),
+  ...settingsWithReach(spec).flatMap(({ reach, what }) => (reach === 'host' ? what : [])),
+  ...fileUses(spec).flatMap((use) => (isBackupSecret(state, use) ? `the secret ${use.name} of a backup` : [])),
+  ...loadObjects(state, accessRuleType).flatMap(({ name, value }) =>
     value?.ask?.service === spec.Name ? `control of the sign-in for the access rule ${name}` : [],
   ),
 ];
 
 /** Containers of a former version count for as long as they run. */
 function accessOf(state: State, user: User, service: Service): string | undefined {
-  const among = (specs: ServiceSpec[]) => specs.flatMap((spec) => hostAccess(state, user, spec))[0];
-  const former = among(keptVersions(state.table, service.id).map((made) => withMade(service.spec, made)));
+  const among = (specs: ServiceSpec[]) => specs.flatMap((spec) => rootSettings(state, user, spec))[0];
+  const former = among(rollbackCandidates(state.table, service.id).map((made) => withSetup(service.spec, made)));
   return (
     among(specsOf(service)) ??
     (specsOf(service).some((spec) => 'why' in checkSpec({ ...spec, Name: service.ownName }))
       ? 'settings that this agent does not know'
       : undefined) ??
-    (former && tasksOf(state, service).some(({ isFormer }) => isFormer)
+    (former && serviceTasks(state, service).some(({ isFormer }) => isFormer)
       ? `${former} in tasks of a previous version`
       : undefined)
   );
@@ -107,19 +107,19 @@ function accessOf(state: State, user: User, service: Service): string | undefine
 /** True if the containers of `one` share more with `other` than a container network: its processes, IPC, volumes or host network. */
 const joins = (one: Service, other: Service): boolean =>
   specsOf(one)
-    .flatMap(joinsOf)
+    .flatMap(containerJoins)
     .some(
       ({ service, part }) =>
         service === other.name && (part !== 'network' || specsOf(other).some(isOnHostNetwork)),
     );
 
 /** Returns why the user may neither change the service nor enter its containers, as the rest of a sentence about it. */
-export const whyBarred = (state: State, user: User, service: Service): string | null =>
+export const whyAdminOnly = (state: State, user: User, service: Service): string | null =>
   whyTied(state, user, service, (one) => accessOf(state, user, one));
 
-/** Like `whyBarred`, but for the time after the updates that are under way. */
-export const isRootAsWritten = (state: State, user: User, service: Service): boolean =>
-  whyTied(state, user, service, ({ spec, next }) => hostAccess(state, user, next?.spec ?? spec)[0]) !== null;
+/** Like `whyAdminOnly`, but for the time after the updates that are under way. */
+export const isLatestSpecAdminOnly = (state: State, user: User, service: Service): boolean =>
+  whyTied(state, user, service, ({ spec, next }) => rootSettings(state, user, next?.spec ?? spec)[0]) !== null;
 
 function whyTied(
   state: State,
@@ -129,7 +129,7 @@ function whyTied(
 ): string | null {
   const tied = new Set([service]);
   for (const one of tied) {
-    const has = hasStack(user, one.stack) ? rootSetting(one) : null;
+    const has = isStackOfUser(user, one.stack) ? rootSetting(one) : null;
     const why =
       has === null
         ? "is not in any of this user's stacks"
@@ -140,22 +140,22 @@ function whyTied(
   return null;
 }
 
-export const refusal = ({ name }: User, what: string, advice = 'ask an admin'): Failure =>
+export const userRefusal = ({ name }: User, what: string, advice = 'ask an admin'): Failure =>
   failure('NOT_ALLOWED', `the user ${name} may not ${what}: ${advice}`);
 
-export const refuseStack = (user: User, stack: string | null | undefined): Failure | null =>
-  hasStack(user, stack)
+export const refuseStackAccess = (user: User, stack: string | null | undefined): Failure | null =>
+  isStackOfUser(user, stack)
     ? null
-    : refusal(
+    : userRefusal(
         user,
         `use ${stack ? `the stack ${stack}` : 'services without a stack'}`,
         `this user has access to ${user.stacks.join(', ') || 'no stack'}`,
       );
 
-export function refuseService(state: State, user: User, service: Service, verb = 'change'): Failure | null {
-  const why = whyBarred(state, user, service);
+export function refuseAccess(state: State, user: User, service: Service, verb = 'change'): Failure | null {
+  const why = whyAdminOnly(state, user, service);
   return (
-    refuseStack(user, service.stack) ??
-    (why === null ? null : refusal(user, `${verb} ${service.name}, since it ${why}`))
+    refuseStackAccess(user, service.stack) ??
+    (why === null ? null : userRefusal(user, `${verb} ${service.name}, since it ${why}`))
   );
 }

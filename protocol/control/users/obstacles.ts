@@ -4,18 +4,18 @@ import type { Failure } from '../../base/contract/errors.ts';
 import type { User } from '../../base/contract/rights.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { Grant } from '../../base/contract/users.ts';
-import { baseName, grantCommand, grantText, isOpening } from '../../base/formats/grants.ts';
-import { ACCESS_LABEL, EXTERNAL_LABEL, ONE_OFF_LABEL } from '../../base/formats/labels.ts';
+import { baseName, grantCommand, grantText, leavesPathsOpen } from '../../base/formats/grants.ts';
+import { ACCESS_LABEL, EXTERNAL_VOLUMES_LABEL, ONE_OFF_LABEL } from '../../base/formats/labels.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import type { Service } from '../../model/services/read.ts';
-import { withLabels } from '../../model/services/write.ts';
+import { withSpecLabels } from '../../model/services/write.ts';
 import { foundVolumes } from '../../model/volumes/fresh.ts';
-import { barredHolder, grantsOf, isCovered } from './grants.ts';
-import { bindsOfFiles, isBackupSecret, refusal, specsOf, whyBarred } from './host-access.ts';
-import { labelSetting } from './reach.ts';
-import { type Place, sharedThings, type Thing } from './shared-things.ts';
+import { adminOnlyHolder, effectiveGrants, isCovered } from './grants.ts';
+import { describeFileBinds, isBackupSecret, userRefusal, specsOf, whyAdminOnly } from './host-access.ts';
+import { labelAsSetting } from './reach.ts';
+import { type UserScope, sharedResourcesOf, type SharedResource } from './shared-resources.ts';
 
-export interface Obstacle {
+export interface DeployObstacle {
   stack: string;
   service: string;
   what: string;
@@ -28,22 +28,22 @@ export interface Obstacle {
 }
 
 /** Lists the shared resources that the service may keep. A one-off command may have those of its service, except ports, and the one-off label on its containers removes all domains. If that service is only in a file, the command may have no more than a new service, plus that label. */
-function thingsHeld(place: Place, held: Service | undefined, { Labels, TaskTemplate }: ServiceSpec): Thing[] {
+function thingsHeld(place: UserScope, held: Service | undefined, { Labels, TaskTemplate }: ServiceSpec): SharedResource[] {
   const { state, user, stack } = place;
   const name = Labels?.[ONE_OFF_LABEL];
   const isNewRun = !held && TaskTemplate.ContainerSpec.Labels?.[ONE_OFF_LABEL] === name;
   const original = isNewRun ? [...state.services.values()].find((one) => one.name === name) : undefined;
-  if (isNewRun && !original && name?.startsWith(`${stack}_`)) return [labelSetting(ONE_OFF_LABEL, name)];
-  if (original?.stack !== stack || whyBarred(state, user, original) !== null)
-    return (held ? specsOf(held) : []).flatMap((spec) => sharedThings(place, spec));
-  const spec = withLabels({ ...original.spec, EndpointSpec: {} }, { [ONE_OFF_LABEL]: name });
+  if (isNewRun && !original && name?.startsWith(`${stack}_`)) return [labelAsSetting(ONE_OFF_LABEL, name)];
+  if (original?.stack !== stack || whyAdminOnly(state, user, original) !== null)
+    return (held ? specsOf(held) : []).flatMap((spec) => sharedResourcesOf(place, spec));
+  const spec = withSpecLabels({ ...original.spec, EndpointSpec: {} }, { [ONE_OFF_LABEL]: name });
   // Only a command from a file says which of its volumes are external.
-  return [spec, withLabels(spec, { [EXTERNAL_LABEL]: undefined })].flatMap((one) => sharedThings(place, one));
+  return [spec, withSpecLabels(spec, { [EXTERNAL_VOLUMES_LABEL]: undefined })].flatMap((one) => sharedResourcesOf(place, one));
 }
 
-function explain(place: Place, grants: Grant[], { what, grant }: Thing): Omit<Obstacle, 'stack' | 'service'> {
-  if (!grant || isOpening(grant.access)) return { what };
-  const holder = barredHolder(place, grant);
+function explain(place: UserScope, grants: Grant[], { what, grant }: SharedResource): Omit<DeployObstacle, 'stack' | 'service'> {
+  if (!grant || leavesPathsOpen(grant.access)) return { what };
+  const holder = adminOnlyHolder(place, grant);
   if (holder) return { what: `${what}, which belongs to ${holder.name}` };
   const rule = grants.find((one) => grantText(one) === grantText(grant))?.access;
   if (rule !== undefined)
@@ -53,15 +53,15 @@ function explain(place: Place, grants: Grant[], { what, grant }: Thing): Omit<Ob
 }
 
 /** Lists the shared resources that a specification newly uses, and that are neither the stack's own nor granted. */
-export function ungranted(place: Place, held: Service | undefined, spec: ServiceSpec): Obstacle[] {
+export function grantObstacles(place: UserScope, held: Service | undefined, spec: ServiceSpec): DeployObstacle[] {
   const { state, stack } = place;
   const had = thingsHeld(place, held, spec);
-  const added = sharedThings(place, spec).filter(
+  const added = sharedResourcesOf(place, spec).filter(
     ({ what, value, isImplied }) =>
       !isImplied && !had.some((one) => one.what === what && sameValue(one.value, value)),
   );
   if (added.length === 0) return [];
-  const grants = grantsOf(state, stack);
+  const grants = effectiveGrants(state, stack);
   return added.flatMap((thing) => {
     const { grant, comesWith = grant ? [grant] : [] } = thing;
     const isAllowed = comesWith.length > 0 && comesWith.every((one) => isCovered(place, grants, one));
@@ -71,25 +71,25 @@ export function ungranted(place: Place, held: Service | undefined, spec: Service
   });
 }
 
-export const asRoot = (stack: string, spec: ServiceSpec, settings: readonly string[]): Obstacle[] =>
+export const rootObstacles = (stack: string, spec: ServiceSpec, settings: readonly string[]): DeployObstacle[] =>
   settings.map((what) => ({
     stack,
     service: spec.Name,
     what,
     isRoot: true,
-    isBindOfFiles: bindsOfFiles(spec).includes(what),
+    isBindOfFiles: describeFileBinds(spec).includes(what),
   }));
 
-const wordsOf = (all: readonly Obstacle[]): string[] => [...new Set(all.map(({ what }) => what))];
+const wordsOf = (all: readonly DeployObstacle[]): string[] => [...new Set(all.map(({ what }) => what))];
 
-function clauseOf(service: string, all: readonly Obstacle[]): string {
+function clauseOf(service: string, all: readonly DeployObstacle[]): string {
   const root = wordsOf(all.filter(({ isRoot }) => isRoot)).join(' or ');
   const others = wordsOf(all.filter(({ isRoot }) => !isRoot)).join(', ');
   const parts = [others, root && `${root}, since that amounts to root access on its host`];
   return `${service} ${parts.filter((part) => part !== '').join(', nor ')}`;
 }
 
-function adviceOn(all: readonly Obstacle[]): string {
+function adviceOn(all: readonly DeployObstacle[]): string {
   if (all.every(({ lacksRule }) => lacksRule)) return 'add that label to the compose file';
   const commands = [...Map.groupBy(all, ({ stack }) => stack)].flatMap(([stack, own]) => {
     const grants = own.flatMap(({ grant }) => grant ?? []);
@@ -104,8 +104,8 @@ function adviceOn(all: readonly Obstacle[]): string {
   return all.some(({ isRoot }) => isRoot) ? 'ask an admin' : 'ask an admin to deploy that once';
 }
 
-export function refuseObstacles(user: User, all: readonly Obstacle[]): Failure | null {
+export function refuseObstacles(user: User, all: readonly DeployObstacle[]): Failure | null {
   if (all.length === 0) return null;
   const clauses = [...Map.groupBy(all, ({ service }) => service)].map(([name, own]) => clauseOf(name, own));
-  return refusal(user, `give ${clauses.join('; nor ')}`, adviceOn(all));
+  return userRefusal(user, `give ${clauses.join('; nor ')}`, adviceOn(all));
 }

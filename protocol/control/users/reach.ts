@@ -1,64 +1,64 @@
 /** Finds the settings of a specification that reach beyond its stack, as far as the specification alone tells (rule A7). */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { STAYS_OUT } from '../../base/formats/auto-update.ts';
+import { AUTO_UPDATE_OFF } from '../../base/formats/auto-update.ts';
 import { labelsOfClass } from '../../base/formats/label-classes.ts';
 import * as label from '../../base/formats/labels.ts';
-import { IMAGE_LABEL, namesIn, STACK_LABEL } from '../../base/formats/spec.ts';
-import { OPTIONS, optionsIn } from '../../model/services/options/index.ts';
-import type { Reach } from '../../model/services/options/option.ts';
+import { IMAGE_LABEL, splitKeyPath, STACK_LABEL } from '../../base/formats/spec.ts';
+import { SPEC_OPTIONS, optionsSetIn } from '../../model/services/options/index.ts';
+import type { SettingReach } from '../../model/services/options/option.ts';
 import { isGlobal } from '../../model/services/read.ts';
-import { sourcesOf } from '../../model/volumes/of-slot.ts';
+import { volumeSources } from '../../model/volumes/of-slot.ts';
 
 /** `what` is for messages. Two settings are the same if `what` and `value` are. */
 interface Setting {
-  reach: Reach;
+  reach: SettingReach;
   what: string;
   value?: unknown;
 }
 
 /** The labels that affect only their stack, or the mesh. Any other label of shoal has the reach `host`. */
-const OF_LABELS: Record<Exclude<Reach, 'host'>, (string | undefined)[]> = {
+const OF_LABELS: Record<Exclude<SettingReach, 'host'>, (string | undefined)[]> = {
   stack: [
     ...[
-      label.ATTACH_LABEL,
-      label.CHECK_LABEL,
+      label.AWAITS_ATTACH_LABEL,
+      label.HTTP_CHECK_LABEL,
       label.CHECK_ORIGINS_LABEL,
       label.DEFAULT_PORT_LABEL,
-      label.LISTENS_LABEL,
-      label.ENCRYPTED_LABEL,
-      label.OPTIONS_LABEL,
+      label.LISTEN_PORTS_LABEL,
+      label.ENCRYPTED_NETWORKS_LABEL,
+      label.PROXY_OPTIONS_LABEL,
       label.PULL_POLICY_LABEL,
     ],
     ...[
       label.AUTOSCALE_LABEL,
-      label.FINISHES_LABEL,
-      label.ONCE_LABEL,
-      label.RUNS_LABEL,
+      label.MAY_FINISH_LABEL,
+      label.RUN_ONCE_LABEL,
+      label.RUN_POLICY_LABEL,
       label.REBALANCE_LABEL,
       label.SCHEDULE_LABEL,
-      label.SOURCES_LABEL,
+      label.BUILD_SOURCES_LABEL,
       label.STACK_SITE_LABEL,
       label.STOPPED_LABEL,
-      label.TIMEOUT_LABEL,
+      label.JOB_TIMEOUT_LABEL,
       label.TIMEZONE_LABEL,
-      label.UNHEALTHY_LABEL,
+      label.UNHEALTHY_POLICY_LABEL,
     ],
-    ...[label.WATCH_REQUESTS_LABEL, label.EXPOSED_OPTIONS_LABEL, STACK_LABEL, IMAGE_LABEL],
+    ...[label.WATCH_REQUESTS_LABEL, label.ADDED_PROXY_OPTIONS_LABEL, STACK_LABEL, IMAGE_LABEL],
     // These labels are not judged themselves, but what they name or set is.
     ...[
       label.ACCESS_LABEL,
       label.DATA_FOLDERS_LABEL,
       label.DEPENDS_ON_LABEL,
       label.DOMAINS_LABEL,
-      label.EXPOSED_LABEL,
-      label.EXTERNAL_LABEL,
+      label.ADDED_ROUTES_LABEL,
+      label.EXTERNAL_VOLUMES_LABEL,
       label.ACCESS_RULE_LABEL,
       label.READS_FOLDERS_LABEL,
     ],
     ...[
       ...labelsOfClass('data-protection'),
-      ...OPTIONS.map(({ key }) => namesIn(key).find((name) => name.startsWith(label.LABEL_PREFIX))),
+      ...SPEC_OPTIONS.map(({ key }) => splitKeyPath(key).find((name) => name.startsWith(label.LABEL_PREFIX))),
     ],
   ],
   mesh: [
@@ -68,29 +68,29 @@ const OF_LABELS: Record<Exclude<Reach, 'host'>, (string | undefined)[]> = {
       label.OTHER_WRITERS_LABEL,
       label.SELINUX_LABEL,
       label.SHARED_FOLDERS_LABEL,
-      label.UPDATE_LABEL,
+      label.AUTO_UPDATE_LABEL,
     ],
   ],
 };
 
-export function reachOfLabel(key: string): Reach {
+export function reachOfLabel(key: string): SettingReach {
   if (OF_LABELS.stack.includes(key)) return 'stack';
   // Tools tell stacks and Compose projects by Docker's labels.
   if (OF_LABELS.mesh.includes(key) || /^com\.docker\./i.test(key)) return 'mesh';
   return key.startsWith(label.LABEL_PREFIX) ? 'host' : 'stack';
 }
 
-export const labelSetting = (key: string, value: string): Setting => ({
+export const labelAsSetting = (key: string, value: string): Setting => ({
   reach: reachOfLabel(key),
   what: `the label ${key}`,
   value,
 });
 
-const OPTING_OUT = ['traefik.enable=false', `${label.UPDATE_LABEL}=${STAYS_OUT}`];
+const OPTING_OUT = ['traefik.enable=false', `${label.AUTO_UPDATE_LABEL}=${AUTO_UPDATE_OFF}`];
 
-export function settingsOf(spec: ServiceSpec): Setting[] {
-  const options = optionsIn(spec).flatMap(({ option: { reach = 'host', needs, key }, value }): Setting[] => {
-    const what = `\`${needs ?? namesIn(key).at(-1)}\``;
+export function settingsWithReach(spec: ServiceSpec): Setting[] {
+  const options = optionsSetIn(spec).flatMap(({ option: { reach = 'host', needs, key }, value }): Setting[] => {
+    const what = `\`${needs ?? splitKeyPath(key).at(-1)}\``;
     if (value === undefined) return [{ reach: 'host', what: `${what} with this value` }];
     return reach === 'named'
       ? []
@@ -106,20 +106,20 @@ export function settingsOf(spec: ServiceSpec): Setting[] {
     .sort();
   return [
     ...options,
-    ...labels.map(([key, value]) => labelSetting(key, value)),
+    ...labels.map(([key, value]) => labelAsSetting(key, value)),
     { reach: value.length > 0 ? 'mesh' : 'stack', what: 'these labels for Traefik', value },
   ];
 }
 
 /** Lists the settings for backups, standby copies and drills of a stack's services: one entry with `volume` null for the setting itself, and one for each volume that it covers. They cover no one-off or global service. */
-export const protectionOf = (specs: readonly ServiceSpec[]) =>
+export const dataProtectionOf = (specs: readonly ServiceSpec[]) =>
   specs
     .filter(({ Labels }) => Labels?.[label.ONE_OFF_LABEL] === undefined)
     .flatMap((spec) =>
       labelsOfClass('data-protection')
         .filter((key) => spec.Labels?.[key] !== undefined)
         .flatMap((key) =>
-          [null, ...(isGlobal(spec) ? [] : sourcesOf(spec))].map((volume) => ({
+          [null, ...(isGlobal(spec) ? [] : volumeSources(spec))].map((volume) => ({
             key,
             value: spec.Labels?.[key],
             volume,

@@ -2,36 +2,36 @@
 
 import type { DeployResult } from '../../base/contract/results.ts';
 import type { User } from '../../base/contract/rights.ts';
-import { baseName, covers, grantText, subjectOf, uniqueGrants } from '../../base/formats/grants.ts';
-import { hasStack, limited } from '../../base/formats/rights.ts';
+import { baseName, grantCovers, grantText, grantSubject, uniqueGrants } from '../../base/formats/grants.ts';
+import { isStackOfUser, restrictedUser } from '../../base/formats/rights.ts';
 import type { Command } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';
-import { put, read, remove } from '../../model/objects/store.ts';
-import { type StoredGrant, stackGrants } from '../../model/objects/types/stack-grants.ts';
+import { saveObject, loadObject, deleteObject } from '../../model/objects/store.ts';
+import { type StoredGrant, stackGrantsType } from '../../model/objects/types/stack-grants.ts';
 import { knownUsers } from '../../model/objects/users.ts';
 import { readService } from '../../model/services/read.ts';
 import { isServiceRow } from '../../model/services/rows.ts';
-import { subjectsIn } from '../../views/queries/grants.ts';
-import { membersOf } from '../../views/queries/stacks.ts';
+import { grantSubjects } from '../../views/queries/grants.ts';
+import { stackServices } from '../../views/queries/stacks.ts';
 import { addNotes } from '../notes/findings.ts';
-import { grantsInUse, grantsOf, ownGrants, wantedSpec, withPresentRules } from './grants.ts';
-import { ungranted } from './obstacles.ts';
-import { isGranted } from './shared-things.ts';
+import { grantsInUse, effectiveGrants, ownStackGrants, latestSpec, withCurrentAccessRules } from './grants.ts';
+import { grantObstacles } from './obstacles.ts';
+import { isUserDomain } from './shared-resources.ts';
 
 /** An empty record stays while the stack has services, since what they have would otherwise count as granted. */
 export function storeGrants(state: State, stack: string, all: StoredGrant[], { services } = state): void {
   if (all.length === 0 && [...services.values()].every((one) => one.stack !== stack)) {
-    remove(state, stackGrants, stack);
+    deleteObject(state, stackGrantsType, stack);
     return;
   }
   // Only ranges of ports can fill a row, so they are the first to be left out.
   let grants = all.toSorted((a, b) => Number(a.kind === 'port') - Number(b.kind === 'port'));
-  while (put(state, stackGrants, stack, { grants }) && grants.length > 0)
+  while (saveObject(state, stackGrantsType, stack, { grants }) && grants.length > 0)
     grants = grants.slice(0, Math.floor(grants.length * 0.9));
 }
 
 const usedBy = (state: State, stack: string): Set<string> =>
-  new Set(membersOf(state, stack).flatMap((one) => subjectsIn(wantedSpec(one), stack)));
+  new Set(stackServices(state, stack).flatMap((one) => grantSubjects(latestSpec(one), stack)));
 
 function missingIn(others: readonly StoredGrant[], all: readonly StoredGrant[]): StoredGrant[] {
   const keyOf = (one: StoredGrant): string => [grantText(one), one.access, one.isShared].join();
@@ -41,12 +41,12 @@ function missingIn(others: readonly StoredGrant[], all: readonly StoredGrant[]):
 
 /** Lists what a restore brings back. What the stack has through a pattern or a user does not become its own grant. */
 function restoredGrants(before: State, after: State, stack: string): StoredGrant[] {
-  const held = grantsOf(before, stack);
-  const users = knownUsers(before).filter((user) => hasStack(user, stack));
+  const held = effectiveGrants(before, stack);
+  const users = knownUsers(before).filter((user) => isStackOfUser(user, stack));
   const isOfUser = (one: StoredGrant): boolean =>
-    one.kind === 'domain' && users.some((user) => isGranted(user, baseName(one).replace(/\/.*/, '')));
+    one.kind === 'domain' && users.some((user) => isUserDomain(user, baseName(one).replace(/\/.*/, '')));
   const added = missingIn(grantsInUse(before, stack), grantsInUse(after, stack));
-  return added.filter((one) => !isOfUser(one) && !held.some((other) => covers(other, one)));
+  return added.filter((one) => !isOfUser(one) && !held.some((other) => grantCovers(other, one)));
 }
 
 /** Tells a deployer what its deploy has dropped for good, such as a setting that no grant covers. */
@@ -57,7 +57,7 @@ function noteLosses(before: State, after: State, user: User, results: DeployResu
     if (!old?.stack || result.result === 'unchanged') continue;
     const now = after.services.get(result.id);
     const place = { state: after, user, stack: old.stack, created };
-    const lost = ungranted(place, now && { ...now, spec: wantedSpec(now) }, wantedSpec(old));
+    const lost = grantObstacles(place, now && { ...now, spec: latestSpec(now) }, latestSpec(old));
     if (lost.length === 0) continue;
     const things = lost.map(({ what }) => what).join(', ');
     addNotes(result, 'lost-grant', [`${old.name} loses ${things}, which only an admin can bring back`]);
@@ -66,28 +66,28 @@ function noteLosses(before: State, after: State, user: User, results: DeployResu
 
 function afterAdmin(before: State, after: State, stack: string, command: Command): StoredGrant[] {
   if (command.command === 'removeStack') return [];
-  const held = ownGrants(before, stack);
+  const held = ownStackGrants(before, stack);
   if (command.command === 'deploy' && command.exact)
     return [...held, ...restoredGrants(before, after, stack)];
   const has = grantsInUse(after, stack);
   const had = grantsInUse(before, stack);
   const stillUsed = usedBy(after, stack);
   const dropped = [...usedBy(before, stack)].filter((subject) => !stillUsed.has(subject));
-  const changed = new Set([...dropped, ...missingIn(has, had).map(subjectOf)]);
+  const changed = new Set([...dropped, ...missingIn(has, had).map(grantSubject)]);
   // An admin's file grants everything that it names. Other commands, such as `scale`, must not bring a revoked grant back.
   const inFile =
     command.command === 'deploy' && !command.edit ? command.services.map(({ Name }) => Name) : [];
   return [
-    ...held.filter((one) => !changed.has(subjectOf(one))),
-    ...has.filter((one) => changed.has(subjectOf(one))),
+    ...held.filter((one) => !changed.has(grantSubject(one))),
+    ...has.filter((one) => changed.has(grantSubject(one))),
     ...missingIn(had, has),
     ...grantsInUse(after, stack, inFile),
   ];
 }
 
 /** Call this before a command. Returns the function that writes the records afterwards. */
-export function grantRecorder(state: State, command: Command): (answer: unknown) => void {
-  const user = limited(command.user);
+export function prepareGrantRecord(state: State, command: Command): (answer: unknown) => void {
+  const user = restrictedUser(command.user);
   const start = state.out.written.length;
   // A command updates only some of `state.services`; the others follow when the step ends.
   const before = { ...state, services: new Map(state.services) };
@@ -103,9 +103,9 @@ export function grantRecorder(state: State, command: Command): (answer: unknown)
     }
     for (const stack of stacks) {
       if (stack === null) continue;
-      if (!user && !read(state, stackGrants, stack)) continue;
+      if (!user && !loadObject(state, stackGrantsType, stack)) continue;
       const grants = user
-        ? withPresentRules(after, stack, ownGrants(before, stack))
+        ? withCurrentAccessRules(after, stack, ownStackGrants(before, stack))
         : uniqueGrants(afterAdmin(before, after, stack, command));
       storeGrants(state, stack, grants, after);
     }

@@ -1,20 +1,20 @@
 /** A deployer may run an awaited job again that it may not change, but only with the stored definition (rule C67). */
 
-import { forNextRun } from '../../auction/jobs/job-files.ts';
+import { specForNextRun } from '../../auction/jobs/job-files.ts';
 import type { User } from '../../base/contract/rights.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { asksRollback } from '../../model/services/history.ts';
-import { NEXT_GROUP } from '../../model/services/next-release.ts';
-import { GROUPS, readService, type Service } from '../../model/services/read.ts';
+import { asksAutoRollback } from '../../model/services/history.ts';
+import { NEXT_RELEASE_GROUP } from '../../model/services/next-release.ts';
+import { SERVICE_GROUPS, readService, type Service } from '../../model/services/read.ts';
 import type { Row } from '../../rows/records/row.ts';
-import { wantedSpec } from './grants.ts';
-import { whyBarred } from './host-access.ts';
+import { latestSpec } from './grants.ts';
+import { whyAdminOnly } from './host-access.ts';
 
-const OF_A_REPEAT: string[] = [GROUPS.task, GROUPS.monitor, GROUPS.downtime, NEXT_GROUP];
+const OF_A_REPEAT: string[] = [SERVICE_GROUPS.task, SERVICE_GROUPS.monitor, SERVICE_GROUPS.downtime, NEXT_RELEASE_GROUP];
 
 function definitionOf(state: State, held: Service, service: Service) {
-  const spec = forNextRun(state, held, wantedSpec(service));
+  const spec = specForNextRun(state, held, latestSpec(service));
   return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ForceUpdate: 0 } };
 }
 
@@ -24,21 +24,21 @@ const followersOf = ({ services }: State, { ownName }: Service): Service[] =>
   );
 
 /** False if a failure could roll back a service that this user may not change. */
-export function mayRepeat(state: State, user: User, job: Service): boolean {
+export function mayRerunJob(state: State, user: User, job: Service): boolean {
   const due = new Set([job]);
   for (const held of due) for (const other of followersOf(state, held)) due.add(other);
-  return ![...due].some((held) => asksRollback(held.spec.UpdateConfig) && whyBarred(state, user, held));
+  return ![...due].some((held) => asksAutoRollback(held.spec.UpdateConfig) && whyAdminOnly(state, user, held));
 }
 
 /** Leaves out the rows that only repeat these jobs, or restart the services that follow them (rule C26). */
-export function withoutRepeats(state: State, trial: State, jobs: readonly Service[], rows: Row[]): Row[] {
+export function withoutReruns(state: State, trial: State, jobs: readonly Service[], rows: Row[]): Row[] {
   const due = new Set(jobs);
   const repeated = new Set<string>();
   for (const held of due) {
     const after = readService(trial.table, held.id);
     if (!after || !sameValue(definitionOf(state, held, held), definitionOf(state, held, after))) continue;
     // A failed run would bring back a former version.
-    if (asksRollback(held.spec.UpdateConfig)) continue;
+    if (asksAutoRollback(held.spec.UpdateConfig)) continue;
     repeated.add(held.id);
     for (const other of followersOf(state, held)) due.add(other);
   }

@@ -2,7 +2,7 @@
 
 import { desiredSlots } from '../../auction/slots/slots.ts';
 import type { Failure } from '../../base/contract/errors.ts';
-import type { Dark, WhatIf, WhatIfCase, WhatIfTask } from '../../base/contract/whatif.ts';
+import type { Outage, WhatIfReport, WhatIfCase, WhatIfTask } from '../../base/contract/whatif.ts';
 import { failure } from '../../base/failures/errors.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
@@ -14,47 +14,47 @@ import {
   isDrained,
   knownHosts,
   liveHosts,
-  viewOf,
+  membershipView,
 } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
 import { findHost, isFailure, notFound } from '../../model/services/find.ts';
-import type { StandbyTimes } from '../../model/volumes/standbys.ts';
-import { takesVisitors } from '../../network/domains/entrances.ts';
+import type { StandbySyncTimes } from '../../model/volumes/standbys.ts';
+import { isPublicEntrance } from '../../network/domains/entrances.ts';
 import { type Domain, domainsOf } from '../../network/domains/routes.ts';
-import { whyNoRun } from '../../views/queries/job-room.ts';
-import { darkIn } from './dark.ts';
+import { whyJobCannotRun } from '../../views/queries/job-room.ts';
+import { outagesIn } from './outages.ts';
 import type { ImageCopies } from './images.ts';
-import { otherOrders } from './orders.ts';
-import { pausedFates } from './paused.ts';
-import { place, type Steps, type Vacancy, vacanciesOf } from './place.ts';
+import { otherPlacementOrders } from './orders.ts';
+import { fencedTaskFates } from './paused.ts';
+import { simulateAuctions, type Pausable, type VacantSlot, listVacantSlots } from './place.ts';
 import { quorumNotes } from './quorum.ts';
-import { standbyNotes } from './standbys.ts';
-import { type Fate, fateOf, globalFates } from './tasks.ts';
-import { type Question, snapshotOf, trialOf } from './trial.ts';
+import { whatIfStandbyNotes } from './standbys.ts';
+import { type TaskFate, fateOfSlot, globalTaskFates } from './tasks.ts';
+import { type WhatIfScenario, whatIfSnapshot, stateForScenario } from './scenario.ts';
 
 interface Mesh {
   snapshot: State;
   copies: ImageCopies;
-  times: StandbyTimes;
+  times: StandbySyncTimes;
   domains: Domain[];
 }
 
 interface Tried {
   trial: State;
-  vacancies: Vacancy[];
-  fates: Fate[];
+  vacancies: VacantSlot[];
+  fates: TaskFate[];
 }
 
 interface Today extends Tried {
-  dark: Dark[];
+  dark: Outage[];
 }
 
 /** Resolves the names of hosts into one scenario. Without any names, there is one scenario for the loss of each host that has not failed. */
-export function questionsOf(
+export function whatIfScenarios(
   state: State,
   lose: readonly string[],
   drain: readonly string[],
-): Question[] | Failure {
+): WhatIfScenario[] | Failure {
   if (lose.length + drain.length === 0)
     return knownHosts(state)
       .filter((host) => !['failed', 'left'].includes(hostState(state, host)))
@@ -74,7 +74,7 @@ export function questionsOf(
 
 /** Finds one host, or with `site:NAME` all hosts of a site. */
 function findHosts(state: State, name: string): HostId[] | Failure {
-  const { sites } = viewOf(state);
+  const { sites } = membershipView(state);
   const site = /^site:(.+)/.exec(name)?.[1];
   if (site === undefined) {
     const host = findHost(state, name);
@@ -91,17 +91,17 @@ function findHosts(state: State, name: string): HostId[] | Failure {
 /** Reads `state` only during this call. The steps work on a copy. */
 export function whatIf(
   state: State,
-  questions: readonly Question[],
+  questions: readonly WhatIfScenario[],
   copies: ImageCopies,
-  times: StandbyTimes = new Map(),
-): Steps<WhatIf> {
-  const snapshot = snapshotOf(state);
+  times: StandbySyncTimes = new Map(),
+): Pausable<WhatIfReport> {
+  const snapshot = whatIfSnapshot(state);
   return answer({ snapshot, copies, times, domains: domainsOf(snapshot) }, questions, doubtsIn(state));
 }
 
-function* answer(mesh: Mesh, questions: readonly Question[], notes: string[]): Steps<WhatIf> {
+function* answer(mesh: Mesh, questions: readonly WhatIfScenario[], notes: string[]): Pausable<WhatIfReport> {
   const tried = yield* attempt(mesh, { lose: [], drain: [] });
-  const now = { ...tried, dark: darkIn(tried.trial, mesh.domains, tried.fates) };
+  const now = { ...tried, dark: outagesIn(tried.trial, mesh.domains, tried.fates) };
   const cases: WhatIfCase[] = [];
   for (const question of questions) cases.push(yield* tryCase(mesh, question, now));
   const today = {
@@ -112,28 +112,28 @@ function* answer(mesh: Mesh, questions: readonly Question[], notes: string[]): S
 }
 
 /** `order` has the vacancies of an earlier attempt at the same scenario, in a different order. */
-function* attempt({ snapshot, copies, times }: Mesh, question: Question, order?: Vacancy[]): Steps<Tried> {
+function* attempt({ snapshot, copies, times }: Mesh, question: WhatIfScenario, order?: VacantSlot[]): Pausable<Tried> {
   yield;
-  const trial = trialOf(snapshot, question);
-  const vacancies = order?.map((one) => ({ ...one, nomination: null })) ?? (yield* vacanciesOf(trial));
-  yield* place(trial, copies, vacancies);
-  const fates = globalFates(snapshot, trial, [...question.lose, ...question.drain]);
+  const trial = stateForScenario(snapshot, question);
+  const vacancies = order?.map((one) => ({ ...one, nomination: null })) ?? (yield* listVacantSlots(trial));
+  yield* simulateAuctions(trial, copies, vacancies);
+  const fates = globalTaskFates(snapshot, trial, [...question.lose, ...question.drain]);
   for (const vacancy of vacancies) {
     // An older version serves on in such a slot, so only its update is affected.
-    if (vacancy.view.older.length === 0) fates.push(fateOf(snapshot, trial, vacancy, times));
+    if (vacancy.view.older.length === 0) fates.push(fateOfSlot(snapshot, trial, vacancy, times));
     yield;
   }
-  fates.push(...pausedFates(trial, fates));
+  fates.push(...fencedTaskFates(trial, fates));
   return { trial, vacancies, fates };
 }
 
 const unplacedIn = ({ fates }: Tried): number => fates.filter(({ outcome }) => outcome === 'no-host').length;
 
 /** The slots of one host open together, so they are placed in the usual order. With several hosts any order may happen, so the worst result counts. */
-function* tryCase(mesh: Mesh, question: Question, now: Today): Steps<WhatIfCase> {
+function* tryCase(mesh: Mesh, question: WhatIfScenario, now: Today): Pausable<WhatIfCase> {
   const hosts = [...question.lose, ...question.drain];
   const usual = yield* attempt(mesh, question);
-  const orders = unplacedIn(usual) > unplacedIn(now) ? [] : otherOrders(usual.trial, hosts, usual.vacancies);
+  const orders = unplacedIn(usual) > unplacedIn(now) ? [] : otherPlacementOrders(usual.trial, hosts, usual.vacancies);
   for (const order of orders) {
     const other = yield* attempt(mesh, question, order);
     if (unplacedIn(other) > unplacedIn(usual))
@@ -142,21 +142,21 @@ function* tryCase(mesh: Mesh, question: Question, now: Today): Steps<WhatIfCase>
   return caseOf(mesh, question, now, usual);
 }
 
-const darkKey = ({ type, name, service, isBrief }: Dark): string => `${type} ${name} ${service} ${isBrief}`;
+const darkKey = ({ type, name, service, isBrief }: Outage): string => `${type} ${name} ${service} ${isBrief}`;
 
-function caseOf(mesh: Mesh, question: Question, now: Today, then: Tried): WhatIfCase {
+function caseOf(mesh: Mesh, question: WhatIfScenario, now: Today, then: Tried): WhatIfCase {
   const namesOf = (hosts: readonly HostId[]): string[] => hosts.map((host) => hostName(mesh.snapshot, host));
   const [lose, drain] = [namesOf(question.lose), namesOf(question.drain)];
   const outcomes = new Map(now.fates.map(({ slot, outcome }) => [slot, outcome]));
   const tasks = shown(then.fates.filter(({ slot, outcome }) => outcomes.get(slot) !== outcome));
   const darkNow = new Set(now.dark.map(darkKey));
-  const dark = darkIn(then.trial, mesh.domains, then.fates).filter((one) => !darkNow.has(darkKey(one)));
+  const dark = outagesIn(then.trial, mesh.domains, then.fates).filter((one) => !darkNow.has(darkKey(one)));
   const stranded = then.fates.filter(({ serves }) => !serves).map(({ slot }) => slot);
   const notes = [
     ...hostNotes(mesh, question, then.trial),
     ...dependantNotes(then.trial, dark),
     ...jobNotes(now.trial, then.trial),
-    ...standbyNotes(then.trial, question.lose),
+    ...whatIfStandbyNotes(then.trial, question.lose),
     ...quorumNotes(mesh.snapshot, question.lose, stranded),
   ];
   return { lose, drain, fits: allFit(tasks), isTight: false, tasks, dark, notes };
@@ -172,7 +172,7 @@ function byName(a: string, b: string): number {
   return one < other ? -1 : 1;
 }
 
-const shown = (fates: readonly Fate[]): WhatIfTask[] =>
+const shown = (fates: readonly TaskFate[]): WhatIfTask[] =>
   fates
     .map(({ task, service, outcome, from, to, why }) => ({ task, service, outcome, from, to, why }))
     .sort((a, b) => byName(a.task, b.task));
@@ -188,11 +188,11 @@ const doubtsIn = (state: State): string[] =>
     return seen === 'stalled' || seen === 'agent-down' ? `${name} is ${seen}, and accepts no tasks` : [];
   });
 
-function hostNotes({ snapshot, domains }: Mesh, { lose, drain }: Question, trial: State): string[] {
+function hostNotes({ snapshot, domains }: Mesh, { lose, drain }: WhatIfScenario, trial: State): string[] {
   const name = (host: HostId): string => hostName(snapshot, host);
   const isGone = (host: HostId): boolean => ['failed', 'left'].includes(hostState(snapshot, host));
   const proxies =
-    domains.length > 0 ? lose.filter((host) => !isGone(host) && takesVisitors(snapshot, host)) : [];
+    domains.length > 0 ? lose.filter((host) => !isGone(host) && isPublicEntrance(snapshot, host)) : [];
   const hasOperator = (state: State): boolean => liveHosts(state).some((host) => isOperator(state, host));
   const isUnmanaged = liveHosts(trial).length > 0 && hasOperator(snapshot) && !hasOperator(trial);
   return [
@@ -209,14 +209,14 @@ function hostNotes({ snapshot, domains }: Mesh, { lose, drain }: Question, trial
 const jobNotes = (today: State, trial: State): string[] =>
   [...trial.services.values()].flatMap((service) => {
     const isResting = service.schedule !== undefined && desiredSlots(trial, service).length === 0;
-    const why = isResting ? whyNoRun(trial, service) : null;
-    return why === null || whyNoRun(today, service) !== null
+    const why = isResting ? whyJobCannotRun(trial, service) : null;
+    return why === null || whyJobCannotRun(today, service) !== null
       ? []
       : `the scheduled job ${service.name} could not run: ${why}`;
   });
 
 /** A task does not stop when its dependency does, but its clients may get errors. */
-function dependantNotes(trial: State, dark: readonly Dark[]): string[] {
+function dependantNotes(trial: State, dark: readonly Outage[]): string[] {
   const down = new Set(
     dark.flatMap(({ type, name, isBrief }) => (type === 'service' && !isBrief ? name : [])),
   );

@@ -1,8 +1,8 @@
 /** Tells which hosts could get an image that no registry provides. */
 
 import { pullOf } from '../../auction/images/pull.ts';
-import { hostsThatFailed } from '../../auction/images/reports.ts';
-import { digestOf, imageText } from '../../base/formats/image-name.ts';
+import { hostsWithFailedPull } from '../../auction/images/reports.ts';
+import { digestOf, shortImageName } from '../../base/formats/image-name.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { hostName, liveHosts } from '../../membership/verdict/view.ts';
@@ -14,13 +14,13 @@ import { entriesOfService } from '../../rows/records/table.ts';
 export type ImageCopies = ReadonlyMap<string, readonly { host: HostId; hasDigest: boolean }[]>;
 
 /** The filter name for a host that would take a task, but could not get its image. */
-export const IMAGE_FILTER = 'image';
+export const MISSING_IMAGE_FILTER = 'image';
 
 /** Lists the images that may be in no registry. The agent asks all hosts for their copies of them. */
-export function imagesToFind(state: State): string[] {
+export function possiblyLocalImages(state: State): string[] {
   const images = [...state.services.values()].flatMap(({ id, spec }) => {
     const { image, policy } = pullOf(spec);
-    if (policy === 'mesh' || policy === 'never' || hostsThatFailed(state, image).length > 0) return image;
+    if (policy === 'mesh' || policy === 'never' || hostsWithFailedPull(state, image).length > 0) return image;
     const isPulled = entriesOfService(state.table, id).some(
       ({ row, body }) =>
         row.kind === 'claim' && (body as ClaimBody).image === image && hasRegistryDigest(body as ClaimBody),
@@ -31,7 +31,7 @@ export function imagesToFind(state: State): string[] {
 }
 
 /** Returns why the host could not get the image of the service, or null. An image without an entry in `copies` counts as available. */
-export function imageMissing(
+export function whyImageUnavailable(
   state: State,
   copies: ImageCopies,
   { spec }: Service,
@@ -41,11 +41,11 @@ export function imageMissing(
   const held = copies.get(image);
   if (!held || held.some((copy) => copy.host === host)) return null;
   if (policy === 'never') return `does not have the image ${image}, and pull_policy is never`;
-  const failed = hostsThatFailed(state, image);
+  const failed = hostsWithFailedPull(state, image);
   // A registry that has refused one host is not expected to serve another.
   if (policy === 'mesh' ? failed.includes(host) : failed.length > 0) {
     const [name] = failed.map((one) => hostName(state, one)).sort();
-    return `does not have the image ${imageText(image)}, which ${name} has failed to get`;
+    return `does not have the image ${shortImageName(image)}, which ${name} has failed to get`;
   }
   if (policy !== 'mesh')
     return held.length === 0 || held.some(({ hasDigest }) => hasDigest)

@@ -1,35 +1,35 @@
 /** Finds the tasks that a fence would pause on the surviving hosts of a simulation (rule F8). */
 
 import { taskName } from '../../auction/slots/task-name.ts';
-import { volumesWithRows } from '../../auction/standby/write.ts';
+import { volumesWithStandbyRows } from '../../auction/standby/write.ts';
 import type { HostId } from '../../base/identity.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
 import { hostName, liveHosts, presentHosts } from '../../membership/verdict/view.ts';
-import { volumesOf } from '../../model/volumes/of-slot.ts';
-import { planOf } from '../../model/volumes/standbys.ts';
+import { slotVolumes } from '../../model/volumes/of-slot.ts';
+import { standbyPlan } from '../../model/volumes/standbys.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
-import { type Fate, isRunning } from './tasks.ts';
+import { type TaskFate, isClaimRunning } from './tasks.ts';
 
 function volumesWithoutLease(trial: State): string[] {
   const live = liveHosts(trial);
   if (2 * live.length > presentHosts(trial).length) return [];
   const isSilent = (host: HostId): boolean => !live.includes(host) && !isRemovedHost(trial.table, host);
-  return volumesWithRows(trial).filter((volume) => planOf(trial, volume)?.fence?.heirs.some(isSilent));
+  return volumesWithStandbyRows(trial).filter((volume) => standbyPlan(trial, volume)?.fence?.heirs.some(isSilent));
 }
 
 /** Leaves out the tasks that have one of the `known` fates. */
-export function pausedFates(trial: State, known: readonly Fate[]): Fate[] {
+export function fencedTaskFates(trial: State, known: readonly TaskFate[]): TaskFate[] {
   const fenced = volumesWithoutLease(trial);
   if (fenced.length === 0) return [];
   const seen = new Set(known.map(({ slot }) => slot));
-  const fates: Fate[] = [];
+  const fates: TaskFate[] = [];
   for (const claim of liveHosts(trial).flatMap((host) => claimsOfHost(trial, host))) {
     const slot = claim.row.id;
     const service = trial.services.get(slotService(slot));
-    if (!service || seen.has(slot) || !isRunning(trial, claim)) continue;
-    const volume = volumesOf(trial, service, slot).find(({ name }) => fenced.includes(name));
+    if (!service || seen.has(slot) || !isClaimRunning(trial, claim)) continue;
+    const volume = slotVolumes(trial, service, slot).find(({ name }) => fenced.includes(name));
     if (!volume) continue;
     const from = hostName(trial, claim.row.origin);
     seen.add(slot);

@@ -2,29 +2,29 @@
 
 import { candidatesOf, placementRequest } from '../../auction/candidates/candidates.ts';
 import type { Candidate } from '../../auction/filters/filter.ts';
-import { firstRefusal } from '../../auction/filters/index.ts';
-import { lastingRecord } from '../../auction/jobs/finished.ts';
-import { slotsInQueue } from '../../auction/jobs/turns.ts';
+import { filterRefusal } from '../../auction/filters/index.ts';
+import { finishedJobRecord } from '../../auction/jobs/finished.ts';
+import { queuedJobSlots } from '../../auction/jobs/turns.ts';
 import { type Nomination, nominateAmong } from '../../auction/placement/nominate.ts';
-import { passOnVolumes } from '../../auction/placement/pass-on.ts';
-import { hasBegun } from '../../auction/slots/one-off.ts';
+import { handOverRemoteVolumes } from '../../auction/placement/pass-on.ts';
+import { hasOneOffBegun } from '../../auction/slots/one-off.ts';
 import { desiredSlots, type SlotView, viewSlot } from '../../auction/slots/slots.ts';
 import type { HostId } from '../../base/identity.ts';
 import { slotIndex } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { isDrained, liveHosts } from '../../membership/verdict/view.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
-import { homeOf } from '../../model/volumes/home.ts';
+import { volumeHome } from '../../model/volumes/home.ts';
 import { hasVolumes, remoteVolumesOf } from '../../model/volumes/of-slot.ts';
 import { removeRow } from '../../rows/records/table.ts';
-import { IMAGE_FILTER, type ImageCopies, imageMissing } from './images.ts';
-import { asHost, ownTable } from './trial.ts';
+import { MISSING_IMAGE_FILTER, type ImageCopies, whyImageUnavailable } from './images.ts';
+import { stateAsHost, writableTable } from './scenario.ts';
 
 /** A computation that pauses often, so that the agent can do its other work in between. */
-export type Steps<T> = Generator<void, T, void>;
+export type Pausable<T> = Generator<void, T, void>;
 
 /** A slot that needs a task and has no holder. */
-export interface Vacancy {
+export interface VacantSlot {
   service: Service;
   /** the slot before the auctions */
   view: SlotView;
@@ -39,13 +39,13 @@ interface Auctions {
 }
 
 /** Lists the vacancies in the order in which all hosts place them. */
-export function* vacanciesOf(trial: State): Steps<Vacancy[]> {
-  const vacancies: Vacancy[] = [];
+export function* listVacantSlots(trial: State): Pausable<VacantSlot[]> {
+  const vacancies: VacantSlot[] = [];
   for (const service of [...trial.services.values()].sort((a, b) => (a.id < b.id ? -1 : 1))) {
-    const queue = slotsInQueue(trial, service);
+    const queue = queuedJobSlots(trial, service);
     for (const slot of desiredSlots(trial, service)) {
       const view = viewSlot(trial, service, slot);
-      if (!view.holder && !queue.has(slot) && !lastingRecord(trial, service, slot))
+      if (!view.holder && !queue.has(slot) && !finishedJobRecord(trial, service, slot))
         vacancies.push({ service, view, nomination: null });
     }
     yield;
@@ -54,12 +54,12 @@ export function* vacanciesOf(trial: State): Steps<Vacancy[]> {
 }
 
 /** Sets the nomination of each open vacancy. Tasks that follow another task or a volume get further rounds. */
-export function* place(trial: State, copies: ImageCopies, vacancies: readonly Vacancy[]): Steps<void> {
-  let open = vacancies.filter(({ service, view }) => view.open && !hasBegun(trial, service, view.slot));
+export function* simulateAuctions(trial: State, copies: ImageCopies, vacancies: readonly VacantSlot[]): Pausable<void> {
+  let open = vacancies.filter(({ service, view }) => view.open && !hasOneOffBegun(trial, service, view.slot));
   if (open.length === 0) return;
   const auctions: Auctions = { trial, copies, candidates: candidatesOf(trial) };
   for (let round = 0; open.length > 0; round++) {
-    let previous: Vacancy | undefined;
+    let previous: VacantSlot | undefined;
     for (const vacancy of open) {
       yield;
       if (round > 0) passOn(auctions, vacancy);
@@ -71,34 +71,34 @@ export function* place(trial: State, copies: ImageCopies, vacancies: readonly Va
     if (round > 0 && placed.length === 0) return;
     // A drained host releases a task once its replacement runs. Only then may co-located tasks follow.
     for (const { view } of placed)
-      if (trial.groups.has(view.slot)) for (const { row } of view.leaving) removeRow(ownTable(trial), row);
+      if (trial.groups.has(view.slot)) for (const { row } of view.leaving) removeRow(writableTable(trial), row);
     open = left.filter((one) => isTied(trial, one));
   }
 }
 
-const isPlaced = ({ nomination }: Vacancy): boolean => nomination?.expected != null;
+const isPlaced = ({ nomination }: VacantSlot): boolean => nomination?.expected != null;
 
 /** Returns true if other tasks, data or an older container have a say in where the task runs. */
-const isTied = ({ groups, table }: State, { service, view }: Vacancy): boolean =>
+const isTied = ({ groups, table }: State, { service, view }: VacantSlot): boolean =>
   groups.has(view.slot) || hasVolumes(service) || table.unnamedBySlot.has(view.slot) || view.older.length > 0;
 
 /** Repeats the refusals of the previous replica. Otherwise a thousand replicas that do not fit would cost a thousand auctions. */
-function sameRefusal(trial: State, previous: Vacancy | undefined, vacancy: Vacancy): Nomination | null {
+function sameRefusal(trial: State, previous: VacantSlot | undefined, vacancy: VacantSlot): Nomination | null {
   if (previous?.service !== vacancy.service || isPlaced(previous) || isGlobal(vacancy.service.spec))
     return null;
   return isTied(trial, previous) || isTied(trial, vacancy) ? null : previous.nomination;
 }
 
 /** A host that cannot get the image may win a real auction, but then fails and leaves the task to the other hosts. */
-function auction({ trial, copies, candidates }: Auctions, { service, view: { slot } }: Vacancy): Nomination {
+function auction({ trial, copies, candidates }: Auctions, { service, view: { slot } }: VacantSlot): Nomination {
   const possible = isGlobal(service.spec)
     ? candidates.filter(({ host }) => host === slotIndex(slot))
     : candidates;
   const lacking: Nomination['refused'] = [];
   const able = possible.filter((candidate) => {
-    const reason = imageMissing(trial, copies, service, candidate.host);
-    if (reason === null || firstRefusal(candidate, placementRequest(trial, service, slot))) return true;
-    lacking.push({ host: candidate.host, filter: IMAGE_FILTER, reason });
+    const reason = whyImageUnavailable(trial, copies, service, candidate.host);
+    if (reason === null || filterRefusal(candidate, placementRequest(trial, service, slot))) return true;
+    lacking.push({ host: candidate.host, filter: MISSING_IMAGE_FILTER, reason });
     return false;
   });
   const nomination = nominateAmong(trial, able, service, slot);
@@ -106,9 +106,9 @@ function auction({ trial, copies, candidates }: Auctions, { service, view: { slo
 }
 
 /** Lets drained hosts hand over their volumes on a file server. */
-function passOn({ trial, candidates }: Auctions, { service, view }: Vacancy): void {
-  const homes = remoteVolumesOf(service).flatMap((name): HostId | [] => homeOf(trial, name) ?? []);
+function passOn({ trial, candidates }: Auctions, { service, view }: VacantSlot): void {
+  const homes = remoteVolumesOf(service).flatMap((name): HostId | [] => volumeHome(trial, name) ?? []);
   for (const home of new Set(homes))
     if (isDrained(trial, home) && liveHosts(trial).includes(home))
-      passOnVolumes(asHost(trial, home), service, view.slot, () => candidates);
+      handOverRemoteVolumes(stateAsHost(trial, home), service, view.slot, () => candidates);
 }

@@ -1,12 +1,12 @@
 /** Describes what becomes of the tasks in a simulation, and why. */
 
-import { awaitedDatabase } from '../../auction/candidates/anonymous-home.ts';
+import { pinningDatabase } from '../../auction/candidates/anonymous-home.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { claimStatus } from '../../auction/claims/status.ts';
 import { lastFailureText, reasonText } from '../../auction/claims/texts.ts';
 import { lastFailure } from '../../auction/placement/bid.ts';
-import { awaitedInSlot } from '../../auction/slots/dependencies.ts';
-import { hasBegun, isAtWork } from '../../auction/slots/one-off.ts';
+import { slotWaitsFor } from '../../auction/slots/dependencies.ts';
+import { hasOneOffBegun, isRunningJob } from '../../auction/slots/one-off.ts';
 import { isWantedIn, updateFailures } from '../../auction/slots/rollout-rows.ts';
 import { desiredSlots } from '../../auction/slots/slots.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
@@ -16,20 +16,20 @@ import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
 import { hostName, isDrained, liveHosts } from '../../membership/verdict/view.ts';
-import { isGlobal, isJob, type Service } from '../../model/services/read.ts';
-import { anonymousFor, isScratchPath } from '../../model/volumes/anonymous.ts';
-import { homesElsewhere } from '../../model/volumes/home.ts';
-import { whyLost } from '../../model/volumes/lost.ts';
-import type { StandbyTimes } from '../../model/volumes/standbys.ts';
-import { isActive, isHealthy } from '../../rows/records/claim.ts';
+import { isGlobal, hasJobMode, type Service } from '../../model/services/read.ts';
+import { inheritedVolumes, isScratchPath } from '../../model/volumes/anonymous.ts';
+import { homesOnOtherHosts } from '../../model/volumes/home.ts';
+import { whyDataLost } from '../../model/volumes/lost.ts';
+import type { StandbySyncTimes } from '../../model/volumes/standbys.ts';
+import { isClaimActive, isHealthy } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
-import { whyNowhere } from '../../views/queries/open-task.ts';
-import { IMAGE_FILTER } from './images.ts';
-import type { Vacancy } from './place.ts';
-import { standbyFate } from './standbys.ts';
-import { NOBODY } from './trial.ts';
+import { whyUnplaceable } from '../../views/queries/open-task.ts';
+import { MISSING_IMAGE_FILTER } from './images.ts';
+import type { VacantSlot } from './place.ts';
+import { describeStandbyFailover } from './standbys.ts';
+import { NO_HOST_ID } from './scenario.ts';
 
-export interface Fate extends WhatIfTask {
+export interface TaskFate extends WhatIfTask {
   slot: Slot;
   /** the task would run, and nothing suggests that it would fail */
   serves: boolean;
@@ -37,10 +37,10 @@ export interface Fate extends WhatIfTask {
   isLeaving: boolean;
 }
 
-type Ending = Pick<Fate, 'outcome' | 'why'> & Partial<Pick<Fate, 'to' | 'serves' | 'isLeaving'>>;
+type Ending = Pick<TaskFate, 'outcome' | 'why'> & Partial<Pick<TaskFate, 'to' | 'serves' | 'isLeaving'>>;
 
-export const isRunning = (state: State, entry: ClaimEntry): boolean =>
-  isActive(entry.body) && claimStatus(state, entry).counts;
+export const isClaimRunning = (state: State, entry: ClaimEntry): boolean =>
+  isClaimActive(entry.body) && claimStatus(state, entry).counts;
 
 function fate(
   snapshot: State,
@@ -48,7 +48,7 @@ function fate(
   slot: Slot,
   claim: ClaimEntry | undefined,
   ending: Ending,
-): Fate {
+): TaskFate {
   const { outcome, why, to = null, serves = false, isLeaving = false } = ending;
   const from = claim ? hostName(snapshot, claim.row.origin) : null;
   return {
@@ -64,11 +64,11 @@ function fate(
   };
 }
 
-export function fateOf(snapshot: State, trial: State, vacancy: Vacancy, times: StandbyTimes): Fate {
+export function fateOfSlot(snapshot: State, trial: State, vacancy: VacantSlot, times: StandbySyncTimes): TaskFate {
   const { service, view } = vacancy;
-  const claim = entriesOf(snapshot.table, 'claim', view.slot).find((one) => isRunning(snapshot, one));
+  const claim = entriesOf(snapshot.table, 'claim', view.slot).find((one) => isClaimRunning(snapshot, one));
   const ending = endingOf(trial, vacancy, claim);
-  const standby = ending.outcome === 'data' ? standbyFate(trial, view.slot, times) : null;
+  const standby = ending.outcome === 'data' ? describeStandbyFailover(trial, view.slot, times) : null;
   return fate(
     snapshot,
     service,
@@ -78,19 +78,19 @@ export function fateOf(snapshot: State, trial: State, vacancy: Vacancy, times: S
   );
 }
 
-function endingOf(trial: State, vacancy: Vacancy, claim: ClaimEntry | undefined): Ending {
+function endingOf(trial: State, vacancy: VacantSlot, claim: ClaimEntry | undefined): Ending {
   const { service, view, nomination } = vacancy;
   if (nomination?.expected) return moveOf(trial, vacancy, claim, nomination.expected);
-  if (view.leaving.some(({ body }) => isAtWork(service, body)))
+  if (view.leaving.some(({ body }) => isRunningJob(service, body)))
     return { outcome: 'ends', why: 'a job runs to completion on a drained host' };
-  if (hasBegun(trial, service, view.slot))
+  if (hasOneOffBegun(trial, service, view.slot))
     return { outcome: 'ends', why: 'the temporary container of `shoal run` is never started a second time' };
   const data = awaitedData(trial, service, view.slot);
   if (data !== null) return { outcome: 'data', why: data };
   if (nomination) {
-    const why = whyNowhere(trial, service, nomination);
+    const why = whyUnplaceable(trial, service, nomination);
     // A drained host cannot know that the other hosts lack the image, so it waits for them (rule C12).
-    return view.leaving.length > 0 && nomination.refused.some(({ filter }) => filter === IMAGE_FILTER)
+    return view.leaving.length > 0 && nomination.refused.some(({ filter }) => filter === MISSING_IMAGE_FILTER)
       ? {
           outcome: 'no-host',
           why: `${why}; it stays where it is, and the drain does not finish`,
@@ -99,7 +99,7 @@ function endingOf(trial: State, vacancy: Vacancy, claim: ClaimEntry | undefined)
         }
       : { outcome: 'no-host', why };
   }
-  const awaited = awaitedInSlot(trial, service, view.slot);
+  const awaited = slotWaitsFor(trial, service, view.slot);
   return {
     outcome: 'waits',
     why: awaited ? reasonText(trial, awaited) : 'waiting for a host that may resume it',
@@ -107,30 +107,30 @@ function endingOf(trial: State, vacancy: Vacancy, claim: ClaimEntry | undefined)
 }
 
 function awaitedData(trial: State, service: Service, slot: Slot): string | null {
-  const away = homesElsewhere(trial, service, slot, NOBODY)
-    .concat(awaitedDatabase(trial, slot)?.host ?? [])
+  const away = homesOnOtherHosts(trial, service, slot, NO_HOST_ID)
+    .concat(pinningDatabase(trial, slot)?.host ?? [])
     .find((home) => isDrained(trial, home) || !liveHosts(trial).includes(home));
   return (
-    whyLost(trial, service, slot) ?? (away === undefined ? null : `its data is on ${hostName(trial, away)}`)
+    whyDataLost(trial, service, slot) ?? (away === undefined ? null : `its data is on ${hostName(trial, away)}`)
   );
 }
 
 function moveOf(
   trial: State,
-  { service, view, nomination }: Vacancy,
+  { service, view, nomination }: VacantSlot,
   claim: ClaimEntry | undefined,
   to: HostId,
 ): Ending {
   const failed = isHealthy(claim?.body) ? undefined : lastFailure(trial, service, view.slot);
   const isOld = claim !== undefined && !isWantedIn(trial, service, view.slot, claim.row.group);
   const updateFault = isOld ? updateFailures(trial, service).why : null;
-  const left = anonymousFor(trial, view.slot).filter(({ host, path }) => host !== to && !isScratchPath(path));
+  const left = inheritedVolumes(trial, view.slot).filter(({ host, path }) => host !== to && !isScratchPath(path));
   const warnings = [
     failed && `is already failing: ${lastFailureText(trial, failed)}`,
     isOld && `gets the new version${updateFault ? `, which has failed: ${updateFault}` : ' immediately'}`,
     left.length > 0 &&
       `starts with an empty ${left.map(({ path }) => path).join(' and ')}: an anonymous volume stays on its host`,
-    claim && isJob(service.spec) && 'the job starts over',
+    claim && hasJobMode(service.spec) && 'the job starts over',
     nomination?.lacksMemory && `${hostName(trial, to)} may run out of memory`,
   ].filter(Boolean);
   const why = warnings.length > 0 ? warnings.join('; ') : null;
@@ -144,14 +144,14 @@ function moveOf(
 }
 
 /** Lists the tasks of global services on these hosts. The last task of such a service counts as one without a host. */
-export const globalFates = (snapshot: State, trial: State, hosts: readonly HostId[]): Fate[] =>
+export const globalTaskFates = (snapshot: State, trial: State, hosts: readonly HostId[]): TaskFate[] =>
   hosts
     .flatMap((host) => claimsOfHost(snapshot, host))
     .flatMap((claim) => {
       const service = trial.services.get(slotService(claim.row.id));
-      if (!service || !isGlobal(service.spec) || !isRunning(snapshot, claim)) return [];
+      if (!service || !isGlobal(service.spec) || !isClaimRunning(snapshot, claim)) return [];
       const ending: Ending =
-        isJob(service.spec) || desiredSlots(trial, service).length > 0
+        hasJobMode(service.spec) || desiredSlots(trial, service).length > 0
           ? { outcome: 'ends', why: 'a global service has one task on each host' }
           : { outcome: 'no-host', why: 'no other host is eligible for this global service' };
       return fate(snapshot, service, claim.row.id, claim, ending);

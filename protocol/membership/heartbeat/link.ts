@@ -1,17 +1,17 @@
 /** The heartbeat machine's data about each known peer, which the core's feed changes. */
 import type { HostId } from '../../base/identity.ts';
-import type { Load } from '../../base/load.ts';
+import type { HostLoad } from '../../base/load.ts';
 import { hash32 } from '../../base/random.ts';
 import type { Millis } from '../../base/time.ts';
-import { idPrefix, idShort } from './packet.ts';
-import { type Arrivals, createArrivals, feelerEveryMs, type HeartbeatTunables } from './timing.ts';
-import type { Digest, HeartbeatPeer } from './types.ts';
+import { hostIdPrefix, hostIdHash } from './packet.ts';
+import { type ArrivalStats, createArrivalStats, feelerIntervalMs, type HeartbeatTunables } from './timing.ts';
+import type { HeartbeatDigest, HeartbeatPeer } from './types.ts';
 
 /**
  * Times named `live` leave out the stalls of this host. Silence is measured in live time, and everything else
  * in plain `now`.
  */
-export interface Link {
+export interface HeartbeatLink {
   peer: HeartbeatPeer;
   /** address to send to: the source of the last authentic datagram, until the feed names another one */
   address: string;
@@ -23,8 +23,8 @@ export interface Link {
   rttMs: Millis | undefined;
   heardLive: Millis | undefined;
   watchedLive: Millis | undefined;
-  arrivals: Arrivals;
-  load: Load | undefined;
+  arrivals: ArrivalStats;
+  load: HostLoad | undefined;
   loadAt: Millis;
   reported: Reported | undefined;
   /** time of the next `silent` report while the peer is silent */
@@ -42,26 +42,26 @@ export interface Link {
 
 interface Reported {
   at: Millis;
-  digest: Digest;
+  digest: HeartbeatDigest;
   incarnation: number;
   address: string;
   port: number;
 }
 
-export interface Links {
+export interface HeartbeatLinks {
   /** the peers of the last feed */
   given: readonly HeartbeatPeer[];
-  all: Map<HostId, Link>;
+  all: Map<HostId, HeartbeatLink>;
   /** peers with beat, watch or feel; a tick handles only these */
-  active: Link[];
-  byPrefix: Map<string, Link[]>;
+  active: HeartbeatLink[];
+  byPrefix: Map<string, HeartbeatLink[]>;
   /** null: two hosts have the same hash */
-  byShort: Map<number, Link | null>;
+  byShort: Map<number, HeartbeatLink | null>;
   /** true if every host that has not failed is watched, so that no relayed loads are needed */
   fullMesh: boolean;
 }
 
-export const createLinks = (): Links => ({
+export const createHeartbeatLinks = (): HeartbeatLinks => ({
   given: [],
   all: new Map(),
   active: [],
@@ -70,16 +70,16 @@ export const createLinks = (): Links => ({
   fullMesh: true,
 });
 
-export interface Moment {
+export interface HeartbeatTime {
   now: Millis;
   live: Millis;
 }
 
-export function applyPeers(
-  links: Links,
+export function syncLinksWithPeers(
+  links: HeartbeatLinks,
   self: HostId,
   peers: readonly HeartbeatPeer[],
-  at: Moment,
+  at: HeartbeatTime,
   tunables: HeartbeatTunables,
 ): void {
   if (peers === links.given) return;
@@ -100,8 +100,8 @@ export function applyPeers(
   links.fullMesh = peers.every((peer) => peer.host === self || peer.watch || peer.feel);
 }
 
-function createLink(links: Links, peer: HeartbeatPeer, tunables: HeartbeatTunables): Link {
-  const link: Link = {
+function createLink(links: HeartbeatLinks, peer: HeartbeatPeer, tunables: HeartbeatTunables): HeartbeatLink {
+  const link: HeartbeatLink = {
     peer: { ...peer, beat: false, watch: false, feel: false },
     address: peer.address,
     port: peer.port,
@@ -110,7 +110,7 @@ function createLink(links: Links, peer: HeartbeatPeer, tunables: HeartbeatTunabl
     rttMs: undefined,
     heardLive: undefined,
     watchedLive: undefined,
-    arrivals: createArrivals(tunables),
+    arrivals: createArrivalStats(tunables),
     load: undefined,
     loadAt: 0,
     reported: undefined,
@@ -128,7 +128,7 @@ function createLink(links: Links, peer: HeartbeatPeer, tunables: HeartbeatTunabl
   return link;
 }
 
-function updateLink(link: Link, peer: HeartbeatPeer, { now, live }: Moment): void {
+function updateLink(link: HeartbeatLink, peer: HeartbeatPeer, { now, live }: HeartbeatTime): void {
   const before = link.peer;
   link.peer = { ...peer };
   if (peer.address !== before.address || peer.port !== before.port) {
@@ -144,22 +144,22 @@ function updateLink(link: Link, peer: HeartbeatPeer, { now, live }: Moment): voi
   if (peer.beat !== before.beat) link.beatAt = peer.beat ? now : Number.POSITIVE_INFINITY;
   if (peer.feel !== before.feel) {
     link.feelSince = now;
-    link.feelAt = peer.feel ? now + (hash32(peer.host) % feelerEveryMs(0)) : Number.POSITIVE_INFINITY;
+    link.feelAt = peer.feel ? now + (hash32(peer.host) % feelerIntervalMs(0)) : Number.POSITIVE_INFINITY;
   }
 }
 
-function dropUnlisted(all: Map<HostId, Link>, peers: readonly HeartbeatPeer[]): void {
+function dropUnlisted(all: Map<HostId, HeartbeatLink>, peers: readonly HeartbeatPeer[]): void {
   const listed = new Set(peers.map((peer) => peer.host));
   for (const host of all.keys()) if (!listed.has(host)) all.delete(host);
 }
 
-function indexLinks(links: Links): void {
+function indexLinks(links: HeartbeatLinks): void {
   links.byPrefix.clear();
   links.byShort.clear();
   for (const [host, link] of links.all) {
-    const prefix = idPrefix(host);
+    const prefix = hostIdPrefix(host);
     links.byPrefix.set(prefix, [...(links.byPrefix.get(prefix) ?? []), link]);
-    const short = idShort(host);
+    const short = hostIdHash(host);
     links.byShort.set(short, links.byShort.has(short) ? null : link);
   }
 }

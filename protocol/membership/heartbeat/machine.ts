@@ -4,22 +4,22 @@
  * address. What it has accepted is kept in memory only: after a restart of this host, a recorded datagram of
  * a peer may be accepted once, until the peer sends its next one. The core's TCP probes cover that.
  */
-import { type Millis, untilRoundMs } from '../../base/time.ts';
-import { applyPeers, type Link, type Moment } from './link.ts';
-import { receive } from './receive.ts';
-import { send } from './send.ts';
-import type { HeartbeatState, InputOf } from './state.ts';
+import { type Millis, msUntilAlignedTick } from '../../base/time.ts';
+import { syncLinksWithPeers, type HeartbeatLink, type HeartbeatTime } from './link.ts';
+import { receiveHeartbeat } from './receive.ts';
+import { sendHeartbeat } from './send.ts';
+import type { HeartbeatState, HeartbeatInputOf } from './state.ts';
 import {
   FEELERS_PER_TICK,
-  feelerEveryMs,
-  LATE_FEELER_MS,
-  LATE_PERIODS,
-  REPEAT_MS,
-  STALL_MS,
-  silenceAfterMs,
-  TICK_MS,
+  feelerIntervalMs,
+  LATE_PEER_FEELER_MS,
+  LATE_AFTER_PERIODS,
+  SILENT_REPORT_REPEAT_MS,
+  STALL_THRESHOLD_MS,
+  silenceThresholdMs,
+  HEARTBEAT_TICK_MS,
 } from './timing.ts';
-import { type HeartbeatEffect, type HeartbeatInput, startsAbove } from './types.ts';
+import { type HeartbeatEffect, type HeartbeatInput, startCountAbove } from './types.ts';
 
 export { createHeartbeat, type HeartbeatCounters, type HeartbeatState } from './state.ts';
 export type { HeartbeatTunables } from './timing.ts';
@@ -28,22 +28,22 @@ export type { HeartbeatTunables } from './timing.ts';
 export function stepHeartbeat(state: HeartbeatState, input: HeartbeatInput): HeartbeatEffect[] {
   const effects: HeartbeatEffect[] = [];
   noteStall(state, input.now);
-  const at: Moment = { now: input.now, live: input.now - state.stalledMs };
+  const at: HeartbeatTime = { now: input.now, live: input.now - state.stalledMs };
   switch (input.kind) {
     case 'feed': {
       const { peers, ...feed } = input.feed;
       if (feed.starts !== undefined && feed.starts !== state.feed.starts)
-        state.identity = { ...state.identity, starts: startsAbove(state.identity.starts, feed.starts) };
+        state.identity = { ...state.identity, starts: startCountAbove(state.identity.starts, feed.starts) };
       state.feed = feed;
       state.readOnlySince = feed.isReadOnly ? (state.readOnlySince ?? input.now) : undefined;
-      applyPeers(state.links, state.identity.self, peers, at, state.tunables);
+      syncLinksWithPeers(state.links, state.identity.self, peers, at, state.tunables);
       break;
     }
     case 'tick':
       tick(state, input, at, effects);
       break;
     case 'datagram':
-      receive(state, input, at, effects);
+      receiveHeartbeat(state, input, at, effects);
       break;
     case 'sendFailed':
       reportUnwell(state, input.code, input.now, effects);
@@ -59,12 +59,12 @@ export function stepHeartbeat(state: HeartbeatState, input: HeartbeatInput): Hea
 function nextTickAt(state: HeartbeatState, now: Millis): Millis {
   const { heartbeatMs } = state.tunables;
   if (state.lastTickAt === undefined) return now;
-  let at = state.lastTickAt + LATE_PERIODS * heartbeatMs;
+  let at = state.lastTickAt + LATE_AFTER_PERIODS * heartbeatMs;
   for (const link of state.links.active) {
-    const lateAt = link.peer.watch ? silentSince(link) + state.stalledMs + LATE_PERIODS * heartbeatMs : at;
+    const lateAt = link.peer.watch ? silentSince(link) + state.stalledMs + LATE_AFTER_PERIODS * heartbeatMs : at;
     at = Math.min(at, link.beatAt, link.feelAt, lateAt);
   }
-  return Math.max(at, state.lastTickAt + TICK_MS, now);
+  return Math.max(at, state.lastTickAt + HEARTBEAT_TICK_MS, now);
 }
 
 /**
@@ -72,9 +72,9 @@ function nextTickAt(state: HeartbeatState, now: Millis): Millis {
  * after a freeze a waiting datagram may come before the tick.
  */
 function noteStall(state: HeartbeatState, now: Millis): void {
-  if (state.lastTickAt === undefined || now - state.tickAt <= STALL_MS) return;
+  if (state.lastTickAt === undefined || now - state.tickAt <= STALL_THRESHOLD_MS) return;
   // The freeze may have begun soon after the last input, long before the tick was due.
-  const stalledMs = now - Math.min(state.tickAt, state.lastInputAt + TICK_MS);
+  const stalledMs = now - Math.min(state.tickAt, state.lastInputAt + HEARTBEAT_TICK_MS);
   state.stalledMs += stalledMs;
   state.stalledSinceTickMs += stalledMs;
   state.stall = { from: state.lastInputAt, to: now };
@@ -83,7 +83,7 @@ function noteStall(state: HeartbeatState, now: Millis): void {
   for (const link of state.links.active) link.sent = [];
 }
 
-function tick(state: HeartbeatState, input: InputOf<'tick'>, at: Moment, effects: HeartbeatEffect[]): void {
+function tick(state: HeartbeatState, input: HeartbeatInputOf<'tick'>, at: HeartbeatTime, effects: HeartbeatEffect[]): void {
   state.lastTickAt = at.now;
   // The main loop was frozen together with this worker, and that time does not count as its own stall.
   const stalledMs = Math.max(0, input.mainAgeMs - state.stalledSinceTickMs);
@@ -93,9 +93,9 @@ function tick(state: HeartbeatState, input: InputOf<'tick'>, at: Moment, effects
   state.stalledSinceTickMs = 0;
   for (const link of state.links.active) {
     if (link.peer.beat && at.now >= link.beatAt) {
-      send(state, link, 'beat', input, effects);
+      sendHeartbeat(state, link, 'beat', input, effects);
       reportLoad(state, effects);
-      link.beatAt = at.now + untilRoundMs(input.wall, state.tunables.heartbeatMs);
+      link.beatAt = at.now + msUntilAlignedTick(input.wall, state.tunables.heartbeatMs);
     }
     if (link.peer.watch) watch(state, link, input, at, effects);
   }
@@ -110,26 +110,26 @@ function reportLoad(state: HeartbeatState, effects: HeartbeatEffect[]): void {
 }
 
 /** The live time since which a watched peer has sent nothing. */
-const silentSince = ({ watchedLive = 0, heardLive = watchedLive }: Link): Millis =>
+const silentSince = ({ watchedLive = 0, heardLive = watchedLive }: HeartbeatLink): Millis =>
   Math.max(watchedLive, heardLive);
 
 function watch(
   state: HeartbeatState,
-  link: Link,
-  input: InputOf<'tick'>,
-  { now, live }: Moment,
+  link: HeartbeatLink,
+  input: HeartbeatInputOf<'tick'>,
+  { now, live }: HeartbeatTime,
   effects: HeartbeatEffect[],
 ): void {
   const forMs = live - silentSince(link);
   const { heartbeatMs, silenceCeilingMs } = state.tunables;
-  const isLate = forMs > LATE_PERIODS * heartbeatMs && forMs < silenceCeilingMs;
-  if (isLate && now - link.lateFeelerAt >= LATE_FEELER_MS) {
+  const isLate = forMs > LATE_AFTER_PERIODS * heartbeatMs && forMs < silenceCeilingMs;
+  if (isLate && now - link.lateFeelerAt >= LATE_PEER_FEELER_MS) {
     link.lateFeelerAt = now;
-    send(state, link, 'feeler', input, effects);
+    sendHeartbeat(state, link, 'feeler', input, effects);
   }
-  if (forMs <= silenceAfterMs(link.arrivals, state.tunables)) return;
+  if (forMs <= silenceThresholdMs(link.arrivals, state.tunables)) return;
   if (link.silentNextAt !== undefined && now < link.silentNextAt) return;
-  link.silentNextAt = now + REPEAT_MS;
+  link.silentNextAt = now + SILENT_REPORT_REPEAT_MS;
   // Go back to the address in the feed. The last datagram may have come from another machine with the peer's
   // key.
   if (link.peer.address !== '') {
@@ -140,19 +140,19 @@ function watch(
 }
 
 /** Sends feelers to failed hosts, the longest overdue first, so that each gets its turn. */
-function feelFailed(state: HeartbeatState, input: InputOf<'tick'>, effects: HeartbeatEffect[]): void {
+function feelFailed(state: HeartbeatState, input: HeartbeatInputOf<'tick'>, effects: HeartbeatEffect[]): void {
   const due = state.links.active.filter((link) => link.peer.feel && input.now >= link.feelAt);
   if (due.length > FEELERS_PER_TICK) due.sort((a, b) => a.feelAt - b.feelAt);
   for (const link of due.slice(0, FEELERS_PER_TICK)) {
-    link.feelAt = input.now + feelerEveryMs(input.now - link.feelSince);
-    send(state, link, 'feeler', input, effects);
+    link.feelAt = input.now + feelerIntervalMs(input.now - link.feelSince);
+    sendHeartbeat(state, link, 'feeler', input, effects);
   }
 }
 
 function reportUnwell(state: HeartbeatState, code: string, now: Millis, effects: HeartbeatEffect[]): void {
   const before = state.unwellAt.get(code);
   // The peer's kernel refused the datagram, so its host lives. The core's own probes find that out.
-  if (code === 'ECONNREFUSED' || (before !== undefined && now - before < REPEAT_MS)) return;
+  if (code === 'ECONNREFUSED' || (before !== undefined && now - before < SILENT_REPORT_REPEAT_MS)) return;
   state.unwellAt.set(code, now);
   effects.push({ kind: 'report', report: 'unwell', code });
 }

@@ -26,12 +26,12 @@
  *                datagram for one host cannot be replayed to another nor reflected to its sender
  */
 import type { HostId } from '../../base/identity.ts';
-import type { Load } from '../../base/load.ts';
+import type { HostLoad } from '../../base/load.ts';
 import { hash32 } from '../../base/random.ts';
 import type { Millis } from '../../base/time.ts';
-import type { Digest, PairMac } from './types.ts';
+import type { HeartbeatDigest, PairMac } from './types.ts';
 
-export const MAX_PACKET_BYTES = 160;
+export const MAX_HEARTBEAT_BYTES = 160;
 export const TAG_BYTES = 8;
 const VERSION = 1;
 const PREFIX_LENGTH = 8;
@@ -48,7 +48,7 @@ export type PacketType = (typeof TYPES)[number];
 export interface RelayedLoad {
   /** hash32 of the host's id */
   short: number;
-  load: Load;
+  load: HostLoad;
   ageMs: Millis;
 }
 
@@ -60,13 +60,13 @@ export interface HeartbeatPacket {
   starts: number;
   counter: number;
   incarnation: number;
-  digest: Digest;
+  digest: HeartbeatDigest;
   mainAgeMs: Millis;
   wall: Millis;
   echo: number;
   /** undefined: nothing to echo, or held too long to measure a round trip */
   echoDelayMs: Millis | undefined;
-  load: Load;
+  load: HostLoad;
   relayed: RelayedLoad[];
 }
 
@@ -77,15 +77,15 @@ export interface OpenedPacket {
 }
 
 /** The part of an id that names the sender in a datagram. */
-export const idPrefix = (host: HostId): string => host.slice(0, PREFIX_LENGTH).padEnd(PREFIX_LENGTH, '\0');
+export const hostIdPrefix = (host: HostId): string => host.slice(0, PREFIX_LENGTH).padEnd(PREFIX_LENGTH, '\0');
 /** The part of an id that goes with a relayed load. */
-export const idShort = (host: HostId): number => hash32(host);
+export const hostIdHash = (host: HostId): number => hash32(host);
 
 /**
  * Buffer for the bytes that a tag covers, used for one datagram after the other. A new array for each would
  * cost more than all the rest. An id has 25 characters.
  */
-const signed = new Uint8Array(MAX_PACKET_BYTES + 64);
+const signed = new Uint8Array(MAX_HEARTBEAT_BYTES + 64);
 const signedView = new DataView(signed.buffer);
 
 /** Makes the datagram for one receiver. Returns undefined if there is no key for it. */
@@ -118,7 +118,7 @@ export function isAuthentic(
  * of an unknown version or type.
  */
 export function openPacket(bytes: Uint8Array): OpenedPacket | undefined {
-  if (bytes.length < MIN_PACKET_BYTES || bytes.length > MAX_PACKET_BYTES) return undefined;
+  if (bytes.length < MIN_PACKET_BYTES || bytes.length > MAX_HEARTBEAT_BYTES) return undefined;
   const body = bytes.subarray(0, bytes.length - TAG_BYTES);
   const type = TYPES[body[1]! - 1];
   const relays = body[53]!;
@@ -188,14 +188,14 @@ function decodeBody(bytes: Uint8Array, type: PacketType, relays: number): Heartb
   };
 }
 
-function putLoad(view: DataView, offset: number, load: Load): void {
+function putLoad(view: DataView, offset: number, load: HostLoad): void {
   const cpu = saturate(load.cpuMille, 0x3ff);
   const memory = saturate(load.memoryMille, 0x3ff);
   view.setUint8(offset, cpu >>> 2);
   view.setUint32(offset + 1, (cpu & 3) * 2 ** 30 + memory * 2 ** 20 + saturate(load.containers, 0xfffff));
 }
 
-function getLoad(bytes: Uint8Array, offset: number): Load {
+function getLoad(bytes: Uint8Array, offset: number): HostLoad {
   const low = uint32(bytes, offset + 1);
   return {
     cpuMille: bytes[offset]! * 4 + (low >>> 30),
@@ -206,11 +206,11 @@ function getLoad(bytes: Uint8Array, offset: number): Load {
 
 const FULL = 128;
 
-const diskByte = ({ disk }: Load): number =>
+const diskByte = ({ disk }: HostLoad): number =>
   disk ? Math.min(100, Math.round(disk.usedMille / 10)) + 1 + (disk.isFull ? FULL : 0) : 0;
 
 /** `at`: 0 for the sender, then the relayed hosts in their order. */
-function getDisk(bytes: Uint8Array, relays: number, at: number): Pick<Load, 'disk'> {
+function getDisk(bytes: Uint8Array, relays: number, at: number): Pick<HostLoad, 'disk'> {
   const offset = RELAYS_OFFSET + relays * RELAY_BYTES + at;
   const byte = bytes[offset] ?? 0;
   const percent = Math.min(100, (byte % FULL) - 1);

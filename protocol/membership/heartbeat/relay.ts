@@ -3,10 +3,10 @@
  * bytes (rule R11).
  */
 import type { HostId } from '../../base/identity.ts';
-import type { Load } from '../../base/load.ts';
+import type { HostLoad } from '../../base/load.ts';
 import type { Millis } from '../../base/time.ts';
-import type { Link, Links } from './link.ts';
-import { idShort, type RelayedLoad } from './packet.ts';
+import type { HeartbeatLink, HeartbeatLinks } from './link.ts';
+import { hostIdHash, type RelayedLoad } from './packet.ts';
 
 const RELAYS_PER_BEAT = 3;
 /**
@@ -17,7 +17,7 @@ const RELAY_CYCLE = 15;
 const MAX_RELAY_AGE_MS = 60_000;
 
 /** Picks the next loads for one receiver, in turn, and moves its cursor on. */
-export function pickRelays(links: Links, receiver: Link, now: Millis): RelayedLoad[] {
+export function pickRelayedLoads(links: HeartbeatLinks, receiver: HeartbeatLink, now: Millis): RelayedLoad[] {
   if (links.fullMesh) return [];
   const picked: RelayedLoad[] = [];
   const cycle = Math.max(RELAY_CYCLE, links.active.length);
@@ -25,7 +25,7 @@ export function pickRelays(links: Links, receiver: Link, now: Millis): RelayedLo
     const link = links.active[(receiver.relayCursor + i) % cycle];
     if (link?.load === undefined || link === receiver) continue;
     const ageMs = now - link.loadAt;
-    if (ageMs <= MAX_RELAY_AGE_MS) picked.push({ short: idShort(link.peer.host), load: link.load, ageMs });
+    if (ageMs <= MAX_RELAY_AGE_MS) picked.push({ short: hostIdHash(link.peer.host), load: link.load, ageMs });
   }
   receiver.relayCursor = (receiver.relayCursor + RELAYS_PER_BEAT) % cycle;
   return picked;
@@ -35,11 +35,11 @@ export function pickRelays(links: Links, receiver: Link, now: Millis): RelayedLo
  * Returns the relayed loads of known hosts that this host does not watch, unless it has heard a newer load
  * directly.
  */
-export function readRelays(
-  links: Links,
+export function readRelayedLoads(
+  links: HeartbeatLinks,
   relayed: RelayedLoad[],
   now: Millis,
-): { host: HostId; load: Load; ageMs: Millis }[] {
+): { host: HostId; load: HostLoad; ageMs: Millis }[] {
   return relayed.flatMap(({ short, load, ageMs }) => {
     const link = links.byShort.get(short);
     if (!link || ageMs > MAX_RELAY_AGE_MS || link.peer.watch) return [];

@@ -1,8 +1,8 @@
 /** Makes and sends the heartbeat machine's datagrams. */
 import type { Millis } from '../../base/time.ts';
-import type { Link } from './link.ts';
-import { type HeartbeatPacket, idPrefix, type PacketType, sealPacket } from './packet.ts';
-import { pickRelays } from './relay.ts';
+import type { HeartbeatLink } from './link.ts';
+import { type HeartbeatPacket, hostIdPrefix, type PacketType, sealPacket } from './packet.ts';
+import { pickRelayedLoads } from './relay.ts';
 import type { HeartbeatState } from './state.ts';
 import type { HeartbeatEffect } from './types.ts';
 
@@ -13,9 +13,9 @@ const SENT_KEPT = 8;
  * Only regular heartbeats carry relayed loads, so an answer is never longer than the feeler that asked for
  * it.
  */
-export function send(
+export function sendHeartbeat(
   state: HeartbeatState,
-  link: Link,
+  link: HeartbeatLink,
   type: PacketType,
   { now, wall }: { now: Millis; wall: Millis },
   effects: HeartbeatEffect[],
@@ -25,7 +25,7 @@ export function send(
   const packet: HeartbeatPacket = {
     ...state.feed,
     type,
-    sender: idPrefix(state.identity.self),
+    sender: hostIdPrefix(state.identity.self),
     epoch: state.identity.epoch,
     starts: state.identity.starts,
     counter,
@@ -33,7 +33,7 @@ export function send(
     wall,
     echo: link.last?.counter ?? 0,
     echoDelayMs: link.last === undefined ? undefined : now - link.last.at,
-    relayed: type === 'beat' ? pickRelays(state.links, link, now) : [],
+    relayed: type === 'beat' ? pickRelayedLoads(state.links, link, now) : [],
   };
   const bytes = sealPacket(packet, link.peer.host, state.mac);
   if (bytes === undefined) return;

@@ -1,7 +1,7 @@
 /** The state of the heartbeat machine. Each worker has one machine. */
-import type { Load } from '../../base/load.ts';
+import type { HostLoad } from '../../base/load.ts';
 import type { Millis } from '../../base/time.ts';
-import { createLinks, type Links } from './link.ts';
+import { createHeartbeatLinks, type HeartbeatLinks } from './link.ts';
 import type { HeartbeatTunables } from './timing.ts';
 import type { HeartbeatFeed, HeartbeatIdentity, HeartbeatInput, PairMac } from './types.ts';
 
@@ -30,10 +30,10 @@ export interface HeartbeatState {
    * here
    */
   counter: number;
-  links: Links;
+  links: HeartbeatLinks;
   feed: Omit<HeartbeatFeed, 'peers'>;
   /** the own load in the last heartbeats */
-  sentLoad: Load | undefined;
+  sentLoad: HostLoad | undefined;
   mainAgeMs: Millis;
   readOnlySince: Millis | undefined;
   lastInputAt: Millis;
@@ -48,7 +48,7 @@ export interface HeartbeatState {
   unwellAt: Map<string, Millis>;
 }
 
-export type InputOf<K extends HeartbeatInput['kind']> = Extract<HeartbeatInput, { kind: K }>;
+export type HeartbeatInputOf<K extends HeartbeatInput['kind']> = Extract<HeartbeatInput, { kind: K }>;
 
 /** `afterCounter`: the last counter that was used since this start of the agent. */
 export function createHeartbeat(
@@ -68,7 +68,7 @@ export function createHeartbeat(
     tunables,
     counters: { sent: 0, accepted: 0, malformed: 0, unknown: 0, own: 0, badTag: 0, replayed: 0, flooded: 0 },
     counter: afterCounter,
-    links: createLinks(),
+    links: createHeartbeatLinks(),
     feed: { digest: [0, 0], incarnation: 0, load: { cpuMille: 0, memoryMille: 0, containers: 0 } },
     sentLoad: undefined,
     mainAgeMs: 0,

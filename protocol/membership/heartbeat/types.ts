@@ -1,19 +1,19 @@
 /** Inputs and effects of the heartbeat machine, which runs in a worker thread beside the core (rule V7). */
 import type { HostId, MeshId } from '../../base/identity.ts';
-import type { Load } from '../../base/load.ts';
+import type { HostLoad } from '../../base/load.ts';
 import type { Millis } from '../../base/time.ts';
 
 /** 64 bits as two unsigned 32-bit halves. */
-export type Digest = [high: number, low: number];
+export type HeartbeatDigest = [high: number, low: number];
 
 /** The core sends this to the machine whenever it changes. */
 export interface HeartbeatFeed {
   /** the list and its entries are immutable, so the machine skips entries that it has seen */
   peers: readonly HeartbeatPeer[];
-  digest: Digest;
+  digest: HeartbeatDigest;
   /** the host's own incarnation */
   incarnation: number;
-  load: Load;
+  load: HostLoad;
   /**
    * the store is read-only: this host can neither bid nor release a claim, so it counts as stalled (rule V19)
    */
@@ -59,7 +59,7 @@ export interface HeartbeatIdentity {
  * Returns the start count to continue with. Both the machine and the shell, which keeps the count across
  * restarts, use this.
  */
-export const startsAbove = (counted: number, given: number): number => Math.max(counted + 2, given);
+export const startCountAbove = (counted: number, given: number): number => Math.max(counted + 2, given);
 
 export type HeartbeatInput = { now: Millis; wall: Millis } & (
   | { kind: 'feed'; feed: HeartbeatFeed }
@@ -90,21 +90,21 @@ export type HeartbeatReport =
       at: Millis;
       address: string;
       port: number;
-      digest: Digest;
+      digest: HeartbeatDigest;
       incarnation: number;
       mainAgeMs: Millis;
       /** the sender's wall clock minus this host's */
       clockOffsetMs: Millis;
-      load: Load;
+      load: HostLoad;
       /** loads of hosts that are no neighbours, passed on within a fixed number of bytes (rule R11) */
-      relayed: { host: HostId; load: Load; ageMs: Millis }[];
+      relayed: { host: HostId; load: HostLoad; ageMs: Millis }[];
       /** smoothed round trip; undefined before the first echo */
       rttMs?: Millis;
     }
   /** a watched peer was silent for longer than its link usually is; repeated each second */
   | { report: 'silent'; host: HostId; forMs: Millis }
   /** heartbeats have just carried this load of this host for the first time */
-  | { report: 'load-sent'; load: Load }
+  | { report: 'load-sent'; load: HostLoad }
   | { report: 'unwell'; code: string };
 
 /**

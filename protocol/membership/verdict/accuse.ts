@@ -10,22 +10,22 @@ import { emit, log, type State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import type { AlertBody } from '../../rows/records/alert.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
-import { ownerBody } from '../../rows/records/table.ts';
+import { bodyByOrigin } from '../../rows/records/table.ts';
 import { writeRow } from '../../rows/records/write.ts';
-import { neighboursOf, observersIn } from './observers.ts';
-import { connect, OTHER_SITE_MS } from './probe.ts';
+import { neighboursOf, currentObservers } from './observers.ts';
+import { startTcpProbe, OTHER_SITE_CONNECT_MS } from './probe.ts';
 import { isAtOtherSite } from './sites.ts';
 import type { HostProbe, PeerState } from './state.ts';
 import {
   alertsAbout,
   isHeard,
-  isObjectedTo,
+  hasObjection,
   isRecordOfOtherStart,
   isStartWindowOver,
   reportsStalled,
 } from './verdict.ts';
-import { hostBody, hostName, hostState, nearPeerOf, nearPeers, peerOf, viewOf } from './view.ts';
-import { dialAddressOf } from './way.ts';
+import { hostBody, hostName, hostState, touchDirectPeer, directPeers, peerOf, membershipView } from './view.ts';
+import { dialAddressOf } from './reachability.ts';
 
 const SECOND_REFUSAL_MS = 300;
 const FIRST_PAUSE_MS = 1_000;
@@ -36,11 +36,11 @@ const UNKNOWN_PAUSE_MS = 5_000;
 const NEAR_MS = 20_000;
 
 export const isObserver = (state: State, host: HostId): boolean =>
-  observersIn(state, host).includes(state.self);
+  currentObservers(state, host).includes(state.self);
 
 /** Handles the report of the heartbeat machine that an observed host has been silent for `forMs`. */
 export function onSilent(state: State, host: HostId, forMs: Millis): void {
-  const peer = nearPeerOf(state, host);
+  const peer = touchDirectPeer(state, host);
   peer.silentMs = forMs;
   if (peer.hostProbe || !hostBody(state, host) || ['failed', 'left'].includes(hostState(state, host))) return;
   const { loneVerdictMs, confirmMs } = state.config.tunables;
@@ -50,7 +50,7 @@ export function onSilent(state: State, host: HostId, forMs: Millis): void {
 
 /** Probes a host whose connection ended. Its kernel may already refuse connects, long before heartbeats are missed. */
 export function onLinkLost(state: State, host: HostId): void {
-  const peer = nearPeerOf(state, host);
+  const peer = touchDirectPeer(state, host);
   log(state, 'info', `link to ${hostName(state, host)} closed`, { peer: host });
   if (peer.hostProbe || !isObserver(state, host) || ['failed', 'left'].includes(hostState(state, host)))
     return;
@@ -86,7 +86,7 @@ function startHostProbe(state: State, host: HostId, peer: PeerState): void {
 /** Repeats the TCP connects to silent hosts, with growing pauses, and forgets former neighbours. Called on every tick. */
 export function continueHostProbes(state: State): void {
   let isInDoubt = false;
-  for (const [host, peer] of nearPeers(state)) {
+  for (const [host, peer] of directPeers(state)) {
     const { hostProbe } = peer;
     if (!hostProbe && peer.silentMs === 0 && !isHeard(state, peer, NEAR_MS))
       state.membership.near.delete(host);
@@ -122,7 +122,7 @@ function pingLinkedHosts(state: State): void {
  */
 export function pingUnknownHosts(state: State): void {
   if (!isStartWindowOver(state)) return;
-  for (const host of viewOf(state).notAlive) {
+  for (const host of membershipView(state).notAlive) {
     if (hostState(state, host) !== 'unknown') continue;
     const peer = peerOf(state, host);
     if (state.now - peer.pingedAt < UNKNOWN_PAUSE_MS) continue;
@@ -165,14 +165,14 @@ function sendHostProbe(state: State, host: HostId, hostProbe: HostProbe): void {
   // A host behind NAT that has no tunnel is judged by its silence alone.
   if (!at) return hostBody(state, host) && onHostProbed(state, host, 'unreachable');
   hostProbe.probing = true;
-  connect(state, at, probeTimeoutMs(state, host, hostProbe), { about: 'host', host });
+  startTcpProbe(state, at, probeTimeoutMs(state, host, hostProbe), { about: 'host', host });
 }
 
 function probeTimeoutMs(state: State, host: HostId, { isAnswered }: HostProbe): Millis {
   const { confirmMs, loneVerdictMs } = state.config.tunables;
   // The kernel retransmits a lost SYN after one second. Allow time for that if the host answered before.
   if (!isAtOtherSite(state, host)) return isAnswered ? 1.5 * confirmMs : confirmMs;
-  if (isAnswered) return OTHER_SITE_MS;
+  if (isAnswered) return OTHER_SITE_CONNECT_MS;
   // No host may accuse it before `loneVerdictMs` anyway, so the connect may take that long (rule V34).
   return Math.max(confirmMs, loneVerdictMs - peerOf(state, host).silentMs) + confirmMs / 2;
 }
@@ -247,7 +247,7 @@ function unreachableIfFailed(state: State, host: HostId, says: 'stalled' | 'agen
   const peer = peerOf(state, host);
   const hasFailed =
     hostState(state, host) === 'failed' || (peer.heardAt === null && isAccusedAsUnreachable(state, host));
-  return hasFailed && !isObjectedTo(state, host, peer) ? 'unreachable' : says;
+  return hasFailed && !hasObjection(state, host, peer) ? 'unreachable' : says;
 }
 
 const isAccusedAsUnreachable = (state: State, host: HostId): boolean =>
@@ -261,7 +261,7 @@ function writeAlert(state: State, host: HostId, says: AlertBody['says']): void {
   if (hostBody(state, state.self)?.left) return;
   const incarnation = hostBody(state, host)?.incarnation;
   if (incarnation === undefined) return;
-  const ours = ownerBody(state.table, 'alert', host, 'verdict', state.self);
+  const ours = bodyByOrigin(state.table, 'alert', host, 'verdict', state.self);
   if (ours?.incarnation === incarnation && ours.says === says) return;
   const { silentMs } = peerOf(state, host);
   const body = { incarnation, says, silentMs: Math.round(silentMs) };
@@ -283,7 +283,7 @@ export function accuseFailed(state: State, host: HostId): void {
 
 /** Ends the silence of a host after an authentic datagram or a pong that it sent at time `at`. */
 export function onHeard(state: State, host: HostId, at = state.now): void {
-  const peer = nearPeerOf(state, host);
+  const peer = touchDirectPeer(state, host);
   if (peer.heardAt === null || at >= peer.heardAt) {
     peer.heardAt = at;
     peer.ownStallMs = 0;

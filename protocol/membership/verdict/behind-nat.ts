@@ -3,58 +3,58 @@
 import { PUBLIC_ADDRESS_LABEL, SITE_LABEL } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { fewOf } from '../../base/text/few-of.ts';
-import { shellWord } from '../../base/text/shell-word.ts';
+import { shortList } from '../../base/text/few-of.ts';
+import { shellQuote } from '../../base/text/shell-word.ts';
 import { confirmedSiteOf, hasSites, isSameSite, siteOf } from './sites.ts';
-import { hostBody, hostWord, labelsOf, presentHosts, sortedNames } from './view.ts';
-import { outerAddressOf, wayBetween } from './way.ts';
+import { hostBody, hostArgument, labelsOf, presentHosts, sortedNames } from './view.ts';
+import { publicIpOf, reachabilityBetween } from './reachability.ts';
 
-export const ONE_SITE_TEXT = 'only one site can be behind NAT';
+export const ONE_NAT_SITE_MESSAGE = 'only one site can be behind NAT';
 
 /** Lists the hosts whose site label is confirmed, or absent. A site that a worker has given itself must not make other hosts' commands fail (rule S3). */
-export const hostsOfConfirmedSite = (state: State): HostId[] =>
+export const hostsWithConfirmedSite = (state: State): HostId[] =>
   presentHosts(state).filter((host) => siteOf(state, host) === confirmedSiteOf(state, host));
 
 export const hostsBehindNat = (state: State): HostId[] =>
-  hostsOfConfirmedSite(state).filter((host) => outerAddressOf(state, host) === undefined);
+  hostsWithConfirmedSite(state).filter((host) => publicIpOf(state, host) === undefined);
 
 /** True if this host is known to take no connections from the internet, although other hosts are there. */
 export const isBehindNat = (state: State): boolean =>
   state.facts.noCallBack === true ||
-  presentHosts(state).some((host) => wayBetween(state, host, state.self) === 'tunnel');
+  presentHosts(state).some((host) => reachabilityBetween(state, host, state.self) === 'tunnel');
 
 /** Returns the hosts of other sites with which this one can open no connection in either direction. */
 export function hostsOutOfReach(state: State, host: HostId): HostId[] {
-  if (!hasSites(state) || outerAddressOf(state, host) !== undefined) return [];
+  if (!hasSites(state) || publicIpOf(state, host) !== undefined) return [];
   return hostsBehindNat(state).filter((other) => !isSameSite(state, host, other));
 }
 
 /** Returns the site to suggest for a host behind NAT, quoted for a shell. */
-export function siteBehindNat(state: State): string {
+export function suggestedNatSite(state: State): string {
   const sites = hostsBehindNat(state).map((host) => siteOf(state, host));
-  return shellWord(sites.find((site) => site !== '') ?? 'home');
+  return shellQuote(sites.find((site) => site !== '') ?? 'home');
 }
 
 /** Returns why this host cannot join at its site, or null. */
-export function secondSiteText(state: State): string | null {
+export function secondNatSiteError(state: State): string | null {
   const others = hostsOutOfReach(state, state.self);
   if (others[0] === undefined) return null;
   const site = siteOf(state, others[0]);
-  const names = fewOf(sortedNames(state, others));
-  const fix = site === '' ? 'omit --site' : `use --site ${shellWord(site)}`;
-  return `neither this host nor ${names} has a public address, and ${ONE_SITE_TEXT}: ${fix} if they are on one network. A cloud host needs --public-address ADDRESS, or the label ${PUBLIC_ADDRESS_LABEL} once it has joined`;
+  const names = shortList(sortedNames(state, others));
+  const fix = site === '' ? 'omit --site' : `use --site ${shellQuote(site)}`;
+  return `neither this host nor ${names} has a public address, and ${ONE_NAT_SITE_MESSAGE}: ${fix} if they are on one network. A cloud host needs --public-address ADDRESS, or the label ${PUBLIC_ADDRESS_LABEL} once it has joined`;
 }
 
 /** Says what to do about a host that no member can connect to (rule V35). */
-export function callBackAdvice(state: State, host: HostId): string {
+export function unreachableHostAdvice(state: State, host: HostId): string {
   const ports = `open TCP and UDP ${hostBody(state, host)?.port} to it`;
-  const command = `shoal host label ${hostWord(state, host)}`;
-  const hasPublicPeer = presentHosts(state).some((other) => other !== host && outerAddressOf(state, other));
+  const command = `shoal host label ${hostArgument(state, host)}`;
+  const hasPublicPeer = presentHosts(state).some((other) => other !== host && publicIpOf(state, other));
   const isAddressGiven = labelsOf(state, host)[PUBLIC_ADDRESS_LABEL] || hostBody(state, host)?.publicAddress;
   if (!hasPublicPeer) return `${ports}, since --site helps only if another host has a public address`;
   const removal = isAddressGiven ? ` --rm ${PUBLIC_ADDRESS_LABEL}` : '';
   if (siteOf(state, host) === '') {
-    const site = `${SITE_LABEL}=${siteBehindNat(state)}`;
+    const site = `${SITE_LABEL}=${suggestedNatSite(state)}`;
     return `it is behind NAT or a firewall, and has joined without --site. Run \`${command} ${site}${removal}\`, or ${ports}`;
   }
   if (removal) return `its public address lets no connections in. Run \`${command}${removal}\`, or ${ports}`;

@@ -6,13 +6,13 @@ import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { type Hlc, hlcWall, type Millis } from '../../base/time.ts';
 import type { PeerState } from './state.ts';
-import { hostBody, nearPeers } from './view.ts';
+import { hostBody, directPeers } from './view.ts';
 
 /** Clocks heard longer ago than this are ignored: they may have been set since. */
 const FRESH_MS = 10_000;
 
 /** A clock that shows a time before 2025 was never set, however many others agree with it. */
-export const MIN_WALL_MS = 1_735_689_600_000;
+export const EARLIEST_VALID_WALL_MS = 1_735_689_600_000;
 
 export interface HeardClock {
   host: HostId;
@@ -23,7 +23,7 @@ export interface HeardClock {
 /** Lists the clocks of live, recently heard hosts. */
 export function heardClocks(state: State): HeardClock[] {
   const clocks: HeardClock[] = [];
-  for (const [host, peer] of nearPeers(state)) {
+  for (const [host, peer] of directPeers(state)) {
     const { state: seen, heardAt } = peer;
     const isFresh = heardAt !== null && state.now - heardAt < FRESH_MS;
     const offsetMs = clockOffset(state, peer);
@@ -34,13 +34,13 @@ export function heardClocks(state: State): HeardClock[] {
 }
 
 /** Leaves out clocks that are certainly wrong; such hosts use their neighbours' clocks themselves. */
-export const soundClocks = (state: State): HeardClock[] =>
+export const plausibleClocks = (state: State): HeardClock[] =>
   heardClocks(state).filter(
     ({ host, offsetMs }) =>
       !hasGoneBack(state, host, state.wall + offsetMs, state.table.hosts.get(host)?.row.hlc ?? 0),
   );
 
-export const clockOffsets = (state: State): Millis[] => soundClocks(state).map(({ offsetMs }) => offsetMs);
+export const clockOffsets = (state: State): Millis[] => plausibleClocks(state).map(({ offsetMs }) => offsetMs);
 
 /**
  * True if a clock shows a time before `stamp`, which its host has already read or written.

@@ -1,12 +1,12 @@
 /** Each host is well, strained or stalled. It judges its own strain, and records only the names (rule V37). */
 
-import type { HostCondition, Strain } from '../../base/contract/hosts.ts';
+import type { HostCondition, HostStrain } from '../../base/contract/hosts.ts';
 import type { HostId } from '../../base/identity.ts';
-import type { Reading } from '../../base/load.ts';
+import type { LoadReading } from '../../base/load.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { strainsAmong } from '../../base/words/strain.ts';
+import { knownStrains } from '../../base/words/strain.ts';
 import { fullDiskOf } from './full-disk.ts';
 import { hostBody, hostState } from './view.ts';
 
@@ -22,10 +22,10 @@ const EXHAUSTED_AFTER_MS = 10 * MINUTE_MS;
 const EXHAUSTED = 'no-memory';
 
 /** Returns the memory that a host of this size should keep available. */
-export const spareOf = (memoryBytes: number): number =>
+export const spareMemory = (memoryBytes: number): number =>
   Math.min(MAX_SPARE_BYTES, (memoryBytes * SPARE_MILLE) / 1000);
 
-export const availableOf = (memoryBytes: number, memoryMille: number): number =>
+export const availableMemory = (memoryBytes: number, memoryMille: number): number =>
   (memoryBytes * (1000 - memoryMille)) / 1000;
 
 export interface StrainWatch {
@@ -52,10 +52,10 @@ interface Sign {
   beginsAfterMs: Millis;
 }
 
-function signsIn(reading: Reading, memoryBytes: number): Record<Exclude<Strain, 'disk'>, Sign> {
+function signsIn(reading: LoadReading, memoryBytes: number): Record<Exclude<HostStrain, 'disk'>, Sign> {
   const { cpuMille, memoryMille, syncMs = 0, loopDelayMs = 0 } = reading;
-  const available = availableOf(memoryBytes, memoryMille);
-  const spare = spareOf(memoryBytes);
+  const available = availableMemory(memoryBytes, memoryMille);
+  const spare = spareMemory(memoryBytes);
   const delayMs = Math.max(syncMs, loopDelayMs);
   return {
     memory: { isBad: available < spare, isGood: available > 1.5 * spare, beginsAfterMs: MINUTE_MS },
@@ -66,8 +66,8 @@ function signsIn(reading: Reading, memoryBytes: number): Record<Exclude<Strain, 
 }
 
 /** Returns true if this host's strain has changed. */
-export function judgeStrain(state: State, reading: Reading): boolean {
-  const before = strainToRecord(state) ?? [];
+export function updateOwnStrain(state: State, reading: LoadReading): boolean {
+  const before = strainForRecord(state) ?? [];
   const signs = signsIn(reading, hostBody(state, state.self)?.memoryBytes ?? 0);
   const names: string[] = [];
   for (const [name, sign] of Object.entries(signs))
@@ -94,7 +94,7 @@ function followSign({ now, local }: State, name: string, sign: Sign, wasStrained
  * Returns true if a lack of memory has lasted, or has cost a process. Kills count only during a shortage, since the
  * kernel also counts those at a container's own limit. The peaks of a build do not add up.
  */
-function followShortage({ now, local: { strain } }: State, reading: Reading, memory: Sign): boolean {
+function followShortage({ now, local: { strain } }: State, reading: LoadReading, memory: Sign): boolean {
   const hasKilled = strain.shortSince !== null && reading.oomKills !== strain.oomKills;
   strain.oomKills = reading.oomKills;
   if (memory.isGood) strain.shortSince = null;
@@ -103,7 +103,7 @@ function followShortage({ now, local: { strain } }: State, reading: Reading, mem
 }
 
 /** A strain outlasts a restart of the agent, but not a reboot. */
-export function strainToRecord(state: State): string[] | undefined {
+export function strainForRecord(state: State): string[] | undefined {
   const held = hostBody(state, state.self);
   const names = state.local.strain.names ?? (held?.boot === state.facts.boot ? held.strain : undefined);
   return names?.length ? names : undefined;
@@ -112,12 +112,12 @@ export function strainToRecord(state: State): string[] | undefined {
 export function conditionOf(
   state: State,
   host: HostId,
-): { condition: HostCondition | null; strain: Strain[] } {
+): { condition: HostCondition | null; strain: HostStrain[] } {
   const isReadOnly = host === state.self && state.commands.readOnly !== null;
   const seen = isReadOnly ? 'stalled' : hostState(state, host);
   if (seen !== 'alive' && seen !== 'suspect' && seen !== 'stalled') return { condition: null, strain: [] };
   const recorded = hostBody(state, host)?.strain ?? [];
-  const strain = strainsAmong(fullDiskOf(state, host) ? [...recorded, 'disk'] : recorded);
+  const strain = knownStrains(fullDiskOf(state, host) ? [...recorded, 'disk'] : recorded);
   if (seen === 'stalled') return { condition: 'stalled', strain };
   return { condition: strain.length > 0 ? 'strained' : 'well', strain };
 }
@@ -126,5 +126,5 @@ export const isOutOfMemory = (state: State, host: HostId): boolean =>
   hostBody(state, host)?.strain?.includes(EXHAUSTED) === true && conditionOf(state, host).condition !== null;
 
 /** Returns the strains that make a host answer late. */
-export const overloadOf = (state: State, host: HostId): Strain[] =>
+export const overloadStrains = (state: State, host: HostId): HostStrain[] =>
   conditionOf(state, host).strain.filter((name) => name !== 'disk');

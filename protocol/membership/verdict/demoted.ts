@@ -5,7 +5,7 @@ import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { isWorker } from '../../rows/records/member.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
-import { hostName, hostWord, knownHosts, labelsOf } from './view.ts';
+import { hostName, hostArgument, knownHosts, labelsOf } from './view.ts';
 
 export const isDemotedOperator = (state: State, host: HostId): boolean =>
   labelsOf(state, host)[ROLE_LABEL] === 'worker' &&
@@ -13,7 +13,7 @@ export const isDemotedOperator = (state: State, host: HostId): boolean =>
   !isRemovedHost(state.table, host);
 
 export const demotionAdvice = (state: State, host: HostId): string =>
-  `to revoke those rights, run \`shoal host rm --force ${hostWord(state, host)}\` on another host, and let the removed host join again as a worker`;
+  `to revoke those rights, run \`shoal host rm --force ${hostArgument(state, host)}\` on another host, and let the removed host join again as a worker`;
 
 export const demotionText = (state: State, host: HostId, subject = hostName(state, host)): string =>
   `${subject} is demoted, but keeps the rights of an operator: ${demotionAdvice(state, host)}`;

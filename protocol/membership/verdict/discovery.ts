@@ -5,8 +5,8 @@
  * answers there still has to prove its identity.
  */
 
-import { spend } from '../../base/budget.ts';
-import type { Address, HostId } from '../../base/identity.ts';
+import { spendBudget } from '../../base/budget.ts';
+import type { SocketAddress, HostId } from '../../base/identity.ts';
 import { emit, log, type State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { decode, encode } from '../../base/wire/codec.ts';
@@ -15,18 +15,18 @@ import { isRemovedHost } from '../../rows/records/merge.ts';
 import { decodeChain } from '../../rows/trust/certificate.ts';
 import { keyId } from '../../rows/trust/crypto.ts';
 import { type MemberIdentity, memberFromChain } from '../../rows/trust/members.ts';
-import { feelerEveryMs } from '../heartbeat/timing.ts';
+import { feelerIntervalMs } from '../heartbeat/timing.ts';
 import {
-  addressOf,
+  hostAddressOf,
   hostBody,
   hostState,
   isKnownHost,
   knownHosts,
   liveHosts,
-  noteChanged,
-  viewOf,
+  noteHostChanged,
+  membershipView,
 } from './view.ts';
-import { dialAddressOf } from './way.ts';
+import { dialAddressOf } from './reachability.ts';
 
 /**
  * Pause between announcements while no host is missing. Hosts announce even then, to test that multicast
@@ -46,12 +46,12 @@ const DIAL = { perSecond: 1 / 3, atOnce: 1 };
  * Announces this host when it is time. Connected hosts take turns, since a host that finds one of them finds
  * all. Called about once a second.
  */
-export function seekMissing(state: State): void {
+export function seekMissingHosts(state: State): void {
   const { discovery, startedAt } = state.membership;
   if (state.now - startedAt < FIRST_MS) return;
   const since = missingSince(state);
   const pauseMs =
-    since === null ? ANNOUNCE_MS : feelerEveryMs(state.now - since) * Math.max(1, liveHosts(state).length);
+    since === null ? ANNOUNCE_MS : feelerIntervalMs(state.now - since) * Math.max(1, liveHosts(state).length);
   if (state.now - discovery.announcedAt < pauseMs) return;
   const isNeedless = since === null && discovery.heardSinceTurn.size >= ENOUGH_HEARD;
   discovery.announcedAt = state.now;
@@ -64,7 +64,7 @@ export function seekMissing(state: State): void {
 /** Returns when the most recently missed host went missing; null if none is missing. */
 function missingSince(state: State): Millis | null {
   const { startedAt, peers } = state.membership;
-  const { known, notAlive } = viewOf(state);
+  const { known, notAlive } = membershipView(state);
   if (known.every((host) => host === state.self))
     return state.gossip.peers.size === 0 && wasAdmitted(state) ? startedAt : null;
   const missing = notAlive.filter((host) => isMissing(state, host));
@@ -86,7 +86,7 @@ function isMissing(state: State, host: HostId): boolean {
  */
 const wasAdmitted = ({ identity }: State): boolean => decodeChain(identity.chain).length > 1;
 
-const linkedAddresses = (state: State): Address[] =>
+const linkedAddresses = (state: State): SocketAddress[] =>
   [state.self, ...state.gossip.peers.keys()].flatMap((host) => dialAddressOf(state, host) ?? []);
 
 const DOMAIN = 'shoal here 1';
@@ -120,7 +120,7 @@ export function hearAnnouncement(state: State, announcement: Uint8Array, address
     ? isMissing(state, host) || hostState(state, host) === 'left'
     : !state.gossip.peers.has(host);
   if (!isWanted) return;
-  if (!spend(state.gossip.budgets, `dial ${host}`, 1, state.now, DIAL)) return;
+  if (!spendBudget(state.gossip.budgets, `dial ${host}`, 1, state.now, DIAL)) return;
   log(state, 'info', 'a missing host has announced itself on this network: dialling it', {
     peer: host,
     address,
@@ -145,20 +145,20 @@ function readAnnouncement(state: State, announcement: Uint8Array): { host: HostI
 }
 
 /** Notes the address at which a missing host was reached, whatever its record says. Its heartbeats then go there. */
-export function noteLinkedAt(state: State, host: HostId, at: Address): void {
+export function noteFoundAddress(state: State, host: HostId, at: SocketAddress): void {
   const peer = state.membership.peers.get(host);
   if (!peer || !isMissing(state, host)) return;
-  const known = addressOf(state, host);
+  const known = hostAddressOf(state, host);
   if (known?.address === at.address && known.port === at.port) return;
   peer.heardFrom = at;
-  noteChanged(state, host);
+  noteHostChanged(state, host);
 }
 
 /**
  * Returns a warning if the hosts would not find each other after all of them got new addresses
  * at once; null if they would.
  */
-export function discoveryText(state: State): string | null {
+export function discoveryWarning(state: State): string | null {
   const { startedAt, discovery } = state.membership;
   const isAlone = knownHosts(state).length < 2;
   if (isAlone || discovery.heardAny || state.config.hasSeeds || state.now - startedAt < 2 * ANNOUNCE_MS)
@@ -170,7 +170,7 @@ export function discoveryText(state: State): string | null {
 }
 
 function warnOnce(state: State): void {
-  const text = discoveryText(state);
+  const text = discoveryWarning(state);
   if (!text || state.membership.discovery.isWarned) return;
   state.membership.discovery.isWarned = true;
   log(state, 'warn', text);

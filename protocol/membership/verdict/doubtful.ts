@@ -4,12 +4,12 @@
  */
 
 import type { HostId } from '../../base/identity.ts';
-import { isListed } from '../../base/sorted-list.ts';
+import { isInSortedList } from '../../base/sorted-list.ts';
 import type { State } from '../../base/state.ts';
-import { isUnattended } from './endpoints.ts';
-import { OPEN } from './state.ts';
-import { alertsAbout, isAccused, isStillFailed, reportsStalled, trustsObservers } from './verdict.ts';
-import { hostBody, hostState, isKnownHost, nearPeers, viewOf } from './view.ts';
+import { lacksAgentOrEngine } from './endpoints.ts';
+import { GRACE_OVER } from './state.ts';
+import { alertsAbout, isAccused, isStillFailed, reportsStalled, isObserverSilenceTrusted } from './verdict.ts';
+import { hostBody, hostState, isKnownHost, directPeers, membershipView } from './view.ts';
 
 /** A host counts as lately started for this long after its time to resume tasks, so that two more reviews see it. */
 const AFTER_START_MS = 2_000;
@@ -19,12 +19,12 @@ const AFTER_START_MS = 2_000;
  * list has the subjects of those rows and all hosts whose verdicts rest on votes. A host that is alive and
  * not accused stays alive whatever other hosts do.
  */
-export function doubtfulHosts(state: State): readonly HostId[] {
+export function hostsToRejudge(state: State): readonly HostId[] {
   const { membership, table, self } = state;
   const isNews = membership.judgedAt !== table.hostChanges;
   if (!isNews && membership.isCertain) return [];
-  const { notAlive } = viewOf(state);
-  const stalled = nearPeers(state).flatMap(([host, peer]) => (reportsStalled(state, peer) ? [host] : []));
+  const { notAlive } = membershipView(state);
+  const stalled = directPeers(state).flatMap(([host, peer]) => (reportsStalled(state, peer) ? [host] : []));
   const watched = [...notAlive, ...membership.doubted].filter((host) => !isUnheardOf(state, host));
   const hosts = [...new Set([self, ...watched, ...stalled, ...table.unjudged])]
     .filter((host) => isKnownHost(state, host))
@@ -46,12 +46,12 @@ export function doubtfulHosts(state: State): readonly HostId[] {
 function isUnheardOf(state: State, host: HostId): boolean {
   const peer = state.membership.peers.get(host);
   if (peer?.state !== 'unknown' || peer.heardAt !== null || peer.load !== null) return false;
-  return peer.failedIncarnation === null && !trustsObservers(state, host) && !isAccused(state, host);
+  return peer.failedIncarnation === null && !isObserverSilenceTrusted(state, host) && !isAccused(state, host);
 }
 
 function isCertain(state: State, host: HostId): boolean {
   const body = hostBody(state, host);
-  if (!body || isUnattended(state, host)) return false;
+  if (!body || lacksAgentOrEngine(state, host)) return false;
   if (host === state.self) return !isAccused(state, host) && state.membership.accusedAt === null;
   const peer = state.membership.peers.get(host);
   switch (peer?.state) {
@@ -62,7 +62,7 @@ function isCertain(state: State, host: HostId): boolean {
     case 'failed':
       // A milder accusation or an objection counts only while news of its writer arrives, so it
       // may still change the verdict.
-      return peer.opensAt === OPEN && isStillFailed(state, body, peer) && !isContradicted(state, host);
+      return peer.opensAt === GRACE_OVER && isStillFailed(state, body, peer) && !isContradicted(state, host);
     default:
       return false;
   }
@@ -76,12 +76,12 @@ const isContradicted = (state: State, host: HostId): boolean =>
  * Returns true if a host is in doubt, or has started lately. Its state and the status of its claims can then
  * change by timeout alone.
  */
-export function isUnsettled(state: State): boolean {
+export function mayVerdictsTimeOut(state: State): boolean {
   const { engineGone, lastStartAt } = state.membership;
-  const { members, notAlive } = viewOf(state);
+  const { members, notAlive } = membershipView(state);
   return (
     state.now - lastStartAt < state.config.tunables.adoptMs + AFTER_START_MS ||
-    [...engineGone.keys()].some((host) => isListed(members, host)) ||
+    [...engineGone.keys()].some((host) => isInSortedList(members, host)) ||
     notAlive.some((host) => !['failed', 'left'].includes(hostState(state, host)))
   );
 }

@@ -6,24 +6,24 @@
  * slot opens a few seconds later. A container without such a port is tried at its own address (rule V21).
  */
 
-import { blockWith } from '../../base/addresses/range.ts';
-import type { Address, HostId } from '../../base/identity.ts';
+import { ipBlockOf } from '../../base/addresses/range.ts';
+import type { SocketAddress, HostId } from '../../base/identity.ts';
 import type { ProbeOutcome } from '../../base/input.ts';
-import { isListed } from '../../base/sorted-list.ts';
+import { isInSortedList } from '../../base/sorted-list.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { type ClaimBody, hasWon, isHealthy } from '../../rows/records/claim.ts';
-import type { Entry } from '../../rows/records/kind.ts';
-import { claimsOfOrigin, entriesOf, ownerBody } from '../../rows/records/table.ts';
+import type { RowEntry } from '../../rows/records/kind.ts';
+import { claimsOfOrigin, entriesOf, bodyByOrigin } from '../../rows/records/table.ts';
 import { writeRow } from '../../rows/records/write.ts';
 import { isObserver } from './accuse.ts';
-import { connect, OTHER_SITE_MS } from './probe.ts';
+import { startTcpProbe, OTHER_SITE_CONNECT_MS } from './probe.ts';
 import { isAtOtherSite } from './sites.ts';
 import type { EndpointProbe } from './state.ts';
 import { alertsAbout, votersOn } from './verdict.ts';
-import { addressOf, hostBody, hostState, peerOf, viewOf } from './view.ts';
+import { hostAddressOf, hostBody, hostState, peerOf, membershipView } from './view.ts';
 
-const claimName = (entry: Entry<ClaimBody>): string => `${entry.row.id}|${entry.row.group}`;
+const claimName = (entry: RowEntry<ClaimBody>): string => `${entry.row.id}|${entry.row.group}`;
 
 function isAgentDownOrStalled(state: State, host: HostId): boolean {
   const standing = hostState(state, host);
@@ -37,7 +37,7 @@ export function isEngineGone(state: State, host: HostId): boolean {
 }
 
 /** True if no agent looks after the host's containers. They may still serve. */
-export const isUnattended = (state: State, host: HostId): boolean =>
+export const lacksAgentOrEngine = (state: State, host: HostId): boolean =>
   isAgentDownOrStalled(state, host) || isEngineGone(state, host);
 
 export const tcpPort = (body: ClaimBody): number | undefined => {
@@ -46,20 +46,20 @@ export const tcpPort = (body: ClaimBody): number | undefined => {
 };
 
 /** The discard port. The kernel of a running container refuses the connection, and that is the answer. */
-export const ANY_PORT = 9;
+export const DISCARD_PORT = 9;
 
 /** True if the container is probed at its own address. That needs an overlay address: any other may belong to another machine here. */
 const isTriedByAddress = (
   { up, leases }: State['network'],
   body: ClaimBody,
 ): body is ClaimBody & { address: string } =>
-  up !== null && isHealthy(body) && !body.finished && leases.holders.has(blockWith(body.address ?? '') ?? -1);
+  up !== null && isHealthy(body) && !body.finished && leases.holders.has(ipBlockOf(body.address ?? '') ?? -1);
 
 /** Returns where to probe a container. A port that is open on every host says nothing about this container, so its own address is used. */
-function endpointAt({ network }: State, body: ClaimBody, host: Address): Address | undefined {
+function endpointAt({ network }: State, body: ClaimBody, host: SocketAddress): SocketAddress | undefined {
   const port = tcpPort(body);
   if (port === undefined)
-    return isTriedByAddress(network, body) ? { address: body.address, port: ANY_PORT } : undefined;
+    return isTriedByAddress(network, body) ? { address: body.address, port: DISCARD_PORT } : undefined;
   const shared = body.ports.find(({ entry, protocol }) => entry === port && protocol === 'tcp');
   return shared && network.up && body.address
     ? { address: body.address, port: shared.target }
@@ -67,10 +67,10 @@ function endpointAt({ network }: State, body: ClaimBody, host: Address): Address
 }
 
 /** Published ports are not open between sites, so a container there is tried only at its own address. */
-function endpointAtOtherSite({ network }: State, body: ClaimBody): Address | undefined {
+function endpointAtOtherSite({ network }: State, body: ClaimBody): SocketAddress | undefined {
   if (!isTriedByAddress(network, body)) return undefined;
   const port = tcpPort(body);
-  if (port === undefined) return { address: body.address, port: ANY_PORT };
+  if (port === undefined) return { address: body.address, port: DISCARD_PORT };
   const open = body.ports.find((one) => one.protocol === 'tcp' && [one.published, one.entry].includes(port));
   return open && { address: body.address, port: open.target };
 }
@@ -82,33 +82,33 @@ function endpointAtOtherSite({ network }: State, body: ClaimBody): Address | und
 export function probeEndpoints(state: State): void {
   if (state.now < state.membership.nextEndpointRoundAt) return;
   state.membership.nextEndpointRoundAt = state.now + state.config.tunables.endpointProbeMs;
-  const { members, withoutVote } = viewOf(state);
+  const { members, withoutVote } = membershipView(state);
   for (const host of [...new Set([...withoutVote, ...state.membership.engineGone.keys()])].sort())
     if (
-      isListed(members, host) &&
-      isUnattended(state, host) &&
+      isInSortedList(members, host) &&
+      lacksAgentOrEngine(state, host) &&
       (host === state.self || isObserver(state, host))
     )
       probeEndpointsOf(state, host);
 }
 
 function probeEndpointsOf(state: State, host: HostId): void {
-  const at = addressOf(state, host);
+  const at = hostAddressOf(state, host);
   const isFar = isAtOtherSite(state, host);
   for (const entry of claimsOfHost(state, host)) {
     const endpoint = isFar ? endpointAtOtherSite(state, entry.body) : at && endpointAt(state, entry.body, at);
     if (!hasWon(entry.body) || !endpoint) continue;
     const { endpointProbeMs } = state.config.tunables;
     const target = { about: 'endpoint', host, claim: claimName(entry) } as const;
-    connect(state, endpoint, isFar ? OTHER_SITE_MS : endpointProbeMs, target);
+    startTcpProbe(state, endpoint, isFar ? OTHER_SITE_CONNECT_MS : endpointProbeMs, target);
   }
 }
 
-export const claimsOfHost = ({ table }: State, host: HostId): readonly Entry<ClaimBody>[] =>
+export const claimsOfHost = ({ table }: State, host: HostId): readonly RowEntry<ClaimBody>[] =>
   claimsOfOrigin(table, host);
 
 export function onEndpointProbed(state: State, host: HostId, claim: string, outcome: ProbeOutcome): void {
-  if (!isUnattended(state, host)) return;
+  if (!lacksAgentOrEngine(state, host)) return;
   const probe = probeOf(endpointsOf(state, host), claim);
   const entry = claimsOfHost(state, host).find((one) => claimName(one) === claim);
   const isByAddress = entry !== undefined && tcpPort(entry.body) === undefined;
@@ -123,7 +123,7 @@ export function onEndpointProbed(state: State, host: HostId, claim: string, outc
   // Most outages are restarts of an agent, which end long before anybody needs these rows.
   const reached = isByAddress && !dead && state.now >= unattendedSince(state, host) + agentDownAfterMs / 2;
   const incarnation = hostBody(state, host)?.incarnation ?? 0;
-  const ours = ownerBody(state.table, 'probe', host, claim, state.self);
+  const ours = bodyByOrigin(state.table, 'probe', host, claim, state.self);
   if ((ours?.dead ?? false) !== dead || (ours?.reached ?? false) !== reached)
     writeRow(state, 'probe', host, claim, { incarnation, dead, reached: reached || undefined });
 }
@@ -146,7 +146,7 @@ function probeOf(endpoints: Map<string, EndpointProbe>, claim: string): Endpoint
 export function noteDeadEndpoints(state: State, host: HostId): void {
   noteEngineGone(state, host);
   const endpoints = endpointsOf(state, host);
-  if (!isUnattended(state, host)) {
+  if (!lacksAgentOrEngine(state, host)) {
     withdrawProbes(state, host);
     return endpoints.clear();
   }
@@ -175,7 +175,7 @@ function isAgreedDead(state: State, host: HostId, claim: string, hasPort: boolea
   const votes = voters.filter(
     (o) =>
       (hasPort && alerts.get(o)?.says === 'unreachable') ||
-      ownerBody(state.table, 'probe', host, claim, o)?.dead === true,
+      bodyByOrigin(state.table, 'probe', host, claim, o)?.dead === true,
   );
   const misses = host === state.self ? (state.membership.ownEndpoints.get(claim)?.misses ?? 0) : 0;
   const own = misses >= state.config.tunables.endpointMisses ? 1 : 0;
@@ -184,7 +184,7 @@ function isAgreedDead(state: State, host: HostId, claim: string, hasPort: boolea
 
 const isReportedReached = (state: State, host: HostId, claim: string): boolean =>
   votersOn(state, host).some(
-    (voter) => ownerBody(state.table, 'probe', host, claim, voter)?.reached === true,
+    (voter) => bodyByOrigin(state.table, 'probe', host, claim, voter)?.reached === true,
   );
 
 function noteEngineGone(state: State, host: HostId): void {
@@ -213,9 +213,9 @@ export function unattendedSince(state: State, host: HostId): Millis {
 }
 
 /** Returns since when the observers agree that the claim's port is dead; null if it answers or the claim has none. */
-export const deadSince = (state: State, entry: Entry<ClaimBody>): Millis | null =>
+export const endpointDeadSince = (state: State, entry: RowEntry<ClaimBody>): Millis | null =>
   endpointsOf(state, entry.row.origin).get(claimName(entry))?.deadSince ?? null;
 
 /** True if an observer of the claim's host reports that the container answers at its own address (rule V21). */
-export const isStillReached = (state: State, entry: Entry<ClaimBody>): boolean =>
+export const answersAtOwnAddress = (state: State, entry: RowEntry<ClaimBody>): boolean =>
   endpointsOf(state, entry.row.origin).get(claimName(entry))?.isReached === true;

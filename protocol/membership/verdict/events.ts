@@ -2,7 +2,7 @@ import type { HostState } from '../../base/contract/api.ts';
 import type { EventKind } from '../../base/event-kinds.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { happened } from './happened.ts';
+import { emitEvent } from './mesh-event.ts';
 import { isShuttingDown } from './shutdown.ts';
 import { alertsAbout, votersOn } from './verdict.ts';
 import { hostBody, sortedNames } from './view.ts';
@@ -21,7 +21,7 @@ export function reportHostState(state: State, host: HostId, from: HostState, to:
   // certificate reports that it joined.
   const kind = to === 'alive' && from !== 'unknown' ? 'host.back' : KINDS[to];
   const cause = causeOf(state, host, from, to);
-  if (kind) happened(state, { kind, host, cause, topic: `${kind}/${host}` });
+  if (kind) emitEvent(state, { kind, host, cause, topic: `${kind}/${host}` });
   return cause;
 }
 

@@ -5,11 +5,11 @@ import { failure } from '../../base/failures/errors.ts';
 import { PREVIOUS_RELEASE } from '../../base/formats/releases.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { fewOf } from '../../base/text/few-of.ts';
-import { hostBody, hostState, hostWord, presentHosts, sortedNames } from './view.ts';
+import { shortList } from '../../base/text/few-of.ts';
+import { hostBody, hostState, hostArgument, presentHosts, sortedNames } from './view.ts';
 
 /** The level that this host writes into its record. Feature gates never compare with it, since the next release would close them again. */
-export const LEVEL = 13;
+export const RELEASE_LEVEL = 13;
 
 /** The release that has brought a feature. */
 interface Since {
@@ -22,20 +22,20 @@ export const SINCE_0_8: Since = { release: '0.8', level: 13 };
 /** A line names at most this many hosts. */
 const MAX_NAMED = 8;
 
-export const TOO_OLD_RISK =
+export const TOO_OLD_RISK_MESSAGE =
   'may ignore access rules (before 0.4 also fencing, revocations and the limits of invites)';
 
 /** Hosts of 0.1 and 0.2 write no level. */
-export const levelOf = (state: State, host: HostId): number => hostBody(state, host)?.level ?? 0;
+export const releaseLevelOf = (state: State, host: HostId): number => hostBody(state, host)?.level ?? 0;
 
 const ownLevel = (state: State): number => state.facts.level ?? 0;
 
 export const meshLevel = (state: State): number =>
-  presentHosts(state).reduce((lowest, host) => Math.min(lowest, levelOf(state, host)), ownLevel(state));
+  presentHosts(state).reduce((lowest, host) => Math.min(lowest, releaseLevelOf(state, host)), ownLevel(state));
 
 /** True if the host runs a release before the previous one. */
 export const isTooOld = (state: State, host: HostId): boolean =>
-  host !== state.self && levelOf(state, host) < ownLevel(state) - 1;
+  host !== state.self && releaseLevelOf(state, host) < ownLevel(state) - 1;
 
 /** Lists the members that are too old. A failed host counts, since it may only be cut off. */
 export const tooOldHosts = (state: State): HostId[] =>
@@ -44,8 +44,8 @@ export const tooOldHosts = (state: State): HostId[] =>
 export const hasTooOldHost = (state: State): boolean => tooOldHosts(state).length > 0;
 
 /** True if some member is too old from the point of view of `host`, so that `host` reports it. */
-export const reportsTooOld = (state: State, host: HostId): boolean =>
-  meshLevel(state) < levelOf(state, host) - 1;
+export const hostSeesTooOldMember = (state: State, host: HostId): boolean =>
+  meshLevel(state) < releaseLevelOf(state, host) - 1;
 
 /** Returns null unless a member is too old. `what` begins the sentence, such as `services cannot be changed`. */
 export function refuseWhileTooOld(state: State, what: string): Failure | null {
@@ -55,14 +55,14 @@ export function refuseWhileTooOld(state: State, what: string): Failure | null {
 }
 
 /** Returns one warning if any of these hosts is too old. */
-export function tooOldNotes(state: State, hosts = tooOldHosts(state)): string[] {
+export function tooOldHostWarnings(state: State, hosts = tooOldHosts(state)): string[] {
   if (hosts.length === 0) return [];
-  return [`${tooOldText(state, hosts)}, and ${TOO_OLD_RISK}: ${upgradeAdvice(state, hosts)}`];
+  return [`${tooOldText(state, hosts)}, and ${TOO_OLD_RISK_MESSAGE}: ${upgradeAdvice(state, hosts)}`];
 }
 
 /** Refuses a feature that every host must obey, until all members have its release. `feature` begins the sentence. */
 export function refuseUntilUpgraded(state: State, since: Since, feature: string): Failure | null {
-  const hosts = presentHosts(state).filter((host) => levelOf(state, host) < since.level);
+  const hosts = presentHosts(state).filter((host) => releaseLevelOf(state, host) < since.level);
   if (hosts.length === 0) return null;
   return failure(
     'NOT_ALLOWED',
@@ -78,9 +78,9 @@ function tooOldText(state: State, hosts: HostId[]): string {
 function upgradeAdvice(state: State, hosts: HostId[]): string {
   const failed = hosts.filter((host) => hostState(state, host) === 'failed');
   const first = failed.length > 0 ? `start or remove ${listOf(state, failed)} (failed), then ` : '';
-  const words = hosts.map((host) => hostWord(state, host)).sort();
+  const words = hosts.map((host) => hostArgument(state, host)).sort();
   const chosen = hosts.length > MAX_NAMED ? '--all' : words.join(' ');
   return `${first}run \`shoal host upgrade ${chosen}\``;
 }
 
-const listOf = (state: State, hosts: HostId[]): string => fewOf(sortedNames(state, hosts), MAX_NAMED);
+const listOf = (state: State, hosts: HostId[]): string => shortList(sortedNames(state, hosts), MAX_NAMED);

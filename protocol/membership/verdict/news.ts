@@ -8,7 +8,7 @@ import type { HeartbeatReport } from '../heartbeat/types.ts';
 import { onHeard, onSilent, PING_PAUSE_MS, ping } from './accuse.ts';
 import { isAtOtherSite } from './sites.ts';
 import type { PeerState } from './state.ts';
-import { hostBody, hostState, nearPeers, noteChanged, peerOf } from './view.ts';
+import { hostBody, hostState, directPeers, noteHostChanged, peerOf } from './view.ts';
 
 /**
  * A longer gap between inputs means that the event loop was blocked, since ticks come more often. The second
@@ -26,10 +26,10 @@ const MAX_OWN_STALL_MS = 10_000;
  * Moves `heardAt` of all hosts forward by the time that this host's event loop was blocked. Their messages
  * still wait in the inbox. Without this, their objections would be ignored until those messages are read.
  */
-export function noteStall(state: State, now: Millis): void {
+export function discountOwnStall(state: State, now: Millis): void {
   const before = state.now;
   if (now - before < (state.pace.isResting ? STALL_AT_REST_MS : STALL_MS)) return;
-  for (const [, peer] of nearPeers(state)) {
+  for (const [, peer] of directPeers(state)) {
     if (peer.heardAt === null || peer.ownStallMs >= MAX_OWN_STALL_MS) continue;
     peer.heardAt += now - before;
     peer.ownStallMs += now - before;
@@ -60,7 +60,7 @@ function onHeardReport(state: State, report: Extract<HeartbeatReport, { report: 
   noteAddress(state, report.host, moved ? { address: report.address, port: report.port } : null);
   if (report.address === record?.address && report.address !== peer.provenAddress) {
     peer.provenAddress = report.address;
-    if (isAtOtherSite(state, report.host)) noteChanged(state, report.host);
+    if (isAtOtherSite(state, report.host)) noteHostChanged(state, report.host);
   }
   peer.heardIncarnation = report.incarnation;
   peer.mainAgeMs = report.mainAgeMs;
@@ -83,7 +83,7 @@ function noteAddress(state: State, host: HostId, heardFrom: PeerState['heardFrom
   const before = peer.heardFrom;
   if (before?.address === heardFrom?.address && before?.port === heardFrom?.port) return;
   peer.heardFrom = heardFrom;
-  noteChanged(state, host);
+  noteHostChanged(state, host);
 }
 
 /**

@@ -1,5 +1,5 @@
 /** TCP connects to other hosts. The core asks for one, and the outcome comes back as an input. */
-import type { Address, HostId } from '../../base/identity.ts';
+import type { SocketAddress, HostId } from '../../base/identity.ts';
 import { emit, type State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 
@@ -8,16 +8,16 @@ export type ProbeTarget =
   { about: 'host' | 'link'; host: HostId } | { about: 'endpoint' | 'rival'; host: HostId; claim: string };
 
 /** Time for a connect to another site, which allows for a long queue and for two lost packets (rule V34). */
-export const OTHER_SITE_MS = 4_000;
+export const OTHER_SITE_CONNECT_MS = 4_000;
 
-export function connect(state: State, to: Address, timeoutMs: Millis, target: ProbeTarget): void {
+export function startTcpProbe(state: State, to: SocketAddress, timeoutMs: Millis, target: ProbeTarget): void {
   const probe = state.membership.nextProbe++;
   state.membership.probes.set(probe, target);
   emit(state, { kind: 'probe', probe, address: to.address, port: to.port, timeoutMs });
 }
 
 /** Returns what the probe was about; undefined if it is unknown or was answered already. */
-export function answeredProbe({ membership }: State, probe: number): ProbeTarget | undefined {
+export function takeProbeTarget({ membership }: State, probe: number): ProbeTarget | undefined {
   const target = membership.probes.get(probe);
   membership.probes.delete(probe);
   return target;

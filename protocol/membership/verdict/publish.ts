@@ -5,20 +5,20 @@
 
 import type { LinkTarget } from '../../base/effect.ts';
 import type { HostId } from '../../base/identity.ts';
-import type { Load } from '../../base/load.ts';
-import { type ListKind, revised } from '../../base/sorted-list.ts';
+import type { HostLoad } from '../../base/load.ts';
+import { type SortedListKind, updateSorted } from '../../base/sorted-list.ts';
 import { emit, type State } from '../../base/state.ts';
-import { type Digest, isSameDigest } from '../../rows/records/table.ts';
+import { type TableDigest, isSameDigest } from '../../rows/records/table.ts';
 import { sameBytes } from '../../rows/trust/certificate.ts';
 import type { HeartbeatFeed, HeartbeatPeer } from '../heartbeat/types.ts';
 import { isObserver } from './accuse.ts';
-import { levelOf } from './level.ts';
+import { releaseLevelOf } from './level.ts';
 import { neighboursOf } from './observers.ts';
 import { isAtOtherSite } from './sites.ts';
-import type { View } from './state.ts';
+import type { MembershipView } from './state.ts';
 import { alertsAbout } from './verdict.ts';
-import { changedSince, hostState, isKnownHost, viewOf } from './view.ts';
-import { dialAddressOf, wayBetween, wayTo } from './way.ts';
+import { hostsChangedSince, hostState, isKnownHost, membershipView } from './view.ts';
+import { dialAddressOf, reachabilityBetween, reachabilityOf } from './reachability.ts';
 
 /** Number of failed hosts that are also tried by TCP, in case UDP to them is blocked. */
 const FAILED_LINKS = 4;
@@ -28,18 +28,18 @@ const ALL_FEEL_UP_TO = 16;
 const NOWHERE = { address: '', port: 0 };
 
 export function publishLinks(state: State): void {
-  const view = viewOf(state);
+  const view = membershipView(state);
   const { published } = state.membership;
   if (view !== published.view || state.table.hostChanges !== published.hostChanges) deriveLinks(state, view);
   publishFeed(state);
 }
 
-const TARGETS: ListKind<LinkTarget> = {
+const TARGETS: SortedListKind<LinkTarget> = {
   idOf: ({ host }) => host,
   isSame: (a, b) => a.address === b.address && a.port === b.port,
 };
 
-const PEERS: ListKind<HeartbeatPeer> = {
+const PEERS: SortedListKind<HeartbeatPeer> = {
   idOf: ({ host }) => host,
   isSame: (a, b) =>
     a.address === b.address &&
@@ -59,22 +59,22 @@ interface Roles {
   felt: ReadonlySet<HostId>;
 }
 
-function deriveLinks(state: State, view: View): void {
+function deriveLinks(state: State, view: MembershipView): void {
   const { published } = state.membership;
   const { observed, observers } = neighboursOf(state);
   const felt = view.notAlive.filter(
     (host) => hostState(state, host) === 'failed' && isToFeel(state, view, host),
   );
   const changed = changedWays(state, view, published.view);
-  const known = revised(TARGETS, published.known, changed, (host) => linkTarget(state, host));
+  const known = updateSorted(TARGETS, published.known, changed, (host) => linkTarget(state, host));
   const linked = new Set([...observed, ...observers, ...felt.slice(0, FAILED_LINKS)]);
-  const ring = revised(TARGETS, published.ring, [...published.active, ...linked], (host) =>
+  const ring = updateSorted(TARGETS, published.ring, [...published.active, ...linked], (host) =>
     linked.has(host) ? linkTarget(state, host) : undefined,
   );
   if (known !== published.known || ring !== published.ring) emit(state, { kind: 'links', ring, known });
   const roles = { observed, observers, felt: new Set(felt) };
   const active = [...observed, ...observers, ...felt];
-  const peers = revised(PEERS, published.peers, [...changed, ...published.active, ...active], (host) =>
+  const peers = updateSorted(PEERS, published.peers, [...changed, ...published.active, ...active], (host) =>
     heartbeatPeer(state, host, roles),
   );
   if (peers !== published.peers) published.feed = null;
@@ -82,8 +82,8 @@ function deriveLinks(state: State, view: View): void {
 }
 
 /** Returns the hosts whose reachability may have changed: all of them if this host's own site or public address may have changed. */
-function changedWays({ self }: State, view: View, earlier: View): readonly HostId[] {
-  const changed = changedSince(view, earlier);
+function changedWays({ self }: State, view: MembershipView, earlier: MembershipView): readonly HostId[] {
+  const changed = hostsChangedSince(view, earlier);
   const hasSites = view.sites.size > 0 || earlier.sites.size > 0;
   return hasSites && changed.includes(self) ? [...changed, ...view.known] : changed;
 }
@@ -92,7 +92,7 @@ function changedWays({ self }: State, view: View, earlier: View): readonly HostI
  * True if this host sends feelers to the failed host. In a large mesh only its accusers do, as long as some
  * of them are alive and none hears the host (rule V20).
  */
-function isToFeel(state: State, { members }: View, host: HostId): boolean {
+function isToFeel(state: State, { members }: MembershipView, host: HostId): boolean {
   const alerts = alertsAbout(state, host);
   if (members.length <= ALL_FEEL_UP_TO || alerts.has(state.self) || isObserver(state, host)) return true;
   const ofLive = [...alerts].filter(([by]) => hostState(state, by) === 'alive');
@@ -129,7 +129,7 @@ function publishFeed(state: State): void {
   emit(state, { kind: 'heartbeat', feed: published.feed });
 }
 
-const isSameFeed = (published: HeartbeatFeed, digest: Digest, incarnation: number, load: Load): boolean =>
+const isSameFeed = (published: HeartbeatFeed, digest: TableDigest, incarnation: number, load: HostLoad): boolean =>
   published.incarnation === incarnation &&
   isSameDigest(published.digest, digest) &&
   published.load.cpuMille === load.cpuMille &&
@@ -147,8 +147,8 @@ function heartbeatPeer(state: State, host: HostId, roles: Roles): HeartbeatPeer 
   if (!at || !dh) return undefined;
   const watch = roles.observed.includes(host);
   // A router lets in only the heartbeats of hosts that this one sends to (rule V33).
-  const beat = roles.observers.includes(host) || (watch && wayBetween(state, host, state.self) === 'tunnel');
-  const { address, port } = wayTo(state, host) === 'tunnel' ? NOWHERE : at;
-  const isEncrypted = isAtOtherSite(state, host) && levelOf(state, host) >= SITES_LEVEL;
+  const beat = roles.observers.includes(host) || (watch && reachabilityBetween(state, host, state.self) === 'tunnel');
+  const { address, port } = reachabilityOf(state, host) === 'tunnel' ? NOWHERE : at;
+  const isEncrypted = isAtOtherSite(state, host) && releaseLevelOf(state, host) >= SITES_LEVEL;
   return { host, address, port, dh, beat, watch, feel: roles.felt.has(host), isEncrypted };
 }

@@ -3,20 +3,20 @@ import type { HostState } from '../../base/contract/api.ts';
 import type { HostId } from '../../base/identity.ts';
 import { emit, log, type State } from '../../base/state.ts';
 import { accuseFailed } from './accuse.ts';
-import { doubtfulHosts } from './doubtful.ts';
+import { hostsToRejudge } from './doubtful.ts';
 import { noteDeadEndpoints } from './endpoints.ts';
 import { reportHostState } from './events.ts';
-import { OPEN, type PeerState } from './state.ts';
-import { alertsAbout, judge } from './verdict.ts';
+import { GRACE_OVER, type PeerState } from './state.ts';
+import { alertsAbout, judgeHost } from './verdict.ts';
 import {
   hostBody,
   hostName,
   hostState,
   isKnownHost,
-  nearPeers,
-  noteChanged,
+  directPeers,
+  noteHostChanged,
   peerOf,
-  viewOf,
+  membershipView,
 } from './view.ts';
 
 /**
@@ -37,8 +37,8 @@ interface Judged {
 }
 
 /** Judges all hosts whose verdict may have changed, and acts on the changes. */
-export function refreshView(state: State): void {
-  const doubtful = doubtfulHosts(state);
+export function refreshVerdicts(state: State): void {
+  const doubtful = hostsToRejudge(state);
   if (doubtful.length === 0) return;
   const { hostChanges } = state.table;
   const others = doubtful.filter((host) => host !== state.self);
@@ -54,7 +54,7 @@ export function refreshView(state: State): void {
     else noteFailed(state, each.host, each.peer);
   }
   const changed = judged.filter(({ peer, before }) => peer.state !== before);
-  for (const { host } of changed) noteChanged(state, host);
+  for (const { host } of changed) noteHostChanged(state, host);
   for (const { host, peer, before } of changed) settleState(state, host, peer, before);
   for (const host of doubtful) noteDeadEndpoints(state, host);
   openFailed(state);
@@ -69,12 +69,12 @@ export function refreshView(state: State): void {
  */
 function judgeAll(state: State, judged: Judged[]): ReadonlySet<Judged> {
   // Compute the view now. Later it would mix old and new verdicts.
-  viewOf(state);
+  membershipView(state);
   const circling = new Set<Judged>();
   for (let round = 1; round <= MAX_ROUNDS; round++) {
     const changed = judged.filter(({ host, peer }) => {
       const before = peer.state;
-      peer.state = judge(state, host, peer);
+      peer.state = judgeHost(state, host, peer);
       return peer.state !== before;
     });
     if (changed.length === 0) return new Set();
@@ -174,7 +174,7 @@ function dropOwnStall(peer: PeerState): void {
  */
 function openFailed(state: State): void {
   const { graceMs, massGraceMs, massWindowMs } = state.config.tunables;
-  const { known, notAlive } = viewOf(state);
+  const { known, notAlive } = membershipView(state);
   const staying = known.length - notAlive.filter((host) => hostState(state, host) === 'left').length;
   const waiting = notAlive
     .map((host) => state.membership.peers.get(host))
@@ -187,13 +187,13 @@ function openFailed(state: State): void {
   const mass = (recent + countFailing(state)) * 2 > staying;
   state.membership.nextOpenAt = Number.POSITIVE_INFINITY;
   for (const peer of waiting) {
-    if (!peer || peer.opensAt === OPEN) continue;
+    if (!peer || peer.opensAt === GRACE_OVER) continue;
     peer.opensAt = mass ? newest + massGraceMs : peer.stateSince + graceMs;
     if (state.now < peer.opensAt) {
       state.membership.nextOpenAt = Math.min(state.membership.nextOpenAt, peer.opensAt);
       continue;
     }
-    peer.opensAt = OPEN;
+    peer.opensAt = GRACE_OVER;
     state.dirty.all = true;
     state.membership.isViewOld = true;
   }
@@ -204,8 +204,8 @@ function openFailed(state: State): void {
  * moment can be seconds apart.
  */
 function countFailing(state: State): number {
-  const suspects = viewOf(state).notAlive.filter((host) => hostState(state, host) === 'suspect');
-  const silent = nearPeers(state).filter(
+  const suspects = membershipView(state).notAlive.filter((host) => hostState(state, host) === 'suspect');
+  const silent = directPeers(state).filter(
     ([host, peer]) => peer.state === 'alive' && peer.silentMs > 0 && isKnownHost(state, host),
   );
   return suspects.length + silent.length;

@@ -1,10 +1,10 @@
 /** Refutes accusations against this host as SWIM does: a higher incarnation number voids all older ones (rule V15). */
 import type { HostId } from '../../base/identity.ts';
-import { notice } from '../../base/notices.ts';
+import { logNotice } from '../../base/notices.ts';
 import type { State } from '../../base/state.ts';
 import { writeRow } from '../../rows/records/write.ts';
-import { raiseStarts } from './twin.ts';
-import { alertsAbout, OBJECTION_MS, votersOn } from './verdict.ts';
+import { raiseStartCount } from './duplicate-key.ts';
+import { alertsAbout, OBJECTION_WINDOW_MS, votersOn } from './verdict.ts';
 import { hostBody, hostState } from './view.ts';
 
 const PAUSE_MS = 1_000;
@@ -12,7 +12,7 @@ const PAUSE_MS = 1_000;
  * Pause between refutations while the accuser would only repeat itself: it is cut off from this host, or
  * other observers contradict it.
  */
-export const LONG_PAUSE_MS = 60_000;
+export const LONG_REFUTE_PAUSE_MS = 60_000;
 const REFUTED_AGAIN_MS = 10_000;
 
 export function refute(state: State): void {
@@ -26,18 +26,18 @@ export function refute(state: State): void {
   const isContradicted = accusers.length === 1 && alerts.length > 1;
   const isCut = !accusers.some((by) => state.gossip.peers.has(by));
   const sinceMs = state.now - membership.lastRefutedAt;
-  if (sinceMs < (isContradicted || isCut ? LONG_PAUSE_MS : PAUSE_MS)) return;
-  raiseStarts(state, !isCut && sinceMs < REFUTED_AGAIN_MS);
+  if (sinceMs < (isContradicted || isCut ? LONG_REFUTE_PAUSE_MS : PAUSE_MS)) return;
+  raiseStartCount(state, !isCut && sinceMs < REFUTED_AGAIN_MS);
   const incarnation = body.incarnation + 1;
   membership.lastRefutedAt = state.now;
   membership.incarnation = incarnation;
   writeRow(state, 'host', state.self, 'self', { ...body, incarnation });
-  notice(state, 'accusation-refuted', { incarnation, by: accusers });
+  logNotice(state, 'accusation-refuted', { incarnation, by: accusers });
 }
 
 /**
  * True while other observers may still object to a single accuser, which may only have lost its own link.
- * Objections arrive within `OBJECTION_MS`.
+ * Objections arrive within `OBJECTION_WINDOW_MS`.
  */
 const mayBeContradicted = (state: State, accusers: HostId[], accusedAt: number): boolean =>
-  accusers.length === 1 && votersOn(state, state.self).length > 1 && state.now - accusedAt < OBJECTION_MS;
+  accusers.length === 1 && votersOn(state, state.self).length > 1 && state.now - accusedAt < OBJECTION_WINDOW_MS;

@@ -4,13 +4,13 @@ import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { toBase64url } from '../../base/wire/base64url.ts';
 import { encode } from '../../base/wire/codec.ts';
-import type { Entry } from '../../rows/records/kind.ts';
-import { chainOf } from '../../rows/records/member.ts';
+import type { RowEntry } from '../../rows/records/kind.ts';
+import { certificateChain } from '../../rows/records/member.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
-import { HASH_BYTES, type RevocationBody } from '../../rows/records/revocation.ts';
+import { REVOCATION_HASH_BYTES, type RevocationBody } from '../../rows/records/revocation.ts';
 import { type Row, rowKey } from '../../rows/records/row.ts';
 import { entriesOf } from '../../rows/records/table.ts';
-import { type Certificate, decodeChain } from '../../rows/trust/certificate.ts';
+import { type MeshCertificate, decodeChain } from '../../rows/trust/certificate.ts';
 import { keyId } from '../../rows/trust/crypto.ts';
 
 /** The union of the keep lists in all revocations of one key. `isComplete`: all pieces of at least one list are here. */
@@ -19,10 +19,10 @@ interface Kept {
   isComplete: boolean;
 }
 
-const unions = new WeakMap<readonly Entry[], Kept>();
+const unions = new WeakMap<readonly RowEntry[], Kept>();
 
 /** Returns the hashes of the key's rows and certificates that stay valid; undefined if the key is not revoked. */
-export function keptOf({ table }: State, host: HostId): Kept | undefined {
+export function revocationKeepList({ table }: State, host: HostId): Kept | undefined {
   const entries = entriesOf(table, 'revocation', host);
   if (entries.length === 0) return undefined;
   const kept = unions.get(entries) ?? unite(entries);
@@ -30,11 +30,11 @@ export function keptOf({ table }: State, host: HostId): Kept | undefined {
   return kept;
 }
 
-function unite(entries: readonly Entry<RevocationBody>[]): Kept {
+function unite(entries: readonly RowEntry<RevocationBody>[]): Kept {
   const hashes = new Set<string>();
   for (const { body } of entries)
-    for (let at = 0; at < body.kept.length; at += HASH_BYTES)
-      hashes.add(toBase64url(body.kept.subarray(at, at + HASH_BYTES)));
+    for (let at = 0; at < body.kept.length; at += REVOCATION_HASH_BYTES)
+      hashes.add(toBase64url(body.kept.subarray(at, at + REVOCATION_HASH_BYTES)));
   const lists = Map.groupBy(entries, ({ row, body }) => `${row.group.split('.')[0]} ${body.pieces}`);
   const isComplete = [...lists.values()].some(
     (list) => new Set(list.map(({ row }) => row.group)).size === list[0]?.body.pieces,
@@ -43,7 +43,7 @@ function unite(entries: readonly Entry<RevocationBody>[]): Kept {
 }
 
 const hashOf = ({ crypto }: State, value: unknown): Uint8Array =>
-  crypto.hash(encode(value)).subarray(0, HASH_BYTES);
+  crypto.hash(encode(value)).subarray(0, REVOCATION_HASH_BYTES);
 
 /** Identifies one version of a row in a keep list. A part of the signature would not do, since the key's holder can choose it. */
 export const rowHash = (state: State, row: Row): Uint8Array =>
@@ -52,7 +52,7 @@ export const rowHash = (state: State, row: Row): Uint8Array =>
 /** Identifies a row by its key alone. In a keep list it means that some version of the row stays valid. */
 export const rowKeyHash = (state: State, row: Row): Uint8Array => hashOf(state, ['key', rowKey(row)]);
 
-export const isKept = ({ hashes }: Kept, hash: Uint8Array): boolean => hashes.has(toBase64url(hash));
+export const survivesRevocation = ({ hashes }: Kept, hash: Uint8Array): boolean => hashes.has(toBase64url(hash));
 
 /** One step of a chain: `by` has signed the invite of `host`. `hash` stands for the certificate of `host`. */
 interface ChainStep {
@@ -61,8 +61,8 @@ interface ChainStep {
   hash: Uint8Array;
 }
 
-function chainStepsIn(state: State, chain: readonly Certificate[]): ChainStep[] {
-  const idOf = ({ subject }: Certificate): HostId => keyId(subject, state.crypto.hash);
+function chainStepsIn(state: State, chain: readonly MeshCertificate[]): ChainStep[] {
+  const idOf = ({ subject }: MeshCertificate): HostId => keyId(subject, state.crypto.hash);
   return chain.flatMap((certificate, at) => {
     const inviter = chain[at + 2];
     if (certificate.kind !== 'host' || !inviter) return [];
@@ -74,7 +74,7 @@ function chainStepsIn(state: State, chain: readonly Certificate[]): ChainStep[] 
 const chainSteps = new WeakMap<Uint8Array, ChainStep[]>();
 
 /** Returns the steps of an encoded chain that has been verified. */
-export function chainStepsOf(state: State, chain: Uint8Array | undefined): ChainStep[] {
+export function admissionStepsOf(state: State, chain: Uint8Array | undefined): ChainStep[] {
   if (!chain) return [];
   const found = chainSteps.get(chain) ?? chainStepsIn(state, decodeChain(chain));
   chainSteps.set(chain, found);
@@ -82,45 +82,45 @@ export function chainStepsOf(state: State, chain: Uint8Array | undefined): Chain
 }
 
 function isUnlisted(state: State, { by, hash }: ChainStep): boolean {
-  const kept = keptOf(state, by);
-  return kept?.isComplete === true && !isKept(kept, hash);
+  const kept = revocationKeepList(state, by);
+  return kept?.isComplete === true && !survivesRevocation(kept, hash);
 }
 
 /** Returns the revoked host whose list lacks this host's own certificate, or that of one of its inviters. */
 export const revokedInviter = (state: State): HostId | undefined =>
-  chainStepsOf(state, state.identity.chain).find((step) => isUnlisted(state, step))?.by;
+  admissionStepsOf(state, state.identity.chain).find((step) => isUnlisted(state, step))?.by;
 
 /** True if the step is not in its signer's keep list. Hosts that the same list leaves out still accept each other, like one side of a partition. */
 const isVoidStep = (state: State, step: ChainStep): boolean =>
   isUnlisted(state, step) && step.by !== revokedInviter(state);
 
 /** True if a revoked key has admitted a host of this verified chain, and no revocation lists that host. */
-export const isVoidChain = (state: State, chain: Uint8Array | undefined): boolean =>
-  state.table.kinds.has('revocation') && chainStepsOf(state, chain).some((step) => isVoidStep(state, step));
+export const isChainRevoked = (state: State, chain: Uint8Array | undefined): boolean =>
+  state.table.kinds.has('revocation') && admissionStepsOf(state, chain).some((step) => isVoidStep(state, step));
 
 const isRemoved = (state: State, host: HostId): boolean =>
-  isRemovedHost(state.table, host) || keptOf(state, host) !== undefined;
+  isRemovedHost(state.table, host) || revocationKeepList(state, host) !== undefined;
 
 /** True if the host was removed, or is void together with the host that admitted it. */
 export const isRevoked = (state: State, host: HostId): boolean =>
-  isRemoved(state, host) || state.gossip.voided.has(host) || isVoidChain(state, chainOf(state.table, host));
+  isRemoved(state, host) || state.gossip.voided.has(host) || isChainRevoked(state, certificateChain(state.table, host));
 
 /**
  * True if the verified chain of a host or invite proves nothing any more. While the list of a removed inviter is missing, only
  * the hosts that are members here stay.
  */
-export function restsOnRevoked(state: State, chain: readonly Certificate[]): boolean {
+export function restsOnRevoked(state: State, chain: readonly MeshCertificate[]): boolean {
   const first = chain.find(({ kind }) => kind === 'host');
   if (first && isRemoved(state, keyId(first.subject, state.crypto.hash))) return true;
   return chainStepsIn(state, chain).some((step) =>
-    keptOf(state, step.by)?.isComplete
+    revocationKeepList(state, step.by)?.isComplete
       ? isVoidStep(state, step)
       : isRemoved(state, step.by) && !state.gossip.members.has(step.host),
   );
 }
 
 /** True if a revoked key has signed the row, and no revocation lists it. A host never doubts its own rows. */
-export function isUnlistedRow(state: State, row: Row): boolean {
-  const kept = keptOf(state, row.origin);
-  return kept !== undefined && row.origin !== state.self && !isKept(kept, rowHash(state, row));
+export function isRowRevoked(state: State, row: Row): boolean {
+  const kept = revocationKeepList(state, row.origin);
+  return kept !== undefined && row.origin !== state.self && !survivesRevocation(kept, rowHash(state, row));
 }

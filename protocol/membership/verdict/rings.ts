@@ -3,7 +3,7 @@
  * the host's predecessor observes it.
  */
 import type { HostId } from '../../base/identity.ts';
-import { hashAfter } from '../../base/random.ts';
+import { prefixHasher } from '../../base/random.ts';
 
 /**
  * Hosts in the order of each ring. Failed hosts keep their places and are skipped, so a new verdict needs no
@@ -33,7 +33,7 @@ export function createRings(hosts: readonly HostId[], before?: Rings): Rings {
   return { hosts, sorted };
 }
 
-const hashIn = (ring: number): ((host: HostId) => number) => hashAfter(`${ring}:`);
+const hashIn = (ring: number): ((host: HostId) => number) => prefixHasher(`${ring}:`);
 
 function placesOf(hosts: readonly HostId[], ring: number): Place[] {
   const hashOf = hashIn(ring);
@@ -43,7 +43,7 @@ function placesOf(hosts: readonly HostId[], ring: number): Place[] {
 const byHash = (a: Place, b: Place): number => a.hash - b.hash || (a.host > b.host ? -1 : 1);
 
 /** Returns min(k, other members) different observers of `subject`. The subject itself need not be in the rings. */
-export function observersOf(rings: Rings, subject: HostId, k: number, isMember: IsMember): HostId[] {
+export function ringObservers(rings: Rings, subject: HostId, k: number, isMember: IsMember): HostId[] {
   const observers: HostId[] = [];
   const isFree = (host: HostId): boolean => isMember(host) && !observers.includes(host);
   for (let ring = 0; ring < k; ring++) observers.push(...nearest(rings, ring, subject, -1, 1, isFree));
@@ -54,7 +54,7 @@ export function observersOf(rings: Rings, subject: HostId, k: number, isMember: 
  * Returns the members that `observer` may observe. In ring r at most r hosts observe a subject already and are skipped, so the
  * observer is at most r + 1 places before it. One more place covers two hosts with the same hash.
  */
-export function mayBeObservedBy(rings: Rings, observer: HostId, k: number, isMember: IsMember): HostId[] {
+export function possibleSubjects(rings: Rings, observer: HostId, k: number, isMember: IsMember): HostId[] {
   const found = new Set<HostId>();
   for (let ring = 0; ring < k; ring++)
     for (const host of nearest(rings, ring, observer, 1, ring + 2, isMember)) found.add(host);

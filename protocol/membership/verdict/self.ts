@@ -4,17 +4,17 @@ import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { isReleased } from '../../rows/records/claim.ts';
-import { type HostBody, MAX_BAD_PATHS, shortenLacks } from '../../rows/records/host.ts';
-import type { Bodies } from '../../rows/records/index.ts';
-import type { Entry } from '../../rows/records/kind.ts';
-import { claimsOfOrigin, entriesOf, ownerBody } from '../../rows/records/table.ts';
+import { type HostBody, MAX_REPORTED_LINKS, truncateMissingRequirements } from '../../rows/records/host.ts';
+import type { RecordBodies } from '../../rows/records/index.ts';
+import type { RowEntry } from '../../rows/records/kind.ts';
+import { claimsOfOrigin, entriesOf, bodyByOrigin } from '../../rows/records/table.ts';
 import { writeRow } from '../../rows/records/write.ts';
-import { strainToRecord } from './condition.ts';
-import { dataDisksToRecord, diskToRecord } from './full-disk.ts';
-import { setBackToRecord } from './set-back.ts';
-import { endedShutdown } from './shutdown.ts';
-import { loadToRecord } from './steady-load.ts';
-import { boundedWall, nonceOf } from './twin.ts';
+import { strainForRecord } from './condition.ts';
+import { fullDataDisksForRecord, fullDiskForRecord } from './full-disk.ts';
+import { clockSetBackForRecord } from './set-back.ts';
+import { markShutdownEnded } from './shutdown.ts';
+import { steadyLoadForRecord } from './steady-load.ts';
+import { boundedWall, ownStartNonce } from './duplicate-key.ts';
 import { hostBody, knownHosts } from './view.ts';
 
 /**
@@ -23,14 +23,14 @@ import { hostBody, knownHosts } from './view.ts';
  * rise faster than once a second.
  */
 export function nextIncarnation({ table, self, meta, wall }: State): number {
-  const held = ownerBody(table, 'host', self, 'self');
+  const held = bodyByOrigin(table, 'host', self, 'self');
   const counted = held?.incarnation ?? (meta.seq > 0 ? Math.floor(boundedWall(wall) / 1_000) : 0);
   return counted + 1;
 }
 
 /** Writes the certificate and the host record if they have changed. */
-export function publishSelf(state: State): void {
-  const held = ownerBody(state.table, 'member', state.self, 'chain');
+export function publishCertAndHost(state: State): void {
+  const held = bodyByOrigin(state.table, 'member', state.self, 'chain');
   if (!sameValue(held?.chain, state.identity.chain)) {
     writeRow(state, 'member', state.self, 'chain', { chain: state.identity.chain });
   }
@@ -38,7 +38,7 @@ export function publishSelf(state: State): void {
 }
 
 export function publishHost(state: State): void {
-  const held = ownerBody(state.table, 'host', state.self, 'self');
+  const held = bodyByOrigin(state.table, 'host', state.self, 'self');
   const body = describeHost(state, held);
   if (!sameValue(held, body)) writeRow(state, 'host', state.self, 'self', body);
 }
@@ -46,14 +46,14 @@ export function publishHost(state: State): void {
 export function publishDisk(state: State): void {
   const held = hostBody(state, state.self);
   const isSame =
-    sameValue(diskToRecord(state), held?.fullDisk) &&
-    sameValue(dataDisksToRecord(state, held), held?.fullDataDisks);
+    sameValue(fullDiskForRecord(state), held?.fullDisk) &&
+    sameValue(fullDataDisksForRecord(state, held), held?.fullDataDisks);
   if (!isSame) publishHost(state);
 }
 
-export function publishClock(state: State): void {
+export function publishClockSetBack(state: State): void {
   const held = hostBody(state, state.self)?.setBack;
-  if (!sameValue(setBackToRecord(state, held), held)) publishHost(state);
+  if (!sameValue(clockSetBackForRecord(state, held), held)) publishHost(state);
 }
 
 function describeHost(state: State, held: HostBody | undefined): HostBody {
@@ -73,11 +73,11 @@ function describeHost(state: State, held: HostBody | undefined): HostBody {
     nanoCpus: engine?.nanoCpus ?? held?.nanoCpus ?? 0,
     // `left` lasts only as long as the agent process that began to leave. An agent that stopped halfway is a
     // member again after its restart, since nobody got an answer to `leave`.
-    left: held?.left === true && held.nonce === nonceOf(state),
-    withdrawn: held?.nonce === nonceOf(state) ? held.withdrawn : undefined,
+    left: held?.left === true && held.nonce === ownStartNonce(state),
+    withdrawn: held?.nonce === ownStartNonce(state) ? held.withdrawn : undefined,
     away: state.membership.isAway || undefined,
-    shutdown: held?.nonce === nonceOf(state) ? held.shutdown : endedShutdown(state, held?.shutdown),
-    nonce: nonceOf(state),
+    shutdown: held?.nonce === ownStartNonce(state) ? held.shutdown : markShutdownEnded(state, held?.shutdown),
+    nonce: ownStartNonce(state),
     twin: state.membership.twin.heard,
     starts: state.membership.twin.starts,
     meets: state.facts.meets,
@@ -88,9 +88,9 @@ function describeHost(state: State, held: HostBody | undefined): HostBody {
     shut: state.network.up?.blocked?.slice(0, 50).map((line) => line.slice(0, 300)),
     noOverlay: state.network.failure?.slice(0, 300),
     unlinked: state.gossip.unlinked.length > 0 ? state.gossip.unlinked : undefined,
-    narrow: state.network.up?.narrow?.length ? state.network.up.narrow.slice(0, MAX_BAD_PATHS) : undefined,
-    fullDisk: diskToRecord(state),
-    fullDataDisks: dataDisksToRecord(state, held),
+    narrow: state.network.up?.narrow?.length ? state.network.up.narrow.slice(0, MAX_REPORTED_LINKS) : undefined,
+    fullDisk: fullDiskForRecord(state),
+    fullDataDisks: fullDataDisksForRecord(state, held),
     proxyFails: state.local.proxyFault !== null || undefined,
     proxyFault: state.local.proxyFault?.slice(0, 300),
     proxyImage:
@@ -103,10 +103,10 @@ function describeHost(state: State, held: HostBody | undefined): HostBody {
     pathReports: ifAny(state.local.requests.pathReports),
     missingVolumes: missingOf(state),
     images: state.local.imageReports?.length === 0 ? undefined : (state.local.imageReports ?? held?.images),
-    strain: strainToRecord(state),
-    load: loadToRecord(state),
+    strain: strainForRecord(state),
+    load: steadyLoadForRecord(state),
     ipv6: state.network.up ? state.network.up.hasIpv6 : held?.ipv6,
-    setBack: setBackToRecord(state, held?.setBack),
+    setBack: clockSetBackForRecord(state, held?.setBack),
   };
 }
 
@@ -122,14 +122,14 @@ function lacksOf({ local }: State): HostBody['lacks'] {
   const missing = [...local.requirements.known]
     .flatMap(([requirement, isHere]) => (isHere ? [] : requirement))
     .sort();
-  return missing.length > 0 ? shortenLacks(missing) : undefined;
+  return missing.length > 0 ? truncateMissingRequirements(missing) : undefined;
 }
 
 /**
  * True if released claims are at least half of this host's claims and more than `releasesKept`. Then a new epoch is
  * worth its rows (see gossip/collect.ts).
  */
-export function hasManyReleases({ table, self, config, services }: State): boolean {
+export function hasManyReleasedClaims({ table, self, config, services }: State): boolean {
   // The next run of a scheduled job would write its claims again, so they are worth no epoch.
   const claims = claimsOfOrigin(table, self).filter(
     ({ row }) => !services.get(slotService(row.id))?.schedule,
@@ -142,19 +142,19 @@ export function hasManyReleases({ table, self, config, services }: State): boole
  * Takes a higher epoch and writes everything about this host again under it, since the epoch
  * voids the older rows (rule R5).
  */
-export function republishOwn(state: State, epoch: number): void {
+export function republishInNewEpoch(state: State, epoch: number): void {
   state.meta.epoch = epoch;
   state.out.mustPersist = true;
   // Go above the incarnations used before the store was lost. Otherwise old accusations would still count.
   const { membership } = state;
   if (membership.twin.incarnation >= membership.incarnation)
     membership.incarnation = membership.twin.incarnation + 1;
-  const host = describeHost(state, ownerBody(state.table, 'host', state.self, 'self'));
+  const host = describeHost(state, bodyByOrigin(state.table, 'host', state.self, 'self'));
   const chain = { chain: state.identity.chain };
   // Read all own rows first: the certificate of the new epoch voids them.
-  const forgets = hasManyReleases(state);
+  const forgets = hasManyReleasedClaims(state);
   const claims = claimsOfOrigin(state.table, state.self).filter(({ body }) => !forgets || !isReleased(body));
-  const lease = ownerBody(state.table, 'lease', state.self, 'block');
+  const lease = bodyByOrigin(state.table, 'lease', state.self, 'block');
   const [alerts, probes] = [ownRows(state, 'alert'), ownRows(state, 'probe')];
   writeRow(state, 'member', state.self, 'chain', chain);
   writeRow(state, 'host', state.self, 'self', host);
@@ -168,7 +168,7 @@ export function republishOwn(state: State, epoch: number): void {
  * Returns this host's own rows about other hosts. Without its objections, a single accuser could fail a host
  * before they are written again.
  */
-const ownRows = <K extends 'alert' | 'probe'>(state: State, kind: K): Entry<Bodies[K]>[] =>
+const ownRows = <K extends 'alert' | 'probe'>(state: State, kind: K): RowEntry<RecordBodies[K]>[] =>
   knownHosts(state)
     .flatMap((host) => entriesOf(state.table, kind, host))
     .filter(({ row }) => row.origin === state.self);

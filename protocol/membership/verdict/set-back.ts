@@ -6,7 +6,7 @@ import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { hlcWall, type Millis } from '../../base/time.ts';
 import type { HostBody } from '../../rows/records/host.ts';
-import { heardClocks, MIN_WALL_MS } from './clocks.ts';
+import { heardClocks, EARLIEST_VALID_WALL_MS } from './clocks.ts';
 import { hostBody, presentHosts } from './view.ts';
 
 type SetBack = HostBody['setBack'];
@@ -16,14 +16,14 @@ const operators = (state: State): HostId[] =>
   presentHosts(state).filter((host) => state.gossip.members.get(host)?.role === 'operator');
 
 /** Returns the time up to which a host accepts stamps whatever the clocks show; 0 if no clock was set back. */
-export function acceptedUpTo(state: State, host: HostId): Millis {
+export function stampsAcceptedUpTo(state: State, host: HostId): Millis {
   const records = operators(state).flatMap((one) => hostBody(state, one)?.setBack ?? []);
   const agreed = records.filter(({ isAgreed }) => isAgreed).map(({ upTo }) => upTo);
   return Math.max(hostBody(state, host)?.setBack?.upTo ?? 0, ...agreed);
 }
 
 /** Returns the `setBack` field for this host's record. A value that the clock has passed has no effect, so it is not worth a write to remove it. */
-export function setBackToRecord(state: State, held: SetBack): SetBack {
+export function clockSetBackForRecord(state: State, held: SetBack): SetBack {
   const { maxClockSkewMs } = state.config.tunables;
   const reached = hlcWall(state.meta.hlc);
   if (reached <= state.wall + maxClockSkewMs || !state.local.isReady) return held;
@@ -40,7 +40,7 @@ export function setBackToRecord(state: State, held: SetBack): SetBack {
 function isClockConfirmed(state: State): boolean {
   const offsets = [0, ...heardClocks(state).map(({ offsetMs }) => offsetMs)];
   const alike = offsets.filter((offsetMs) => Math.abs(offsetMs) <= state.config.tunables.maxClockSkewMs);
-  return state.wall >= MIN_WALL_MS && alike.length * 2 > offsets.length;
+  return state.wall >= EARLIEST_VALID_WALL_MS && alike.length * 2 > offsets.length;
 }
 
 /** True if more than half of the operator hosts were set back from this time or a later one. */

@@ -6,17 +6,17 @@
 import type { HostState } from '../../base/contract/api.ts';
 import type { LinkTarget } from '../../base/effect.ts';
 import type { HostId } from '../../base/identity.ts';
-import type { Load } from '../../base/load.ts';
+import type { HostLoad } from '../../base/load.ts';
 import type { Millis } from '../../base/time.ts';
 import type { HostBody } from '../../rows/records/host.ts';
 import type { Availability } from '../../rows/records/node.ts';
 import type { HeartbeatFeed, HeartbeatPeer } from '../heartbeat/types.ts';
 import type { ProbeTarget } from './probe.ts';
 import { createRings, type Rings } from './rings.ts';
-import { createTwin, type TwinState } from './twin.ts';
+import { createDuplicateKeyState, type DuplicateKeyState } from './duplicate-key.ts';
 
 /** Value of `opensAt` after the grace. The slots then stay open, whichever hosts fail later. */
-export const OPEN = Number.NEGATIVE_INFINITY;
+export const GRACE_OVER = Number.NEGATIVE_INFINITY;
 
 export interface PeerState {
   state: HostState;
@@ -38,7 +38,7 @@ export interface PeerState {
    */
   clockOriginMs: Millis | null;
   rttMs: number | null;
-  load: { load: Load; at: Millis } | null;
+  load: { load: HostLoad; at: Millis } | null;
   hostProbe: HostProbe | null;
   /** when the host last got a ping because it was heard but not connected, or connected but not heard */
   pingedAt: Millis;
@@ -87,7 +87,7 @@ export interface EndpointProbe {
 }
 
 /** Lists that are read constantly and change seldom. */
-export interface View {
+export interface MembershipView {
   /** counts the views of this core */
   readonly serial: number;
   /** hosts that have changed with each of the latest views, the newest last (see `changedSince`) */
@@ -115,7 +115,7 @@ export interface View {
 
 interface Published {
   /** the view and the table's `hostChanges` from which links and peers were computed */
-  view: View;
+  view: MembershipView;
   hostChanges: number;
   ring: readonly LinkTarget[];
   known: readonly LinkTarget[];
@@ -125,7 +125,7 @@ interface Published {
   feed: HeartbeatFeed | null;
 }
 
-const NO_VIEW: View = {
+const NO_VIEW: MembershipView = {
   serial: 0,
   changes: [],
   known: [],
@@ -153,7 +153,7 @@ interface DiscoveryState {
 }
 
 export interface MembershipState {
-  twin: TwinState;
+  twin: DuplicateKeyState;
   /** what only this host can see, for its record (rule V36) */
   reports: Pick<HostBody, 'faults' | 'disputes' | 'unreached' | 'changedPaths'>;
   /** since when the heartbeats of live hosts have been missing, and since when the overlay network has not reached them */
@@ -161,7 +161,7 @@ export interface MembershipState {
   lostSince: Map<HostId, Millis>;
   discovery: DiscoveryState;
   /** lists that follow from the hosts and their verdicts, and whether they must be computed again (see view.ts) */
-  view: View;
+  view: MembershipView;
   isViewOld: boolean;
   /** hosts whose records, verdicts, addresses or keys have changed since that view */
   changed: Set<HostId>;
@@ -199,13 +199,13 @@ export interface MembershipState {
   nextOpenAt: Millis;
   /** what was last handed to the shell, so that only changes are sent */
   published: Published;
-  load: Load;
+  load: HostLoad;
   /** the own load that other hosts have heard; it is up to a heartbeat older */
-  sentLoad: Load | null;
+  sentLoad: HostLoad | null;
 }
 
 export const createMembership = (): MembershipState => ({
-  twin: createTwin(),
+  twin: createDuplicateKeyState(),
   reports: { faults: undefined, disputes: undefined, unreached: undefined, changedPaths: undefined },
   silentSince: new Map(),
   lostSince: new Map(),

@@ -7,7 +7,7 @@ import { hostName, hostState, knownHosts } from './view.ts';
 const SILENCE_MS = 10_000;
 
 /** Returns a warning for operators; null if all observed hosts are heard. */
-export function unheardText(state: State): string | null {
+export function blockedUdpWarning(state: State): string | null {
   const silent = knownHosts(state).filter((host) => {
     const peer = state.membership.peers.get(host);
     const isUp = hostState(state, host) === 'alive' && isObserver(state, host);

@@ -1,13 +1,13 @@
 /** Lists the members with which a joining host has not yet verified that it can communicate. */
 
-import type { Address, HostId } from '../../base/identity.ts';
+import type { SocketAddress, HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { neighboursOf } from './observers.ts';
 import { alertsAbout } from './verdict.ts';
 import { hostBody, hostName, hostState, knownHosts } from './view.ts';
-import { dialAddressOf, wayTo } from './way.ts';
+import { dialAddressOf, reachabilityOf } from './reachability.ts';
 
-export interface Unproven extends Address {
+export interface UnverifiedMember extends SocketAddress {
   host: HostId;
   name: string;
   /** `starting`: the member is joining too, or has never had an engine; `down`: other members miss it too */
@@ -18,11 +18,11 @@ export interface Unproven extends Address {
   isBehindNat: boolean;
 }
 
-export function unprovenMembers(state: State): Unproven[] {
+export function unverifiedMembers(state: State): UnverifiedMember[] {
   const { observed, observers } = neighboursOf(state);
   // A mesh in which no host has an engine yet must be checked too.
   const hasWorker = knownHosts(state).some(
-    (host) => !isStarting(state, host) && hostState(state, host) !== 'left',
+    (host) => !isHostJoining(state, host) && hostState(state, host) !== 'left',
   );
   return knownHosts(state).flatMap((host) => {
     const at = dialAddressOf(state, host);
@@ -32,25 +32,25 @@ export function unprovenMembers(state: State): Unproven[] {
     if (clockOriginMs !== null && (rttMs !== null || !observers.includes(host))) return [];
     const standing = isDown(state, host)
       ? 'down'
-      : hasWorker && isStarting(state, host)
+      : hasWorker && isHostJoining(state, host)
         ? 'starting'
         : 'live';
     const needsHeartbeats = standing === 'live' && observed.includes(host);
     // A host behind NAT has no port to try until this host's network has started.
-    const isBehindNat = wayTo(state, host) === 'tunnel';
+    const isBehindNat = reachabilityOf(state, host) === 'tunnel';
     if (isBehindNat && !needsHeartbeats) return [];
     return [{ host, name: hostName(state, host), ...at, standing, needsHeartbeats, isBehindNat }];
   });
 }
 
 /** True if the host has never had an engine. A joining host starts its engine only after checking its connections. */
-export const isStarting = (state: State, host: HostId): boolean => hostBody(state, host)?.engineStart === '';
+export const isHostJoining = (state: State, host: HostId): boolean => hostBody(state, host)?.engineStart === '';
 
 /** Accusations of joining hosts do not count, since the fault may be their own. */
 function isDown(state: State, host: HostId): boolean {
   if (hostBody(state, host)?.away) return true;
   const isAccused = [...alertsAbout(state, host)].some(
-    ([by, { says }]) => says !== 'alive' && by !== state.self && !isStarting(state, by),
+    ([by, { says }]) => says !== 'alive' && by !== state.self && !isHostJoining(state, by),
   );
   return isAccused && ['failed', 'agent-down', 'stalled'].includes(hostState(state, host));
 }

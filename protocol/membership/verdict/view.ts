@@ -1,19 +1,19 @@
 /** The membership as the rest of the core reads it: which hosts exist, their verdicts, labels and addresses. */
 
 import type { HostState } from '../../base/contract/api.ts';
-import { CONFIRMED_PREFIX, SITE_LABEL } from '../../base/formats/labels.ts';
+import { CONFIRMED_LABEL_PREFIX, SITE_LABEL } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
-import type { Load } from '../../base/load.ts';
-import { IDS, isListed, revised } from '../../base/sorted-list.ts';
+import type { HostLoad } from '../../base/load.ts';
+import { ID_LIST_KIND, isInSortedList, updateSorted } from '../../base/sorted-list.ts';
 import type { State } from '../../base/state.ts';
-import { shellWord } from '../../base/text/shell-word.ts';
+import { shellQuote } from '../../base/text/shell-word.ts';
 import type { HostBody } from '../../rows/records/host.ts';
-import { isLabelGroup, labelGroup, labelKey } from '../../rows/records/label.ts';
+import { isLabelGroup, labelGroup, labelKeyOfGroup } from '../../rows/records/label.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import type { Availability } from '../../rows/records/node.ts';
-import { entriesOf, latest } from '../../rows/records/table.ts';
+import { entriesOf, latestEntry } from '../../rows/records/table.ts';
 import { createRings } from './rings.ts';
-import { createPeer, type PeerState, type View } from './state.ts';
+import { createPeer, type PeerState, type MembershipView } from './state.ts';
 
 /**
  * Returns all hosts that have a host record and were not removed by an operator, this host included. Sorted, so
@@ -24,15 +24,15 @@ export function knownHosts({ table, membership }: State): readonly HostId[] {
   const hosts = [...table.unlisted].sort();
   table.unlisted = new Set();
   const exists = (host: HostId): boolean => table.hosts.has(host) && !isRemovedHost(table, host);
-  table.knownHosts = revised(IDS, table.knownHosts, hosts, (host) => (exists(host) ? host : undefined));
-  for (const host of hosts) noteChanged({ membership }, host);
+  table.knownHosts = updateSorted(ID_LIST_KIND, table.knownHosts, hosts, (host) => (exists(host) ? host : undefined));
+  for (const host of hosts) noteHostChanged({ membership }, host);
   return table.knownHosts;
 }
 
-export const isKnownHost = (state: State, host: HostId): boolean => isListed(knownHosts(state), host);
+export const isKnownHost = (state: State, host: HostId): boolean => isInSortedList(knownHosts(state), host);
 
 /** Marks the view as outdated, since the verdict on `host`, its address or its keys have changed. */
-export function noteChanged({ membership }: Pick<State, 'membership'>, host: HostId): void {
+export function noteHostChanged({ membership }: Pick<State, 'membership'>, host: HostId): void {
   membership.changed.add(host);
   membership.isViewOld = true;
 }
@@ -48,7 +48,7 @@ export function peerOf(state: State, host: HostId): PeerState {
 }
 
 /** Returns the state of a host that this host has just heard, missed or probed, and marks it as near. */
-export function nearPeerOf(state: State, host: HostId): PeerState {
+export function touchDirectPeer(state: State, host: HostId): PeerState {
   state.membership.near.add(host);
   return peerOf(state, host);
 }
@@ -57,7 +57,7 @@ export function nearPeerOf(state: State, host: HostId): PeerState {
  * Returns the hosts that this host has lately heard, missed or probed itself. Their number does not grow with
  * the mesh.
  */
-export function nearPeers({ membership: { near, peers } }: State): [HostId, PeerState][] {
+export function directPeers({ membership: { near, peers } }: State): [HostId, PeerState][] {
   const found: [HostId, PeerState][] = [];
   for (const host of near) {
     const peer = peers.get(host);
@@ -67,7 +67,7 @@ export function nearPeers({ membership: { near, peers } }: State): [HostId, Peer
 }
 
 /** Returns this host's own load, or the last one heard from another host. */
-export const loadOf = ({ self, membership }: State, host: HostId): Load | undefined =>
+export const loadOf = ({ self, membership }: State, host: HostId): HostLoad | undefined =>
   host === self ? membership.load : membership.peers.get(host)?.load?.load;
 
 export const hostState = (state: State, host: HostId): HostState =>
@@ -87,17 +87,17 @@ const VIEWS_KEPT = 128;
 
 /**
  * Returns the computed lists. The object stays the same until hosts, records, verdicts, addresses or keys
- * change. Code that changes a verdict, address or key calls `noteChanged`.
+ * change. Code that changes a verdict, address or key calls `noteHostChanged`.
  */
-export function viewOf(state: State): View {
+export function membershipView(state: State): MembershipView {
   const { membership } = state;
   const before = membership.view;
   const known = knownHosts(state);
   if (!membership.isViewOld) return before;
   const changed = [...membership.changed].sort();
   const listOf = (list: readonly HostId[], isIn: (seen: HostState) => boolean): readonly HostId[] =>
-    revised(IDS, list, changed, (host) =>
-      isListed(known, host) && isIn(hostState(state, host)) ? host : undefined,
+    updateSorted(ID_LIST_KIND, list, changed, (host) =>
+      isInSortedList(known, host) && isIn(hostState(state, host)) ? host : undefined,
     );
   const members = listOf(before.members, (seen) => seen !== 'left' && seen !== 'failed');
   const notAlive = listOf(before.notAlive, (seen) => seen !== 'alive');
@@ -110,7 +110,7 @@ export function viewOf(state: State): View {
     members,
     live: listOf(before.live, (seen) => seen === 'alive' || seen === 'suspect'),
     notAlive,
-    withImageReports: revised(IDS, before.withImageReports, changed, (host) =>
+    withImageReports: updateSorted(ID_LIST_KIND, before.withImageReports, changed, (host) =>
       hostBody(state, host)?.images?.length ? host : undefined,
     ),
     rings: inRings === before.rings.hosts ? before.rings : createRings(inRings, before.rings),
@@ -128,7 +128,7 @@ export function viewOf(state: State): View {
   return membership.view;
 }
 
-function revisedSites(state: State, before: View['sites'], changed: readonly HostId[]): View['sites'] {
+function revisedSites(state: State, before: MembershipView['sites'], changed: readonly HostId[]): MembershipView['sites'] {
   const moved = changed.filter((host) => readSite(state, host) !== (before.get(host) ?? ''));
   if (moved.length === 0) return before;
   const hosts = [...before.keys(), ...moved].sort();
@@ -140,7 +140,7 @@ function readSite(state: State, host: HostId): string {
   const body = hostBody(state, host);
   // A host that is leaving keeps its own site, since it must still reach the others.
   if (!body || (body.left && host !== state.self) || isRemovedHost(state.table, host)) return '';
-  const set = latest(state.table, 'node', host, labelGroup(SITE_LABEL));
+  const set = latestEntry(state.table, 'node', host, labelGroup(SITE_LABEL));
   return (set ? set.body.value : body.labels[SITE_LABEL]) ?? '';
 }
 
@@ -148,7 +148,7 @@ function readSite(state: State, host: HostId): string {
  * Returns the hosts that may have changed since an earlier view, removed hosts included. Without an earlier
  * view, returns all hosts.
  */
-export function changedSince(view: View, earlier: View | null): readonly HostId[] {
+export function hostsChangedSince(view: MembershipView, earlier: MembershipView | null): readonly HostId[] {
   const steps = view.serial - (earlier?.serial ?? Number.NEGATIVE_INFINITY);
   if (steps > view.changes.length) return [...new Set([...view.known, ...(earlier?.known ?? [])])];
   return view.changes.slice(view.changes.length - steps).flat();
@@ -162,23 +162,23 @@ export const sortedNames = (state: State, hosts: readonly HostId[]): string[] =>
   hosts.map((host) => hostName(state, host)).sort();
 
 /** Returns the hosts in the observer rings: those that have neither left nor failed. */
-export const ringMembers = (state: State): readonly HostId[] => viewOf(state).members;
+export const ringMembers = (state: State): readonly HostId[] => membershipView(state).members;
 
 /**
  * True if no host is `unknown`. All other hosts are unknown to a host that starts, and a new host is unknown
  * to all.
  */
 export const isEverybodyHeard = (state: State): boolean =>
-  viewOf(state).notAlive.every((host) => hostState(state, host) !== 'unknown');
+  membershipView(state).notAlive.every((host) => hostState(state, host) !== 'unknown');
 
 /** Returns the hosts that are alive or suspect, which can bid. */
-export const liveHosts = (state: State): readonly HostId[] => viewOf(state).live;
+export const liveHosts = (state: State): readonly HostId[] => membershipView(state).live;
 
 export function availabilityOf(state: State, host: HostId): Availability {
-  const { availabilities } = viewOf(state);
+  const { availabilities } = membershipView(state);
   const known = availabilities.get(host);
   if (known !== undefined) return known;
-  const value = latest(state.table, 'node', host, 'availability')?.body.value;
+  const value = latestEntry(state.table, 'node', host, 'availability')?.body.value;
   const found = value === 'drain' || value === 'pause' ? value : 'active';
   availabilities.set(host, found);
   return found;
@@ -188,7 +188,7 @@ export const isDrained = (state: State, host: HostId): boolean => availabilityOf
 
 /** Returns the labels from the host's settings, overridden by those that operators set. */
 export function labelsOf(state: State, host: HostId): Record<string, string> {
-  const { labels } = viewOf(state);
+  const { labels } = membershipView(state);
   const known = labels.get(host);
   if (known) return known;
   const found = readLabels(state, host);
@@ -198,7 +198,7 @@ export function labelsOf(state: State, host: HostId): Record<string, string> {
 
 function readLabels(state: State, host: HostId): Record<string, string> {
   const labels = Object.entries({ ...hostBody(state, host)?.labels, ...operatorLabels(state, host) }).filter(
-    (label): label is [string, string] => label[1] !== null && !label[0].startsWith(CONFIRMED_PREFIX),
+    (label): label is [string, string] => label[1] !== null && !label[0].startsWith(CONFIRMED_LABEL_PREFIX),
   );
   // Sort the labels, so that their order does not depend on the order in which rows arrived.
   return Object.fromEntries(labels.sort(([a], [b]) => (a < b ? -1 : 1)));
@@ -210,17 +210,17 @@ export function operatorLabels({ table }: State, host: HostId): Record<string, s
   const labels = [...groups]
     .filter(isLabelGroup)
     .sort()
-    .map((group) => [labelKey(group), latest(table, 'node', host, group)?.body.value ?? null] as const);
+    .map((group) => [labelKeyOfGroup(group), latestEntry(table, 'node', host, group)?.body.value ?? null] as const);
   return Object.fromEntries(labels);
 }
 
 /** Returns the host as the argument of a command: its name, or its id if the name could mean another host or a flag. */
-export function hostWord(state: State, host: HostId): string {
+export function hostArgument(state: State, host: HostId): string {
   const name = hostName(state, host);
   const isAmbiguous =
     !/^\w/.test(name) ||
     knownHosts(state).some((one) => one !== host && [one, hostName(state, one)].includes(name));
-  return shellWord(isAmbiguous ? host : name);
+  return shellQuote(isAmbiguous ? host : name);
 }
 
 /**
@@ -234,7 +234,7 @@ export function hostName(state: State, host: HostId): string {
 
 /** Earlier versions wrote `removed` in place of the name. */
 function removedName({ table }: State, host: HostId): string | undefined {
-  const name = latest(table, 'node', host, 'removed')?.body.value;
+  const name = latestEntry(table, 'node', host, 'removed')?.body.value;
   return name === 'removed' ? undefined : name;
 }
 
@@ -242,10 +242,10 @@ function removedName({ table }: State, host: HostId): string | undefined {
  * Returns the address at which the host was last heard, or else the one in its record. A host of another site may be heard
  * at its router, so only its record counts. To connect to a host, use `dialAddressOf`.
  */
-export function addressOf(state: State, host: HostId): { address: string; port: number } | undefined {
+export function hostAddressOf(state: State, host: HostId): { address: string; port: number } | undefined {
   const heardFrom = state.membership.peers.get(host)?.heardFrom;
   if (!heardFrom) return recordedAddress(state, host);
-  const { sites } = viewOf(state);
+  const { sites } = membershipView(state);
   return sites.get(host) === sites.get(state.self) ? heardFrom : recordedAddress(state, host);
 }
 
@@ -254,10 +254,10 @@ export function addressOf(state: State, host: HostId): { address: string; port: 
  * its record, since only some hosts may have heard it elsewhere. So does a host whose agent is down and whose
  * last heartbeat came from another start than its record: the sender may have been a copy of the machine.
  */
-export function listedAddress(state: State, host: HostId): { address: string; port: number } | undefined {
+export function displayedAddress(state: State, host: HostId): { address: string; port: number } | undefined {
   const standing = hostState(state, host);
   const isRecorded = standing === 'failed' || (standing === 'agent-down' && !isOfRecordedStart(state, host));
-  return isRecorded ? recordedAddress(state, host) : addressOf(state, host);
+  return isRecorded ? recordedAddress(state, host) : hostAddressOf(state, host);
 }
 
 /** True if the last heartbeat came from the same start of the agent as the record. */

@@ -2,7 +2,7 @@
 import { decode, encode } from '../../base/wire/codec.ts';
 import {
   bytes,
-  type Check,
+  type Validator,
   integer,
   list,
   object,
@@ -12,12 +12,12 @@ import {
 } from '../../base/wire/shape.ts';
 
 /** Maximum number of files and folders in one packed folder. */
-export const MAX_FILES = 500;
+export const MAX_PACKED_FILES = 500;
 
 const LAST_ID = 2 ** 32 - 2;
 
 /** Paths come from other hosts, and the agent writes them as root: none may lead out of the folder. */
-const below: Check<string> = (value, path) => {
+const below: Validator<string> = (value, path) => {
   const read = text(1_000)(value, path);
   const isSound = read.split('/').every((part) => part !== '' && part !== '.' && part !== '..');
   if (isSound && !read.includes('\0')) return read;
@@ -34,7 +34,7 @@ const file = object({
 });
 type PackedFile = ReturnType<typeof file>;
 
-const files = list(file, MAX_FILES);
+const files = list(file, MAX_PACKED_FILES);
 
 /** Throws a ShapeError for a wrong path. The same files always give the same bytes. */
 export const packFolder = (given: readonly unknown[]): Uint8Array =>

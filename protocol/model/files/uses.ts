@@ -1,12 +1,12 @@
 /** Tells which configs and secrets a service has, and where they appear in its containers. */
 import type { FileKind } from '../../base/contract/files.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import type { FilePlan } from '../../base/engine.ts';
-import { readStored } from '../../base/wire/shape.ts';
-import { type ConfigUse, configs, type SecretUse, secrets } from '../services/options/files.ts';
-import type { Option } from '../services/options/option.ts';
+import type { FileMountPlan } from '../../base/engine.ts';
+import { readIfValid } from '../../base/wire/shape.ts';
+import { type ConfigUse, configsOption, type SecretUse, secretsOption } from '../services/options/files.ts';
+import type { SpecOption } from '../services/options/option.ts';
 
-export interface Use {
+export interface FileUse {
   kind: FileKind;
   name: string;
   /** id of the version; empty if none was there when the service was restored */
@@ -14,27 +14,27 @@ export interface Use {
   place: ConfigUse['File'];
 }
 
-const NONE: readonly Use[] = [];
+const NONE: readonly FileUse[] = [];
 /** Cache of uses by container specification, since placement reads them constantly. */
-const known = new WeakMap<object, readonly Use[]>();
+const known = new WeakMap<object, readonly FileUse[]>();
 
-export function usesOf({
+export function fileUses({
   TaskTemplate: { ContainerSpec },
-}: Pick<ServiceSpec, 'TaskTemplate'>): readonly Use[] {
+}: Pick<ServiceSpec, 'TaskTemplate'>): readonly FileUse[] {
   if (!ContainerSpec['Configs'] && !ContainerSpec['Secrets']) return NONE;
   const held = known.get(ContainerSpec);
   if (held) return held;
   const found = [
-    ...readList(configs, ContainerSpec['Configs']).map(
-      (use): Use => ({
+    ...readList(configsOption, ContainerSpec['Configs']).map(
+      (use): FileUse => ({
         kind: 'config',
         name: use.ConfigName,
         id: use.ConfigID ?? '',
         place: use.File,
       }),
     ),
-    ...readList(secrets, ContainerSpec['Secrets']).map(
-      (use): Use => ({
+    ...readList(secretsOption, ContainerSpec['Secrets']).map(
+      (use): FileUse => ({
         kind: 'secret',
         name: use.SecretName,
         id: use.SecretID ?? '',
@@ -46,20 +46,20 @@ export function usesOf({
   return found;
 }
 
-const readList = <T>({ check, key }: Option<T[]>, value: unknown): T[] =>
-  value === undefined || value === null ? [] : (readStored(check, value, key) ?? []);
+const readList = <T>({ check, key }: SpecOption<T[]>, value: unknown): T[] =>
+  value === undefined || value === null ? [] : (readIfValid(check, value, key) ?? []);
 
 /** The specification with other versions of its files. `choose` returns the id. */
-export function withVersions(spec: ServiceSpec, choose: (use: Use) => string): ServiceSpec {
-  if (usesOf(spec).length === 0) return spec;
+export function withFileVersions(spec: ServiceSpec, choose: (use: FileUse) => string): ServiceSpec {
+  if (fileUses(spec).length === 0) return spec;
   const { ContainerSpec } = spec.TaskTemplate;
-  const chosen = (kind: FileKind, name: string, id = '', place: Use['place']): string =>
+  const chosen = (kind: FileKind, name: string, id = '', place: FileUse['place']): string =>
     choose({ kind, name, id, place });
-  const Configs = readList<ConfigUse>(configs, ContainerSpec['Configs']).map((use) => ({
+  const Configs = readList<ConfigUse>(configsOption, ContainerSpec['Configs']).map((use) => ({
     ...use,
     ConfigID: chosen('config', use.ConfigName, use.ConfigID, use.File),
   }));
-  const Secrets = readList<SecretUse>(secrets, ContainerSpec['Secrets']).map((use) => ({
+  const Secrets = readList<SecretUse>(secretsOption, ContainerSpec['Secrets']).map((use) => ({
     ...use,
     SecretID: chosen('secret', use.SecretName, use.SecretID, use.File),
   }));
@@ -78,14 +78,14 @@ function withLists(spec: ServiceSpec, Configs: ConfigUse[], Secrets: SecretUse[]
 /** The specification with other files in the same places. `rename` returns the name. */
 export function withFileNames(
   spec: ServiceSpec,
-  rename: (file: Pick<Use, 'kind' | 'name'>) => string,
+  rename: (file: Pick<FileUse, 'kind' | 'name'>) => string,
 ): ServiceSpec {
   const { ContainerSpec } = spec.TaskTemplate;
-  const Configs = readList<ConfigUse>(configs, ContainerSpec['Configs']).map((use) => ({
+  const Configs = readList<ConfigUse>(configsOption, ContainerSpec['Configs']).map((use) => ({
     ...use,
     ConfigName: rename({ kind: 'config', name: use.ConfigName }),
   }));
-  const Secrets = readList<SecretUse>(secrets, ContainerSpec['Secrets']).map((use) => ({
+  const Secrets = readList<SecretUse>(secretsOption, ContainerSpec['Secrets']).map((use) => ({
     ...use,
     SecretName: rename({ kind: 'secret', name: use.SecretName }),
   }));
@@ -94,14 +94,14 @@ export function withFileNames(
 
 /** Folders in which Docker mounts files whose name is not an absolute path. */
 const folderOf = (kind: FileKind): string => (kind === 'secret' ? '/run/secrets/' : '/');
-export const READABLE = 0o444;
+export const DEFAULT_FILE_MODE = 0o444;
 
-export const filePlans = (spec: ServiceSpec): FilePlan[] =>
-  usesOf(spec).map(({ kind, id, place }) => ({
+export const fileMountPlans = (spec: ServiceSpec): FileMountPlan[] =>
+  fileUses(spec).map(({ kind, id, place }) => ({
     version: id,
     isSecret: kind !== 'config',
     target: place.Name.startsWith('/') ? place.Name : folderOf(kind) + place.Name,
     uid: Number(place.UID ?? 0),
     gid: Number(place.GID ?? 0),
-    mode: place.Mode ?? READABLE,
+    mode: place.Mode ?? DEFAULT_FILE_MODE,
   }));

@@ -10,12 +10,12 @@ import { encode } from '../../base/wire/codec.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { bytes, dictionary } from '../../base/wire/shape.ts';
 import { knownHosts } from '../../membership/verdict/view.ts';
-import type { Entry } from '../../rows/records/kind.ts';
+import type { RowEntry } from '../../rows/records/kind.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
-import { KEYS_GROUP } from '../../rows/records/object.ts';
+import { OBJECT_KEYS_GROUP } from '../../rows/records/object.ts';
 import type { ServiceBody } from '../../rows/records/service.ts';
 import { entriesOf } from '../../rows/records/table.ts';
-import { writeAt } from '../../rows/records/write.ts';
+import { writeAtStamp } from '../../rows/records/write.ts';
 
 /** A row fits the keys of this many hosts. */
 const MAX_HOSTS = 600;
@@ -37,34 +37,34 @@ const known = new WeakMap<object, Locked>();
 
 const lockedKeys = ({ table }: State, id: string): Locked[] =>
   entriesOf(table, 'service', id)
-    .filter(({ row }) => row.group === KEYS_GROUP)
+    .filter(({ row }) => row.group === OBJECT_KEYS_GROUP)
     .map((entry) => {
       const held = known.get(entry) ?? readBoxes(entry);
       known.set(entry, held);
       return held;
     });
 
-const readBoxes = ({ row, body }: Entry<ServiceBody>): Locked =>
+const readBoxes = ({ row, body }: RowEntry<ServiceBody>): Locked =>
   tryOr({ by: row.origin, boxes: {} }, () => ({ by: row.origin, boxes: shape(body.value, '') }));
 
 /** Derives the key for new content. */
-export const newKey = ({ crypto }: State, id: string, content: Uint8Array): Uint8Array =>
+export const deriveObjectKey = ({ crypto }: State, id: string, content: Uint8Array): Uint8Array =>
   crypto.textKey(encode([id, crypto.hash(content)]));
 
 /** True if the host has a key of this version. All hosts read the same rows. */
-export const hasKey = (state: State, id: string, host: HostId): boolean =>
+export const hasObjectKey = (state: State, id: string, host: HostId): boolean =>
   lockedKeys(state, id).some(
     ({ boxes }) => Object.hasOwn(boxes, host) && boxes[host]?.length !== MARK.length,
   );
 
 /** Returns the removed hosts that had a key of this version. */
-export const removedReaders = (state: State, id: string): HostId[] =>
+export const removedKeyHolders = (state: State, id: string): HostId[] =>
   lockedKeys(state, id)
     .flatMap(({ boxes }) => Object.keys(boxes))
     .filter((host) => isRemovedHost(state.table, host));
 
 /** The key with which this host can read the version; null if it has none. */
-export function openKey(state: State, id: string): Uint8Array | null {
+export function openObjectKey(state: State, id: string): Uint8Array | null {
   for (const { by, boxes } of lockedKeys(state, id)) {
     const box = Object.hasOwn(boxes, state.self) ? boxes[state.self] : undefined;
     const lock = box && lockOf(state, id, by, state.self, by);
@@ -75,12 +75,12 @@ export function openKey(state: State, id: string): Uint8Array | null {
 }
 
 /** Encrypts the key for more hosts. `exposedTo`: the removed hosts that know the content. */
-export function writeKeys(
+export function writeObjectKeys(
   state: State,
   id: string,
   key: Uint8Array,
   hosts: readonly HostId[],
-  exposedTo: readonly HostId[] = removedReaders(state, id),
+  exposedTo: readonly HostId[] = removedKeyHolders(state, id),
 ): void {
   const own = lockedKeys(state, id).find(({ by }) => by === state.self)?.boxes ?? {};
   const known = new Set(knownHosts(state));
@@ -92,7 +92,7 @@ export function writeKeys(
   }
   // Write only a change. No key can be encrypted for a host whose certificate has an invalid X25519 key, so
   // the row would otherwise be written again and again.
-  if (!sameValue(boxes, own)) writeAt(state, 'service', id, KEYS_GROUP, { writes: 1, value: boxes });
+  if (!sameValue(boxes, own)) writeAtStamp(state, 'service', id, OBJECT_KEYS_GROUP, { writes: 1, value: boxes });
 }
 
 /**

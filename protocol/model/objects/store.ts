@@ -6,63 +6,63 @@ import { encode } from '../../base/wire/codec.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { ShapeError } from '../../base/wire/shape.ts';
 import type { Row } from '../../rows/records/row.ts';
-import { documentFormat, fileFormat } from './formats/file.ts';
-import type { Format, Held } from './formats/format.ts';
-import { labelFormat } from './formats/label.ts';
-import { networkFormat } from './formats/network.ts';
-import { objectFormat } from './formats/object.ts';
+import { documentStorageFormat, fileStorageFormat } from './formats/file.ts';
+import type { StorageFormat, ObjectHeader } from './formats/format.ts';
+import { labelStorageFormat } from './formats/label.ts';
+import { networkStorageFormat } from './formats/network.ts';
+import { objectStorageFormat } from './formats/object.ts';
 import type { ObjectType } from './type.ts';
 
-const OLDER = { file: fileFormat, document: documentFormat, network: networkFormat, label: labelFormat };
+const OLDER = { file: fileStorageFormat, document: documentStorageFormat, network: networkStorageFormat, label: labelStorageFormat };
 
-const formatOf = ({ format }: ObjectType): Format => (format ? OLDER[format] : objectFormat);
+const formatOf = ({ format }: ObjectType): StorageFormat => (format ? OLDER[format] : objectStorageFormat);
 
-interface Stored<T> extends Held {
+interface Stored<T> extends ObjectHeader {
   /** null: this host lacks the key or a row, or the content does not have the type's shape */
   value: T | null;
 }
 
 /** Returns the object in force for each name, also if this host cannot read it. */
-export function list<T>(state: State, type: ObjectType<T>): Stored<T>[] {
+export function loadObjects<T>(state: State, type: ObjectType<T>): Stored<T>[] {
   const found = new Map<string, Stored<T>>();
   for (const held of inOrder(type, formatOf(type).held(state, type))) {
     const first = found.get(held.name);
     if (first && first.value !== null) continue;
-    const value = open(state, type, held);
+    const value = openObject(state, type, held);
     if (!first || value !== null) found.set(held.name, { ...held, value });
   }
   return [...found.values()];
 }
 
 /** Returns the content of the first object of this name that this host can read, or null. */
-export function read<T>(state: State, type: ObjectType<T>, name: string): T | null {
-  for (const held of namesakesOf(state, type, name)) {
-    const value = open(state, type, held);
+export function loadObject<T>(state: State, type: ObjectType<T>, name: string): T | null {
+  for (const held of objectsNamed(state, type, name)) {
+    const value = openObject(state, type, held);
     if (value !== null) return value;
   }
   return null;
 }
 
 /** Creates or changes an object, or refuses it and writes nothing. Equal content is not written again. */
-export function put<T>(state: State, type: ObjectType<T>, name: string, value: T): Failure | null {
+export function saveObject<T>(state: State, type: ObjectType<T>, name: string, value: T): Failure | null {
   const fault = faultOf(state, type, name, value);
   if (fault !== null) return failure('BAD_REQUEST', fault);
-  const namesakes = namesakesOf(state, type, name);
-  const isSame = namesakes[0] && sameValue(open(state, type, namesakes[0]), type.shape(value, ''));
+  const namesakes = objectsNamed(state, type, name);
+  const isSame = namesakes[0] && sameValue(openObject(state, type, namesakes[0]), type.shape(value, ''));
   if (!isSame || type.isAlwaysWritten) formatOf(type).write(state, type, name, value, namesakes);
-  if (type.ends) remove(state, type.ends, name);
+  if (type.ends) deleteObject(state, type.ends, name);
   return null;
 }
 
 /** Removes all objects of this name. Returns false if there is none. */
-export function remove(state: State, type: ObjectType, name: string): boolean {
-  const namesakes = namesakesOf(state, type, name);
+export function deleteObject(state: State, type: ObjectType, name: string): boolean {
+  const namesakes = objectsNamed(state, type, name);
   for (const held of namesakes) formatOf(type).end(state, held);
   return namesakes.length > 0;
 }
 
 /** Returns all objects of one name, beginning with the one in force. */
-export const namesakesOf = (state: State, type: ObjectType, name: string): Held[] =>
+export const objectsNamed = (state: State, type: ObjectType, name: string): ObjectHeader[] =>
   inOrder(
     type,
     formatOf(type)
@@ -71,7 +71,7 @@ export const namesakesOf = (state: State, type: ObjectType, name: string): Held[
   );
 
 /** Sorts objects by precedence. Ids are stamps of creation, and also break ties between equal stamps. */
-const inOrder = ({ equalNames }: ObjectType, all: readonly Held[]): Held[] =>
+const inOrder = ({ equalNames }: ObjectType, all: readonly ObjectHeader[]): ObjectHeader[] =>
   all.toSorted((a, b) =>
     equalNames === 'older' ? (a.id < b.id ? -1 : 1) : b.stamp - a.stamp || (a.id < b.id ? 1 : -1),
   );
@@ -80,7 +80,7 @@ const inOrder = ({ equalNames }: ObjectType, all: readonly Held[]): Held[] =>
 const opened = new WeakMap<State, WeakMap<Row, unknown>>();
 
 /** Returns the content of one object. Members may write anything, so unreadable content is null. */
-export function open<T>(state: State, type: ObjectType<T>, held: Held): T | null {
+export function openObject<T>(state: State, type: ObjectType<T>, held: ObjectHeader): T | null {
   const known = opened.get(state) ?? new WeakMap<Row, unknown>();
   opened.set(state, known);
   if (known.has(held.row)) return known.get(held.row) as T;

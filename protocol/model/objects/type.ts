@@ -1,15 +1,15 @@
 /** The declaration of a type of object. `index.ts` lists all types, and `store.ts` reads and writes their objects. */
 
-import { FILE_NAME } from '../../base/formats/files.ts';
+import { FILE_NAME_PATTERN } from '../../base/formats/files.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import type { Check } from '../../base/wire/shape.ts';
+import type { Validator } from '../../base/wire/shape.ts';
 
 export interface ObjectType<T = unknown> {
   /** the name of this type in rows, backups and messages */
   type: string;
   /** A field that is added later must be `optional`: an object that fails this check counts as missing. */
-  shape: Check<T>;
+  shape: Validator<T>;
   names: Names;
   /** which object is in force if both sides of a partition have created one with the same name */
   equalNames: 'older' | 'newer';
@@ -37,15 +37,15 @@ interface Names {
   advice: string;
 }
 
-export const PLAIN_NAMES: Names = {
-  pattern: FILE_NAME,
+export const PLAIN_NAME_RULE: Names = {
+  pattern: FILE_NAME_PATTERN,
   advice: "use letters, digits, '_', '.' and '-', at most 100",
 };
 
 /** True if this worker may read the object with this id. */
 type Readers = (state: State, host: HostId, id: string) => boolean;
 
-export const OPERATORS: Readers = () => false;
-export const ALL_HOSTS: Readers = () => true;
+export const SEALED_FOR_OPERATORS: Readers = () => false;
+export const SEALED_FOR_ALL_HOSTS: Readers = () => true;
 
-export type ValueOf<Type> = Type extends ObjectType<infer T> ? T : never;
+export type ObjectValueOf<Type> = Type extends ObjectType<infer T> ? T : never;

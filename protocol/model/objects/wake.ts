@@ -2,21 +2,21 @@
 
 import type { State } from '../../base/state.ts';
 import { decode } from '../../base/wire/codec.ts';
-import { noteAllServices } from '../../rows/records/changed.ts';
+import { markAllServicesDirty } from '../../rows/records/changed.ts';
 import type { Row } from '../../rows/records/row.ts';
-import { headerOf, isHeaderGroup, typeIn } from './headers.ts';
-import { typeNamed } from './index.ts';
+import { objectHeader, isObjectHeaderGroup, objectTypeInRow } from './headers.ts';
+import { objectTypeNamed } from './index.ts';
 
-export function wakeForObjects(state: State): void {
+export function markDirtyForObjects(state: State): void {
   for (const row of state.dirty.objects.splice(0)) {
-    const wakes = typeNamed(typeOfRow(state, row) ?? '')?.wakes ?? 'nothing';
-    if (wakes !== 'nothing') noteAllServices(state);
+    const wakes = objectTypeNamed(typeOfRow(state, row) ?? '')?.wakes ?? 'nothing';
+    if (wakes !== 'nothing') markAllServicesDirty(state);
     if (wakes === 'hosts') state.dirty.view = true;
   }
 }
 
 /** A row that names an object is decoded, since the table has it no more if the object was removed. */
 function typeOfRow({ table }: State, { id, group, body }: Row): string | undefined {
-  const type = isHeaderGroup(group) ? typeIn(group, Object(decode(body)).value) : headerOf(table, id)?.type;
+  const type = isObjectHeaderGroup(group) ? objectTypeInRow(group, Object(decode(body)).value) : objectHeader(table, id)?.type;
   return typeof type === 'string' ? type : undefined;
 }

@@ -5,19 +5,19 @@
 
 import { type Slot, slotIndex } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { hlcWall, type Millis, stampedAt } from '../../base/time.ts';
-import { pastTime } from '../../membership/verdict/past.ts';
+import { hlcWall, type Millis, hlcOfStamp } from '../../base/time.ts';
+import { clampToPast } from '../../membership/verdict/past.ts';
 import { MAX_RUN_TASKS } from '../../rows/records/run.ts';
-import { changedAt } from '../services/auto-release.ts';
-import { previousVersion } from '../services/history.ts';
-import { concurrencyOf, GROUPS, isAtStop, isGlobal, type Service, stopChangedAt } from '../services/read.ts';
-import { groupRow } from '../services/rows.ts';
+import { serviceChangedAt } from '../services/auto-release.ts';
+import { previousSetup } from '../services/history.ts';
+import { concurrencyOf, SERVICE_GROUPS, isStopped, isGlobal, type Service, stopChangedAt } from '../services/read.ts';
+import { fieldGroupRow } from '../services/rows.ts';
 import { RUN_NOW_GROUP, type Schedule, scheduleOf } from '../services/schedule.ts';
-import { type Run, runsOf } from './runs.ts';
-import { jobTime, ticksAround } from './ticks.ts';
+import { type ScheduledRun, scheduledRuns } from './runs.ts';
+import { scheduleNow, ticksAround } from './ticks.ts';
 
 /** A task that is wanted now. */
-export interface DueTask extends Pick<Run, 'at' | 'isManual' | 'tasks'> {
+export interface DueTask extends Pick<ScheduledRun, 'at' | 'isManual' | 'tasks'> {
   slot: Slot;
   /** `running`: a host has begun it. `queued`: other tasks of its run have begun. `due`: none has. */
   stage: 'running' | 'queued' | 'due';
@@ -26,13 +26,13 @@ export interface DueTask extends Pick<Run, 'at' | 'isManual' | 'tasks'> {
 }
 
 /** `slots`: those that the specification asks for. Each host of a global job keeps the schedule by itself. */
-export function dueTasks(state: State, service: Service, slots: readonly Slot[]): DueTask[] {
+export function dueJobTasks(state: State, service: Service, slots: readonly Slot[]): DueTask[] {
   const { schedule } = service;
-  if (!schedule || isAtStop(service)) return [];
-  const now = jobTime(state);
-  const since = scheduledSince(state, service, schedule, (at) => pastTime(state, at, now));
+  if (!schedule || isStopped(service)) return [];
+  const now = scheduleNow(state);
+  const since = scheduledSince(state, service, schedule, (at) => clampToPast(state, at, now));
   const job = { service, schedule, now, since };
-  const runs = runsOf(state, service, now);
+  const runs = scheduledRuns(state, service, now);
   if (!isGlobal(service.spec)) return dueAmong(state, job, slots.slice(0, MAX_RUN_TASKS), runs);
   const byHost = Map.groupBy(runs, ({ index }) => index);
   return slots.flatMap((slot) => dueAmong(state, job, [slot], byHost.get(slotIndex(slot)) ?? []));
@@ -46,13 +46,13 @@ interface Job {
   since: Millis;
 }
 
-function dueAmong(state: State, job: Job, slots: readonly Slot[], runs: readonly Run[]): DueTask[] {
+function dueAmong(state: State, job: Job, slots: readonly Slot[], runs: readonly ScheduledRun[]): DueTask[] {
   const { service, schedule, now, since } = job;
   const concurrency = concurrencyOf(service.spec);
   const last = runs.filter(({ at }) => at === runs[0]?.at);
   const idleSince = Math.max(since, ...last.map(({ at, endedAt = 0 }) => Math.max(at, endedAt)));
   const task = (
-    { at, isManual, tasks }: Pick<Run, 'at' | 'isManual' | 'tasks'>,
+    { at, isManual, tasks }: Pick<ScheduledRun, 'at' | 'isManual' | 'tasks'>,
     stage: DueTask['stage'],
   ) => ({
     at,
@@ -88,7 +88,7 @@ function dueAmong(state: State, job: Job, slots: readonly Slot[], runs: readonly
 
 /** Returns the time of the latest run that an operator has asked for; 0: there is none. */
 function requestedAt(state: State, { service, schedule, now, since }: Job): Millis {
-  const request = groupRow(state.table, service.id, RUN_NOW_GROUP);
+  const request = fieldGroupRow(state.table, service.id, RUN_NOW_GROUP);
   const at = request?.body.value;
   if (!request || typeof at !== 'number' || !Number.isSafeInteger(at)) return 0;
   // While stamps are ahead, each restart moves `since`, but the stamps keep their order (rule R19).
@@ -106,11 +106,11 @@ function scheduledSince(
   { expression, zone }: Schedule,
   past: (at: Millis) => Millis,
 ): Millis {
-  const deployedAt = past(service.back?.at ?? changedAt(table, service.id, stampedAt(service.generation)));
-  const former = previousVersion(table, service.id);
+  const deployedAt = past(service.back?.at ?? serviceChangedAt(table, service.id, hlcOfStamp(service.generation)));
+  const former = previousSetup(table, service.id);
   const before = former && scheduleOf(former.task);
   const isKept = before?.expression === expression && before.zone === zone;
-  const scaledAt = past(hlcWall(groupRow(table, service.id, GROUPS.mode)?.row.hlc ?? 0));
+  const scaledAt = past(hlcWall(fieldGroupRow(table, service.id, SERVICE_GROUPS.mode)?.row.hlc ?? 0));
   const since = isKept ? Math.max(past(service.createdAt), deployedAt - HANDOVER_MS) : deployedAt;
   return Math.max(since, scaledAt - HANDOVER_MS, past(stopChangedAt(table, service.id)));
 }

@@ -3,10 +3,10 @@
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { agreedWall, clockOffsets } from '../../membership/verdict/clocks.ts';
-import type { Calendar, Schedule } from '../services/schedule.ts';
+import type { CronCalendar, Schedule } from '../services/schedule.ts';
 
 /** Returns the agreed time. A host whose clock is far ahead of all its neighbours' takes the latest of theirs (rule J4). */
-export function jobTime(state: State): Millis {
+export function scheduleNow(state: State): Millis {
   const offsets = clockOffsets(state);
   const latest = Math.max(...offsets);
   const isAhead = offsets.length > 0 && latest < -state.config.tunables.maxClockSkewMs;
@@ -21,10 +21,10 @@ interface Ticks {
 }
 
 /** The last answer for each schedule, which holds until its next tick. Asking the calendar may take a millisecond. */
-const answers = new WeakMap<Calendar, Map<string, Ticks>>();
+const answers = new WeakMap<CronCalendar, Map<string, Ticks>>();
 const MAX_ANSWERS = 10_000;
 
-export function ticksAround(calendar: Calendar, { expression, zone }: Schedule, now: Millis): Ticks {
+export function ticksAround(calendar: CronCalendar, { expression, zone }: Schedule, now: Millis): Ticks {
   const known = answers.get(calendar) ?? new Map<string, Ticks>();
   answers.set(calendar, known);
   const key = `${zone} ${expression}`;

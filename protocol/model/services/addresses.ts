@@ -1,24 +1,24 @@
 /** Tells which services have addresses that outlive their containers, and reads the row that gives them (rule L3). */
-import type { Block } from '../../base/addresses/range.ts';
+import type { IpBlock } from '../../base/addresses/range.ts';
 import { isServiceBlock } from '../../base/addresses/service-block.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { latest, type Table } from '../../rows/records/table.ts';
-import { hasOtherNetwork } from './options/network-mode.ts';
+import { latestEntry, type Table } from '../../rows/records/table.ts';
+import { hasNetworkMode } from './options/network-mode.ts';
 import { isJobModeOrOneOff } from './parts.ts';
 
 /** The field group with the block of a service. The block is no part of the specification, so a new one replaces no container. */
 export const ADDRESSES_GROUP = 'Addresses';
 
 /** Null: an older version has created the service, and no deploy has asked for addresses since (rule L4). */
-export function storedBlock(table: Table, id: string): Block | null {
-  const block = latest(table, 'service', id, ADDRESSES_GROUP)?.body.value;
+export function storedServiceBlock(table: Table, id: string): IpBlock | null {
+  const block = latestEntry(table, 'service', id, ADDRESSES_GROUP)?.body.value;
   return isServiceBlock(block) ? block : null;
 }
 
 /** False for jobs and commands of `shoal run`, which end, and for containers outside the overlay network. */
-export const canHaveAddresses = (spec: ServiceSpec): boolean =>
-  !isJobModeOrOneOff({ spec }) && !hasOtherNetwork(spec);
+export const canHaveVirtualIps = (spec: ServiceSpec): boolean =>
+  !isJobModeOrOneOff({ spec }) && !hasNetworkMode(spec);
 
-export const saysVip = (spec: ServiceSpec): boolean => spec.EndpointSpec?.Mode === 'vip';
+export const isVipMode = (spec: ServiceSpec): boolean => spec.EndpointSpec?.Mode === 'vip';
 
-export const saysDnsrr = (spec: ServiceSpec): boolean => spec.EndpointSpec?.Mode === 'dnsrr';
+export const isDnsrrMode = (spec: ServiceSpec): boolean => spec.EndpointSpec?.Mode === 'dnsrr';

@@ -6,13 +6,13 @@ import { MIN_TARGET_CPUS, readAutoscaleLabel } from '../../base/formats/autoscal
 import { AUTOSCALE_LABEL } from '../../base/formats/labels.ts';
 import { type Slot, slotIndex } from '../../base/slot.ts';
 import { hlcWall, isoText } from '../../base/time.ts';
-import { dictionary, integer, object, optional, readStored } from '../../base/wire/shape.ts';
+import { dictionary, integer, object, optional, readIfValid } from '../../base/wire/shape.ts';
 import type { Table } from '../../rows/records/table.ts';
 import { modeOf, replicasOf } from './parts.ts';
 import { serviceRows } from './rows.ts';
 
 /** Hosts report no events and no lost edits for groups that begin with `Former.`. */
-export const COUNT_GROUP = 'Former.count';
+export const AUTOSCALE_GROUP = 'Former.count';
 
 /** The default target, as a share of the one core that a single thread can use, or of a lower limit. */
 const DEFAULT_SHARE = 0.6;
@@ -24,17 +24,17 @@ const shape = object({
   /** the count before, and the mean use of a replica; absent if a command has written the row */
   change: optional(object({ from: integer(), cpuMille: integer() })),
 });
-export type StoredCount = ReturnType<typeof shape>;
+export type AutoscaleCount = ReturnType<typeof shape>;
 
-export const storedCounts = (table: Table, id: string) =>
+export const autoscaleCounts = (table: Table, id: string) =>
   serviceRows(table, id).flatMap(({ row, body }) => {
-    const stored = row.group === COUNT_GROUP && readStored(shape, body.value, COUNT_GROUP);
+    const stored = row.group === AUTOSCALE_GROUP && readIfValid(shape, body.value, AUTOSCALE_GROUP);
     return stored ? { ...stored, row } : [];
   });
 
 /** Of counts whose writers have not read each other, as in a partition, the highest one wins. */
 function winningCount(table: Table, id: string) {
-  const all = storedCounts(table, id);
+  const all = autoscaleCounts(table, id);
   const unread = all.filter(({ row }) => all.every(({ seen }) => (seen[row.origin] ?? 0) < row.hlc));
   return unread.sort((a, b) => b.count - a.count || b.row.hlc - a.row.hlc)[0];
 }
@@ -53,14 +53,14 @@ export function readAutoscale(table: Table, id: string, spec: ServiceSpec): Auto
   const usual = Math.round(1000 * DEFAULT_SHARE * Math.min(1, cpuLimitOf(spec))) / 1000;
   const cpus = setting.cpus ?? Math.max(usual, MIN_TARGET_CPUS);
   const stored = winningCount(table, id);
-  const count = withinBounds({ min, max }, stored?.count ?? min);
+  const count = clampReplicas({ min, max }, stored?.count ?? min);
   if (!stored?.change || stored.count !== count) return { min, max, cpus, count, lastChange: null };
   const { from, cpuMille } = stored.change;
   const lastChange = { at: isoText(hlcWall(stored.row.hlc)), from, usedCpus: cpuMille / 1000 };
   return { min, max, cpus, count, lastChange };
 }
 
-export const withinBounds = ({ min, max }: Pick<AutoscaleInfo, 'min' | 'max'>, count: number): number =>
+export const clampReplicas = ({ min, max }: Pick<AutoscaleInfo, 'min' | 'max'>, count: number): number =>
   min === 0 ? 0 : Math.max(min, Math.min(max, count));
 
 export const isAddedReplica = ({ autoscale }: { autoscale?: AutoscaleInfo }, slot: Slot): boolean =>

@@ -2,14 +2,14 @@
 
 import type { BackupSettings } from '../../base/contract/backups.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { MAX_KEPT } from '../../base/formats/backups.ts';
+import { MAX_RETENTION } from '../../base/formats/backups.ts';
 import { BACKUP_LABEL, ONE_OFF_LABEL } from '../../base/formats/labels.ts';
 import { hash32 } from '../../base/random.ts';
 import { flag, integer, list, object, optional, text } from '../../base/wire/shape.ts';
 
-const count = optional(integer(1, MAX_KEPT));
+const count = optional(integer(1, MAX_RETENTION));
 
-export const keepShape = object({
+export const retentionShape = object({
   last: count,
   hourly: count,
   daily: count,
@@ -24,7 +24,7 @@ const shape = list(
     to: text(500),
     schedule: text(200),
     timezone: optional(text(100)),
-    keep: optional(keepShape),
+    keep: optional(retentionShape),
     password: text(100),
     credentials: optional(text(100)),
     exclude: optional(list(text(4_096), 100)),
@@ -61,4 +61,4 @@ export const backupSecretsOf = (spec: ServiceSpec): string[] =>
     credentials === undefined ? password : [password, credentials],
   );
 
-export const idOfPlan = (kind: 'stack' | 'volume' | 'mesh', to: string): string => `${kind} ${hash32(to)}`;
+export const backupPlanId = (kind: 'stack' | 'volume' | 'mesh', to: string): string => `${kind} ${hash32(to)}`;

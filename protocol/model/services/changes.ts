@@ -2,7 +2,7 @@
 
 import type { ChangeKind, ListedChange } from '../../base/contract/results.ts';
 import type { PortConfig, ServiceSpec, TaskTemplate } from '../../base/contract/spec.ts';
-import { imageText } from '../../base/formats/image-name.ts';
+import { shortImageName } from '../../base/formats/image-name.ts';
 import {
   ATTACHABLE_LABEL,
   AUTOSCALE_LABEL,
@@ -10,45 +10,45 @@ import {
   BUILT_ID_LABEL,
   CHOSEN_PORTS_LABEL,
   CLONE_LABEL,
-  CREATE_LABEL,
+  CREATE_OPTIONS_LABEL,
   DATA_FOLDERS_LABEL,
   DEFAULT_PORT_LABEL,
   DEPENDS_ON_LABEL,
   DOMAINS_LABEL,
   DRILL_LABEL,
-  ENCRYPTED_LABEL,
-  EXTERNAL_LABEL,
+  ENCRYPTED_NETWORKS_LABEL,
+  EXTERNAL_VOLUMES_LABEL,
   FENCED_LABEL,
-  FINISHES_LABEL,
+  MAY_FINISH_LABEL,
   LABEL_PREFIX,
-  LISTENS_LABEL,
-  MAX_PAUSE_LABEL,
+  LISTEN_PORTS_LABEL,
+  MAX_SYNC_PAUSE_LABEL,
   MESH_SOCKET_LABEL,
   METRICS_LABEL,
   MOUNT_POINTS_LABEL,
-  ONCE_LABEL,
+  RUN_ONCE_LABEL,
   OTHER_WRITERS_LABEL,
   PULL_POLICY_LABEL,
   READS_FOLDERS_LABEL,
   REBALANCE_LABEL,
-  RUNS_LABEL,
+  RUN_POLICY_LABEL,
   SELINUX_LABEL,
   SHARED_FOLDERS_LABEL,
-  SOCKET_LABEL,
-  SOURCES_LABEL,
+  SOCKET_ACCESS_LABEL,
+  BUILD_SOURCES_LABEL,
   STACK_SITE_LABEL,
   STANDBY_LABEL,
   STOPPED_LABEL,
-  UNHEALTHY_LABEL,
-  UPDATE_LABEL,
+  UNHEALTHY_POLICY_LABEL,
+  AUTO_UPDATE_LABEL,
 } from '../../base/formats/labels.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { byKey, type Changed, type Comparison, compare, differing } from './compare.ts';
-import { createParts } from './options/created.ts';
-import { isGlobal, isJob, portsOf, replicasOf } from './parts.ts';
+import { byKey, type ChangedKey, type SpecComparison, compareSpecs, changedKeys } from './compare.ts';
+import { parseCreateLabel } from './options/created.ts';
+import { isGlobal, hasJobMode, portsOf, replicasOf } from './parts.ts';
 
 /** The parts of a specification that containers are made of. A change of them replaces the containers. */
-export interface Made {
+export interface ContainerSetup {
   task: TaskTemplate;
   hostPorts: PortConfig[];
   /** the ports that are open on every host; they are no part of containers, but a rollback returns to them if there are none now */
@@ -56,22 +56,22 @@ export interface Made {
 }
 
 const change = (kind: ChangeKind, text: string): ListedChange => ({ kind, text });
-const setting = ({ key }: Changed): ListedChange => change('setting', inWords(key));
+const setting = ({ key }: ChangedKey): ListedChange => change('setting', specKeyInWords(key));
 const textsOf = (list: readonly ListedChange[]): string[] => list.map(({ text }) => text);
 
 /** The keys of a result that say what has changed. */
-export const listing = (list: ListedChange[]): { changes: string[]; changeList?: ListedChange[] } =>
+export const changeFields = (list: ListedChange[]): { changes: string[]; changeList?: ListedChange[] } =>
   list.length > 0 ? { changes: textsOf(list), changeList: list } : { changes: [] };
 
 /** `image web:1 -> web:2`, `environment LOG_LEVEL`, `replicas 2 -> 3`; one entry for each difference. */
 export function listChanges(before: ServiceSpec, after: ServiceSpec): ListedChange[] {
-  const found = compare(before, after);
+  const found = compareSpecs(before, after);
   const { Name, Mode, EndpointSpec, Networks, ...others } = keyed(found.service);
   const {
     Ports,
     Mode: endpointMode,
     ...endpoint
-  } = keyed(differing(Object(EndpointSpec?.before), Object(EndpointSpec?.after)));
+  } = keyed(changedKeys(Object(EndpointSpec?.before), Object(EndpointSpec?.after)));
   const rest = Object.values({ ...others, ...endpoint });
   if (endpointMode) rest.push({ ...endpointMode, key: 'EndpointMode' });
   return [
@@ -84,23 +84,23 @@ export function listChanges(before: ServiceSpec, after: ServiceSpec): ListedChan
   ];
 }
 
-export const changesOf = (before: ServiceSpec, after: ServiceSpec): string[] =>
+export const describeSpecChanges = (before: ServiceSpec, after: ServiceSpec): string[] =>
   textsOf(listChanges(before, after));
 
-/** Like `changesOf`, for the parts that containers are made of. */
-export const changesOfMade = (before: Made, after: Made): string[] =>
-  changesOf(specOf(before), specOf(after));
+/** Like `describeSpecChanges`, for the parts that containers are made of. */
+export const describeContainerChanges = (before: ContainerSetup, after: ContainerSetup): string[] =>
+  describeSpecChanges(specOf(before), specOf(after));
 
-const specOf = ({ task, shared = [], hostPorts }: Made): ServiceSpec => ({
+const specOf = ({ task, shared = [], hostPorts }: ContainerSetup): ServiceSpec => ({
   Name: '',
   TaskTemplate: task,
   EndpointSpec: { Ports: [...shared, ...hostPorts] },
 });
 
-const keyed = (list: Changed[]): Record<string, Changed> =>
+const keyed = (list: ChangedKey[]): Record<string, ChangedKey> =>
   Object.fromEntries(list.map((one) => [one.key, one]));
 
-function changesOfTask(found: Comparison): ListedChange[] {
+function changesOfTask(found: SpecComparison): ListedChange[] {
   const { Image, Configs, Secrets, ...container } = keyed(found.container);
   const others = Object.values(container);
   const changes = [
@@ -118,7 +118,7 @@ function changesOfTask(found: Comparison): ListedChange[] {
 }
 
 /** `config nginx.conf, tls.pem`, or `configs` if one has another place in the containers or none. */
-function fileChange(type: 'Config' | 'Secret', changed: Changed): ListedChange {
+function fileChange(type: 'Config' | 'Secret', changed: ChangedKey): ListedChange {
   const [old = [], now = []] = [changed.before, changed.after].map((uses) =>
     Array.isArray(uses) ? uses.map(Object) : [],
   );
@@ -132,12 +132,12 @@ function fileChange(type: 'Config' | 'Secret', changed: Changed): ListedChange {
 }
 
 /** Some labels are options of containers, which have names of their own. */
-function containerLabelChanges({ containerLabels, hasNewImage }: Comparison): ListedChange[] {
+function containerLabelChanges({ containerLabels, hasNewImage }: SpecComparison): ListedChange[] {
   const all = containerLabels.flatMap(({ key, before, after }) => {
     // This label also changes when a built image gives way to one that was not built.
     if (key === BUILT_ID_LABEL && hasNewImage) return [];
-    if (key === CREATE_LABEL) return differing(partsIn(before), partsIn(after)).map(setting);
-    if (key === MESH_SOCKET_LABEL && containerLabels.some((one) => one.key === SOCKET_LABEL)) return [];
+    if (key === CREATE_OPTIONS_LABEL) return changedKeys(partsIn(before), partsIn(after)).map(setting);
+    if (key === MESH_SOCKET_LABEL && containerLabels.some((one) => one.key === SOCKET_ACCESS_LABEL)) return [];
     const text = key.startsWith(LABEL_PREFIX)
       ? key.slice(LABEL_PREFIX.length).replaceAll('-', ' ')
       : 'labels';
@@ -148,7 +148,7 @@ function containerLabelChanges({ containerLabels, hasNewImage }: Comparison): Li
 
 /** The keys of both levels of the label: `Domainname`, `CpuShares`. */
 function partsIn(text: string | undefined): Record<string, unknown> {
-  const { HostConfig, ...others } = createParts(text) ?? {};
+  const { HostConfig, ...others } = parseCreateLabel(text) ?? {};
   return { ...others, ...Object(HostConfig) };
 }
 
@@ -157,12 +157,12 @@ const DIGEST = /@sha256:([0-9a-f]{12})[0-9a-f]*$/;
 /** If a tag has moved, only the digests of the two images differ. */
 function imageChange(before: string, after: string): string {
   const [old, now] = [before.replace(DIGEST, ''), after.replace(DIGEST, '')];
-  if (old !== now) return `image ${imageText(old)} -> ${imageText(now)}`;
+  if (old !== now) return `image ${shortImageName(old)} -> ${shortImageName(now)}`;
   const [from, to] = [before, after].map((image) => DIGEST.exec(image)?.[1] ?? 'no digest');
   return `image ${now} (${from} -> ${to})`;
 }
 
-function variableChanges(variables: Changed<string>[]): ListedChange[] {
+function variableChanges(variables: ChangedKey<string>[]): ListedChange[] {
   const set = variables.flatMap(({ key, after }) => (after === undefined ? [] : key));
   const gone = variables.flatMap(({ key, after }) => (after === undefined ? key : []));
   return [
@@ -173,7 +173,7 @@ function variableChanges(variables: Changed<string>[]): ListedChange[] {
 
 function modeChanges(before: ServiceSpec, after: ServiceSpec): ListedChange[] {
   const [old, now] = [before, after].map((spec) => (isGlobal(spec) ? 'one on every host' : replicasOf(spec)));
-  const [wasJob, isNowJob] = [isJob(before), isJob(after)];
+  const [wasJob, isNowJob] = [hasJobMode(before), hasJobMode(after)];
   return [
     ...(old === now ? [] : [change('replicas', `replicas ${old} -> ${now}`)]),
     ...(wasJob === isNowJob ? [] : [change('setting', isNowJob ? 'a job' : 'no longer a job')]),
@@ -184,41 +184,41 @@ function modeChanges(before: ServiceSpec, after: ServiceSpec): ListedChange[] {
 const LABELS: Record<string, string> = {
   [ATTACHABLE_LABEL]: 'attachable networks',
   [CHOSEN_PORTS_LABEL]: 'automatically assigned ports',
-  [ENCRYPTED_LABEL]: 'encrypted networks',
+  [ENCRYPTED_NETWORKS_LABEL]: 'encrypted networks',
   [PULL_POLICY_LABEL]: 'pull policy',
   [DEPENDS_ON_LABEL]: 'start order',
   [DEFAULT_PORT_LABEL]: 'exposed port',
-  [LISTENS_LABEL]: 'exposed ports',
-  [ONCE_LABEL]: 'repeated runs',
-  [RUNS_LABEL]: 'repeated runs',
-  [FINISHES_LABEL]: 'restart after exit code 0',
-  [SOURCES_LABEL]: 'build sources',
+  [LISTEN_PORTS_LABEL]: 'exposed ports',
+  [RUN_ONCE_LABEL]: 'repeated runs',
+  [RUN_POLICY_LABEL]: 'repeated runs',
+  [MAY_FINISH_LABEL]: 'restart after exit code 0',
+  [BUILD_SOURCES_LABEL]: 'build sources',
   [REBALANCE_LABEL]: 'rebalancing',
   [AUTOSCALE_LABEL]: 'autoscaling',
   [STACK_SITE_LABEL]: 'site',
-  [UNHEALTHY_LABEL]: 'handling of unhealthy tasks',
+  [UNHEALTHY_POLICY_LABEL]: 'handling of unhealthy tasks',
   [STANDBY_LABEL]: 'standby copies',
   [FENCED_LABEL]: 'failover',
-  [MAX_PAUSE_LABEL]: 'max_pause',
+  [MAX_SYNC_PAUSE_LABEL]: 'max_pause',
   [SHARED_FOLDERS_LABEL]: 'shared folders',
   [DATA_FOLDERS_LABEL]: 'system paths with data',
   [READS_FOLDERS_LABEL]: 'written folders that it reads',
   [MOUNT_POINTS_LABEL]: 'mount points of shared folders',
-  [UPDATE_LABEL]: 'automatic updates',
+  [AUTO_UPDATE_LABEL]: 'automatic updates',
   [BACKUP_LABEL]: 'backups',
   [DRILL_LABEL]: 'drills',
   [CLONE_LABEL]: 'isolation',
-  [EXTERNAL_LABEL]: 'external volumes',
+  [EXTERNAL_VOLUMES_LABEL]: 'external volumes',
   [OTHER_WRITERS_LABEL]: 'other writers',
   [SELINUX_LABEL]: 'SELinux labels (running containers get them with `shoal restart`)',
   [METRICS_LABEL]: 'access to metrics',
 };
 
-export const stopChange = (isStop: boolean): ListedChange =>
+export const stopOrStartChange = (isStop: boolean): ListedChange =>
   isStop ? change('stopped', 'stopped') : change('started', 'started');
 
-function labelChange({ key, after }: Changed<string>): ListedChange {
-  if (key === STOPPED_LABEL) return stopChange(after !== undefined);
+function labelChange({ key, after }: ChangedKey<string>): ListedChange {
+  if (key === STOPPED_LABEL) return stopOrStartChange(after !== undefined);
   return change(key === DOMAINS_LABEL ? 'domains' : 'setting', LABELS[key] ?? `label ${key}`);
 }
 
@@ -239,5 +239,5 @@ const WORDS: Record<string, string> = {
 };
 
 /** `RestartPolicy` -> `restart policy` */
-export const inWords = (key: string): string =>
+export const specKeyInWords = (key: string): string =>
   WORDS[key] ?? key.replace(/(?<=[a-z])(?=[A-Z])/g, ' ').toLowerCase();

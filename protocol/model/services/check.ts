@@ -1,54 +1,54 @@
 /** Checks whether shoal can run a specification. */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { readSettings, STAYS_OUT } from '../../base/formats/auto-update.ts';
-import { imageFault } from '../../base/formats/image-name.ts';
+import { readAutoUpdateLabel, AUTO_UPDATE_OFF } from '../../base/formats/auto-update.ts';
+import { imageNameFault } from '../../base/formats/image-name.ts';
 import {
-  FINISHES_LABEL,
-  INTERNAL_OPTION,
-  ONCE_LABEL,
+  MAY_FINISH_LABEL,
+  INTERNAL_NETWORK_OPTION,
+  RUN_ONCE_LABEL,
   REBALANCE_LABEL,
-  UPDATE_LABEL,
+  AUTO_UPDATE_LABEL,
 } from '../../base/formats/labels.ts';
 import { MAX_PORTS } from '../../base/formats/ports.ts';
 import { MAX_REPLICAS } from '../../base/formats/spec.ts';
 import { escapeBreaks } from '../../base/text/line-breaks.ts';
 import {
-  type Check,
+  type Validator,
   dictionary,
   integer,
   list,
   object,
   oneOf,
   optional,
-  plain,
+  plainObject,
   ShapeError,
   text,
 } from '../../base/wire/shape.ts';
 import { parseConstraint } from './constraints/parse.ts';
-import { conflictIn } from './options/conflicts.ts';
-import { opened } from './options/created.ts';
-import { containerOptions, readOptions } from './options/index.ts';
+import { containerOptionConflict } from './options/conflicts.ts';
+import { withParsedCreateLabel } from './options/created.ts';
+import { containerOptions, checkSpecOptions } from './options/index.ts';
 import { isObject } from './parts.ts';
-import { wrongTemplate } from './templates.ts';
-import { unappliedKey } from './unapplied.ts';
-import { rollbackConfig, updateConfig } from './update-policy.ts';
+import { taskTemplateFault } from './templates.ts';
+import { unsupportedKeyFault } from './unapplied.ts';
+import { rollbackConfigShape, updateConfigShape } from './update-policy.ts';
 
 const NAME = /^[a-zA-Z0-9][a-zA-Z0-9_.-]{0,62}$/;
 /** Names that DNS uses itself (rule N1). */
 const RESERVED = new Set(['hosts', 'tasks']);
 
-const anything: Check<unknown> = (value) => value;
-/** Keeps the parts of network attachments that `network/overlay/circles.ts` reads. */
-const attachments: Check<unknown> = (value) =>
+const anything: Validator<unknown> = (value) => value;
+/** Keeps the parts of network attachments that `network/overlay/member-sets.ts` reads. */
+const attachments: Validator<unknown> = (value) =>
   Array.isArray(value)
     ? value.map((one) => {
         if (!isObject(one)) return undefined;
-        const internal = Object(one['DriverOpts'])[INTERNAL_OPTION];
+        const internal = Object(one['DriverOpts'])[INTERNAL_NETWORK_OPTION];
         return {
           Target: one['Target'],
           Aliases: one['Aliases'],
-          DriverOpts: { [INTERNAL_OPTION]: internal },
+          DriverOpts: { [INTERNAL_NETWORK_OPTION]: internal },
         };
       })
     : undefined;
@@ -91,14 +91,14 @@ const shape = object({
   Mode: optional(
     object({
       Replicated: optional(object({ Replicas: optional(integer(0, MAX_REPLICAS)) })),
-      Global: optional(plain),
+      Global: optional(plainObject),
       ReplicatedJob: optional(
         object({
           MaxConcurrent: optional(integer(0, MAX_REPLICAS)),
           TotalCompletions: optional(integer(0, MAX_REPLICAS)),
         }),
       ),
-      GlobalJob: optional(plain),
+      GlobalJob: optional(plainObject),
     }),
   ),
   Networks: attachments,
@@ -125,22 +125,22 @@ const shape = object({
  * accepted.
  */
 function readUpdatePolicy(value: unknown, known: Record<string, unknown>): void {
-  const { UpdateConfig, RollbackConfig } = plain(value, '');
-  known['UpdateConfig'] = optional(updateConfig)(UpdateConfig, 'UpdateConfig');
-  known['RollbackConfig'] = optional(rollbackConfig)(RollbackConfig, 'RollbackConfig');
+  const { UpdateConfig, RollbackConfig } = plainObject(value, '');
+  known['UpdateConfig'] = optional(updateConfigShape)(UpdateConfig, 'UpdateConfig');
+  known['RollbackConfig'] = optional(rollbackConfigShape)(RollbackConfig, 'RollbackConfig');
 }
 
 function wrongSwitch({ Labels }: ServiceSpec): string | null {
   const isWrong = (key: string): boolean => !['true', 'false', undefined].includes(Labels?.[key]);
-  const key = [REBALANCE_LABEL, ONCE_LABEL, FINISHES_LABEL].find(isWrong);
+  const key = [REBALANCE_LABEL, RUN_ONCE_LABEL, MAY_FINISH_LABEL].find(isWrong);
   return key ? `label ${key}: expected true or false, found '${Labels?.[key]}'` : null;
 }
 
 function wrongUpdate({ Labels }: ServiceSpec): string | null {
-  const text = Labels?.[UPDATE_LABEL] ?? STAYS_OUT;
-  return text === STAYS_OUT || readSettings(text)
+  const text = Labels?.[AUTO_UPDATE_LABEL] ?? AUTO_UPDATE_OFF;
+  return text === AUTO_UPDATE_OFF || readAutoUpdateLabel(text)
     ? null
-    : `label ${UPDATE_LABEL}: expected false, or settings such as every=1h,min_age=1d,with_volumes, found '${text}'`;
+    : `label ${AUTO_UPDATE_LABEL}: expected false, or settings such as every=1h,min_age=1d,with_volumes, found '${text}'`;
 }
 
 type Verdict = { spec: ServiceSpec } | { why: string };
@@ -148,15 +148,15 @@ type Verdict = { spec: ServiceSpec } | { why: string };
 /** Checks a new specification from a client. Returns it, or one line that says what is wrong. */
 export const checkSpec = (value: unknown): Verdict =>
   judge(value, (known) => {
-    const whole = opened(value as ServiceSpec);
-    readOptions(whole, known);
+    const whole = withParsedCreateLabel(value as ServiceSpec);
+    checkSpecOptions(whole, known);
     readUpdatePolicy(whole, known);
     return (
       wrongSwitch(whole) ??
       wrongUpdate(whole) ??
-      wrongTemplate((value as ServiceSpec).TaskTemplate) ??
-      unappliedKey(whole, known) ??
-      conflictIn(containerOptions(whole))
+      taskTemplateFault((value as ServiceSpec).TaskTemplate) ??
+      unsupportedKeyFault(whole, known) ??
+      containerOptionConflict(containerOptions(whole))
     );
   });
 
@@ -164,7 +164,7 @@ export const checkSpec = (value: unknown): Verdict =>
  * Checks a specification that was stored before, in this mesh or in a backup. Older versions accepted keys that nothing applies,
  * so such keys are no fault here.
  */
-export const checkStored = (value: unknown): Verdict => judge(value, () => null);
+export const checkStoredSpec = (value: unknown): Verdict => judge(value, () => null);
 
 const refuse = (why: string): Verdict => ({ why: escapeBreaks(why) });
 
@@ -198,15 +198,15 @@ const withReplicas = (spec: ServiceSpec): ServiceSpec =>
     : spec;
 
 /** Checks the name of a new image. The image that a service already has is not checked again. */
-export function checkImage({ Name, TaskTemplate }: ServiceSpec): string | null {
-  const fault = imageFault(TaskTemplate.ContainerSpec.Image);
+export function specImageFault({ Name, TaskTemplate }: ServiceSpec): string | null {
+  const fault = imageNameFault(TaskTemplate.ContainerSpec.Image);
   return fault && `service ${Name}: ${fault}`;
 }
 
 /**
  * True if this version can work with a specification from stored rows. Later versions may store more than `checkSpec` accepts.
  */
-export function isReadable(value: unknown): value is ServiceSpec {
+export function isReadableSpec(value: unknown): value is ServiceSpec {
   try {
     const { Name, TaskTemplate } = shape(value, '');
     return checkNames(Name, TaskTemplate.ContainerSpec.Image) === null;

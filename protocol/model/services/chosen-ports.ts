@@ -5,7 +5,7 @@ import { CHOSEN_PORTS_LABEL } from '../../base/formats/labels.ts';
 import { portsOf } from './parts.ts';
 
 /** Swarm chooses ports from this number on. */
-export const FIRST_PORT = 30_000;
+export const FIRST_CHOSEN_PORT = 30_000;
 
 export function chosenPortsOf(spec: ServiceSpec): PortConfig[] {
   const numbers = spec.Labels?.[CHOSEN_PORTS_LABEL]?.split(',') ?? [];

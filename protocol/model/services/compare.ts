@@ -1,42 +1,42 @@
 /** Compares two specifications. `changes.ts` describes the result in brief, and `differences.ts` with its values. */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { SOURCES_LABEL } from '../../base/formats/labels.ts';
+import { BUILD_SOURCES_LABEL } from '../../base/formats/labels.ts';
 import { IMAGE_LABEL } from '../../base/formats/spec.ts';
 import { sameValue } from '../../base/wire/same.ts';
 
 /** `key` is a key of Docker's specification, or the name of a variable or label. */
-export interface Changed<Value = unknown> {
+export interface ChangedKey<Value = unknown> {
   key: string;
   before: Value | undefined;
   after: Value | undefined;
 }
 
-export interface Comparison {
-  service: Changed[];
-  task: Changed[];
-  container: Changed[];
+export interface SpecComparison {
+  service: ChangedKey[];
+  task: ChangedKey[];
+  container: ChangedKey[];
   /** whole entries, such as `LEVEL=debug`, in the order of the specifications */
-  variables: Changed<string>[];
-  labels: Changed<string>[];
-  containerLabels: Changed<string>[];
+  variables: ChangedKey<string>[];
+  labels: ChangedKey<string>[];
+  containerLabels: ChangedKey<string>[];
   hasNewImage: boolean;
   isForced: boolean;
 }
 
 /** A change of these labels only repeats that the image is new. */
-const OF_IMAGE: string[] = [IMAGE_LABEL, SOURCES_LABEL];
+const OF_IMAGE: string[] = [IMAGE_LABEL, BUILD_SOURCES_LABEL];
 
-export function compare(before: ServiceSpec, after: ServiceSpec): Comparison {
+export function compareSpecs(before: ServiceSpec, after: ServiceSpec): SpecComparison {
   const [old, now] = [partsOf(before), partsOf(after)];
   const hasNewImage = old.container.Image !== now.container.Image;
   return {
-    service: differing(old.service, now.service),
-    task: differing(old.task, now.task),
-    container: differing(old.container, now.container),
+    service: changedKeys(old.service, now.service),
+    task: changedKeys(old.task, now.task),
+    container: changedKeys(old.container, now.container),
     variables: differingEntries(old.variables, now.variables),
-    labels: differing(old.labels, now.labels).filter(({ key }) => !hasNewImage || !OF_IMAGE.includes(key)),
-    containerLabels: differing(old.containerLabels, now.containerLabels),
+    labels: changedKeys(old.labels, now.labels).filter(({ key }) => !hasNewImage || !OF_IMAGE.includes(key)),
+    containerLabels: changedKeys(old.containerLabels, now.containerLabels),
     hasNewImage,
     isForced: old.forced !== now.forced,
   };
@@ -52,14 +52,14 @@ function partsOf({ TaskTemplate, Labels: labels, ...service }: ServiceSpec) {
 export const byKey = (a: { key: string }, b: { key: string }): number => (a.key < b.key ? -1 : 1);
 
 /** Lists the keys whose values differ, by name. */
-export const differing = <Value>(
+export const changedKeys = <Value>(
   old?: Record<string, Value>,
   now?: Record<string, Value>,
-): Changed<Value>[] =>
+): ChangedKey<Value>[] =>
   // Clients may have sent null, which a default value of a parameter lets pass.
   differingEntries(new Map(Object.entries(old ?? {})), new Map(Object.entries(now ?? {}))).sort(byKey);
 
-const differingEntries = <Value>(old: Map<string, Value>, now: Map<string, Value>): Changed<Value>[] =>
+const differingEntries = <Value>(old: Map<string, Value>, now: Map<string, Value>): ChangedKey<Value>[] =>
   [...new Set([...now.keys(), ...old.keys()])]
     .map((key) => ({ key, before: unlessEmpty(old.get(key)), after: unlessEmpty(now.get(key)) }))
     .filter(({ before, after }) => !sameValue(before, after));

@@ -5,12 +5,12 @@
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { isSystemPath } from '../../base/formats/folder.ts';
 import { DATA_FOLDERS_LABEL } from '../../base/formats/labels.ts';
-import { readPaths } from './shared-folders.ts';
+import { readPathListLabel } from './shared-folders.ts';
 
 type Labelled = Pick<ServiceSpec, 'Labels'>;
 
 export const dataFoldersOf = ({ Labels }: Labelled): string[] =>
-  readPaths(Labels?.[DATA_FOLDERS_LABEL]) ?? [];
+  readPathListLabel(Labels?.[DATA_FOLDERS_LABEL]) ?? [];
 
 /** True if the service uses each host's own files at this path, so that the path is no volume. */
 export const isSystemPathOf = (spec: Labelled, path: string): boolean =>

@@ -2,15 +2,15 @@
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { Hlc } from '../../base/time.ts';
-import { list, object, oneOf, optional, plain, readStored, text } from '../../base/wire/shape.ts';
-import { latest, type Table } from '../../rows/records/table.ts';
-import { aliasesOf, allAttachmentsOf, isEnclosed, networksOf, withAttachments } from './attachments.ts';
+import { list, object, oneOf, optional, plainObject, readIfValid, text } from '../../base/wire/shape.ts';
+import { latestEntry, type Table } from '../../rows/records/table.ts';
+import { aliasesOf, attachmentsOrDefault, isInternalOnly, networksOf, withAttachments } from './attachments.ts';
 import type { Service } from './read.ts';
 import { withSettings } from './release-settings.ts';
-import { withFormerRule } from './releases.ts';
+import { withFormerAccessRule } from './releases.ts';
 
 /** Hosts report no events for groups that begin with `Former.`. */
-export const DEFERRED_GROUP = 'Former.deferred';
+export const DEFERRED_REMOVALS_GROUP = 'Former.deferred';
 
 const names = list(text(4_096));
 
@@ -26,7 +26,7 @@ const shape = object({
   /** the addresses that another service gets, such as `8080/tcp` and `a.example.com/api` */
   moved: names,
   /** the ports, domains and proxy options of the `moved` addresses, and which of `networks` are encrypted */
-  settings: plain,
+  settings: plainObject,
   accessRule: optional(text(100_000)),
   /** `stopped`: the deploy has worked, but an operator host that has left meanwhile may have taken a later file */
   pruned: optional(oneOf('running', 'stopped')),
@@ -47,13 +47,13 @@ export const NO_REMOVALS: DeferredRemovals = {
 };
 
 /** `stamp` is that of the deploy. */
-export function readDeferred(table: Table, id: string): (DeferredRemovals & { stamp: Hlc }) | undefined {
-  const entry = latest(table, 'service', id, DEFERRED_GROUP);
-  const removals = entry?.body.value ? readStored(shape, entry.body.value, DEFERRED_GROUP) : undefined;
+export function readDeferredRemovals(table: Table, id: string): (DeferredRemovals & { stamp: Hlc }) | undefined {
+  const entry = latestEntry(table, 'service', id, DEFERRED_REMOVALS_GROUP);
+  const removals = entry?.body.value ? readIfValid(shape, entry.body.value, DEFERRED_REMOVALS_GROUP) : undefined;
   return entry && removals && { ...removals, stamp: entry.row.hlc };
 }
 
-export const keepsAnything = ({ networks, aliases, moved, pruned }: DeferredRemovals): boolean =>
+export const hasDeferredRemovals = ({ networks, aliases, moved, pruned }: DeferredRemovals): boolean =>
   networks.length + aliases.length + moved.length > 0 || pruned !== undefined;
 
 function servedNames(
@@ -68,27 +68,27 @@ function servedNames(
 }
 
 /** Lists the networks that the tasks of a service are on at present. */
-export const servedNetworks = (service: Service): string[] =>
+export const activeNetworksOf = (service: Service): string[] =>
   servedNames(service, networksOf, service.deferred?.networks ?? []);
 
-export const servedAliases = (service: Service): string[] =>
+export const activeAliasesOf = (service: Service): string[] =>
   servedNames(service, aliasesOf, service.deferred?.aliases ?? []);
 
 /** Adds the networks and aliases that a service has only during a deploy. If all its own networks are internal, the added ones count as internal too. */
-export function withServedNetworks(service: Service, spec: ServiceSpec): ServiceSpec {
+export function withDeferredNetworks(service: Service, spec: ServiceSpec): ServiceSpec {
   if (!service.deferred) return spec;
-  const own = allAttachmentsOf(spec);
-  const aliases = servedAliases(service).filter((alias) => !aliasesOf({ spec }).includes(alias));
-  const networks = servedNetworks(service).filter((name) => own.every(({ network }) => network !== name));
+  const own = attachmentsOrDefault(spec);
+  const aliases = activeAliasesOf(service).filter((alias) => !aliasesOf({ spec }).includes(alias));
+  const networks = activeNetworksOf(service).filter((name) => own.every(({ network }) => network !== name));
   if (aliases.length + networks.length === 0) return spec;
-  const added = networks.map((network) => ({ network, aliases: [], isInternal: isEnclosed(spec) }));
+  const added = networks.map((network) => ({ network, aliases: [], isInternal: isInternalOnly(spec) }));
   return withAttachments(spec, [...own, { ...own[0]!, aliases }, ...added]);
 }
 
 /** Returns a specification that has only the addresses whose removal is deferred, and all present networks. If nothing is deferred, it returns the wanted specification. */
-export function keptSpec(service: Service): ServiceSpec {
+export function deferredSpec(service: Service): ServiceSpec {
   const { spec, deferred } = service;
   if (!deferred) return spec;
   const addressed = withSettings(spec, { ...deferred.settings, Networks: spec.Networks });
-  return withServedNetworks(service, withFormerRule(addressed, deferred.accessRule));
+  return withDeferredNetworks(service, withFormerAccessRule(addressed, deferred.accessRule));
 }

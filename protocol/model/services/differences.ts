@@ -1,13 +1,13 @@
 /** Describes the differences of two specifications with old and new values. */
 
-import type { Difference } from '../../base/contract/results.ts';
+import type { SpecDifference } from '../../base/contract/results.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import * as labels from '../../base/formats/labels.ts';
-import { HIDDEN, looksSecret } from '../../base/formats/passwords.ts';
+import { REDACTED_TEXT, looksSecret } from '../../base/formats/passwords.ts';
 import { IMAGE_LABEL, STACK_LABEL } from '../../base/formats/spec.ts';
 import { shorten } from '../../base/text/shorten.ts';
-import { inWords } from './changes.ts';
-import { byKey, type Changed, compare, differing } from './compare.ts';
+import { specKeyInWords } from './changes.ts';
+import { byKey, type ChangedKey, compareSpecs, changedKeys } from './compare.ts';
 import { isObject } from './parts.ts';
 
 const MAX_VALUE = 200;
@@ -15,16 +15,16 @@ const OWN_LABELS = new Set<unknown>([...Object.values(labels), IMAGE_LABEL, STAC
 const COMMANDS = ['Args', 'Command', 'Test'];
 const DRIVER_OPTIONS = ['Options', 'DriverOpts'];
 
-type Leaf = Changed & { isPrivate: boolean };
+type Leaf = ChangedKey & { isPrivate: boolean };
 
 /** Returns no differences if a specification is absent: the service is then new or removed as a whole. */
-export function differencesOf(
+export function specDifferences(
   before: ServiceSpec | undefined,
   after: ServiceSpec | undefined,
   { hidesVariables = false } = {},
-): Difference[] {
+): SpecDifference[] {
   if (!before || !after) return [];
-  const found = compare(before, after);
+  const found = compareSpecs(before, after);
   const leaves = [
     ...[...found.service, ...found.task, ...found.container].flatMap((one) => leavesOf(one, '', false)),
     ...found.labels.map((one) => labelLeaf('label', one)),
@@ -38,14 +38,14 @@ export function differencesOf(
 }
 
 /** Goes down to the single values, whose keys are paths such as `restart policy delay`. */
-function leavesOf({ key, before, after }: Changed, path: string, isInPrivate: boolean): Leaf[] {
-  const at = path + inWords(key);
+function leavesOf({ key, before, after }: ChangedKey, path: string, isInPrivate: boolean): Leaf[] {
+  const at = path + specKeyInWords(key);
   const values = [before, after];
   if (values.some((value) => value !== undefined && !isObject(value)))
     return [
       { key: at, before, after, isPrivate: isInPrivate || values.some((value) => holdsPrivate(key, value)) },
     ];
-  return differing(Object(before), Object(after)).flatMap((inner) =>
+  return changedKeys(Object(before), Object(after)).flatMap((inner) =>
     leavesOf(inner, `${at} `, isInPrivate || DRIVER_OPTIONS.includes(key)),
   );
 }
@@ -62,7 +62,7 @@ function holdsPrivate(key: string, value: unknown): boolean {
 const isPrivateLabel = (name: string, value: unknown): boolean =>
   !OWN_LABELS.has(name) || String(value).includes('{');
 
-function labelLeaf(noun: string, { key, before, after }: Changed): Leaf {
+function labelLeaf(noun: string, { key, before, after }: ChangedKey): Leaf {
   return {
     key: `${noun} ${key}`,
     before,
@@ -71,7 +71,7 @@ function labelLeaf(noun: string, { key, before, after }: Changed): Leaf {
   };
 }
 
-function variableLeaf({ key, before, after }: Changed<string>): Leaf {
+function variableLeaf({ key, before, after }: ChangedKey<string>): Leaf {
   const start = key.length + 1;
   return {
     key: `environment ${key}`,
@@ -81,11 +81,11 @@ function variableLeaf({ key, before, after }: Changed<string>): Leaf {
   };
 }
 
-function worded({ key, before, after, isPrivate }: Leaf, isHidden: boolean): Difference {
+function worded({ key, before, after, isPrivate }: Leaf, isHidden: boolean): SpecDifference {
   const textOf = (value: unknown): string | null => {
     if (value === undefined) return null;
     const text = typeof value === 'string' ? value : JSON.stringify(value);
-    return isHidden || (key !== 'image' && looksSecret(key, text)) ? HIDDEN : shorten(text, MAX_VALUE);
+    return isHidden || (key !== 'image' && looksSecret(key, text)) ? REDACTED_TEXT : shorten(text, MAX_VALUE);
   };
   return { key, before: textOf(before), after: textOf(after), isPrivate };
 }

@@ -1,10 +1,10 @@
 /** `--allow-downtime` lets one change go ahead without the disruption budget. It is stored in a row, since stewards change (rule C84). */
 
 import type { State } from '../../base/state.ts';
-import { hlcWall, stampedAt } from '../../base/time.ts';
-import { COUNT_GROUP } from './autoscale.ts';
-import { GROUPS, type Service } from './read.ts';
-import { groupRow } from './rows.ts';
+import { hlcWall, hlcOfStamp } from '../../base/time.ts';
+import { AUTOSCALE_GROUP } from './autoscale.ts';
+import { SERVICE_GROUPS, type Service } from './read.ts';
+import { fieldGroupRow } from './rows.ts';
 
 /**
  * True if the service's latest update or scaling may stop tasks whatever is left serving, and without taking turns with the other
@@ -12,12 +12,12 @@ import { groupRow } from './rows.ts';
  * It says nothing about other planned stops, such as rebalancing.
  */
 export function allowsDowntime({ table }: Pick<State, 'table'>, { id, generation, auto }: Service): boolean {
-  const allowedAt = groupRow(table, id, GROUPS.downtime)?.row.hlc;
+  const allowedAt = fieldGroupRow(table, id, SERVICE_GROUPS.downtime)?.row.hlc;
   if (allowedAt === undefined) return false;
-  const updatedAt = stampedAt(generation);
+  const updatedAt = hlcOfStamp(generation);
   // An automatic update has a stamp just after the version that it replaces, however late it comes.
   if (auto?.stamp === updatedAt && hlcWall(allowedAt) <= auto.at) return false;
-  const scaledAt = groupRow(table, id, GROUPS.mode)?.row.hlc ?? 0;
-  const countedAt = groupRow(table, id, COUNT_GROUP)?.row.hlc ?? 0;
+  const scaledAt = fieldGroupRow(table, id, SERVICE_GROUPS.mode)?.row.hlc ?? 0;
+  const countedAt = fieldGroupRow(table, id, AUTOSCALE_GROUP)?.row.hlc ?? 0;
   return allowedAt >= Math.max(updatedAt, scaledAt, countedAt);
 }

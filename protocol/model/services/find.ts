@@ -2,12 +2,12 @@
 import type { Failure } from '../../base/contract/errors.ts';
 import { failure } from '../../base/failures/errors.ts';
 import type { State } from '../../base/state.ts';
-import { hint } from '../../base/text/nearest.ts';
+import { didYouMean } from '../../base/text/nearest.ts';
 import { hostName, hostState, knownHosts } from '../../membership/verdict/view.ts';
 import { type Service, shortName } from './read.ts';
 
 export const notFound = (kind: string, name: string, known: Iterable<string>): Failure =>
-  failure('NOT_FOUND', `no such ${kind}: ${name}${hint(name, known)}`);
+  failure('NOT_FOUND', `no such ${kind}: ${name}${didYouMean(name, known)}`);
 
 /** All services of a stack. A stack has no row of its own: it is a label that services share. */
 export function findStack(state: State, name: string): Service[] | Failure {
@@ -47,7 +47,7 @@ export function findService(state: State, name: string): Service | Failure {
 }
 
 /** Finds one service, or all of a stack. A stack wins over the short name of a service, which may be of another stack. */
-export function findServices(state: State, name: string): Service[] | Failure {
+export function findServiceOrStack(state: State, name: string): Service[] | Failure {
   if (name.startsWith('stack:')) return findStack(state, name.slice('stack:'.length));
   const [service, stack] = [findService(state, name), findStack(state, name)];
   if (!isFailure(service)) return service.name === name || isFailure(stack) ? [service] : stack;

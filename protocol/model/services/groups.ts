@@ -5,35 +5,35 @@
 
 import { type Slot, slotIndex, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { joinsOf } from './options/joins.ts';
+import { containerJoins } from './options/joins.ts';
 import { isGlobal, type Service } from './read.ts';
 
 /**
  * Maps each co-located slot to all slots of its group. The first slot is the leader, and the rest follow it
  * to its host.
  */
-export type Groups = ReadonlyMap<Slot, readonly Slot[]>;
+export type ColocationGroups = ReadonlyMap<Slot, readonly Slot[]>;
 
-export const NO_GROUPS: Groups = new Map();
+export const NO_COLOCATION_GROUPS: ColocationGroups = new Map();
 
 /**
  * The slot of another replicated service that this slot joins: the one with the same number, or an earlier one if there are fewer.
  */
-export function slotToJoin(slot: Slot, other: Service): Slot | undefined {
+export function slotToColocateWith(slot: Slot, other: Service): Slot | undefined {
   const index = Number(slotIndex(slot));
   return other.slots[(index - 1) % other.slots.length];
 }
 
-export function groupSlots(services: ReadonlyMap<string, Service>): Groups {
-  const joining = [...services.values()].filter(({ spec }) => !isGlobal(spec) && joinsOf(spec).length > 0);
-  if (joining.length === 0) return NO_GROUPS;
+export function findColocationGroups(services: ReadonlyMap<string, Service>): ColocationGroups {
+  const joining = [...services.values()].filter(({ spec }) => !isGlobal(spec) && containerJoins(spec).length > 0);
+  if (joining.length === 0) return NO_COLOCATION_GROUPS;
   const byName = new Map([...services.values()].map((service) => [service.name, service]));
   const groups = new Map<Slot, Slot[]>();
   for (const service of joining)
-    for (const name of new Set(joinsOf(service.spec).map((join) => join.service)))
+    for (const name of new Set(containerJoins(service.spec).map((join) => join.service)))
       for (const slot of service.slots) {
         const other = byName.get(name);
-        const joined = other && slotToJoin(slot, other);
+        const joined = other && slotToColocateWith(slot, other);
         if (joined !== undefined) unite(groups, slot, joined);
       }
   const followers = new Set(joining.flatMap(({ slots }) => slots));
@@ -49,11 +49,11 @@ function unite(groups: Map<Slot, Slot[]>, one: Slot, other: Slot): void {
 }
 
 /** Returns all slots of this slot's group, or only the slot itself if it has no group. */
-export const slotsWith = ({ groups }: { groups: Groups }, slot: Slot): readonly Slot[] =>
+export const colocatedSlots = ({ groups }: { groups: ColocationGroups }, slot: Slot): readonly Slot[] =>
   groups.get(slot) ?? [slot];
 
-export const servicesWith = (state: Pick<State, 'groups' | 'services'>, slot: Slot): Service[] =>
-  slotsWith(state, slot).flatMap((one) => state.services.get(slotService(one)) ?? []);
+export const colocatedServices = (state: Pick<State, 'groups' | 'services'>, slot: Slot): Service[] =>
+  colocatedSlots(state, slot).flatMap((one) => state.services.get(slotService(one)) ?? []);
 
 /** Returns the leader of this slot's group, which decides the host; the slot itself if it has no group. */
-export const leaderOf = ({ groups }: { groups: Groups }, slot: Slot): Slot => groups.get(slot)?.[0] ?? slot;
+export const colocationLeader = ({ groups }: { groups: ColocationGroups }, slot: Slot): Slot => groups.get(slot)?.[0] ?? slot;

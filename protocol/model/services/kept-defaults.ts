@@ -2,16 +2,16 @@
 
 import type { KeptDefaults } from '../../base/contract/backup.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { FINISHES_LABEL, ONCE_LABEL, RUNS_LABEL } from '../../base/formats/labels.ts';
-import { OF_MIGRATIONS, OF_RESETS, SCHEDULER_NAME, SCHEDULERS } from '../../base/formats/word-lists.ts';
-import { object, oneOf, optional, readStored } from '../../base/wire/shape.ts';
+import { MAY_FINISH_LABEL, RUN_ONCE_LABEL, RUN_POLICY_LABEL } from '../../base/formats/labels.ts';
+import { MIGRATION_PATTERN, DATA_RESET_PATTERN, SCHEDULER_NAME_PATTERN, SCHEDULER_COMMANDS } from '../../base/formats/word-lists.ts';
+import { object, oneOf, optional, readIfValid } from '../../base/wire/shape.ts';
 import type { Table } from '../../rows/records/table.ts';
-import { isJob } from './parts.ts';
+import { hasJobMode } from './parts.ts';
 import type { Service } from './read.ts';
-import { isPublished, namesPort } from './requests.ts';
-import { groupRow } from './rows.ts';
+import { isPublished, declaresPort } from './requests.ts';
+import { fieldGroupRow } from './rows.ts';
 
-export const KEPT_GROUP = 'KeptDefaults';
+export const KEPT_DEFAULTS_GROUP = 'KeptDefaults';
 
 const shape = object({
   runs: optional(oneOf('once', 'repeated')),
@@ -19,24 +19,24 @@ const shape = object({
   order: optional(oneOf('stop-first', 'start-first')),
 });
 
-export function readKept(table: Table, id: string): KeptDefaults | undefined {
-  const value = groupRow(table, id, KEPT_GROUP)?.body.value;
-  return value ? (readStored(shape, value, KEPT_GROUP) ?? undefined) : undefined;
+export function readKeptDefaults(table: Table, id: string): KeptDefaults | undefined {
+  const value = fieldGroupRow(table, id, KEPT_DEFAULTS_GROUP)?.body.value;
+  return value ? (readIfValid(shape, value, KEPT_DEFAULTS_GROUP) ?? undefined) : undefined;
 }
 
 function runsScheduler(spec: ServiceSpec): boolean {
-  if (SCHEDULER_NAME.test(spec.Name) && !isPublished(spec)) return true;
+  if (SCHEDULER_NAME_PATTERN.test(spec.Name) && !isPublished(spec)) return true;
   const { Command, Args } = Object(spec.TaskTemplate?.ContainerSpec);
   if (!Command && !Args) return false;
   const words = [Command, Args]
     .flat()
     .flatMap((part) => (typeof part === 'string' ? part.split(/[\s;&]+/) : []));
   const names = new Set(words.map((word) => word.slice(word.lastIndexOf('/') + 1)));
-  return SCHEDULERS.some((needed) => needed.every((name) => names.has(name)));
+  return SCHEDULER_COMMANDS.some((needed) => needed.every((name) => names.has(name)));
 }
 
 /** Returns the update order that a service keeps from 0.5. Undefined if the present default applies. */
-export function keptOrder({ spec, kept }: Pick<Service, 'spec' | 'kept'>): KeptDefaults['order'] {
+export function keptUpdateOrder({ spec, kept }: Pick<Service, 'spec' | 'kept'>): KeptDefaults['order'] {
   if (kept) return kept.order;
   return runsScheduler(spec) ? 'stop-first' : 'start-first';
 }
@@ -54,28 +54,28 @@ interface Facts {
 }
 
 function isMigration({ TaskTemplate }: ServiceSpec, { action, written }: Facts): boolean {
-  if (written.length === 0 || OF_RESETS.test(action)) return false;
+  if (written.length === 0 || DATA_RESET_PATTERN.test(action)) return false;
   const program = TaskTemplate.ContainerSpec.Image.replace(/^.*\/|[:@].*$/g, '');
-  return OF_MIGRATIONS.test([action, program, ...written].join(' '));
+  return MIGRATION_PATTERN.test([action, program, ...written].join(' '));
 }
 
 /** Returns what the defaults of 0.5 mean for this service, as far as the present defaults may differ. */
-export function formerDefaults(spec: ServiceSpec, facts: Facts): KeptDefaults {
+export function deriveKeptDefaults(spec: ServiceSpec, facts: Facts): KeptDefaults {
   const kept: KeptDefaults = {};
   if (facts.isRepeatable) kept.runs = isMigration(spec, facts) ? 'repeated' : 'once';
-  if (!isJob(spec) && !spec.Labels?.[FINISHES_LABEL]) kept.restart = 'untold';
+  if (!hasJobMode(spec) && !spec.Labels?.[MAY_FINISH_LABEL]) kept.restart = 'untold';
   if (facts.mustStopFirst) return kept;
   if (runsScheduler(spec)) kept.order = 'stop-first';
-  else if (!namesPort(spec) && !facts.isListening) kept.order = 'start-first';
+  else if (!declaresPort(spec) && !facts.isListening) kept.order = 'start-first';
   return kept;
 }
 
 /** Drops the kept defaults that the given specification sets itself. */
-export function stillKept({ runs, restart, order }: KeptDefaults, given: ServiceSpec): KeptDefaults {
+export function remainingDefaults({ runs, restart, order }: KeptDefaults, given: ServiceSpec): KeptDefaults {
   const kept: KeptDefaults = {};
-  if (runs && (given.Labels?.[RUNS_LABEL] ?? given.Labels?.[ONCE_LABEL]) === undefined) kept.runs = runs;
+  if (runs && (given.Labels?.[RUN_POLICY_LABEL] ?? given.Labels?.[RUN_ONCE_LABEL]) === undefined) kept.runs = runs;
   if (restart && !given.TaskTemplate.RestartPolicy)
-    kept.restart = given.Labels?.[FINISHES_LABEL] ? 'always' : restart;
+    kept.restart = given.Labels?.[MAY_FINISH_LABEL] ? 'always' : restart;
   if (order && !given.UpdateConfig?.Order) kept.order = order;
   return kept;
 }
@@ -92,7 +92,7 @@ const TEXTS = {
     'its old and new tasks overlap in an update: write `order: start-first` under `deploy.update_config` to keep that, or `stop-first` if it must not run twice',
 };
 
-export function keptTexts(name: string, { runs, restart, order }: KeptDefaults = {}): string[] {
+export function describeKeptDefaults(name: string, { runs, restart, order }: KeptDefaults = {}): string[] {
   return [runs, restart, order].flatMap((answer) =>
     answer && answer !== 'untold' ? `${name} keeps a default of shoal 0.5, so ${TEXTS[answer]}` : [],
   );

@@ -3,58 +3,58 @@
 import type { State } from '../../base/state.ts';
 import { generationFloor } from '../../rows/records/rollout.ts';
 import type { Table } from '../../rows/records/table.ts';
-import type { Made } from './changes.ts';
+import type { ContainerSetup } from './changes.ts';
 import {
-  alikeGenerations,
+  equivalentGenerations,
   formerVersions,
-  isOnlyForced,
-  isSameMade,
+  isOnlyForceUpdate,
+  isSameSetup,
   lastWorking,
-  madeOf,
-  type Version,
-  versionBefore,
+  containerSetup,
+  type ServiceVersion,
+  versionBeforeLastChange,
 } from './history.ts';
 
 /** Returns the last version that worked, unless that is the wanted one. */
-export function fallbackOf(table: Table, id: string): Version | undefined {
+export function fallbackVersionOf(table: Table, id: string): ServiceVersion | undefined {
   const version = lastWorking(formerVersions(table, id));
   const generation = version?.generations.at(-1);
   if (!version || !generation || generation < generationFloor(table, id)) return undefined;
-  const wanted = madeOf(table, id);
+  const wanted = containerSetup(table, id);
   const isWanted =
-    !wanted || isOnlyForced(version, wanted) || alikeGenerations(table, id).includes(generation);
+    !wanted || isOnlyForceUpdate(version, wanted) || equivalentGenerations(table, id).includes(generation);
   return isWanted ? undefined : version;
 }
 
 /** Goes back from this version, skipping versions whose own update has failed, but never further than the last one that worked. */
-export function skipFailed(table: Table, id: string, from: Version): Version {
+export function skipFailedVersions(table: Table, id: string, from: ServiceVersion): ServiceVersion {
   if (from.updateFailure === undefined) return from;
   const versions = formerVersions(table, id).filter(({ number }) => number <= from.number);
   const working = lastWorking(versions);
   return versions.findLast((one) => one === working || one.updateFailure === undefined) ?? from;
 }
 
-const withoutSecrets = ({ task, hostPorts }: Made): Made => ({
+const withoutSecrets = ({ task, hostPorts }: ContainerSetup): ContainerSetup => ({
   task: { ...task, ContainerSpec: { ...task.ContainerSpec, Secrets: [] } },
   hostPorts,
 });
 
-const isSameButForSecrets = (a: Made, b: Made): boolean => isSameMade(withoutSecrets(a), withoutSecrets(b));
+const isSameButForSecrets = (a: ContainerSetup, b: ContainerSetup): boolean => isSameSetup(withoutSecrets(a), withoutSecrets(b));
 
 /** Returns the version that a plain rollback leads to. A second rollback undoes the first, even if the first has left a failed version. */
 export function rollbackTarget(
   state: State,
   { id, back }: { id: string; back: unknown },
-): Version | undefined {
-  const before = versionBefore(state, id);
+): ServiceVersion | undefined {
+  const before = versionBeforeLastChange(state, id);
   if (!before) return undefined;
-  const alike = alikeGenerations(state.table, id);
-  const wanted = madeOf(state.table, id);
+  const alike = equivalentGenerations(state.table, id);
+  const wanted = containerSetup(state.table, id);
   // A rollback keeps the present value of an external secret, so it may differ in that from the version that it returned to.
-  const isAgain = (version: Version): boolean =>
+  const isAgain = (version: ServiceVersion): boolean =>
     version.generations.some((one) => alike.includes(one)) ||
     (wanted !== null && isSameButForSecrets(version, wanted) && !isSameButForSecrets(before, wanted));
   const again = formerVersions(state.table, id).find(isAgain);
   const isSecond = !back && again !== undefined && again.updateFailure === undefined;
-  return isSecond ? before : skipFailed(state.table, id, before);
+  return isSecond ? before : skipFailedVersions(state.table, id, before);
 }

@@ -2,14 +2,14 @@
 
 import type { Config } from '../../base/config.ts';
 import type { ServiceSpec, TaskTemplate } from '../../base/contract/spec.ts';
-import { NEEDS_LABEL, ONE_OFF_LABEL } from '../../base/formats/labels.ts';
+import { NEEDED_FEATURE_LABEL, ONE_OFF_LABEL } from '../../base/formats/labels.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { isEnclosed } from './attachments.ts';
-import { plainConstraint, storedConstraint } from './constraints/parse.ts';
-import { CLONES } from './options/clone.ts';
-import { OPTION_NEEDS, optionNeedsOf } from './options/index.ts';
+import { isInternalOnly } from './attachments.ts';
+import { fromStoredConstraint, toStoredConstraint } from './constraints/parse.ts';
+import { CLONES_FEATURE } from './options/clone.ts';
+import { OPTION_FEATURES, optionFeaturesOf } from './options/index.ts';
 import { hasAnonymousVolumes } from './options/mounts.ts';
-import { isJob, sharedPortsOf } from './parts.ts';
+import { hasJobMode, ingressPortsOf } from './parts.ts';
 import { scheduleOf } from './schedule.ts';
 import { usesTemplates } from './templates.ts';
 
@@ -22,19 +22,19 @@ const ANONYMOUS = 'anonymous_volumes';
 const INTERNAL = 'internal';
 
 /** A host lists this if it gives and takes tasks when other hosts join or return (rule C41). No service needs it. */
-export const REBALANCING = 'rebalancing';
+export const REBALANCING_FEATURE = 'rebalancing';
 
 /** Need of ports that are open on every host. Hosts without the overlay network do not meet it. */
-export const EVERY_HOST = 'ports_on_every_host';
+export const INGRESS_PORTS_FEATURE = 'ports_on_every_host';
 
 const NEEDS = [
-  ...OPTION_NEEDS,
+  ...OPTION_FEATURES,
   ONE_OFF,
   JOBS,
   INTERNAL,
   PLACEMENT,
   TEMPLATES,
-  EVERY_HOST,
+  INGRESS_PORTS_FEATURE,
   'update_config',
   'domains',
   ANONYMOUS,
@@ -45,18 +45,18 @@ const NEEDS = [
 const ABILITIES = ['trusted-proxies', 'duties', 'backups', 'standbys', 'drills'];
 
 /** Returns the needs that this host meets. Without the overlay network others could not reach its containers for their ports. */
-export const metNeeds = ({ network, rebalances }: Config): string[] => [
-  ...NEEDS.filter((need) => network !== null || (need !== EVERY_HOST && need !== CLONES)),
+export const hostFeaturesOf = ({ network, rebalances }: Config): string[] => [
+  ...NEEDS.filter((need) => network !== null || (need !== INGRESS_PORTS_FEATURE && need !== CLONES_FEATURE)),
   ...ABILITIES,
-  ...(rebalances ? [REBALANCING] : []),
+  ...(rebalances ? [REBALANCING_FEATURE] : []),
   ...(network ? ['service_addresses'] : []),
 ];
 
-const constraintFor = (need: string): string => `node.labels.${NEEDS_LABEL}==${need}`;
+const constraintFor = (need: string): string => `node.labels.${NEEDED_FEATURE_LABEL}==${need}`;
 const OWN = new Set(NEEDS.map(constraintFor));
 
 const needsOf = (task: TaskTemplate): string[] => [
-  ...optionNeedsOf(task),
+  ...optionFeaturesOf(task),
   ...(hasAnonymousVolumes(task) ? [ANONYMOUS] : []),
   ...(scheduleOf(task) ? [SCHEDULES] : []),
   ...(usesTemplates(task) ? [TEMPLATES] : []),
@@ -65,18 +65,18 @@ const needsOf = (task: TaskTemplate): string[] => [
 ];
 
 /** The task template as it is stored. `spec`: the rest of its specification. */
-export function withNeeds(
+export function withFeatureNeeds(
   task: TaskTemplate,
   spec: Pick<ServiceSpec, 'Mode' | 'Networks' | 'EndpointSpec'> = {},
 ): TaskTemplate {
   const needs = [
     ...needsOf(task),
-    ...(isJob(spec) ? [JOBS] : []),
-    ...(isEnclosed({ ...spec, TaskTemplate: task }) ? [INTERNAL] : []),
-    ...(sharedPortsOf(spec).length > 0 ? [EVERY_HOST] : []),
+    ...(hasJobMode(spec) ? [JOBS] : []),
+    ...(isInternalOnly({ ...spec, TaskTemplate: task }) ? [INTERNAL] : []),
+    ...(ingressPortsOf(spec).length > 0 ? [INGRESS_PORTS_FEATURE] : []),
   ].map(constraintFor);
-  const plain = withoutNeeds(task);
-  const Constraints = [...(plain.Placement?.Constraints ?? []).map(storedConstraint), ...needs];
+  const plain = withoutFeatureNeeds(task);
+  const Constraints = [...(plain.Placement?.Constraints ?? []).map(toStoredConstraint), ...needs];
   return Constraints.length === 0 ? plain : { ...plain, Placement: { ...plain.Placement, Constraints } };
 }
 
@@ -84,11 +84,11 @@ export function withNeeds(
  * The task template as clients see it. Constraints that only a later version knows stay, because this version could not add them
  * again.
  */
-export function withoutNeeds(task: TaskTemplate): TaskTemplate {
+export function withoutFeatureNeeds(task: TaskTemplate): TaskTemplate {
   // Other hosts' rows may contain null, which counts as absent.
   const { Constraints, ...placement } = task.Placement ?? {};
   const all = Constraints ?? [];
-  const others = all.filter((text) => !OWN.has(text)).map(plainConstraint);
+  const others = all.filter((text) => !OWN.has(text)).map(fromStoredConstraint);
   if (sameValue(others, all)) return task;
   return { ...task, Placement: others.length > 0 ? { ...placement, Constraints: others } : placement };
 }

@@ -1,7 +1,7 @@
 /** The file origins of a service: the paths on a host that its last deploy has copied into configs or secrets. They have a row of their own, so recording them replaces no container, and a rollback leaves them as they are (rule D6). */
 
-import { flag, list, object, readStored, text } from '../../base/wire/shape.ts';
-import { latest, type Table } from '../../rows/records/table.ts';
+import { flag, list, object, readIfValid, text } from '../../base/wire/shape.ts';
+import { latestEntry, type Table } from '../../rows/records/table.ts';
 
 export const ORIGINS_GROUP = 'Origins';
 
@@ -14,12 +14,12 @@ const origin = object({
   /** that host mounts the path in place of this version */
   isMounted: flag,
 });
-export type Origin = ReturnType<typeof origin>;
+export type FileOrigin = ReturnType<typeof origin>;
 
 const shape = list(origin);
 
 /** Undefined if no deploy has recorded any. */
-export function storedOrigins(table: Table, id: string): Origin[] | undefined {
-  const value = latest(table, 'service', id, ORIGINS_GROUP)?.body.value;
-  return value ? readStored(shape, value, ORIGINS_GROUP) : undefined;
+export function storedFileOrigins(table: Table, id: string): FileOrigin[] | undefined {
+  const value = latestEntry(table, 'service', id, ORIGINS_GROUP)?.body.value;
+  return value ? readIfValid(shape, value, ORIGINS_GROUP) : undefined;
 }

@@ -3,26 +3,26 @@
 import type { Dependency } from '../../base/contract/services.ts';
 import type { PortConfig, ServiceMode, ServiceSpec } from '../../base/contract/spec.ts';
 import { readDependsOn } from '../../base/formats/depends-on.ts';
-import { DEPENDS_ON_LABEL, ONE_OFF_LABEL, RUNS_LABEL } from '../../base/formats/labels.ts';
-import { stampText } from '../../base/time.ts';
-import type { Entry } from '../../rows/records/kind.ts';
+import { DEPENDS_ON_LABEL, ONE_OFF_LABEL, RUN_POLICY_LABEL } from '../../base/formats/labels.ts';
+import { formatStamp } from '../../base/time.ts';
+import type { RowEntry } from '../../rows/records/kind.ts';
 import type { ServiceBody } from '../../rows/records/service.ts';
-import { latest, type Table } from '../../rows/records/table.ts';
+import { latestEntry, type Table } from '../../rows/records/table.ts';
 
-export const PIN_GROUP = 'Pin';
+export const DIGEST_PIN_GROUP = 'Pin';
 
 /** The task template, with the image's digest if that was found after the template was written. */
-export function pinnedTask(table: Table, id: string, task: Entry<ServiceBody>): unknown {
-  const pin = latest(table, 'service', id, PIN_GROUP)?.body.value;
+export function pinnedTemplate(table: Table, id: string, task: RowEntry<ServiceBody>): unknown {
+  const pin = latestEntry(table, 'service', id, DIGEST_PIN_GROUP)?.body.value;
   const template = task.body.value;
-  if (!isObject(pin) || pin['of'] !== stampOf(task) || !isObject(template)) return template;
+  if (!isObject(pin) || pin['of'] !== stampOfEntry(task) || !isObject(template)) return template;
   const container = template['ContainerSpec'];
   return isObject(container)
     ? { ...template, ContainerSpec: { ...container, Image: pin['image'] } }
     : template;
 }
 
-export const stampOf = ({ row }: Entry<ServiceBody>): string => stampText(row.hlc, row.origin);
+export const stampOfEntry = ({ row }: RowEntry<ServiceBody>): string => formatStamp(row.hlc, row.origin);
 
 export const isObject = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
@@ -32,11 +32,11 @@ type Moded = Pick<ServiceSpec, 'Mode'>;
 /** Clients may send null for the modes that a service does not have. */
 export const isGlobal = ({ Mode }: Moded): boolean => (Mode?.Global ?? Mode?.GlobalJob ?? null) !== null;
 /** True for the modes `replicated-job` and `global-job`, which every scheduled job has. Services of other modes may be jobs too. */
-export const isJob = ({ Mode }: Moded): boolean => (Mode?.ReplicatedJob ?? Mode?.GlobalJob ?? null) !== null;
+export const hasJobMode = ({ Mode }: Moded): boolean => (Mode?.ReplicatedJob ?? Mode?.GlobalJob ?? null) !== null;
 
 /** True if the specification itself says that its tasks run to their end: by its mode, or by `runs`. */
 export const isDeclaredJob = (spec: ServiceSpec): boolean =>
-  isJob(spec) || spec.Labels?.[RUNS_LABEL] !== undefined;
+  hasJobMode(spec) || spec.Labels?.[RUN_POLICY_LABEL] !== undefined;
 
 /** True for a command of `shoal run`. */
 export const isOneOff = ({ spec }: { spec: ServiceSpec }): boolean =>
@@ -44,7 +44,7 @@ export const isOneOff = ({ spec }: { spec: ServiceSpec }): boolean =>
 
 /** Ignores `runs`, because the answer decides the addresses and anonymous volumes that stored services already have. */
 export const isJobModeOrOneOff = (service: { spec: ServiceSpec }): boolean =>
-  isJob(service.spec) || isOneOff(service);
+  hasJobMode(service.spec) || isOneOff(service);
 
 export const declaredDependencies = ({ Labels }: ServiceSpec): Dependency[] =>
   readDependsOn(Labels?.[DEPENDS_ON_LABEL] ?? '') ?? [];
@@ -56,7 +56,7 @@ export const awaitsCompletion = (spec: ServiceSpec, name: string): boolean =>
   );
 
 export const modeOf = (spec: Moded) =>
-  `${isGlobal(spec) ? 'global' : 'replicated'}${isJob(spec) ? '-job' : ''}` as const;
+  `${isGlobal(spec) ? 'global' : 'replicated'}${hasJobMode(spec) ? '-job' : ''}` as const;
 
 export function replicasOf({ Mode }: Moded): number {
   const job = Mode?.ReplicatedJob;
@@ -68,18 +68,18 @@ export const concurrencyOf = ({ Mode }: Moded): number =>
   Mode?.ReplicatedJob ? Math.max(1, Mode.ReplicatedJob.MaxConcurrent ?? 1) : Number.POSITIVE_INFINITY;
 
 /** The mode of the service with another number of tasks. */
-export const scaledTo = ({ Mode }: Moded, tasks: number): ServiceMode =>
+export const modeScaledTo = ({ Mode }: Moded, tasks: number): ServiceMode =>
   Mode?.ReplicatedJob
     ? { ReplicatedJob: { ...Mode.ReplicatedJob, TotalCompletions: tasks } }
     : { Replicated: { Replicas: tasks } };
 export const portsOf = (spec: ServiceSpec): PortConfig[] => spec.EndpointSpec?.Ports ?? [];
 
 /** Ports that are open on every host, whatever host the tasks run on. */
-export const sharedPortsOf = (spec: Pick<ServiceSpec, 'EndpointSpec'>): PortConfig[] =>
+export const ingressPortsOf = (spec: Pick<ServiceSpec, 'EndpointSpec'>): PortConfig[] =>
   (spec.EndpointSpec?.Ports ?? []).filter((port) => port.PublishMode !== 'host');
 
-export const UPDATE_GROUP = 'UpdateConfig';
+export const UPDATE_CONFIG_GROUP = 'UpdateConfig';
 
 /** True if the specification itself asks for a restart after any exit, as `restart: always` does. */
-export const saysAlways = ({ TaskTemplate: { RestartPolicy } }: ServiceSpec): boolean =>
+export const asksRestartAlways = ({ TaskTemplate: { RestartPolicy } }: ServiceSpec): boolean =>
   Boolean(RestartPolicy) && (RestartPolicy?.Condition ?? 'any') === 'any';

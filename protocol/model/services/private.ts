@@ -1,40 +1,40 @@
 /** A service with an access rule has its routes in field groups that releases before 0.4 do not read, so that a host of those releases serves none of them (rule E17). */
 
-import { ACCESS_RULE_LABEL, DOMAINS_LABEL, EXPOSED_LABEL } from '../../base/formats/labels.ts';
+import { ACCESS_RULE_LABEL, DOMAINS_LABEL, ADDED_ROUTES_LABEL } from '../../base/formats/labels.ts';
 import { labelGroup } from '../../rows/records/label.ts';
-import { latest, type Table } from '../../rows/records/table.ts';
+import { latestEntry, type Table } from '../../rows/records/table.ts';
 
 type Labels = Readonly<Record<string, string>>;
 
-export const ACCESS_GROUP = 'Access';
-export const PRIVATE_DOMAINS_GROUP = 'PrivateDomains';
+export const ACCESS_RULE_GROUP = 'Access';
+export const PROTECTED_DOMAINS_GROUP = 'PrivateDomains';
 
 const GROUPS = {
-  [ACCESS_RULE_LABEL]: ACCESS_GROUP,
-  [DOMAINS_LABEL]: PRIVATE_DOMAINS_GROUP,
-  [EXPOSED_LABEL]: 'PrivateExposed',
+  [ACCESS_RULE_LABEL]: ACCESS_RULE_GROUP,
+  [DOMAINS_LABEL]: PROTECTED_DOMAINS_GROUP,
+  [ADDED_ROUTES_LABEL]: 'PrivateExposed',
 };
 
 const textIn = (table: Table, id: string, group: string): string | undefined => {
-  const value = latest(table, 'service', id, group)?.body.value;
+  const value = latestEntry(table, 'service', id, group)?.body.value;
   return typeof value === 'string' ? value : undefined;
 };
 
 /** Returns the stamp of the last change of the rule, or of its routes. */
 export const accessRuleStamp = (table: Table, id: string): number =>
-  Math.max(...Object.values(GROUPS).map((group) => latest(table, 'service', id, group)?.row.hlc ?? 0));
+  Math.max(...Object.values(GROUPS).map((group) => latestEntry(table, 'service', id, group)?.row.hlc ?? 0));
 
-export const isPrivateGroup = (group: string): boolean => Object.values(GROUPS).includes(group);
+export const isProtectedRouteGroup = (group: string): boolean => Object.values(GROUPS).includes(group);
 
 /** Returns the labels of the access rule and its routes. The routes count only together with their rule, whichever row arrives first. */
-export function privateLabels(table: Table, id: string): Labels {
+export function protectedRouteLabels(table: Table, id: string): Labels {
   if (textIn(table, id, GROUPS[ACCESS_RULE_LABEL]) === undefined) return {};
   const all = Object.entries(GROUPS).map(([label, group]) => [label, textIn(table, id, group)]);
   return Object.fromEntries(all.filter(([, text]) => text !== undefined));
 }
 
 /** Returns the field group of each label, with its value. */
-export function labelGroups(labels: Labels): [group: string, value: string | undefined][] {
+export function labelFieldGroups(labels: Labels): [group: string, value: string | undefined][] {
   const isPrivate = (key: string): boolean => ACCESS_RULE_LABEL in labels && Object.hasOwn(GROUPS, key);
   return [
     ...Object.entries(GROUPS).map(([key, group]) => [group, isPrivate(key) ? labels[key] : undefined]),
@@ -43,5 +43,5 @@ export function labelGroups(labels: Labels): [group: string, value: string | und
 }
 
 /** True if an ordinary label of the service has a route, which a host before 0.4 would serve without an access rule. */
-export const hasOpenLabels = (table: Table, id: string): boolean =>
-  [DOMAINS_LABEL, EXPOSED_LABEL].some((label) => textIn(table, id, labelGroup(label)));
+export const hasUnprotectedRoutes = (table: Table, id: string): boolean =>
+  [DOMAINS_LABEL, ADDED_ROUTES_LABEL].some((label) => textIn(table, id, labelGroup(label)));

@@ -1,22 +1,22 @@
 /** Reads and removes the addresses of a release: its ports on every host, such as `8080/tcp`, and its domains with their paths. */
 
 import type { PortConfig, ServiceSpec } from '../../base/contract/spec.ts';
-import { DEFAULT_PORT_LABEL, DOMAINS_LABEL, EXPOSED_LABEL } from '../../base/formats/labels.ts';
-import { type Route, routeKey, routeText } from '../../base/formats/route.ts';
-import { portsOf, sharedPortsOf } from './parts.ts';
-import { defaultPort, routesIn, routesOf } from './routes.ts';
+import { DEFAULT_PORT_LABEL, DOMAINS_LABEL, ADDED_ROUTES_LABEL } from '../../base/formats/labels.ts';
+import { type DomainRoute, routeKey, routeText } from '../../base/formats/route.ts';
+import { portsOf, ingressPortsOf } from './parts.ts';
+import { defaultRoutePort, routesInLabel, routesOf } from './routes.ts';
 
 export const portKey = ({ PublishedPort = 0, Protocol = 'tcp' }: PortConfig): string =>
   `${PublishedPort}/${Protocol}`;
 
 /** Returns the container port behind each address. */
-export const containerPortsOf = (spec: ServiceSpec): Map<string, number> =>
+export const containerPortsByAddress = (spec: ServiceSpec): Map<string, number> =>
   new Map([
-    ...sharedPortsOf(spec).map((port) => [portKey(port), port.TargetPort] as const),
+    ...ingressPortsOf(spec).map((port) => [portKey(port), port.TargetPort] as const),
     ...routesOf(spec).map((route) => [routeKey(route), route.port] as const),
   ]);
 
-/** Like `containerPortsOf`, but without UDP and redirects, and with the ports that open only on the task's own host. */
+/** Like `containerPortsByAddress`, but without UDP and redirects, and with the ports that open only on the task's own host. */
 export function tcpPortsByAddress(spec: ServiceSpec): Map<string, number> {
   const ports = portsOf(spec).filter(({ Protocol }) => Protocol !== 'udp');
   const routes = routesOf(spec).filter(({ redirect }) => redirect === null);
@@ -28,7 +28,7 @@ export function tcpPortsByAddress(spec: ServiceSpec): Map<string, number> {
   ]);
 }
 
-export const publishedAddresses = (spec: ServiceSpec): string[] => [...containerPortsOf(spec).keys()];
+export const publishedAddresses = (spec: ServiceSpec): string[] => [...containerPortsByAddress(spec).keys()];
 
 export function withoutAddresses(spec: ServiceSpec, gone: readonly string[]): ServiceSpec {
   if (!publishedAddresses(spec).some((address) => gone.includes(address))) return spec;
@@ -45,8 +45,8 @@ export function withoutAddresses(spec: ServiceSpec, gone: readonly string[]): Se
 
 function withoutRoutes(labels: Record<string, string>, gone: readonly string[]): Record<string, string> {
   const others = { ...labels };
-  for (const key of [DOMAINS_LABEL, EXPOSED_LABEL]) {
-    const routes = routesIn(labels[key]);
+  for (const key of [DOMAINS_LABEL, ADDED_ROUTES_LABEL]) {
+    const routes = routesInLabel(labels[key]);
     const left = routes.filter((route) => !gone.includes(routeKey(route)));
     if (left.length === routes.length) continue;
     if (left.length > 0) others[key] = left.map(routeText).join(', ');
@@ -60,20 +60,20 @@ export const isProxyPort = (port: number | undefined, protocol = 'tcp'): boolean
   port === 443 || (port === 80 && protocol === 'tcp');
 
 /** Writes routes as the label of a service has them, each with its port. */
-export const routesLabel = (routes: readonly Route[]): string =>
+export const routesLabel = (routes: readonly DomainRoute[]): string =>
   routes.map((route) => routeText(route.redirect ? { ...route, port: null } : route)).join(', ');
 
 /** Adds the ports and routes that the specification lacks. */
-export function withAddresses(
+export function withPortsAndRoutes(
   spec: ServiceSpec,
   ports: readonly PortConfig[],
-  routes: readonly Route[],
+  routes: readonly DomainRoute[],
 ): ServiceSpec {
   const own = publishedAddresses(spec);
   const Ports = [...ports.filter((port) => !own.includes(portKey(port))), ...portsOf(spec)];
   const added = routes.filter((route) => !own.includes(routeKey(route)));
   const Labels = { ...spec.Labels };
-  if (added.length > 0) Labels[DOMAINS_LABEL] = routesLabel([...routesIn(Labels[DOMAINS_LABEL]), ...added]);
+  if (added.length > 0) Labels[DOMAINS_LABEL] = routesLabel([...routesInLabel(Labels[DOMAINS_LABEL]), ...added]);
   return { ...spec, Labels, EndpointSpec: { ...spec.EndpointSpec, Ports } };
 }
 
@@ -81,9 +81,9 @@ export function withAddresses(
 export function withoutPorts(spec: ServiceSpec, closed: readonly PortConfig[]): ServiceSpec {
   if (closed.length === 0) return spec;
   const rest = withoutAddresses(spec, closed.map(portKey));
-  return { ...rest, Labels: { ...rest.Labels, [DEFAULT_PORT_LABEL]: String(defaultPort(spec)) } };
+  return { ...rest, Labels: { ...rest.Labels, [DEFAULT_PORT_LABEL]: String(defaultRoutePort(spec)) } };
 }
 
 /** Lists the ports that lead to one of the `locked` container ports, and so bypass their access rule. */
 export const bypassingPorts = (spec: ServiceSpec, locked: readonly number[]): PortConfig[] =>
-  sharedPortsOf(spec).filter(({ Protocol, TargetPort }) => Protocol !== 'udp' && locked.includes(TargetPort));
+  ingressPortsOf(spec).filter(({ Protocol, TargetPort }) => Protocol !== 'udp' && locked.includes(TargetPort));

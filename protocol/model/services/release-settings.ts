@@ -5,43 +5,43 @@
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { classOfLabel } from '../../base/formats/label-classes.ts';
-import { isLabelGroup, labelGroup, labelKey } from '../../rows/records/label.ts';
-import { isReadable } from './check.ts';
-import { differing } from './compare.ts';
-import { portsOf, sharedPortsOf } from './parts.ts';
+import { isLabelGroup, labelGroup, labelKeyOfGroup } from '../../rows/records/label.ts';
+import { isReadableSpec } from './check.ts';
+import { changedKeys } from './compare.ts';
+import { portsOf, ingressPortsOf } from './parts.ts';
 
 /** Each label has its own key, `label.KEY`. Null stands for a setting that is absent. */
-export type Settings = Record<string, unknown>;
+export type ReleaseSettings = Record<string, unknown>;
 
 const isOfRelease = ([key]: readonly [string, unknown]): boolean => classOfLabel(key) === 'release';
 
-const withoutAbsent = (all: Settings): Settings =>
+const withoutAbsent = (all: ReleaseSettings): ReleaseSettings =>
   Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined && value !== null));
 
-export function releaseSettings(spec: ServiceSpec): Settings {
+export function releaseSettings(spec: ServiceSpec): ReleaseSettings {
   const labels = Object.entries(spec.Labels ?? {}).filter(isOfRelease);
   return withoutAbsent({
     ...Object.fromEntries(labels.map(([key, value]) => [labelGroup(key), value])),
     UpdateConfig: spec.UpdateConfig,
     Networks: spec.Networks,
     EndpointMode: spec.EndpointSpec?.Mode,
-    Ports: sharedPortsOf(spec),
+    Ports: ingressPortsOf(spec),
   });
 }
 
 /** Returns the earlier values of the settings that differ. */
-export function changedSettings(earlier: ServiceSpec, later: ServiceSpec): Settings {
-  const changed = differing(releaseSettings(earlier), releaseSettings(later));
+export function changedReleaseSettings(earlier: ServiceSpec, later: ServiceSpec): ReleaseSettings {
+  const changed = changedKeys(releaseSettings(earlier), releaseSettings(later));
   return Object.fromEntries(changed.map(({ key, before }) => [key, before ?? null]));
 }
 
 /** Replaces all settings of the release. Members may write anything, so unreadable ones change nothing. */
-export function withSettings(spec: ServiceSpec, settings: Settings | undefined): ServiceSpec {
+export function withSettings(spec: ServiceSpec, settings: ReleaseSettings | undefined): ServiceSpec {
   if (!settings) return spec;
   const { UpdateConfig, Networks, EndpointMode, Ports = [], ...others } = withoutAbsent(settings);
   const returned = Object.entries(others)
     .filter(([key]) => isLabelGroup(key))
-    .map(([key, value]) => [labelKey(key), value] as const)
+    .map(([key, value]) => [labelKeyOfGroup(key), value] as const)
     .filter(isOfRelease);
   const kept = Object.entries(spec.Labels ?? {}).filter((one) => !isOfRelease(one));
   const Labels = Object.fromEntries([...returned, ...kept]);
@@ -52,5 +52,5 @@ export function withSettings(spec: ServiceSpec, settings: Settings | undefined):
     Ports: [Ports, hostPorts].flat(),
   });
   const whole = withoutAbsent({ ...spec, Labels, UpdateConfig, Networks, EndpointSpec });
-  return isReadable(whole) ? whole : spec;
+  return isReadableSpec(whole) ? whole : spec;
 }

@@ -1,13 +1,13 @@
 /** Gives other folders the rows of a service, so that they need not name the stored kind `service`, which objects have too (rule O1). */
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import type { Entry } from '../../rows/records/kind.ts';
-import { isOverwritten } from '../../rows/records/overwritten.ts';
+import type { RowEntry } from '../../rows/records/kind.ts';
+import { isOwnEditOverwritten } from '../../rows/records/overwritten.ts';
 import type { Row } from '../../rows/records/row.ts';
 import type { ServiceBody } from '../../rows/records/service.ts';
-import { entriesOf, entryOf, idsOf, latest, type Table } from '../../rows/records/table.ts';
+import { entriesOf, entryOf, rowIds, latestEntry, type Table } from '../../rows/records/table.ts';
 
-type Group = Entry<ServiceBody>;
+type Group = RowEntry<ServiceBody>;
 
 /** True for the rows of services and of objects. */
 export const isServiceRow = ({ kind }: Pick<Row, 'kind'>): boolean => kind === 'service';
@@ -15,18 +15,18 @@ export const isServiceRow = ({ kind }: Pick<Row, 'kind'>): boolean => kind === '
 export const serviceRows = (table: Table, id: string): readonly Group[] => entriesOf(table, 'service', id);
 
 /** Returns the newest row of a field group. */
-export const groupRow = (table: Table, id: string, group: string): Group | undefined =>
-  latest(table, 'service', id, group);
+export const fieldGroupRow = (table: Table, id: string, group: string): Group | undefined =>
+  latestEntry(table, 'service', id, group);
 
-export const groupRowBy = (table: Table, id: string, group: string, origin: HostId): Group | undefined =>
+export const fieldGroupRowBy = (table: Table, id: string, group: string, origin: HostId): Group | undefined =>
   entryOf(table, 'service', id, group, origin);
 
 export const isServiceOverwritten = (state: State, id: string, groups: string[]): boolean =>
-  isOverwritten(state, 'service', id, groups);
+  isOwnEditOverwritten(state, 'service', id, groups);
 
 /** True once any service or object was stored, even if it has been removed since. */
-export const hasServiceRows = (table: Table): boolean => idsOf(table, 'service').length > 0;
+export const hasServiceRows = (table: Table): boolean => rowIds(table, 'service').length > 0;
 
 /** True for a row that changed nothing on the host that wrote it (rule R2). */
 export const isRepeatedRow = (table: Table, { id, group, origin }: Row): boolean =>
-  groupRowBy(table, id, group, origin)?.body.isRepeat === true;
+  fieldGroupRowBy(table, id, group, origin)?.body.isRepeat === true;

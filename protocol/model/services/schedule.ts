@@ -1,14 +1,14 @@
 /** The schedule of a job. Its labels are part of the task template, so they arrive in one row with the constraint that requires this feature (rule J5). */
 
 import type { ServiceSpec, TaskTemplate } from '../../base/contract/spec.ts';
-import { ONE_OFF_LABEL, SCHEDULE_LABEL, TIMEOUT_LABEL, TIMEZONE_LABEL } from '../../base/formats/labels.ts';
+import { ONE_OFF_LABEL, SCHEDULE_LABEL, JOB_TIMEOUT_LABEL, TIMEZONE_LABEL } from '../../base/formats/labels.ts';
 import { escapeBreaks } from '../../base/text/line-breaks.ts';
 import type { Millis } from '../../base/time.ts';
 import { MAX_RUN_TASKS } from '../../rows/records/run.ts';
-import { isJob, portsOf, replicasOf } from './parts.ts';
+import { hasJobMode, portsOf, replicasOf } from './parts.ts';
 
 /** Reads cron expressions. The core gets it from outside, as it gets cryptography; equal arguments give equal answers. */
-export interface Calendar {
+export interface CronCalendar {
   /** returns the first tick after that time; null: there is none, or the expression or zone is wrong */
   next(expression: string, zone: string, after: Millis): Millis | null;
   /** returns what is wrong with the expression or zone in one line, or null */
@@ -17,7 +17,7 @@ export interface Calendar {
   localTime(at: Millis | string, zone: string): string;
 }
 
-export const NO_CALENDAR: Calendar = {
+export const NO_CALENDAR: CronCalendar = {
   next: () => null,
   fault: () => 'this host cannot read schedules',
   localTime: () => '',
@@ -39,34 +39,34 @@ const SECONDS = /^[1-9]\d{0,8}$/;
 export function scheduleOf({ ContainerSpec: { Labels } }: TaskTemplate): Schedule | undefined {
   const expression = Labels?.[SCHEDULE_LABEL];
   if (typeof expression !== 'string' || Labels?.[ONE_OFF_LABEL] !== undefined) return undefined;
-  const timeout = Labels?.[TIMEOUT_LABEL] ?? '';
+  const timeout = Labels?.[JOB_TIMEOUT_LABEL] ?? '';
   const timeoutMs = (SECONDS.test(timeout) ? Number(timeout) : DEFAULT_TIMEOUT_S) * 1_000;
   return { expression, zone: Labels?.[TIMEZONE_LABEL] ?? 'UTC', timeoutMs };
 }
 
 /** Returns what is wrong with the schedule of a specification in one line, or null. */
-export function scheduleFault(calendar: Calendar, spec: ServiceSpec): string | null {
+export function scheduleFault(calendar: CronCalendar, spec: ServiceSpec): string | null {
   const fault = wrongLabels(spec) ?? wrongJob(calendar, spec);
   return fault && escapeBreaks(`service ${spec.Name}: ${fault}`);
 }
 
 function wrongLabels({ Labels, TaskTemplate }: ServiceSpec): string | null {
-  const all = [SCHEDULE_LABEL, TIMEZONE_LABEL, TIMEOUT_LABEL];
+  const all = [SCHEDULE_LABEL, TIMEZONE_LABEL, JOB_TIMEOUT_LABEL];
   const misplaced = all.find((label) => Labels?.[label] !== undefined);
   if (misplaced) return `${misplaced} is a container label: put it under labels, not deploy.labels`;
   const given = TaskTemplate.ContainerSpec.Labels ?? {};
   const first = all.find((label) => given[label] !== undefined);
   if (first && first !== SCHEDULE_LABEL) return `label ${first} needs the label ${SCHEDULE_LABEL}`;
-  const timeout = given[TIMEOUT_LABEL];
+  const timeout = given[JOB_TIMEOUT_LABEL];
   return timeout === undefined || SECONDS.test(timeout)
     ? null
-    : `label ${TIMEOUT_LABEL}: expected a number of seconds, such as 3600, found '${timeout}'`;
+    : `label ${JOB_TIMEOUT_LABEL}: expected a number of seconds, such as 3600, found '${timeout}'`;
 }
 
-function wrongJob(calendar: Calendar, spec: ServiceSpec): string | null {
+function wrongJob(calendar: CronCalendar, spec: ServiceSpec): string | null {
   const schedule = scheduleOf(spec.TaskTemplate);
   if (!schedule) return null;
-  if (!isJob(spec)) return 'a schedule needs the mode replicated-job or global-job';
+  if (!hasJobMode(spec)) return 'a schedule needs the mode replicated-job or global-job';
   if (portsOf(spec).length > 0) return 'a scheduled job cannot publish ports: remove them, or the schedule';
   if (replicasOf(spec) > MAX_RUN_TASKS)
     return `a scheduled job can have at most ${MAX_RUN_TASKS} tasks, not ${replicasOf(spec)}`;

@@ -1,6 +1,6 @@
 /** The texts of a service that may have templates: variables, the host name, labels of containers, and mounts. */
 import type { TaskTemplate } from '../../base/contract/spec.ts';
-import { hasTemplate, mountFault, templateFault } from '../../base/formats/templates.ts';
+import { hasTemplate, mountTemplateFault, templateFault } from '../../base/formats/templates.ts';
 import { isObject } from './parts.ts';
 
 const mountsIn = ({ ContainerSpec }: TaskTemplate): Record<string, unknown>[] => {
@@ -22,8 +22,8 @@ export const usesTemplates = (task: TaskTemplate): boolean =>
   [...textsOf(task), ...textsIn(task, 'Source')].some(hasTemplate);
 
 /** Returns one line about the first template that no host could fill in, or null. */
-export const wrongTemplate = (task: TaskTemplate): string | null =>
+export const taskTemplateFault = (task: TaskTemplate): string | null =>
   [
     ...textsOf(task).map(templateFault),
-    ...textsIn(task, 'Source').map((source) => templateFault(source) ?? mountFault(source)),
+    ...textsIn(task, 'Source').map((source) => templateFault(source) ?? mountTemplateFault(source)),
   ].find((fault) => fault !== undefined) ?? null;

@@ -16,13 +16,13 @@ const DEFAULTS: Record<string, readonly unknown[]> = {
 /**
  * Returns one line about the first key of `given` that is not in `known`, or null. `known` holds everything that will be applied.
  */
-export function unappliedKey(given: unknown, known: unknown): string | null {
+export function unsupportedKeyFault(given: unknown, known: unknown): string | null {
   const path = firstUnknown(given, known, '');
   return path === null ? null : `${path} is not supported`;
 }
 
 function firstUnknown(given: unknown, known: unknown, path: string): string | null {
-  if (isAbsent(given, path)) return null;
+  if (isEmptyOrDefault(given, path)) return null;
   if (isObject(given)) {
     for (const [key, value] of Object.entries(given)) {
       const held = isObject(known) && Object.hasOwn(known, key) ? known[key] : undefined;
@@ -39,11 +39,11 @@ function firstUnknown(given: unknown, known: unknown, path: string): string | nu
 }
 
 /** True if a value asks for nothing: it is empty, or Docker's default. Docker's clients send many such values. */
-export function isAbsent(value: unknown, path: string): boolean {
+export function isEmptyOrDefault(value: unknown, path: string): boolean {
   if (value === undefined || value === null || value === '') return true;
   const defaults = DEFAULTS[path];
   if (defaults) return defaults.includes(value);
   if (isObject(value))
-    return Object.entries(value).every(([key, inner]) => isAbsent(inner, `${path}.${key}`));
+    return Object.entries(value).every(([key, inner]) => isEmptyOrDefault(inner, `${path}.${key}`));
   return value === 0 || value === false || (Array.isArray(value) && value.length === 0);
 }

@@ -3,16 +3,16 @@
 import type { HostId } from '../../base/identity.ts';
 import { hashText } from '../../base/random.ts';
 import type { State } from '../../base/state.ts';
-import { LAST_DATE_MS, type Millis } from '../../base/time.ts';
+import { MAX_DATE_MS, type Millis } from '../../base/time.ts';
 import { meshLevel, SINCE_0_8 } from '../../membership/verdict/level.ts';
 import { hostState, presentHosts } from '../../membership/verdict/view.ts';
-import { volumeId } from '../../rows/records/volume.ts';
+import { volumeRowId } from '../../rows/records/volume.ts';
 import { writeRow } from '../../rows/records/write.ts';
-import { list, put, remove } from '../objects/store.ts';
-import { type AbandonedCopy, abandonedCopy } from '../objects/types/abandoned-copy.ts';
+import { loadObjects, saveObject, deleteObject } from '../objects/store.ts';
+import { type AbandonedCopy, abandonedCopyType } from '../objects/types/abandoned-copy.ts';
 import { beginCommand } from '../services/write.ts';
-import { allAside, hasLostWrites, recordedFailovers } from './aside.ts';
-import { copiesOf, homeOf, isSuperseded, mayHaveOwnWrites, ownCopy } from './home.ts';
+import { setAsideVolumes, hasLostWrites, recordedFailovers } from './aside.ts';
+import { copiesOf, volumeHome, isCopySuperseded, mayHaveOwnWrites, ownCopy } from './home.ts';
 import { homeRows } from './home-row.ts';
 
 /** `keptIn`: the volume that has these writes now */
@@ -28,7 +28,7 @@ const copyOn = (state: State, volume: string, host: HostId) =>
 
 /** Of two records about one copy, the later time counts, since a person has chosen to lose the writes before it. */
 function allAbandoned(state: State): AbandonedCopy[] {
-  const all = list(state, abandonedCopy).flatMap(({ value }) => value ?? []);
+  const all = loadObjects(state, abandonedCopyType).flatMap(({ value }) => value ?? []);
   const byCopy = all.sort((a, b) => a.at - b.at).map((one) => [`${one.host} ${one.volume}`, one] as const);
   return [...new Map(byCopy).values()];
 }
@@ -37,33 +37,33 @@ const isStillThere = (state: State, { volume, host, since }: AbandonedCopy): boo
   copyOn(state, volume, host)?.since === since && mayHaveOwnWrites(state, volume, host);
 
 /** Lists the volumes that went on without the latest writes on this host, by an operator's choice or a failover. */
-export function volumesGivenUpOn(state: State, host: HostId): string[] {
+export function volumesAbandonedOn(state: State, host: HostId): string[] {
   const abandoned = allAbandoned(state).filter((one) => one.host === host && isStillThere(state, one));
   const failedOver = recordedFailovers(state).filter(({ volume }) => hasLostWrites(state, volume, host));
   return [...new Set([...abandoned, ...failedOver].map(({ volume }) => volume))].sort();
 }
 
 /** Call this before a command takes the volume from its home. A home that answers stops its tasks at once. */
-export function noteAbandoned(state: State, volume: string): void {
-  const host = homeOf(state, volume);
+export function recordAbandonedCopy(state: State, volume: string): void {
+  const host = volumeHome(state, volume);
   if (host === null || hostState(state, host) === 'alive' || !presentHosts(state).includes(host)) return;
   const since = copyOn(state, volume, host)?.since;
   if (since === undefined) return;
-  put(state, abandonedCopy, nameOf(volume, host), { volume, host, since, at: Math.ceil(state.wall) });
+  saveObject(state, abandonedCopyType, nameOf(volume, host), { volume, host, since, at: Math.ceil(state.wall) });
 }
 
 /**
  * Call this when a task ends that has written the volume here. If both sides of a partition have chosen a home, the
  * winning side may not know that this host had the data, so this host records its own copy.
  */
-export function noteOverruled(state: State, volume: string): void {
+export function recordOverruledCopy(state: State, volume: string): void {
   const { self, identity, membership, table } = state;
   const [winner, ...losers] = homeRows(table, volume);
   const since = ownCopy(state, volume)?.since;
   if (!winner?.body.filled || since === undefined || identity.role !== 'operator') return;
   // A choice on a host of 0.7 leaves no record either, although it was made knowingly.
   if (meshLevel(state) < SINCE_0_8.level) return;
-  if (!mayHaveOwnWrites(state, volume, self) || isSuperseded(state, volume, self)) return;
+  if (!mayHaveOwnWrites(state, volume, self) || isCopySuperseded(state, volume, self)) return;
   const chooser = membership.peers.get(winner.row.origin);
   const isHeard =
     chooser?.state === 'alive' && state.now - chooser.stateSince >= state.wall - winner.body.since;
@@ -71,21 +71,21 @@ export function noteOverruled(state: State, volume: string): void {
   const ownChoice = losers.find(({ body }) => body.host === self);
   const at = Math.min(winner.body.since, ownChoice?.body.since ?? since);
   beginCommand(state);
-  put(state, abandonedCopy, ownNameOf(volume, self), { volume, host: self, since, at });
+  saveObject(state, abandonedCopyType, ownNameOf(volume, self), { volume, host: self, since, at });
 }
 
 /** Returns this host's abandoned copies whose last write it has not looked up yet. */
-export const undatedCopies = (state: State): AbandonedCopy[] =>
+export const undatedAbandonedCopies = (state: State): AbandonedCopy[] =>
   allAbandoned(state)
     .filter((one) => one.host === state.self && isStillThere(state, one))
     .filter(({ volume, at }) => (ownCopy(state, volume)?.wroteUntil ?? 0) < at);
 
-export function noteLastWrite(state: State, volume: string, writtenAt: Millis): void {
-  const abandoned = undatedCopies(state).find((one) => one.volume === volume);
+export function recordLastWrite(state: State, volume: string, writtenAt: Millis): void {
+  const abandoned = undatedAbandonedCopies(state).find((one) => one.volume === volume);
   const copy = ownCopy(state, volume);
   if (!abandoned || !copy) return;
-  const wroteUntil = Math.min(LAST_DATE_MS, Math.max(abandoned.at, Math.ceil(writtenAt)));
-  writeRow(state, 'copy', volumeId(volume), state.self, { ...copy, wroteUntil });
+  const wroteUntil = Math.min(MAX_DATE_MS, Math.max(abandoned.at, Math.ceil(writtenAt)));
+  writeRow(state, 'copy', volumeRowId(volume), state.self, { ...copy, wroteUntil });
 }
 
 /** Returns when an abandoned copy was last written, and which volume has those writes. After a later failover the host has set its copy aside, and the set-aside volume has the time. */
@@ -93,7 +93,7 @@ function writesOn(state: State, abandoned: AbandonedCopy): Omit<LostWrites, keyo
   const { volume, host, at } = abandoned;
   if (isStillThere(state, abandoned))
     return { wroteUntil: copyOn(state, volume, host)?.wroteUntil ?? 0, keptIn: volume };
-  const aside = allAside(state).find(
+  const aside = setAsideVolumes(state).find(
     (one) => one.of === volume && one.host === host && one.kind === 'copy' && !one.isGone && one.at > at,
   );
   return { wroteUntil: aside?.at ?? 0, keptIn: aside?.name ?? volume };
@@ -111,5 +111,5 @@ export const lostWritesOf = (state: State, volume: string): LostWrites[] =>
 export function closeLostWrites(state: State, volume: string, chosen?: HostId): void {
   const hosts = lostWritesOf(state, volume).map(({ host }) => host);
   for (const host of chosen === undefined ? hosts : [...hosts, chosen])
-    for (const name of [nameOf(volume, host), ownNameOf(volume, host)]) remove(state, abandonedCopy, name);
+    for (const name of [nameOf(volume, host), ownNameOf(volume, host)]) deleteObject(state, abandonedCopyType, name);
 }

@@ -1,53 +1,53 @@
 /** Describes the ways to recover when the copy in use is lost. Each says whether it leads to older data or to none (rule D20). */
 
 import type { Fix } from '../../base/contract/problems.ts';
-import type { Recovery } from '../../base/contract/volume-info.ts';
-import { isFolder } from '../../base/formats/folder.ts';
-import { isSetAside } from '../../base/formats/standby.ts';
+import type { RecoveryOption } from '../../base/contract/volume-info.ts';
+import { isBindPath } from '../../base/formats/folder.ts';
+import { isSetAsideName } from '../../base/formats/standby.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { shellWord } from '../../base/text/shell-word.ts';
+import { shellQuote } from '../../base/text/shell-word.ts';
 import type { Millis } from '../../base/time.ts';
 import { fixText, manualFix } from '../../base/words/fixes.ts';
-import { isOffered, recoveryName, secondText } from '../../base/words/volume-info.ts';
+import { isRecoveryOffered, describeRecovery, formatUtc } from '../../base/words/volume-info.ts';
 import {
   hostBody,
   hostName,
   hostState,
-  hostWord,
+  hostArgument,
   liveHosts,
   presentHosts,
 } from '../../membership/verdict/view.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
-import { copiesOf, holdersOf, homeOf, isCreated, isNoted, mayHaveOwnWrites } from './home.ts';
-import { isOnEachHost, namesOfVolumes } from './known.ts';
-import { isRemoteVolume, usersOf } from './of-slot.ts';
-import { copyUntil, firstToRecover, lostWith, recoveriesOf, whyNotOn } from './recoveries.ts';
+import { copiesOf, copyHostsOf, volumeHome, volumeExists, hasOwnCopy, mayHaveOwnWrites } from './home.ts';
+import { isOnEachHost, knownVolumeNames } from './known.ts';
+import { isRemoteVolume, volumeUsers } from './of-slot.ts';
+import { copyCurrentUntil, firstVolumeToRecover, lostCompanionVolumes, recoveriesOf, whyNotOn } from './recoveries.ts';
 import { bestStandby, failoverAdvice, isFailoverDue, volumeToFailOver } from './standbys.ts';
 
 /** True for a host that no task may wait for, since it does not come back by itself. */
-export const isOut = (state: State, host: HostId): boolean =>
+export const isHostGone = (state: State, host: HostId): boolean =>
   isRemovedHost(state.table, host) || hostState(state, host) === 'left';
 
 /** Returns the time since which a copy lacks writes, as text. The copy may be older still if the home has since changed by other means than a move. */
-export const unusedSince = (state: State, volume: string, host: HostId): string =>
-  secondText(copyUntil(state, volume, host));
+export const unusedSinceText = (state: State, volume: string, host: HostId): string =>
+  formatUtc(copyCurrentUntil(state, volume, host));
 
-const nameOf = (state: State, recovery: Recovery): string =>
-  recoveryName(recovery, hostName(state, recovery.host ?? ''));
+const nameOf = (state: State, recovery: RecoveryOption): string =>
+  describeRecovery(recovery, hostName(state, recovery.host ?? ''));
 
-function offerText(state: State, volume: string, recovery: Recovery): string {
+function offerText(state: State, volume: string, recovery: RecoveryOption): string {
   const { kind, host, until, command } = recovery;
   const isBestStandby = kind === 'standby' && host === bestStandby(state, volume)?.host;
   if (isBestStandby) return failoverAdvice(state, volume) ?? '';
   if (kind === 'copy' && host !== null)
-    return `\`${command}\` goes back to the copy on ${hostName(state, host)}, which is missing all writes since ${secondText(until ?? 0)}`;
+    return `\`${command}\` goes back to the copy on ${hostName(state, host)}, which is missing all writes since ${formatUtc(until ?? 0)}`;
   const verb = kind === 'backup' ? 'restores' : 'goes back to';
   return `\`${command}\` ${verb} ${nameOf(state, recovery)}, and loses all writes since then`;
 }
 
-export function heldBackText(state: State, recovery: Recovery): string {
+export function blockedRecoveryText(state: State, recovery: RecoveryOption): string {
   const { kind, host, obstacle, command } = recovery;
   if (host === null) return `\`${command}\` restores ${nameOf(state, recovery)}, but ${obstacle}`;
   return kind === 'standby'
@@ -58,17 +58,17 @@ export function heldBackText(state: State, recovery: Recovery): string {
 /** Offers the newest data that a command can bring back, and the second newest. Newer data that is out of reach is named after these. Data that a person has deliberately replaced by older data is offered only if there is nothing else. Null: shoal knows of no other data. */
 function recoveryAdvice(state: State, volume: string): string | null {
   const all = recoveriesOf(state, volume).filter(({ until }) => until !== null);
-  const offers = all.filter(isOffered).slice(0, 2);
+  const offers = all.filter(isRecoveryOffered).slice(0, 2);
   const [newest] = all.filter(({ isRejected }) => !isRejected);
   const rejected = offers.length === 0 && all.find(({ obstacle }) => obstacle === null);
   // A failover and a revert bring back all volumes of a task, but the other commands may not.
   const isPartial = offers.some(({ kind }) => kind === 'copy' || kind === 'backup');
-  const others = isPartial ? lostWith(state, volume) : [];
+  const others = isPartial ? lostCompanionVolumes(state, volume) : [];
   const parts = [
     offers.map((one) => offerText(state, volume, one)).join(', or '),
     others.length > 0 &&
       `if its tasks then still wait for ${others.join(', ')}, \`shoal status\` has the next command`,
-    newest?.obstacle && heldBackText(state, newest),
+    newest?.obstacle && blockedRecoveryText(state, newest),
     rejected && `${offerText(state, volume, rejected)}, although a restore or an undo has replaced that data`,
   ];
   return parts.filter(Boolean).join('; ') || null;
@@ -79,12 +79,12 @@ export const newerDataWarnings = (state: State, volume: string, since: Millis): 
   recoveriesOf(state, volume)
     .filter(({ kind, until, isRejected }) => kind !== 'backup' && !isRejected && (until ?? 0) > since)
     .map((one) => {
-      const way = one.obstacle === null ? offerText(state, volume, one) : heldBackText(state, one);
+      const way = one.obstacle === null ? offerText(state, volume, one) : blockedRecoveryText(state, one);
       return `${volume} has newer data than this backup: ${way}`;
     });
 
 /** Names the other copies with their age and the command that chooses each. Null: `lost` has the only copy. */
-export function olderCopies(state: State, volume: string, lost: HostId): string | null {
+export function olderCopiesAdvice(state: State, volume: string, lost: HostId): string | null {
   const copies = recoveriesOf(state, volume).filter(({ kind, host }) => kind === 'copy' && host !== lost);
   return copies.map((one) => offerText(state, volume, one)).join('; ') || null;
 }
@@ -105,10 +105,10 @@ const MISSING = /(?<=start failed[^:]*: )(?:volume|bind mount) (\S.*?) is missin
 export const missingVolumeIn = (error: string): string | undefined => MISSING.exec(error)?.[1];
 
 /** Completes the error about a missing volume, since the engine does not know the copies of other hosts. Other texts stay as they are. */
-export function withMissingAdvice(state: State, text: string, host: HostId | undefined): string {
+export function withMissingVolumeAdvice(state: State, text: string, host: HostId | undefined): string {
   return text.replace(MISSING, (_, volume: string) => {
-    const what = `${isFolder(volume) ? 'bind mount' : 'volume'} ${volume} is missing: is its disk mounted?`;
-    const lost = host ?? homeOf(state, volume);
+    const what = `${isBindPath(volume) ? 'bind mount' : 'volume'} ${volume} is missing: is its disk mounted?`;
+    const lost = host ?? volumeHome(state, volume);
     if (lost === null) return what;
     const anew = `\`shoal volume rm ${volume} --host ${hostName(state, lost)}\` lets the task start empty`;
     const advice = withUnknownBackup(state, volume, recoveryAdvice(state, volume) ?? anew, '');
@@ -118,16 +118,16 @@ export function withMissingAdvice(state: State, text: string, host: HostId | und
 
 /** Tells what an operator can do about a volume whose home has left the mesh or was removed. */
 export function lostHomeAdvice(state: State, volume: string, lost: HostId): string {
-  const again = rejoinFix(state, volume, lost);
-  const other = recoveryAdvice(state, volume) ?? (again ? null : forgetAdvice(state, volume, lost));
+  const again = rejoinedHostFix(state, volume, lost);
+  const other = recoveryAdvice(state, volume) ?? (again ? null : forgetVolumeAdvice(state, volume, lost));
   const rest = withUnknownBackup(state, volume, other, ' --host HOST');
   return again ? `${fixText(again)}; if that is a new machine, ${rest}` : rest;
 }
 
 /** Returns the volume whose failover would bring a waiting task back. Undefined: there is none, or other data is newer and no failover is due. */
-export function volumeForFailover(state: State, slot: Slot): string | undefined {
-  const lost = firstToRecover(state, slot);
-  const first = lost && recoveriesOf(state, lost).find((one) => isOffered(one) && one.until !== null);
+export function volumeBestRecoveredByFailover(state: State, slot: Slot): string | undefined {
+  const lost = firstVolumeToRecover(state, slot);
+  const first = lost && recoveriesOf(state, lost).find((one) => isRecoveryOffered(one) && one.until !== null);
   if (!lost || !first) return volumeToFailOver(state, slot);
   const standby = bestStandby(state, lost);
   const isFirst = first.kind === 'standby' && first.host === standby?.host;
@@ -136,24 +136,24 @@ export function volumeForFailover(state: State, slot: Slot): string | undefined 
 
 /** A host that joins again has a new id. Returns that. */
 export function rejoinedAs(state: State, lost: HostId): HostId | undefined {
-  if (!isOut(state, lost)) return undefined;
+  if (!isHostGone(state, lost)) return undefined;
   return presentHosts(state).find((one) => one !== lost && hostName(state, one) === hostName(state, lost));
 }
 
 /** Lists the volumes whose data in use this host had before it joined again. It looks whether it still has them. */
 export const formerVolumesHere = (state: State): string[] =>
-  namesOfVolumes(state).filter((volume) => {
-    const home = homeOf(state, volume);
+  knownVolumeNames(state).filter((volume) => {
+    const home = volumeHome(state, volume);
     return home !== null && rejoinedAs(state, home) === state.self && !isRemoteVolume(state, volume);
   });
 
 /** Returns null unless the lost host has joined again and may have the volume. A command that would be refused is only described. */
-export function rejoinFix(state: State, volume: string, lost: HostId): Fix | null {
+export function rejoinedHostFix(state: State, volume: string, lost: HostId): Fix | null {
   const host = rejoinedAs(state, lost);
   if (host === undefined || hostBody(state, host)?.missingVolumes?.includes(volume)) return null;
   const name = hostName(state, lost);
   const fix: Fix = {
-    command: `shoal volume use ${shellWord(volume)} ${hostWord(state, host)}`,
+    command: `shoal volume use ${shellQuote(volume)} ${hostArgument(state, host)}`,
     does: `continues with the data of ${name}, which has joined again, if it has its old disk`,
     loses: null,
     request: { route: 'POST /volumes/:volume/use', params: { volume }, body: { host } },
@@ -165,14 +165,14 @@ export function rejoinFix(state: State, volume: string, lost: HostId): Fix | nul
 }
 
 /** True if this host's files may have writes of their own. If it has joined again, they are listed under its former id. */
-export const mustKeepFiles = (state: State, volume: string): boolean =>
+export const mayHaveUnsavedFiles = (state: State, volume: string): boolean =>
   copiesOf(state, volume)
     .map(({ row }) => row.group)
-    .filter((host) => (isNoted(state, volume) ? host === state.self : isOut(state, host)))
+    .filter((host) => (hasOwnCopy(state, volume) ? host === state.self : isHostGone(state, host)))
     .some((host) => mayHaveOwnWrites(state, volume, host));
 
 /** Returns the argument by which commands name the copy on this host: the host's name, or its id if the host of another copy has the same name. */
-export function hostOfCopy(state: State, volume: string, host: HostId): string {
+export function hostArgForCopy(state: State, volume: string, host: HostId): string {
   const name = hostName(state, host);
   return copiesOf(state, volume).some(({ row }) => row.group !== host && hostName(state, row.group) === name)
     ? host
@@ -180,34 +180,34 @@ export function hostOfCopy(state: State, volume: string, host: HostId): string {
 }
 
 /** Returns the host whose copy takes the place of a forgotten one. Undefined: tasks start empty. */
-export const nextHolder = (state: State, volume: string, lost: HostId): HostId | undefined =>
-  holdersOf(state, volume).find((host) => host !== lost && !isOut(state, host));
+export const nextCopyHost = (state: State, volume: string, lost: HostId): HostId | undefined =>
+  copyHostsOf(state, volume).find((host) => host !== lost && !isHostGone(state, host));
 
-export function forgetEffect(state: State, volume: string, lost: HostId): Pick<Fix, 'does' | 'loses'> {
-  const next = nextHolder(state, volume, lost);
+export function forgetVolumeEffect(state: State, volume: string, lost: HostId): Pick<Fix, 'does' | 'loses'> {
+  const next = nextCopyHost(state, volume, lost);
   if (next === undefined || isOnEachHost(state, volume))
     return { does: 'lets its task start empty', loses: `all data of ${volume}` };
   return {
     does: `makes its task use the older copy on ${hostName(state, next)}`,
-    loses: `all writes since ${unusedSince(state, volume, next)}`,
+    loses: `all writes since ${unusedSinceText(state, volume, next)}`,
   };
 }
 
-export const forgetAdvice = (state: State, volume: string, lost: HostId): string =>
-  `\`shoal volume forget ${volume} --host ${hostOfCopy(state, volume, lost)}\` ${forgetEffect(state, volume, lost).does}`;
+export const forgetVolumeAdvice = (state: State, volume: string, lost: HostId): string =>
+  `\`shoal volume forget ${volume} --host ${hostArgForCopy(state, volume, lost)}\` ${forgetVolumeEffect(state, volume, lost).does}`;
 
 /** Lists the volumes whose data in use is on this host. */
-export const volumesAt = (state: State, host: HostId): string[] =>
-  namesOfVolumes(state)
-    .filter((name) => homeOf(state, name) === host && isCreated(state, name))
+export const volumesHomedAt = (state: State, host: HostId): string[] =>
+  knownVolumeNames(state)
+    .filter((name) => volumeHome(state, name) === host && volumeExists(state, name))
     .filter((name) => !isRemoteVolume(state, name) && !isOnEachHost(state, name));
 
 /** Tells, one line for each volume, which data a removed host takes with it. */
-export const lostHomeNotes = (state: State, host: HostId): string[] =>
-  volumesAt(state, host).map((volume) => {
+export const removedHostDataNotes = (state: State, host: HostId): string[] =>
+  volumesHomedAt(state, host).map((volume) => {
     const name = hostName(state, host);
-    if (isSetAside(volume)) return `the set-aside data ${volume} stays on ${name}: no task needs it`;
-    if (usersOf(state, volume).length === 0)
+    if (isSetAsideName(volume)) return `the set-aside data ${volume} stays on ${name}: no task needs it`;
+    if (volumeUsers(state, volume).length === 0)
       return `the data of ${volume} stays on ${name}: no service uses it`;
     return `the data of ${volume} is on ${name}: ${lostHomeAdvice(state, volume, host)}`;
   });

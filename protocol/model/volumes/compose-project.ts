@@ -25,7 +25,7 @@ export interface ComposeContainer {
 }
 
 /** An anonymous volume of a container, and the replica that takes it over. */
-export interface Handover {
+export interface AnonymousHandover {
   service: string;
   replica: number;
   path: string;
@@ -35,7 +35,7 @@ export interface Handover {
 }
 
 /** Docker names a volume by 64 hex digits if nobody else has named it. */
-export const isAnonymousName = (source: string): boolean => /^[0-9a-f]{64}$/.test(source);
+export const isAnonymousVolumeName = (source: string): boolean => /^[0-9a-f]{64}$/.test(source);
 
 /** Groups containers so that each group depends only on earlier ones. Containers in a dependency cycle make up the last group. */
 function startOrder(containers: readonly ComposeContainer[]): ComposeContainer[][] {
@@ -46,10 +46,10 @@ function startOrder(containers: readonly ComposeContainer[]): ComposeContainer[]
 }
 
 /** Returns the running containers in the order of their start. Ended containers still count for the order: an app may depend on a finished migration, which depends on a database. */
-export const runningInOrder = (containers: readonly ComposeContainer[]): ComposeContainer[][] =>
+export const runningInStartOrder = (containers: readonly ComposeContainer[]): ComposeContainer[][] =>
   startOrder(containers)
     .map((group) => group.filter(({ isRunning }) => isRunning))
     .filter((group) => group.length > 0);
 
-export const namesOf = (containers: readonly ComposeContainer[]): string =>
+export const containerNamesText = (containers: readonly ComposeContainer[]): string =>
   containers.map(({ name }) => name).join(', ');

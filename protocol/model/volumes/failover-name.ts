@@ -1,20 +1,20 @@
 /** Finds the argument of `shoal failover` that selects a volume. */
 import { STANDBY_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
-import { shellWord } from '../../base/text/shell-word.ts';
+import { shellQuote } from '../../base/text/shell-word.ts';
 import type { Service } from '../services/read.ts';
-import { usersOf } from './of-slot.ts';
+import { volumeUsers } from './of-slot.ts';
 
 /** Returns the service's stack, or its own name if it has no stack. */
-export const failoverNameOfService = ({ stack, name }: Service): string => stack ?? name;
+export const failoverArgOfService = ({ stack, name }: Service): string => stack ?? name;
 
 /** Returns the stack that asks for the volume's standbys, or else one that mounts it. For a volume without a service it returns the volume's name. */
-export function failoverNameOf(state: State, volume: string): string {
-  const users = usersOf(state, volume);
+export function failoverArgOfVolume(state: State, volume: string): string {
+  const users = volumeUsers(state, volume);
   const asking = users.filter(({ spec }) => spec.Labels?.[STANDBY_LABEL] !== undefined);
-  const names = (asking.length > 0 ? asking : users).map(failoverNameOfService).sort();
+  const names = (asking.length > 0 ? asking : users).map(failoverArgOfService).sort();
   return names.find((name) => volume.startsWith(`${name}_`)) ?? names[0] ?? volume;
 }
 
 export const failoverCommand = (state: State, volume: string): string =>
-  `shoal failover ${shellWord(failoverNameOf(state, volume))}`;
+  `shoal failover ${shellQuote(failoverArgOfVolume(state, volume))}`;

@@ -9,7 +9,7 @@ import {
   hostBody,
   hostName,
   hostState,
-  hostWord,
+  hostArgument,
   liveHosts,
   presentHosts,
   sortedNames,
@@ -18,12 +18,12 @@ import { hasWon } from '../../rows/records/claim.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import { claimsOfOrigin } from '../../rows/records/table.ts';
 import type { Service } from '../services/read.ts';
-import { heirsAtHome, isFencedAgainst, seesMajority } from './fenced.ts';
-import { homeOf } from './home.ts';
+import { fenceSuccessors, isFencedAgainst, seesLiveMajority } from './fenced.ts';
+import { volumeHome } from './home.ts';
 import { isOnEachHost } from './known.ts';
-import { volumesOf } from './of-slot.ts';
+import { slotVolumes } from './of-slot.ts';
 
-interface Handover {
+interface PrimaryHandover {
   canWrite: 'no' | 'unknown' | 'yes';
   /** what becomes of the primary's writes; null: there is nothing to tell */
   text: string | null;
@@ -33,14 +33,14 @@ interface Handover {
  * Returns a service whose container has the volume on its primary. The claim need not count any more: a container that is
  * unhealthy, or has been without its agent for long, may still take writes.
  */
-export function writerOf(state: State, volume: string): Service | undefined {
-  const primary = homeOf(state, volume) ?? '';
+export function writingServiceOf(state: State, volume: string): Service | undefined {
+  const primary = volumeHome(state, volume) ?? '';
   const { boot, engineStart } = hostBody(state, primary) ?? {};
   for (const { row, body } of claimsOfOrigin(state.table, primary)) {
     if (body.boot !== boot || body.engineStart !== engineStart) continue;
     if (!hasWon(body) || body.container === null || body.finished) continue;
     const service = state.services.get(slotService(row.id));
-    if (service && volumesOf(state, service, row.id).some(({ name }) => name === volume)) return service;
+    if (service && slotVolumes(state, service, row.id).some(({ name }) => name === volume)) return service;
   }
   return undefined;
 }
@@ -50,28 +50,28 @@ const lacksAgent = (state: State, host: HostId): boolean =>
 
 /** True if a container has the volume, and no agent is sure to stop it. A stalled agent may hang, or be too old to do so. */
 export const hasUnattendedWriter = (state: State, volume: string): boolean =>
-  lacksAgent(state, homeOf(state, volume) ?? state.self) &&
+  lacksAgent(state, volumeHome(state, volume) ?? state.self) &&
   !isOnEachHost(state, volume) &&
-  writerOf(state, volume) !== undefined;
+  writingServiceOf(state, volume) !== undefined;
 
-export function handoverOf(state: State, volume: string, next: HostId): Handover {
-  const primary = homeOf(state, volume) ?? next;
+export function handoverOf(state: State, volume: string, next: HostId): PrimaryHandover {
+  const primary = volumeHome(state, volume) ?? next;
   if (primary === next) return { canWrite: 'no', text: null };
   const name = hostName(state, primary);
-  const yes = (why: string): Handover => ({
+  const yes = (why: string): PrimaryHandover => ({
     canWrite: 'yes',
     text: `${name} may still be writing, since ${why}`,
   });
   const isFenced = isFencedAgainst(state, volume, next);
   const isLost =
     ['failed', 'left'].includes(hostState(state, primary)) || isRemovedHost(state.table, primary);
-  if (isFenced && !seesMajority(state))
+  if (isFenced && !seesLiveMajority(state))
     return yes(`${hostName(state, state.self)} cannot reach a majority of the hosts`);
   if (liveHosts(state).includes(primary))
     return { canWrite: 'no', text: `${name} stops its tasks, and sets its data aside` };
   if (hasUnattendedWriter(state, volume) || (isFenced && !isLost))
     return yes('its agent does not answer or cannot write to its disk, and nothing else pauses its tasks');
-  if (isFenced && !heirsAtHome(state, volume).includes(next))
+  if (isFenced && !fenceSuccessors(state, volume).includes(next))
     return yes(`it has not confirmed that it will pause its tasks for ${hostName(state, next)}`);
   if (isFenced)
     return { canWrite: 'no', text: `the failover waits until ${name} is sure to have stopped writing` };
@@ -89,15 +89,15 @@ export const whyTwoWriters = (state: State, volumes: readonly string[], next: Ho
 /** Warns of the primaries of which nobody knows whether they still write. */
 export function handoverWarnings(state: State, volumes: readonly string[], next: HostId): string[] {
   const doubts = volumes
-    .filter((volume) => presentHosts(state).includes(homeOf(state, volume) ?? ''))
+    .filter((volume) => presentHosts(state).includes(volumeHome(state, volume) ?? ''))
     .map((volume) => handoverOf(state, volume, next))
     .filter(({ canWrite }) => canWrite !== 'no');
   return [...new Set(doubts.flatMap(({ text }) => text ?? []))];
 }
 
 /** Advises either to repair the hosts that block a command, or to remove them. */
-export function repairOrRemove(state: State, hosts: HostId[]): string {
-  const words = hosts.map((host) => hostWord(state, host)).join(' ');
+export function repairOrRemoveAdvice(state: State, hosts: HostId[]): string {
+  const words = hosts.map((host) => hostArgument(state, host)).join(' ');
   return `repair ${sortedNames(state, hosts).join(' and ')}, or switch ${hosts.length > 1 ? 'them' : 'it'} off for good and run \`shoal host rm ${words}\` on a working host`;
 }
 
@@ -108,20 +108,20 @@ export function refuseStalled(state: State, volume: string, host: HostId): Failu
   if (!isStalled || isRemovedHost(state.table, host)) return null;
   return failure(
     'NOT_RUNNING',
-    `${volume} cannot be restored on ${hostName(state, host)}, whose agent hangs or cannot write to its disk: ${repairOrRemove(state, [host])}`,
+    `${volume} cannot be restored on ${hostName(state, host)}, whose agent hangs or cannot write to its disk: ${repairOrRemoveAdvice(state, [host])}`,
   );
 }
 
 /** Guards a restore, and the choice of an older copy. These may go to any host, since a failed primary gets no lease from a majority that knows its successor. `isForced` does not replace that majority. */
 export function refuseHandover(state: State, volume: string, next: HostId, isForced = false): Failure | null {
-  const primary = homeOf(state, volume) ?? next;
+  const primary = volumeHome(state, volume) ?? next;
   if (liveHosts(state).includes(primary) || !presentHosts(state).includes(primary)) return null;
-  const keepsLease = isFencedAgainst(state, volume, next) && !seesMajority(state);
+  const keepsLease = isFencedAgainst(state, volume, next) && !seesLiveMajority(state);
   const isRefused = keepsLease || (!isForced && hasUnattendedWriter(state, volume));
   const why = isRefused ? whyTwoWriters(state, [volume], next) : null;
   if (why === null) return null;
   return failure(
     'NOT_ALLOWED',
-    `${volume} is ${keepsLease ? 'fenced' : 'in use'}, and ${why}: ${repairOrRemove(state, [primary])}`,
+    `${volume} is ${keepsLease ? 'fenced' : 'in use'}, and ${why}: ${repairOrRemoveAdvice(state, [primary])}`,
   );
 }

@@ -7,21 +7,21 @@ import type { Hlc, Millis } from '../../base/time.ts';
 import { meshLevel, SINCE_0_8 } from '../../membership/verdict/level.ts';
 import { hostState } from '../../membership/verdict/view.ts';
 import type { CopyBody } from '../../rows/records/copy.ts';
-import type { Entry } from '../../rows/records/kind.ts';
+import type { RowEntry } from '../../rows/records/kind.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
-import { entriesOf, entryOf, ownerBody } from '../../rows/records/table.ts';
-import { MAX_FORGOTTEN, MAX_LEFT, type VolumeBody, volumeId } from '../../rows/records/volume.ts';
-import { writeAt, writeRow } from '../../rows/records/write.ts';
-import { slotsWith } from '../services/groups.ts';
-import { isRemote } from '../services/options/mounts.ts';
+import { entriesOf, entryOf, bodyByOrigin } from '../../rows/records/table.ts';
+import { MAX_FORGOTTEN_COPIES, MAX_LEFT_BEHIND_COPIES, type VolumeBody, volumeRowId } from '../../rows/records/volume.ts';
+import { writeAtStamp, writeRow } from '../../rows/records/write.ts';
+import { colocatedSlots } from '../services/groups.ts';
+import { hasRemoteDriver } from '../services/options/mounts.ts';
 import { isGlobal, type Service } from '../services/read.ts';
-import { followedFoldersOf } from '../services/read-folders.ts';
-import { choiceStamp, failoverIn, homeRows, latestHome, latestSharing } from './home-row.ts';
-import { foldersReadBy, hasVolumes, volumesOf, writtenVolumesOf } from './of-slot.ts';
-import { lastReturnAt } from './returns.ts';
+import { writersFoldersReadBy } from '../services/read-folders.ts';
+import { homeChoiceStamp, failoverStampIn, homeRows, latestHomeRow, latestSharedFlag } from './home-row.ts';
+import { foldersReadBy, hasVolumes, slotVolumes, writtenVolumesOf } from './of-slot.ts';
+import { lastRewindAt } from './rewinds.ts';
 
 /** The latest choice counts, but a home without data, as a cut-off host may choose it, never replaces a home that has the data (rule D23). */
-function homeEntry(state: State, volume: string): Entry<VolumeBody> | undefined {
+function homeEntry(state: State, volume: string): RowEntry<VolumeBody> | undefined {
   const rows = homeRows(state.table, volume);
   const [last] = rows;
   if (!last || last.body.filled) return last;
@@ -41,20 +41,20 @@ const homeRow = (state: State, volume: string): VolumeBody | undefined => homeEn
 function repeatedChoice(state: State, volume: string): Hlc | undefined {
   if (meshLevel(state) < SINCE_0_8.level) return undefined;
   const home = homeEntry(state, volume);
-  return home ? choiceStamp(home) : 0;
+  return home ? homeChoiceStamp(home) : 0;
 }
 
 /** Copies of a volume, the oldest first. */
-export const copiesOf = ({ table }: State, volume: string): Entry<CopyBody>[] =>
-  entriesOf(table, 'copy', volumeId(volume))
+export const copiesOf = ({ table }: State, volume: string): RowEntry<CopyBody>[] =>
+  entriesOf(table, 'copy', volumeRowId(volume))
     .filter(({ body }) => !body.gone)
     .toSorted((a, b) => a.body.since - b.body.since || (a.row.origin < b.row.origin ? -1 : 1));
 
-const isForgotten = (home: VolumeBody | undefined, { row, body }: Entry<CopyBody>): boolean =>
+const isForgotten = (home: VolumeBody | undefined, { row, body }: RowEntry<CopyBody>): boolean =>
   home?.forgotten.some(([host, since]) => host === row.group && since === body.since) ?? false;
 
 /** Hosts whose copies count, the oldest copy first. */
-export function holdersOf(state: State, volume: string): HostId[] {
+export function copyHostsOf(state: State, volume: string): HostId[] {
   const home = homeRow(state, volume);
   return copiesOf(state, volume)
     .filter((copy) => !isForgotten(home, copy))
@@ -66,31 +66,31 @@ export function holdersOf(state: State, volume: string): HostId[] {
  * before it created the volume, it has no data, and the choice is void. If both sides of a partition have
  * created the volume, the older copy counts (rule D4).
  */
-export function homeOf(state: State, volume: string): HostId | null {
-  const filled = filledHome(state, volume);
+export function volumeHome(state: State, volume: string): HostId | null {
+  const filled = homeWithData(state, volume);
   if (filled !== null) return filled;
   const chosen = homeRow(state, volume)?.host ?? null;
-  const [oldest] = holdersOf(state, volume);
+  const [oldest] = copyHostsOf(state, volume);
   if (oldest !== undefined || chosen === null) return oldest ?? null;
   return isGone(state, chosen) || hasDeclined(state, volume, chosen) ? null : chosen;
 }
 
 /** The home that had the volume when it was chosen: found by a search, or named by an operator. */
-export function filledHome(state: State, volume: string): HostId | null {
+export function homeWithData(state: State, volume: string): HostId | null {
   const home = homeRow(state, volume);
   return home?.filled ? home.host : null;
 }
 
 /** Returns true if some host has the volume, as far as this host knows. */
-export const isCreated = (state: State, volume: string): boolean =>
-  filledHome(state, volume) !== null || holdersOf(state, volume).length > 0;
+export const volumeExists = (state: State, volume: string): boolean =>
+  homeWithData(state, volume) !== null || copyHostsOf(state, volume).length > 0;
 
 /** Returns the time at which the home was chosen, in Unix ms. */
-export const homeSince = (state: State, volume: string): Millis => homeRow(state, volume)?.since ?? 0;
+export const homeChosenAt = (state: State, volume: string): Millis => homeRow(state, volume)?.since ?? 0;
 
 /** Returns the time since which the copy on this host lacks the writes. The row of the move that left the copy behind has that time, also after the volume has moved on. */
-export const leftBehindAt = (state: State, volume: string, host: HostId): Millis =>
-  recordedLeftAt(state, volume, host) ?? homeSince(state, volume);
+export const copyLeftBehindAt = (state: State, volume: string, host: HostId): Millis =>
+  recordedLeftAt(state, volume, host) ?? homeChosenAt(state, volume);
 
 function recordedLeftAt(state: State, volume: string, host: HostId): Millis | undefined {
   const noted = homeRow(state, volume)?.left?.find(([one]) => one === host);
@@ -102,7 +102,7 @@ function recordedLeftAt(state: State, volume: string, host: HostId): Millis | un
 }
 
 /** Returns the start of the volume's lineage: the time since which only tasks and moves have changed the data in use. A move by 0.6 does not pass that time on. */
-export function lineageOf(state: State, volume: string): Millis {
+export function dataLineageSince(state: State, volume: string): Millis {
   const bodies = homeRows(state.table, volume).map(({ body }) => body);
   const {
     lineage,
@@ -111,18 +111,18 @@ export function lineageOf(state: State, volume: string): Millis {
   } = bodies.find((one) => !one.movedFrom || one.lineage !== undefined) ?? {};
   // A choice of a home counts as later than all copies that it leaves behind, whatever the clocks say.
   const chosenAt = lineage ?? Math.max(since, ...left.map(([, at]) => at));
-  return Math.max(chosenAt, lastReturnAt(state, volume));
+  return Math.max(chosenAt, lastRewindAt(state, volume));
 }
 
 /** True for an unused copy, unless the data in use descends from it, that is, unless a move has brought or left the copy since the lineage began (rule D20). */
 export function mayHaveOwnWrites(state: State, volume: string, host: HostId): boolean {
   const copy = copiesOf(state, volume).find(({ row }) => row.group === host);
-  if (!copy || host === homeOf(state, volume)) return false;
+  if (!copy || host === volumeHome(state, volume)) return false;
   // A choice of this copy on one side of a partition may have lost against a move on the other side.
   const choices = homeRows(state.table, volume).flatMap(({ body }) =>
     body.isByOperator && body.host === host && body.since >= copy.body.since ? body.since : [],
   );
-  const lineage = Math.max(lineageOf(state, volume), ...choices);
+  const lineage = Math.max(dataLineageSince(state, volume), ...choices);
   return copy.body.lineage !== lineage && (recordedLeftAt(state, volume, host) ?? 0) <= lineage;
 }
 
@@ -136,11 +136,11 @@ export function dataSince(state: State, volume: string): Millis | undefined {
 function datesFor(state: State, volume: string, next: HostId | null): Pick<VolumeBody, 'dataSince' | 'left'> {
   // A date after the start of the lineage would let a move overwrite the copy.
   const limitOf = (host: HostId): Millis =>
-    mayHaveOwnWrites(state, volume, host) ? lineageOf(state, volume) : Number.POSITIVE_INFINITY;
-  const left = holdersOf(state, volume)
-    .filter((host) => host !== next && host !== homeOf(state, volume))
-    .slice(0, MAX_LEFT)
-    .map((host): [HostId, Millis] => [host, Math.min(leftBehindAt(state, volume, host), limitOf(host))]);
+    mayHaveOwnWrites(state, volume, host) ? dataLineageSince(state, volume) : Number.POSITIVE_INFINITY;
+  const left = copyHostsOf(state, volume)
+    .filter((host) => host !== next && host !== volumeHome(state, volume))
+    .slice(0, MAX_LEFT_BEHIND_COPIES)
+    .map((host): [HostId, Millis] => [host, Math.min(copyLeftBehindAt(state, volume, host), limitOf(host))]);
   return { dataSince: dataSince(state, volume), ...(left.length > 0 && { left }) };
 }
 
@@ -153,24 +153,24 @@ export function writeHome(
   how: Pick<VolumeBody, 'movedFrom' | 'isByOperator'> = {},
 ): void {
   const forgotten = (homeRow(state, volume)?.forgotten ?? []).filter(([other]) => !filled || other !== host);
-  const isShared = latestSharing(state.table, volume);
-  writeAt(state, 'volume', volumeId(volume), 'home', {
+  const isShared = latestSharedFlag(state.table, volume);
+  writeAtStamp(state, 'volume', volumeRowId(volume), 'home', {
     host,
     since: state.wall,
     filled,
     forgotten,
     isShared,
     ...(filled && datesFor(state, volume, host)),
-    ...(how.movedFrom && { lineage: lineageOf(state, volume) }),
+    ...(how.movedFrom && { lineage: dataLineageSince(state, volume) }),
     ...how,
   });
 }
 
 /** Records whether all tasks share this volume, or each replica has its own. */
-export function writeSharing(state: State, volume: string, isShared: boolean): void {
+export function writeSharedFlag(state: State, volume: string, isShared: boolean): void {
   const home = homeRow(state, volume) ?? { host: null, since: state.wall, filled: false, forgotten: [] };
   const chosen = repeatedChoice(state, volume);
-  writeAt(state, 'volume', volumeId(volume), 'home', { ...home, isShared, chosen });
+  writeAtStamp(state, 'volume', volumeRowId(volume), 'home', { ...home, isShared, chosen });
 }
 
 /**
@@ -182,9 +182,9 @@ export function giveUpCopy(state: State, volume: string, lost: HostId): void {
   const given = copiesOf(state, volume)
     .filter(({ row }) => row.group === lost)
     .map(({ row, body }): [HostId, Millis] => [row.group, body.since]);
-  const others = holdersOf(state, volume).filter((holder) => holder !== lost);
+  const others = copyHostsOf(state, volume).filter((holder) => holder !== lost);
   const isHome = home?.host === undefined || home.host === null || home.host === lost;
-  writeAt(state, 'volume', volumeId(volume), 'home', {
+  writeAtStamp(state, 'volume', volumeRowId(volume), 'home', {
     ...(isHome
       ? others[0] !== undefined && { ...datesFor(state, volume, others[0]), isByOperator: true }
       : home),
@@ -192,10 +192,10 @@ export function giveUpCopy(state: State, volume: string, lost: HostId): void {
     // The time tells how old the other copies are, so it changes only with the home.
     since: isHome ? state.wall : home.since,
     filled: isHome ? others.length > 0 : home.filled,
-    forgotten: [...(home?.forgotten ?? []), ...given].slice(-MAX_FORGOTTEN),
+    forgotten: [...(home?.forgotten ?? []), ...given].slice(-MAX_FORGOTTEN_COPIES),
     // A new volume of this name may serve other services.
-    isShared: others.length > 0 ? latestSharing(state.table, volume) : null,
-    chosen: homeOf(state, volume) === lost ? undefined : repeatedChoice(state, volume),
+    isShared: others.length > 0 ? latestSharedFlag(state.table, volume) : null,
+    chosen: volumeHome(state, volume) === lost ? undefined : repeatedChoice(state, volume),
   });
 }
 
@@ -204,9 +204,9 @@ export function giveUpCopy(state: State, volume: string, lost: HostId): void {
  * order, since a row's stamp is later than the stamps of all rows that its writer knew.
  */
 function hasDeclined({ table }: State, volume: string, host: HostId): boolean {
-  const copy = entryOf(table, 'copy', volumeId(volume), host, host);
+  const copy = entryOf(table, 'copy', volumeRowId(volume), host, host);
   const [home] = homeRows(table, volume);
-  return copy !== undefined && home !== undefined && copy.body.gone && copy.row.hlc >= choiceStamp(home);
+  return copy !== undefined && home !== undefined && copy.body.gone && copy.row.hlc >= homeChoiceStamp(home);
 }
 
 function isGone(state: State, host: HostId): boolean {
@@ -219,7 +219,7 @@ function isGone(state: State, host: HostId): boolean {
  * Returns the hosts other than `host` that have data which this slot or a co-located slot reads or writes. A
  * global service has its own data on each host. `except`: volumes to ignore.
  */
-export function homesElsewhere(
+export function homesOnOtherHosts(
   state: State,
   service: Service,
   slot: Slot,
@@ -227,49 +227,49 @@ export function homesElsewhere(
   except: readonly string[] = [],
 ): HostId[] {
   if (isGlobal(service.spec)) return [];
-  return slotsWith(state, slot).flatMap((one) => {
+  return colocatedSlots(state, slot).flatMap((one) => {
     const user = one === slot ? service : state.services.get(slotService(one));
     return user ? homesOf(state, user, one, except).filter((home) => home !== host) : [];
   });
 }
 
 const homesOf = (state: State, service: Service, slot: Slot, except: readonly string[]): HostId[] =>
-  [...volumesOf(state, service, slot).map(({ name }) => name), ...foldersReadBy(state, service)].flatMap(
-    (name) => (except.includes(name) ? [] : (homeOf(state, name) ?? [])),
+  [...slotVolumes(state, service, slot).map(({ name }) => name), ...foldersReadBy(state, service)].flatMap(
+    (name) => (except.includes(name) ? [] : (volumeHome(state, name) ?? [])),
   );
 
 /**
  * Returns true if a task runs on a copy that does not count, as after a partition, and the host with the
  * valid copy is alive. The task then serves until that host has taken over.
  */
-export const isAwayFromData = (state: State, service: Service, slot: Slot, host: HostId): boolean =>
+export const runsOnOutdatedCopy = (state: State, service: Service, slot: Slot, host: HostId): boolean =>
   (hasVolumes(service) ||
     state.groups.has(slot) ||
-    followedFoldersOf(service.spec).length > 0 ||
+    writersFoldersReadBy(service.spec).length > 0 ||
     foldersReadBy(state, service).some((folder) => homeRow(state, folder)?.movedFrom === host)) &&
-  homesElsewhere(state, service, slot, host).some((home) => hostState(state, home) === 'alive');
+  homesOnOtherHosts(state, service, slot, host).some((home) => hostState(state, home) === 'alive');
 
 /**
  * Returns true if the volume was on this host before, so it must still exist. An empty volume in its place
  * would hide a fault (rule D2).
  */
-export function hasData(state: State, volume: string): boolean {
-  return isNoted(state, volume) || filledHome(state, volume) === state.self;
+export function expectsData(state: State, volume: string): boolean {
+  return hasOwnCopy(state, volume) || homeWithData(state, volume) === state.self;
 }
 
 export const ownCopy = ({ table, self }: State, volume: string): CopyBody | undefined =>
-  ownerBody(table, 'copy', volumeId(volume), self, self);
+  bodyByOrigin(table, 'copy', volumeRowId(volume), self, self);
 
-export const isNoted = (state: State, volume: string): boolean => ownCopy(state, volume)?.gone === false;
+export const hasOwnCopy = (state: State, volume: string): boolean => ownCopy(state, volume)?.gone === false;
 
 /** Returns the stamp of the volume's last failover, or 0. */
-export const lastFailover = ({ table }: State, volume: string): Hlc => failoverIn(latestHome(table, volume));
+export const lastFailover = ({ table }: State, volume: string): Hlc => failoverStampIn(latestHomeRow(table, volume));
 
 /** True if the host has a copy from before the last failover, which it must set aside (rule F5). */
-export function isSuperseded(state: State, volume: string, host: HostId): boolean {
-  const copy = ownerBody(state.table, 'copy', volumeId(volume), host, host);
+export function isCopySuperseded(state: State, volume: string, host: HostId): boolean {
+  const copy = bodyByOrigin(state.table, 'copy', volumeRowId(volume), host, host);
   if (!copy || copy.gone || (copy.takeover ?? 0) >= lastFailover(state, volume)) return false;
-  return homeOf(state, volume) !== host;
+  return volumeHome(state, volume) !== host;
 }
 
 /** True if the task writes to a volume on this host, although an operator has chosen another host's copy (rule F5). */
@@ -289,7 +289,7 @@ export function writeCopy(
   lineage?: Millis,
 ): void {
   const since = Math.max(at, (ownCopy(state, volume)?.since ?? 0) + 1);
-  writeRow(state, 'copy', volumeId(volume), state.self, {
+  writeRow(state, 'copy', volumeRowId(volume), state.self, {
     since,
     gone: false,
     takeover: failover || undefined,
@@ -299,7 +299,7 @@ export function writeCopy(
 
 function writeGone(state: State, volume: string): void {
   const { since = 0, takeover, aside } = ownCopy(state, volume) ?? {};
-  writeRow(state, 'copy', volumeId(volume), state.self, {
+  writeRow(state, 'copy', volumeRowId(volume), state.self, {
     since: Math.max(since, state.wall),
     gone: true,
     takeover,
@@ -311,19 +311,19 @@ function writeGone(state: State, volume: string): void {
  * Records this host's copies of the volumes of a running container. A copy that was given up counts again
  * when a task runs on it, unless a standby has taken its place. A volume on a file server has no copy on any host.
  */
-export function noteCopies(state: State, service: Service, slot: Slot): void {
-  for (const { name, how } of volumesOf(state, service, slot)) {
-    if (isRemote(how.made) || holdersOf(state, name).includes(state.self)) continue;
-    if (isSuperseded(state, name, state.self) && !isGlobal(service.spec)) continue;
-    const isHome = (homeOf(state, name) ?? state.self) === state.self && !homeRow(state, name)?.isStandby;
+export function recordCopiesInUse(state: State, service: Service, slot: Slot): void {
+  for (const { name, how } of slotVolumes(state, service, slot)) {
+    if (hasRemoteDriver(how.made) || copyHostsOf(state, name).includes(state.self)) continue;
+    if (isCopySuperseded(state, name, state.self) && !isGlobal(service.spec)) continue;
+    const isHome = (volumeHome(state, name) ?? state.self) === state.self && !homeRow(state, name)?.isStandby;
     if (isHome || lastFailover(state, name) === 0 || isGlobal(service.spec)) writeCopy(state, name);
-    else if (!isNoted(state, name) && homeOf(state, name) !== state.self) writeCopy(state, name, 0);
+    else if (!hasOwnCopy(state, name) && volumeHome(state, name) !== state.self) writeCopy(state, name, 0);
   }
 }
 
 /** Records that this host has deleted its copy, so the next task may begin with an empty volume. */
-export function noteGone(state: State, volume: string): null {
-  if (isNoted(state, volume)) writeGone(state, volume);
+export function recordCopyGone(state: State, volume: string): null {
+  if (hasOwnCopy(state, volume)) writeGone(state, volume);
   return null;
 }
 
@@ -332,8 +332,8 @@ export function noteGone(state: State, volume: string): null {
  * Another host may then create them. Keeps volumes that another task of this host needs.
  */
 export function declineHomes(state: State, service: Service, slot: Slot): void {
-  for (const { name } of volumesOf(state, service, slot)) {
-    if (homeOf(state, name) !== state.self || hasData(state, name) || isNeededHere(state, name, slot))
+  for (const { name } of slotVolumes(state, service, slot)) {
+    if (volumeHome(state, name) !== state.self || expectsData(state, name) || isNeededHere(state, name, slot))
       continue;
     writeGone(state, name);
   }
@@ -342,5 +342,5 @@ export function declineHomes(state: State, service: Service, slot: Slot): void {
 const isNeededHere = (state: State, volume: string, except: Slot): boolean =>
   [...state.local.work.values()].some(({ slot }) => {
     const service = slot === except ? undefined : state.services.get(slotService(slot));
-    return service !== undefined && volumesOf(state, service, slot).some(({ name }) => name === volume);
+    return service !== undefined && slotVolumes(state, service, slot).some(({ name }) => name === volume);
   });

@@ -6,24 +6,24 @@
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { isRemote } from '../services/options/mounts.ts';
+import { hasRemoteDriver } from '../services/options/mounts.ts';
 import { isGlobal } from '../services/read.ts';
-import { isCreated } from './home.ts';
-import { freeSourcesOf, madeOf, remoteVolumesOf } from './of-slot.ts';
+import { volumeExists } from './home.ts';
+import { multiHostSourcesOf, volumeDrivers, remoteVolumesOf } from './of-slot.ts';
 
-export function volumeNotes(state: State, held: ServiceSpec | undefined, spec: ServiceSpec): string[] {
+export function driverNotesForSpec(state: State, held: ServiceSpec | undefined, spec: ServiceSpec): string[] {
   const remote = remoteVolumesOf({ spec });
   const isOnServer = (source: string): boolean =>
-    madeOf(spec).some(([name, made]) => name === source && isRemote(made));
+    volumeDrivers(spec).some(([name, made]) => name === source && hasRemoteDriver(made));
   // Each host runs a task of a global service.
-  const free = isGlobal(spec) ? remote : freeSourcesOf(spec).filter(isOnServer);
+  const free = isGlobal(spec) ? remote : multiHostSourcesOf(spec).filter(isOnServer);
   const alone = isGlobal(spec) ? [] : remote;
-  const before = new Map(held ? madeOf(held) : []);
-  const changed = madeOf(spec).filter(
+  const before = new Map(held ? volumeDrivers(held) : []);
+  const changed = volumeDrivers(spec).filter(
     ([name, made]) =>
       before.has(name) &&
       !sameValue(before.get(name) ?? null, made ?? null) &&
-      (free.includes(name) || isCreated(state, name)),
+      (free.includes(name) || volumeExists(state, name)),
   );
   return [
     ...(free.length > 0 ? [`several hosts may write to ${free.join(', ')} at the same time`] : []),

@@ -2,28 +2,28 @@
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { VolumePlan } from '../../base/engine.ts';
-import { isFolder } from '../../base/formats/folder.ts';
-import { EXTERNAL_LABEL, SAME_HOST_LABEL, SHARED_LABEL } from '../../base/formats/labels.ts';
-import { hasTemplate, withSlot } from '../../base/formats/templates.ts';
+import { isBindPath } from '../../base/formats/folder.ts';
+import { EXTERNAL_VOLUMES_LABEL, SAME_HOST_LABEL, SHARED_VOLUME_LABEL } from '../../base/formats/labels.ts';
+import { hasTemplate, fillSlotTemplate } from '../../base/formats/templates.ts';
 import { type Slot, slotIndex, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { readStored } from '../../base/wire/shape.ts';
-import type { AnonymousUse } from '../../rows/records/copy.ts';
-import { entriesOf, idsOf, latest } from '../../rows/records/table.ts';
+import { readIfValid } from '../../base/wire/shape.ts';
+import type { AnonymousVolumeUse } from '../../rows/records/copy.ts';
+import { entriesOf, rowIds, latestEntry } from '../../rows/records/table.ts';
 import { isSystemPathOf } from '../services/data-folders.ts';
-import { joinsOf } from '../services/options/joins.ts';
+import { containerJoins } from '../services/options/joins.ts';
 import {
-  allMountsIn,
+  checkedMountsOf,
   driverOf,
-  folderOf,
+  hostPathOf,
   hasAnonymousVolumes,
-  isAnonymous,
-  isRemote,
-  type Mount,
-  mounts,
+  isAnonymousMount,
+  hasRemoteDriver,
+  type SpecMount,
+  mountsOption,
 } from '../services/options/mounts.ts';
 import { isGlobal, isOneOff, replicasOf, type Service } from '../services/read.ts';
-import { followedFoldersOf } from '../services/read-folders.ts';
+import { writersFoldersReadBy } from '../services/read-folders.ts';
 import { sharedFoldersOf } from '../services/shared-folders.ts';
 
 export interface SlotVolume {
@@ -35,7 +35,7 @@ export interface SlotVolume {
   how: Pick<VolumePlan, 'labels' | 'made'>;
 }
 
-type DataMount = Exclude<Mount, { Type: 'tmpfs' }>;
+type DataMount = Exclude<SpecMount, { Type: 'tmpfs' }>;
 
 /** Cache of parsed mounts, keyed by the specification's `Mounts` value, since they are read constantly. */
 const known = new WeakMap<object, readonly DataMount[]>();
@@ -48,8 +48,8 @@ const mountsOf = (spec: ServiceSpec): readonly DataMount[] =>
  * Returns true if several hosts may write the volume at once, so that it ties no task to a host (rules D7, D26).
  */
 const isFree = (spec: ServiceSpec, mount: DataMount): boolean =>
-  sharedFoldersOf(spec).includes(folderOf(mount) ?? '') ||
-  (isRemote(driverOf(mount)) && (replicasOf(spec) > 1 || labelsOf(mount)?.[SHARED_LABEL] === 'true'));
+  sharedFoldersOf(spec).includes(hostPathOf(mount) ?? '') ||
+  (hasRemoteDriver(driverOf(mount)) && (replicasOf(spec) > 1 || labelsOf(mount)?.[SHARED_VOLUME_LABEL] === 'true'));
 
 const labelsOf = (mount: DataMount): Record<string, string> | undefined =>
   mount.Type === 'volume' ? mount.VolumeOptions?.Labels : undefined;
@@ -64,9 +64,9 @@ function allMountsOf(spec: ServiceSpec): readonly DataMount[] {
 }
 
 const readMounts = (held: object): readonly DataMount[] =>
-  (readStored(mounts.check, held, mounts.key) ?? [])
+  (readIfValid(mountsOption.check, held, mountsOption.key) ?? [])
     .filter((mount) => mount.Type !== 'tmpfs')
-    .filter((mount) => !isAnonymous(mount))
+    .filter((mount) => !isAnonymousMount(mount))
     .filter(({ Type, ReadOnly }) => Type === 'volume' || !ReadOnly);
 
 const howToMake = (mount: DataMount): SlotVolume['how'] => {
@@ -76,14 +76,14 @@ const howToMake = (mount: DataMount): SlotVolume['how'] => {
 };
 
 /** Names of volumes as a specification has them. */
-export const sourcesOf = (spec: ServiceSpec): string[] => mountsOf(spec).map(({ Source }) => Source);
+export const volumeSources = (spec: ServiceSpec): string[] => mountsOf(spec).map(({ Source }) => Source);
 
 export const writtenSourcesOf = (spec: ServiceSpec): string[] =>
   mountsOf(spec).flatMap(({ Source, ReadOnly }) => (ReadOnly ? [] : Source));
 
 /** Returns the writable bind mounts that are no volumes, since each host has its own (rule D6). */
-export const systemPathsOf = (spec: ServiceSpec): string[] =>
-  allMountsIn(spec.TaskTemplate).flatMap((mount) =>
+export const writableSystemPaths = (spec: ServiceSpec): string[] =>
+  checkedMountsOf(spec.TaskTemplate).flatMap((mount) =>
     mount.Type === 'bind' && !mount.ReadOnly && isSystemPathOf(spec, mount.Source) ? mount.Source : [],
   );
 
@@ -101,17 +101,17 @@ export const writesData = (service: Pick<Service, 'spec'>): boolean =>
 
 export const writesVolumes = ({ spec }: Pick<Service, 'spec'>): boolean =>
   mountsOf(spec).some(({ ReadOnly }) => ReadOnly !== true) ||
-  joinsOf(spec).some(({ part, isReadOnly }) => part === 'volumes' && !isReadOnly);
+  containerJoins(spec).some(({ part, isReadOnly }) => part === 'volumes' && !isReadOnly);
 
 /**
  * Returns the volumes of a slot. A volume that only one service names exists once per replica, so that no two
  * tasks write the same volume. A shared volume or a bind mount exists once for all tasks (rule D9).
  */
-export function volumesOf(state: State, service: Service, slot: Slot): SlotVolume[] {
+export function slotVolumes(state: State, service: Service, slot: Slot): SlotVolume[] {
   const index = indexOf(service.spec, slot);
   return mountsOf(service.spec).map((mount) => ({
     source: mount.Source,
-    name: isShared(state, mount.Source) ? mount.Source : nameOfReplica(mount.Source, index),
+    name: isShared(state, mount.Source) ? mount.Source : replicaVolumeName(mount.Source, index),
     how: howToMake(mount),
   }));
 }
@@ -119,52 +119,52 @@ export function volumesOf(state: State, service: Service, slot: Slot): SlotVolum
 /** Names of the volumes that the task mounts for writing, as its host has them. */
 export function writtenVolumesOf(state: State, service: Service, slot: Slot): string[] {
   const mounts = mountsOf(service.spec);
-  return volumesOf(state, service, slot).flatMap(({ name }, at) => (mounts[at]?.ReadOnly ? [] : name));
+  return slotVolumes(state, service, slot).flatMap(({ name }, at) => (mounts[at]?.ReadOnly ? [] : name));
 }
 
 const indexOf = (spec: ServiceSpec, slot: Slot): number => (isGlobal(spec) ? 1 : Number(slotIndex(slot)));
 
 /** Returns the volumes of a specification that several hosts may write at once. */
-export const freeSourcesOf = (spec: ServiceSpec): string[] =>
+export const multiHostSourcesOf = (spec: ServiceSpec): string[] =>
   allMountsOf(spec).flatMap((mount) => (isFree(spec, mount) ? mount.Source : []));
 
 /**
  * Returns the task's volumes that several hosts may write at once, and that the task can mount on any host.
  */
-export const freeVolumesOf = ({ spec }: Pick<Service, 'spec'>, slot: Slot): SlotVolume[] =>
+export const multiHostVolumes = ({ spec }: Pick<Service, 'spec'>, slot: Slot): SlotVolume[] =>
   allMountsOf(spec)
     .filter((mount) => isFree(spec, mount))
     .map((mount) => {
       const source = mount.Source;
-      const name = hasTemplate(source) ? nameOfReplica(source, indexOf(spec, slot)) : source;
+      const name = hasTemplate(source) ? replicaVolumeName(source, indexOf(spec, slot)) : source;
       return { source, name, how: howToMake(mount) };
     });
 
 /** Drivers of the volumes in a specification, by the names of the volumes. */
-export const madeOf = (spec: ServiceSpec): [name: string, made: VolumePlan['made']][] =>
+export const volumeDrivers = (spec: ServiceSpec): [name: string, made: VolumePlan['made']][] =>
   allMountsOf(spec).flatMap((mount) => (mount.Type === 'volume' ? [[mount.Source, driverOf(mount)]] : []));
 
 /** Volumes of this service that every host reaches, but only one may write. */
 export const remoteVolumesOf = ({ spec }: Pick<Service, 'spec'>): string[] =>
-  mountsOf(spec).flatMap((mount) => (isRemote(driverOf(mount)) ? nameOfReplica(mount.Source, 1) : []));
+  mountsOf(spec).flatMap((mount) => (hasRemoteDriver(driverOf(mount)) ? replicaVolumeName(mount.Source, 1) : []));
 
 export const isRemoteVolume = (state: State, volume: string): boolean =>
-  usersOf(state, volume).some((service) => remoteVolumesOf(service).includes(volume));
+  volumeUsers(state, volume).some((service) => remoteVolumesOf(service).includes(volume));
 
 /**
  * Returns the volume name of a replica. `{{.Task.Slot}}` in the name marks where the replica's number goes.
  */
-export const nameOfReplica = (source: string, index: number): string => {
-  if (hasTemplate(source)) return withSlot(source, String(index));
+export const replicaVolumeName = (source: string, index: number): string => {
+  if (hasTemplate(source)) return fillSlotTemplate(source, String(index));
   return index === 1 ? source : `${source}.${index}`;
 };
 
 const isOfReplica = (volume: string, source: string): boolean => {
   if (!hasTemplate(source))
     return (
-      !isFolder(source) && volume.startsWith(`${source}.`) && /^\d+$/.test(volume.slice(source.length + 1))
+      !isBindPath(source) && volume.startsWith(`${source}.`) && /^\d+$/.test(volume.slice(source.length + 1))
     );
-  const [before = '', ...after] = withSlot(source, '\0').split('\0');
+  const [before = '', ...after] = fillSlotTemplate(source, '\0').split('\0');
   const index = /^\d+/.exec(volume.slice(before.length))?.[0];
   return index !== undefined && volume === [before, ...after].join(index);
 };
@@ -172,13 +172,13 @@ const isOfReplica = (volume: string, source: string): boolean => {
 const specsIn = ({ services }: State): ServiceSpec[] => [...services.values()].map(({ spec }) => spec);
 
 /** Returns whether all tasks share the volume, as decided when it was created; null: not decided yet. */
-export const heldSharing = ({ table }: State, source: string): boolean | null =>
+export const storedSharing = ({ table }: State, source: string): boolean | null =>
   hasTemplate(source)
     ? false
-    : isFolder(source) || (latest(table, 'volume', source, 'home')?.body.isShared ?? null);
+    : isBindPath(source) || (latestEntry(table, 'volume', source, 'home')?.body.isShared ?? null);
 
 export const isShared = (state: State, source: string): boolean =>
-  heldSharing(state, source) ?? mustShare(specsIn(state), source);
+  storedSharing(state, source) ?? mustShare(specsIn(state), source);
 
 /**
  * Returns true if the volume must be shared: several services name it, it is external, or it has driver
@@ -186,12 +186,12 @@ export const isShared = (state: State, source: string): boolean =>
  * count, since they use the volume of the first replica.
  */
 function mustShare(specs: readonly ServiceSpec[], source: string): boolean {
-  const users = specs.filter((spec) => !isOneOff({ spec }) && sourcesOf(spec).includes(source));
+  const users = specs.filter((spec) => !isOneOff({ spec }) && volumeSources(spec).includes(source));
   return (
     users.length > 1 ||
     users.some(
       (spec) =>
-        spec.Labels?.[EXTERNAL_LABEL]?.split(',').includes(source) ||
+        spec.Labels?.[EXTERNAL_VOLUMES_LABEL]?.split(',').includes(source) ||
         mountsOf(spec).some((mount) => mount.Source === source && driverOf(mount) !== undefined),
     )
   );
@@ -204,21 +204,21 @@ function mustShare(specs: readonly ServiceSpec[], source: string): boolean {
  */
 export function decideSharing(state: State, source: string, specs = specsIn(state)): boolean {
   if (hasTemplate(source)) return false;
-  if (heldSharing(state, source) === true || specs.some((spec) => asksToShare(spec, source))) return true;
-  return ownVolumesOf(state, source).length === 0 && mustShare(specs, source);
+  if (storedSharing(state, source) === true || specs.some((spec) => asksToShare(spec, source))) return true;
+  return extraReplicaVolumes(state, source).length === 0 && mustShare(specs, source);
 }
 
 const asksToShare = (spec: ServiceSpec, source: string): boolean =>
   mountsOf(spec).some((mount) => mount.Source === source && labelsOf(mount)?.[SAME_HOST_LABEL] === 'true');
 
 /** Returns the volumes that further replicas have in place of `source`. */
-export const ownVolumesOf = ({ table }: State, source: string): string[] =>
-  idsOf(table, 'volume')
-    .filter((name) => isOfReplica(name, source) && latest(table, 'volume', name, 'home')?.body.host !== null)
+export const extraReplicaVolumes = ({ table }: State, source: string): string[] =>
+  rowIds(table, 'volume')
+    .filter((name) => isOfReplica(name, source) && latestEntry(table, 'volume', name, 'home')?.body.host !== null)
     .sort();
 
 /** Services that have this volume, or had it when they ran more tasks. */
-export function usersOf(state: State, volume: string): Service[] {
+export function volumeUsers(state: State, volume: string): Service[] {
   const slot = slotOfAnonymous(state, volume);
   return [...state.services.values()].filter(
     ({ id, spec }) =>
@@ -227,13 +227,13 @@ export function usersOf(state: State, volume: string): Service[] {
   );
 }
 
-const recordedUse = ({ table }: State, volume: string): AnonymousUse | undefined =>
+const recordedUse = ({ table }: State, volume: string): AnonymousVolumeUse | undefined =>
   entriesOf(table, 'copy', volume).find(({ body }) => body.unnamed)?.body.unnamed;
 
 /** Tells which task has or had an anonymous volume. Undefined for other volumes, and once a service names this one (rule D18). */
-export function anonymousUseOf(state: State, volume: string): AnonymousUse | undefined {
+export function anonymousUseOf(state: State, volume: string): AnonymousVolumeUse | undefined {
   const use = recordedUse(state, volume);
-  return use && !specsIn(state).some((spec) => sourcesOf(spec).includes(volume)) ? use : undefined;
+  return use && !specsIn(state).some((spec) => volumeSources(spec).includes(volume)) ? use : undefined;
 }
 
 function slotOfAnonymous(state: State, volume: string): Slot | undefined {
@@ -249,20 +249,20 @@ export const isOfSource = (source: string, volume: string): boolean =>
   volume === source || isOfReplica(volume, source);
 
 /** Returns true if a task of the service has this volume now. */
-export const isUsedBy = (state: State, service: Service, volume: string): boolean =>
+export const isVolumeUsedBy = (state: State, service: Service, volume: string): boolean =>
   service.slots.some((slot) =>
-    [...volumesOf(state, service, slot), ...freeVolumesOf(service, slot)].some(({ name }) => name === volume),
+    [...slotVolumes(state, service, slot), ...multiHostVolumes(service, slot)].some(({ name }) => name === volume),
   ) ||
   service.slots.includes(slotOfAnonymous(state, volume) ?? '') ||
-  (isGlobal(service.spec) && (sourcesOf(service.spec).includes(volume) || !!slotOfAnonymous(state, volume)));
+  (isGlobal(service.spec) && (volumeSources(service.spec).includes(volume) || !!slotOfAnonymous(state, volume)));
 
 /** Returns the bind mounts that this service reads and that another service writes on a single host. */
 export const foldersReadBy = (state: State, { spec, requirements }: Service): string[] => [
-  ...followedFoldersOf(spec),
+  ...writersFoldersReadBy(spec),
   ...requirements
     .flatMap((requirement) => (requirement.startsWith(PATH) ? requirement.slice(PATH.length) : []))
     .filter((path) => {
-      const writers = usersOf(state, path);
+      const writers = volumeUsers(state, path);
       return (
         writers.length > 0 &&
         !writers.some(({ spec }) => isGlobal(spec) || sharedFoldersOf(spec).includes(path))

@@ -1,49 +1,49 @@
 /** Lists the data that can take the place of a volume's lost copy, with the command that brings it back (rule D20). */
 
-import type { Recovery } from '../../base/contract/volume-info.ts';
-import { isFolder } from '../../base/formats/folder.ts';
+import type { RecoveryOption } from '../../base/contract/volume-info.ts';
+import { isBindPath } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { shellWord } from '../../base/text/shell-word.ts';
+import { shellQuote } from '../../base/text/shell-word.ts';
 import type { Millis } from '../../base/time.ts';
-import { isOffered } from '../../base/words/volume-info.ts';
+import { isRecoveryOffered } from '../../base/words/volume-info.ts';
 import {
   hostName,
   hostState,
-  hostWord,
+  hostArgument,
   isDrained,
   liveHosts,
   presentHosts,
 } from '../../membership/verdict/view.ts';
 import { isWorker } from '../../rows/records/member.ts';
-import { describeHost } from '../services/constraints/describe.ts';
+import { hostAttributes } from '../services/constraints/describe.ts';
 import { unmetConstraint } from '../services/constraints/parse.ts';
-import { slotsWith } from '../services/groups.ts';
-import { allAside, allFailovers } from './aside.ts';
-import { failoverCommand, failoverNameOf } from './failover-name.ts';
+import { colocatedSlots } from '../services/groups.ts';
+import { setAsideVolumes, allVolumeFailovers } from './aside.ts';
+import { failoverCommand, failoverArgOfVolume } from './failover-name.ts';
 import { refuseHandover, whyTwoWriters } from './handover.ts';
-import { copiesOf, holdersOf, homeOf, isCreated, leftBehindAt } from './home.ts';
-import { isOnEachHost, namesOfVolumes } from './known.ts';
-import { isRemoteVolume, usersOf, volumesOf } from './of-slot.ts';
-import { isDiscarded, returnsOf } from './returns.ts';
-import { latestBackupOf, type SavedBackup } from './saved.ts';
+import { copiesOf, copyHostsOf, volumeHome, volumeExists, copyLeftBehindAt } from './home.ts';
+import { isOnEachHost, knownVolumeNames } from './known.ts';
+import { isRemoteVolume, volumeUsers, slotVolumes } from './of-slot.ts';
+import { isDiscardedByRewind, dataRewindsOf } from './rewinds.ts';
+import { latestBackupOf, type LatestVolumeBackup } from './saved.ts';
 import { bestStandby, isLostHost, isUndoneStandby, standbysOf } from './standbys.ts';
-import { asideWith, dataIn } from './way-back.ts';
+import { setAsideWith, dataPointOf } from './way-back.ts';
 
 /** Data on a host. `along`: the volumes that its command brings back together, or null if each has a command of its own. */
-type Kept = Recovery & { host: HostId; until: Millis; along: string[] | null };
+type Kept = RecoveryOption & { host: HostId; until: Millis; along: string[] | null };
 
 const isLive = (state: State, host: HostId): boolean => liveHosts(state).includes(host);
 
 export function hasLostHome(state: State, volume: string): boolean {
-  const home = homeOf(state, volume);
+  const home = volumeHome(state, volume);
   return home !== null && isLostHost(state, home) && !isOnEachHost(state, volume);
 }
 
 function namesIn(state: State, slot: Slot): string[] {
   const service = state.services.get(slotService(slot));
-  return service ? volumesOf(state, service, slot).map(({ name }) => name) : [];
+  return service ? slotVolumes(state, service, slot).map(({ name }) => name) : [];
 }
 
 /** Returns the volume, and all that must be on one host with it, since tasks share them or run together. */
@@ -51,31 +51,31 @@ function tiedTo(state: State, volume: string): string[] {
   const names = new Set([volume]);
   // The loop also visits names that are added meanwhile.
   for (const name of names) {
-    const slots = usersOf(state, name).flatMap((service) => service.slots);
+    const slots = volumeUsers(state, name).flatMap((service) => service.slots);
     const own = slots.filter((slot) => namesIn(state, slot).includes(name));
-    const together = own.flatMap((slot) => slotsWith(state, slot));
+    const together = own.flatMap((slot) => colocatedSlots(state, slot));
     for (const other of together.flatMap((slot) => namesIn(state, slot))) names.add(other);
   }
-  return [...names].filter((name) => name === volume || isCreated(state, name));
+  return [...names].filter((name) => name === volume || volumeExists(state, name));
 }
 
-export const lostWith = (state: State, volume: string): string[] =>
+export const lostCompanionVolumes = (state: State, volume: string): string[] =>
   tiedTo(state, volume).filter((one) => one !== volume && hasLostHome(state, one));
 
 /** Returns the time up to which the copy on this host has the writes. */
-export function copyUntil(state: State, volume: string, host: HostId): Millis {
+export function copyCurrentUntil(state: State, volume: string, host: HostId): Millis {
   const made = copiesOf(state, volume).find(({ row }) => row.group === host)?.body.since ?? 0;
-  return Math.max(made, leftBehindAt(state, volume, host));
+  return Math.max(made, copyLeftBehindAt(state, volume, host));
 }
 
 /** True if a rewind has discarded the data of this time. That includes data that was in use up to the very moment of the rewind. */
 const wasLeft = (state: State, volume: string, until: Millis): boolean =>
-  isDiscarded(returnsOf(state, volume), until - 1);
+  isDiscardedByRewind(dataRewindsOf(state, volume), until - 1);
 
 function standbysIn(state: State, volume: string): Kept[] {
   const best = bestStandby(state, volume);
-  const others = standbysOf(state, volume).filter(({ host }) => host !== homeOf(state, volume));
-  const beside = tiedTo(state, volume).filter((one) => homeOf(state, one) === homeOf(state, volume));
+  const others = standbysOf(state, volume).filter(({ host }) => host !== volumeHome(state, volume));
+  const beside = tiedTo(state, volume).filter((one) => volumeHome(state, one) === volumeHome(state, volume));
   return others.map((standby) => {
     const { host, takenAt, lostMs, fault = null } = standby;
     // The row of a current standby has only a limit for its age.
@@ -87,10 +87,10 @@ function standbysIn(state: State, volume: string): Kept[] {
       until: isCurrent ? Math.max(takenAt, Math.floor(state.wall - lostMs)) : takenAt,
       isRejected: isUndoneStandby(state, volume, standby) || (!isCurrent && wasLeft(state, volume, takenAt)),
       obstacle: whyTwoWriters(state, [volume], host) ?? (isBest ? null : fault),
-      command: failoverCommand(state, volume) + (isBest ? '' : ` --to ${hostWord(state, host)}`),
+      command: failoverCommand(state, volume) + (isBest ? '' : ` --to ${hostArgument(state, host)}`),
       request: {
         route: 'POST /failovers/:stack',
-        params: { stack: failoverNameOf(state, volume) },
+        params: { stack: failoverArgOfVolume(state, volume) },
         body: { action: 'start', to: isBest ? undefined : host },
       },
       along: beside.filter((one) => standbysOf(state, one).some((held) => held.host === host)),
@@ -99,16 +99,16 @@ function standbysIn(state: State, volume: string): Kept[] {
 }
 
 function copiesIn(state: State, volume: string): Kept[] {
-  const others = holdersOf(state, volume).filter((host) => host !== homeOf(state, volume));
+  const others = copyHostsOf(state, volume).filter((host) => host !== volumeHome(state, volume));
   return others.map((host) => {
-    const until = copyUntil(state, volume, host);
+    const until = copyCurrentUntil(state, volume, host);
     return {
       kind: 'copy',
       host,
       until,
       isRejected: wasLeft(state, volume, until),
       obstacle: refuseHandover(state, volume, host)?.message ?? null,
-      command: `shoal volume use ${shellWord(volume)} ${hostWord(state, host)}`,
+      command: `shoal volume use ${shellQuote(volume)} ${hostArgument(state, host)}`,
       request: { route: 'POST /volumes/:volume/use', params: { volume }, body: { host } },
       along: null,
     };
@@ -116,11 +116,11 @@ function copiesIn(state: State, volume: string): Kept[] {
 }
 
 function asidesIn(state: State, volume: string): Kept[] {
-  const undone = allFailovers(state).flatMap(({ isUndo, aside }) => (isUndo && aside?.name) || []);
-  const asides = allAside(state).filter(({ of, isGone }) => of === volume && !isGone);
+  const undone = allVolumeFailovers(state).flatMap(({ isUndo, aside }) => (isUndo && aside?.name) || []);
+  const asides = setAsideVolumes(state).filter(({ of, isGone }) => of === volume && !isGone);
   return asides.map((aside) => {
     const { name, kind, host } = aside;
-    const until = dataIn(aside).since;
+    const until = dataPointOf(aside).since;
     return {
       kind: 'aside',
       host,
@@ -129,7 +129,7 @@ function asidesIn(state: State, volume: string): Kept[] {
       obstacle: whyTwoWriters(state, [volume], host),
       command: `shoal volume revert ${name}`,
       request: { route: 'POST /volumes/:volume/revert', params: { volume: name } },
-      along: asideWith(state, aside).map(({ of }) => of),
+      along: setAsideWith(state, aside).map(({ of }) => of),
     };
   });
 }
@@ -150,11 +150,11 @@ export function whyNotOn(
   const name = hostName(state, host);
   if (isDrained(state, host)) return `${name} is drained`;
   const tied = tiedTo(state, volume);
-  const constraints = tied.flatMap((one) => usersOf(state, one)).flatMap((service) => service.constraints);
-  const unmet = unmetConstraint(describeHost(state, host), constraints);
+  const constraints = tied.flatMap((one) => volumeUsers(state, one)).flatMap((service) => service.constraints);
+  const unmet = unmetConstraint(hostAttributes(state, host), constraints);
   if (unmet !== null) return `the constraints of its tasks rule out ${name}, a host ${unmet}`;
   const apart = tied
-    .filter((one) => one !== volume && homeOf(state, one) !== host)
+    .filter((one) => one !== volume && volumeHome(state, one) !== host)
     .find((one) => (along ? !along.includes(one) : !hasLostHome(state, one)));
   return apart === undefined ? null : `its tasks also need ${apart} on ${name}`;
 }
@@ -169,13 +169,13 @@ function betterThanBackup(state: State, volume: string): Kept[] {
 }
 
 const hasCopy = (state: State, volume: string, host: HostId): boolean =>
-  host !== homeOf(state, volume) && copiesOf(state, volume).some(({ row }) => row.group === host);
+  host !== volumeHome(state, volume) && copiesOf(state, volume).some(({ row }) => row.group === host);
 
 /** Returns the hosts that could get a backup: first those with better data of the task's other volumes, then those without a copy. */
-function targetsFor(state: State, volume: string, { isOfMesh }: SavedBackup): HostId[] {
+function targetsFor(state: State, volume: string, { isOfMesh }: LatestVolumeBackup): HostId[] {
   const tied = tiedTo(state, volume);
-  const lost = lostWith(state, volume);
-  const wanted = [homeOf(state, volume), ...lost.map((one) => betterThanBackup(state, one)[0]?.host)];
+  const lost = lostCompanionVolumes(state, volume);
+  const wanted = [volumeHome(state, volume), ...lost.map((one) => betterThanBackup(state, one)[0]?.host)];
   const rankOf = (host: HostId): number =>
     wanted.includes(host) ? 0 : 1 + Number(tied.some((one) => hasCopy(state, one, host)));
   return liveHosts(state)
@@ -187,10 +187,10 @@ function targetsFor(state: State, volume: string, { isOfMesh }: SavedBackup): Ho
 
 /** True if a restore of the whole stack is the right advice. That restore fills all lost volumes of the stack, gives way to a standby, and replaces no older copy. */
 function suitsStackRestore(state: State, volume: string, stack: string): boolean {
-  if (!isFolder(volume) && !volume.startsWith(`${stack}_`)) return false;
-  const lost = namesOfVolumes(state)
+  if (!isBindPath(volume) && !volume.startsWith(`${stack}_`)) return false;
+  const lost = knownVolumeNames(state)
     .filter((one) => one === volume || hasLostHome(state, one))
-    .filter((one) => usersOf(state, one).some((service) => service.stack === stack));
+    .filter((one) => volumeUsers(state, one).some((service) => service.stack === stack));
   return lost.every((one) => {
     const backup = latestBackupOf(state, one);
     if (backup === null) return true;
@@ -200,7 +200,7 @@ function suitsStackRestore(state: State, volume: string, stack: string): boolean
   });
 }
 
-function backupIn(state: State, volume: string): Recovery[] {
+function backupIn(state: State, volume: string): RecoveryOption[] {
   const backup = latestBackupOf(state, volume);
   if (backup === null) return [];
   const { stack, until, isRejected } = backup;
@@ -217,19 +217,19 @@ function backupIn(state: State, volume: string): Recovery[] {
     return [{ ...found, command: `shoal restore ${stack}`, request }];
   }
   const overwrite = host !== null && hasCopy(state, volume, host);
-  const flags = ` --host ${host === null ? 'HOST' : hostWord(state, host)}${overwrite ? ' --overwrite' : ''}`;
+  const flags = ` --host ${host === null ? 'HOST' : hostArgument(state, host)}${overwrite ? ' --overwrite' : ''}`;
   const request = {
     route: 'POST /volumes/:volume/restore',
     params: { volume },
     body: { host, overwrite },
   } as const;
-  return [{ ...found, command: `shoal volume restore ${shellWord(volume)} --at latest${flags}`, request }];
+  return [{ ...found, command: `shoal volume restore ${shellQuote(volume)} --at latest${flags}`, request }];
 }
 
 /** Lists all data of the volume besides the copy in use, the newest first, and last a backup whose time is not known. */
-export function recoveriesOf(state: State, volume: string): Recovery[] {
+export function recoveriesOf(state: State, volume: string): RecoveryOption[] {
   if (isOnEachHost(state, volume)) return [];
-  const kept = keptOf(state, volume).map(({ along, ...one }): Recovery => {
+  const kept = keptOf(state, volume).map(({ along, ...one }): RecoveryOption => {
     const { host, obstacle } = one;
     if (!isLive(state, host))
       return { ...one, obstacle: `${hostName(state, host)} is ${hostState(state, host)}` };
@@ -239,15 +239,15 @@ export function recoveriesOf(state: State, volume: string): Recovery[] {
 }
 
 /** Returns the lost volume of a task that is to be recovered first. Volumes with data on a host come first, since that host decides where the others go. */
-export function firstToRecover(state: State, slot: Slot): string | undefined {
+export function firstVolumeToRecover(state: State, slot: Slot): string | undefined {
   const rankOf = (volume: string): number => {
-    const [best] = recoveriesOf(state, volume).filter(isOffered);
+    const [best] = recoveriesOf(state, volume).filter(isRecoveryOffered);
     if (!best) return 3;
     // Newer data may only be waiting for the task's other volumes to get to its host.
     if ((betterThanBackup(state, volume)[0]?.until ?? 0) > (best.until ?? 0)) return 2;
     return best.kind === 'backup' ? 1 : 0;
   };
-  const own = slotsWith(state, slot).flatMap((one) => namesIn(state, one));
+  const own = colocatedSlots(state, slot).flatMap((one) => namesIn(state, one));
   const lost = [...new Set(own.flatMap((volume) => tiedTo(state, volume)))].filter(
     (volume) => hasLostHome(state, volume) && !isRemoteVolume(state, volume),
   );

@@ -2,14 +2,14 @@
 
 import type { State } from '../../base/state.ts';
 import { hlcWall, type Millis } from '../../base/time.ts';
-import { integer, list, object, optional, readStored, text } from '../../base/wire/shape.ts';
+import { integer, list, object, optional, readIfValid, text } from '../../base/wire/shape.ts';
 import type { ClaimBody } from '../../rows/records/claim.ts';
 import type { Service } from '../services/read.ts';
-import { groupRow } from '../services/rows.ts';
-import { allAside } from './aside.ts';
+import { fieldGroupRow } from '../services/rows.ts';
+import { setAsideVolumes } from './aside.ts';
 
 /** A group that begins with `Former.` is no part of the specification, so it causes neither a release nor an event. */
-export const REPEAT_GROUP = 'Former.repeat';
+export const JOB_RERUN_GROUP = 'Former.repeat';
 
 /** A database may keep its last writes in memory, and clocks differ. */
 const MARGIN_MS = 60_000;
@@ -23,27 +23,27 @@ const shape = object({
   /** the volumes that the job works on, each with the stamp of its failover */
   taken: list(object({ volume: text(200), stamp: integer() }), 1_000),
 });
-export type Repeat = ReturnType<typeof shape>;
+export type JobRerunOrder = ReturnType<typeof shape>;
 
 /** Returns the order that is in force for the job. A new version ends it, and so does a restore, since the job may have caused the damage that the restore repairs. */
-export function repeatOf(state: State, job: Service): Repeat | undefined {
-  const stored = groupRow(state.table, job.id, REPEAT_GROUP)?.body.value;
-  const repeat = stored ? readStored(shape, stored, REPEAT_GROUP) : undefined;
+export function rerunOrderOf(state: State, job: Service): JobRerunOrder | undefined {
+  const stored = fieldGroupRow(state.table, job.id, JOB_RERUN_GROUP)?.body.value;
+  const repeat = stored ? readIfValid(shape, stored, JOB_RERUN_GROUP) : undefined;
   if (repeat?.generation !== job.generation) return undefined;
-  const restored = allAside(state).filter(({ kind, at }) => kind === 'restore' && at > hlcWall(repeat.stamp));
+  const restored = setAsideVolumes(state).filter(({ kind, at }) => kind === 'restore' && at > hlcWall(repeat.stamp));
   const isRestored = repeat.taken.some(({ volume }) => restored.some(({ of }) => of === volume));
   return isRestored ? undefined : repeat;
 }
 
-export const hasSucceeded = ({ finished, exitCode }: ClaimBody): boolean => finished && exitCode === 0;
+export const hasClaimSucceeded = ({ finished, exitCode }: ClaimBody): boolean => finished && exitCode === 0;
 
 /** True for the record of a run whose work a failover has given up. It no longer holds its slot. */
-export const isUndone = (state: State, job: Service, body: ClaimBody): boolean =>
-  hasSucceeded(body) && (body.repeats ?? 0) < (repeatOf(state, job)?.stamp ?? 0);
+export const isRunUndone = (state: State, job: Service, body: ClaimBody): boolean =>
+  hasClaimSucceeded(body) && (body.repeats ?? 0) < (rerunOrderOf(state, job)?.stamp ?? 0);
 
 /** Claims that 0.4 has stored have no `endedAt`. */
-export const endOf = ({ endedAt, since }: ClaimBody): Millis => endedAt ?? since;
+export const claimEndedAt = ({ endedAt, since }: ClaimBody): Millis => endedAt ?? since;
 
 /** True if data of the moment `since` may lack the work of this finished run. */
-export const mayBeMissing = (body: ClaimBody, since: Millis): boolean =>
-  hasSucceeded(body) && since < endOf(body) + MARGIN_MS;
+export const mayLackJobWork = (body: ClaimBody, since: Millis): boolean =>
+  hasClaimSucceeded(body) && since < claimEndedAt(body) + MARGIN_MS;

@@ -5,15 +5,15 @@ import { SAME_HOST_LABEL } from '../../base/formats/labels.ts';
 import { hasTemplate } from '../../base/formats/templates.ts';
 import type { State } from '../../base/state.ts';
 import { isRemovedService } from '../../rows/records/service.ts';
-import { idOfName, isGlobal, replicasOf } from '../services/read.ts';
-import { decideSharing, heldSharing, nameOfReplica, ownVolumesOf, sourcesOf } from './of-slot.ts';
-import { succeededBy } from './writers.ts';
+import { serviceIdOf, isGlobal, replicasOf } from '../services/read.ts';
+import { decideSharing, storedSharing, replicaVolumeName, extraReplicaVolumes, volumeSources } from './of-slot.ts';
+import { predecessorIdsOf } from './writers.ts';
 
 /**
  * Call this before the command chooses homes. `held`: the service's specification so far. `changed`: all
  * specifications that the command stores.
  */
-export function replicaNotes(
+export function replicaSharingNotes(
   state: State,
   held: ServiceSpec | undefined,
   spec: ServiceSpec,
@@ -21,22 +21,22 @@ export function replicaNotes(
 ): string[] {
   if (isGlobal(spec)) return [];
   // A service that is removed or renamed shares nothing with its successor.
-  const former = succeededBy(state, idOfName(state.table, spec.Name) ?? '');
+  const former = predecessorIdsOf(state, serviceIdOf(state.table, spec.Name) ?? '');
   const others = [...state.services.values()]
     .filter(({ id }) => !former.includes(id) && !isRemovedService(state.table, id))
     .filter(({ ownName }) => changed.every(({ Name }) => Name !== ownName));
   const all = [...changed, ...others.map((other) => other.spec)];
   // A name with `{{.Task.Slot}}` asks for one volume a replica.
-  const sources = [...new Set(sourcesOf(spec))].filter((source) => !hasTemplate(source));
+  const sources = [...new Set(volumeSources(spec))].filter((source) => !hasTemplate(source));
   return sources.flatMap((source) => {
-    const own = ownVolumesOf(state, source);
+    const own = extraReplicaVolumes(state, source);
     if (decideSharing(state, source, all)) {
-      if (heldSharing(state, source) === true || own.length === 0) return [];
+      if (storedSharing(state, source) === true || own.length === 0) return [];
       return `${spec.Name}: all replicas use ${source} from now on; files that exist only in ${own.join(', ')} stay there until you delete them with \`shoal volume rm\``;
     }
-    const isNew = !held || !sourcesOf(held).includes(source);
+    const isNew = !held || !volumeSources(held).includes(source);
     if (replicasOf(spec) > 1 && (isNew || replicasOf(spec) > replicasOf(held)))
-      return `${spec.Name}: each replica has a volume of its own (${source}, ${nameOfReplica(source, 2)} ...), and a new one starts empty; ${SHARE}`;
+      return `${spec.Name}: each replica has a volume of its own (${source}, ${replicaVolumeName(source, 2)} ...), and a new one starts empty; ${SHARE}`;
     return isNew && own.length > 0
       ? `${spec.Name} sees the files of ${source}, but not those that other replicas keep in ${own.join(', ')}; ${SHARE}`
       : [];

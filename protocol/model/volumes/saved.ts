@@ -1,17 +1,17 @@
 /** Finds the scheduled backups that should have a volume. */
 import type { BackupSettings } from '../../base/contract/backups.ts';
-import { withSlot } from '../../base/formats/templates.ts';
+import { fillSlotTemplate } from '../../base/formats/templates.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { integer, list, object, optional } from '../../base/wire/shape.ts';
 import { readDuty } from '../../rows/records/duty.ts';
 import { isWorker } from '../../rows/records/member.ts';
 import { meshBackupOf } from '../objects/mesh-backup.ts';
-import { backupSettingsOf, idOfPlan } from '../services/backups.ts';
-import { dataSince, homeOf } from './home.ts';
+import { backupSettingsOf, backupPlanId } from '../services/backups.ts';
+import { dataSince, volumeHome } from './home.ts';
 import { isOnEachHost } from './known.ts';
-import { isOfSource, madeOf, usersOf } from './of-slot.ts';
-import { isDiscarded, returnsOf } from './returns.ts';
+import { isOfSource, volumeDrivers, volumeUsers } from './of-slot.ts';
+import { isDiscardedByRewind, dataRewindsOf } from './rewinds.ts';
 
 /** The part of the duty's memory that lists the backups, the newest first. */
 const LISTED = {
@@ -19,7 +19,7 @@ const LISTED = {
   shape: object({ backups: list(object({ at: integer(), dataAt: optional(integer()) }), 1_000) }),
 };
 
-export interface SavedBackup {
+export interface LatestVolumeBackup {
   /** the stack whose backup it is; null: it is one of the volume alone, or of a service without a stack */
   stack: string | null;
   isOfMesh: boolean;
@@ -32,25 +32,25 @@ export interface SavedBackup {
 function plansWith(state: State, volume: string) {
   const hasIt = ({ volume: only, exclude = [] }: Pick<BackupSettings, 'volume' | 'exclude'>): boolean =>
     only === undefined ? !exclude.some((source) => isOfSource(source, volume)) : isOfSource(only, volume);
-  const ofMesh = isWorker(state.table, homeOf(state, volume) ?? '') ? null : meshBackupOf(state);
-  return usersOf(state, volume).flatMap(({ name, stack, spec }) => {
-    if (madeOf(spec).some(([source, made]) => made && isOfSource(source, volume))) return [];
+  const ofMesh = isWorker(state.table, volumeHome(state, volume) ?? '') ? null : meshBackupOf(state);
+  return volumeUsers(state, volume).flatMap(({ name, stack, spec }) => {
+    if (volumeDrivers(spec).some(([source, made]) => made && isOfSource(source, volume))) return [];
     const own = backupSettingsOf(spec);
     const plans = own.filter(hasIt).map(({ volume: only, to }) => ({
-      name: only === undefined ? (stack ?? name) : withSlot(only, 'N'),
-      id: idOfPlan(only === undefined ? 'stack' : 'volume', to),
+      name: only === undefined ? (stack ?? name) : fillSlotTemplate(only, 'N'),
+      id: backupPlanId(only === undefined ? 'stack' : 'volume', to),
       stack: only === undefined ? stack : null,
       isOfMesh: false,
     }));
     if (!ofMesh || !hasIt(ofMesh) || own.some((one) => one.volume === undefined)) return plans;
-    return [...plans, { name: stack ?? name, id: idOfPlan('stack', ofMesh.to), stack, isOfMesh: true }];
+    return [...plans, { name: stack ?? name, id: backupPlanId('stack', ofMesh.to), stack, isOfMesh: true }];
   });
 }
 
 /** Returns the newest backup whose data no rewind has discarded, as `--at latest` chooses it (rule G12). Null: no backup can exist. */
-export function latestBackupOf(state: State, volume: string): SavedBackup | null {
+export function latestBackupOf(state: State, volume: string): LatestVolumeBackup | null {
   if (isOnEachHost(state, volume)) return null;
-  const returns = returnsOf(state, volume);
+  const returns = dataRewindsOf(state, volume);
   const begunAt = dataSince(state, volume) ?? 0;
   const plans = plansWith(state, volume);
   const made = plans.flatMap((plan) => {
@@ -58,7 +58,7 @@ export function latestBackupOf(state: State, volume: string): SavedBackup | null
     return listed.map(({ at, dataAt = at }) => ({
       ...plan,
       until: dataAt,
-      isRejected: isDiscarded(returns, at) && isDiscarded(returns, dataAt),
+      isRejected: isDiscardedByRewind(returns, at) && isDiscardedByRewind(returns, dataAt),
     }));
   });
   const [latest] = made

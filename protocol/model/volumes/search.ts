@@ -1,19 +1,19 @@
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import type { FolderFindings, Writer } from '../../base/engine.ts';
-import { EXTERNAL_LABEL } from '../../base/formats/labels.ts';
+import type { BindMountFindings, VolumeWriter } from '../../base/engine.ts';
+import { EXTERNAL_VOLUMES_LABEL } from '../../base/formats/labels.ts';
 import { hasTemplate } from '../../base/formats/templates.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { Command } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';
 import { sortedNames } from '../../membership/verdict/view.ts';
 import { isVolumeName } from '../../rows/records/volume.ts';
-import { checkStored } from '../services/check.ts';
+import { checkStoredSpec } from '../services/check.ts';
 import { findService, isFailure } from '../services/find.ts';
-import { isGlobal, replicasOf, scaledTo } from '../services/read.ts';
-import { followedFoldersOf } from '../services/read-folders.ts';
-import { unlistedDataOf } from './folders.ts';
-import { homeOf } from './home.ts';
-import { decideSharing, isOfSource, nameOfReplica, remoteVolumesOf, sourcesOf } from './of-slot.ts';
+import { isGlobal, replicasOf, modeScaledTo } from '../services/read.ts';
+import { writersFoldersReadBy } from '../services/read-folders.ts';
+import { unlistedDataPaths } from './folders.ts';
+import { volumeHome } from './home.ts';
+import { decideSharing, isOfSource, replicaVolumeName, remoteVolumesOf, volumeSources } from './of-slot.ts';
 
 /** What the hosts have answered about their volumes, just before a command. */
 export interface VolumeFindings {
@@ -30,9 +30,9 @@ export interface VolumeFindings {
   /** hosts that did not answer */
   silent: HostId[];
   /** running containers that write volumes of a deploy (rule D16) */
-  writers?: (Writer & { host: HostId })[];
+  writers?: (VolumeWriter & { host: HostId })[];
   /** the bind mounts of a deploy (rules D25, D26) */
-  folders?: (FolderFindings & { host: HostId })[];
+  folders?: (BindMountFindings & { host: HostId })[];
   /** hosts that did not answer about the bind mounts */
   unjudged?: HostId[];
 }
@@ -42,72 +42,72 @@ export interface VolumeFindings {
  * host, so it needs no search.
  */
 export function volumesToFind(state: State, command: Command): string[] {
-  const changed = specsAfter(state, command);
+  const changed = specsAfterCommand(state, command);
   const names = new Set(changed.map(({ Name }) => Name));
   const others = [...state.services.values()].filter(({ ownName }) => !names.has(ownName));
   const all = [...changed, ...others.map(({ spec }) => spec)];
   const needed = changed.filter((spec) => !isGlobal(spec)).flatMap((spec) => volumesIn(state, spec, all));
   // What the hosts have at a system path tells a deploy whether it holds data.
-  const undecided = command.command === 'deploy' ? changed.flatMap(unlistedDataOf) : [];
+  const undecided = command.command === 'deploy' ? changed.flatMap(unlistedDataPaths) : [];
   const ofSystem = undecided.filter((path) => !hasTemplate(path));
-  return [...new Set([...needed, ...changed.flatMap(followedFoldersOf), ...ofSystem])].filter(
-    (name) => homeOf(state, name) === null,
+  return [...new Set([...needed, ...changed.flatMap(writersFoldersReadBy), ...ofSystem])].filter(
+    (name) => volumeHome(state, name) === null,
   );
 }
 
 /** Returns the hosts that have the volume, and data in it. */
-export const filledHosts = ({ found, empty }: VolumeFindings, name: string): HostId[] =>
+export const hostsWithData = ({ found, empty }: VolumeFindings, name: string): HostId[] =>
   (found[name] ?? []).filter((host) => !empty?.[name]?.includes(host));
 
 /** Returns the `external` volumes of a deploy that have no record, so that a search must find them on some host. A restore needs none, since it brings its own data. */
-export function externalToFind(state: State, command: Command): string[] {
+export function externalVolumesToFind(state: State, command: Command): string[] {
   if (command.command !== 'deploy' || command.exact) return [];
-  const sources = specsAfter(state, command).flatMap(
-    ({ Labels }) => Labels?.[EXTERNAL_LABEL]?.split(',') ?? [],
+  const sources = specsAfterCommand(state, command).flatMap(
+    ({ Labels }) => Labels?.[EXTERNAL_VOLUMES_LABEL]?.split(',') ?? [],
   );
-  const names = sources.map((source) => nameOfReplica(source, 1));
-  return [...new Set(names)].filter((name) => isVolumeName(name) && homeOf(state, name) === null);
+  const names = sources.map((source) => replicaVolumeName(source, 1));
+  return [...new Set(names)].filter((name) => isVolumeName(name) && volumeHome(state, name) === null);
 }
 
 /** Returns all volumes of a deploy. The operator is warned of containers that write them now. */
-export function volumesDeployed(state: State, command: Command): string[] {
-  const specs = command.command === 'deploy' ? specsAfter(state, command) : [];
+export function volumesOfDeploy(state: State, command: Command): string[] {
+  const specs = command.command === 'deploy' ? specsAfterCommand(state, command) : [];
   return [...new Set(specs.flatMap((spec) => volumesIn(state, spec, specs)))];
 }
 
 /** Specifications that the command creates or changes, as far as volumes depend on them. */
-export function specsAfter(state: State, command: Command): ServiceSpec[] {
+export function specsAfterCommand(state: State, command: Command): ServiceSpec[] {
   if (command.command === 'deploy')
     return command.services.flatMap((candidate) => {
-      const checked = checkStored(candidate);
+      const checked = checkStoredSpec(candidate);
       return 'why' in checked ? [] : checked.spec;
     });
   if (command.command !== 'scale' && command.command !== 'update') return [];
   const service = findService(state, command.service);
   if (isFailure(service)) return [];
   const tasks = command.command === 'scale' ? command.replicas : command.change.replicas;
-  return [{ ...service.spec, ...(tasks !== undefined && { Mode: scaledTo(service.spec, tasks) }) }];
+  return [{ ...service.spec, ...(tasks !== undefined && { Mode: modeScaledTo(service.spec, tasks) }) }];
 }
 
 function volumesIn(state: State, spec: ServiceSpec, all: ServiceSpec[]): string[] {
   const remote = remoteVolumesOf({ spec });
-  return sourcesOf(spec).flatMap((source) => {
+  return volumeSources(spec).flatMap((source) => {
     // Do not search for a volume on a file server: every host reaches the same files, whether its engine
     // lists the volume or not.
-    if (remote.includes(nameOfReplica(source, 1))) return [];
+    if (remote.includes(replicaVolumeName(source, 1))) return [];
     const length = decideSharing(state, source, all) ? Math.min(1, replicasOf(spec)) : replicasOf(spec);
-    return Array.from({ length }, (_, at) => nameOfReplica(source, at + 1));
+    return Array.from({ length }, (_, at) => replicaVolumeName(source, at + 1));
   });
 }
 
 /** Names the hosts that may have older data of this service, one line for the operator. */
-export function silenceNotes(
+export function unansweredSearchNotes(
   state: State,
   spec: ServiceSpec,
   findings: VolumeFindings | undefined,
 ): string[] {
   if (!findings || findings.silent.length === 0) return [];
-  const sources = sourcesOf(spec);
+  const sources = volumeSources(spec);
   const isOfSpec = (name: string): boolean => sources.some((source) => isOfSource(source, name));
   const names = Object.keys(findings.found).filter((name) => isOfSpec(name) && !findings.found[name]?.length);
   if (names.length === 0) return [];

@@ -4,7 +4,7 @@ import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
-import { onlyWaits } from '../../base/words/older.ts';
+import { isWaitingReason } from '../../base/words/older.ts';
 import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
 import {
   hostBody,
@@ -15,24 +15,24 @@ import {
   presentHosts,
 } from '../../membership/verdict/view.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
-import type { Standby, StandbyBody, StandbyPlan } from '../../rows/records/standby.ts';
-import { entriesOf, ownerBody } from '../../rows/records/table.ts';
-import { volumeId } from '../../rows/records/volume.ts';
-import { spanText } from '../../rows/trust/certificate.ts';
-import { slotsWith } from '../services/groups.ts';
+import type { StandbyRecord, StandbyBody, StandbyPlan } from '../../rows/records/standby.ts';
+import { entriesOf, bodyByOrigin } from '../../rows/records/table.ts';
+import { volumeRowId } from '../../rows/records/volume.ts';
+import { formatDuration } from '../../rows/trust/certificate.ts';
+import { colocatedSlots } from '../services/groups.ts';
 import { failoverCommand } from './failover-name.ts';
 import { whyTwoWriters } from './handover.ts';
-import { copiesOf, homeOf, lastFailover } from './home.ts';
-import { latestHome } from './home-row.ts';
-import { volumesOf } from './of-slot.ts';
-import { returnsOf } from './returns.ts';
+import { copiesOf, volumeHome, lastFailover } from './home.ts';
+import { latestHomeRow } from './home-row.ts';
+import { slotVolumes } from './of-slot.ts';
+import { dataRewindsOf } from './rewinds.ts';
 
 export const standbyRow = ({ table }: State, volume: string, host: HostId): StandbyBody | undefined =>
-  ownerBody(table, 'standby', volumeId(volume), host, host);
+  bodyByOrigin(table, 'standby', volumeRowId(volume), host, host);
 
 /** Returns the standby hosts that the volume's home has chosen. */
-export function planOf(state: State, volume: string): StandbyPlan | null {
-  const home = homeOf(state, volume);
+export function standbyPlan(state: State, volume: string): StandbyPlan | null {
+  const home = volumeHome(state, volume);
   return (home !== null && standbyRow(state, volume, home)?.plan) || null;
 }
 
@@ -41,9 +41,9 @@ export const isLostHost = (state: State, host: HostId): boolean =>
   ['failed', 'left'].includes(hostState(state, host)) || isRemovedHost(state.table, host);
 
 /** The times of the complete standbys, by host and volume, as their hosts have just reported them. */
-export type StandbyTimes = ReadonlyMap<HostId, ReadonlyMap<string, Millis>>;
+export type StandbySyncTimes = ReadonlyMap<HostId, ReadonlyMap<string, Millis>>;
 
-export interface KnownStandby extends Standby {
+export interface KnownStandby extends StandbyRecord {
   host: HostId;
   /** the time span of the writes that a failover would lose; 0 only for a final standby */
   lostMs: Millis;
@@ -62,10 +62,10 @@ function validMark(state: State, volume: string, primary: HostId): number | unde
 
 /** Lists the whole standbys on members of the mesh, the youngest first. */
 export function standbysOf(state: State, volume: string): KnownStandby[] {
-  const home = homeOf(state, volume);
+  const home = volumeHome(state, volume);
   // A standby's row may be from before a removal. No volume fails over by itself from a removed host, or among two hosts.
   const isManual = presentHosts(state).length < 3 || isRemovedHost(state.table, home ?? '');
-  const known = entriesOf(state.table, 'standby', volumeId(volume)).flatMap(({ row, body: { held } }) => {
+  const known = entriesOf(state.table, 'standby', volumeRowId(volume)).flatMap(({ row, body: { held } }) => {
     const host = row.origin;
     if (!held || isRemovedHost(state.table, host) || hostState(state, host) === 'left') return [];
     // The row of a standby host that is away tells nothing about the time since.
@@ -86,16 +86,16 @@ export function standbysOf(state: State, volume: string): KnownStandby[] {
 }
 
 /** True for a standby with writes that the volume's last undo or revert has given up: it was not made from the copy that came back (rule F7). */
-export function isUndoneStandby(state: State, volume: string, { from, line, takenAt }: Standby): boolean {
-  const home = latestHome(state.table, volume);
-  if (home?.fromAside === undefined || takenAt <= (returnsOf(state, volume).at(-1)?.since ?? 0)) return false;
+export function isUndoneStandby(state: State, volume: string, { from, line, takenAt }: StandbyRecord): boolean {
+  const home = latestHomeRow(state.table, volume);
+  if (home?.fromAside === undefined || takenAt <= (dataRewindsOf(state, volume).at(-1)?.since ?? 0)) return false;
   const source = copiesOf(state, volume).find(({ row }) => row.group === from)?.body;
   return from !== home.host || source?.takeover !== lastFailover(state, volume) || line < source.since;
 }
 
 /** Returns the standby that a failover should use: the youngest one on a live host, and if possible on one that can start the tasks under the fence. */
 export function bestStandby(state: State, volume: string): KnownStandby | null {
-  const home = homeOf(state, volume);
+  const home = volumeHome(state, volume);
   const live = standbysOf(state, volume).filter(
     ({ host }) => host !== home && liveHosts(state).includes(host),
   );
@@ -105,24 +105,24 @@ export function bestStandby(state: State, volume: string): KnownStandby | null {
 
 /** Returns a volume with a standby among those that a task, or a co-located one, has on a host that is to be replaced. */
 export const volumeToFailOver = (state: State, slot: Slot): string | undefined =>
-  slotsWith(state, slot)
+  colocatedSlots(state, slot)
     .flatMap((one) => {
       const service = state.services.get(slotService(one));
-      return service ? volumesOf(state, service, one) : [];
+      return service ? slotVolumes(state, service, one) : [];
     })
     .find(({ name }) => bestStandby(state, name) !== null)?.name;
 
 /** Says which writes a failover gives up. A failed primary may only be cut off, so nobody knows its later writes. */
-export function lossText(state: State, volume: string, lostMs: Millis): string {
+export function lostWritesText(state: State, volume: string, lostMs: Millis): string {
   if (lostMs === 0) return 'no writes';
-  const home = homeOf(state, volume);
-  const span = lostMs < 300_000 ? `${Math.ceil(lostMs / 1_000)} s` : spanText(lostMs + 30_000);
+  const home = volumeHome(state, volume);
+  const span = lostMs < 300_000 ? `${Math.ceil(lostMs / 1_000)} s` : formatDuration(lostMs + 30_000);
   const before = home !== null && isLostHost(state, home) ? ` before ${hostName(state, home)} was lost` : '';
   return `at most the last ${span} of writes${before}`;
 }
 
 /** True if the volume will fail over to this standby automatically. */
-export const isFailoverDue = ({ waits, isDue }: KnownStandby): boolean => isDue ?? onlyWaits(waits ?? '');
+export const isFailoverDue = ({ waits, isDue }: KnownStandby): boolean => isDue ?? isWaitingReason(waits ?? '');
 
 /** Names the command that fails over, and what it gives up, unless that could give two writers (rule D30). Null: no live host has a standby. */
 export function failoverAdvice(state: State, volume: string): string | null {
@@ -132,7 +132,7 @@ export function failoverAdvice(state: State, volume: string): string | null {
   const unsafe = whyTwoWriters(state, [volume], best.host);
   if (unsafe !== null) return `${standbyHost} has a standby copy, but ${unsafe}`;
   const command = `\`${failoverCommand(state, volume)}\``;
-  const loses = `loses ${lossText(state, volume, best.lostMs)}`;
+  const loses = `loses ${lostWritesText(state, volume, best.lostMs)}`;
   if (isFailoverDue(best))
     return `${standbyHost} will take over by itself, but ${best.waits}: wait, or run ${command}; either way that ${loses}`;
   const { waits } = best;

@@ -2,14 +2,14 @@
 
 import type { State } from '../../base/state.ts';
 import { hlcWall, type Millis } from '../../base/time.ts';
-import { allAside, type SetAside } from './aside.ts';
-import { usersOf, writtenVolumesOf } from './of-slot.ts';
+import { setAsideVolumes, type SetAsideVolume } from './aside.ts';
+import { volumeUsers, writtenVolumesOf } from './of-slot.ts';
 
 /** Returns the volumes that the same failover or restore has set aside. Their data is of one moment, so they are reverted together. */
-export function asideWith(state: State, first: SetAside): SetAside[] {
+export function setAsideWith(state: State, first: SetAsideVolume): SetAsideVolume[] {
   const { batch, takeover, host } = first;
   if (batch === undefined && takeover === undefined) return [first];
-  return allAside(state)
+  return setAsideVolumes(state)
     .filter(({ isGone }) => !isGone)
     .filter((one) =>
       batch === undefined ? one.takeover === takeover && one.host === host : one.batch === batch,
@@ -17,8 +17,8 @@ export function asideWith(state: State, first: SetAside): SetAside[] {
 }
 
 /** Warns if the stack writes other volumes, which keep their present data. */
-export function mismatchWarnings(state: State, asides: readonly SetAside[]): string[] {
-  const stacks = asides.flatMap(({ of }) => usersOf(state, of)).flatMap(({ stack }) => stack ?? []);
+export function partialRevertWarnings(state: State, asides: readonly SetAsideVolume[]): string[] {
+  const stacks = asides.flatMap(({ of }) => volumeUsers(state, of)).flatMap(({ stack }) => stack ?? []);
   const others = [...state.services.values()]
     .filter(({ stack }) => stack !== null && stacks.includes(stack))
     .flatMap((service) => service.slots.flatMap((slot) => writtenVolumesOf(state, service, slot)))
@@ -30,7 +30,7 @@ export function mismatchWarnings(state: State, asides: readonly SetAside[]): str
 }
 
 /** Returns the original volume of a set-aside one. `since`: the time from which the original has writes that the set-aside volume lacks. */
-export const dataIn = ({ of, at, takeover }: SetAside): { volume: string; since: Millis } => ({
+export const dataPointOf = ({ of, at, takeover }: SetAsideVolume): { volume: string; since: Millis } => ({
   volume: of,
   since: takeover === undefined ? at : Math.min(at, hlcWall(takeover)),
 });

@@ -1,22 +1,22 @@
 /** Decides whether a running container that writes a task's volume keeps the task from starting (rule D16). The engine lists such containers right before each start, since most of them are not tasks of this host. */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import type { SoleWriter, Writer } from '../../base/engine.ts';
-import { repositoryOf } from '../../base/formats/image-name.ts';
-import { CLAIM_LABEL, ONE_OFF_LABEL, OTHER_WRITERS_LABEL, SERVICE_LABEL } from '../../base/formats/labels.ts';
+import type { SoleWriterPlan, VolumeWriter } from '../../base/engine.ts';
+import { imageRepository } from '../../base/formats/image-name.ts';
+import { CLAIM_LABEL, ONE_OFF_LABEL, OTHER_WRITERS_LABEL, SERVICE_NAME_LABEL } from '../../base/formats/labels.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
 import { type Slot, slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { isGlobal, isOneOff, type Service } from '../services/read.ts';
-import { groupRow } from '../services/rows.ts';
+import { fieldGroupRow } from '../services/rows.ts';
 import { writtenVolumesOf } from './of-slot.ts';
-import { areStrangers } from './strangers.ts';
+import { areFromDifferentFiles } from './sharers.ts';
 
 /** The field group with the ids of services that had left the compose file when this one came, and that write its volumes. */
-export const SUCCEEDS_GROUP = 'Succeeds';
+export const PREDECESSORS_GROUP = 'Succeeds';
 
-export function succeededBy({ table }: State, id: string): string[] {
-  const ids = groupRow(table, id, SUCCEEDS_GROUP)?.body.value;
+export function predecessorIdsOf({ table }: State, id: string): string[] {
+  const ids = fieldGroupRow(table, id, PREDECESSORS_GROUP)?.body.value;
   return Array.isArray(ids) ? ids.filter((one) => typeof one === 'string') : [];
 }
 
@@ -30,13 +30,13 @@ const allowsOthers = (spec: ServiceSpec): boolean => allowsOtherWriters(spec) ||
  * Undefined: the task waits for no other writer. `inherited`: volumes of a container that was stopped for this task. Their other writers ran
  * beside that container, and waiting for them now would turn an update into an outage. `anonymous`: the task's anonymous volumes.
  */
-export function soleWriterOf(
+export function soleWriterPlanOf(
   state: State,
   service: Service,
   slot: Slot,
   inherited: readonly string[] = [],
   anonymous: readonly string[] = [],
-): SoleWriter | undefined {
+): SoleWriterPlan | undefined {
   const volumes = [...writtenVolumesOf(state, service, slot), ...anonymous].filter(
     (volume) => !inherited.includes(volume),
   );
@@ -48,9 +48,9 @@ export function soleWriterOf(
   const isOfFile = (other: Service): boolean =>
     other.stack === stack &&
     other.ownName !== ownName &&
-    !areStrangers(state, id, other.id) &&
-    !succeededBy(state, id).includes(other.id) &&
-    !succeededBy(state, other.id).includes(id);
+    !areFromDifferentFiles(state, id, other.id) &&
+    !predecessorIdsOf(state, id).includes(other.id) &&
+    !predecessorIdsOf(state, other.id).includes(id);
   return {
     volumes,
     slot: isGlobal(spec) ? null : slot,
@@ -64,26 +64,26 @@ export function soleWriterOf(
 }
 
 /** Describes a container by its labels. */
-export const writerOf = (
+export const volumeWriterFromLabels = (
   container: string,
   image: string,
   labels: Readonly<Record<string, string>>,
   volumes: string[],
-): Writer => ({
+): VolumeWriter => ({
   container,
   image,
   volumes,
   claim: labels[CLAIM_LABEL] ?? null,
-  service: labels[SERVICE_LABEL] ?? null,
+  service: labels[SERVICE_NAME_LABEL] ?? null,
   stack: labels[STACK_LABEL] ?? labels['com.docker.compose.project'] ?? null,
   isOneOff: labels[ONE_OFF_LABEL] !== undefined,
 });
 
-export const sharedVolume = (task: SoleWriter, writer: Writer): string | undefined =>
+export const volumeWrittenByBoth = (task: SoleWriterPlan, writer: VolumeWriter): string | undefined =>
   task.volumes.find((volume) => writer.volumes.includes(volume));
 
 /** True for the containers that share volumes with the task by design: other replicas, services of its file, commands of `shoal run`. */
-export function isPartner(task: SoleWriter, { claim, isOneOff }: Writer): boolean {
+export function mayWriteBeside(task: SoleWriterPlan, { claim, isOneOff }: VolumeWriter): boolean {
   if (claim === null) return false;
   const { slot } = splitClaimId(claim);
   const id = slotService(slot);
@@ -95,17 +95,17 @@ export function isPartner(task: SoleWriter, { claim, isOneOff }: Writer): boolea
 }
 
 /** Returns why the task waits, in one line with what to do. Null: it may start. */
-export function whyBlocked(task: SoleWriter, writers: readonly Writer[]): string | null {
+export function whyBlockedByWriter(task: SoleWriterPlan, writers: readonly VolumeWriter[]): string | null {
   for (const writer of writers) {
-    const volume = sharedVolume(task, writer);
-    const cause = volume === undefined || isPartner(task, writer) ? null : causeOf(task, writer);
+    const volume = volumeWrittenByBoth(task, writer);
+    const cause = volume === undefined || mayWriteBeside(task, writer) ? null : causeOf(task, writer);
     if (cause !== null)
       return `waiting for container ${writer.container}, which also writes to ${volume}: ${cause}`;
   }
   return null;
 }
 
-function causeOf(task: SoleWriter, { container, image, claim, service, stack }: Writer): string | null {
+function causeOf(task: SoleWriterPlan, { container, image, claim, service, stack }: VolumeWriter): string | null {
   const id = claim === null ? null : slotService(splitClaimId(claim).slot);
   const living = id === null ? undefined : task.living[id];
   const isOfStack = stack !== null && stack === task.stack;
@@ -118,7 +118,7 @@ function causeOf(task: SoleWriter, { container, image, claim, service, stack }: 
     return `it is an old task; if it does not stop by itself, run \`docker stop ${container}\` on this host`;
   if (isOfStack)
     return `it belongs to the Compose project or Swarm stack ${stack}, so stop that first; \`shoal deploy --replace-compose\` replaces a Compose project`;
-  return repositoryOf(image) === repositoryOf(task.image)
+  return imageRepository(image) === imageRepository(task.image)
     ? 'it runs the same image, so stop it first, or write `x-shoal: {allow_other_writers: true}`'
     : null;
 }

@@ -1,7 +1,7 @@
 import type { ContainerPlan } from '../../base/engine.ts';
 
 /** Names of the volumes that a container mounts for writing. */
-export function writtenBy({ volumes = [], options }: ContainerPlan): string[] {
+export function volumesWrittenByPlan({ volumes = [], options }: ContainerPlan): string[] {
   const mounts = options.HostConfig?.['Mounts'];
   const isRead = (name: string): boolean =>
     Array.isArray(mounts) && mounts.some(({ Source, ReadOnly }) => Source === name && ReadOnly);

@@ -2,29 +2,29 @@
  * Answers one DNS query with one reply. It has no side effects and a bounded cost, and answers every input; the
  * verdict says whether to send `out`, forward the query or send nothing.
  */
-import { type Client, clientAt } from './client.ts';
-import { compose, type Outcome } from './compose.ts';
-import { type Found, find } from './lookup.ts';
-import type { Owner } from './owners.ts';
+import { type DnsClient, dnsClientAt } from './client.ts';
+import { composeDnsReply, type DnsResolution } from './compose.ts';
+import { type NameLookup, lookUpName } from './lookup.ts';
+import type { NameOwner } from './owners.ts';
 import type { RecordSet } from './record.ts';
-import { readPlainQuery, recall, remember } from './replies.ts';
-import { setFor } from './sets.ts';
-import { RECORD_TYPES, typeOfCode } from './types/index.ts';
+import { readCacheableQuery, writeCachedReply, cacheReply } from './replies.ts';
+import { recordSetFor } from './sets.ts';
+import { RECORD_TYPES, recordTypeByCode } from './types/index.ts';
 import {
   CLASS_IN,
   type Edns,
-  FLAG,
+  DNS_FLAG,
   MAX_TCP_BYTES,
   MAX_UDP_BYTES,
   MIN_UDP_BYTES,
   OPCODE_MASK,
   parseQuery,
   QTYPE,
-  type Query,
+  type DnsQuery,
   RCODE,
   type Rcode,
 } from './wire.ts';
-import type { Zone } from './zone.ts';
+import type { MeshZone } from './zone.ts';
 
 export type Transport = 'udp' | 'tcp';
 
@@ -60,23 +60,23 @@ const MINIMAL_ANY: RecordSet = {
  * Answers the query `packet` from `address`. `rotation` is any number from 0 on; a random one spreads clients over the
  * records. `out` needs 512 bytes, less gives `drop`.
  */
-export function answer(
+export function answerDnsQuery(
   packet: Uint8Array,
   transport: Transport,
   address: string,
-  zone: Zone,
+  zone: MeshZone,
   rotation: number,
   out: Uint8Array,
 ): Answer {
   if (out.length < MIN_UDP_BYTES) return { verdict: 'drop', length: 0, limit: out.length, isOfMesh: false };
-  const client = clientAt(zone, address);
+  const client = dnsClientAt(zone, address);
   const { isOfMesh, resolvers } = client;
   const recursive = (zone.recursive || resolvers !== undefined) && isOfMesh;
   const most = isOfMesh || transport === 'tcp' ? out.length : MAX_AMPLIFICATION * packet.length;
-  const plain = readPlainQuery(packet);
+  const plain = readCacheableQuery(packet);
   if (plain !== undefined) {
     const limit = Math.min(most, limitOf(transport, plain.edns, out));
-    const length = recall(zone.clients, client, packet, plain, { recursive, rotation, out, limit });
+    const length = writeCachedReply(zone.clients, client, packet, plain, { recursive, rotation, out, limit });
     if (length > 0) return { verdict: 'reply', length, limit, isOfMesh };
   }
   const query = parseQuery(packet);
@@ -84,9 +84,9 @@ export function answer(
   if (query === undefined) return { verdict: 'drop', length: 0, limit, isOfMesh };
   const frame = { recursive, rotation, out, limit };
   const outcome = resolve(query, zone, client, recursive);
-  const composed = compose(packet, query, outcome, zone, frame);
+  const composed = composeDnsReply(packet, query, outcome, zone, frame);
   if (outcome.rcode === RCODE.NOERROR && plain?.nameEnd === query.nameEnd)
-    remember(zone.clients, client, plain, frame, composed);
+    cacheReply(zone.clients, client, plain, frame, composed);
   const verdict = VERDICTS[outcome.forward ?? 'nobody'];
   return { verdict, length: composed.length, limit, isOfMesh, resolvers };
 }
@@ -96,12 +96,12 @@ const limitOf = (transport: Transport, edns: Edns | undefined, out: Uint8Array):
 
 const udpLimit = (wanted: number): number => Math.min(Math.max(wanted, MIN_UDP_BYTES), MAX_UDP_BYTES);
 
-function resolve(query: Query, zone: Zone, client: Client, recursive: boolean): Outcome {
+function resolve(query: DnsQuery, zone: MeshZone, client: DnsClient, recursive: boolean): DnsResolution {
   const fault = faultOf(query);
   if (fault !== undefined) return { rcode: fault, ours: false };
-  const found: Found = isOfRoot(query) ? { kind: 'outside' } : find(zone, query.name, client);
+  const found: NameLookup = isOfRoot(query) ? { kind: 'outside' } : lookUpName(zone, query.name, client);
   // Names outside the mesh are not cached here, so they are refused without the flag "recursion desired".
-  const isForwarded = recursive && (query.flags & FLAG.recursionDesired) !== 0;
+  const isForwarded = recursive && (query.flags & DNS_FLAG.recursionDesired) !== 0;
   switch (found.kind) {
     case 'owner':
       return {
@@ -127,11 +127,11 @@ function resolve(query: Query, zone: Zone, client: Client, recursive: boolean): 
  * signed. Resolvers that check signatures ask this of `com` and `internal` alike, and take a missing proof for a
  * forgery.
  */
-const isOfRoot = ({ name, type }: Query): boolean =>
+const isOfRoot = ({ name, type }: DnsQuery): boolean =>
   (type === QTYPE.DS || type === QTYPE.DNSKEY) && !name.includes('.');
 
 /** Finds a fault that does not depend on the name. Undefined: the query is an ordinary one. */
-function faultOf(query: Query): Rcode | undefined {
+function faultOf(query: DnsQuery): Rcode | undefined {
   if ((query.flags & OPCODE_MASK) !== 0) return RCODE.NOTIMP;
   if (!query.wellFormed || query.questions !== 1) return RCODE.FORMERR;
   if (query.edns !== undefined && query.edns.version > 0) return RCODE.BADVERS;
@@ -141,11 +141,11 @@ function faultOf(query: Query): Rcode | undefined {
   return undefined;
 }
 
-function setAt(zone: Zone, owner: Owner, code: number, client: Client): { set?: RecordSet; type?: number } {
+function setAt(zone: MeshZone, owner: NameOwner, code: number, client: DnsClient): { set?: RecordSet; type?: number } {
   if (code === QTYPE.ANY) {
-    const hasAnyRecord = RECORD_TYPES.some((type) => setFor(zone, owner, type, client).records.length > 0);
+    const hasAnyRecord = RECORD_TYPES.some((type) => recordSetFor(zone, owner, type, client).records.length > 0);
     return hasAnyRecord ? { set: MINIMAL_ANY, type: HINFO } : {};
   }
-  const type = typeOfCode(code);
-  return type === undefined ? {} : { set: setFor(zone, owner, type, client), type: code };
+  const type = recordTypeByCode(code);
+  return type === undefined ? {} : { set: recordSetFor(zone, owner, type, client), type: code };
 }

@@ -1,11 +1,11 @@
 /**
- * Describes a client by all that an answer may depend on. Replies are kept with a `Client`, so no client can get a
+ * Describes a client by all that an answer may depend on. Replies are kept with a `DnsClient`, so no client can get a
  * reply that was made for one in another place.
  */
 
-import { contains, isOneAddress, parseIpv4, plainAddress } from '../../base/addresses/subnet.ts';
-import type { ServiceEntry, Subject } from './owners.ts';
-import type { KnownTask, Zone } from './zone.ts';
+import { contains, isSingleAddress, parseIpv4, unmapIpv4 } from '../../base/addresses/subnet.ts';
+import type { ZoneServiceEntry, NameSubject } from './owners.ts';
+import type { TaskAtAddress, MeshZone } from './zone.ts';
 
 /** First byte of `127.x.y.z`. */
 const LOOPBACK = 127;
@@ -13,25 +13,25 @@ const LOOPBACK = 127;
 const MAX_ADDRESSES = 4_096;
 
 /** The location of a client, which decides how it reaches a task (rule N2). `outside`: not on this host or the overlay network. `bridge`: in a container on Docker's own networks. `flat`: in one on the overlay network. `host`: this host itself, which reaches both. `apart`: like `flat`, but it shares no network with the service. */
-export const FROM = { outside: 0, bridge: 1, flat: 2, host: 3, apart: 4 } as const;
-export type Standpoint = (typeof FROM)[keyof typeof FROM];
+export const CLIENT_LOCATION = { outside: 0, bridge: 1, flat: 2, host: 3, apart: 4 } as const;
+export type ClientLocation = (typeof CLIENT_LOCATION)[keyof typeof CLIENT_LOCATION];
 
 /**
  * The relation of a client to a service. `none`: the client is no task on the service's networks. `neighbour`: it is such a task.
  * `translated`: a neighbour whose host translates the service's addresses (rule L6). `member`: a task of the service itself.
  */
-export const RELATION = { none: 0, neighbour: 1, translated: 2, member: 3 } as const;
-export type Relation = (typeof RELATION)[keyof typeof RELATION];
+export const CLIENT_RELATION = { none: 0, neighbour: 1, translated: 2, member: 3 } as const;
+export type ClientRelation = (typeof CLIENT_RELATION)[keyof typeof CLIENT_RELATION];
 
-export interface Client {
-  readonly from: Standpoint;
+export interface DnsClient {
+  readonly from: ClientLocation;
   /** true: questions for other names are forwarded; hosts of the mesh forward for each other's containers (rule N3) */
   readonly isOfMesh: boolean;
   /** stack of the asking task, if it is a container known here */
   readonly stack: string | undefined;
   readonly networks: readonly string[] | undefined;
   /** the tasks at the client's address; several if containers share a network namespace */
-  readonly tasks: readonly KnownTask[];
+  readonly tasks: readonly TaskAtAddress[];
   /** resolvers that its service names for all names outside the mesh */
   readonly resolvers: readonly string[] | undefined;
   /** replies for all clients like this one: the hash of the question, and where the reply is in `kept` (`replies.ts`) */
@@ -39,42 +39,42 @@ export interface Client {
 }
 
 /** All clients since the last change of the zone. */
-export interface Clients {
-  byAddress: Map<string, Client>;
+export interface DnsClientCache {
+  byAddress: Map<string, DnsClient>;
   /** one object for all clients in the same place */
-  byStanding: Map<string, Client>;
+  byStanding: Map<string, DnsClient>;
   /** the cached replies to these clients, and how many bytes of this buffer are in use */
   kept: Uint8Array;
   keptBytes: number;
 }
 
-export const createClients = (): Clients => ({
+export const createDnsClientCache = (): DnsClientCache => ({
   byAddress: new Map(),
   byStanding: new Map(),
   kept: new Uint8Array(0),
   keptBytes: 0,
 });
 
-export function forgetClients(clients: Clients): void {
+export function clearDnsClients(clients: DnsClientCache): void {
   clients.byAddress.clear();
   clients.byStanding.clear();
   clients.keptBytes = 0;
 }
 
 /** Finds the client at an IP address. Any other text counts as a stranger. */
-export function clientAt(zone: Zone, address: string): Client {
+export function dnsClientAt(zone: MeshZone, address: string): DnsClient {
   const { byAddress, byStanding } = zone.clients;
   const cached = byAddress.get(address);
   if (cached !== undefined) return cached;
-  const plain = plainAddress(address);
+  const plain = unmapIpv4(address);
   const from = standpointOf(zone, plain);
-  const isOfMesh = from !== FROM.outside || zone.hostAddresses.has(plain);
+  const isOfMesh = from !== CLIENT_LOCATION.outside || zone.hostAddresses.has(plain);
   const known = zone.localTasks.get(plain) ?? [];
   const { stack, resolvers } = known.at(-1)?.entry.service ?? {};
   const networks = known.some(({ entry }) => entry.service.networks)
     ? known.flatMap(({ entry }) => entry.service.networks ?? [])
     : undefined;
-  const tasks = from === FROM.flat || from === FROM.bridge ? known : [];
+  const tasks = from === CLIENT_LOCATION.flat || from === CLIENT_LOCATION.bridge ? known : [];
   // A task gets its own address first, so tasks share no replies.
   const standing = tasks.length > 0 ? plain : JSON.stringify([from, isOfMesh, stack, networks, resolvers]);
   const client = byStanding.get(standing) ?? {
@@ -92,31 +92,31 @@ export function clientAt(zone: Zone, address: string): Client {
   return client;
 }
 
-function standpointOf(zone: Zone, plain: string): Standpoint {
-  if (plain === '::1' || plain === zone.hosts.get(zone.self)?.address) return FROM.host;
+function standpointOf(zone: MeshZone, plain: string): ClientLocation {
+  if (plain === '::1' || plain === zone.hosts.get(zone.self)?.address) return CLIENT_LOCATION.host;
   const address = parseIpv4(plain);
-  if (address === undefined) return FROM.outside;
+  if (address === undefined) return CLIENT_LOCATION.outside;
   const around = zone.localSubnets.filter((subnet) => contains(subnet, address));
   // A client at any address of this host is this host.
-  if (around.some(isOneAddress) || (around.length > 0 && address >>> 24 === LOOPBACK)) return FROM.host;
-  if (zone.flat.has(address >>> 8)) return FROM.flat;
-  return around.length > 0 ? FROM.bridge : FROM.outside;
+  if (around.some(isSingleAddress) || (around.length > 0 && address >>> 24 === LOOPBACK)) return CLIENT_LOCATION.host;
+  if (zone.flat.has(address >>> 8)) return CLIENT_LOCATION.flat;
+  return around.length > 0 ? CLIENT_LOCATION.bridge : CLIENT_LOCATION.outside;
 }
 
 /** Returns the client's place for this service. */
-export const standpointBefore = (client: Client, subject: Subject): Standpoint =>
-  client.from === FROM.flat && 'entry' in subject && !sharesNetwork(client, subject.entry)
-    ? FROM.apart
+export const clientLocationFor = (client: DnsClient, subject: NameSubject): ClientLocation =>
+  client.from === CLIENT_LOCATION.flat && 'entry' in subject && !sharesNetwork(client, subject.entry)
+    ? CLIENT_LOCATION.apart
     : client.from;
 
-export function relationTo(client: Client, subject: Subject): Relation {
-  if (client.tasks.length === 0 || !('entry' in subject)) return RELATION.none;
-  if (client.tasks.some(({ entry }) => entry === subject.entry)) return RELATION.member;
-  if (!sharesNetwork(client, subject.entry)) return RELATION.none;
-  const isTranslated = client.from === FROM.flat && client.tasks.some(({ isHere }) => isHere);
-  return isTranslated ? RELATION.translated : RELATION.neighbour;
+export function relationTo(client: DnsClient, subject: NameSubject): ClientRelation {
+  if (client.tasks.length === 0 || !('entry' in subject)) return CLIENT_RELATION.none;
+  if (client.tasks.some(({ entry }) => entry === subject.entry)) return CLIENT_RELATION.member;
+  if (!sharesNetwork(client, subject.entry)) return CLIENT_RELATION.none;
+  const isTranslated = client.from === CLIENT_LOCATION.flat && client.tasks.some(({ isHere }) => isHere);
+  return isTranslated ? CLIENT_RELATION.translated : CLIENT_RELATION.neighbour;
 }
 
 /** True if the client and the service share a network. Clients that are not tasks, such as hosts, are on all networks. */
-export const sharesNetwork = ({ networks }: Client, { service }: ServiceEntry): boolean =>
+export const sharesNetwork = ({ networks }: DnsClient, { service }: ZoneServiceEntry): boolean =>
   !networks || !service.networks || service.networks.some((network) => networks.includes(network));

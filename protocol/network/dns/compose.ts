@@ -1,25 +1,25 @@
 /** Writes an outcome as a DNS message: as many records as the client accepts, with names compressed where that is allowed. */
-import { FROM, RELATION } from './client.ts';
-import { MAX_RECORDS, type RecordSet, TTL_SECONDS } from './record.ts';
+import { CLIENT_LOCATION, CLIENT_RELATION } from './client.ts';
+import { MAX_ANSWER_RECORDS, type RecordSet, TTL_SECONDS } from './record.ts';
 import { recordSet } from './sets.ts';
-import { a } from './types/a.ts';
-import { soa } from './types/soa.ts';
+import { aRecordType } from './types/a.ts';
+import { soaRecordType } from './types/soa.ts';
 import {
-  FLAG,
+  DNS_FLAG,
   HEADER_BYTES,
   OPCODE_MASK,
   OPT_BYTES,
-  type Query,
+  type DnsQuery,
   type Rcode,
-  type Writer,
+  type DnsWriter,
   writeHeader,
   writeOpt,
   writeRecord,
 } from './wire.ts';
-import type { Zone } from './zone.ts';
+import type { MeshZone } from './zone.ts';
 
 /** The outcome of a query. `ours`: the name is in the mesh's domain, where we are the authority. */
-export interface Outcome {
+export interface DnsResolution {
   rcode: Rcode;
   ours: boolean;
   /** resolvers to forward to; undefined: none */
@@ -29,7 +29,7 @@ export interface Outcome {
 }
 
 /** The buffer for a reply, and how to write it. */
-export interface Frame {
+export interface ReplyBuffer {
   /** true: names outside the mesh are forwarded for this client */
   recursive: boolean;
   rotation: number;
@@ -37,24 +37,24 @@ export interface Frame {
   limit: number;
 }
 
-export interface Composed {
+export interface ComposedReply {
   length: number;
   /** number of rotations that give different messages; 0: this message is not complete */
   orders: number;
 }
 
-export function compose(
+export function composeDnsReply(
   packet: Uint8Array,
-  query: Query,
-  outcome: Outcome,
-  zone: Zone,
-  frame: Frame,
-): Composed {
+  query: DnsQuery,
+  outcome: DnsResolution,
+  zone: MeshZone,
+  frame: ReplyBuffer,
+): ComposedReply {
   const { out } = frame;
   const asked = query.wellFormed && query.questions === 1;
   const start = asked ? query.questionEnd : HEADER_BYTES;
   out.set(packet.subarray(0, start));
-  const writer: Writer = {
+  const writer: DnsWriter = {
     bytes: out,
     at: start,
     limit: frame.limit - (query.edns ? OPT_BYTES : 0),
@@ -68,10 +68,10 @@ export function compose(
   const length = writer.at + (query.edns === undefined ? 0 : OPT_BYTES);
   if (query.edns !== undefined) writeOpt(out, writer.at, outcome.rcode, query.edns.dnssecOk);
   const flags =
-    (query.flags & (OPCODE_MASK | FLAG.recursionDesired | FLAG.checkingDisabled)) |
-    (outcome.ours ? FLAG.authoritative : 0) |
-    (truncated ? FLAG.truncated : 0) |
-    (frame.recursive ? FLAG.recursionAvailable : 0);
+    (query.flags & (OPCODE_MASK | DNS_FLAG.recursionDesired | DNS_FLAG.checkingDisabled)) |
+    (outcome.ours ? DNS_FLAG.authoritative : 0) |
+    (truncated ? DNS_FLAG.truncated : 0) |
+    (frame.recursive ? DNS_FLAG.recursionAvailable : 0);
   writeHeader(out, {
     id: query.id,
     flags,
@@ -92,12 +92,12 @@ function positionOf(rings: RecordSet['rings'], i: number, rotation: number): num
 }
 
 /** Writes as many records as fit, the nearest first. */
-function writeAnswers(writer: Writer, { set, type }: Outcome, rotation: number) {
+function writeAnswers(writer: DnsWriter, { set, type }: DnsResolution, rotation: number) {
   const written = { answers: 0, glue: 0, isWhole: true, truncated: false };
   if (set === undefined || type === undefined) return written;
   const { records, rings } = set;
   const glueOwners: { ownerAt: number; addresses: Uint8Array[] }[] = [];
-  const count = Math.min(records.length, MAX_RECORDS);
+  const count = Math.min(records.length, MAX_ANSWER_RECORDS);
   for (let i = 0; i < count; i++) {
     const { parts, glue } = records[positionOf(rings, i, rotation)]!;
     const dataAt = writeRecord(writer, { ownerAt: HEADER_BYTES, type, ttlSeconds: TTL_SECONDS, parts });
@@ -109,7 +109,7 @@ function writeAnswers(writer: Writer, { set, type }: Outcome, rotation: number) 
   // 2181).
   for (const { ownerAt, addresses } of glueOwners)
     for (const address of addresses) {
-      const record = { ownerAt, type: a.code, ttlSeconds: TTL_SECONDS, parts: [address] };
+      const record = { ownerAt, type: aRecordType.code, ttlSeconds: TTL_SECONDS, parts: [address] };
       if (writeRecord(writer, record) === 0) written.isWhole = false;
       else written.glue++;
     }
@@ -126,9 +126,9 @@ function lowestCommonMultiple(one: number, other: number): number {
   return (one / a) * other;
 }
 
-function writeSoa(writer: Writer, zone: Zone): number {
+function writeSoa(writer: DnsWriter, zone: MeshZone): number {
   const apex = zone.nodes.get('')!.owners[0]!;
-  const { parts } = recordSet(zone, apex, soa, FROM.outside, RELATION.none).records[0]!;
-  const record = { ownerAt: writer.domainAt, type: soa.code, ttlSeconds: TTL_SECONDS, parts };
+  const { parts } = recordSet(zone, apex, soaRecordType, CLIENT_LOCATION.outside, CLIENT_RELATION.none).records[0]!;
+  const record = { ownerAt: writer.domainAt, type: soaRecordType.code, ttlSeconds: TTL_SECONDS, parts };
   return writeRecord(writer, record) === 0 ? 0 : 1;
 }

@@ -2,14 +2,14 @@
 
 import type { State } from '../../base/state.ts';
 import { hostName } from '../../membership/verdict/view.ts';
-import { type Guest, guestsOf } from '../overlay/guests.ts';
-import { namedAddress } from './host-address.ts';
-import { ownedNames } from './owners.ts';
+import { type GuestContainer, guestsOf } from '../overlay/guests.ts';
+import { hostDnsAddress } from './host-address.ts';
+import { serviceDnsNames } from './owners.ts';
 import { taskNamesOf } from './task-names.ts';
 import type { ZoneService } from './zone-view.ts';
 
 /** Null: no guest has this id. */
-export function zoneGuest(state: State, id: string): ZoneService | null {
+export function guestZoneService(state: State, id: string): ZoneService | null {
   const guest = guestsOf(state).get(id);
   if (!guest) return null;
   const { host, address, networks, resolvers, names } = guest;
@@ -17,7 +17,7 @@ export function zoneGuest(state: State, id: string): ZoneService | null {
   const place = {
     host,
     hostName: hostName(state, host),
-    hostAddress: namedAddress(state, host),
+    hostAddress: hostDnsAddress(state, host),
   };
   return {
     id,
@@ -31,10 +31,10 @@ export function zoneGuest(state: State, id: string): ZoneService | null {
 }
 
 /** Lists the names of services, tasks and guests on the networks of a guest, with and without the mesh's domain. */
-export function namesAround({ zone, config }: State, { networks }: Guest): string[] {
+export function namesVisibleToGuest({ zone, config }: State, { networks }: GuestContainer): string[] {
   const names = [...zone.services].flatMap(([id, service]) => {
     if (!service?.networks?.some((name) => networks.includes(name))) return [];
-    const owned = [...ownedNames({ id, service, owners: new Map() })];
+    const owned = [...serviceDnsNames({ id, service, owners: new Map() })];
     const ofService = owned.filter(([, { kind }]) => kind === 'service').map(([name]) => name);
     return [...ofService, ...taskNamesOf(service)];
   });

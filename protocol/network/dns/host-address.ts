@@ -1,11 +1,11 @@
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { isSameSite } from '../../membership/verdict/sites.ts';
-import { listedAddress } from '../../membership/verdict/view.ts';
-import { outerAddressOf } from '../../membership/verdict/way.ts';
+import { displayedAddress } from '../../membership/verdict/view.ts';
+import { publicIpOf } from '../../membership/verdict/reachability.ts';
 
 /** Returns the address that DNS gives for a host. Empty for a private address of another site, which may belong to another machine here (rule N25). */
-export function namedAddress(state: State, host: HostId): string {
+export function hostDnsAddress(state: State, host: HostId): string {
   const isNear = isSameSite(state, state.self, host);
-  return (isNear ? listedAddress(state, host)?.address : outerAddressOf(state, host)) ?? '';
+  return (isNear ? displayedAddress(state, host)?.address : publicIpOf(state, host)) ?? '';
 }

@@ -1,26 +1,26 @@
 /** Finds what the zone contains for a question, without any packets. */
 
-import { blockWith } from '../../base/addresses/range.ts';
+import { ipBlockOf } from '../../base/addresses/range.ts';
 import { isServiceBlock } from '../../base/addresses/service-block.ts';
 import { contains, parseIpv4 } from '../../base/addresses/subnet.ts';
-import { type Client, FROM, sharesNetwork } from './client.ts';
-import { lowerCase, relativeTo } from './name.ts';
+import { type DnsClient, CLIENT_LOCATION, sharesNetwork } from './client.ts';
+import { lowerCase, relativeName } from './name.ts';
 import {
-  createOwner,
+  createNameOwner,
   isPortNumber,
-  type Owner,
-  type ServiceEntry,
-  type Subject,
-  serviceName,
-  taskName,
+  type NameOwner,
+  type ZoneServiceEntry,
+  type NameSubject,
+  serviceDnsName,
+  taskDnsName,
 } from './owners.ts';
-import { isLocalhost, isOfSite, isPrivate, reversedAddress } from './special.ts';
-import { namedTasks, outranksTasks } from './task-names.ts';
-import type { Zone } from './zone.ts';
+import { isLocalhost, isSiteLocalName, isPrivateDnsName, reversedAddress } from './special.ts';
+import { subjectsOfTaskName, outranksTaskNames } from './task-names.ts';
+import type { MeshZone } from './zone.ts';
 
 /** The result of a search. `ours`: the name is in the mesh's domain, where we are the authority. */
-export type Found =
-  | { kind: 'owner'; ours: boolean; owner: Owner }
+export type NameLookup =
+  | { kind: 'owner'; ours: boolean; owner: NameOwner }
   /** the name exists, but has no records */
   | { kind: 'empty'; ours: boolean }
   | { kind: 'missing'; ours: boolean }
@@ -32,22 +32,22 @@ export type Found =
   | { kind: 'site' };
 
 /** Finds a name, given as lower-case text. */
-export function find(zone: Zone, name: string, client: Client): Found {
-  const relative = relativeTo(zone.domain, name);
+export function lookUpName(zone: MeshZone, name: string, client: DnsClient): NameLookup {
+  const relative = relativeName(zone.domain, name);
   if (relative !== undefined) return zone.loaded ? findOurs(zone, relative, client) : { kind: 'unloaded' };
-  if (isLocalhost(name)) return { kind: 'owner', ours: false, owner: createOwner({ kind: 'loopback' }) };
+  if (isLocalhost(name)) return { kind: 'owner', ours: false, owner: createNameOwner({ kind: 'loopback' }) };
   const address = reversedAddress(name);
   const known = address === undefined ? undefined : nameOfAddress(zone, address, client);
   if (known !== undefined)
-    return { kind: 'owner', ours: false, owner: createOwner({ kind: 'reverse', name: known }) };
+    return { kind: 'owner', ours: false, owner: createNameOwner({ kind: 'reverse', name: known }) };
   const short = findShort(zone, name, client);
   if (short !== undefined) return short;
-  if (!isPrivate(name)) return { kind: 'outside' };
+  if (!isPrivateDnsName(name)) return { kind: 'outside' };
   if (address !== undefined && !zone.loaded) return { kind: 'unloaded' };
   // A parent of our domain must exist: otherwise a resolver would take all names below it for missing (RFC 8020).
-  if (relativeTo(name, zone.domain) !== undefined) return { kind: 'empty', ours: false };
+  if (relativeName(name, zone.domain) !== undefined) return { kind: 'empty', ours: false };
   const isOurs = address === undefined ? zone.nodes.has(name) : isOwnAddress(zone, address);
-  return isOurs || !isOfSite(name) ? { kind: 'missing', ours: false } : { kind: 'site' };
+  return isOurs || !isSiteLocalName(name) ? { kind: 'missing', ours: false } : { kind: 'site' };
 }
 
 /** Prefix of a service's name that stands for one task or port. */
@@ -61,8 +61,8 @@ const MAY_BE_SERVICE = /^[^.]+(?:\.[^.]+)?$/;
  * use no search domains, and neither does musl on Docker's networks. It must not go to other resolvers, since `.shop`
  * is a real domain (rule N8).
  */
-function findShort(zone: Zone, name: string, client: Client): Found | undefined {
-  if (client.from !== FROM.bridge && client.from !== FROM.flat) return undefined;
+function findShort(zone: MeshZone, name: string, client: DnsClient): NameLookup | undefined {
+  if (client.from !== CLIENT_LOCATION.bridge && client.from !== CLIENT_LOCATION.flat) return undefined;
   // After this SERVFAIL Docker's resolver asks the agent of another host, which may know.
   if (!zone.loaded) return MAY_BE_SERVICE.test(name) ? { kind: 'unloaded' } : undefined;
   // A task that does not run has no name, but its service has one.
@@ -76,22 +76,22 @@ function findShort(zone: Zone, name: string, client: Client): Found | undefined 
 }
 
 /** Lists the owners of a name that Docker would give a task, unless a service or an alias has it (rule N28). */
-function taskOwners(zone: Zone, name: string, client: Client): Owner[] {
-  const subjects = namedTasks(zone, name, client).filter((subject) => !isHidden(subject, client));
+function taskOwners(zone: MeshZone, name: string, client: DnsClient): NameOwner[] {
+  const subjects = subjectsOfTaskName(zone, name, client).filter((subject) => !isHidden(subject, client));
   if (subjects.length === 0) return [];
   const others = zone.nodes.get(name)?.owners ?? [];
-  const isTaken = others.some(({ subject }) => !isHidden(subject, client) && outranksTasks(subject, client));
-  return isTaken ? [] : subjects.map(createOwner);
+  const isTaken = others.some(({ subject }) => !isHidden(subject, client) && outranksTaskNames(subject, client));
+  return isTaken ? [] : subjects.map(createNameOwner);
 }
 
 /** True for addresses of containers, of services and of this host, which no other resolver knows. */
-function isOwnAddress({ flat, localSubnets }: Zone, text: string): boolean {
+function isOwnAddress({ flat, localSubnets }: MeshZone, text: string): boolean {
   const address = parseIpv4(text) ?? 0;
-  const block = blockWith(text) ?? 0;
+  const block = ipBlockOf(text) ?? 0;
   return flat.has(block) || isServiceBlock(block) || localSubnets.some((subnet) => contains(subnet, address));
 }
 
-function findOurs(zone: Zone, relative: string, client: Client): Extract<Found, { ours: boolean }> {
+function findOurs(zone: MeshZone, relative: string, client: DnsClient): Extract<NameLookup, { ours: boolean }> {
   const ofPort = numberedPortOwner(zone, relative, client);
   if (ofPort) return { kind: 'owner', ours: true, owner: ofPort };
   const ofTasks = taskOwners(zone, relative, client);
@@ -103,7 +103,7 @@ function findOurs(zone: Zone, relative: string, client: Client): Extract<Found, 
 }
 
 /** Splits a name such as `_80._tcp.web` or `_tcp.web`, and finds the service that its last labels mean to this client. */
-function readPortName(zone: Zone, relative: string, client: Client) {
+function readPortName(zone: MeshZone, relative: string, client: DnsClient) {
   const [, port, protocol, name] = /^(?:_([^.]+)\.)?_(tcp|udp)\.(.+)$/.exec(relative) ?? [];
   if (protocol === undefined || name === undefined) return undefined;
   const subject = chooseOwner(zone.nodes.get(name)?.owners ?? [], client)?.subject;
@@ -112,17 +112,17 @@ function readPortName(zone: Zone, relative: string, client: Client) {
 }
 
 /** A service has a name for every port number, though the zone stores only those of its published ports (rule N31). */
-function numberedPortOwner(zone: Zone, relative: string, client: Client): Owner | undefined {
+function numberedPortOwner(zone: MeshZone, relative: string, client: DnsClient): NameOwner | undefined {
   const named = readPortName(zone, relative, client);
   if (named?.port === undefined || !isPortNumber(named.port)) return undefined;
-  return named.entry.owners.get(relative) ?? createOwner({ ...named, kind: 'port', port: named.port });
+  return named.entry.owners.get(relative) ?? createNameOwner({ ...named, kind: 'port', port: named.port });
 }
 
 /**
  * True for `_tcp.SERVICE`, which has names below it, and for a port's name of a service without tasks. Such a service
  * shows no ports, so any of them may exist.
  */
-function isEmptyPortName(zone: Zone, relative: string, client: Client): boolean {
+function isEmptyPortName(zone: MeshZone, relative: string, client: DnsClient): boolean {
   const named = readPortName(zone, relative, client);
   return named !== undefined && (named.port === undefined || named.entry.service.tasks.length === 0);
 }
@@ -132,7 +132,7 @@ function isEmptyPortName(zone: Zone, relative: string, client: Client): boolean 
  * that only other stacks hold, and several of them, has no owner (rule N6); stacks on a network of the client come
  * first.
  */
-function chooseOwner(all: readonly Owner[], client: Client): Owner | undefined {
+function chooseOwner(all: readonly NameOwner[], client: DnsClient): NameOwner | undefined {
   const owners = all.filter(({ subject }) => !isHidden(subject, client));
   if (owners.length <= 1) return owners[0];
   const ranks = owners.map(({ subject }) => {
@@ -147,20 +147,20 @@ function chooseOwner(all: readonly Owner[], client: Client): Owner | undefined {
 }
 
 /** True for a clone's bare name when asked from another stack. Otherwise the clone would make the original's short names ambiguous, or answer for them once the original is gone (rule Q1). */
-const isHidden = (subject: Subject, { stack }: Client): boolean =>
+const isHidden = (subject: NameSubject, { stack }: DnsClient): boolean =>
   'entry' in subject &&
   subject.scope === 'bare' &&
   subject.entry.service.isClone === true &&
   stackOf(subject) !== stack;
 
-const idOf = (subject: Subject): string => ('entry' in subject ? subject.entry.id : '');
-const stackOf = (subject: Subject) => ('entry' in subject ? subject.entry.service.stack : undefined);
+const idOf = (subject: NameSubject): string => ('entry' in subject ? subject.entry.id : '');
+const stackOf = (subject: NameSubject) => ('entry' in subject ? subject.entry.service.stack : undefined);
 
 const RANK = { qualified: 0, ownBare: 1, full: 2, foreignBare: 3, ofTask: 4, apart: 8, ofZone: 16 } as const;
 const isForeignBare = (rank: number): boolean => rank % RANK.ofTask === RANK.foreignBare;
 
 /** Ranks an owner; lower is better. A service comes before a task of the same name, and the client's own stack before others. */
-function rankOf(subject: Subject, clientStack: string | undefined): number {
+function rankOf(subject: NameSubject, clientStack: string | undefined): number {
   if (!('entry' in subject)) return RANK.ofZone;
   const ofTask = subject.kind === 'service' ? 0 : RANK.ofTask;
   if (subject.scope !== 'bare') return ofTask + RANK[subject.scope];
@@ -169,19 +169,19 @@ function rankOf(subject: Subject, clientStack: string | undefined): number {
 }
 
 /** Finds the name of an address: a host's for every client, a container's only for clients that can reach it. */
-function nameOfAddress(zone: Zone, address: string, client: Client): string | undefined {
+function nameOfAddress(zone: MeshZone, address: string, client: DnsClient): string | undefined {
   const host = [...zone.hosts.values()].find((known) => known.alive && known.address === address);
   if (host !== undefined) return `${lowerCase(host.name)}.hosts`;
-  if (client.from === FROM.outside) return undefined;
+  if (client.from === CLIENT_LOCATION.outside) return undefined;
   const task = zone.localTasks.get(address)?.findLast(({ isNamed }) => isNamed);
-  const entry = task?.entry ?? serviceAt(zone, address);
+  const entry = task?.entry ?? serviceAtVip(zone, address);
   if (!entry || !sharesNetwork(client, entry)) return undefined;
-  return task ? taskName(entry.service, task.slot) : serviceName(entry.service);
+  return task ? taskDnsName(entry.service, task.slot) : serviceDnsName(entry.service);
 }
 
 /** Finds the service that has this address as one of its own. */
-export function serviceAt(zone: Zone, address: string): ServiceEntry | undefined {
-  const block = blockWith(address);
+export function serviceAtVip(zone: MeshZone, address: string): ZoneServiceEntry | undefined {
+  const block = ipBlockOf(address);
   if (!isServiceBlock(block)) return undefined;
   return [...zone.services.values()].find(({ service }) => service.addresses?.block === block);
 }

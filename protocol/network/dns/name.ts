@@ -22,7 +22,7 @@ const LOWER: readonly string[] = Array.from({ length: 256 }, (_, byte) =>
 export const lowerCase = (text: string): string => text.replace(/[A-Z]+/g, (run) => run.toLowerCase());
 
 /** True if the text can be a name: labels of 1 to 63 bytes, 255 bytes in all. */
-export function isName(text: string): boolean {
+export function isDnsName(text: string): boolean {
   if (text.length + 2 > MAX_NAME_BYTES) return false;
   let label = 0;
   for (let i = 0; i < text.length; i++) {
@@ -37,7 +37,7 @@ export function isName(text: string): boolean {
 
 /** Encodes a name with its final zero. Undefined: the text is not a name (empty or long label, over 255 bytes). */
 export function encodeName(text: string): Uint8Array | undefined {
-  if (!isName(text)) return undefined;
+  if (!isDnsName(text)) return undefined;
   const wire = new Uint8Array(text === '' ? 1 : text.length + 2);
   let lengthAt = 0;
   for (let i = 0; i < text.length; i++) {
@@ -80,7 +80,7 @@ export function skipName(packet: Uint8Array, start: number): number | undefined 
 }
 
 /** Removes the domain: `web.shop` under `shop` is `web`, and `shop` itself is ''. Undefined: the name is not in the domain. */
-export function relativeTo(domain: string, name: string): string | undefined {
+export function relativeName(domain: string, name: string): string | undefined {
   if (name === domain) return '';
   const cut = name.length - domain.length - 1;
   return cut > 0 && name[cut] === '.' && name.endsWith(domain) ? name.slice(0, cut) : undefined;
@@ -93,5 +93,5 @@ export function parentName(name: string): string {
 }
 
 /** Encodes a name without its final zero, so that more can follow. The text must be a name. */
-export const encodePrefix = (text: string): Uint8Array =>
+export const encodeNamePrefix = (text: string): Uint8Array =>
   encodeName(text)?.subarray(0, -1) ?? new Uint8Array(0);

@@ -1,31 +1,31 @@
 /** Lists the names of a service, and what each of them stands for. */
-import { RELATION, type Relation } from './client.ts';
+import { CLIENT_RELATION, type ClientRelation } from './client.ts';
 import { lowerCase } from './name.ts';
 import type { RecordSet } from './record.ts';
 import type { ZoneHost, ZonePort, ZoneService, ZoneTask } from './zone-view.ts';
 
 /** One service in the zone. The object stays the same when `service` is replaced by a newer version. */
-export interface ServiceEntry {
+export interface ZoneServiceEntry {
   id: string;
   service: ZoneService;
-  owners: Map<string, Owner>;
+  owners: Map<string, NameOwner>;
 }
 
 /** The kind of a name: `SERVICE.STACK`, the full service name, or only the name within the stack. */
 type Scope = 'qualified' | 'full' | 'bare';
 
-export type ServiceSubject =
+export type ServiceNameSubject =
   /** `isOfTasks`: the name begins with `tasks.`, and always gives the addresses of containers */
-  | { kind: 'service'; entry: ServiceEntry; scope: Scope; isOfTasks: boolean }
-  | { kind: 'slot'; entry: ServiceEntry; scope: Scope; slot: string }
+  | { kind: 'service'; entry: ZoneServiceEntry; scope: Scope; isOfTasks: boolean }
+  | { kind: 'slot'; entry: ZoneServiceEntry; scope: Scope; slot: string }
   /** `name`: one that Docker gives a container; replicas may share a hostname */
-  | { kind: 'container'; entry: ServiceEntry; scope: Scope; name: string }
+  | { kind: 'container'; entry: ZoneServiceEntry; scope: Scope; name: string }
   /** `port`: the port's name or its number in the container */
-  | { kind: 'port'; entry: ServiceEntry; scope: Scope; port: string; protocol: string };
+  | { kind: 'port'; entry: ZoneServiceEntry; scope: Scope; port: string; protocol: string };
 
 /** The meaning of a name. */
-export type Subject =
-  | ServiceSubject
+export type NameSubject =
+  | ServiceNameSubject
   | { kind: 'host'; hosts: readonly ZoneHost[] }
   /** the agent of a host on the overlay network, and the list of all agents as targets for Prometheus */
   | { kind: 'agent'; hosts: readonly ZoneHost[] }
@@ -38,18 +38,18 @@ export type Subject =
   | { kind: 'reverse'; name: string };
 
 /** A subject at one name, with its record sets so far. */
-export interface Owner {
-  subject: Subject;
+export interface NameOwner {
+  subject: NameSubject;
   sets: Map<number, RecordSet>;
   /** the zone's epoch when `sets` were built */
   epoch: number;
 }
 
-export const createOwner = (subject: Subject): Owner => ({ subject, sets: new Map(), epoch: 0 });
+export const createNameOwner = (subject: NameSubject): NameOwner => ({ subject, sets: new Map(), epoch: 0 });
 
 export const METRICS_NAME = '_metrics._tcp.hosts';
 /** `host`: such as `h1.hosts` */
-export const agentName = (host: string): string => `agent.${host}`;
+export const agentDnsName = (host: string): string => `agent.${host}`;
 
 /** True for labels with a fixed meaning, which never name a service or a stack (rule N1). */
 const isReserved = (label: string): boolean =>
@@ -75,10 +75,10 @@ function baseNames(service: ZoneService): [name: string, scope: Scope][] {
   return bases;
 }
 
-export const serviceName = (service: ZoneService): string | undefined => baseNames(service)[0]?.[0];
+export const serviceDnsName = (service: ZoneService): string | undefined => baseNames(service)[0]?.[0];
 
 /** Returns the name of one task, `SLOT.SERVICE.STACK`. Undefined: reserved labels leave it without a name. */
-export function taskName(service: ZoneService, slot: string): string | undefined {
+export function taskDnsName(service: ZoneService, slot: string): string | undefined {
   const base = baseNames(service)[0];
   const label = lowerCase(slot);
   return base === undefined || isReservedSlot(label) ? undefined : `${label}.${base[0]}`;
@@ -89,12 +89,12 @@ const MAX_PORT = 65_535;
 export const isPortNumber = (label: string): boolean => /^[1-9]\d*$/.test(label) && Number(label) <= MAX_PORT;
 
 /** Lists the labels that stand for a port: its name and its number in the container. */
-export const portLabels = (port: ZonePort): string[] =>
+export const portDnsLabels = (port: ZonePort): string[] =>
   port.name === undefined ? [String(port.target)] : [lowerCase(port.name), String(port.target)];
 
 /** Lists every name that the service owns, relative to the domain, with its meaning. */
-export function ownedNames(entry: ServiceEntry): Map<string, ServiceSubject> {
-  const owned = new Map<string, ServiceSubject>();
+export function serviceDnsNames(entry: ZoneServiceEntry): Map<string, ServiceNameSubject> {
+  const owned = new Map<string, ServiceNameSubject>();
   const { tasks, starting = [], clients = [] } = entry.service;
   for (const [base, scope] of baseNames(entry.service)) {
     owned.set(base, { kind: 'service', entry, scope, isOfTasks: false });
@@ -106,30 +106,30 @@ export function ownedNames(entry: ServiceEntry): Map<string, ServiceSubject> {
 }
 
 function addTaskNames(
-  owned: Map<string, ServiceSubject>,
+  owned: Map<string, ServiceNameSubject>,
   task: Pick<ZoneTask, 'slot' | 'ports'>,
-  entry: ServiceEntry,
+  entry: ZoneServiceEntry,
   base: string,
   scope: Scope,
 ): void {
   const slot = lowerCase(task.slot);
   if (!isReservedSlot(slot)) owned.set(`${slot}.${base}`, { kind: 'slot', entry, scope, slot });
   for (const port of task.ports)
-    for (const label of portLabels(port)) {
+    for (const label of portDnsLabels(port)) {
       const subject = { kind: 'port', entry, scope, port: label, protocol: port.protocol } as const;
       owned.set(`_${label}._${port.protocol}.${base}`, subject);
     }
 }
 
 /** Returns the tasks that a subject stands for. Tasks on the service's networks also find those that are starting (rules N11, N12). */
-export function tasksOf(subject: ServiceSubject, relation: Relation): readonly ZoneTask[] {
+export function subjectTasks(subject: ServiceNameSubject, relation: ClientRelation): readonly ZoneTask[] {
   const { tasks, starting = [] } = subject.entry.service;
-  const known = relation === RELATION.none ? tasks : [...tasks, ...starting];
+  const known = relation === CLIENT_RELATION.none ? tasks : [...tasks, ...starting];
   if (subject.kind === 'slot') return known.filter((task) => lowerCase(task.slot) === subject.slot);
   if (subject.kind === 'container') {
     const hasName = ({ names }: ZoneTask) => names?.includes(subject.name);
     return (tasks.some(hasName) ? tasks : known).filter(hasName);
   }
   const isLastResort = subject.kind === 'service' && !subject.isOfTasks && tasks.length === 0;
-  return relation === RELATION.member || isLastResort ? known : tasks;
+  return relation === CLIENT_RELATION.member || isLastResort ? known : tasks;
 }

@@ -3,11 +3,11 @@
  * of the zone. Id, flags, letter case and EDNS are the client's own. Unusual queries take the complete path, so both
  * give the same bytes.
  */
-import { type Client, type Clients, forgetClients } from './client.ts';
-import type { Composed, Frame } from './compose.ts';
+import { type DnsClient, type DnsClientCache, clearDnsClients } from './client.ts';
+import type { ComposedReply, ReplyBuffer } from './compose.ts';
 import {
   type Edns,
-  FLAG,
+  DNS_FLAG,
   HEADER_BYTES,
   OPCODE_MASK,
   OPT_BYTES,
@@ -29,7 +29,7 @@ const MAX_ORDERS = 64;
 /** Positions in the header: the low byte of the last count, and the flags. */
 const ADDITIONAL_AT = 11;
 const FLAGS_AT = 2;
-const RECURSION_DESIRED = FLAG.recursionDesired >> 8;
+const RECURSION_DESIRED = DNS_FLAG.recursionDesired >> 8;
 
 /** A query with one question, at most one EDNS record of version 0, and nothing else. */
 interface PlainQuery {
@@ -45,8 +45,8 @@ const LOWER = Uint8Array.from({ length: 256 }, (_, byte) =>
 );
 
 /** Reads a plain query. Undefined: any other query. The name is not checked here; it is compared with that of a kept message. */
-export function readPlainQuery(packet: Uint8Array): PlainQuery | undefined {
-  if (packet.length < HEADER_BYTES || readUint16(packet, 2) & (FLAG.response | OPCODE_MASK)) return undefined;
+export function readCacheableQuery(packet: Uint8Array): PlainQuery | undefined {
+  if (packet.length < HEADER_BYTES || readUint16(packet, 2) & (DNS_FLAG.response | OPCODE_MASK)) return undefined;
   if (readUint16(packet, 4) !== 1 || readUint16(packet, 6) !== 0 || readUint16(packet, 8) !== 0)
     return undefined;
   let hash = 0;
@@ -69,12 +69,12 @@ export function readPlainQuery(packet: Uint8Array): PlainQuery | undefined {
  * Writes the reply if it is known and fits, and returns its length. Otherwise returns 0, and the content of `out` is
  * undefined.
  */
-export function recall(
-  { kept }: Clients,
-  client: Client,
+export function writeCachedReply(
+  { kept }: DnsClientCache,
+  client: DnsClient,
   packet: Uint8Array,
   query: PlainQuery,
-  frame: Frame,
+  frame: ReplyBuffer,
 ) {
   const { hash, nameEnd, edns } = query;
   const at = client.replies.get(hash);
@@ -97,7 +97,7 @@ export function recall(
   out[1] = packet[1]!;
   out[FLAGS_AT]! |= packet[FLAGS_AT]! & RECURSION_DESIRED;
   out[FLAGS_AT + 1] =
-    (packet[FLAGS_AT + 1]! & FLAG.checkingDisabled) | (frame.recursive ? FLAG.recursionAvailable : 0);
+    (packet[FLAGS_AT + 1]! & DNS_FLAG.checkingDisabled) | (frame.recursive ? DNS_FLAG.recursionAvailable : 0);
   if (edns !== undefined) {
     out[ADDITIONAL_AT]!++;
     writeOpt(out, messageLength, RCODE.NOERROR, edns.dnssecOk);
@@ -106,17 +106,17 @@ export function recall(
 }
 
 /** Keeps a successful reply for all clients like this one. */
-export function remember(
-  clients: Clients,
-  { replies }: Client,
+export function cacheReply(
+  clients: DnsClientCache,
+  { replies }: DnsClient,
   { hash, nameEnd, edns }: PlainQuery,
-  { out, rotation }: Frame,
-  { length, orders }: Composed,
+  { out, rotation }: ReplyBuffer,
+  { length, orders }: ComposedReply,
 ): void {
   if (orders === 0 || orders > MAX_ORDERS) return;
   const messageLength = edns === undefined ? length : length - OPT_BYTES;
   const at = placeFor(clients, replies.get(hash), orders, messageLength);
-  if (at === undefined) return forgetClients(clients);
+  if (at === undefined) return clearDnsClients(clients);
   // Questions with the same hash may share a place, since each message is compared before it is used.
   replies.set(hash, at);
   const start = at + COUNTS_BYTES + (rotation % orders) * messageLength;
@@ -131,7 +131,7 @@ export function remember(
  * Finds the place for the messages of a question. They lie side by side, since reading scattered memory takes longer
  * than writing the message again. Undefined: there is no room left.
  */
-function placeFor(clients: Clients, known: number | undefined, orders: number, length: number) {
+function placeFor(clients: DnsClientCache, known: number | undefined, orders: number, length: number) {
   const { kept, keptBytes: at } = clients;
   if (known !== undefined && kept[known] === orders && readUint16(kept, known + 1) === length) return known;
   const end = at + COUNTS_BYTES + orders * length;

@@ -2,24 +2,24 @@
  * Completes a container's short name by the search domains of its host (rule N10). The agent does this itself: the search list of a
  * running container cannot change, and musl ignores it on Docker's networks.
  */
-import { clientAt, FROM } from './client.ts';
-import { questionEndOf, readFinding, TTL_TO_DATA, tell } from './finding.ts';
-import { find } from './lookup.ts';
+import { dnsClientAt, CLIENT_LOCATION } from './client.ts';
+import { questionEndOffset, readUpstreamAnswer, TTL_TO_RDATA, upstreamReply } from './upstream-answer.ts';
+import { lookUpName } from './lookup.ts';
 import { encodeName } from './name.ts';
-import { isPrivate } from './special.ts';
-import { a } from './types/a.ts';
-import { aaaa } from './types/aaaa.ts';
+import { isPrivateDnsName } from './special.ts';
+import { aRecordType } from './types/a.ts';
+import { aaaaRecordType } from './types/aaaa.ts';
 import {
   HEADER_BYTES,
   MAX_TCP_BYTES,
   parseQuery,
-  type Query,
+  type DnsQuery,
   RCODE,
   readUint16,
-  type Writer,
+  type DnsWriter,
   writeRecord,
 } from './wire.ts';
-import type { Zone } from './zone.ts';
+import type { MeshZone } from './zone.ts';
 
 const CNAME = 5;
 /** Longer names count as complete. Otherwise a wildcard in a search domain would answer a mail server's queries to block lists. */
@@ -33,29 +33,29 @@ interface Completed {
   refusal: Uint8Array;
 }
 
-export interface Search {
+export interface DomainSearch {
   /** A single label is tried with the domains first, and any other name as it stands first, as on the host. */
   isSingleLabel: boolean;
   names: Completed[];
 }
 
 /** Plans the search for a query that `answer` wants forwarded. Undefined: the name is only asked as it stands. */
-export function searchFor(
-  zone: Zone,
+export function planSearch(
+  zone: MeshZone,
   packet: Uint8Array,
   address: string,
   refusal: Uint8Array,
   domains: readonly string[],
-): Search | undefined {
-  const client = clientAt(zone, address);
+): DomainSearch | undefined {
+  const client = dnsClientAt(zone, address);
   const query = parseQuery(packet);
-  const isContainer = client.from === FROM.flat || client.from === FROM.bridge;
+  const isContainer = client.from === CLIENT_LOCATION.flat || client.from === CLIENT_LOCATION.bridge;
   if (!query || !isContainer || !mayBeShort(zone, query)) return undefined;
   const hasOwnSearch = client.tasks.some(({ entry }) => entry.service.hasOwnSearch);
   const names = (hasOwnSearch ? [] : domains).flatMap((domain) => {
     const text = `${query.name}.${domain}`;
     const name = encodeName(text);
-    const { kind } = find(zone, text, client);
+    const { kind } = lookUpName(zone, text, client);
     if (!name || (kind !== 'outside' && kind !== 'site')) return [];
     const parts = [...refusal.subarray(0, HEADER_BYTES), ...name, ...refusal.subarray(query.nameEnd)];
     return { name, isOfSite: kind === 'site', refusal: Uint8Array.from(parts) };
@@ -64,38 +64,38 @@ export function searchFor(
 }
 
 /** A name below a stack or a private domain is complete, and must not reach a public resolver as part of another name. */
-function mayBeShort(zone: Zone, { name, type }: Query): boolean {
-  if (!zone.loaded || name === '' || (type !== a.code && type !== aaaa.code)) return false;
+function mayBeShort(zone: MeshZone, { name, type }: DnsQuery): boolean {
+  if (!zone.loaded || name === '' || (type !== aRecordType.code && type !== aaaaRecordType.code)) return false;
   const labels = name.split('.');
   if (labels.length === 1) return true;
-  return labels.length <= MAX_LABELS && !isPrivate(name) && !zone.nodes.has(labels.at(-1)!);
+  return labels.length <= MAX_LABELS && !isPrivateDnsName(name) && !zone.nodes.has(labels.at(-1)!);
 }
 
 /** Builds the reply to the short name from the `reply` for a completed one: a CNAME, and the addresses behind it. Undefined: that reply has no address. The records are written again, since their names point into the other message. */
-export function tellAlias(
+export function cnameReply(
   completed: Completed,
   reply: Uint8Array,
   refusal: Uint8Array,
   limit: number,
 ): Uint8Array | undefined {
-  const questionEnd = questionEndOf(completed.refusal);
+  const questionEnd = questionEndOffset(completed.refusal);
   const type = readUint16(completed.refusal, questionEnd - 4);
-  const found = readFinding(reply, questionEnd);
+  const found = readUpstreamAnswer(reply, questionEnd);
   if (found?.rcode !== RCODE.NOERROR) return undefined;
   const { records, keepSeconds: ttlSeconds } = found;
   // A record has its type 4 bytes before its time to live, and the length of its data 4 bytes after.
   const addresses = found.ttlsAt
     .slice(0, found.counts[0])
     .filter((at) => readUint16(records, at - 4) === type)
-    .map((at) => records.subarray(at + TTL_TO_DATA, at + TTL_TO_DATA + readUint16(records, at + 4)));
+    .map((at) => records.subarray(at + TTL_TO_RDATA, at + TTL_TO_RDATA + readUint16(records, at + 4)));
   if (addresses.length === 0) return undefined;
-  const start = questionEndOf(refusal);
+  const start = questionEndOffset(refusal);
   const bytes = new Uint8Array(MAX_TCP_BYTES);
-  const writer: Writer = { bytes, at: start, limit: bytes.length, domain: completed.name, domainAt: 0 };
+  const writer: DnsWriter = { bytes, at: start, limit: bytes.length, domain: completed.name, domainAt: 0 };
   const alias = { ownerAt: HEADER_BYTES, type: CNAME, ttlSeconds, parts: [completed.name] };
   const ownerAt = writeRecord(writer, alias);
   const written = addresses.map((one) => writeRecord(writer, { ownerAt, type, ttlSeconds, parts: [one] }));
-  const ttlsAt = [ownerAt, ...written].filter((at) => at > 0).map((at) => at - start - TTL_TO_DATA);
+  const ttlsAt = [ownerAt, ...written].filter((at) => at > 0).map((at) => at - start - TTL_TO_RDATA);
   const counts = [ttlsAt.length, 0] as const;
-  return tell({ ...found, counts, ttlsAt, records: bytes.subarray(start, writer.at) }, refusal, 0, limit);
+  return upstreamReply({ ...found, counts, ttlsAt, records: bytes.subarray(start, writer.at) }, refusal, 0, limit);
 }

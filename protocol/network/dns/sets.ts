@@ -1,25 +1,25 @@
 /** Builds the records that a client gets at a name, in the order in which they are sent. */
 import {
-  type Client,
-  FROM,
-  RELATION,
-  type Relation,
+  type DnsClient,
+  CLIENT_LOCATION,
+  CLIENT_RELATION,
+  type ClientRelation,
   relationTo,
-  type Standpoint,
-  standpointBefore,
+  type ClientLocation,
+  clientLocationFor,
 } from './client.ts';
 import { lowerCase } from './name.ts';
-import type { Owner } from './owners.ts';
-import { DISTANCE, type RecordSet, type ZoneRecord } from './record.ts';
-import { a, addressRecords } from './types/a.ts';
+import type { NameOwner } from './owners.ts';
+import { DNS_DISTANCE, type RecordSet, type ZoneRecord } from './record.ts';
+import { aRecordType, addressRecords } from './types/a.ts';
 import type { RecordType } from './types/record-type.ts';
-import type { Zone } from './zone.ts';
+import type { MeshZone } from './zone.ts';
 
 /** Returns the records for one client. A task gets its own address first for its own names, from its first moment (rule N11). */
-export function setFor(zone: Zone, owner: Owner, type: RecordType, client: Client): RecordSet {
+export function recordSetFor(zone: MeshZone, owner: NameOwner, type: RecordType, client: DnsClient): RecordSet {
   const { subject } = owner;
-  const set = recordSet(zone, owner, type, standpointBefore(client, subject), relationTo(client, subject));
-  if (type !== a || (subject.kind !== 'service' && subject.kind !== 'slot')) return set;
+  const set = recordSet(zone, owner, type, clientLocationFor(client, subject), relationTo(client, subject));
+  if (type !== aRecordType || (subject.kind !== 'service' && subject.kind !== 'slot')) return set;
   const task = client.tasks.find(({ entry }) => entry === subject.entry);
   if (!task || (subject.kind === 'slot' && subject.slot !== lowerCase(task.slot))) return set;
   const own = addressRecords(task.address);
@@ -29,16 +29,16 @@ export function setFor(zone: Zone, owner: Owner, type: RecordType, client: Clien
   return { records: [...own, ...others.records], rings: [own.length, ...others.rings] };
 }
 
-const STANDPOINTS = Object.keys(FROM).length;
-const RELATIONS = Object.keys(RELATION).length;
+const STANDPOINTS = Object.keys(CLIENT_LOCATION).length;
+const RELATIONS = Object.keys(CLIENT_RELATION).length;
 
 /** Returns the records of one type at an owner, near ones first and without repetitions. They are kept until the zone changes. */
 export function recordSet(
-  zone: Zone,
-  owner: Owner,
+  zone: MeshZone,
+  owner: NameOwner,
   type: RecordType,
-  from: Standpoint,
-  relation: Relation,
+  from: ClientLocation,
+  relation: ClientRelation,
 ): RecordSet {
   if (owner.epoch !== zone.epoch) {
     owner.sets.clear();
@@ -59,7 +59,7 @@ export function recordSet(
 }
 
 function ringed(records: readonly ZoneRecord[]): RecordSet {
-  const byDistance = Map.groupBy(records, ({ distance = DISTANCE.elsewhere }) => distance);
+  const byDistance = Map.groupBy(records, ({ distance = DNS_DISTANCE.elsewhere }) => distance);
   const rings = [...byDistance].sort(([one], [other]) => one - other).map(([, ring]) => ring);
   return { records: rings.flat(), rings: rings.map((ring) => ring.length) };
 }

@@ -1,7 +1,7 @@
 /** Private names outside our zone. Only the site's own resolvers can know them, if any (rule N10). */
 
 import { contains, parseIpv4, parseSubnet } from '../../base/addresses/subnet.ts';
-import { relativeTo } from './name.ts';
+import { relativeName } from './name.ts';
 
 /** Domains that are private or special by RFC 6761, 6762, 7686 and 8375, and `.internal` by ICANN's resolution of 2024. */
 const PRIVATE_DOMAINS = ['localhost', 'internal', 'invalid', 'test', 'onion', 'local', 'home.arpa'];
@@ -33,7 +33,7 @@ const PRIVATE_REVERSE_IPV6 = [
   `${'0.'.repeat(31)}ip6.arpa`,
 ];
 
-export const isLocalhost = (name: string): boolean => relativeTo('localhost', name) !== undefined;
+export const isLocalhost = (name: string): boolean => relativeName('localhost', name) !== undefined;
 
 /** Names that mean nothing anywhere. */
 const NOWHERE = ['localhost', 'invalid', 'onion', CANARY];
@@ -42,25 +42,25 @@ const NOWHERE = ['localhost', 'invalid', 'onion', CANARY];
  * True for private names that a site may use for its own machines, as clouds do below `.internal` and companies below
  * `.local`.
  */
-export const isOfSite = (name: string): boolean =>
-  isPrivate(name) && !NOWHERE.some((domain) => relativeTo(domain, name) !== undefined);
+export const isSiteLocalName = (name: string): boolean =>
+  isPrivateDnsName(name) && !NOWHERE.some((domain) => relativeName(domain, name) !== undefined);
 
 /**
  * True if public resolvers do not know the name. Single labels count as private, since they are short names of
  * private machines.
  */
-export function isPrivate(name: string): boolean {
+export function isPrivateDnsName(name: string): boolean {
   if (name !== '' && !name.includes('.')) return true;
   if (name === CANARY) return true;
-  if (PRIVATE_DOMAINS.some((domain) => relativeTo(domain, name) !== undefined)) return true;
-  const reverse = relativeTo(REVERSE_IPV4, name);
+  if (PRIVATE_DOMAINS.some((domain) => relativeName(domain, name) !== undefined)) return true;
+  const reverse = relativeName(REVERSE_IPV4, name);
   if (reverse !== undefined && reverse !== '') return isPrivateReverse(reverse);
-  return PRIVATE_REVERSE_IPV6.some((domain) => relativeTo(domain, name) !== undefined);
+  return PRIVATE_REVERSE_IPV6.some((domain) => relativeName(domain, name) !== undefined);
 }
 
 /** Reads the address from `1.0.17.172.in-addr.arpa`, here 172.17.0.1. Undefined: it is not a whole address. */
 export function reversedAddress(name: string): string | undefined {
-  const address = relativeTo(REVERSE_IPV4, name)?.split('.').reverse().join('.');
+  const address = relativeName(REVERSE_IPV4, name)?.split('.').reverse().join('.');
   return address !== undefined && parseIpv4(address) !== undefined ? address : undefined;
 }
 

@@ -2,10 +2,10 @@
  * The names that Docker gives a container: `shop-web-1`, its short id and its hostname (rule N28). They are kept apart from the zone's
  * tree, since they exist only for clients on a shared network.
  */
-import { type Client, FROM, sharesNetwork } from './client.ts';
+import { type DnsClient, CLIENT_LOCATION, sharesNetwork } from './client.ts';
 import { lowerCase } from './name.ts';
-import type { ServiceEntry, ServiceSubject, Subject } from './owners.ts';
-import type { Zone } from './zone.ts';
+import type { ZoneServiceEntry, ServiceNameSubject, NameSubject } from './owners.ts';
+import type { MeshZone } from './zone.ts';
 import type { ZoneService } from './zone-view.ts';
 
 const SHORT_ID_LENGTH = 12;
@@ -33,14 +33,14 @@ export function dockerNames(service: Named, slot: string, id: string | null, hos
 export const taskNamesOf = ({ tasks, starting = [] }: ZoneService): string[] =>
   [...tasks, ...starting].flatMap(({ names = [] }) => names);
 
-export function indexTaskNames({ taskNames }: Zone, entry: ServiceEntry): void {
+export function indexTaskNames({ taskNames }: MeshZone, entry: ZoneServiceEntry): void {
   for (const name of taskNamesOf(entry.service)) {
     const entries = taskNames.get(name) ?? new Set();
     taskNames.set(name, entries.add(entry));
   }
 }
 
-export function forgetTaskNames({ taskNames }: Zone, entry: ServiceEntry): void {
+export function forgetTaskNames({ taskNames }: MeshZone, entry: ZoneServiceEntry): void {
   for (const name of taskNamesOf(entry.service)) {
     const entries = taskNames.get(name);
     entries?.delete(entry);
@@ -49,14 +49,14 @@ export function forgetTaskNames({ taskNames }: Zone, entry: ServiceEntry): void 
 }
 
 /** Lists what the name may stand for, with one subject for each service on the client's networks that has such a task. */
-export function namedTasks(zone: Zone, name: string, client: Client): ServiceSubject[] {
+export function subjectsOfTaskName(zone: MeshZone, name: string, client: DnsClient): ServiceNameSubject[] {
   // A task knows its own name before any claim has it (rule N11).
   const own = client.tasks.find(
     ({ entry, slot, isNamed }) => !isNamed && composeName(entry.service, slot) === name,
   );
   if (own) return [{ kind: 'slot', entry: own.entry, scope: 'full', slot: lowerCase(own.slot) }];
   const entries = zone.taskNames.get(name);
-  const isOnNetworks = client.tasks.length > 0 || client.from === FROM.host;
+  const isOnNetworks = client.tasks.length > 0 || client.from === CLIENT_LOCATION.host;
   if (!entries || !isOnNetworks) return [];
   return [...entries]
     .filter((entry) => sharesNetwork(client, entry))
@@ -67,5 +67,5 @@ export function namedTasks(zone: Zone, name: string, client: Client): ServiceSub
  * True if the subject keeps its name although a task has it too. The short name of a service on none of the client's networks does not:
  * otherwise any stack with a service `db` would take the connections that are meant for `hostname: db`.
  */
-export const outranksTasks = (subject: Subject, client: Client): boolean =>
+export const outranksTaskNames = (subject: NameSubject, client: DnsClient): boolean =>
   'entry' in subject && (subject.scope !== 'bare' || sharesNetwork(client, subject.entry));

@@ -11,7 +11,7 @@ export const MIN_UDP_BYTES = 512;
 export const MAX_UDP_BYTES = 1232;
 export const MAX_TCP_BYTES = 65_535;
 
-export const FLAG = {
+export const DNS_FLAG = {
   response: 0x8000,
   authoritative: 0x0400,
   truncated: 0x0200,
@@ -41,7 +41,7 @@ export interface Edns {
   dnssecOk: boolean;
 }
 
-export interface Query {
+export interface DnsQuery {
   id: number;
   flags: number;
   /** false: the packet is cut, has trailing bytes or a broken record; the fields below are then not set */
@@ -72,11 +72,11 @@ export function writeUint32(bytes: Uint8Array, at: number, value: number): void 
 }
 
 /** Reads a query. Undefined: it must not be answered, since it is shorter than 12 bytes or itself a response. */
-export function parseQuery(packet: Uint8Array): Query | undefined {
+export function parseQuery(packet: Uint8Array): DnsQuery | undefined {
   if (packet.length < HEADER_BYTES) return undefined;
   const flags = readUint16(packet, 2);
-  if (flags & FLAG.response) return undefined;
-  const query: Query = {
+  if (flags & DNS_FLAG.response) return undefined;
+  const query: DnsQuery = {
     id: readUint16(packet, 0),
     flags,
     wellFormed: false,
@@ -94,7 +94,7 @@ export function parseQuery(packet: Uint8Array): Query | undefined {
   return query;
 }
 
-function readQuestions(packet: Uint8Array, query: Query): number | undefined {
+function readQuestions(packet: Uint8Array, query: DnsQuery): number | undefined {
   let at = HEADER_BYTES;
   for (let i = 0; i < query.questions; i++) {
     const read = readName(packet, at);
@@ -111,7 +111,7 @@ function readQuestions(packet: Uint8Array, query: Query): number | undefined {
 }
 
 /** Skips all records, and reads the one OPT record that the additional section may have. */
-function readRecords(packet: Uint8Array, start: number, query: Query): number | undefined {
+function readRecords(packet: Uint8Array, start: number, query: DnsQuery): number | undefined {
   const before = readUint16(packet, 6) + readUint16(packet, 8);
   const count = before + readUint16(packet, 10);
   let at = start;
@@ -150,10 +150,10 @@ export function setRcode(reply: Uint8Array, rcode: number): void {
 }
 
 /** Returns the reply without records and marked as truncated, so that its client uses TCP. */
-export function emptied(reply: Uint8Array): Uint8Array {
+export function truncatedReply(reply: Uint8Array): Uint8Array {
   const nameEnd = readUint16(reply, 4) === 1 ? skipName(reply, HEADER_BYTES) : undefined;
   const empty = new Uint8Array(reply.subarray(0, nameEnd === undefined ? HEADER_BYTES : nameEnd + 4));
-  empty[2]! |= FLAG.truncated >> 8;
+  empty[2]! |= DNS_FLAG.truncated >> 8;
   empty.fill(0, 6, HEADER_BYTES);
   return empty;
 }
@@ -163,9 +163,9 @@ interface ZoneName {
   prefix: Uint8Array;
 }
 /** Record data in the order of writing. A name that must not be compressed is given as bytes. */
-export type Part = Uint8Array | ZoneName;
+export type RdataPart = Uint8Array | ZoneName;
 
-export interface Writer {
+export interface DnsWriter {
   bytes: Uint8Array;
   at: number;
   limit: number;
@@ -179,11 +179,11 @@ interface WrittenRecord {
   ownerAt: number;
   type: number;
   ttlSeconds: number;
-  parts: readonly Part[];
+  parts: readonly RdataPart[];
 }
 
 /** Appends a record if it fits as a whole. Returns the position of its data, or 0. */
-export function writeRecord(writer: Writer, record: WrittenRecord): number {
+export function writeRecord(writer: DnsWriter, record: WrittenRecord): number {
   const start = writer.at;
   const domainAt = writer.domainAt;
   const dataAt = start + 12;
@@ -203,7 +203,7 @@ export function writeRecord(writer: Writer, record: WrittenRecord): number {
   return dataAt;
 }
 
-function writePart(writer: Writer, part: Part): boolean {
+function writePart(writer: DnsWriter, part: RdataPart): boolean {
   if (part instanceof Uint8Array) return writeBytes(writer, part);
   if (!writeBytes(writer, part.prefix)) return false;
   if (writer.domainAt === 0) {
@@ -216,7 +216,7 @@ function writePart(writer: Writer, part: Part): boolean {
   return true;
 }
 
-function writeBytes(writer: Writer, bytes: Uint8Array): boolean {
+function writeBytes(writer: DnsWriter, bytes: Uint8Array): boolean {
   if (writer.at + bytes.length > writer.limit) return false;
   writer.bytes.set(bytes, writer.at);
   writer.at += bytes.length;
@@ -245,6 +245,6 @@ interface Header {
 
 export function writeHeader(bytes: Uint8Array, header: Header): void {
   writeUint16(bytes, 0, header.id);
-  writeUint16(bytes, 2, FLAG.response | header.flags | (header.rcode & 0x0f));
+  writeUint16(bytes, 2, DNS_FLAG.response | header.flags | (header.rcode & 0x0f));
   for (let i = 0; i < 4; i++) writeUint16(bytes, 4 + 2 * i, header.counts[i]!);
 }

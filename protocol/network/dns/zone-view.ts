@@ -1,6 +1,6 @@
 /** The mesh in the view of the naming module and the DNS worker. It is derived from live claims, never edited. */
 
-import type { Block } from '../../base/addresses/range.ts';
+import type { IpBlock } from '../../base/addresses/range.ts';
 import type { HostId } from '../../base/identity.ts';
 
 export interface ZoneTask {
@@ -69,12 +69,12 @@ export interface ZoneService {
   /** this host's containers that are in neither list, since they start or will end soon; they ask for names too */
   clients?: [address: string, slot: string][];
   /** absent: the service has no addresses of its own */
-  addresses?: ZoneAddresses;
+  addresses?: ServiceVips;
 }
 
 /** The addresses of a service that outlive its containers (rule L3). */
-export interface ZoneAddresses {
-  block: Block;
+export interface ServiceVips {
+  block: IpBlock;
   /** what the name gives to tasks of other services: one address, one for each replica, or those of the containers */
   gives: 'service' | 'slots' | 'containers';
   slots: ZoneSlot[];
@@ -109,5 +109,5 @@ export interface ZoneDelta {
   services: [id: string, service: ZoneService | null][];
   hosts?: readonly ZoneHost[];
   /** blocks of the overlay network once this host is on it; []: it is no longer on it */
-  flat?: readonly Block[];
+  flat?: readonly IpBlock[];
 }

@@ -3,33 +3,33 @@
  * built at the first question (`lookup.ts`).
  */
 
-import type { Block } from '../../base/addresses/range.ts';
+import type { IpBlock } from '../../base/addresses/range.ts';
 import { parseSubnet, type Subnet } from '../../base/addresses/subnet.ts';
 import type { HostId } from '../../base/identity.ts';
-import { type Clients, createClients, forgetClients } from './client.ts';
-import { encodeName, isName, lowerCase, parentName } from './name.ts';
+import { type DnsClientCache, createDnsClientCache, clearDnsClients } from './client.ts';
+import { encodeName, isDnsName, lowerCase, parentName } from './name.ts';
 import {
-  agentName,
-  createOwner,
+  agentDnsName,
+  createNameOwner,
   METRICS_NAME,
-  type Owner,
-  ownedNames,
-  type ServiceEntry,
-  type Subject,
+  type NameOwner,
+  serviceDnsNames,
+  type ZoneServiceEntry,
+  type NameSubject,
 } from './owners.ts';
 import { forgetTaskNames, indexTaskNames } from './task-names.ts';
 import type { ZoneDelta, ZoneHost, ZoneService } from './zone-view.ts';
 
 /** A name exists while it has an owner or a name below it. In the second case it is an empty non-terminal (RFC 8020). */
 interface ZoneNode {
-  owners: Owner[];
+  owners: NameOwner[];
   /** number of nodes directly below; the zone's own branches count one more, so that they are never deleted */
   below: number;
 }
 
 /** A container of a service, as a client or as the owner of a reverse name. */
-export interface KnownTask {
-  entry: ServiceEntry;
+export interface TaskAtAddress {
+  entry: ZoneServiceEntry;
   address: string;
   slot: string;
   /** it runs on this host */
@@ -38,7 +38,7 @@ export interface KnownTask {
   isNamed: boolean;
 }
 
-export interface Zone {
+export interface MeshZone {
   /** lower case, without the final dot */
   readonly domain: string;
   readonly domainWire: Uint8Array;
@@ -53,32 +53,32 @@ export interface Zone {
   epoch: number;
   localSubnets: Subnet[];
   /** blocks of the overlay network; empty: this host is not on it */
-  flat: ReadonlySet<Block>;
+  flat: ReadonlySet<IpBlock>;
   nodes: Map<string, ZoneNode>;
-  services: Map<string, ServiceEntry>;
+  services: Map<string, ZoneServiceEntry>;
   hosts: Map<HostId, ZoneHost>;
   hostAddresses: Set<string>;
-  hostOwners: [name: string, owner: Owner][];
+  hostOwners: [name: string, owner: NameOwner][];
   /** tasks of this host and of the overlay network by their container's address */
-  localTasks: Map<string, KnownTask[]>;
+  localTasks: Map<string, TaskAtAddress[]>;
   /** services by the names that Docker would give their tasks */
-  taskNames: Map<string, Set<ServiceEntry>>;
+  taskNames: Map<string, Set<ZoneServiceEntry>>;
   /** clients since the last change, with their replies */
-  readonly clients: Clients;
+  readonly clients: DnsClientCache;
 }
 
 /**
  * Makes an empty zone for the mesh's domain, such as `shoal.internal`. `localSubnets` are this host's addresses as
  * CIDR or plain IPv4: loopback and the container bridges.
  */
-export function createZone(domain: string, self: HostId, localSubnets: readonly string[] = []): Zone {
+export function createMeshZone(domain: string, self: HostId, localSubnets: readonly string[] = []): MeshZone {
   const text = lowerCase(domain.replace(/\.$/, ''));
   const wire = encodeName(text);
   if (text === '' || wire === undefined)
     throw new Error(
       `"${domain}" is not a domain name: write labels of 1 to 63 characters with dots between them, such as shoal.internal`,
     );
-  const zone: Zone = {
+  const zone: MeshZone = {
     domain: text,
     domainWire: wire,
     self,
@@ -95,23 +95,23 @@ export function createZone(domain: string, self: HostId, localSubnets: readonly 
     hostOwners: [],
     localTasks: new Map(),
     taskNames: new Map(),
-    clients: createClients(),
+    clients: createDnsClientCache(),
   };
   setLocalSubnets(zone, localSubnets);
-  zone.nodes.set('', { owners: [createOwner({ kind: 'apex' })], below: 1 });
+  zone.nodes.set('', { owners: [createNameOwner({ kind: 'apex' })], below: 1 });
   for (const branch of ['tasks', 'hosts']) zone.nodes.set(branch, { owners: [], below: 1 });
-  link(zone, 'ns', createOwner({ kind: 'nameserver' }));
-  link(zone, 'dns-version', createOwner({ kind: 'version' }));
+  link(zone, 'ns', createNameOwner({ kind: 'nameserver' }));
+  link(zone, 'dns-version', createNameOwner({ kind: 'version' }));
   return zone;
 }
 
 /** Sets the local subnets. IPv6 subnets are ignored, since hosts and containers are known by IPv4 addresses. */
-export function setLocalSubnets(zone: Zone, subnets: readonly string[]): void {
+export function setLocalSubnets(zone: MeshZone, subnets: readonly string[]): void {
   zone.localSubnets = subnets.map(parseSubnet).filter((subnet) => subnet !== undefined);
-  forgetClients(zone.clients);
+  clearDnsClients(zone.clients);
 }
 
-export function applyDelta(zone: Zone, delta: ZoneDelta): void {
+export function applyDelta(zone: MeshZone, delta: ZoneDelta): void {
   if (delta.hosts !== undefined) setHosts(zone, delta.hosts);
   if (delta.flat !== undefined) {
     zone.flat = new Set(delta.flat);
@@ -119,13 +119,13 @@ export function applyDelta(zone: Zone, delta: ZoneDelta): void {
   }
   for (const [id, service] of delta.services) setService(zone, id, service);
   zone.serial = delta.serial % 2 ** 32;
-  zone.nodes.get('')!.owners = [createOwner({ kind: 'apex' })];
+  zone.nodes.get('')!.owners = [createNameOwner({ kind: 'apex' })];
   zone.loaded = true;
-  forgetClients(zone.clients);
+  clearDnsClients(zone.clients);
 }
 
 /** Returns the whole zone as one delta, for a new copy. */
-export function wholeZone(zone: Zone): ZoneDelta {
+export function zoneAsDelta(zone: MeshZone): ZoneDelta {
   const services = [...zone.services].map(([id, entry]): [string, ZoneService] => [id, entry.service]);
   return { serial: zone.serial, services, hosts: [...zone.hosts.values()], flat: [...zone.flat] };
 }
@@ -134,9 +134,9 @@ export function wholeZone(zone: Zone): ZoneDelta {
  * True if the host is known as not alive: its endpoints are never answered (rule V4). A host that is not listed yet
  * counts as alive.
  */
-export const isMasked = (zone: Zone, id: HostId): boolean => zone.hosts.get(id)?.alive === false;
+export const isZoneHostDown = (zone: MeshZone, id: HostId): boolean => zone.hosts.get(id)?.alive === false;
 
-function setService(zone: Zone, id: string, service: ZoneService | null): void {
+function setService(zone: MeshZone, id: string, service: ZoneService | null): void {
   const known = zone.services.get(id);
   if (known !== undefined) {
     forgetLocalTasks(zone, known);
@@ -149,10 +149,10 @@ function setService(zone: Zone, id: string, service: ZoneService | null): void {
   }
   const renamed = known !== undefined && !sameNames(known.service, service);
   if (renamed) removeOwners(zone, known, () => false);
-  const entry = known ?? { id, service, owners: new Map<string, Owner>() };
+  const entry = known ?? { id, service, owners: new Map<string, NameOwner>() };
   entry.service = service;
   zone.services.set(id, entry);
-  const names = ownedNames(entry);
+  const names = serviceDnsNames(entry);
   removeOwners(zone, entry, (name) => names.has(name));
   for (const [name, subject] of names) addOwner(zone, entry, name, subject);
   indexTaskNames(zone, entry);
@@ -160,7 +160,7 @@ function setService(zone: Zone, id: string, service: ZoneService | null): void {
     zone.localTasks.set(task.address, [...(zone.localTasks.get(task.address) ?? []), task]);
 }
 
-function knownTasks({ self }: Zone, entry: ServiceEntry): KnownTask[] {
+function knownTasks({ self }: MeshZone, entry: ZoneServiceEntry): TaskAtAddress[] {
   const { tasks, starting = [], clients = [] } = entry.service;
   const named = [...tasks, ...starting].flatMap(({ containerAddress: address, slot, host, flat }) =>
     address !== undefined && (host === self || flat)
@@ -179,7 +179,7 @@ const sameNames = (one: ZoneService, other: ZoneService): boolean =>
   one.stack === other.stack &&
   one.aliases?.join() === other.aliases?.join();
 
-function forgetLocalTasks(zone: Zone, entry: ServiceEntry): void {
+function forgetLocalTasks(zone: MeshZone, entry: ZoneServiceEntry): void {
   for (const { address } of knownTasks(zone, entry)) {
     const others = zone.localTasks.get(address)?.filter((task) => task.entry !== entry) ?? [];
     if (others.length > 0) zone.localTasks.set(address, others);
@@ -187,7 +187,7 @@ function forgetLocalTasks(zone: Zone, entry: ServiceEntry): void {
   }
 }
 
-function removeOwners(zone: Zone, entry: ServiceEntry, stays: (name: string) => boolean): void {
+function removeOwners(zone: MeshZone, entry: ZoneServiceEntry, stays: (name: string) => boolean): void {
   for (const [name, owner] of entry.owners) {
     if (stays(name)) continue;
     entry.owners.delete(name);
@@ -195,36 +195,36 @@ function removeOwners(zone: Zone, entry: ServiceEntry, stays: (name: string) => 
   }
 }
 
-function addOwner(zone: Zone, entry: ServiceEntry, name: string, subject: Subject): void {
+function addOwner(zone: MeshZone, entry: ZoneServiceEntry, name: string, subject: NameSubject): void {
   const known = entry.owners.get(name);
   if (known !== undefined) {
     known.sets.clear();
     return;
   }
-  const owner = createOwner(subject);
+  const owner = createNameOwner(subject);
   if (link(zone, name, owner)) entry.owners.set(name, owner);
 }
 
-function setHosts(zone: Zone, hosts: readonly ZoneHost[]): void {
+function setHosts(zone: MeshZone, hosts: readonly ZoneHost[]): void {
   for (const [name, owner] of zone.hostOwners) unlink(zone, name, owner);
   zone.hosts = new Map(hosts.map((host) => [host.id, host]));
   zone.hostAddresses = new Set(hosts.map((host) => host.address));
   zone.epoch++;
   const byName = Map.groupBy(hosts, (host) => `${lowerCase(host.name)}.hosts`);
-  const subjects = [...byName].flatMap(([name, named]): [string, Subject][] => {
+  const subjects = [...byName].flatMap(([name, named]): [string, NameSubject][] => {
     const hasAgent = named.some(({ agentAddress }) => agentAddress !== undefined);
-    const agent: [string, Subject] = [agentName(name), { kind: 'agent', hosts: named }];
+    const agent: [string, NameSubject] = [agentDnsName(name), { kind: 'agent', hosts: named }];
     return [[name, { kind: 'host', hosts: named }], ...(hasAgent ? [agent] : [])];
   });
   if (subjects.length > byName.size) subjects.push([METRICS_NAME, { kind: 'metrics' }]);
   zone.hostOwners = subjects
-    .map(([name, subject]): [string, Owner] => [name, createOwner(subject)])
+    .map(([name, subject]): [string, NameOwner] => [name, createNameOwner(subject)])
     .filter(([name, owner]) => link(zone, name, owner));
 }
 
 /** Adds an owner to a name. False: the text cannot be a name in this domain, and the service is reached by its other names. */
-function link(zone: Zone, name: string, owner: Owner): boolean {
-  if (!isName(`${name}.${zone.domain}`)) return false;
+function link(zone: MeshZone, name: string, owner: NameOwner): boolean {
+  if (!isDnsName(`${name}.${zone.domain}`)) return false;
   const node = zone.nodes.get(name);
   if (node !== undefined) {
     node.owners.push(owner);
@@ -242,7 +242,7 @@ function link(zone: Zone, name: string, owner: Owner): boolean {
   return true;
 }
 
-function unlink(zone: Zone, name: string, owner: Owner): void {
+function unlink(zone: MeshZone, name: string, owner: NameOwner): void {
   const node = zone.nodes.get(name);
   if (node === undefined) return;
   node.owners = node.owners.filter((other) => other !== owner);

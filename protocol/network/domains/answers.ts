@@ -1,19 +1,19 @@
 /** The table in which a proxy counts HTTP responses. Under load it counts a fair sample, and never an estimate (rule E11). */
 
 /** Counts the responses of one class by their form: whether they have a body, or where they redirect to. These counts never leave their host. */
-export type Forms = Record<string, number>;
-export const WITH_BODY = 'body';
-export const EMPTY = 'empty';
+export type ResponseForms = Record<string, number>;
+export const WITH_BODY_FORM = 'body';
+export const EMPTY_BODY_FORM = 'empty';
 /** The name under which all forms after the first `MAX_FORMS` count. */
-export const OTHER_FORMS = 'other';
+export const OTHER_RESPONSE_FORM = 'other';
 const MAX_FORMS = 4;
 
-export function countForm(forms: Forms, form: string, count = 1): void {
-  const name = form in forms || Object.keys(forms).length < MAX_FORMS ? form : OTHER_FORMS;
+export function countResponseForm(forms: ResponseForms, form: string, count = 1): void {
+  const name = form in forms || Object.keys(forms).length < MAX_FORMS ? form : OTHER_RESPONSE_FORM;
   forms[name] = (forms[name] ?? 0) + count;
 }
 
-export const noAnswers = () => ({
+export const emptyResponseCounts = () => ({
   /** 2xx, and also 101 and 304 */
   ok: 0,
   redirect: 0,
@@ -33,21 +33,21 @@ export const noAnswers = () => ({
   logMs: 0,
   logMsSquared: 0,
   /** those of `ok` that should have a body, by whether they have one */
-  bodies: {} as Forms,
+  bodies: {} as ResponseForms,
   /** those of `redirect`, by a hash of their target */
-  targets: {} as Forms,
+  targets: {} as ResponseForms,
 });
 
-export type Answers = ReturnType<typeof noAnswers>;
-export type AnswerClass = Exclude<keyof Answers, 'denied' | 'logMs' | 'logMsSquared' | 'bodies' | 'targets'>;
+export type StatusCounts = ReturnType<typeof emptyResponseCounts>;
+export type ResponseClass = Exclude<keyof StatusCounts, 'denied' | 'logMs' | 'logMsSquared' | 'bodies' | 'targets'>;
 /** Response counts by domain, and then by the keys of `pathPrefixKeys`. */
-export type AnswerTable = Record<string, Record<string, Answers>>;
+export type StatusCountTable = Record<string, Record<string, StatusCounts>>;
 /** The name under which all paths of a domain count. */
-export const WHOLE_DOMAIN = '';
+export const ALL_PATHS_KEY = '';
 
 export const deniesAccess = (status: number): boolean => status === 401 || status === 403;
 
-export function countAnswer(answers: Answers, answerClass: AnswerClass, ms: number): void {
+export function countResponse(answers: StatusCounts, answerClass: ResponseClass, ms: number): void {
   answers[answerClass] += 1;
   if (answerClass !== 'ok' && answerClass !== 'redirect') return;
   const logMs = Math.log(Math.max(1, ms));
@@ -55,8 +55,8 @@ export function countAnswer(answers: Answers, answerClass: AnswerClass, ms: numb
   answers.logMsSquared += logMs * logMs;
 }
 
-export function sumAnswers(counts: readonly Answers[], weight = 1): Answers {
-  const sum = noAnswers();
+export function sumStatusCounts(counts: readonly StatusCounts[], weight = 1): StatusCounts {
+  const sum = emptyResponseCounts();
   for (const count of counts) {
     sum.ok += weight * count.ok;
     sum.redirect += weight * count.redirect;
@@ -68,29 +68,29 @@ export function sumAnswers(counts: readonly Answers[], weight = 1): Answers {
     sum.none += weight * count.none;
     sum.logMs += weight * count.logMs;
     sum.logMsSquared += weight * count.logMsSquared;
-    for (const form in count.bodies) countForm(sum.bodies, form, weight * count.bodies[form]!);
-    for (const form in count.targets) countForm(sum.targets, form, weight * count.targets[form]!);
+    for (const form in count.bodies) countResponseForm(sum.bodies, form, weight * count.bodies[form]!);
+    for (const form in count.targets) countResponseForm(sum.targets, form, weight * count.targets[form]!);
   }
   return sum;
 }
 
-export const goodIn = ({ ok, redirect }: Answers): number => ok + redirect;
-export const failedIn = ({ error, gateway, stray, none }: Answers): number => error + gateway + stray + none;
-export const allIn = (answers: Answers): number => goodIn(answers) + answers.refused + failedIn(answers);
+export const goodResponses = ({ ok, redirect }: StatusCounts): number => ok + redirect;
+export const failedResponses = ({ error, gateway, stray, none }: StatusCounts): number => error + gateway + stray + none;
+export const totalResponses = (answers: StatusCounts): number => goodResponses(answers) + answers.refused + failedResponses(answers);
 
-export type Share = [part: number, all: number];
+export type Proportion = [part: number, all: number];
 
 /** Leaves out the errors that scanners cause. */
-export const failedShare = (answers: Answers): Share => [
-  failedIn(answers) - answers.stray,
-  allIn(answers) - answers.stray,
+export const failedProportion = (answers: StatusCounts): Proportion => [
+  failedResponses(answers) - answers.stray,
+  totalResponses(answers) - answers.stray,
 ];
 
-/** If a share has not changed, `riseOf` reaches this value less than once in 100,000 tries. */
-export const SIGNIFICANT = 20;
+/** If a share has not changed, `gTestOfRise` reaches this value less than once in 100,000 tries. */
+export const SIGNIFICANT_G_VALUE = 20;
 
 /** The G-test: how much better two shares explain the counts than a single one. It is 0 unless the share has risen. */
-export function riseOf([partBefore, allBefore]: Share, [part, all]: Share): number {
+export function gTestOfRise([partBefore, allBefore]: Proportion, [part, all]: Proportion): number {
   if (part * allBefore <= partBefore * all) return 0;
   const apart = logLikelihood(partBefore, allBefore) + logLikelihood(part, all);
   return 2 * (apart - logLikelihood(partBefore + part, allBefore + all));

@@ -2,11 +2,11 @@
 
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { fewOf } from '../../base/text/few-of.ts';
+import { shortList } from '../../base/text/few-of.ts';
 import { hasProxy } from '../../membership/verdict/proxies.ts';
 import { ringMembers, sortedNames } from '../../membership/verdict/view.ts';
-import { type Order, readDocument } from './documents.ts';
-import { orderOf } from './orders.ts';
+import { type AcmeOrder, readDocument } from './documents.ts';
+import { acmeOrderOf } from './orders.ts';
 
 /** After this time the CA is asked anyway, since a late host may not be in DNS. */
 const MAX_WAIT_MINUTES = 10;
@@ -28,18 +28,18 @@ type Reports = readonly { host: HostId; answer?: ProxyReport }[];
 /** Tokens and thumbprints must pass this check, since Caddy would expand placeholders and patterns in any other text. */
 export const isBase64Url = (text: string): boolean => /^[\w-]+$/.test(text);
 
-export function openChallenge(state: State, name: string): Order['challenge'] {
-  const order = orderOf(state, name);
+export function openChallenge(state: State, name: string): AcmeOrder['challenge'] {
+  const order = acmeOrderOf(state, name);
   return order?.url ? order.challenge : undefined;
 }
 
-export const hasSite = (proxy: ProxyReport, name: string): boolean =>
+export const servesDomain = (proxy: ProxyReport, name: string): boolean =>
   proxy.sites.some((site) => site.name === name);
 
 function canAnswer(state: State, name: string, proxy: ProxyReport): boolean {
   const hasToken = proxy.tokens?.includes(openChallenge(state, name)?.token ?? '') ?? true;
   return (
-    hasToken && hasSite(proxy, name) && proxy.thumbprint === readDocument(state, 'challenge')?.thumbprint
+    hasToken && servesDomain(proxy, name) && proxy.thumbprint === readDocument(state, 'challenge')?.thumbprint
   );
 }
 
@@ -54,17 +54,17 @@ function lateHosts(state: State, name: string, reports: Reports): HostId[] {
   return ringMembers(state).filter((host) => hasProxy(state, host) && !done.some((one) => one.host === host));
 }
 
-export function mayAskAuthority(state: State, name: string, reports: Reports): boolean {
+export function mayValidateChallenge(state: State, name: string, reports: Reports): boolean {
   if (!reports.some(({ answer }) => answer && canAnswer(state, name, answer))) return false;
   const waitedMs = state.wall - (openChallenge(state, name)?.since ?? state.wall);
   return waitedMs >= MAX_WAIT_MINUTES * 60_000 || lateHosts(state, name, reports).length === 0;
 }
 
 /** Names the hosts for which the order of this name waits. */
-export function waitFaults(state: State, name: string, reports: Reports): string[] {
+export function challengeWaitFaults(state: State, name: string, reports: Reports): string[] {
   const late = openChallenge(state, name)?.isPostponed ? lateHosts(state, name, reports) : [];
   if (late.length === 0) return [];
   return [
-    `the certificate order waits up to ${MAX_WAIT_MINUTES} minutes for the proxy of ${fewOf(sortedNames(state, late), 5)} to load the CA's challenge: check \`shoal status\``,
+    `the certificate order waits up to ${MAX_WAIT_MINUTES} minutes for the proxy of ${shortList(sortedNames(state, late), 5)} to load the CA's challenge: check \`shoal status\``,
   ];
 }

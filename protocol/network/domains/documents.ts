@@ -1,37 +1,37 @@
 /** Reads and stores the objects of domains: settings, the ACME account, orders and certificates. */
 
 import type { DomainSettings } from '../../base/contract/domains.ts';
-import type { DomainKind } from '../../base/contract/files.ts';
-import { AUTHORITIES, DEFAULT_PROXY_IMAGE } from '../../base/formats/domains.ts';
+import type { DomainFileKind } from '../../base/contract/files.ts';
+import { ACME_DIRECTORIES, DEFAULT_PROXY_IMAGE } from '../../base/formats/domains.ts';
 import type { Command } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';
-import { FILE_TYPES } from '../../model/objects/index.ts';
-import { read } from '../../model/objects/store.ts';
-import type { ValueOf } from '../../model/objects/type.ts';
+import { FILE_OBJECT_TYPES } from '../../model/objects/index.ts';
+import { loadObject } from '../../model/objects/store.ts';
+import type { ObjectValueOf } from '../../model/objects/type.ts';
 
-type Document<K extends DomainKind> = ValueOf<(typeof FILE_TYPES)[K]>;
-export type Order = Document<'order'>;
-export type Certificate = Document<'certificate'>;
+type Document<K extends DomainFileKind> = ObjectValueOf<(typeof FILE_OBJECT_TYPES)[K]>;
+export type AcmeOrder = Document<'order'>;
+export type TlsCertificate = Document<'certificate'>;
 
 /** Name of the documents that exist only once in a mesh. */
-export const ONLY = 'domains';
+export const SINGLETON_NAME = 'domains';
 
 /** Returns the newest version that this host can read, so that a certificate keeps serving while the rows of its successor arrive. */
-export const readDocument = <K extends DomainKind>(state: State, kind: K, name = ONLY): Document<K> | null =>
-  read<unknown>(state, FILE_TYPES[kind], name) as Document<K> | null;
+export const readDocument = <K extends DomainFileKind>(state: State, kind: K, name = SINGLETON_NAME): Document<K> | null =>
+  loadObject<unknown>(state, FILE_OBJECT_TYPES[kind], name) as Document<K> | null;
 
 /** Makes the command that stores a document. */
-export const storing = <K extends DomainKind>(kind: K, name: string, document: Document<K>): Command => ({
+export const documentCommand = <K extends DomainFileKind>(kind: K, name: string, document: Document<K>): Command => ({
   command: 'putObject',
   type: kind,
   name,
   value: document,
 });
 
-export function settingsOf(state: State): DomainSettings {
+export function domainSettings(state: State): DomainSettings {
   const set = readDocument(state, 'settings');
   return {
-    authority: set?.authority ?? AUTHORITIES.letsencrypt,
+    authority: set?.authority ?? ACME_DIRECTORIES.letsencrypt,
     root: set?.root ?? null,
     email: set?.email ?? null,
     image: set?.image ?? DEFAULT_PROXY_IMAGE,
@@ -41,11 +41,11 @@ export function settingsOf(state: State): DomainSettings {
 }
 
 /** False until the mesh has stored its image. Each proxy then keeps the image that it has (rule E9). */
-export const isImageSet = (state: State): boolean => readDocument(state, 'settings')?.image !== undefined;
+export const isProxyImageSet = (state: State): boolean => readDocument(state, 'settings')?.image !== undefined;
 
 /** Makes the command that changes some settings, and leaves the others as they are stored. */
-export const changingSettings = (state: State, changes: Partial<Document<'settings'>>): Command =>
-  storing('settings', ONLY, {
+export const domainSettingsCommand = (state: State, changes: Partial<Document<'settings'>>): Command =>
+  documentCommand('settings', SINGLETON_NAME, {
     authority: undefined,
     root: null,
     email: null,
@@ -60,7 +60,7 @@ export const changingSettings = (state: State, changes: Partial<Document<'settin
  * Returns the certificate for a domain. An operator's own certificate comes first, and so does an unexpired
  * wildcard certificate that covers the domain, unless the CA has issued the domain's own one later.
  */
-export function certificateOf(state: State, name: string): Certificate | null {
+export function certificateOf(state: State, name: string): TlsCertificate | null {
   const exact = readDocument(state, 'certificate', name);
   if (exact?.authority === null) return exact;
   const wildcard = readDocument(state, 'certificate', name.replace(/^[^.]+/, '*'));

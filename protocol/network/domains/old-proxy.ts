@@ -1,10 +1,10 @@
 /** Warns of a proxy image that is older than the default, since no upgrade of shoal replaces it (rule E9). */
 
-import { DEFAULT_CADDY, DEFAULT_PROXY_IMAGE } from '../../base/formats/domains.ts';
+import { DEFAULT_CADDY_VERSION, DEFAULT_PROXY_IMAGE } from '../../base/formats/domains.ts';
 import type { State } from '../../base/state.ts';
 import { hostBody } from '../../membership/verdict/view.ts';
-import { guardsOf } from './access/guards.ts';
-import { isImageSet, settingsOf } from './documents.ts';
+import { allRuleBindings } from './access/guards.ts';
+import { isProxyImageSet, domainSettings } from './documents.ts';
 import { proxyHosts } from './zones/hosts.ts';
 
 /** Docker's official image, with a version. A tag such as `2.11` follows that line, and counts as its newest release. */
@@ -14,7 +14,7 @@ const OFFICIAL = /^(?:docker\.io\/)?(?:library\/)?caddy:(\d+)\.(\d+)(?:\.(\d+))?
 const SAFE_FOR_ASK = '2.11.5';
 const ASK_FAULT = 'can let a visitor past an access rule with --ask (GHSA-6365-7ppr-5r92)';
 
-export const PROXY_UPDATE = `shoal domain set --image ${DEFAULT_PROXY_IMAGE}`;
+export const PROXY_UPDATE_COMMAND = `shoal domain set --image ${DEFAULT_PROXY_IMAGE}`;
 
 const rankOf = (parts: readonly (string | undefined)[]): number =>
   parts.reduce((rank, part) => rank * 1000 + Number(part ?? 999), 0);
@@ -24,11 +24,11 @@ function isBelow(image: string, version: string): boolean {
   return parts !== undefined && rankOf(parts) < rankOf(version.split('.'));
 }
 
-export const isOldProxy = (image: string): boolean => isBelow(image, DEFAULT_CADDY);
+export const isOldProxy = (image: string): boolean => isBelow(image, DEFAULT_CADDY_VERSION);
 
 /** Until the mesh has stored an image, each proxy keeps the one that it was started with. */
 function imagesOf(state: State): string[] {
-  if (isImageSet(state)) return [settingsOf(state).image];
+  if (isProxyImageSet(state)) return [domainSettings(state).image];
   const running = proxyHosts(state).flatMap((host) => hostBody(state, host)?.proxyImage ?? []);
   return running.sort();
 }
@@ -42,15 +42,15 @@ function askFault(state: State): string | null {
 export function oldProxyFault(state: State): string | null {
   const image = imagesOf(state).find(isOldProxy);
   if (image === undefined) return null;
-  const isAskUsed = guardsOf(state).some(({ value }) => value?.ask);
+  const isAskUsed = allRuleBindings(state).some(({ value }) => value?.ask);
   const general = `the proxy image ${image} has known vulnerabilities that visitors can reach`;
   return isAskUsed ? (askFault(state) ?? general) : general;
 }
 
 const withRemedy = (fault: string | null): string | null =>
-  fault === null ? null : `${fault}: \`${PROXY_UPDATE}\` replaces it, and restarts the proxies`;
+  fault === null ? null : `${fault}: \`${PROXY_UPDATE_COMMAND}\` replaces it, and restarts the proxies`;
 
 export const oldProxyText = (state: State): string | null => withRemedy(oldProxyFault(state));
 
 /** The warning for somebody who stores a rule with `--ask`, even if no service uses that rule yet. */
-export const unsafeAskText = (state: State): string | null => withRemedy(askFault(state));
+export const unsafeAskProxyWarning = (state: State): string | null => withRemedy(askFault(state));

@@ -1,8 +1,8 @@
 /** Decides which host orders the certificate of a name, and when (rules E6, E7). */
 
-import type { DomainKind } from '../../base/contract/files.ts';
-import { AUTHORITIES } from '../../base/formats/domains.ts';
-import { isDomainKind } from '../../base/formats/files.ts';
+import type { DomainFileKind } from '../../base/contract/files.ts';
+import { ACME_DIRECTORIES } from '../../base/formats/domains.ts';
+import { isDomainFileKind } from '../../base/formats/files.ts';
 import { isWildcard } from '../../base/formats/route.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
@@ -10,23 +10,23 @@ import type { Millis } from '../../base/time.ts';
 import { isTooOld } from '../../membership/verdict/level.ts';
 import { responsibleFor } from '../../membership/verdict/responsible.ts';
 import { hostState, isEverybodyHeard, knownHosts, presentHosts } from '../../membership/verdict/view.ts';
-import { isExposed } from '../../model/objects/exposed.ts';
-import { isHere } from '../../model/objects/files/content.ts';
-import { newestOf, type Version, versions } from '../../model/objects/files/versions.ts';
-import { hasKey } from '../../model/objects/keys.ts';
+import { isExposedToRemoved } from '../../model/objects/exposed.ts';
+import { isFileAvailable } from '../../model/objects/files/content.ts';
+import { newestVersion, type FileVersion, allFileVersions } from '../../model/objects/files/versions.ts';
+import { hasObjectKey } from '../../model/objects/keys.ts';
 import { isOperator } from '../../model/objects/readers.ts';
 import {
-  type Certificate,
+  type TlsCertificate,
   certificateOf,
-  isImageSet,
-  ONLY,
-  type Order,
+  isProxyImageSet,
+  SINGLETON_NAME,
+  type AcmeOrder,
   readDocument,
-  settingsOf,
+  domainSettings,
 } from './documents.ts';
 import { type Domain, domainsOf } from './routes.ts';
 import { wildcardOver } from './zones/records.ts';
-import { zoneOf } from './zones/zone.ts';
+import { publicZoneOf } from './zones/zone.ts';
 
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
@@ -58,45 +58,45 @@ const orderers = (state: State): HostId[] =>
 const isCut = (state: State): boolean => ableHosts(state).some((host) => !isPresent(state, host));
 
 /** True if other hosts could order, and this host hears none of them. */
-export const hearsNoOrderer = (state: State): boolean =>
+export const hearsNoOtherAcmeHost = (state: State): boolean =>
   isCut(state) && orderers(state).every((host) => host === state.self);
 
 /** Returns the open order for a domain at the configured CA. */
-export function orderOf(state: State, name: string): Order | null {
+export function acmeOrderOf(state: State, name: string): AcmeOrder | null {
   const order = readDocument(state, 'order', name);
-  return order?.authority === settingsOf(state).authority ? order : null;
+  return order?.authority === domainSettings(state).authority ? order : null;
 }
 
 /** After each interrupted try the next host takes over, since one host may be unable to reach the CA. */
-export function ordererOf(state: State, name: string): HostId | undefined {
-  return responsibleFor(null, orderers(state), { turn: orderOf(state, name)?.breaks ?? 0 });
+export function acmeHostFor(state: State, name: string): HostId | undefined {
+  return responsibleFor(null, orderers(state), { turn: acmeOrderOf(state, name)?.breaks ?? 0 });
 }
 
 /** True if the certificates of this name come from the CA. Only a zone can prove a wildcard. */
-export const isOrdered = (state: State, { name, isPlain }: Domain): boolean =>
+export const usesAcme = (state: State, { name, isPlain }: Domain): boolean =>
   !isPlain &&
-  (!isWildcard(name) || zoneOf(state, name) !== undefined) &&
+  (!isWildcard(name) || publicZoneOf(state, name) !== undefined) &&
   certificateOf(state, name)?.authority !== null;
 
 /** Returns the name of the certificate that is ordered for a domain. A wildcard of the mesh serves all names that it covers (rule E15). */
-export function orderedName(state: State, name: string): string {
+export function certificateName(state: State, name: string): string {
   const wildcard = wildcardOver(name);
-  if (!zoneOf(state, wildcard)) return name;
+  if (!publicZoneOf(state, wildcard)) return name;
   const isOfMesh =
     Boolean(readDocument(state, 'certificate', wildcard)?.authority) ||
-    orderOf(state, wildcard)?.fault === null ||
-    domainsOf(state).some((one) => one.name === wildcard && isOrdered(state, one));
+    acmeOrderOf(state, wildcard)?.fault === null ||
+    domainsOf(state).some((one) => one.name === wildcard && usesAcme(state, one));
   return isOfMesh ? wildcard : name;
 }
 
 /** True if a removed host has the key (rule S2). The staging CA replaces no certificate that browsers accept. */
-const isToBeReplaced = (state: State, name: string, { authority }: Certificate): boolean =>
-  authority === settingsOf(state).authority && isExposed(state, 'certificate', name);
+const isToBeReplaced = (state: State, name: string, { authority }: TlsCertificate): boolean =>
+  authority === domainSettings(state).authority && isExposedToRemoved(state, 'certificate', name);
 
 /** Unix time of the next request to the CA for this name. */
-export function dueAt(state: State, name: string): Millis {
+export function nextAcmeRequestAt(state: State, name: string): Millis {
   const certificate = certificateOf(state, name);
-  const order = orderOf(state, name);
+  const order = acmeOrderOf(state, name);
   const isContinued = order !== null && order.url !== null;
   const isKept =
     certificate !== null &&
@@ -113,12 +113,12 @@ export function dueAt(state: State, name: string): Millis {
  * Returns since when a domain has been waiting for a new certificate, once that has lasted a day. A short-lived certificate
  * counts sooner: when half of the time for its renewal has passed.
  */
-export function overdueSince(state: State, name: string): Millis | null {
+export function certificateOverdueSince(state: State, name: string): Millis | null {
   const certificate = certificateOf(state, name);
-  const order = orderOf(state, name);
+  const order = acmeOrderOf(state, name);
   // Without a record of failures the planned time counts, since no host may be able to order at all.
   const planned =
-    certificate?.authority === settingsOf(state).authority
+    certificate?.authority === domainSettings(state).authority
       ? renewalAt(state, certificate, isCut(state) && order === null)
       : null;
   // An order from the other side of a partition may have failed before the present certificate came.
@@ -133,35 +133,35 @@ export function overdueSince(state: State, name: string): Millis | null {
  * Renews when a third of the certificate's lifetime is left. While hosts are missing, waits until a ninth is
  * left, but no longer: they may be gone for good.
  */
-function renewalAt(state: State, certificate: Certificate, areHostsMissing: boolean): Millis {
+function renewalAt(state: State, certificate: TlsCertificate, areHostsMissing: boolean): Millis {
   const { notBefore, notAfter, at } = certificate;
-  const { authority } = settingsOf(state);
+  const { authority } = domainSettings(state);
   // Browsers refuse certificates of the staging CA, so a switch to staging replaces no certificate before it
   // expires.
-  if (certificate.authority !== authority) return authority === AUTHORITIES.staging ? notAfter : 0;
+  if (certificate.authority !== authority) return authority === ACME_DIRECTORIES.staging ? notAfter : 0;
   const third = (notAfter - notBefore) / 3;
   // A clock that is far ahead would find each new certificate old at once.
   return Math.max(notAfter - (areHostsMissing ? third / 3 : third), at + third);
 }
 
-function pauseAfter({ fault, tries, refusals, challenge }: Order, areHostsMissing: boolean): Millis {
+function pauseAfter({ fault, tries, refusals, challenge }: AcmeOrder, areHostsMissing: boolean): Millis {
   if (fault?.isRefusal)
     return Math.max(areHostsMissing ? HOUR : 0, REFUSAL_PAUSES[refusals - 1] ?? MAX_PAUSE);
   return tries === 0 || challenge?.isPostponed ? 0 : BREAK_PAUSE * 2 ** (tries - refusals - 1);
 }
 
 /** A short-lived certificate gets about ten tries in the last third of its lifetime, but at most one an hour. */
-const longestPause = (certificate: Certificate | null): Millis =>
+const longestPause = (certificate: TlsCertificate | null): Millis =>
   certificate
     ? Math.min(MAX_PAUSE, Math.max(HOUR, (certificate.notAfter - certificate.notBefore) / 30))
     : MAX_PAUSE;
 
 /** True if a document exists, and another host is about to send its missing pieces or its key. */
-function isOnItsWay(state: State, kind: DomainKind, name: string): boolean {
-  const id = newestOf(state.table, kind, name)?.id;
-  if (id === undefined || isHere(state, id)) return false;
+function isOnItsWay(state: State, kind: DomainFileKind, name: string): boolean {
+  const id = newestVersion(state.table, kind, name)?.id;
+  if (id === undefined || isFileAvailable(state, id)) return false;
   return orderers(state).some(
-    (host) => host !== state.self && (kind === 'settings' || hasKey(state, id, host)),
+    (host) => host !== state.self && (kind === 'settings' || hasObjectKey(state, id, host)),
   );
 }
 
@@ -170,47 +170,47 @@ const mayAct = (state: State): boolean =>
 
 const orderedNames = (state: State): Set<string> =>
   new Set(
-    domainsOf(state).flatMap((domain) => (isOrdered(state, domain) ? orderedName(state, domain.name) : [])),
+    domainsOf(state).flatMap((domain) => (usesAcme(state, domain) ? certificateName(state, domain.name) : [])),
   );
 
 /** Returns the names for which this host is to ask the CA now, the longest overdue first. */
-export function dueNames(state: State): string[] {
+export function dueCertificateNames(state: State): string[] {
   if (!mayAct(state)) return [];
   const isAwaited = (name: string): boolean =>
     [name, name.replace(/^[^.]+/, '*')].some((one) => isOnItsWay(state, 'certificate', one)) ||
     isOnItsWay(state, 'order', name) ||
-    isOnItsWay(state, 'account', ONLY) ||
-    isOnItsWay(state, 'settings', ONLY);
+    isOnItsWay(state, 'account', SINGLETON_NAME) ||
+    isOnItsWay(state, 'settings', SINGLETON_NAME);
   return [...orderedNames(state)]
-    .filter((name) => ordererOf(state, name) === state.self)
-    .map((name) => ({ name, at: dueAt(state, name) }))
+    .filter((name) => acmeHostFor(state, name) === state.self)
+    .map((name) => ({ name, at: nextAcmeRequestAt(state, name) }))
     .filter(({ name, at }) => at <= state.wall && !isAwaited(name))
     .sort((a, b) => a.at - b.at)
     .map(({ name }) => name);
 }
 
 /** True on the one host that is to replace an account whose key a removed host has (rule S2). */
-export const mayReplaceAccount = (state: State): boolean =>
-  isExposed(state, 'account', ONLY) && mayAct(state) && responsibleFor(null, orderers(state)) === state.self;
+export const mayReplaceAcmeAccount = (state: State): boolean =>
+  isExposedToRemoved(state, 'account', SINGLETON_NAME) && mayAct(state) && responsibleFor(null, orderers(state)) === state.self;
 
 /** True on the one host that tidies up, and only while it hears all operator hosts. */
 const tidiesUp = (state: State): boolean =>
   mayAct(state) && !isCut(state) && responsibleFor(null, orderers(state)) === state.self;
 
 /** True if the mesh has domains but no stored image, and this host is the one to store it (rule E9). */
-export const mayPinImage = (state: State): boolean =>
-  !isImageSet(state) &&
+export const mayPinProxyImage = (state: State): boolean =>
+  !isProxyImageSet(state) &&
   state.network.backends.size > 0 &&
   tidiesUp(state) &&
   knownHosts(state).every((host) => ['alive', 'left'].includes(hostState(state, host))) &&
-  !isOnItsWay(state, 'settings', ONLY);
+  !isOnItsWay(state, 'settings', SINGLETON_NAME);
 
 /**
  * Returns the documents of former domains that this host is to remove. A certificate stays while it is valid,
  * in case its domain returns.
  */
-export function spentDocuments(state: State): Version[] {
-  const documents = versions(state.table).filter(({ kind }) => isDomainKind(kind));
+export function obsoleteAcmeDocuments(state: State): FileVersion[] {
+  const documents = allFileVersions(state.table).filter(({ kind }) => isDomainFileKind(kind));
   if (documents.length === 0 || !tidiesUp(state)) return [];
   const used = new Set([...domainsOf(state).map(({ name }) => name), ...orderedNames(state)]);
   return documents.filter(({ kind, name }) => {

@@ -7,7 +7,7 @@ export interface PathCount {
 }
 
 /** A proxy remembers this many paths, and forgets those that have had no request for the longest time. */
-export const MAX_PATHS = 2_000;
+export const MAX_TRACKED_PATHS = 2_000;
 const MAX_PATH_LENGTH = 120;
 /** Enough for `/api/v1/orders`. */
 const MAX_SEGMENTS = 3;
@@ -20,7 +20,7 @@ export const withoutIds = (path: string): string =>
     .join('/');
 
 /** Returns the keys under which a request is counted, such as `GET /orders` and `GET /orders/#` for `/orders/17`. */
-export function pathStarts(method: string, path: string): string[] {
+export function pathPrefixKeys(method: string, path: string): string[] {
   const segments = withoutIds(path).split('/').filter(Boolean).slice(0, MAX_SEGMENTS);
   const starts = segments.map((_, last) => segments.slice(0, last + 1).join('/'));
   const names = (starts.length > 0 ? starts : ['']).map((start) => `${method} /${start}`);
@@ -30,7 +30,7 @@ export function pathStarts(method: string, path: string): string[] {
     .filter((name) => name.length <= MAX_PATH_LENGTH);
 }
 
-export function sumOf(counts: readonly PathCount[]): PathCount {
+export function sumPathCounts(counts: readonly PathCount[]): PathCount {
   const sum = { good: 0, failed: 0 };
   for (const { good, failed } of counts) {
     sum.good += good;
@@ -39,11 +39,11 @@ export function sumOf(counts: readonly PathCount[]): PathCount {
   return sum;
 }
 
-export const MIN_FAILURES = 5;
+export const MIN_PATH_FAILURES = 5;
 /** The fewest requests of which five failures are the majority. */
-export const MIN_RECENT_REQUESTS = 2 * MIN_FAILURES - 1;
+export const MIN_RECENT_REQUESTS = 2 * MIN_PATH_FAILURES - 1;
 
 /** At most one request in five fails. A path that fails more often would fail most of them now and then by chance. */
 export const isWorking = ({ good, failed }: PathCount): boolean => good > 0 && good >= 4 * failed;
 
-export const isFailing = ({ good, failed }: PathCount): boolean => failed >= MIN_FAILURES && failed > good;
+export const isPathFailing = ({ good, failed }: PathCount): boolean => failed >= MIN_PATH_FAILURES && failed > good;

@@ -2,15 +2,15 @@
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { isProxyPort } from '../../model/services/published.ts';
-import { sharedPortsOf } from '../../model/services/read.ts';
+import { ingressPortsOf } from '../../model/services/read.ts';
 
-export const proxyPortOf = (spec: ServiceSpec): number | undefined =>
-  sharedPortsOf(spec).find(({ PublishedPort, Protocol }) => isProxyPort(PublishedPort, Protocol))
+export const proxyPortTakenBy = (spec: ServiceSpec): number | undefined =>
+  ingressPortsOf(spec).find(({ PublishedPort, Protocol }) => isProxyPort(PublishedPort, Protocol))
     ?.PublishedPort;
 
-export function portsFault(all: readonly ServiceSpec[]): string | null {
-  const holder = all.find((one) => proxyPortOf(one) !== undefined);
+export function proxyPortsFault(all: readonly ServiceSpec[]): string | null {
+  const holder = all.find((one) => proxyPortTakenBy(one) !== undefined);
   return holder
-    ? `domains need port ${proxyPortOf(holder)}, which belongs to service ${holder.Name}: deploy that with another port first`
+    ? `domains need port ${proxyPortTakenBy(holder)}, which belongs to service ${holder.Name}: deploy that with another port first`
     : null;
 }

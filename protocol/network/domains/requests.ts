@@ -1,26 +1,26 @@
 /** The tests that tell whether the requests for a domain fail at one proxy. Each count is of one second (rules C29, E11). */
 
 import {
-  type Answers,
-  allIn,
-  failedIn,
-  failedShare,
-  goodIn,
-  riseOf,
-  type Share,
-  SIGNIFICANT,
-  sumAnswers,
+  type StatusCounts,
+  totalResponses,
+  failedResponses,
+  failedProportion,
+  goodResponses,
+  gTestOfRise,
+  type Proportion,
+  SIGNIFICANT_G_VALUE,
+  sumStatusCounts,
 } from './answers.ts';
 
 /** Returns the fewest of the newest counts whose sizes add up to `enough`. */
-function newest(counts: readonly Answers[], sizeOf: (count: Answers) => number, enough: number): Answers[] {
+function newest(counts: readonly StatusCounts[], sizeOf: (count: StatusCounts) => number, enough: number): StatusCounts[] {
   let first = counts.length;
   for (let size = 0; first > 0 && size < enough; first--) size += sizeOf(counts[first - 1]!);
   return counts.slice(first);
 }
 
-const errorsOfTasks = (count: Answers): number => failedIn(count) - count.none;
-const answersOfTasks = (count: Answers): number => goodIn(count) + errorsOfTasks(count);
+const errorsOfTasks = (count: StatusCounts): number => failedResponses(count) - count.none;
+const answersOfTasks = (count: StatusCounts): number => goodResponses(count) + errorsOfTasks(count);
 
 /** A domain is judged by about this many of its latest requests. */
 const RECENT_REQUESTS = 20;
@@ -35,27 +35,27 @@ const RECOVERED_RUN = 8;
 /** A domain that has failed in most of so many seconds with requests needs no other proof. */
 const LASTING_SECONDS = 120;
 
-const areMostlyBad = (seconds: readonly Answers[]): boolean =>
-  seconds.filter((count) => failedIn(count) > allIn(count) * FAILING_SHARE).length > seconds.length / 2;
+const areMostlyBad = (seconds: readonly StatusCounts[]): boolean =>
+  seconds.filter((count) => failedResponses(count) > totalResponses(count) * FAILING_SHARE).length > seconds.length / 2;
 
 /** Looks only at the latest requests, whatever is usual for the domain. */
-export function areLatestFailing(counts: readonly Answers[], wasFailing: boolean): boolean {
-  const recent = sumAnswers(newest(counts, allIn, RECENT_REQUESTS));
+export function areLatestFailing(counts: readonly StatusCounts[], wasFailing: boolean): boolean {
+  const recent = sumStatusCounts(newest(counts, totalResponses, RECENT_REQUESTS));
   const toleratedShare = wasFailing ? RECOVERED_SHARE : FAILING_SHARE;
-  return allIn(recent) >= MIN_REQUESTS && failedIn(recent) > allIn(recent) * toleratedShare;
+  return totalResponses(recent) >= MIN_REQUESTS && failedResponses(recent) > totalResponses(recent) * toleratedShare;
 }
 
 /** True if the domain's requests are failing. Only the last `own` counts are judged; the earlier ones show what is usual for the domain. */
-export function isMostlyFailing(counts: readonly Answers[], own: number, wasFailing: boolean): boolean {
+export function isDomainFailing(counts: readonly StatusCounts[], own: number, wasFailing: boolean): boolean {
   if (own === 0 || !areLatestFailing(counts.slice(-own), wasFailing)) return false;
-  if (newest(counts, answersOfTasks, RECOVERED_RUN).every((count) => failedIn(count) === 0)) return false;
+  if (newest(counts, answersOfTasks, RECOVERED_RUN).every((count) => failedResponses(count) === 0)) return false;
   if (wasFailing) return true;
   const seconds = counts.slice(-LASTING_SECONDS);
   if (areMostlyBad(seconds) && areMostlyBad(seconds.slice(-own))) return true;
-  const latest = newest(counts.slice(-own), allIn, RECENT_REQUESTS);
-  const recent = sumAnswers(latest);
-  const usual = sumAnswers(counts.slice(0, -latest.length));
-  return riseOf(failedShare(usual), failedShare(recent)) >= SIGNIFICANT;
+  const latest = newest(counts.slice(-own), totalResponses, RECENT_REQUESTS);
+  const recent = sumStatusCounts(latest);
+  const usual = sumStatusCounts(counts.slice(0, -latest.length));
+  return gTestOfRise(failedProportion(usual), failedProportion(recent)) >= SIGNIFICANT_G_VALUE;
 }
 
 /** What tasks answered before an update. */
@@ -66,18 +66,18 @@ interface Baseline {
 
 const RECENT_ANSWERS = 30;
 
-const errorShareOf = (count: Answers): number => errorsOfTasks(count) / Math.max(1, answersOfTasks(count));
+const errorShareOf = (count: StatusCounts): number => errorsOfTasks(count) / Math.max(1, answersOfTasks(count));
 
-export function baselineOf(counts: readonly Answers[]): Baseline {
-  const total = sumAnswers(counts);
-  const recent = sumAnswers(newest(counts, answersOfTasks, RECENT_ANSWERS));
+export function baselineOf(counts: readonly StatusCounts[]): Baseline {
+  const total = sumStatusCounts(counts);
+  const recent = sumStatusCounts(newest(counts, answersOfTasks, RECENT_ANSWERS));
   // If errors began shortly before the update, it may be meant to fix them and must not be blamed for them.
   const errorShare = Math.max(errorShareOf(total), errorShareOf(recent));
   return { answers: answersOfTasks(total), errorShare };
 }
 
 /** What tasks, old and new, have answered since the first new task began to serve. */
-export interface Trial {
+export interface TrialCounts {
   answers: number;
   errors: number;
   /** an estimate from the share of the serving tasks that are new */
@@ -92,17 +92,17 @@ const MIN_EXTRA_ERRORS = 5;
 const MIN_EXTRA_ERROR_SHARE = 0.2;
 
 /** True if the new tasks fail more requests than the baseline and chance can explain. */
-export function failsRequests(baseline: Baseline, trial: Trial): boolean {
+export function failsMoreThanBaseline(baseline: Baseline, trial: TrialCounts): boolean {
   if (trial.secondsWithErrors < MIN_SECONDS_WITH_ERRORS) return false;
   const expectedErrors = baseline.errorShare * trial.answers;
   const extraErrors = trial.errors - expectedErrors;
   if (extraErrors < MIN_EXTRA_ERRORS) return false;
   if (extraErrors < MIN_EXTRA_ERROR_SHARE * trial.answersOfNewTasks) return false;
-  const before: Share = [baseline.errorShare * baseline.answers, baseline.answers];
-  return riseOf(before, [trial.errors, trial.answers]) >= SIGNIFICANT;
+  const before: Proportion = [baseline.errorShare * baseline.answers, baseline.answers];
+  return gTestOfRise(before, [trial.errors, trial.answers]) >= SIGNIFICANT_G_VALUE;
 }
 
-export function verdictText(domain: string, baseline: Baseline, trial: Trial): string {
+export function failedTrialMessage(domain: string, baseline: Baseline, trial: TrialCounts): string {
   const percentBefore = Math.round(baseline.errorShare * 100);
   return `${trial.errors} of ${trial.answers} requests for ${domain} failed with the new release, and ${percentBefore} % before`;
 }

@@ -6,14 +6,14 @@ import { hasProxy } from '../../membership/verdict/proxies.ts';
 import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
 import { domainsOf } from './routes.ts';
-import { cachedMs, publicAddressesOf } from './zones/hosts.ts';
-import { memoryOfZone, zonesOf } from './zones/zone.ts';
+import { dnsCacheLeftMs, publicAddressesOf } from './zones/hosts.ts';
+import { publicZoneMemory, publicZones } from './zones/zone.ts';
 
 /** Load balancers commonly drop a host after three failed checks, ten seconds apart. */
 const BALANCER_MS = 30_000;
 
 /** `sinceMs`: for how long the health URL has failed. */
-export function mayGetVisitors(state: State, sinceMs: Millis): boolean {
+export function mayStillGetVisitors(state: State, sinceMs: Millis): boolean {
   if (!hasProxy(state, state.self) || domainsOf(state).length === 0) return false;
   const others = liveHosts(state).filter((host) => hasProxy(state, host) && !isShuttingDown(state, host));
   if (others.length === 0) return false;
@@ -21,6 +21,6 @@ export function mayGetVisitors(state: State, sinceMs: Millis): boolean {
   // An address that another host shares, as that of a router, stays in DNS.
   const staying = others.flatMap((host) => publicAddressesOf(state, host));
   if (publicAddressesOf(state, state.self).every((address) => staying.includes(address))) return false;
-  const memories = zonesOf(state).flatMap((zone) => memoryOfZone(state, zone) ?? []);
-  return memories.some((memory) => cachedMs(state, memory, state.self) !== 0);
+  const memories = publicZones(state).flatMap((zone) => publicZoneMemory(state, zone) ?? []);
+  return memories.some((memory) => dnsCacheLeftMs(state, memory, state.self) !== 0);
 }

@@ -2,18 +2,18 @@
 
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { type Check, flag, list, object, optional, text } from '../../base/wire/shape.ts';
+import { type Validator, flag, list, object, optional, text } from '../../base/wire/shape.ts';
 import { strainText } from '../../base/words/strain.ts';
-import { overloadOf } from '../../membership/verdict/condition.ts';
+import { overloadStrains } from '../../membership/verdict/condition.ts';
 import { hostName, hostState } from '../../membership/verdict/view.ts';
-import type { Rule } from '../../model/objects/types/access.ts';
-import { type Remembered, readDuty } from '../../rows/records/duty.ts';
+import type { StoredAccessRule } from '../../model/objects/types/access.ts';
+import { type DutyMemorySpec, readDuty } from '../../rows/records/duty.ts';
 
-export type Ask = NonNullable<Rule['ask']>;
+export type AuthService = NonNullable<StoredAccessRule['ask']>;
 
 export const MAX_VISIT_FAULTS = 50;
 
-export const MAX_LATE_HOSTS = 10;
+export const MAX_TIMED_OUT_HOSTS = 10;
 
 interface Fault {
   name: string;
@@ -23,55 +23,55 @@ interface Fault {
   lateHosts?: HostId[] | undefined;
 }
 
-const faultShape: Check<Fault> = object({
+const faultShape: Validator<Fault> = object({
   name: text(300),
   fault: text(800),
   isForAnyName: optional(flag),
-  lateHosts: optional(list(text(40), MAX_LATE_HOSTS)),
+  lateHosts: optional(list(text(40), MAX_TIMED_OUT_HOSTS)),
 });
 const shape = object({ faults: list(faultShape, MAX_VISIT_FAULTS) });
-export type VisitMemory = ReturnType<typeof shape>;
+export type TestVisitMemory = ReturnType<typeof shape>;
 
-export const VISIT: Remembered<VisitMemory> = { type: 'visit', shape };
+export const TEST_VISIT_DUTY: DutyMemorySpec<TestVisitMemory> = { type: 'visit', shape };
 
 type Visited = 'domains' | 'sign-in';
 
 const allFaults = (state: State, subject: Visited): Fault[] =>
-  readDuty(state.table, VISIT, { name: subject, id: '' })?.memory?.faults ?? [];
+  readDuty(state.table, TEST_VISIT_DUTY, { name: subject, id: '' })?.memory?.faults ?? [];
 
 const faultsOf = (state: State, subject: Visited, name: string): Fault[] =>
   allFaults(state, subject).filter((one) => one.name === name);
 
-export const visitFault = (state: State, subject: Visited, name: string): string | null =>
+export const testVisitFault = (state: State, subject: Visited, name: string): string | null =>
   faultsOf(state, subject, name)[0]?.fault ?? null;
 
 /** Returns the hosts at which requests for a domain time out, if all of them are alive and nothing else went wrong. */
-export function overloadedFor(state: State, name: string): HostId[] {
+export function hostsTimingOutFor(state: State, name: string): HostId[] {
   const hosts = faultsOf(state, 'domains', name)[0]?.lateHosts ?? [];
   return hosts.every((host) => hostState(state, host) === 'alive') ? hosts : [];
 }
 
 export function overloadText(state: State, host: HostId): string {
-  const strain = overloadOf(state, host);
+  const strain = overloadStrains(state, host);
   if (strain.length > 0) return `${hostName(state, host)} is ${strainText(strain)}`;
   return `${hostName(state, host)} may be overloaded, or a firewall may drop TCP 80 or 443`;
 }
 
-export const hasTimeouts = (state: State): boolean =>
+export const hasVisitTimeouts = (state: State): boolean =>
   allFaults(state, 'domains').some(({ lateHosts }) => lateHosts);
 
 /** Says why visitors do not reach the proxies of a domain. */
 export function domainVisitFault(state: State, name: string): string | null {
-  const [overloaded] = overloadedFor(state, name);
+  const [overloaded] = hostsTimingOutFor(state, name);
   if (overloaded) return `requests time out, and ${overloadText(state, overloaded)}`;
-  return visitFault(state, 'domains', name);
+  return testVisitFault(state, 'domains', name);
 }
 
 /** True if the sign-in service admits strangers at every name. One that admits them only at some names may do so on purpose, and still protects the others. */
-export const admitsEverybody = (state: State, ask: Ask): boolean =>
-  ask.mustRefuse === true && faultsOf(state, 'sign-in', askText(ask)).some((one) => one.isForAnyName);
+export const authAdmitsEverybody = (state: State, ask: AuthService): boolean =>
+  ask.mustRefuse === true && faultsOf(state, 'sign-in', authServiceText(ask)).some((one) => one.isForAnyName);
 
-export const askText = ({ service, port, path }: Ask): string => `${service}:${port}${path}`;
+export const authServiceText = ({ service, port, path }: AuthService): string => `${service}:${port}${path}`;
 
 /** Replaces `_` in the service's name, since Django, and with it Authentik, refuses a `Host` with `_`. */
-export const askedHost = ({ service, port }: Ask): string => `${service.replaceAll('_', '-')}:${port}`;
+export const authHostHeader = ({ service, port }: AuthService): string => `${service.replaceAll('_', '-')}:${port}`;

@@ -1,12 +1,12 @@
 /** Allocates the addresses of this host's block, and remembers across reboots who had each one. A host with old rules may send to an address long after its container has ended, so the address goes to another service as late as possible (rule L8). */
 import type { ClaimEntry } from '../../auction/claims/order.ts';
-import { addressIn, type Block, blockWith } from '../../base/addresses/range.ts';
+import { addressIn, type IpBlock, ipBlockOf } from '../../base/addresses/range.ts';
 import { hash32 } from '../../base/random.ts';
 import { type Slot, slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { writesVolumes } from '../../model/volumes/of-slot.ts';
 import { type ClaimBody, isReleased } from '../../rows/records/claim.ts';
-import type { GuestBody } from '../../rows/records/lease.ts';
+import type { GuestContainerRecord } from '../../rows/records/lease.ts';
 import { claimsOfOrigin } from '../../rows/records/table.ts';
 import { ownGuests } from './guests.ts';
 
@@ -17,21 +17,21 @@ const NOBODY = 0;
 const LATE_START_MS = 60_000;
 
 /** The replicas of a service share their addresses, unless each may have data of its own. */
-export function taskOwner(state: State, slot: Slot): number {
+export function taskAddressOwner(state: State, slot: Slot): number {
   const service = state.services.get(slotService(slot));
   return hash32(service && writesVolumes(service) ? slot : slotService(slot));
 }
 
-export const guestOwner = ({ names }: Pick<GuestBody, 'names'>): number => hash32(`guest ${names[0]}`);
+export const guestAddressOwner = ({ names }: Pick<GuestContainerRecord, 'names'>): number => hash32(`guest ${names[0]}`);
 
 /** Takes the wanted address, else a former one of the owner, else one never used, else the one unused for longest. Those of stopped containers, and of tasks between two containers, come last (rules C70, L14). Null: all are in use. */
 export function takeAddress(
   state: State,
-  block: Block,
+  block: IpBlock,
   owner: number,
   wanted?: string | null,
 ): string | null {
-  const { owners, used } = noteOwners(state, block);
+  const { owners, used } = refreshAddressOwners(state, block);
   const resting = Object.keys(owners).filter((address) => !used.has(address));
   const kept = new Set(claimsOfOrigin(state.table, state.self).map(({ body }) => body.kept?.address));
   const busySlots = new Set([...state.local.work.values()].map(({ slot }) => slot));
@@ -51,14 +51,14 @@ export function takeAddress(
 export function lastAddress(state: State, slot: Slot): string | undefined {
   const { lastSlots = {}, addresses = {} } = state.meta;
   return Object.keys(lastSlots).find(
-    (one) => lastSlots[one] === slot && addresses[one] === taskOwner(state, slot),
+    (one) => lastSlots[one] === slot && addresses[one] === taskAddressOwner(state, slot),
   );
 }
 
 /** Returns the last address of this claim's slot, once no other container has it or may get it (rule L14). */
-export function formerAddress(state: State, block: Block, { row }: ClaimEntry): string | undefined {
+export function reusableAddress(state: State, block: IpBlock, { row }: ClaimEntry): string | undefined {
   const address = lastAddress(state, row.id);
-  if (!address || blockWith(address) !== block) return undefined;
+  if (!address || ipBlockOf(address) !== block) return undefined;
   const { containers, work } = state.local;
   const isOther = (slot: Slot, generation: string): boolean => slot !== row.id || generation !== row.group;
   const starting = [...work.values()].filter(
@@ -81,13 +81,13 @@ function mayStart(state: State, body: ClaimBody): boolean {
 }
 
 /** Remembers each slot's latest address. This forces no write to disk, since the claim of a new container is stored anyway. */
-function noteLastSlots({ meta, local }: State, block: Block): void {
+function noteLastSlots({ meta, local }: State, block: IpBlock): void {
   const bySlot = new Map<Slot, string>();
   for (const { claim, address } of local.containers.values()) {
-    if (address && blockWith(address) === block) bySlot.set(splitClaimId(claim).slot, address);
+    if (address && ipBlockOf(address) === block) bySlot.set(splitClaimId(claim).slot, address);
   }
   const ended = Object.entries(meta.lastSlots ?? {}).filter(
-    ([address, slot]) => !bySlot.has(slot) && blockWith(address) === block,
+    ([address, slot]) => !bySlot.has(slot) && ipBlockOf(address) === block,
   );
   const running = [...bySlot].map(([slot, address]) => [address, slot]);
   meta.lastSlots = Object.fromEntries([...ended, ...running]);
@@ -103,12 +103,12 @@ function setOwner({ meta, out }: State, address: string, owner: number): void {
 }
 
 /** Moves the addresses in use to the end of the order, and learns the owners of those that an older version gave out. */
-export function noteOwners(state: State, block: Block) {
+export function refreshAddressOwners(state: State, block: IpBlock) {
   noteLastSlots(state, block);
   const known = state.meta.addresses ?? {};
   const used = usedAddresses(state, block, known);
   const resting = Object.entries(known).filter(
-    ([address]) => !used.has(address) && blockWith(address) === block,
+    ([address]) => !used.has(address) && ipBlockOf(address) === block,
   );
   const owners = Object.fromEntries([...resting, ...used]);
   state.meta.addresses = owners;
@@ -116,20 +116,20 @@ export function noteOwners(state: State, block: Block) {
   return { owners, used };
 }
 
-function usedAddresses(state: State, block: Block, known: Record<string, number>): Map<string, number> {
+function usedAddresses(state: State, block: IpBlock, known: Record<string, number>): Map<string, number> {
   const used = new Map<string, number>();
   const note = (address: string | null | undefined, owner: number): void => {
-    if (address && blockWith(address) === block) used.set(address, owner);
+    if (address && ipBlockOf(address) === block) used.set(address, owner);
   };
   // A claim may name the address of another task, whose network it shares.
   const claim = (address: string | null | undefined, slot: Slot): void =>
-    note(address, known[address ?? ''] ?? taskOwner(state, slot));
+    note(address, known[address ?? ''] ?? taskAddressOwner(state, slot));
   for (const { row, body } of claimsOfOrigin(state.table, state.self)) {
     if (!isReleased(body) || mayStart(state, body)) claim(body.address, row.id);
   }
   for (const { address, slot } of state.local.work.values()) claim(address, slot);
   for (const seen of state.local.containers.values())
-    note(seen.address, taskOwner(state, splitClaimId(seen.claim).slot));
-  for (const guest of ownGuests(state)) note(guest.address, guestOwner(guest));
+    note(seen.address, taskAddressOwner(state, splitClaimId(seen.claim).slot));
+  for (const guest of ownGuests(state)) note(guest.address, guestAddressOwner(guest));
   return used;
 }

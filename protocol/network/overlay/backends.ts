@@ -5,7 +5,7 @@
 import { hash32 } from '../../base/random.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { type Entry, noteTarget } from './entries.ts';
+import { type IngressPort, setTargetPort } from './ingress-ports.ts';
 
 /** One port of a service that has domains. */
 export interface Backend {
@@ -21,7 +21,7 @@ export interface Backend {
 }
 
 /** A backend as the kernel has it. */
-export interface LocalBackend extends Pick<Entry, 'targets'> {
+export interface LocalBackend extends Pick<IngressPort, 'targets'> {
   /** the beginning of ten local addresses: `127.130.7.12` stands for 127.130.7.120 to 127.130.7.129 */
   prefix: string;
   /** port of the containers, and their addresses */
@@ -86,7 +86,7 @@ function tasksAt(endpoints: string[], target: number): Omit<LocalBackend, 'prefi
   for (const endpoint of endpoints) {
     const [address = '', port] = endpoint.split(':');
     tasks.to.push(address);
-    if (Number(port) !== target) noteTarget(tasks, address, Number(port));
+    if (Number(port) !== target) setTargetPort(tasks, address, Number(port));
   }
   return tasks;
 }

@@ -3,11 +3,11 @@
 import type { HostEncryption } from '../../base/contract/encryption.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { fewOf } from '../../base/text/few-of.ts';
-import { INSTALL_TEXT } from '../../base/words/encryption.ts';
+import { shortList } from '../../base/text/few-of.ts';
+import { INSTALL_WIREGUARD_ADVICE } from '../../base/words/encryption.ts';
 import { refuseWhileTooOld } from '../../membership/verdict/level.ts';
-import { hostState, presentHosts, sortedNames, viewOf } from '../../membership/verdict/view.ts';
-import { leasesOf } from '../../model/leases.ts';
+import { hostState, presentHosts, sortedNames, membershipView } from '../../membership/verdict/view.ts';
+import { blockLeasesOf } from '../../model/leases.ts';
 import { isEncrypted } from './encrypted.ts';
 import { pairEncryption, wireGuardOf } from './encryption.ts';
 
@@ -23,8 +23,8 @@ interface Changeover {
 /** Cache by the view, since the work grows with the square of the hosts. */
 const known = new WeakMap<object, { leaseChanges: number; changeover: Changeover }>();
 
-export function changeoverOf(state: State): Changeover {
-  const [view, isOn, { leaseChanges }] = [viewOf(state), isEncrypted(state), state.table];
+export function encryptionProgress(state: State): Changeover {
+  const [view, isOn, { leaseChanges }] = [membershipView(state), isEncrypted(state), state.table];
   const cached = known.get(view);
   if (cached?.leaseChanges === leaseChanges && cached.changeover.isOn === isOn) return cached.changeover;
   const members = presentHosts(state);
@@ -45,32 +45,32 @@ export function changeoverOf(state: State): Changeover {
 }
 
 export function hostEncryption(state: State, host: HostId): HostEncryption {
-  const { isOn, unable, open } = changeoverOf(state);
+  const { isOn, unable, open } = encryptionProgress(state);
   const end = wireGuardOf(state, host);
   const wireGuard = end ? (end.isKernel ? 'kernel' : 'wireguard-go') : null;
   if (isOn && unable.includes(host)) return { wireGuard, traffic: 'cut-off' };
   return { wireGuard, traffic: open.has(host) ? 'mixed' : isOn ? 'encrypted' : 'plain' };
 }
 
-export const namesOf = (state: State, hosts: readonly HostId[]): string => fewOf(sortedNames(state, hosts));
+export const listHostNames = (state: State, hosts: readonly HostId[]): string => shortList(sortedNames(state, hosts));
 
 /** Says in one line why these hosts cannot encrypt, and what to do. Null: there is no such host. */
-export function unableText(state: State, hosts: readonly HostId[]): string | null {
+export function cannotEncryptText(state: State, hosts: readonly HostId[]): string | null {
   const causeOf = (host: HostId): string => {
     if (hostState(state, host) === 'failed')
       return 'failed, and did not support encryption when last seen: start or remove each such host';
-    if (!leasesOf(state).of.get(host)?.settled)
+    if (!blockLeasesOf(state).of.get(host)?.settled)
       return 'no overlay network yet: start its agent without `--network none`, or see its problems in `shoal doctor`';
-    return leasesOf(state).of.get(host)?.obstacle ?? `no WireGuard: ${INSTALL_TEXT}`;
+    return blockLeasesOf(state).of.get(host)?.obstacle ?? `no WireGuard: ${INSTALL_WIREGUARD_ADVICE}`;
   };
   const lines = [...new Set(hosts.map(causeOf))].map((cause) => {
     const meant = hosts.filter((host) => causeOf(host) === cause);
-    return `${namesOf(state, meant)} ${meant.length > 1 ? 'have' : 'has'} ${cause}`;
+    return `${listHostNames(state, meant)} ${meant.length > 1 ? 'have' : 'has'} ${cause}`;
   });
   return lines.join('; ') || null;
 }
 
 /** Returns why encryption cannot be turned on now, or null. */
-export const obstacleOf = (state: State): string | null =>
+export const whyCannotEncrypt = (state: State): string | null =>
   refuseWhileTooOld(state, 'encryption cannot be turned on')?.message ??
-  unableText(state, changeoverOf(state).unable);
+  cannotEncryptText(state, encryptionProgress(state).unable);

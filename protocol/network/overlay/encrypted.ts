@@ -1,8 +1,8 @@
 /** Reads the mesh's setting for encryption between hosts. */
 
 import type { State } from '../../base/state.ts';
-import { read } from '../../model/objects/store.ts';
-import { encryption, OVERLAY } from '../../model/objects/types/encryption.ts';
+import { loadObject } from '../../model/objects/store.ts';
+import { encryptionType, ENCRYPTION_NAME } from '../../model/objects/types/encryption.ts';
 
 /** True if an operator has turned encryption on. Pairs of hosts may still be changing over. */
-export const isEncrypted = (state: State): boolean => read(state, encryption, OVERLAY)?.isOn === true;
+export const isEncrypted = (state: State): boolean => loadObject(state, encryptionType, ENCRYPTION_NAME)?.isOn === true;

@@ -5,12 +5,12 @@
 
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { leasesOf } from '../../model/leases.ts';
+import { blockLeasesOf } from '../../model/leases.ts';
 import type { LeaseBody, WireGuardEnd } from '../../rows/records/lease.ts';
-import { allowsPlain } from './plain-with.ts';
+import { allowsUnencrypted } from './plain-with.ts';
 
 /** The use of WireGuard between this host and one other. */
-export interface Encryption {
+export interface PeerEncryption {
   /** the peer's public key; null: it has none, so packets for it are dropped */
   key: string | null;
   /** true: this host sends only through WireGuard */
@@ -26,28 +26,28 @@ const encrypts = (lease: LeaseBody): boolean => lease.plainWith !== undefined;
 
 /** Undefined: the host lacks WireGuard's programs or the overlay network. */
 export const wireGuardOf = (state: State, host: HostId): WireGuardEnd | undefined =>
-  leasesOf(state).of.get(host)?.wireGuard;
+  blockLeasesOf(state).of.get(host)?.wireGuard;
 
 /** Returns the state of any pair. A host without a lease allows plain packets. */
 export function pairEncryption(state: State, one: HostId, other: HostId): PairEncryption {
-  const [a, b] = [one, other].map((host) => leasesOf(state).of.get(host));
+  const [a, b] = [one, other].map((host) => blockLeasesOf(state).of.get(host));
   if (!a?.plainWith && !b?.plainWith) return 'plain';
-  return !a || !b || allowsPlain(a, b) || allowsPlain(b, a) ? 'changing' : 'encrypted';
+  return !a || !b || allowsUnencrypted(a, b) || allowsUnencrypted(b, a) ? 'changing' : 'encrypted';
 }
 
 /** Returns how this host uses WireGuard with a peer. Undefined: not at all. */
-export function encryptionWith(state: State, own: LeaseBody, theirs: LeaseBody): Encryption | undefined {
+export function encryptionWith(state: State, own: LeaseBody, theirs: LeaseBody): PeerEncryption | undefined {
   if (!encrypts(own) && !encrypts(theirs)) return undefined;
   const isGreeted = encrypts(own) && state.network.up?.greeted?.includes(theirs.block) === true;
   return {
     key: theirs.wireGuard?.key ?? null,
-    sends: isGreeted || !allowsPlain(own, theirs) || !allowsPlain(theirs, own),
-    takesPlain: allowsPlain(own, theirs) || (encrypts(theirs) && allowsPlain(theirs, own)),
+    sends: isGreeted || !allowsUnencrypted(own, theirs) || !allowsUnencrypted(theirs, own),
+    takesPlain: allowsUnencrypted(own, theirs) || (encrypts(theirs) && allowsUnencrypted(theirs, own)),
   };
 }
 
 /** Between sites there is no changeover, and the setting does not count (rule X5). */
-export const encryptionBetweenSites = (theirs: LeaseBody): Encryption => ({
+export const encryptionBetweenSites = (theirs: LeaseBody): PeerEncryption => ({
   key: theirs.wireGuard?.key ?? null,
   sends: true,
   takesPlain: false,

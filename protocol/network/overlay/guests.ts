@@ -6,28 +6,28 @@
 import { addressIn } from '../../base/addresses/range.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { blockOf, leasesOf } from '../../model/leases.ts';
-import type { GuestBody } from '../../rows/records/lease.ts';
-import type { Placed } from './circles.ts';
-import type { Leases } from './state.ts';
+import { blockOfHost, blockLeasesOf } from '../../model/leases.ts';
+import type { GuestContainerRecord } from '../../rows/records/lease.ts';
+import type { OverlayEndpoints } from './member-sets.ts';
+import type { BlockLeases } from './state.ts';
 
-export interface Guest extends GuestBody {
+export interface GuestContainer extends GuestContainerRecord {
   host: HostId;
   address: string;
 }
 
-const known = new WeakMap<Leases, ReadonlyMap<string, Guest>>();
+const known = new WeakMap<BlockLeases, ReadonlyMap<string, GuestContainer>>();
 
 /** These ids sort after those of services, so a service keeps a name that both have. */
 const idAt = (address: string): string => `guest-${address}`;
 
 /** Returns the guests of all hosts by their ids. */
-export function guestsOf(state: State): ReadonlyMap<string, Guest> {
-  const leases = leasesOf(state);
+export function guestsOf(state: State): ReadonlyMap<string, GuestContainer> {
+  const leases = blockLeasesOf(state);
   const held = known.get(leases);
   if (held) return held;
   const all = [...leases.of.values()].flatMap(({ host, block, guests = [] }) =>
-    blockOf(state, host) === block
+    blockOfHost(state, host) === block
       ? guests.map((one) => ({ ...one, host, address: addressIn(block, one.number) }))
       : [],
   );
@@ -36,14 +36,14 @@ export function guestsOf(state: State): ReadonlyMap<string, Guest> {
   return guests;
 }
 
-export const guestAt = (state: State, address: string | undefined): Guest | undefined =>
+export const guestAt = (state: State, address: string | undefined): GuestContainer | undefined =>
   guestsOf(state).get(idAt(address ?? ''));
 
-export const ownGuests = (state: State): Guest[] =>
+export const ownGuests = (state: State): GuestContainer[] =>
   [...guestsOf(state).values()].filter(({ host }) => host === state.self);
 
 /** Undefined: no guest has this id. */
-export function placeGuest(state: State, id: string): Placed | undefined {
+export function guestOverlayEndpoints(state: State, id: string): OverlayEndpoints | undefined {
   const guest = guestsOf(state).get(id);
   if (!guest) return undefined;
   const { networks, address, isEnclosed } = guest;

@@ -5,26 +5,26 @@
  */
 
 import {
-  type Block,
-  blocksIn,
-  blockText,
-  blockWith,
-  type Range,
-  rangeText,
-  touchesBlock,
+  type IpBlock,
+  blockCount,
+  blockCidr,
+  ipBlockOf,
+  type AddressRange,
+  rangeCidr,
+  overlapsBlock,
 } from '../../base/addresses/range.ts';
 import { hash32 } from '../../base/random.ts';
 import { log, type State } from '../../base/state.ts';
 import { shorten } from '../../base/text/shorten.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { publishHost } from '../../membership/verdict/self.ts';
-import { addressOf, hostBody, knownHosts, liveHosts } from '../../membership/verdict/view.ts';
-import { leasesOf } from '../../model/leases.ts';
-import { MAX_AWAITED, MAX_OBSTACLE_CHARACTERS } from '../../rows/records/lease.ts';
-import { entriesOf, idsOf } from '../../rows/records/table.ts';
+import { hostAddressOf, hostBody, knownHosts, liveHosts } from '../../membership/verdict/view.ts';
+import { blockLeasesOf } from '../../model/leases.ts';
+import { MAX_AWAITED_HANDSHAKES, MAX_WIREGUARD_FAULT_LENGTH } from '../../rows/records/lease.ts';
+import { entriesOf, rowIds } from '../../rows/records/table.ts';
 import { writeRow } from '../../rows/records/write.ts';
-import { encryptionFields } from './plain-with.ts';
-import { type Lease, NEVER_FULL, type NetworkConfig } from './state.ts';
+import { leaseEncryptionFields } from './plain-with.ts';
+import { type BlockLease, RANGE_NEVER_FULL, type NetworkConfig } from './state.ts';
 
 /**
  * Blocks that are tried by hash before the first free one is taken, so that hosts on both sides of a partition hardly
@@ -36,25 +36,25 @@ const DRAWS = 64;
  * Takes a lease, settles it, or takes another when it was lost; runs after each step. Without an overlay network it gives
  * the lease up.
  */
-export function keepLease(state: State): void {
+export function maintainBlockLease(state: State): void {
   const { config, local, network } = state;
-  if (!config.network && leasesOf(state).of.size === 0) return;
+  if (!config.network && blockLeasesOf(state).of.size === 0) return;
   if (!local.isReady) return;
   if (hostBody(state, state.self)?.left !== false) return;
-  const own = leasesOf(state).of.get(state.self);
+  const own = blockLeasesOf(state).of.get(state.self);
   if (!config.network)
     return own?.settled || own?.wireGuard || own?.plainWith
       ? writeLease(state, { ...own, settled: false })
       : undefined;
   if (!own && isAskingItsWay(state)) return;
-  if (!own || leasesOf(state).holders.get(own.block) !== own) return claimBlock(state, config.network);
-  if (network.fullAt !== NEVER_FULL) Object.assign(network, { failure: null, fullAt: NEVER_FULL });
+  if (!own || blockLeasesOf(state).holders.get(own.block) !== own) return claimBlock(state, config.network);
+  if (network.fullAt !== RANGE_NEVER_FULL) Object.assign(network, { failure: null, fullAt: RANGE_NEVER_FULL });
   if (own.settled) return keepPath(state, own, config.network);
   network.settlesAt ??= state.now + config.tunables.leaseSettleMs;
   if (state.now < network.settlesAt && liveHosts(state).length > 1) return;
   network.settlesAt = null;
   writeLease(state, { ...own, settled: true });
-  log(state, 'info', `containers of this host get addresses from ${blockText(own.block)}`);
+  log(state, 'info', `containers of this host get addresses from ${blockCidr(own.block)}`);
 }
 
 /** True while a new host lacks the rows of the others. A block or range chosen now could be, or have been, in use by them. */
@@ -66,9 +66,9 @@ function isAskingItsWay({ gossip, membership, now, config }: State): boolean {
 }
 
 /** Updates the lease if the agent was started with another path, or the MTU of its network or its encryption has changed. */
-function keepPath(state: State, own: Lease, config: NetworkConfig): void {
+function keepPath(state: State, own: BlockLease, config: NetworkConfig): void {
   const [path, mtu] = [config.path, state.network.up?.mtu ?? config.mtu];
-  const { wireGuard, plainWith } = encryptionFields(state, leasesOf(state), own);
+  const { wireGuard, plainWith } = leaseEncryptionFields(state, blockLeasesOf(state), own);
   const isSame =
     sameValue(own.wireGuard, wireGuard) &&
     sameValue(own.plainWith, plainWith) &&
@@ -80,7 +80,7 @@ function keepPath(state: State, own: Lease, config: NetworkConfig): void {
 function claimBlock(state: State, config: NetworkConfig): void {
   const { network } = state;
   if (network.failure !== null && network.fullAt === state.table.leaseChanges) return;
-  const { range: agreed, of } = leasesOf(state);
+  const { range: agreed, of } = blockLeasesOf(state);
   const range = agreed ?? config.range;
   const block = freeBlock(state, config, range);
   const lost = of.get(state.self);
@@ -89,16 +89,16 @@ function claimBlock(state: State, config: NetworkConfig): void {
     log(
       state,
       'warn',
-      `${blockText(lost.block)} belongs to another host: this host uses ${blockText(block)} instead`,
+      `${blockCidr(lost.block)} belongs to another host: this host uses ${blockCidr(block)} instead`,
     );
   const { path, mtu } = config;
   network.settlesAt = state.now + state.config.tunables.leaseSettleMs;
   writeLease(state, { host: state.self, block, range, since: state.wall, settled: false, path, mtu });
 }
 
-function writeLease(state: State, { host, ...body }: Lease): void {
-  const leases = leasesOf(state);
-  const fields = encryptionFields(state, leases, leases.of.get(host));
+function writeLease(state: State, { host, ...body }: BlockLease): void {
+  const leases = blockLeasesOf(state);
+  const fields = leaseEncryptionFields(state, leases, leases.of.get(host));
   writeRow(state, 'lease', host, 'block', {
     ...body,
     ...fields,
@@ -107,22 +107,22 @@ function writeLease(state: State, { host, ...body }: Lease): void {
   });
 }
 
-const awaitedBlocks = ({ network }: State): Block[] | undefined => network.up?.awaits?.slice(0, MAX_AWAITED);
+const awaitedBlocks = ({ network }: State): IpBlock[] | undefined => network.up?.awaits?.slice(0, MAX_AWAITED_HANDSHAKES);
 
 /** Returns why this host cannot encrypt, unless it only lacks the programs. */
 function ownObstacle({ network: { up, failure } }: State): string | undefined {
   const why = up ? up.wireGuardFault : (failure ?? undefined) && `no overlay network: ${failure}`;
-  return why && shorten(why, MAX_OBSTACLE_CHARACTERS);
+  return why && shorten(why, MAX_WIREGUARD_FAULT_LENGTH);
 }
 
-function freeBlock(state: State, config: NetworkConfig, range: Range): Block | undefined {
-  const count = blocksIn(range);
+function freeBlock(state: State, config: NetworkConfig, range: AddressRange): IpBlock | undefined {
+  const count = blockCount(range);
   // A route to a block with a member's own address in it would cut that member off.
-  const members = knownHosts(state).map((host) => blockWith(addressOf(state, host)?.address ?? ''));
-  const used = new Set([...members, ...[...leasesOf(state).of.values()].map(({ block }) => block)]);
-  const isFree = (block: Block): boolean =>
-    !used.has(block) && !config.taken.some((subnet) => touchesBlock(subnet, block));
-  const blockAt = (at: number): Block => range.first + (at % count);
+  const members = knownHosts(state).map((host) => ipBlockOf(hostAddressOf(state, host)?.address ?? ''));
+  const used = new Set([...members, ...[...blockLeasesOf(state).of.values()].map(({ block }) => block)]);
+  const isFree = (block: IpBlock): boolean =>
+    !used.has(block) && !config.taken.some((subnet) => overlapsBlock(subnet, block));
+  const blockAt = (at: number): IpBlock => range.first + (at % count);
   const drawn = Array.from({ length: DRAWS }, (_, draw) => blockAt(hash32(`${state.self} ${draw}`)));
   const free = [...drawn, ...Array.from({ length: count }, (_, at) => blockAt(at))].filter(isFree);
   const former = formerBlocks(state);
@@ -130,16 +130,16 @@ function freeBlock(state: State, config: NetworkConfig, range: Range): Block | u
 }
 
 /** Lists the blocks of hosts that have left or were removed. A host with old rules may still send there (rule L9). */
-function formerBlocks({ table }: State): Set<Block | undefined> {
+function formerBlocks({ table }: State): Set<IpBlock | undefined> {
   const kinds = ['lease', 'revocation'] as const;
-  const rows = kinds.flatMap((kind) => idsOf(table, kind).flatMap((host) => entriesOf(table, kind, host)));
+  const rows = kinds.flatMap((kind) => rowIds(table, kind).flatMap((host) => entriesOf(table, kind, host)));
   return new Set(rows.map(({ body }) => body.block));
 }
 
-function noteFull(state: State, range: Range): void {
+function noteFull(state: State, range: AddressRange): void {
   state.network.fullAt = state.table.leaseChanges;
   if (state.network.failure !== null) return;
-  state.network.failure = `no subnet of the mesh's address range ${rangeText(range)} is free for this host: each is used by another host or overlaps a route on this one`;
+  state.network.failure = `no subnet of the mesh's address range ${rangeCidr(range)} is free for this host: each is used by another host or overlaps a route on this one`;
   log(state, 'error', state.network.failure);
   publishHost(state);
 }
@@ -148,5 +148,5 @@ function noteFull(state: State, range: Range): void {
 export function isNetworkAwaited(state: State): boolean {
   const { up, failure } = state.network;
   if (!state.config.network || failure !== null) return false;
-  return up === null || up.block !== leasesOf(state).of.get(state.self)?.block;
+  return up === null || up.block !== blockLeasesOf(state).of.get(state.self)?.block;
 }

@@ -1,25 +1,25 @@
 /** Takes news of this host's part of the overlay network from its driver. */
-import type { Event } from '../../base/input.ts';
+import type { CoreEvent } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';
 import { publishHost } from '../../membership/verdict/self.ts';
 import { hostBody } from '../../membership/verdict/view.ts';
-import { noteAllServices } from '../../rows/records/changed.ts';
+import { markAllServicesDirty } from '../../rows/records/changed.ts';
 import { isEncrypted } from './encrypted.ts';
-import type { HostNetwork } from './state.ts';
+import type { HostOverlay } from './state.ts';
 
 /** Compares with the host's record, which may be from before a restart of the agent. */
-const hasOtherIpv6 = (state: State, up: HostNetwork | null): boolean =>
+const hasOtherIpv6 = (state: State, up: HostOverlay | null): boolean =>
   up !== null && up.hasIpv6 !== hostBody(state, state.self)?.ipv6;
 
 /** Has the DNS records of all services derived again when encryption is turned on or off (rule X3). */
-export function noteEncryption(state: State): void {
+export function noteEncryptionSetting(state: State): void {
   const { network } = state;
   if (network.wasEncrypted === isEncrypted(state)) return;
   network.wasEncrypted = !network.wasEncrypted;
-  noteAllServices(state);
+  markAllServicesDirty(state);
 }
 
-export function onNetwork(state: State, { up, failure }: Event & { kind: 'network' }): void {
+export function onOverlayStatus(state: State, { up, failure }: CoreEvent & { kind: 'network' }): void {
   const { network, dirty } = state;
   if ((up?.lost ?? []).join() !== (network.up?.lost ?? []).join()) {
     // The addresses of all tasks may change, so look at every service again.

@@ -1,19 +1,19 @@
 /** Derives what this host's lease says of encryption: its public key, and the hosts that it may still send plain packets to (rules X1, X2). */
-import type { Block } from '../../base/addresses/range.ts';
+import type { IpBlock } from '../../base/addresses/range.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { hostState } from '../../membership/verdict/view.ts';
-import { type LeaseBody, MAX_PLAIN } from '../../rows/records/lease.ts';
+import { type LeaseBody, MAX_UNENCRYPTED_PEERS } from '../../rows/records/lease.ts';
 import { isEncrypted } from './encrypted.ts';
-import type { Lease, Leases } from './state.ts';
+import type { BlockLease, BlockLeases } from './state.ts';
 
-export const allowsPlain = (from: LeaseBody, to: LeaseBody): boolean =>
+export const allowsUnencrypted = (from: LeaseBody, to: LeaseBody): boolean =>
   from.plainWith?.includes(to.block) ?? true;
 
 /** Returns the fields that this host's lease should have now. `own`: its present lease, if any. */
-export function encryptionFields(
+export function leaseEncryptionFields(
   state: State,
-  { holders }: Leases,
+  { holders }: BlockLeases,
   own: LeaseBody | undefined,
 ): Pick<LeaseBody, 'wireGuard' | 'plainWith'> {
   // A host without the overlay network cannot follow the setting, so it must not count as encrypted.
@@ -23,13 +23,13 @@ export function encryptionFields(
   if (!isEncrypted(state)) return { wireGuard, plainWith: undefined };
   // A new host has no connections to keep.
   if (!own?.settled) return { wireGuard, plainWith: [] };
-  const isWaitedFor = (block: Block): boolean => {
+  const isWaitedFor = (block: IpBlock): boolean => {
     const peer = holders.get(block);
     // A host without a key would never make a handshake.
     return peer?.wireGuard !== undefined && isPresent(state, peer.host) && !up?.encryptedTo?.includes(block);
   };
-  const plain = (lease: Lease): Block[] => (lease.settled && allowsPlain(lease, own) ? [lease.block] : []);
-  const before = own.plainWith ?? [...holders.values()].flatMap(plain).slice(0, MAX_PLAIN);
+  const plain = (lease: BlockLease): IpBlock[] => (lease.settled && allowsUnencrypted(lease, own) ? [lease.block] : []);
+  const before = own.plainWith ?? [...holders.values()].flatMap(plain).slice(0, MAX_UNENCRYPTED_PEERS);
   return { wireGuard, plainWith: before.filter(isWaitedFor) };
 }
 

@@ -1,62 +1,62 @@
 /** Derives from leases and verdicts what this host's kernel must know of the overlay network, and sends it when it changes. */
 
-import { type Block, blockWith, rangeText } from '../../base/addresses/range.ts';
+import { type IpBlock, ipBlockOf, rangeCidr } from '../../base/addresses/range.ts';
 import { ipv4Bytes, parseIpv4 } from '../../base/addresses/subnet.ts';
-import type { Address, HostId } from '../../base/identity.ts';
+import type { SocketAddress, HostId } from '../../base/identity.ts';
 import { hash32 } from '../../base/random.ts';
 import { emit, type State } from '../../base/state.ts';
-import { hostBody, hostState, knownHosts, viewOf } from '../../membership/verdict/view.ts';
-import { dialAddressOf, outerAddressOf, type Way, wayTo } from '../../membership/verdict/way.ts';
-import { blockOf, isOnOverlay, leasedBlocks, leasesOf } from '../../model/leases.ts';
+import { hostBody, hostState, knownHosts, membershipView } from '../../membership/verdict/view.ts';
+import { dialAddressOf, publicIpOf, type HostReachability, reachabilityOf } from '../../membership/verdict/reachability.ts';
+import { blockOfHost, isOnOverlay, leasedBlocks, blockLeasesOf } from '../../model/leases.ts';
 import type { LeaseBody } from '../../rows/records/lease.ts';
-import { noteOwners } from './address-owners.ts';
+import { refreshAddressOwners } from './address-owners.ts';
 import { type LocalBackend, localBackends } from './backends.ts';
-import { type Circle, drawCircles, type Placed, placeService, type Resident } from './circles.ts';
-import { type Encryption, encryptionBetweenSites, encryptionWith } from './encryption.ts';
-import { type Entry, entriesHere } from './entries.ts';
-import { placeGuest } from './guests.ts';
-import { withoutSpare } from './spare-resolver.ts';
-import { type Translation, translationsFor } from './translations.ts';
+import { type MemberSet, buildMemberSets, type OverlayEndpoints, serviceOverlayEndpoints, type LocalMember } from './member-sets.ts';
+import { type PeerEncryption, encryptionBetweenSites, encryptionWith } from './encryption.ts';
+import { type IngressPort, ingressPortsToOpen } from './ingress-ports.ts';
+import { guestOverlayEndpoints } from './guests.ts';
+import { lackingSecondaryResolver } from './spare-resolver.ts';
+import { type VipTranslation, vipTranslationsFor } from './translations.ts';
 
 /** The plan for the kernel. It becomes part of commands, so its text is made from numbers and checked keys, and never copied from another host. */
 export interface NetworkPlan {
   range: string;
   /** the mesh's blocks, which contain no other addresses */
-  leased: Block[];
-  block: Block;
+  leased: IpBlock[];
+  block: IpBlock;
   /** hardware address of this host's end of the tunnels */
   mac: string;
   peers: NetworkPeer[];
   /** where this host's agent listens; the driver adds it */
-  listen?: Address;
+  listen?: SocketAddress;
   /** present while this host has encryption turned on */
   isEncrypted?: true;
   /** present if hosts of other sites reach this one only through tunnels that it keeps open */
   isBehindNat?: true;
-  circles: Circle[];
+  circles: MemberSet[];
   /** this host's own containers */
-  residents: Resident[];
+  residents: LocalMember[];
   /** addresses in the member sets whose containers have just left DNS, and may have ended */
   leaving?: string[];
   /** own containers that can ask no other host's resolver, and so wait for this one (rule N13) */
   patient?: string[];
   /** ports that are open on every host; absent until names are known: the kernel then keeps what it has */
-  entries?: Entry[];
+  entries?: IngressPort[];
   /** ports of services that the proxy of this host sends requests to */
   backends?: LocalBackend[];
   /** containers that may still answer connections to these ports, including those that are finishing their work */
   living?: string[];
   /** where the addresses of services lead; absent until names are known, as `entries` */
-  translations?: Translation[];
+  translations?: VipTranslation[];
   /** containers of all hosts that may read the metrics of agents; absent: no service asks for that */
   metricsReaders?: string[];
 }
 
 export interface NetworkPeer {
-  block: Block;
+  block: IpBlock;
   mac: string;
   /** absent within a site */
-  way?: Exclude<Way, 'local'>;
+  way?: Exclude<HostReachability, 'local'>;
   /** present while the host waits for a handshake that only this one can begin (rule X7) */
   isWaiting?: true;
   /** where the host's agent is dialled; by the way `tunnel` that is inside WireGuard */
@@ -68,11 +68,11 @@ export interface NetworkPeer {
   /** largest packet that the networks of both hosts carry, inside WireGuard if this host sends through it */
   mtu: number;
   /** absent: neither host has encryption turned on */
-  encryption?: Encryption;
+  encryption?: PeerEncryption;
 }
 
 /** Bytes that WireGuard adds to a packet over IPv4 (rule X4). */
-export const WIREGUARD_BYTES = 60;
+export const WIREGUARD_OVERHEAD_BYTES = 60;
 /** The internet carries no larger packets, whatever the networks of two sites do. */
 const MAX_MTU_BETWEEN_SITES = 1_500;
 
@@ -80,13 +80,13 @@ const MAX_MTU_BETWEEN_SITES = 1_500;
 export function publishNetwork(state: State, touched: Iterable<string>): void {
   const { network, table } = state;
   if (!state.config.network) return;
-  const view = viewOf(state);
+  const view = membershipView(state);
   const isMoved = placeServices(state, touched) || hasLeft(state);
   if (!isMoved && network.planned?.view === view && network.planned.changes === table.leaseChanges) return;
   network.planned = { view, changes: table.leaseChanges };
   const plan = networkPlan(state);
   if (!plan) return;
-  noteOwners(state, plan.block);
+  refreshAddressOwners(state, plan.block);
   const key = JSON.stringify(plan);
   if (key === network.told) return;
   network.told = key;
@@ -99,7 +99,7 @@ function placeServices(state: State, touched: Iterable<string>): boolean {
   let isMoved = false;
   for (const id of touched) {
     const service = state.services.get(id);
-    const next = service ? placeService(state, service) : placeGuest(state, id);
+    const next = service ? serviceOverlayEndpoints(state, service) : guestOverlayEndpoints(state, id);
     const key = next ? JSON.stringify(next) : '';
     if ((placed.get(id)?.key ?? '') === key) continue;
     isMoved = true;
@@ -110,7 +110,7 @@ function placeServices(state: State, touched: Iterable<string>): boolean {
   return isMoved;
 }
 
-function noteLeaving(state: State, id: string, next: Placed | undefined): void {
+function noteLeaving(state: State, id: string, next: OverlayEndpoints | undefined): void {
   const { leaving, placed, backends } = state.network;
   const before = placed.get(id);
   for (const address of next?.addresses ?? []) leaving.delete(address);
@@ -133,22 +133,22 @@ function hasLeft({ network: { leaving }, now }: State): boolean {
 
 /** Makes the plan. Null: this host has no settled lease, and its kernel keeps what it has. */
 function networkPlan(state: State): NetworkPlan | null {
-  const { range, of } = leasesOf(state);
+  const { range, of } = blockLeasesOf(state);
   const { placed, leaving } = state.network;
-  const block = blockOf(state, state.self);
+  const block = blockOfHost(state, state.self);
   const own = of.get(state.self);
   if (!range || !own || block === undefined) return null;
   const peers = knownHosts(state).flatMap((host) => (host === state.self ? [] : peerPlan(state, host, own)));
-  const drawn = drawCircles(
+  const drawn = buildMemberSets(
     [...placed.values(), ...leaving.values()],
-    (address) => blockWith(address) === block,
+    (address) => ipBlockOf(address) === block,
   );
   const leased = leasedBlocks(state);
   const ports = portsPlan(state, [block, ...peers.map((peer) => peer.block)]);
-  const isBehindNat = peers.some(({ way }) => way === 'public') && !outerAddressOf(state, state.self);
+  const isBehindNat = peers.some(({ way }) => way === 'public') && !publicIpOf(state, state.self);
   const readers = [...placed.values()].filter((one) => one.readsMetrics);
   return {
-    range: rangeText(range),
+    range: rangeCidr(range),
     leased,
     block,
     mac: macOf(state.self),
@@ -157,9 +157,9 @@ function networkPlan(state: State): NetworkPlan | null {
     ...(isBehindNat && { isBehindNat }),
     ...drawn,
     leaving: [...leaving.keys()].filter((one) => drawn.circles.some(({ members }) => members.includes(one))),
-    patient: withoutSpare(state, drawn.residents, peers),
+    patient: lackingSecondaryResolver(state, drawn.residents, peers),
     ...ports,
-    ...(ports.entries && { translations: translationsFor(state, block) }),
+    ...(ports.entries && { translations: vipTranslationsFor(state, block) }),
     ...(readers.length > 0 && { metricsReaders: readers.flatMap(({ addresses }) => addresses) }),
   };
 }
@@ -167,10 +167,10 @@ function networkPlan(state: State): NetworkPlan | null {
 /** Returns the ports of every host and of the proxy, and the containers behind them on hosts that have not failed. */
 function portsPlan(
   state: State,
-  present: readonly Block[],
+  present: readonly IpBlock[],
 ): Pick<NetworkPlan, 'entries' | 'backends' | 'living'> {
   const { placed, leaving } = state.network;
-  const entries = entriesHere(state);
+  const entries = ingressPortsToOpen(state);
   if (!entries) return {};
   const backends = [...localBackends(state).values()];
   const ports = [...entries, ...backends];
@@ -182,7 +182,7 @@ function portsPlan(
   return {
     entries,
     ...(backends.length > 0 && { backends }),
-    living: living.filter((address) => present.includes(blockWith(address) ?? -1)).sort(),
+    living: living.filter((address) => present.includes(ipBlockOf(address) ?? -1)).sort(),
   };
 }
 
@@ -191,23 +191,23 @@ function portsPlan(
  * yet keeps it.
  */
 function peerPlan(state: State, host: HostId, own: LeaseBody): NetworkPeer[] {
-  const block = blockOf(state, host);
-  const theirs = leasesOf(state).of.get(host);
+  const block = blockOfHost(state, host);
+  const theirs = blockLeasesOf(state).of.get(host);
   const at = dialAddressOf(state, host);
   const address = parseIpv4(at?.address ?? '');
   if (block === undefined || !theirs || !at || address === undefined) return [];
   if (['failed', 'left'].includes(hostState(state, host))) return [];
-  const way = wayTo(state, host);
+  const way = reachabilityOf(state, host);
   const encryption = way === 'local' ? encryptionWith(state, own, theirs) : encryptionBetweenSites(theirs);
   // Plain routes would bypass WireGuard (rule X3). They stay until the peer has stopped using them too.
   const path = own.path === theirs.path && encryption?.takesPlain !== false ? own.path : 'vxlan';
-  const mtu = Math.min(own.mtu, theirs.mtu) - (encryption?.sends ? WIREGUARD_BYTES : 0);
+  const mtu = Math.min(own.mtu, theirs.mtu) - (encryption?.sends ? WIREGUARD_OVERHEAD_BYTES : 0);
   const place = { block, mac: macOf(host), address: ipv4Bytes(address).join('.'), port: at.port };
   const boot = hash32(hostBody(state, host)?.boot ?? '');
   const peer: NetworkPeer = { ...place, boot, path, mtu, ...(encryption && { encryption }) };
   if (way === 'local') return [peer];
   peer.way = way;
-  peer.mtu = Math.min(mtu, MAX_MTU_BETWEEN_SITES - WIREGUARD_BYTES);
+  peer.mtu = Math.min(mtu, MAX_MTU_BETWEEN_SITES - WIREGUARD_OVERHEAD_BYTES);
   if (theirs.awaits?.includes(own.block)) peer.isWaiting = true;
   return [peer];
 }

@@ -3,19 +3,19 @@
  * restarts. Docker's own resolver stands before both and tries one after the other.
  */
 
-import { addressIn, type Block } from '../../base/addresses/range.ts';
+import { addressIn, type IpBlock } from '../../base/addresses/range.ts';
 import type { State } from '../../base/state.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
-import { blockOf } from '../../model/leases.ts';
+import { blockOfHost } from '../../model/leases.ts';
 
 /**
  * Returns the first address of the next host's block, where its agent answers. If no other host can be reached, it names this host's
  * resolver again, so that Docker repeats a question that got no answer (rule N13).
  */
-export function spareResolver(state: State): string[] {
+export function secondaryResolver(state: State): string[] {
   const lost = state.network.up?.lost ?? [];
   const others = liveHosts(state).flatMap((host) => {
-    const block = host === state.self ? undefined : blockOf(state, host);
+    const block = host === state.self ? undefined : blockOfHost(state, host);
     return block === undefined || lost.includes(block) ? [] : [{ host, block }];
   });
   const next = others.find(({ host }) => host > state.self) ?? others[0];
@@ -23,10 +23,10 @@ export function spareResolver(state: State): string[] {
 }
 
 /** Lists the containers whose second resolver is on none of the `peers`. A container not yet observed is assumed to get such a resolver, if there is any. */
-export function withoutSpare(
+export function lackingSecondaryResolver(
   { local }: State,
   residents: readonly { address: string }[],
-  peers: readonly { block: Block }[],
+  peers: readonly { block: IpBlock }[],
 ): string[] {
   const spares = peers.map(({ block }) => addressIn(block, 1));
   const asked = new Map([...local.containers.values()].map(({ address, resolvers }) => [address, resolvers]));

@@ -2,14 +2,14 @@
  * Keeps where the addresses of services lead. `dns/` notes it for each service together with its names, so that a task leaves both at the
  * same time (rule L5).
  */
-import { type Block, blockWith } from '../../base/addresses/range.ts';
+import { type IpBlock, ipBlockOf } from '../../base/addresses/range.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import type { Placed } from './circles.ts';
+import type { OverlayEndpoints } from './member-sets.ts';
 
 /** The addresses of one service, with the containers that take their connections. */
-export interface Translation {
-  block: Block;
+export interface VipTranslation {
+  block: IpBlock;
   /** the last byte of a replica's address, and its container */
   slots: [number: number, container: string][];
   /** containers behind the address of the whole service; none: connections are refused */
@@ -19,13 +19,13 @@ export interface Translation {
 }
 
 /** Lists the containers behind all addresses of a service. One at another site may be behind its replica's address alone. */
-export const containersBehind = ({ to, slots }: Translation): string[] => [
+export const containersBehindVips = ({ to, slots }: VipTranslation): string[] => [
   ...to,
   ...slots.map(([, container]) => container),
 ];
 
 /** Null: the service is gone, or has no addresses. */
-export function noteTranslation({ network }: State, id: string, translation: Translation | null): void {
+export function noteVipTranslation({ network }: State, id: string, translation: VipTranslation | null): void {
   if (sameValue(network.translations.get(id) ?? null, translation)) return;
   if (translation) network.translations.set(id, translation);
   else network.translations.delete(id);
@@ -33,8 +33,8 @@ export function noteTranslation({ network }: State, id: string, translation: Tra
 }
 
 /** Lists the translations that containers in this block can use. If two services have one block, the older one keeps it. */
-export function translationsFor({ network }: State, own: Block): Translation[] {
-  const isHere = ({ addresses }: Placed): boolean => addresses.some((address) => blockWith(address) === own);
+export function vipTranslationsFor({ network }: State, own: IpBlock): VipTranslation[] {
+  const isHere = ({ addresses }: OverlayEndpoints): boolean => addresses.some((address) => ipBlockOf(address) === own);
   const here = [...network.placed.values(), ...network.leaving.values()].filter(isHere);
   const networks = new Set(here.flatMap((placed) => placed.networks));
   const reached = [...network.translations]

@@ -4,32 +4,32 @@
  * has heard the other hosts (rules C3, C4).
  */
 
-import { itemOf, ownCandidateNow } from '../../auction/candidates/candidates.ts';
+import { taskRequest, ownCandidateNow } from '../../auction/candidates/candidates.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
-import { setPhase, type Work } from '../../auction/claims/work.ts';
+import { setPhase, type ClaimWork } from '../../auction/claims/work.ts';
 import { updateClaim } from '../../auction/claims/write.ts';
-import { room } from '../../auction/filters/room.ts';
-import { release } from '../../auction/placement/auction.ts';
+import { capacityFilter } from '../../auction/filters/room.ts';
+import { releaseClaim } from '../../auction/placement/auction.ts';
 import { containerName } from '../../auction/placement/bid.ts';
-import { reasonOfUnwanted } from '../../auction/placement/release-claim.ts';
-import { awaitedByKnown } from '../../auction/slots/dependencies.ts';
+import { unwantedSlotReason } from '../../auction/placement/release-claim.ts';
+import { awaitedKnownDependency } from '../../auction/slots/dependencies.ts';
 import { isOfFallback, isWantedIn, mayStartIn } from '../../auction/slots/rollout-rows.ts';
-import { isDesired, isTakenOver, viewSlot } from '../../auction/slots/slots.ts';
+import { isDesired, isTakenByUnheardHost, viewSlot } from '../../auction/slots/slots.ts';
 import type { ObservedContainer } from '../../base/engine.ts';
-import type { Reason } from '../../base/reasons/reason.ts';
+import type { TaskReason } from '../../base/reasons/reason.ts';
 import { claimId, slotService, splitClaimId } from '../../base/slot.ts';
 import { log, type State } from '../../base/state.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
 import { isOnlyMember } from '../../membership/verdict/view.ts';
-import { ownRun } from '../../model/schedules/runs.ts';
-import { isAtStop, isOneOff, type Service } from '../../model/services/read.ts';
-import { hasWon, isBidding, isHealthy, isReleased, NO_CONTAINER, RUN } from '../../rows/records/claim.ts';
-import { failWork } from './failed.ts';
-import { dropEndedFormer, onContainer } from './observe.ts';
-import { keepNew } from './put-back.ts';
-import { alwaysRestarts, restOfDelayMs } from './restart-policy.ts';
+import { ownOpenRun } from '../../model/schedules/runs.ts';
+import { isStopped, isOneOff, type Service } from '../../model/services/read.ts';
+import { hasWon, isBidding, isHealthy, isReleased, NO_CONTAINER, CLAIM_PHASE } from '../../rows/records/claim.ts';
+import { handleTaskEnd } from './failed.ts';
+import { dropEndedOldContainer, onContainerChanged } from './observe.ts';
+import { commitNewVersion } from './put-back.ts';
+import { alwaysRestarts, remainingRestartDelayMs } from './restart-policy.ts';
 import { adoptUnclaimed, runsUnknownService } from './sweep.ts';
-import { pull } from './work.ts';
+import { pullAndStart } from './work.ts';
 
 export function adoptInventory(state: State, containers: ObservedContainer[]): void {
   const before = state.local.containers;
@@ -47,7 +47,7 @@ export function adoptInventory(state: State, containers: ObservedContainer[]): v
   // The plan depends on the containers' resolvers.
   state.network.planned = null;
   state.dirty.all = true;
-  for (const work of state.local.work.values()) dropEndedFormer(state, work);
+  for (const work of state.local.work.values()) dropEndedOldContainer(state, work);
   for (const entry of claimsOfHost(state, state.self)) matchClaim(state, entry);
 }
 
@@ -69,26 +69,26 @@ function matchClaim(state: State, entry: ClaimEntry): void {
     // A new agent does not know when the container started, so the time that it has to become healthy begins now.
     work.startedAt ||= state.now;
     state.local.work.set(id, work);
-    if (!known && isHealthy(entry.body)) keepNew(state, work);
-    onContainer(state, running);
+    if (!known && isHealthy(entry.body)) commitNewVersion(state, work);
+    onContainerChanged(state, running);
     return;
   }
   if (!isOfThisBoot(state, entry)) return;
   if (known && known.phase !== 'up') return;
   // A short scheduled task may have started and ended while the agent was down.
-  const begun = ownRun(state, service, entry.row.id)?.container;
+  const begun = ownOpenRun(state, service, entry.row.id)?.container;
   const unseen = mine.find((c) => c.name === begun && c.state === 'exited')?.name;
   const name = entry.body.container ?? unseen ?? containerName(state, service, entry.row.id);
   const work = known ?? idleWork(entry, name);
   state.local.work.set(id, work);
   const ended = mine.find((c) => c.name === work.container && c.state === 'exited');
   // This host may have stopped it while it was read-only. That is no failure, and the release of the claim keeps the container.
-  if (ended && isAtStop(service) && alwaysRestarts(service.spec)) return;
-  if (ended) onContainer(state, ended);
+  if (ended && isStopped(service) && alwaysRestarts(service.spec)) return;
+  if (ended) onContainerChanged(state, ended);
   // The host had won the slot, but the agent ended before it started a container: do that once its delay is over.
   else if (entry.body.container === null)
-    setPhase(work, 'waiting', state.now + restOfDelayMs(service.spec, entry.body, state.wall));
-  else failWork(state, work, entry, { kind: 'container-lost' });
+    setPhase(work, 'waiting', state.now + remainingRestartDelayMs(service.spec, entry.body, state.wall));
+  else handleTaskEnd(state, work, entry, { kind: 'container-lost' });
 }
 
 /** Returns true if neither the machine nor its engine has restarted since the claim was written. */
@@ -96,7 +96,7 @@ const isOfThisBoot = (state: State, entry: ClaimEntry): boolean =>
   entry.body.boot === state.facts.boot && entry.body.engineStart === state.local.engine?.startId;
 
 /** Returns the work record for a claim whose container already exists. */
-const idleWork = (entry: ClaimEntry, container: string): Work => ({
+const idleWork = (entry: ClaimEntry, container: string): ClaimWork => ({
   slot: entry.row.id,
   generation: entry.row.group,
   phase: 'up',
@@ -109,8 +109,8 @@ const idleWork = (entry: ClaimEntry, container: string): Work => ({
 });
 
 /** Resumes claims of an earlier boot as soon as this host may act on its rows. Called on every tick. */
-export function resumeWhenReady(state: State): void {
-  const isReadyNow = noteReady(state);
+export function resumeClaimsWhenReady(state: State): void {
+  const isReadyNow = updateHostReadiness(state);
   const { hasInventory, engine } = state.local;
   // The engine may restart soon after the agent, and then there are claims to resume after all. So look on every tick.
   if (isReadyNow && hasInventory && engine) resumeOwnClaims(state);
@@ -120,7 +120,7 @@ export function resumeWhenReady(state: State): void {
  * Returns true once this host has compared its rows with other hosts, or has waited long enough. From then on
  * it takes part in auctions.
  */
-export function noteReady(state: State): boolean {
+export function updateHostReadiness(state: State): boolean {
   const isReadyNow = mayResume(state);
   if (!state.local.isReady && isReadyNow) {
     state.local.isReady = true;
@@ -165,7 +165,7 @@ function resumeOwnClaims(state: State): void {
     const service = state.services.get(slotService(entry.row.id));
     if (!service || isReleased(entry.body)) continue;
     if (isOfThisBoot(state, entry)) matchLateClaim(state, entry);
-    else if (isBidding(entry.body)) release(state, entry, { kind: 'bid-outlived' });
+    else if (isBidding(entry.body)) releaseClaim(state, entry, { kind: 'bid-outlived' });
     else if (entry.body.finished) updateClaim(state, entry, presentBoot(state));
     else if (!resumeClaim(state, service, entry)) isWaiting = true;
   }
@@ -184,7 +184,7 @@ function matchLateClaim(state: State, entry: ClaimEntry): void {
 function resumeClaim(state: State, service: Service, entry: ClaimEntry): boolean {
   if (service.schedule) {
     // A task that had begun is lost, and any other goes to the auction again (rule J1).
-    release(state, entry, { kind: 'run-over' });
+    releaseClaim(state, entry, { kind: 'run-over' });
     return true;
   }
   // Adopt running containers first: the store may be older than they are (rule C18).
@@ -196,34 +196,34 @@ function resumeClaim(state: State, service: Service, entry: ClaimEntry): boolean
   const isFallback = isOfNow && !isWantedIn(state, service, entry.row.id, entry.row.group);
   const holder = isFallback ? view.older.find(({ row }) => isOfFallback(service, row.group)) : view.holder;
   if (!isDesiredHere || !isOfNow || holder) {
-    const unwanted: Reason = isDesiredHere ? { kind: 'outdated' } : reasonOfUnwanted(state, service);
-    release(state, entry, holder ? { kind: 'taken-over' } : unwanted);
+    const unwanted: TaskReason = isDesiredHere ? { kind: 'outdated' } : unwantedSlotReason(state, service);
+    releaseClaim(state, entry, holder ? { kind: 'taken-over' } : unwanted);
     return true;
   }
-  if (isTakenOver(state, entry)) return false;
+  if (isTakenByUnheardHost(state, entry)) return false;
   const id = claimId(entry.row.id, entry.row.group);
   if (isOneOff(service)) {
     // The restart has cut the command off, so the exit code that the engine shows is not the command's own.
-    failWork(state, idleWork(entry, ''), entry, { kind: 'container-lost' });
+    handleTaskEnd(state, idleWork(entry, ''), entry, { kind: 'container-lost' });
     return true;
   }
-  const refusal = room.refuse(ownCandidateNow(state), itemOf(service, entry.row.id));
+  const refusal = capacityFilter.refuse(ownCandidateNow(state), taskRequest(service, entry.row.id));
   if (refusal !== null) {
-    release(state, entry, { kind: 'no-room', text: refusal });
+    releaseClaim(state, entry, { kind: 'no-room', text: refusal });
     return true;
   }
   const work = idleWork(entry, containerName(state, service, entry.row.id));
-  const awaited = awaitedByKnown(state, service);
+  const awaited = awaitedKnownDependency(state, service);
   // Remove the earlier container from the claim. Otherwise an agent that restarts now would report it as lost.
   updateClaim(state, entry, {
     ...presentBoot(state),
     ...NO_CONTAINER,
-    run: RUN.started,
+    run: CLAIM_PHASE.started,
     reason: awaited ?? { kind: 'resumed' },
   });
   state.local.work.set(id, work);
   if (awaited) setPhase(work, 'awaiting');
-  else pull(state, service, work);
+  else pullAndStart(state, service, work);
   return true;
 }
 

@@ -1,26 +1,26 @@
 /** Tells the engine which anonymous volumes a new container takes over (rule D18). */
-import type { Work } from '../../auction/claims/work.ts';
-import type { AnonymousPlan, AnonymousVolume } from '../../base/engine.ts';
+import type { ClaimWork } from '../../auction/claims/work.ts';
+import type { AnonymousVolumePlan, AnonymousVolume } from '../../base/engine.ts';
 import { OTHER_WRITERS_LABEL } from '../../base/formats/labels.ts';
 import { claimId, slotIndex } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import {
   isGlobal,
   isJobModeOrOneOff,
-  releaseOf,
+  latestReleaseId,
   type Service,
   shortName,
 } from '../../model/services/read.ts';
-import { groupRow } from '../../model/services/rows.ts';
-import { anonymousFor, RENEWAL_GROUP } from '../../model/volumes/anonymous.ts';
-import { containersWithAnonymous, isFormer } from './record-anonymous.ts';
+import { fieldGroupRow } from '../../model/services/rows.ts';
+import { inheritedVolumes, RENEW_ANONYMOUS_GROUP } from '../../model/volumes/anonymous.ts';
+import { anonymousVolumeUsers, isRetiredVolume } from './record-anonymous.ts';
 
-export function anonymousPlan(state: State, service: Service, { slot, generation }: Work): AnonymousPlan {
+export function planAnonymousVolumes(state: State, service: Service, { slot, generation }: ClaimWork): AnonymousVolumePlan {
   // Each run of a job would leave a volume behind.
   const mayKeep = !isJobModeOrOneOff(service);
-  const last = containersWithAnonymous(state, slot).find(({ claim }) => claim === claimId(slot, generation));
+  const last = anonymousVolumeUsers(state, slot).find(({ claim }) => claim === claimId(slot, generation));
   const isRenewed = generation === service.generation && renewsAnonymous(state, service);
-  const recorded = anonymousFor(state, slot, generation).filter(
+  const recorded = inheritedVolumes(state, slot, generation).filter(
     (one) => one.host === state.self && (!isRenewed || one.generation === generation),
   );
   const candidates: AnonymousVolume[] = [
@@ -29,7 +29,7 @@ export function anonymousPlan(state: State, service: Service, { slot, generation
       volume,
       isKept: true,
     })),
-    ...(last?.unnamed ?? []).filter(({ volume }) => !isFormer(state, volume)),
+    ...(last?.unnamed ?? []).filter(({ volume }) => !isRetiredVolume(state, volume)),
   ];
   const inherited = candidates.filter((one) => candidates.find(({ path }) => path === one.path) === one);
   const isFirst = mayKeep && !isRenewed && !state.table.unnamedBySlot.has(slot);
@@ -38,11 +38,11 @@ export function anonymousPlan(state: State, service: Service, { slot, generation
 
 /** True if `up -V`, or a deploy after `compose rm`, has asked for the version that the service has now. Later releases and rollbacks hand volumes over as usual. */
 function renewsAnonymous({ table }: State, service: Service): boolean {
-  const asked = groupRow(table, service.id, RENEWAL_GROUP)?.body.value;
-  return asked !== undefined && !service.back && asked === releaseOf({ ...service, next: undefined });
+  const asked = fieldGroupRow(table, service.id, RENEW_ANONYMOUS_GROUP)?.body.value;
+  return asked !== undefined && !service.back && asked === latestReleaseId({ ...service, next: undefined });
 }
 
-function composeOf(service: Service, index: string): Pick<AnonymousPlan, 'compose'> {
+function composeOf(service: Service, index: string): Pick<AnonymousVolumePlan, 'compose'> {
   if (service.stack === null) return {};
   const number = isGlobal(service.spec) ? '1' : index;
   const mayWait = service.spec.Labels?.[OTHER_WRITERS_LABEL] !== 'true';

@@ -1,21 +1,21 @@
 /** Decides whether and when the agent tries a container's health check before Docker does (rule C89). */
 
-import type { Work } from '../../auction/claims/work.ts';
+import type { ClaimWork } from '../../auction/claims/work.ts';
 import { isAnyJob } from '../../auction/jobs/former-runs.ts';
-import { ofTask } from '../../auction/slots/task-name.ts';
+import { taskFields } from '../../auction/slots/task-name.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { ObservedContainer } from '../../base/engine.ts';
 import { MESH_SOCKET_LABEL } from '../../base/formats/labels.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { happened } from '../../membership/verdict/happened.ts';
-import { isDockerSocket, mountsOf } from '../../model/services/options/mesh-socket.ts';
+import { emitEvent } from '../../membership/verdict/mesh-event.ts';
+import { isDockerSocket, rawMountsOf } from '../../model/services/options/mesh-socket.ts';
 import type { Service } from '../../model/services/read.ts';
 import { specOfTask } from '../../model/services/releases.ts';
 import { writesData } from '../../model/volumes/of-slot.ts';
 import { servingClaims } from '../../network/domains/served.ts';
 import { entriesOf } from '../../rows/records/table.ts';
-import { lendsNetwork, namedPorts, namesOtherPorts } from './listening.ts';
+import { isNetworkJoinedByOthers, declaredTcpPorts, declaredPortsDiffer } from './listening.ts';
 import { mayRestart, restartPolicyOf } from './restart-policy.ts';
 
 /** The kernel chooses ports from here on, so they differ from one start to the next. */
@@ -26,7 +26,7 @@ const MAX_FAILURES = 3;
 const STOPPING_COMMANDS = /\b(p?kill|killall5?|reboot|halt|poweroff|shutdown)\b(?! +-0\b)/;
 const SYSTEM_LABEL = /^(shoal|com\.docker)\./;
 
-export interface EarlyCheck {
+export interface EarlyHealthCheck {
   command: string[];
   /** the check begins once all of these are open, or any port if there are none */
   expectedPorts: number[];
@@ -36,10 +36,10 @@ export interface EarlyCheck {
   needsOpenPort: boolean;
 }
 
-const versionKey = ({ slot, generation }: Work): string => `${slotService(slot)} ${generation}`;
+const versionKey = ({ slot, generation }: ClaimWork): string => `${slotService(slot)} ${generation}`;
 
 /** Returns null if only Docker checks this container. Call it before the container's claim names its ports. */
-export function planEarlyCheck(state: State, seen: ObservedContainer): EarlyCheck | null {
+export function planEarlyHealthCheck(state: State, seen: ObservedContainer): EarlyHealthCheck | null {
   const work = state.local.work.get(seen.claim);
   const service = state.services.get(slotService(seen.claim));
   const command = checkCommand(seen);
@@ -51,10 +51,10 @@ export function planEarlyCheck(state: State, seen: ObservedContainer): EarlyChec
   if (isOlderServing(state, service, work) && mayProxyFollowDocker(state, spec)) return null;
   const last = lastPorts(state, service, work, spec);
   const lasting = last?.filter((port) => port < FIRST_EPHEMERAL_PORT) ?? [];
-  const expectedPorts = lasting.length > 0 ? lasting : namedPorts(spec).map(({ first }) => first);
+  const expectedPorts = lasting.length > 0 ? lasting : declaredTcpPorts(spec).map(({ first }) => first);
   const hasData = writesData({ spec }) || seen.unnamed !== undefined;
   // Until its own ports are known, an open one may be a sidecar's.
-  if (hasData && lasting.length === 0 && lendsNetwork(state, service)) return null;
+  if (hasData && lasting.length === 0 && isNetworkJoinedByOthers(state, service)) return null;
   // If the task finished right after the check, the check would be blamed for that, and the task would run twice.
   const mayFinish = !mayRestart(policy, 0, 0);
   if (mayFinish && expectedPorts.length === 0) return null;
@@ -69,18 +69,18 @@ function checkCommand({ healthcheck, shell = ['/bin/sh', '-c'] }: ObservedContai
 }
 
 /** Returns the ports of the slot's last container, unless its release named others. Ports that nobody can see count as none. */
-function lastPorts(state: State, service: Service, work: Work, spec: ServiceSpec): number[] | undefined {
+function lastPorts(state: State, service: Service, work: ClaimWork, spec: ServiceSpec): number[] | undefined {
   const claims = entriesOf(state.table, 'claim', work.slot)
     .filter(({ body }) => !body.finished)
     .toSorted((a, b) => b.body.since - a.body.since);
   // A container that has crashed before it listened says little about the next one.
   const last =
     claims.find(({ body }) => body.listening) ?? claims.find(({ body }) => body.hasNoPorts || body.isChecked);
-  if (!last || namesOtherPorts(specOfTask(state.table, service, last.row.group), spec)) return undefined;
+  if (!last || declaredPortsDiffer(specOfTask(state.table, service, last.row.group), spec)) return undefined;
   return last.body.listening ?? [];
 }
 
-const isOlderServing = (state: State, service: Service, { generation }: Work): boolean =>
+const isOlderServing = (state: State, service: Service, { generation }: ClaimWork): boolean =>
   servingClaims(state, service).some(({ row }) => row.group !== generation);
 
 /**
@@ -92,14 +92,14 @@ function mayProxyFollowDocker({ local, services }: State, spec: ServiceSpec): bo
   const hasUserLabels = labelsOf(spec).some((key) => !SYSTEM_LABEL.test(key));
   return [...local.work.values()]
     .flatMap(({ slot }) => services.get(slotService(slot))?.spec ?? [])
-    .filter((other) => mountsOf(other).some(isDockerSocket))
+    .filter((other) => rawMountsOf(other).some(isDockerSocket))
     .some((other) => hasUserLabels || !labelsOf(other).includes(MESH_SOCKET_LABEL));
 }
 
 /** Leaves the later containers of this version to Docker's schedule. */
-export function noteHarmedByCheck(state: State, work: Work): void {
+export function noteEarlyCheckHarm(state: State, work: ClaimWork): void {
   if (state.local.harmedByCheck.has(versionKey(work))) return;
   state.local.harmedByCheck.add(versionKey(work));
   const cause = 'if the check stops a program that is still starting, set healthcheck.start_interval';
-  happened(state, { kind: 'task.checked-too-early', ...ofTask(state, work.slot), cause });
+  emitEvent(state, { kind: 'task.checked-too-early', ...taskFields(state, work.slot), cause });
 }

@@ -1,28 +1,28 @@
 /** Hands each event of the engine to the code that deals with it. */
 
-import { onLooked } from '../../auction/placement/requirements.ts';
+import { onRequirementsChecked } from '../../auction/placement/requirements.ts';
 import type { EngineEvent } from '../../base/engine.ts';
-import { notice } from '../../base/notices.ts';
+import { logNotice } from '../../base/notices.ts';
 import { splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { happened } from '../../membership/verdict/happened.ts';
+import { emitEvent } from '../../membership/verdict/mesh-event.ts';
 import { publishHost } from '../../membership/verdict/self.ts';
 import { adoptInventory } from './adopt.ts';
-import { gather, staysGathered, writeGathered } from './gather.ts';
-import { noteKill } from './killed.ts';
-import { onContainer, onGone, onPullFailed, onStartFailed } from './observe.ts';
+import { deferClaimToBatch, staysInClaimBatch, flushClaimBatch } from './claim-batch.ts';
+import { noteKillAfterGrace } from './killed.ts';
+import { onContainerChanged, onContainerGone, onPullFailed, onStartFailed } from './observe.ts';
 import { onOom } from './oom.ts';
 import { onPulled } from './work.ts';
 
 export function onEngineEvent(state: State, event: EngineEvent): void {
   state.dirty.works = true;
   const isGathered =
-    (event.event === 'started' && gather(state, event.container)) ||
-    (event.event === 'changed' && staysGathered(state, event.container));
-  if (!isGathered) writeGathered(state);
+    (event.event === 'started' && deferClaimToBatch(state, event.container)) ||
+    (event.event === 'changed' && staysInClaimBatch(state, event.container));
+  if (!isGathered) flushClaimBatch(state);
   switch (event.event) {
     case 'up':
-      if (state.local.engineDown !== '') happened(state, { kind: 'engine.back' });
+      if (state.local.engineDown !== '') emitEvent(state, { kind: 'engine.back' });
       state.local.engine = event.info;
       state.local.engineDown = '';
       state.local.requirements.lookAt = 0;
@@ -41,21 +41,21 @@ export function onEngineEvent(state: State, event: EngineEvent): void {
       onPullFailed(state, event.image, event.reason);
       break;
     case 'looked':
-      onLooked(state, event);
+      onRequirementsChecked(state, event);
       break;
     case 'startFailed':
       onStartFailed(state, event.claim, event.reason, event.isBlocked);
       break;
     case 'started':
     case 'changed':
-      if (event.container.state === 'exited') noteKill(state, event.container);
+      if (event.container.state === 'exited') noteKillAfterGrace(state, event.container);
       state.local.containers.set(event.container.name, event.container);
       // An ended container may be kept (rule C19), so no `gone` follows. DNS and the network must forget its
       // address now.
       // An anonymous volume may hold something else now.
       if (event.container.state === 'exited' || event.container.unnamed)
         state.dirty.slots.add(splitClaimId(event.container.claim).slot);
-      if (!isGathered) onContainer(state, event.container);
+      if (!isGathered) onContainerChanged(state, event.container);
       // Check the host requirements again: the container's volumes may be folders that other tasks mount.
       state.local.requirements.lookAt = 0;
       break;
@@ -63,7 +63,7 @@ export function onEngineEvent(state: State, event: EngineEvent): void {
       onOom(state, event.name);
       break;
     case 'gone':
-      onGone(state, event.name, event.claim);
+      onContainerGone(state, event.name, event.claim);
       break;
   }
 }
@@ -78,15 +78,15 @@ function onDown(state: State, reason: string): void {
   local.hasInventory = false;
   publishHost(state);
   if (!isNews) return;
-  notice(state, 'engine-gone', { reason });
-  happened(state, { kind: 'engine.gone', cause: reason });
+  logNotice(state, 'engine-gone', { reason });
+  emitEvent(state, { kind: 'engine.gone', cause: reason });
 }
 
 /**
  * Keeps the list of containers up to date on a read-only host, so that its DNS answers stay right. Such a
  * host takes no other action (rule V19).
  */
-export function watchContainers({ local, dirty }: State, event: EngineEvent): void {
+export function onReadOnlyEngineEvent({ local, dirty }: State, event: EngineEvent): void {
   switch (event.event) {
     case 'up':
       local.engine = event.info;

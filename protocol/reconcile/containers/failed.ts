@@ -3,56 +3,56 @@
  * pause.
  */
 
-import { candidatesOf, itemOf } from '../../auction/candidates/candidates.ts';
-import { crashLoop } from '../../auction/candidates/quarantine.ts';
+import { candidatesOf, taskRequest } from '../../auction/candidates/candidates.ts';
+import { crashLoopFailures } from '../../auction/candidates/quarantine.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { failureText } from '../../auction/claims/texts.ts';
-import { setPhase, type Work } from '../../auction/claims/work.ts';
+import { setPhase, type ClaimWork } from '../../auction/claims/work.ts';
 import { updateClaim } from '../../auction/claims/write.ts';
-import { release } from '../../auction/placement/auction.ts';
+import { releaseClaim } from '../../auction/placement/auction.ts';
 import { containerName } from '../../auction/placement/bid.ts';
-import { takersOf } from '../../auction/placement/nominate.ts';
-import { hasTried } from '../../auction/slots/one-off.ts';
-import { ofTask } from '../../auction/slots/task-name.ts';
-import type { Failed, Failure, Reason } from '../../base/reasons/reason.ts';
+import { filterCandidates } from '../../auction/placement/nominate.ts';
+import { hasTriedOneOff } from '../../auction/slots/one-off.ts';
+import { taskFields } from '../../auction/slots/task-name.ts';
+import type { FailureRecord, FailureReason, TaskReason } from '../../base/reasons/reason.ts';
 import { claimId, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
-import { happened } from '../../membership/verdict/happened.ts';
+import { emitEvent } from '../../membership/verdict/mesh-event.ts';
 import { hostBody } from '../../membership/verdict/view.ts';
-import { ownRun } from '../../model/schedules/runs.ts';
+import { ownOpenRun } from '../../model/schedules/runs.ts';
 import { isOneOff, type Service } from '../../model/services/read.ts';
 import { declineHomes } from '../../model/volumes/home.ts';
-import { type ClaimBody, MAX_ATTEMPTS, NO_CONTAINER, RUN } from '../../rows/records/claim.ts';
-import { backOffMs, type FailureKind, noteFailure } from './failures.ts';
-import { keepFormer } from './former.ts';
-import { exitOf, fillCrashOf } from './last-exit.ts';
-import { keepNew, putBack } from './put-back.ts';
-import { attemptsThatCount, mayRestart, pauseMs, restartPolicyOf } from './restart-policy.ts';
-import { endRun } from './runs.ts';
+import { type ClaimBody, MAX_RESTART_ATTEMPTS, NO_CONTAINER, CLAIM_PHASE } from '../../rows/records/claim.ts';
+import { backOffMs, type TaskEndKind, noteTaskFailure } from './failures.ts';
+import { revertToOldContainer } from './former.ts';
+import { lastExitRecord, volumeInitCrashOf } from './last-exit.ts';
+import { commitNewVersion, rollBackTask } from './put-back.ts';
+import { countedRestarts, mayRestart, restartDelayMs, restartPolicyOf } from './restart-policy.ts';
+import { endScheduledRun } from './runs.ts';
 
 /**
  * Handles the end or failure of a container. The restart policy may say that the task is over. Other hosts get a task that
  * could not start, or that is in a crash loop here. Any other task starts here again after a pause.
  */
-export function failWork(
+export function handleTaskEnd(
   state: State,
-  work: Work,
+  work: ClaimWork,
   entry: ClaimEntry,
-  reason: Failure,
-  kind: FailureKind = 'crash',
+  reason: FailureReason,
+  kind: TaskEndKind = 'crash',
 ): void {
   const service = state.services.get(slotService(work.slot));
-  if (!service || keepFormer(state, work, reason)) return;
+  if (!service || revertToOldContainer(state, work, reason)) return;
   const policy = restartPolicyOf(service.spec);
   const hasStarted = kind !== 'no start';
   const ranMs = entry.body.container === null || work.startedAt === 0 ? 0 : state.now - work.startedAt;
-  const before = attemptsThatCount(policy, entry.body.attempts ?? 0, ranMs);
+  const before = countedRestarts(policy, entry.body.attempts ?? 0, ranMs);
   const isDone = kind === 'ended well' && !mayRestart(policy, 0, 0);
-  if (isDone) keepNew(state, work);
-  else if (putBack(state, service, work, entry, reason)) return;
+  if (isDone) commitNewVersion(state, work);
+  else if (rollBackTask(state, service, work, entry, reason)) return;
   // A scheduled task stays on the host that has begun it (rule J1).
-  const isOfRun = ownRun(state, service, work.slot) !== undefined;
+  const isOfRun = ownOpenRun(state, service, work.slot) !== undefined;
   // A command of `shoal run` that could not start is over once no other host is left to try it (rule D13).
   const isOver = hasStarted
     ? !mayRestart(policy, kind === 'ended well' ? 0 : null, before)
@@ -60,7 +60,7 @@ export function failWork(
   if (isOver) {
     // A host that has left stops its containers. Their jobs are cut off, so they must not count as finished (rule D11).
     if (hostBody(state, state.self)?.left) return;
-    if (service.schedule) return endRun(state, service, work, entry, reason);
+    if (service.schedule) return endScheduledRun(state, service, work, entry, reason);
     // Every user can read a claim, and the last line of a successful job may be a generated password.
     if (kind === 'ended well')
       return finish(state, work, entry, { reason: { kind: 'exited', code: 0 }, lastFailure: undefined });
@@ -71,59 +71,59 @@ export function failWork(
       lastFailure,
     });
   }
-  const failures = noteFailure(state, claimId(work.slot, work.generation), reason, kind);
-  const loop = crashLoop(state, service);
+  const failures = noteTaskFailure(state, claimId(work.slot, work.generation), reason, kind);
+  const loop = crashLoopFailures(state, service);
   const keepsFailing = !hasStarted || loop !== undefined;
   const usualMs = backOffMs(state, failures, kind === 'crash' ? ranMs : 0);
-  failures.retryAt = state.now + pauseMs(policy, usualMs, keepsFailing);
-  const lastFailure: Failed = { host: state.self, times: failures.at.length, loop, reason };
+  failures.retryAt = state.now + restartDelayMs(policy, usualMs, keepsFailing);
+  const lastFailure: FailureRecord = { host: state.self, times: failures.at.length, loop, reason };
   const end = { reason, kind, ranMs, retryAt: failures.retryAt };
   const news = {
     crashLoop: loop === undefined ? undefined : lastFailure,
-    attempts: hasStarted ? Math.min(MAX_ATTEMPTS, before + 1) : entry.body.attempts,
+    attempts: hasStarted ? Math.min(MAX_RESTART_ATTEMPTS, before + 1) : entry.body.attempts,
     lastFailure,
     ...(hasStarted && {
-      lastExit: exitOf(state, service, entry, end),
-      fillCrash: fillCrashOf(state, service, entry, end),
+      lastExit: lastExitRecord(state, service, entry, end),
+      fillCrash: volumeInitCrashOf(state, service, entry, end),
     }),
   };
   const cause = failureText(state, lastFailure);
-  happened(state, { kind: 'task.failed', ...ofTask(state, work.slot), cause });
+  emitEvent(state, { kind: 'task.failed', ...taskFields(state, work.slot), cause });
   if (!hasStarted) declineHomes(state, service, work.slot);
   if (!hasStarted || (loop !== undefined && !isOfRun && canOthersTake(state, service, work)))
     leaveToOthers(state, work, { row: entry.row, body: { ...entry.body, ...news } }, cause);
   else {
     work.container = containerName(state, service, work.slot);
     const isJob = (kind === 'ended well' && policy === undefined) || undefined;
-    const pause: Reason = { kind: 'starts-again', pauseMs: Math.round(failures.retryAt - state.now), isJob };
+    const pause: TaskReason = { kind: 'starts-again', pauseMs: Math.round(failures.retryAt - state.now), isJob };
     startLater(state, work, entry, failures.retryAt, { ...news, reason: pause });
   }
 }
 
-function leaveToOthers(state: State, work: Work, entry: ClaimEntry, cause: string): void {
-  happened(state, { kind: 'task.quarantined', ...ofTask(state, work.slot), cause });
-  release(state, entry, { kind: 'left-to-others' });
+function leaveToOthers(state: State, work: ClaimWork, entry: ClaimEntry, cause: string): void {
+  emitEvent(state, { kind: 'task.quarantined', ...taskFields(state, work.slot), cause });
+  releaseClaim(state, entry, { kind: 'left-to-others' });
   state.local.work.delete(claimId(work.slot, work.generation));
 }
 
 type News = Pick<ClaimBody, 'crashLoop' | 'attempts' | 'lastFailure' | 'lastExit' | 'fillCrash' | 'reason'>;
 
-function startLater(state: State, work: Work, entry: ClaimEntry, at: Millis, news: News): void {
+function startLater(state: State, work: ClaimWork, entry: ClaimEntry, at: Millis, news: News): void {
   setPhase(work, 'waiting', at);
   updateClaim(state, entry, {
     ...news,
-    run: RUN.started,
+    run: CLAIM_PHASE.started,
     ...NO_CONTAINER,
   });
 }
 
-function canOthersTake(state: State, service: Service, { slot }: Work): boolean {
-  const { takers } = takersOf(candidatesOf(state), itemOf(service, slot));
+function canOthersTake(state: State, service: Service, { slot }: ClaimWork): boolean {
+  const { takers } = filterCandidates(candidatesOf(state), taskRequest(service, slot));
   return takers.some(
     ({ host, quarantine }) =>
       host !== state.self &&
       !quarantine.has(service.id) &&
-      !(isOneOff(service) && hasTried(state, slot, host)),
+      !(isOneOff(service) && hasTriedOneOff(state, slot, host)),
   );
 }
 
@@ -133,14 +133,14 @@ function canOthersTake(state: State, service: Service, { slot }: Work): boolean 
  */
 function finish(
   state: State,
-  work: Work,
+  work: ClaimWork,
   entry: ClaimEntry,
   why: Pick<ClaimBody, 'reason' | 'lastFailure'>,
 ): void {
   const seen = state.local.containers.get(work.container);
   const ended = seen?.state === 'exited' ? seen : undefined;
   updateClaim(state, entry, {
-    run: RUN.healthy,
+    run: CLAIM_PHASE.healthy,
     ran: true,
     finished: true,
     endedAt: state.wall,

@@ -1,19 +1,19 @@
 /** Remembers how often each claim has failed on this host, and computes the pause before the next try. */
 
 import type { ClaimId, ObservedContainer } from '../../base/engine.ts';
-import type { Failure } from '../../base/reasons/reason.ts';
+import type { FailureReason } from '../../base/reasons/reason.ts';
 import { splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
-import type { Failures } from './local.ts';
+import type { ClaimFailures } from './local.ts';
 
 /**
  * `ended well`: the container ended with code 0, but its restart policy wants it to run. The task pauses as
  * after any failure, but this does not count towards a crash loop.
  */
-export type FailureKind = 'crash' | 'ended well' | 'no start';
+export type TaskEndKind = 'crash' | 'ended well' | 'no start';
 
-export function noteFailure(state: State, claim: ClaimId, reason: Failure, kind: FailureKind): Failures {
+export function noteTaskFailure(state: State, claim: ClaimId, reason: FailureReason, kind: TaskEndKind): ClaimFailures {
   const { slot } = splitClaimId(claim);
   const { quarantineWindowMs } = state.config.tunables;
   const isRecent = (at: Millis): boolean => state.now - at < quarantineWindowMs;
@@ -34,14 +34,14 @@ export function noteFailure(state: State, claim: ClaimId, reason: Failure, kind:
   return failures;
 }
 
-export function backOffMs(state: State, { inRow }: Failures, crashedAfterMs = 0): Millis {
+export function backOffMs(state: State, { inRow }: ClaimFailures, crashedAfterMs = 0): Millis {
   const { restartFirstMs, restartCeilingMs, steadyMs } = state.config.tunables;
   // Clients wait during the pause, and a container that has run steadily is in no crash loop.
   if (inRow === 1 && crashedAfterMs >= steadyMs) return restartFirstMs / 5;
   return Math.min(restartCeilingMs, restartFirstMs * 2 ** Math.min(20, inRow - 1));
 }
 
-export const resetPause = (state: State, claim: ClaimId): void => {
+export const resetBackOff = (state: State, claim: ClaimId): void => {
   const failures = state.local.failures.get(claim);
   if (failures) failures.inRow = 0;
 };
@@ -50,5 +50,5 @@ export const resetPause = (state: State, claim: ClaimId): void => {
 export const endReason = (
   { oomKilled, exitCode, lastLine: output }: ObservedContainer,
   limitBytes: number | undefined,
-): Failure =>
+): FailureReason =>
   oomKilled ? { kind: 'out-of-memory', limitBytes, output } : { kind: 'exited', code: exitCode, output };

@@ -6,11 +6,11 @@ import { type Slot, slotIndex } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import { containerOptions } from '../../model/services/options/index.ts';
-import { joinsOf } from '../../model/services/options/joins.ts';
-import { isDockerSocket, mountsOf } from '../../model/services/options/mesh-socket.ts';
+import { containerJoins } from '../../model/services/options/joins.ts';
+import { isDockerSocket, rawMountsOf } from '../../model/services/options/mesh-socket.ts';
 import { isGlobal, isOneOff, type Service, shortName } from '../../model/services/read.ts';
-import { hostnamesOf, writeHostnames } from '../../model/volumes/hostnames.ts';
-import { usersOf, writtenVolumesOf } from '../../model/volumes/of-slot.ts';
+import { volumeHostnames, writeVolumeHostnames } from '../../model/volumes/hostnames.ts';
+import { volumeUsers, writtenVolumesOf } from '../../model/volumes/of-slot.ts';
 
 /** True if shoal must not choose the hostname. That includes programs with Docker's socket, which find their own container by it. */
 function hasOwnWay(service: Service): boolean {
@@ -19,8 +19,8 @@ function hasOwnWay(service: Service): boolean {
     isOneOff(service) ||
     Boolean(Hostname || HostConfig['UTSMode']) ||
     /^(host|container:)/.test(String(HostConfig['NetworkMode'])) ||
-    joinsOf(service.spec).some(({ part }) => part === 'network') ||
-    mountsOf(service.spec).some(isDockerSocket)
+    containerJoins(service.spec).some(({ part }) => part === 'network') ||
+    rawMountsOf(service.spec).some(isDockerSocket)
   );
 }
 
@@ -50,11 +50,11 @@ function recorded(
   const task = taskOf(state, service, slot);
   const isAlone = (volume: string): boolean =>
     !isGlobal(service.spec) &&
-    usersOf(state, volume).every((user) => user.id === service.id || isOneOff(user)) &&
+    volumeUsers(state, volume).every((user) => user.id === service.id || isOneOff(user)) &&
     !service.slots.some(
       (other) => other !== slot && writtenVolumesOf(state, service, other).includes(volume),
     );
-  const all = volumes.map((volume) => ({ volume, names: hostnamesOf(state, volume) }));
+  const all = volumes.map((volume) => ({ volume, names: volumeHostnames(state, volume) }));
   const own = all.flatMap(({ names }) => names).find(([one]) => one === task);
   return (own ?? all.find(({ volume, names }) => names.length === 1 && isAlone(volume))?.names[0])?.[1];
 }
@@ -82,6 +82,6 @@ export function noteHostname(state: State, service: Service, slot: Slot, contain
   const task = taskOf(state, service, slot);
   const isDockers = container.state === 'running' && id.startsWith(hostname);
   for (const volume of namedVolumes(state, service, slot, unnamed))
-    if (isDockers || !hostnamesOf(state, volume).some(([one]) => one === task))
-      writeHostnames(state, volume, [[task, hostname]]);
+    if (isDockers || !volumeHostnames(state, volume).some(([one]) => one === task))
+      writeVolumeHostnames(state, volume, [[task, hostname]]);
 }

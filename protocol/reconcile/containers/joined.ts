@@ -2,14 +2,14 @@
 import type { ContainerOptions, ObservedContainer } from '../../base/engine.ts';
 import { type Slot, slotOf } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { slotToJoin } from '../../model/services/groups.ts';
-import { type Join, joinsOf } from '../../model/services/options/joins.ts';
+import { slotToColocateWith } from '../../model/services/groups.ts';
+import { type ContainerJoin, containerJoins } from '../../model/services/options/joins.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import { hasWon, isHealthy } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 
-export interface Joined {
-  join: Join;
+export interface JoinedContainer {
+  join: ContainerJoin;
   container: ObservedContainer;
 }
 
@@ -17,9 +17,9 @@ export interface Joined {
  * Returns the containers that the task joins; null: one of them does not run yet. `isSteady`: count only
  * healthy containers.
  */
-export function joinedBy(state: State, service: Service, slot: Slot, isSteady = false): Joined[] | null {
-  const joins = joinsOf(service.spec);
-  const joined = joins.flatMap((join): Joined[] => {
+export function joinedContainers(state: State, service: Service, slot: Slot, isSteady = false): JoinedContainer[] | null {
+  const joins = containerJoins(service.spec);
+  const joined = joins.flatMap((join): JoinedContainer[] => {
     const container = containerOf(state, service, slot, join, isSteady);
     return container ? [{ join, container }] : [];
   });
@@ -27,14 +27,14 @@ export function joinedBy(state: State, service: Service, slot: Slot, isSteady = 
 }
 
 /** The service whose container must run first. */
-export const awaitedJoin = (state: State, service: Service, slot: Slot): string | undefined =>
-  joinsOf(service.spec).find((join) => !containerOf(state, service, slot, join, false))?.service;
+export const serviceAwaitedToJoin = (state: State, service: Service, slot: Slot): string | undefined =>
+  containerJoins(service.spec).find((join) => !containerOf(state, service, slot, join, false))?.service;
 
 function containerOf(
   state: State,
   service: Service,
   slot: Slot,
-  join: Join,
+  join: ContainerJoin,
   isSteady: boolean,
 ): ObservedContainer | undefined {
   const other = [...state.services.values()].find(({ name }) => name === join.service);
@@ -46,11 +46,11 @@ function containerHere(
   service: Service,
   slot: Slot,
   other: Service,
-  { part }: Join,
+  { part }: ContainerJoin,
   isSteady: boolean,
 ): ObservedContainer | undefined {
   const wanted =
-    isGlobal(other.spec) || isGlobal(service.spec) ? slotOf(other.id, state.self) : slotToJoin(slot, other);
+    isGlobal(other.spec) || isGlobal(service.spec) ? slotOf(other.id, state.self) : slotToColocateWith(slot, other);
   if (wanted === undefined) return undefined;
   const [latest] = entriesOf(state.table, 'claim', wanted)
     .filter(({ row, body }) => row.origin === state.self && hasWon(body))
@@ -63,8 +63,8 @@ function containerHere(
 }
 
 /** Adds the joined containers to Docker's options: `NetworkMode`, `PidMode`, `IpcMode` and `VolumesFrom`. */
-export function withJoined(options: ContainerOptions, joined: readonly Joined[]): ContainerOptions {
-  const modeOf = (part: Join['part']): string | undefined => {
+export function withJoined(options: ContainerOptions, joined: readonly JoinedContainer[]): ContainerOptions {
+  const modeOf = (part: ContainerJoin['part']): string | undefined => {
     const name = joined.find(({ join }) => join.part === part)?.container.name;
     return name && `container:${name}`;
   };
@@ -82,5 +82,5 @@ export function withJoined(options: ContainerOptions, joined: readonly Joined[])
 }
 
 /** Names of the joined containers, as a new container keeps them in a label. */
-export const joinedText = (joined: readonly Joined[]): string =>
+export const joinedContainersLabel = (joined: readonly JoinedContainer[]): string =>
   [...new Set(joined.map(({ container }) => container.name))].sort().join(' ');

@@ -6,38 +6,38 @@
 import { ownClaim } from '../../auction/claims/write.ts';
 import type { ObservedContainer } from '../../base/engine.ts';
 import { STOPPED_LABEL } from '../../base/formats/labels.ts';
-import { STOP } from '../../base/formats/stop.ts';
-import type { Disk } from '../../base/load.ts';
+import { STOP_MODES } from '../../base/formats/stop.ts';
+import type { DiskFullness } from '../../base/load.ts';
 import { slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 
-export const KEPT_CONTAINERS = 5;
+export const MAX_RETAINED_PER_SLOT = 5;
 
 /**
  * Names of the ended containers that stay. Slots are read from the containers' labels, so this works after
  * any restart.
  */
-export function keptContainers(state: State): Set<string> {
+export function retainedContainers(state: State): Set<string> {
   const ended = [...state.local.containers.values()].filter(
-    (one) => one.state === 'exited' && mayKeep(state, one),
+    (one) => one.state === 'exited' && mayRetainContainer(state, one),
   );
   const bySlot = Map.groupBy(ended, ({ claim }) => splitClaimId(claim).slot);
-  const kept = [...bySlot.values()].flatMap((all) => all.sort(latestFirst).slice(0, KEPT_CONTAINERS));
+  const kept = [...bySlot.values()].flatMap((all) => all.sort(latestFirst).slice(0, MAX_RETAINED_PER_SLOT));
   return new Set(kept.map(({ name }) => name));
 }
 
 /** True if this container is to stay for its logs once it has ended. One of a version no longer in the history does not, since it would block the removal of its image. */
-export function mayKeep(state: State, { claim, name }: ObservedContainer): boolean {
+export function mayRetainContainer(state: State, { claim, name }: ObservedContainer): boolean {
   const { services, membership, config } = state;
   const service = services.get(slotService(claim));
-  if (service?.spec.Labels?.[STOPPED_LABEL] === STOP.removed) return false;
+  if (service?.spec.Labels?.[STOPPED_LABEL] === STOP_MODES.removed) return false;
   // A stopped task will need its files again, however tight the disk is (rule C70).
   if (service && ownClaim(state, splitClaimId(claim))?.body.kept?.container === name) return true;
   const isKnown = service !== undefined && splitClaimId(claim).generation >= service.keptFrom;
-  return isKnown && !isTight(membership.load.disk, config.tunables);
+  return isKnown && !isDiskTight(membership.load.disk, config.tunables);
 }
 
-export const isTight = (disk: Disk | undefined, { diskTightMille }: { diskTightMille: number }): boolean =>
+export const isDiskTight = (disk: DiskFullness | undefined, { diskTightMille }: { diskTightMille: number }): boolean =>
   (disk?.usedMille ?? 0) >= diskTightMille;
 
 /** Containers that ended at the same moment are sorted by name, so that the order is always the same. */

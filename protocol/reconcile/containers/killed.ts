@@ -1,16 +1,16 @@
-import { ofTask } from '../../auction/slots/task-name.ts';
+import { taskFields } from '../../auction/slots/task-name.ts';
 import type { ObservedContainer } from '../../base/engine.ts';
 import { splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { killedCause } from '../../base/words/old-tasks.ts';
-import { happened } from '../../membership/verdict/happened.ts';
+import { killedMessage } from '../../base/words/old-tasks.ts';
+import { emitEvent } from '../../membership/verdict/mesh-event.ts';
 
 const SIGKILL_CODE = 137;
 /** The engine measures the grace period by its own timer. */
 const MIN_SHARE_OF_GRACE = 0.9;
 
 /** Notes that a container had to be killed, since it has not ended within its grace period. Kills that were asked for do not count: a grace period of 0, or `stop_signal: SIGKILL`, which ends the container early. Neither do containers that are removed at once, as with a removed service or a nearly full disk. */
-export function noteKill(state: State, { name, claim, exitCode, oomKilled }: ObservedContainer): void {
+export function noteKillAfterGrace(state: State, { name, claim, exitCode, oomKilled }: ObservedContainer): void {
   const { containers, ending, killed } = state.local;
   const stop = ending.get(name);
   if (!stop?.asked || containers.get(name)?.state !== 'running') return;
@@ -19,5 +19,5 @@ export function noteKill(state: State, { name, claim, exitCode, oomKilled }: Obs
   for (const other of killed) if (!containers.has(other)) killed.delete(other);
   killed.add(name);
   const { slot } = splitClaimId(claim);
-  happened(state, { kind: 'task.killed', ...ofTask(state, slot), cause: killedCause(stop.graceMs) });
+  emitEvent(state, { kind: 'task.killed', ...taskFields(state, slot), cause: killedMessage(stop.graceMs) });
 }

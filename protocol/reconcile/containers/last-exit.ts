@@ -3,21 +3,21 @@
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { reasonText } from '../../auction/claims/texts.ts';
 import { isDependencyDown, isHostJustLost } from '../../auction/start-order/dependency-down.ts';
-import type { Failure } from '../../base/reasons/reason.ts';
+import type { FailureReason } from '../../base/reasons/reason.ts';
 import type { State } from '../../base/state.ts';
 import { shorten } from '../../base/text/shorten.ts';
 import type { Millis } from '../../base/time.ts';
 import type { Service } from '../../model/services/read.ts';
-import { filledHome, ownCopy } from '../../model/volumes/home.ts';
+import { homeWithData, ownCopy } from '../../model/volumes/home.ts';
 import { writtenVolumesOf } from '../../model/volumes/of-slot.ts';
 import {
   type ClaimBody,
   isHealthy,
-  MAX_CRASHES,
+  MAX_RECORDED_CRASHES,
   MAX_LATE_CRASHES,
-  MAX_LINE,
+  MAX_CLAIM_TEXT,
 } from '../../rows/records/claim.ts';
-import type { FailureKind } from './failures.ts';
+import type { TaskEndKind } from './failures.ts';
 
 /** A crash after this time is reported as `slow-crashes`. */
 const LATE_MS = 30_000;
@@ -25,8 +25,8 @@ const LATE_MS = 30_000;
 const NOTED_MS = 1_000;
 
 interface End {
-  reason: Failure;
-  kind: FailureKind;
+  reason: FailureReason;
+  kind: TaskEndKind;
   ranMs: Millis;
   retryAt: Millis;
 }
@@ -37,7 +37,7 @@ function isOwnCrash(state: State, service: Service, { kind, reason }: End): bool
   return !isHostJustLost(state) && !isDependencyDown(state, service);
 }
 
-export function exitOf(
+export function lastExitRecord(
   state: State,
   service: Service,
   { body }: ClaimEntry,
@@ -48,16 +48,16 @@ export function exitOf(
   const added = isOwnCrash(state, service, end) ? [at] : [];
   return {
     at,
-    text: shorten(reasonText(state, end.reason), MAX_LINE),
+    text: shorten(reasonText(state, end.reason), MAX_CLAIM_TEXT),
     cleanEnds: end.kind === 'ended well' ? cleanEnds + 1 : 0,
     pauseMs: Math.round(end.retryAt - state.now),
-    crashes: [...crashes, ...added].slice(-MAX_CRASHES),
+    crashes: [...crashes, ...added].slice(-MAX_RECORDED_CRASHES),
     lateCrashes: end.ranMs < LATE_MS ? lateCrashes : [...lateCrashes, ...added].slice(-MAX_LATE_CRASHES),
   };
 }
 
 /** Records a crash while the task was initializing a new volume. Databases do that before they listen, and skip the rest of that work after a crash (rule C59). */
-export function fillCrashOf(
+export function volumeInitCrashOf(
   state: State,
   service: Service,
   { row, body }: ClaimEntry,
@@ -67,9 +67,9 @@ export function fillCrashOf(
   if (body.lastExit || wasReady || !isOwnCrash(state, service, end)) return body.fillCrash;
   const startedAt = state.wall - end.ranMs;
   const volume = writtenVolumesOf(state, service, row.id).find(
-    (name) => filledHome(state, name) === null && (ownCopy(state, name)?.since ?? 0) >= startedAt - NOTED_MS,
+    (name) => homeWithData(state, name) === null && (ownCopy(state, name)?.since ?? 0) >= startedAt - NOTED_MS,
   );
   if (volume === undefined) return undefined;
-  const text = shorten(reasonText(state, end.reason), MAX_LINE);
-  return { at: Math.floor(state.wall), volume: shorten(volume, MAX_LINE), text };
+  const text = shorten(reasonText(state, end.reason), MAX_CLAIM_TEXT);
+  return { at: Math.floor(state.wall), volume: shorten(volume, MAX_CLAIM_TEXT), text };
 }

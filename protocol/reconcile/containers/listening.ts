@@ -3,16 +3,16 @@
 import { viewSlot } from '../../auction/slots/slots.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { ObservedContainer } from '../../base/engine.ts';
-import { DEFAULT_PORT_LABEL, LISTENS_LABEL } from '../../base/formats/labels.ts';
+import { DEFAULT_PORT_LABEL, LISTEN_PORTS_LABEL } from '../../base/formats/labels.ts';
 import { type Slot, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { meshLevel, SINCE_0_8 } from '../../membership/verdict/level.ts';
 import { isRollback } from '../../model/services/history.ts';
-import { joinsOf } from '../../model/services/options/joins.ts';
+import { containerJoins } from '../../model/services/options/joins.ts';
 import { hasNoNetwork } from '../../model/services/options/network-mode.ts';
 import { tcpPortsByAddress } from '../../model/services/published.ts';
-import { portsOf, type Service, sharedPortsOf } from '../../model/services/read.ts';
+import { portsOf, type Service, ingressPortsOf } from '../../model/services/read.ts';
 import { specOfTask } from '../../model/services/releases.ts';
 import { routedPorts } from '../../model/services/routes.ts';
 import type { ClaimBody } from '../../rows/records/claim.ts';
@@ -20,10 +20,10 @@ import type { ClaimBody } from '../../rows/records/claim.ts';
 const MAX_PORT = 65_535;
 
 /** The TCP ports that a service names by `ports`, a domain or `expose`. */
-export function namedPorts(spec: ServiceSpec): { first: number; last: number }[] {
+export function declaredTcpPorts(spec: ServiceSpec): { first: number; last: number }[] {
   const published = portsOf(spec).filter(({ Protocol }) => Protocol !== 'udp');
   const single = [...published.map(({ TargetPort }) => TargetPort), ...routedPorts(spec)];
-  const label = spec.Labels?.[LISTENS_LABEL] ?? spec.Labels?.[DEFAULT_PORT_LABEL] ?? '';
+  const label = spec.Labels?.[LISTEN_PORTS_LABEL] ?? spec.Labels?.[DEFAULT_PORT_LABEL] ?? '';
   const exposed = label.split(',').flatMap((range) => {
     const [first = 0, last = first] = range.split('-').map(Number);
     return Number.isInteger(first) && first > 0 && first <= last && last <= MAX_PORT ? { first, last } : [];
@@ -31,19 +31,19 @@ export function namedPorts(spec: ServiceSpec): { first: number; last: number }[]
   return [...single.map((port) => ({ first: port, last: port })), ...exposed];
 }
 
-export const namesOtherPorts = (before: ServiceSpec, after: ServiceSpec): boolean =>
-  before.Labels?.[LISTENS_LABEL] !== after.Labels?.[LISTENS_LABEL] ||
-  !sameValue(namedPorts(before), namedPorts(after));
+export const declaredPortsDiffer = (before: ServiceSpec, after: ServiceSpec): boolean =>
+  before.Labels?.[LISTEN_PORTS_LABEL] !== after.Labels?.[LISTEN_PORTS_LABEL] ||
+  !sameValue(declaredTcpPorts(before), declaredTcpPorts(after));
 
 /** The ports of a service's domains, or else those that open on every host. */
-export function clientPorts(spec: ServiceSpec): number[] {
+export function clientFacingPorts(spec: ServiceSpec): number[] {
   const routed = routedPorts(spec);
-  const shared = sharedPortsOf(spec).filter(({ Protocol }) => Protocol !== 'udp');
+  const shared = ingressPortsOf(spec).filter(({ Protocol }) => Protocol !== 'udp');
   return routed.length > 0 ? routed : shared.map(({ TargetPort }) => TargetPort);
 }
 
 /** Returns the container ports that the wanted release has behind the published ports and domains that worked before. */
-export function portsOfWorkingAddresses(
+export function portsThatMustKeepWorking(
   state: State,
   service: Service,
   slot: Slot,
@@ -66,30 +66,30 @@ export function missingPorts(
   { claim, health, listening }: ObservedContainer,
 ): number[] | undefined {
   if (!listenedBefore || !listening || (health !== 'none' && health !== 'healthy')) return undefined;
-  if (hasNoNetwork(service.spec) || lendsNetwork(state, service)) return undefined;
-  const named = health === 'none' ? namedPorts(service.spec) : [];
+  if (hasNoNetwork(service.spec) || isNetworkJoinedByOthers(state, service)) return undefined;
+  const named = health === 'none' ? declaredTcpPorts(service.spec) : [];
   const awaited = new Set([
     ...listenedBefore.filter((port) => named.some(({ first, last }) => first <= port && port <= last)),
-    ...portsOfWorkingAddresses(state, service, splitClaimId(claim).slot, listenedBefore),
+    ...portsThatMustKeepWorking(state, service, splitClaimId(claim).slot, listenedBefore),
   ]);
   const missing = [...awaited].filter((port) => !listening.includes(port));
   if (missing.length > 0) return missing;
-  const needsAnyPort = health === 'none' && service.spec.Labels?.[LISTENS_LABEL] !== 'none';
+  const needsAnyPort = health === 'none' && service.spec.Labels?.[LISTEN_PORTS_LABEL] !== 'none';
   return needsAnyPort && listening.length === 0 ? [] : undefined;
 }
 
 /** True if the container has passed its check, but has none of the ports that clients use. It is then the last choice (rule C32). */
-export function isHealthyButClosed(state: State, service: Service, seen: ObservedContainer): boolean {
+export function isHealthyButNotListening(state: State, service: Service, seen: ObservedContainer): boolean {
   const { claim, health, listening } = seen;
   if (health !== 'healthy' || !listening) return false;
-  const ports = clientPorts(specOfTask(state.table, service, splitClaimId(claim).generation));
+  const ports = clientFacingPorts(specOfTask(state.table, service, splitClaimId(claim).generation));
   const isClosed = ports.length > 0 && !ports.some((port) => listening.includes(port));
   // Hosts of 0.7 would report a problem, although the port may just be unused.
   return isClosed && meshLevel(state) >= SINCE_0_8.level;
 }
 
 /** A rollback never fails for its ports, but the task that it replaces serves for a while until it listens (rule C32). */
-export function isRollbackStarting(
+export function isRollbackNotListening(
   state: State,
   service: Service,
   slot: Slot,
@@ -100,8 +100,8 @@ export function isRollbackStarting(
 }
 
 /** True if other services join this one's network. Its open ports may then be theirs, and they start after it (rule C40). */
-export const lendsNetwork = ({ groups, services }: State, { name }: Service): boolean =>
+export const isNetworkJoinedByOthers = ({ groups, services }: State, { name }: Service): boolean =>
   groups.size > 0 &&
   [...services.values()].some(({ spec }) =>
-    joinsOf(spec).some(({ part, service }) => part === 'network' && service === name),
+    containerJoins(spec).some(({ part, service }) => part === 'network' && service === name),
   );

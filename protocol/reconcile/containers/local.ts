@@ -1,35 +1,35 @@
 /** This host's knowledge of its own engine, and of the claims that it works on. None of it is sent to other hosts. */
 
-import type { Work } from '../../auction/claims/work.ts';
-import { type Arrivals, createArrivals } from '../../auction/placement/newcomers.ts';
+import type { ClaimWork } from '../../auction/claims/work.ts';
+import { type NewcomerState, createNewcomers } from '../../auction/placement/newcomers.ts';
 import type {
   ClaimId,
   EngineInfo,
   EngineOp,
   ObservedContainer,
-  PathLook,
-  Requirement,
+  PathStatus,
+  HostRequirement,
 } from '../../base/engine.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { DataDisk, DiskSpace } from '../../base/load.ts';
-import type { Failure } from '../../base/reasons/reason.ts';
+import type { FailureReason } from '../../base/reasons/reason.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { Millis } from '../../base/time.ts';
 import { createStrainWatch, type StrainWatch } from '../../membership/verdict/condition.ts';
-import type { SeenShutdown } from '../../membership/verdict/shutdown.ts';
-import type { LoadWatch } from '../../membership/verdict/steady-load.ts';
-import type { Answers } from '../../network/domains/answers.ts';
+import type { ObservedShutdown } from '../../membership/verdict/shutdown.ts';
+import type { SteadyLoadWatch } from '../../membership/verdict/steady-load.ts';
+import type { StatusCounts } from '../../network/domains/answers.ts';
 import type { PathCount } from '../../network/domains/paths.ts';
-import type { Trial } from '../../network/domains/requests.ts';
-import type { DomainAlarm, ImageReport, PathDifference, PathReport } from '../../rows/records/host.ts';
+import type { TrialCounts } from '../../network/domains/requests.ts';
+import type { FailingDomainAlarm, ImageStatusReport, PathDifference, PathReport } from '../../rows/records/host.ts';
 import type { CpuRates } from './used-cpu.ts';
 
-export interface Failures {
+export interface ClaimFailures {
   slot: Slot;
   at: Millis[];
   /** failures in a row, for the pause; a container that stays up sets this to 0 */
   inRow: number;
-  lastReason: Failure;
+  lastReason: FailureReason;
   /** this host does not bid for the slot before this time */
   retryAt: Millis;
 }
@@ -46,7 +46,7 @@ interface Ending {
 }
 
 /** A task that this host has offered to another one (rule C41). */
-export interface Offer {
+export interface MoveOffer {
   to: HostId;
   at: Millis;
   /** when the other host's container was first seen healthy, and its name */
@@ -54,8 +54,8 @@ export interface Offer {
 }
 
 interface Rebalancing {
-  arrivals: Arrivals;
-  offers: Map<ClaimId, Offer>;
+  arrivals: NewcomerState;
+  offers: Map<ClaimId, MoveOffer>;
   /** this host offers nothing before this time */
   offerAt: Millis;
   /** the last search for moves, with the count of changes to the table; null: search again */
@@ -67,20 +67,20 @@ interface Rebalancing {
 /** The requests at this host's proxy during one update (rule C29). */
 export interface RequestWatch {
   countsFrom: Millis;
-  domains: Map<string, { before: Answers[]; trial: Trial }>;
+  domains: Map<string, { before: StatusCounts[]; trial: TrialCounts }>;
 }
 
 /** The latest seconds with requests for a domain at this host's proxy (rule E11). */
 export interface DomainWatch {
   at: Millis;
   failedAt: Millis;
-  counts: Answers[];
+  counts: StatusCounts[];
   /** how many of the last counts are those of `release`, and how many have come since the last review */
   own: number;
   fresh: number;
   release?: string;
   /** the counts since its stack has begun to change or to lack a task, which raise no alarm (rule E29) */
-  excused?: Answers[];
+  excused?: StatusCounts[];
 }
 
 /** The requests for the start of a path at this host's proxy (rule C59). */
@@ -90,13 +90,13 @@ export interface PathWatch {
   /** the release of the stack that `recent` and `before` are about */
   release: string;
   /** the requests since the last review */
-  fresh?: Answers | undefined;
+  fresh?: StatusCounts | undefined;
   /** the answers of the last release that worked, of old and new tasks together, and of `release` alone */
-  usual: Answers;
-  mixed: Answers;
-  own: Answers;
+  usual: StatusCounts;
+  mixed: StatusCounts;
+  own: StatusCounts;
   /** the answers of the last release that worked, filled up with those of earlier ones if they are few */
-  earlier: Answers;
+  earlier: StatusCounts;
   recent: (PathCount & { at: Millis })[];
   /** the counts that the next release will be compared with */
   baseline?: PathCount | undefined;
@@ -120,13 +120,13 @@ export interface LocalState {
   /** the volumes that this host lacks, of stopped services or from before it joined again */
   missingVolumes: string[];
   /** the watched project paths, each with the time since which it has had its inode */
-  paths: Map<string, PathLook & { since: Millis }>;
+  paths: Map<string, PathStatus & { since: Millis }>;
   /** the hosts whose records show a shutdown */
-  shutdowns: Map<HostId, SeenShutdown>;
+  shutdowns: Map<HostId, ObservedShutdown>;
   /** the latest requests of each domain at this host's proxy, the domains that mostly fail, and the watched updates */
   requests: {
     domains: Map<string, DomainWatch>;
-    failing: DomainAlarm[];
+    failing: FailingDomainAlarm[];
     /** the domains whose excused requests mostly fail */
     excused: string[];
     differences: PathDifference[];
@@ -154,23 +154,23 @@ export interface LocalState {
   /** images that this host keeps a copy of, with the time of the last check */
   keptImages: Map<string, Millis>;
   /** absent: as in the host record of the last start (rule N30) */
-  imageReports?: ImageReport[];
+  imageReports?: ImageStatusReport[];
   /** the next look or pull for each image that is in doubt */
   imageChecks: Map<string, { dueAt: Millis; failingSince?: Millis }>;
   nextImageReviewAt: Millis;
-  work: Map<ClaimId, Work>;
+  work: Map<ClaimId, ClaimWork>;
   ending: Map<string, Ending>;
   /** names of the containers that were killed at the end of their grace period */
   killed: Set<string>;
   /** the versions that an early check has harmed on this host, by service id and generation (rule C89) */
   harmedByCheck: Set<string>;
   /** failures by claim, for pauses and crash loops; a new version of a service begins without any */
-  failures: Map<ClaimId, Failures>;
+  failures: Map<ClaimId, ClaimFailures>;
   /** host requirements of services: which are met here, which checks are pending, and when to check again */
-  requirements: { known: Map<Requirement, boolean>; asked: Set<Requirement>; lookAt: Millis };
+  requirements: { known: Map<HostRequirement, boolean>; asked: Set<HostRequirement>; lookAt: Millis };
   usage: { cpuMille: number; memoryMille: number; disks: DiskSpace[]; dataDisks?: DataDisk[] | undefined };
   strain: StrainWatch;
-  steadyLoad: LoadWatch;
+  steadyLoad: SteadyLoadWatch;
   /** when the memory of each running container was first measured, by its id */
   measuredSince: Map<string, Millis>;
   /** the last CPU rates of the containers of autoscaled services, by their ids */
@@ -193,7 +193,7 @@ export interface LocalState {
   schedules: Map<string, { tick: Millis; wanted: string }>;
 }
 
-export const createLocal = (): LocalState => ({
+export const createLocalState = (): LocalState => ({
   engine: null,
   engineDown: '',
   proxyFault: null,
@@ -238,5 +238,5 @@ export const createLocal = (): LocalState => ({
   reached: new Map(),
   schedules: new Map(),
   downAt: new Map(),
-  rebalancing: { arrivals: createArrivals(), offers: new Map(), offerAt: 0, searched: null, lookedAt: null },
+  rebalancing: { arrivals: createNewcomers(), offers: new Map(), offerAt: 0, searched: null, lookedAt: null },
 });

@@ -6,12 +6,12 @@ import { REBALANCE_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { hasAnonymousVolumes } from '../../model/services/options/mounts.ts';
 import { isGlobal, isJobModeOrOneOff, type Service } from '../../model/services/read.ts';
-import { anonymousFor } from '../../model/volumes/anonymous.ts';
+import { inheritedVolumes } from '../../model/volumes/anonymous.ts';
 import { hasVolumes } from '../../model/volumes/of-slot.ts';
 import { replacementOf } from '../../model/volumes/replacement.ts';
 import { isHealthy } from '../../rows/records/claim.ts';
-import { changedOrigins } from './project-paths.ts';
-import { hasOldRows } from './rollout.ts';
+import { changedProjectPaths } from './project-paths.ts';
+import { hasOlderClaims } from './rollout.ts';
 
 export const isMovable = (state: State, service: Service): boolean => whyUnmovable(state, service) === null;
 
@@ -19,12 +19,12 @@ export function whyUnmovable(state: State, service: Service): string | null {
   const { spec, slots } = service;
   if (isGlobal(spec) || isJobModeOrOneOff(service)) return 'it is a job or a global service';
   const hasData = hasVolumes(service) || hasAnonymousVolumes(spec.TaskTemplate);
-  if (hasData || slots.some((slot) => anonymousFor(state, slot).length > 0)) return 'it has volumes';
+  if (hasData || slots.some((slot) => inheritedVolumes(state, slot).length > 0)) return 'it has volumes';
   if (slots.some((slot) => state.groups.has(slot)))
     return 'its tasks run together with those of another service';
   if (spec.UpdateConfig?.Order === 'stop-first' || replacementOf(service).isStopFirst)
     return 'a replica would have to stop before it moves';
-  if (changedOrigins(state, service).length > 0) return 'its files have changed since the last deploy';
+  if (changedProjectPaths(state, service).length > 0) return 'its files have changed since the last deploy';
   const setting = spec.Labels?.[REBALANCE_LABEL];
   if (setting !== undefined) return setting === 'true' ? null : 'it has `rebalance: false`';
   // A service with one replica may break if two tasks run at once. A task that is not always restarted is probably a job.
@@ -34,7 +34,7 @@ export function whyUnmovable(state: State, service: Service): string | null {
 }
 
 /** False while all tasks were placed by 0.5, so that an upgrade moves nothing (rule C65). */
-export const keepsSpread = (state: State, service: Service): boolean =>
+export const mayRebalanceForSpread = (state: State, service: Service): boolean =>
   runningClaims(state, service).some(({ body }) => body.keepsSpread);
 
 /** True while an auction is about to change the spread of the service. */
@@ -42,9 +42,9 @@ export const isBeingPlaced = ({ openSlots }: State, { slots }: Service): boolean
   slots.some((slot) => openSlots.get(slot)?.expected != null);
 
 /** Returns true if no update of the service is under way, all its tasks that have a host are healthy, and each may be replaced (rule C80). */
-export function isSteady(state: State, service: Service): boolean {
+export function isServiceSteady(state: State, service: Service): boolean {
   // After a rollback the claims of older generations stay (rule C23).
-  if (service.alike.length === 0 && hasOldRows(state, service)) return false;
+  if (service.alike.length === 0 && hasOlderClaims(state, service)) return false;
   const areHealthy = service.slots.every((slot) => {
     const { holder, older, leaving, blocked } = viewSlot(state, service, slot);
     return older.length + leaving.length === 0 && !blocked && (!holder || isHealthy(holder.body));

@@ -4,17 +4,17 @@
  * of the host, the old one stops first.
  */
 
-import type { Work } from '../../auction/claims/work.ts';
+import type { ClaimWork } from '../../auction/claims/work.ts';
 import { ownClaim } from '../../auction/claims/write.ts';
 import { mayStartIn } from '../../auction/slots/rollout-rows.ts';
-import { type Block, blockWith } from '../../base/addresses/range.ts';
+import { type IpBlock, ipBlockOf } from '../../base/addresses/range.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { isOnMeshNetwork } from '../../model/services/options/network-mode.ts';
 import { isHealthy } from '../../rows/records/claim.ts';
 import { replaceContainer } from './work.ts';
 
-export function moveContainers(state: State): void {
+export function readdressContainers(state: State): void {
   const { up, movesAt } = state.network;
   if (!up || state.now < movesAt) return;
   const works = [...state.local.work.values()];
@@ -26,10 +26,10 @@ export function moveContainers(state: State): void {
 }
 
 /** Returns true if a healthy container has an address outside the given block. */
-function isStranded(state: State, work: Work, block: Block): boolean {
+function isStranded(state: State, work: ClaimWork, block: IpBlock): boolean {
   const body = ownClaim(state, work)?.body;
   if (work.phase !== 'up' || !isHealthy(body) || body.finished || !body.address) return false;
-  if (blockWith(body.address) === block) return false;
+  if (ipBlockOf(body.address) === block) return false;
   const service = state.services.get(slotService(work.slot));
   if (!service || !isOnMeshNetwork(service.spec)) return false;
   return mayStartIn(state, service, work.slot, work.generation);

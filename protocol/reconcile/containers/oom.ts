@@ -1,10 +1,10 @@
 /** Notes that the kernel has killed a process for lack of memory, in a container that keeps running. */
 
 import { ownClaim, updateClaim } from '../../auction/claims/write.ts';
-import { ofTask } from '../../auction/slots/task-name.ts';
+import { taskFields } from '../../auction/slots/task-name.ts';
 import { splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { happened } from '../../membership/verdict/happened.ts';
+import { emitEvent } from '../../membership/verdict/mesh-event.ts';
 
 /** Limits how often a kill is noted: a server may lose a worker each second, and each note goes to all hosts. */
 const NOTED_EVERY_MS = 60_000;
@@ -14,5 +14,5 @@ export function onOom(state: State, name: string): void {
   const claim = container?.state === 'running' ? ownClaim(state, splitClaimId(container.claim)) : undefined;
   if (!claim || Math.abs(state.wall - (claim.body.oomAt ?? 0)) < NOTED_EVERY_MS) return;
   updateClaim(state, claim, { oomAt: Math.floor(state.wall) });
-  happened(state, { kind: 'task.out-of-memory', ...ofTask(state, claim.row.id) });
+  emitEvent(state, { kind: 'task.out-of-memory', ...taskFields(state, claim.row.id) });
 }

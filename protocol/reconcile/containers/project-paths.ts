@@ -1,16 +1,16 @@
 /** Follows the project paths on this host: reports those that have changed, and replaces containers that need the copy (rule D6). */
 
-import type { Work } from '../../auction/claims/work.ts';
-import { runsToEnd } from '../../auction/jobs/former-runs.ts';
+import type { ClaimWork } from '../../auction/claims/work.ts';
+import { isDeployJob } from '../../auction/jobs/former-runs.ts';
 import { isWantedIn, mayStartIn } from '../../auction/slots/rollout-rows.ts';
-import type { LivePath, PathLook } from '../../base/engine.ts';
+import type { LiveMount, PathStatus } from '../../base/engine.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { hostBody, liveHosts } from '../../membership/verdict/view.ts';
-import { usesOf } from '../../model/files/uses.ts';
-import { mountingTasks, originsOf, shows } from '../../model/objects/files/live-path.ts';
-import { readVersion } from '../../model/objects/files/versions.ts';
-import { storedOrigins } from '../../model/services/origins.ts';
+import { fileUses } from '../../model/files/uses.ts';
+import { liveMountTasks, fileOriginsOf, isMountCurrent } from '../../model/objects/files/live-path.ts';
+import { readFileVersion } from '../../model/objects/files/versions.ts';
+import { storedFileOrigins } from '../../model/services/origins.ts';
 import type { Service } from '../../model/services/read.ts';
 import { type HostBody, MAX_CHANGED_PATHS } from '../../rows/records/host.ts';
 import { replaceContainer } from './work.ts';
@@ -21,19 +21,19 @@ const GONE_MS = 5_000;
 /** `versions`: the copy of the last deploy, and the one in use, which differs after a rollback. */
 const originsHere = ({ table, self, services }: State) =>
   [...services.values()].flatMap((service) =>
-    originsOf(table, service).flatMap((origin) => {
-      const use = usesOf(service.spec).find(({ name }) => name === origin.name);
+    fileOriginsOf(table, service).flatMap((origin) => {
+      const use = fileUses(service.spec).find(({ name }) => name === origin.name);
       return use && origin.host === self ? { ...origin, service, versions: [origin.version, use.id] } : [];
     }),
   );
 
 /** Returns the paths that the agent has to watch, each with the versions to compare it with. */
-export function watchedPaths(state: State): [path: string, versions: string[]][] {
+export function watchedProjectPaths(state: State): [path: string, versions: string[]][] {
   const byPath = Map.groupBy(originsHere(state), ({ path }) => path);
   return [...byPath].map(([path, all]) => [path, [...new Set(all.flatMap(({ versions }) => versions))]]);
 }
 
-export function onPaths({ local, now }: State, looks: readonly PathLook[]): void {
+export function onProjectPathsChecked({ local, now }: State, looks: readonly PathStatus[]): void {
   const before = local.paths;
   local.paths = new Map();
   for (const look of looks) {
@@ -43,13 +43,13 @@ export function onPaths({ local, now }: State, looks: readonly PathLook[]): void
 }
 
 /** Returns the part of this host's record about changed paths. The record has no checksum of a path, since that would let a worker guess a secret. */
-export function changedPathReports(state: State): HostBody['changedPaths'] {
+export function changedPathsForRecord(state: State): HostBody['changedPaths'] {
   if (state.local.paths.size === 0) return undefined;
   const reports = originsHere(state).flatMap(({ service, path, version, versions }) => {
     const look = state.local.paths.get(path);
     if (!look?.inode || !versions.every((id) => look.differsFrom.includes(id))) return [];
-    const isSeen = mountingTasks(state, service).every(({ paths }) =>
-      paths.some((live) => shows(live, look)),
+    const isSeen = liveMountTasks(state, service).every(({ paths }) =>
+      paths.some((live) => isMountCurrent(live, look)),
     );
     return { service: service.id, version, isSeen };
   });
@@ -57,31 +57,31 @@ export function changedPathReports(state: State): HostBody['changedPaths'] {
 }
 
 /** Lists the origins of a service that have changed since its last deploy. `isSeen`: by the tasks on their host. */
-export const changedOrigins = (state: State, service: Service) =>
-  originsOf(state.table, service).flatMap((origin) => {
+export const changedProjectPaths = (state: State, service: Service) =>
+  fileOriginsOf(state.table, service).flatMap((origin) => {
     const reports = hostBody(state, origin.host)?.changedPaths;
     const report = reports?.find((one) => one.service === service.id && one.version === origin.version);
     return report && liveHosts(state).includes(origin.host) ? { ...origin, isSeen: report.isSeen } : [];
   });
 
 /** A deleted file stays mounted with its content, whereas a deleted folder is empty. */
-function isGone({ local, table, now }: State, { startedAt }: Work, live: LivePath): boolean {
+function isGone({ local, table, now }: State, { startedAt }: ClaimWork, live: LiveMount): boolean {
   const look = local.paths.get(live.path);
-  if (!look || shows(live, look) || now - Math.max(look.since, startedAt) < GONE_MS) return false;
-  return readVersion(table, live.version)?.isFolder ?? false;
+  if (!look || isMountCurrent(live, look) || now - Math.max(look.since, startedAt) < GONE_MS) return false;
+  return readFileVersion(table, live.version)?.isFolder ?? false;
 }
 
 /** Replaces the containers whose folder is gone or whose version is that of a rollback, one of a service at a time. Called at intervals. Otherwise a rollback would keep a bad file that is mounted from the project. */
-export function remount(state: State): void {
+export function remountProjectPaths(state: State): void {
   if (!state.local.isReady) return;
   for (const service of state.services.values()) {
-    const origins = usesOf(service.spec).length > 0 && storedOrigins(state.table, service.id);
-    if (!origins || runsToEnd(state, service)) continue;
-    const isRolledBack = ({ slot, generation }: Work, live: LivePath): boolean =>
+    const origins = fileUses(service.spec).length > 0 && storedFileOrigins(state.table, service.id);
+    if (!origins || isDeployJob(state, service)) continue;
+    const isRolledBack = ({ slot, generation }: ClaimWork, live: LiveMount): boolean =>
       !service.next &&
       isWantedIn(state, service, slot, generation) &&
       !origins.some(({ version }) => version === live.version);
-    const due = mountingTasks(state, service).find(
+    const due = liveMountTasks(state, service).find(
       ({ work, paths }) =>
         paths.some(
           (live) => live.inode !== null && (isRolledBack(work, live) || isGone(state, work, live)),

@@ -5,39 +5,39 @@
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { reasonText } from '../../auction/claims/texts.ts';
-import type { Work } from '../../auction/claims/work.ts';
+import type { ClaimWork } from '../../auction/claims/work.ts';
 import { ownClaim, updateClaim } from '../../auction/claims/write.ts';
 import { isJobOrNeverRestarts } from '../../auction/jobs/former-runs.ts';
-import { release } from '../../auction/placement/auction.ts';
+import { releaseClaim } from '../../auction/placement/auction.ts';
 import { containerName } from '../../auction/placement/bid.ts';
 import {
   canRollBackTo,
   isOfFallback,
-  isPausedBy,
-  mayPutBack,
-  mayReturn,
-  serviceAt,
+  isUpdatePaused,
+  mayRollBackSlot,
+  isKeptForRollback,
+  serviceAtGeneration,
   serviceInSlot,
 } from '../../auction/slots/rollout-rows.ts';
 import { desiredSlots } from '../../auction/slots/slots.ts';
 import { isDependencyDown } from '../../auction/start-order/dependency-down.ts';
-import type { Failure } from '../../base/reasons/reason.ts';
+import type { FailureReason } from '../../base/reasons/reason.ts';
 import { claimId } from '../../base/slot.ts';
 import { log, type State } from '../../base/state.ts';
 import { versionOfGeneration } from '../../model/services/history.ts';
 import type { Service } from '../../model/services/read.ts';
 import { updatePolicyOf } from '../../model/services/update-policy.ts';
-import { NO_CONTAINER, RUN } from '../../rows/records/claim.ts';
+import { NO_CONTAINER, CLAIM_PHASE } from '../../rows/records/claim.ts';
 import type { Generation } from '../../rows/records/generation.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 
 /** Returns true if the old version starts again. The new one is not tried again before an operator changes the service. */
-export function putBack(
+export function rollBackTask(
   state: State,
   service: Service,
-  work: Work,
+  work: ClaimWork,
   entry: ClaimEntry,
-  reason: Failure,
+  reason: FailureReason,
 ): boolean {
   // The service asks for the new version whatever happens.
   if (updatePolicyOf(service).onFailure === 'continue') return false;
@@ -52,13 +52,13 @@ export function putBack(
   );
   const lastFailure = { host: state.self, times: 1, reason };
   const failed = { row: entry.row, body: { ...entry.body, lastFailure } };
-  release(state, failed, { kind: 'put-back', to: group, hasEnded: former ? undefined : false });
+  releaseClaim(state, failed, { kind: 'put-back', to: group, hasEnded: former ? undefined : false });
   state.local.work.delete(claimId(work.slot, work.generation));
   // Without data any host may run the old version, so the auction places it.
   if (!former) return true;
   updateClaim(state, former, {
     ...NO_CONTAINER,
-    run: RUN.started,
+    run: CLAIM_PHASE.started,
     boot: state.facts.boot,
     engineStart: state.local.engine?.startId ?? '',
     reason: undefined,
@@ -80,13 +80,13 @@ function formerWithoutData(
   state: State,
   service: Service,
   entry: ClaimEntry,
-  reason: Failure,
+  reason: FailureReason,
 ): Generation | undefined {
   const { returnsTo } = entry.body;
   if (returnsTo === undefined || !canRollBackTo(state, service, returnsTo)) return undefined;
-  if (!mayPutBack(state, entry, returnsTo)) return undefined;
+  if (!mayRollBackSlot(state, entry, returnsTo)) return undefined;
   const runsOnce = isJobOrNeverRestarts(state, service);
-  const isTolerated = !isPausedBy(service, 1, desiredSlots(state, service).length);
+  const isTolerated = !isUpdatePaused(service, 1, desiredSlots(state, service).length);
   const endsOften = entriesOf(state.table, 'claim', entry.row.id).some(
     ({ body }) => body.lastExit?.cleanEnds,
   );
@@ -95,19 +95,19 @@ function formerWithoutData(
 }
 
 /** The latest claim of this host whose container has made way for the new version. */
-const formerClaim = (state: State, work: Work): ClaimEntry | undefined =>
+const formerClaim = (state: State, work: ClaimWork): ClaimEntry | undefined =>
   formerClaims(state, work).reduce<ClaimEntry | undefined>(
     (last, entry) => (last && last.row.group > entry.row.group ? last : entry),
     undefined,
   );
 
-const formerClaims = (state: State, { slot }: Work): ClaimEntry[] =>
+const formerClaims = (state: State, { slot }: ClaimWork): ClaimEntry[] =>
   entriesOf(state.table, 'claim', slot).filter(
-    (entry) => entry.row.origin === state.self && mayReturn(entry),
+    (entry) => entry.row.origin === state.self && isKeptForRollback(entry),
   );
 
 /** Ends the update of this slot, once the new container has been healthy for a while: the old version does not return. */
-export function keepNew(state: State, work: Work): void {
+export function commitNewVersion(state: State, work: ClaimWork): void {
   const own = ownClaim(state, work);
   if (own?.body.returnsTo) updateClaim(state, own, { returnsTo: undefined });
   for (const former of formerClaims(state, work))
@@ -115,8 +115,8 @@ export function keepNew(state: State, work: Work): void {
 }
 
 /** Returns the service in the version that this task runs: after a failed update, the former version. */
-export function serviceOfWork(state: State, service: Service, { slot, generation }: Work): Service {
-  if (isOfFallback(service, generation)) return serviceAt(state, service, generation);
+export function serviceForTask(state: State, service: Service, { slot, generation }: ClaimWork): Service {
+  if (isOfFallback(service, generation)) return serviceAtGeneration(state, service, generation);
   const inSlot = serviceInSlot(state, service, slot);
   return inSlot.generation === generation ? inSlot : service;
 }

@@ -4,38 +4,38 @@
  */
 
 import { antiAffinityOf } from '../../auction/candidates/anti-affinity.ts';
-import { itemOf, ownCandidate } from '../../auction/candidates/candidates.ts';
+import { taskRequest, ownCandidate } from '../../auction/candidates/candidates.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { updateClaim, writeClaim } from '../../auction/claims/write.ts';
 import type { Candidate } from '../../auction/filters/filter.ts';
-import { firstRefusal } from '../../auction/filters/index.ts';
+import { filterRefusal } from '../../auction/filters/index.ts';
 import { servicesWithoutImage } from '../../auction/images/reports.ts';
-import { release } from '../../auction/placement/auction.ts';
-import { gainOf, hostsAfter, isWelcome } from '../../auction/placement/balance.ts';
-import { bidBody, canBid, createWork } from '../../auction/placement/bid.ts';
-import { areMovesPaused, forgetDeclined, pauseMoves } from '../../auction/placement/move-pauses.ts';
-import { offerIn, successorOf } from '../../auction/placement/moves.ts';
-import { isInDoubt, noteArrivals, noteShare, takesPart } from '../../auction/placement/newcomers.ts';
+import { releaseClaim } from '../../auction/placement/auction.ts';
+import { rebalanceGain, candidatesAfterMoves, isMoveTarget } from '../../auction/placement/balance.ts';
+import { bidBody, canBid, createClaimWork } from '../../auction/placement/bid.ts';
+import { areMovesPaused, forgetDeclinedMoves, pauseMoves } from '../../auction/placement/move-pauses.ts';
+import { moveOfferIn, offerSuccessor } from '../../auction/placement/moves.ts';
+import { isMeshUnsettled, noteNewcomers, noteNewcomerTookTask, isRebalanceHost } from '../../auction/placement/newcomers.ts';
 import { nominate } from '../../auction/placement/nominate.ts';
-import { differenceOf, measuresOf, SPREAD } from '../../auction/placement/rank.ts';
-import { isReached } from '../../auction/placement/release-claim.ts';
+import { decidingCriterion, rankMeasures, SPREAD_CRITERIA } from '../../auction/placement/rank.ts';
+import { isRivalReached } from '../../auction/placement/release-claim.ts';
 import { meetsRequirements } from '../../auction/placement/requirements.ts';
 import { preferredSite } from '../../auction/placement/stack-site.ts';
 import { viewSlot } from '../../auction/slots/slots.ts';
 import type { HostId } from '../../base/identity.ts';
 import { claimId, slotService } from '../../base/slot.ts';
-import { isListed } from '../../base/sorted-list.ts';
+import { isInSortedList } from '../../base/sorted-list.ts';
 import type { State } from '../../base/state.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
 import { confirmedSiteOf } from '../../membership/verdict/sites.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
-import { hostWithPaths } from '../../model/objects/files/live-path.ts';
+import { hostWithLivePaths } from '../../model/objects/files/live-path.ts';
 import type { Service } from '../../model/services/read.ts';
-import { promisedAddress } from '../../network/overlay/address.ts';
-import { isHealthy, RUN } from '../../rows/records/claim.ts';
-import type { Offer } from './local.ts';
-import { isBeingPlaced, isMovable, isSteady, keepsSpread } from './movable.ts';
-import { pull } from './work.ts';
+import { reserveClaimAddress } from '../../network/overlay/address.ts';
+import { isHealthy, CLAIM_PHASE } from '../../rows/records/claim.ts';
+import type { MoveOffer } from './local.ts';
+import { isBeingPlaced, isMovable, isServiceSteady, mayRebalanceForSpread } from './movable.ts';
+import { pullAndStart } from './work.ts';
 
 /** Most tasks that one host offers at a time. */
 const MAX_OFFERS = 8;
@@ -51,7 +51,7 @@ export function rebalance(state: State): void {
   if (!canBid(state)) return;
   const { rebalancing } = state.local;
   if (rebalancing.arrivals.newcomers.size > 0) rebalancing.searched = null;
-  noteArrivals(state, rebalancing.arrivals);
+  noteNewcomers(state, rebalancing.arrivals);
   if (rebalancing.lookedAt !== state.table.changes) followOffers(state);
   if (isSearchDue(state)) offerTasks(state);
 }
@@ -65,8 +65,8 @@ function isSearchDue({ local, now, table, membership, config }: State): boolean 
 
 const offersOf = (state: State): ClaimEntry[] =>
   [...state.table.claimsByOrigin.keys()]
-    .flatMap((host) => claimsOfHost(state, host).filter(offerIn))
-    .filter(({ row }) => isListed(liveHosts(state), row.origin))
+    .flatMap((host) => claimsOfHost(state, host).filter(moveOfferIn))
+    .filter(({ row }) => isInSortedList(liveHosts(state), row.origin))
     .sort((a, b) => Number(a.row.origin > b.row.origin) - Number(a.row.origin < b.row.origin));
 
 const serviceOf = (state: State, { row }: ClaimEntry): Service | undefined =>
@@ -79,9 +79,9 @@ function followOffers(state: State): void {
   rebalancing.offers = new Map();
   rebalancing.lookedAt = offers.length === 0 ? state.table.changes : null;
   for (const holder of offers) {
-    const to = offerIn(holder)?.to ?? '';
+    const to = moveOfferIn(holder)?.to ?? '';
     const id = claimId(holder.row.id, holder.row.group);
-    if (successorOf(state, holder)) noteShare(state, rebalancing.arrivals, to);
+    if (offerSuccessor(state, holder)) noteNewcomerTookTask(state, rebalancing.arrivals, to);
     if (to === state.self) accept(state, holder);
     if (holder.row.origin !== state.self) continue;
     // An offer of an earlier start of the agent is taken back.
@@ -94,19 +94,19 @@ function followOffers(state: State): void {
 
 type Step = 'wait' | 'hand over' | 'take back' | 'give up';
 
-function nextStep(state: State, holder: ClaimEntry, offer: Offer): Step {
+function nextStep(state: State, holder: ClaimEntry, offer: MoveOffer): Step {
   const service = serviceOf(state, holder);
-  if (!service || !isMovable(state, service) || !takesPart(state, offer.to)) return 'take back';
+  if (!service || !isMovable(state, service) || !isRebalanceHost(state, offer.to)) return 'take back';
   const { holder: present, current } = viewSlot(state, service, holder.row.id);
   if (present !== holder) return 'take back';
-  const next = successorOf(state, holder);
+  const next = offerSuccessor(state, holder);
   if (!next) return state.now < offer.at + TIMEOUT_MS ? 'wait' : 'take back';
   if (!current.includes(next) || next.body.finished) return 'give up';
   if (!isHealthy(next.body)) return next.body.lastFailure || offer.healthy ? 'give up' : 'wait';
   offer.healthy ??= { at: state.now, container: next.body.container };
   if (offer.healthy.container !== next.body.container) return 'give up';
   const provenAt = offer.healthy.at + state.config.tunables.movedTaskMs;
-  if (isReached(state, next) && state.now >= provenAt) return 'hand over';
+  if (isRivalReached(state, next) && state.now >= provenAt) return 'hand over';
   return state.now < provenAt + TIMEOUT_MS ? 'wait' : 'give up';
 }
 
@@ -115,8 +115,8 @@ function endOffer(state: State, holder: ClaimEntry, to: HostId, step: Step): voi
   const newcomer = rebalancing.arrivals.newcomers.get(to);
   const service = serviceOf(state, holder);
   if (step === 'hand over') {
-    if (service) forgetDeclined(state, service, to);
-    release(state, holder, { kind: 'moved', to });
+    if (service) forgetDeclinedMoves(state, service, to);
+    releaseClaim(state, holder, { kind: 'moved', to });
     // The host gets tasks for as long as moves succeed.
     if (newcomer) newcomer.from = state.now;
     return;
@@ -134,39 +134,39 @@ function accept(state: State, holder: ClaimEntry): void {
   const { id: slot, group: generation, origin: from } = holder.row;
   const service = serviceOf(state, holder);
   const id = claimId(slot, generation);
-  if (!service || state.local.work.has(id) || !takesPart(state, state.self) || isInDoubt(state)) return;
+  if (!service || state.local.work.has(id) || !isRebalanceHost(state, state.self) || isMeshUnsettled(state)) return;
   const view = viewSlot(state, service, slot);
-  if (view.holder !== holder || view.nextTerm !== offerIn(holder)?.term) return;
+  if (view.holder !== holder || view.nextTerm !== moveOfferIn(holder)?.term) return;
   // If the move fails, this host gives way again, and for that it must reach the holder (rule C10).
-  if (!isMovable(state, service) || meetsRequirements(state, service) !== true || !isReached(state, holder))
+  if (!isMovable(state, service) || meetsRequirements(state, service) !== true || !isRivalReached(state, holder))
     return;
-  const accepted = offersOf(state).filter((one) => successorOf(state, one));
+  const accepted = offersOf(state).filter((one) => offerSuccessor(state, one));
   if (
-    gainOf(
-      hostsFor(state, service, hostsAfter(state, accepted)),
-      { ...itemOf(service, slot), antiAffinity: antiAffinityOf(service) },
+    rebalanceGain(
+      hostsFor(state, service, candidatesAfterMoves(state, accepted)),
+      { ...taskRequest(service, slot), antiAffinity: antiAffinityOf(service) },
       from,
       state.self,
     ) === 0
   )
     return;
   // Tasks that are on their way to other hosts still run here, and their moves may fail (rule C16).
-  if (firstRefusal(ownCandidate(state), itemOf(service, slot))) return;
+  if (filterRefusal(ownCandidate(state), taskRequest(service, slot))) return;
   const [nomination] = nominate(state, service, [slot]);
   if (!nomination) return;
-  const work = { ...createWork(state, service, view, nomination), generation };
+  const work = { ...createClaimWork(state, service, view, nomination), generation };
   if (work.reasons) work.reasons.movedFrom = from;
   // No other host may take the task, so there is no bid and no bid delay.
   const body = bidBody(state, service, view, nomination);
   writeClaim(state, slot, generation, {
     ...body,
-    run: RUN.started,
+    run: CLAIM_PHASE.started,
     ran: true,
     lastFailure: undefined,
-    address: promisedAddress(state, service, slot),
+    address: reserveClaimAddress(state, service, slot),
   });
   state.local.work.set(id, work);
-  pull(state, service, work);
+  pullAndStart(state, service, work);
 }
 
 /**
@@ -176,7 +176,7 @@ function accept(state: State, holder: ClaimEntry): void {
 function hostsFor(state: State, service: Service, hosts: Candidate[]): Candidate[] {
   const { newcomers } = state.local.rebalancing.arrivals;
   const isOpen = (host: HostId): boolean =>
-    takesPart(state, host) &&
+    isRebalanceHost(state, host) &&
     state.now >= (newcomers.get(host)?.from ?? 0) &&
     !areMovesPaused(state, service, host);
   const hasSite = preferredSite(state, service) !== null;
@@ -199,22 +199,22 @@ function ownMovable(state: State): Movable[] {
   );
   return [...Map.groupBy(healthy, (claim) => serviceOf(state, claim))].flatMap(([service, claims]) => {
     if (!service) return [];
-    const mayBeCrowded = claims.length > 1 || itemOf(service, '').spreadOver.length > 0;
-    if (!(mayBeCrowded || hasNewcomers) || !isMovable(state, service) || !isSteady(state, service)) return [];
-    const evensOut = mayBeCrowded && keepsSpread(state, service) && !isBeingPlaced(state, service);
+    const mayBeCrowded = claims.length > 1 || taskRequest(service, '').spreadOver.length > 0;
+    if (!(mayBeCrowded || hasNewcomers) || !isMovable(state, service) || !isServiceSteady(state, service)) return [];
+    const evensOut = mayBeCrowded && mayRebalanceForSpread(state, service) && !isBeingPlaced(state, service);
     return { service, evensOut, claims: claims.filter((claim) => isOnlyClaim(state, service, claim)) };
   });
 }
 
 function offerTasks(state: State): void {
   const { rebalancing } = state.local;
-  if (!takesPart(state, state.self) || isInDoubt(state)) return;
+  if (!isRebalanceHost(state, state.self) || isMeshUnsettled(state)) return;
   rebalancing.searched = { at: state.now, changes: state.table.changes };
   const movable = ownMovable(state);
   while (movable.length > 0 && rebalancing.offers.size < MAX_OFFERS) {
     // Offers of other hosts count only once they are accepted. Otherwise two offers could each be justified only by the other.
-    const planned = offersOf(state).filter((one) => one.row.origin === state.self || successorOf(state, one));
-    const hosts = hostsAfter(state, planned);
+    const planned = offersOf(state).filter((one) => one.row.origin === state.self || offerSuccessor(state, one));
+    const hosts = candidatesAfterMoves(state, planned);
     const moves = movable.flatMap((one) => movesOf(state, one, hosts));
     const [best] = moves.filter(({ gain }) => gain > 0).sort((a, b) => b.gain - a.gain);
     if (!best) break;
@@ -241,18 +241,18 @@ function movesOf(state: State, { service, claims, evensOut }: Movable, hosts: Ca
   }
   const { newcomers } = state.local.rebalancing.arrivals;
   const item = {
-    ...itemOf(service, claim.row.id),
+    ...taskRequest(service, claim.row.id),
     antiAffinity: antiAffinityOf(service),
-    pathsOn: hostWithPaths(state, service),
+    pathsOn: hostWithLivePaths(state, service),
   };
   const among = hostsFor(state, service, hosts);
-  const measures = measuresOf(item, among, SPREAD);
+  const measures = rankMeasures(item, among, SPREAD_CRITERIA);
   return among
-    .filter((one) => (evensOut || newcomers.has(one.host)) && isWelcome(one, item))
-    .sort((a, b) => differenceOf(measures, b, a).lead || a.tasks - b.tasks)
+    .filter((one) => (evensOut || newcomers.has(one.host)) && isMoveTarget(one, item))
+    .sort((a, b) => decidingCriterion(measures, b, a).lead || a.tasks - b.tasks)
     .slice(0, MAX_TARGETS)
     .map(({ host: to }) => {
-      const gain = gainOf(among, item, state.self, to, newcomers.has(to));
+      const gain = rebalanceGain(among, item, state.self, to, newcomers.has(to));
       return { service, claims, claim, to, gain };
     });
 }

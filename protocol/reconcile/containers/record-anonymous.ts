@@ -2,30 +2,30 @@
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { ownClaim } from '../../auction/claims/write.ts';
-import { mayReturn } from '../../auction/slots/rollout-rows.ts';
+import { isKeptForRollback } from '../../auction/slots/rollout-rows.ts';
 import { viewSlot } from '../../auction/slots/slots.ts';
-import { ofTask, taskName } from '../../auction/slots/task-name.ts';
+import { taskFields, taskName } from '../../auction/slots/task-name.ts';
 import type { AnonymousVolume, ObservedContainer } from '../../base/engine.ts';
 import { type Slot, slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { happened } from '../../membership/verdict/happened.ts';
+import { emitEvent } from '../../membership/verdict/mesh-event.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
-import { type Anonymous, allAnonymous, anonymousOf } from '../../model/volumes/anonymous.ts';
-import { sourcesOf } from '../../model/volumes/of-slot.ts';
+import { type AnonymousRecord, allAnonymousVolumes, anonymousVolumesOf } from '../../model/volumes/anonymous.ts';
+import { volumeSources } from '../../model/volumes/of-slot.ts';
 import { hasWon, isHealthy } from '../../rows/records/claim.ts';
-import type { AnonymousUse } from '../../rows/records/copy.ts';
+import type { AnonymousVolumeUse } from '../../rows/records/copy.ts';
 import type { Generation } from '../../rows/records/generation.ts';
-import { ownerBody } from '../../rows/records/table.ts';
+import { bodyByOrigin } from '../../rows/records/table.ts';
 import { writeRow } from '../../rows/records/write.ts';
 
 const keptOf = ({ unnamed = [] }: ObservedContainer): AnonymousVolume[] =>
   unnamed.filter((one) => one.isKept);
 
-const ownCopy = ({ table, self }: State, volume: string) => ownerBody(table, 'copy', volume, self, self);
+const ownCopy = ({ table, self }: State, volume: string) => bodyByOrigin(table, 'copy', volume, self, self);
 
-function write(state: State, volume: string, anonymous: AnonymousUse): void {
+function write(state: State, volume: string, anonymous: AnonymousVolumeUse): void {
   const held = ownCopy(state, volume);
   if (held?.gone || sameValue(held?.unnamed, anonymous)) return;
   writeRow(state, 'copy', volume, state.self, {
@@ -36,7 +36,7 @@ function write(state: State, volume: string, anonymous: AnonymousUse): void {
 }
 
 /** Records volumes of this host as those of a slot. Its tasks then run here, and mount them. */
-export function recordAnonymous(
+export function recordAnonymousVolumes(
   state: State,
   slot: Slot,
   generation: Generation,
@@ -49,7 +49,7 @@ export function recordAnonymous(
 }
 
 /** Records the anonymous volumes of a container that was just started. Writes an event if it begins without the files of an earlier container. */
-export function noteStarted(state: State, container: ObservedContainer): void {
+export function noteAnonymousAtStart(state: State, container: ObservedContainer): void {
   const { slot, generation } = splitClaimId(container.claim);
   const kept = keptOf(container);
   const task = taskName(state, slot);
@@ -57,39 +57,39 @@ export function noteStarted(state: State, container: ObservedContainer): void {
     kept.some((one) => one.path === path && !ownCopy(state, one.volume));
   const service = state.services.get(slotService(slot));
   // The service may have given the volume a name of its own, with `external`.
-  const named = service ? sourcesOf(service.spec) : [];
-  const isDropped = (one: Anonymous): boolean =>
+  const named = service ? volumeSources(service.spec) : [];
+  const isDropped = (one: AnonymousRecord): boolean =>
     one.slot === slot &&
     !one.isFormer &&
     !named.includes(one.volume) &&
     !kept.some(({ path }) => path === one.path);
   // A service that was removed and deployed again has other slots, but the same task names.
   const earlier = kept.some(({ path }) => isNew(path))
-    ? allAnonymous(state).filter((one) => one.task === task)
-    : anonymousOf(state, slot);
+    ? allAnonymousVolumes(state).filter((one) => one.task === task)
+    : anonymousVolumesOf(state, slot);
   const left = earlier.filter((one) => isNew(one.path) || isDropped(one)).sort((a, b) => a.since - b.since);
   for (const { path, volume, host } of new Map(left.map((one) => [one.path, one])).values()) {
     const from = hostName(state, host);
     const cause = `its previous files are in volume ${volume} on ${from}`;
-    happened(state, { kind: 'task.emptied', ...ofTask(state, slot), from, detail: path, cause });
+    emitEvent(state, { kind: 'task.emptied', ...taskFields(state, slot), from, detail: path, cause });
   }
-  recordAnonymous(state, slot, generation, kept);
+  recordAnonymousVolumes(state, slot, generation, kept);
 }
 
 /** Lists this host's containers of a slot that have run with anonymous volumes, the latest first. */
-export const containersWithAnonymous = ({ local }: State, slot: Slot): ObservedContainer[] =>
+export const anonymousVolumeUsers = ({ local }: State, slot: Slot): ObservedContainer[] =>
   [...local.containers.values()]
     .filter((one) => one.unnamed && one.state !== 'created' && splitClaimId(one.claim).slot === slot)
     .sort((a, b) => (b.endedAt ?? Number.MAX_SAFE_INTEGER) - (a.endedAt ?? Number.MAX_SAFE_INTEGER));
 
 /** True if no task is to mount this volume again. */
-export function isFormer(state: State, volume: string): boolean {
+export function isRetiredVolume(state: State, volume: string): boolean {
   const held = ownCopy(state, volume);
   return held !== undefined && (held.unnamed?.isFormer ?? true);
 }
 
 /** Brings this host's records of a service up to date, or those of one slot. Containers of an older agent get their records here. */
-export function settleAnonymous(state: State, service: Service, only?: Slot): void {
+export function syncAnonymousRecords(state: State, service: Service, only?: Slot): void {
   const { local, table } = state;
   if (!local.isReady || !local.hasInventory) return;
   const slots = new Set(
@@ -102,12 +102,12 @@ export function settleAnonymous(state: State, service: Service, only?: Slot): vo
 }
 
 function settleSlot(state: State, service: Service, slot: Slot): void {
-  const containers = containersWithAnonymous(state, slot);
-  // `noteStarted` comes first, since it tells new volumes by their missing records.
+  const containers = anonymousVolumeUsers(state, slot);
+  // `noteAnonymousAtStart` comes first, since it tells new volumes by their missing records.
   if (containers.some((one) => isStarting(state, one))) return;
   recordAll(state, containers);
   const { holder } = viewSlot(state, service, slot);
-  for (const { volume, host, since, ...use } of anonymousOf(state, slot))
+  for (const { volume, host, since, ...use } of anonymousVolumesOf(state, slot))
     if (host === state.self && !use.isFormer && isLeftBehind(state, volume, use, containers, holder))
       write(state, volume, { ...use, isFormer: true });
 }
@@ -127,9 +127,9 @@ function recordAll(state: State, containers: readonly ObservedContainer[]): void
     const volumes = keptOf(container)
       .filter(({ volume }) => containers.find((one) => has(one, volume)) === container)
       .filter(({ volume }) =>
-        isPresent ? container.state === 'running' || !isFormer(state, volume) : !ownCopy(state, volume),
+        isPresent ? container.state === 'running' || !isRetiredVolume(state, volume) : !ownCopy(state, volume),
       );
-    recordAnonymous(state, of.slot, of.generation, volumes, !isPresent);
+    recordAnonymousVolumes(state, of.slot, of.generation, volumes, !isPresent);
   }
 }
 
@@ -140,7 +140,7 @@ const has = (container: ObservedContainer, volume: string): boolean =>
 function isLeftBehind(
   state: State,
   volume: string,
-  { slot, generation }: AnonymousUse,
+  { slot, generation }: AnonymousVolumeUse,
   containers: readonly ObservedContainer[],
   holder: ClaimEntry | undefined,
 ): boolean {
@@ -149,5 +149,5 @@ function isLeftBehind(
   const own = ownClaim(state, { slot, generation });
   // A container of the same version has other volumes only if this one was deleted behind the agent's back.
   if (own && hasWon(own.body)) return running.some(({ name }) => name === own.body.container);
-  return isHealthy(holder?.body) && !(own && mayReturn(own));
+  return isHealthy(holder?.body) && !(own && isKeptForRollback(own));
 }

@@ -4,8 +4,8 @@
  */
 
 import type { RestartPolicy, ServiceSpec } from '../../base/contract/spec.ts';
-import { FINISHES_LABEL } from '../../base/formats/labels.ts';
-import { fromNanos, type Millis } from '../../base/time.ts';
+import { MAY_FINISH_LABEL } from '../../base/formats/labels.ts';
+import { nanosToMs, type Millis } from '../../base/time.ts';
 import { isDeclaredJob } from '../../model/services/parts.ts';
 import { scheduleOf } from '../../model/services/schedule.ts';
 import type { ClaimBody } from '../../rows/records/claim.ts';
@@ -16,7 +16,7 @@ export function restartPolicyOf(spec: ServiceSpec): RestartPolicy | undefined {
   // A scheduled job tries again at its next tick, unless it asks for restarts after a failure.
   if (scheduleOf(spec.TaskTemplate) && RestartPolicy?.Condition !== 'on-failure')
     return { Condition: 'none' };
-  const mayFinish = isDeclaredJob(spec) || spec.Labels?.[FINISHES_LABEL] === 'true';
+  const mayFinish = isDeclaredJob(spec) || spec.Labels?.[MAY_FINISH_LABEL] === 'true';
   return mayFinish && (RestartPolicy?.Condition ?? 'any') === 'any'
     ? { ...RestartPolicy, Condition: 'on-failure' }
     : RestartPolicy;
@@ -38,12 +38,12 @@ export const alwaysRestarts = (spec: ServiceSpec): boolean =>
   mayRestart(restartPolicyOf(spec), 0, Number.POSITIVE_INFINITY);
 
 /** Returns the restarts that count towards `MaxAttempts`. The count returns to 0 once a container has run for the whole window. */
-export function attemptsThatCount(
+export function countedRestarts(
   policy: RestartPolicy | undefined,
   attempts: number,
   ranMs: Millis,
 ): number {
-  const windowMs = fromNanos(policy?.Window ?? 0);
+  const windowMs = nanosToMs(policy?.Window ?? 0);
   return windowMs > 0 && ranMs >= windowMs ? 0 : attempts;
 }
 
@@ -51,20 +51,20 @@ export function attemptsThatCount(
  * Returns the policy's own delay, or `backOffMs` if it has none. Tasks that fail again and again wait for the longer of the
  * two.
  */
-export function pauseMs(policy: RestartPolicy | undefined, backOffMs: Millis, keepsFailing: boolean): Millis {
+export function restartDelayMs(policy: RestartPolicy | undefined, backOffMs: Millis, keepsFailing: boolean): Millis {
   if (policy?.Delay === undefined) return backOffMs;
-  const delayMs = fromNanos(policy.Delay);
+  const delayMs = nanosToMs(policy.Delay);
   return keepsFailing ? Math.max(delayMs, backOffMs) : delayMs;
 }
 
 /** Returns what is left of a policy's own delay when the agent starts. A pause that only grew with failures ends then. */
-export function restOfDelayMs(
+export function remainingRestartDelayMs(
   spec: ServiceSpec,
   { reason, since, address }: ClaimBody,
   wall: Millis,
 ): Millis {
   // The claim gets its address when the delay is over, and `since` moves then.
   if (reason?.kind !== 'starts-again' || address !== null) return 0;
-  const delayMs = fromNanos(restartPolicyOf(spec)?.Delay ?? 0);
+  const delayMs = nanosToMs(restartPolicyOf(spec)?.Delay ?? 0);
   return Math.max(0, delayMs - Math.max(0, wall - since));
 }

@@ -1,24 +1,24 @@
 /** Starts the stopped container of a task again, or says that the task has got a new one (rule C70). */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
-import { setPhase, type Work } from '../../auction/claims/work.ts';
+import { setPhase, type ClaimWork } from '../../auction/claims/work.ts';
 import { ownClaim, updateClaim } from '../../auction/claims/write.ts';
 import { containerName } from '../../auction/placement/bid.ts';
-import { keptClaim } from '../../auction/slots/stopped-container.ts';
-import { ofTask } from '../../auction/slots/task-name.ts';
+import { stoppedContainerClaim } from '../../auction/slots/stopped-container.ts';
+import { taskFields } from '../../auction/slots/task-name.ts';
 import type { ObservedContainer } from '../../base/engine.ts';
 import type { State } from '../../base/state.ts';
-import { happened } from '../../membership/verdict/happened.ts';
+import { emitEvent } from '../../membership/verdict/mesh-event.ts';
 import type { Service } from '../../model/services/read.ts';
-import { type ClaimBody, hasWon, NO_CONTAINER, RUN } from '../../rows/records/claim.ts';
-import { isFormer } from './record-anonymous.ts';
+import { type ClaimBody, hasWon, NO_CONTAINER, CLAIM_PHASE } from '../../rows/records/claim.ts';
+import { isRetiredVolume } from './record-anonymous.ts';
 
 /** Returns the container that this task is to start again. It may still be stopping. */
-export function containerToResume(state: State, work: Work): ObservedContainer | undefined {
+export function containerToResume(state: State, work: ClaimWork): ObservedContainer | undefined {
   const { containers } = state.local;
   const kept = containers.get(ownClaim(state, work)?.body.kept?.container ?? '');
   if (!kept || kept.name === work.unfit) return undefined;
-  if (kept.unnamed?.some(({ volume }) => isFormer(state, volume))) return undefined;
+  if (kept.unnamed?.some(({ volume }) => isRetiredVolume(state, volume))) return undefined;
   // A container that shares its network would stay in the old one, and only a new name makes it join again (rule C40).
   const isJoined = [...containers.values()].some(
     (other) => other.state === 'running' && other.joined?.split(' ').includes(kept.name),
@@ -27,10 +27,10 @@ export function containerToResume(state: State, work: Work): ObservedContainer |
 }
 
 /** Removes the container from its claim, and has the task start again at once. That does not count as a failure. */
-export function startOver(
+export function restartWithoutFailure(
   state: State,
   service: Service,
-  work: Work,
+  work: ClaimWork,
   entry: ClaimEntry,
   news: Pick<ClaimBody, 'reason' | 'kept'> = {},
 ): void {
@@ -38,22 +38,22 @@ export function startOver(
   work.address = undefined;
   work.resumes = undefined;
   setPhase(work, 'waiting', state.now);
-  updateClaim(state, entry, { ...NO_CONTAINER, run: RUN.started, reason: undefined, ...news });
+  updateClaim(state, entry, { ...NO_CONTAINER, run: CLAIM_PHASE.started, reason: undefined, ...news });
 }
 
 /** True if the engine only repeats how the container had ended before this start. */
-export const isFormerEnd = ({ resumes }: Work, { state, endedAt }: ObservedContainer): boolean =>
+export const isStaleExitReport = ({ resumes }: ClaimWork, { state, endedAt }: ObservedContainer): boolean =>
   resumes !== undefined && state === 'exited' && endedAt === resumes.endedAt;
 
 /** Records that the task has a container again after its stop. */
-export function noteResumed(state: State, service: Service, work: Work, entry: ClaimEntry): void {
+export function noteTaskResumed(state: State, service: Service, work: ClaimWork, entry: ClaimEntry): void {
   work.resumes = undefined;
   if (entry.body.container !== null || !hasWon(entry.body)) return;
-  const kept = entry.body.kept ?? keptClaim(state, service, work.slot)?.body.kept;
+  const kept = entry.body.kept ?? stoppedContainerClaim(state, service, work.slot)?.body.kept;
   if (!kept) return;
   const isKept = kept.container === work.container;
   state.local.killed.delete(work.container);
   updateClaim(state, entry, { kept: undefined, resumed: { turn: kept.turn, isKept } });
   if (!isKept)
-    happened(state, { kind: 'task.recreated', ...ofTask(state, work.slot), detail: kept.container });
+    emitEvent(state, { kind: 'task.recreated', ...taskFields(state, work.slot), detail: kept.container });
 }

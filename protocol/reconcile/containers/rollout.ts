@@ -6,47 +6,47 @@
 import { ableHosts } from '../../auction/candidates/candidates.ts';
 import { claimStatus } from '../../auction/claims/status.ts';
 import {
-  allowedSlots,
-  configStamp,
-  fallsBack,
-  isGivenUp,
-  isStopped,
-  isUnsure,
-  rollsBack,
+  rolloutAllowedSlots,
+  updateConfigStamp,
+  isSlotFallingBack,
+  isUpdateGivenUp,
+  hasRolledBackSlot,
+  holderMayRollBack,
+  rollsBackOnFailure,
   type UpdateFailures,
   updateFailures,
 } from '../../auction/slots/rollout-rows.ts';
-import { publishedClaim, type SlotView } from '../../auction/slots/slots.ts';
-import { awaitedUpdate } from '../../auction/updates/broken-first.ts';
-import { otherMembers } from '../../auction/updates/cluster.ts';
-import { disruptionBudget, hasBudget, pendingSlots } from '../../auction/updates/disruption-budget.ts';
-import { needsOperator, obstacleToRollback, workingGeneration } from '../../auction/updates/rollback.ts';
+import { servingClaim, type SlotView } from '../../auction/slots/slots.ts';
+import { blockingUpdate } from '../../auction/updates/broken-first.ts';
+import { otherClusterMembers } from '../../auction/updates/cluster.ts';
+import { disruptionBudget, hasDisruptionBudget, pendingSlots } from '../../auction/updates/disruption-budget.ts';
+import { rollbackNeedsOperator, obstacleToRollback, workingGeneration } from '../../auction/updates/rollback.ts';
 import {
-  failureOf,
-  isAnyShaky,
-  isRecent,
-  isShaky,
+  whyNewTaskFailed,
+  hasUnrecoveredTask,
+  isNewlyHealthy,
+  isUnrecovered,
   viewsOf,
-  type Watch,
+  type UpdateWatch,
   watchUpdate,
 } from '../../auction/updates/watch.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
-import { lookAgainAt, type State } from '../../base/state.ts';
+import { scheduleEvaluation, type State } from '../../base/state.ts';
 import { shorten } from '../../base/text/shorten.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { claimsOfHost, isUnattended } from '../../membership/verdict/endpoints.ts';
+import { claimsOfHost, lacksAgentOrEngine } from '../../membership/verdict/endpoints.ts';
 import { responsibleFor } from '../../membership/verdict/responsible.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
 import { allowsDowntime } from '../../model/services/downtime.ts';
 import type { Service } from '../../model/services/read.ts';
-import { isAtStop } from '../../model/services/read.ts';
+import { isStopped } from '../../model/services/read.ts';
 import { type UpdatePolicy, updatePolicyOf } from '../../model/services/update-policy.ts';
-import { hasWon, isHealthy, MAX_LINE } from '../../rows/records/claim.ts';
+import { hasWon, isHealthy, MAX_CLAIM_TEXT } from '../../rows/records/claim.ts';
 import { currentGeneration, type Generation } from '../../rows/records/generation.ts';
 import { isWorker } from '../../rows/records/member.ts';
 import type { RollbackCause } from '../../rows/records/rollout.ts';
-import { isComplete, nextRollback, type RolloutBody } from '../../rows/records/rollout.ts';
-import { entriesOfService, ownerBody } from '../../rows/records/table.ts';
+import { isRolloutComplete, nextAutoRollbackCount, type RolloutBody } from '../../rows/records/rollout.ts';
+import { entriesOfService, bodyByOrigin } from '../../rows/records/table.ts';
 import { writeRow } from '../../rows/records/write.ts';
 
 /**
@@ -56,7 +56,7 @@ import { writeRow } from '../../rows/records/write.ts';
 export function stewardOf(state: State, service: string): string {
   const isPreferred = (host: string): boolean => !state.membership.engineGone.has(host);
   const known = state.services.get(service);
-  const key = known?.stack && otherMembers(state, known).length > 0 ? known.stack : service;
+  const key = known?.stack && otherClusterMembers(state, known).length > 0 ? known.stack : service;
   return responsibleFor(key, [state.self, ...liveHosts(state)], { isPreferred }) ?? state.self;
 }
 
@@ -67,20 +67,20 @@ export function stewardOf(state: State, service: string): string {
 export function driveRollout(state: State, service: Service): void {
   // A run of a scheduled job ends in its own version, and the next one has the new version.
   // Without slots the update of a stopped service would count as complete.
-  if (!state.local.isReady || service.schedule || isAtStop(service)) return;
+  if (!state.local.isReady || service.schedule || isStopped(service)) return;
   // A proxy may report failed requests just after the update has ended.
-  if (!hasOldRows(state, service) && !updateFailures(state, service).isOfRequests) return;
+  if (!hasOlderClaims(state, service) && !updateFailures(state, service).isOfRequests) return;
   const steward = stewardOf(state, service.id);
   const isSteward = steward === state.self;
   if (isWorker(state.table, steward) && goesBackForWorker(state, service)) return;
-  if (!(isSteward || runsOldTask(state, service)) || awaitedUpdate(state, service) !== null) return;
+  if (!(isSteward || runsOldTask(state, service)) || blockingUpdate(state, service) !== null) return;
   const views = viewsOf(state, service);
   const watched = { views, policy: updatePolicyOf(service), watch: watchUpdate(state, service, views) };
   if (!isSteward) return;
   const failed = noteFailures(state, service, watched);
-  if (failed.isOfRequests || isGivenUp(service, failed.slots.size, views.length))
-    return rollsBack(state, service) ? goBack(state, service, failed) : undefined;
-  if (isStopped(state, service) || isAnyShaky(state, service, watched.watch)) return;
+  if (failed.isOfRequests || isUpdateGivenUp(service, failed.slots.size, views.length))
+    return rollsBackOnFailure(state, service) ? goBack(state, service, failed) : undefined;
+  if (hasRolledBackSlot(state, service) || hasUnrecoveredTask(state, service, watched.watch)) return;
   if (views.every((view) => view.older.length === 0)) return noteComplete(state, service, watched);
   const next = nextSlots(state, service, watched, failed);
   if (next.length > 0) allow(state, service, next);
@@ -90,8 +90,8 @@ export function driveRollout(state: State, service: Service): void {
 function nextSlots(state: State, service: Service, watched: Watched, failed: UpdateFailures): Slot[] {
   const pending = pendingSlots(state, service, watched.views);
   if (pending.length === 0) return [];
-  const next = hasBudget(service) ? pending.filter((slot) => !publishedClaim(state, slot)) : [];
-  const allowed = new Set([...allowedSlots(state, service), ...next]);
+  const next = hasDisruptionBudget(service) ? pending.filter((slot) => !servingClaim(state, slot)) : [];
+  const allowed = new Set([...rolloutAllowedSlots(state, service), ...next]);
   const busyViews = watched.views.filter(
     (view) => !failed.slots.has(view.slot) && isBusy(state, service, watched, view, allowed),
   );
@@ -121,17 +121,17 @@ const MIN_ASK_MS = 500;
  * so those of a large cluster ask less often.
  */
 function askAgainLater(state: State, service: Service): void {
-  const waitMs = Math.max(MIN_ASK_MS, ASK_MS_PER_MEMBER * otherMembers(state, service).length);
+  const waitMs = Math.max(MIN_ASK_MS, ASK_MS_PER_MEMBER * otherClusterMembers(state, service).length);
   state.atRest.delete(service.id);
-  lookAgainAt(state, service.id, state.now + waitMs);
+  scheduleEvaluation(state, service.id, state.now + waitMs);
 }
 
 /** One operator host rolls the service back where its steward may not (rule T12). Returns true if this host is that one. */
 function goesBackForWorker(state: State, service: Service): boolean {
-  if (state.identity.role !== 'operator' || !rollsBack(state, service)) return false;
+  if (state.identity.role !== 'operator' || !rollsBackOnFailure(state, service)) return false;
   const failed = updateFailures(state, service);
-  if (failed.why === null || !needsOperator(state, service)) return false;
-  if (!failed.isOfRequests && !isGivenUp(service, failed.slots.size, viewsOf(state, service).length))
+  if (failed.why === null || !rollbackNeedsOperator(state, service)) return false;
+  if (!failed.isOfRequests && !isUpdateGivenUp(service, failed.slots.size, viewsOf(state, service).length))
     return false;
   const operators = liveHosts(state).filter((host) => !isWorker(state.table, host));
   if (responsibleFor(service.id, operators) !== state.self) return false;
@@ -147,7 +147,7 @@ const runsOldTask = (state: State, { id, generation }: Service): boolean =>
 interface Watched {
   views: readonly SlotView[];
   policy: UpdatePolicy;
-  watch: Watch;
+  watch: UpdateWatch;
 }
 
 /** Returns true if the update counts this slot as one that is being replaced. */
@@ -161,7 +161,7 @@ function isBusy(
   const isNew = allowed.has(view.slot) || view.older.length === 0 || view.holder !== undefined;
   if (isNew && !isMoved(state, view)) return isOnItsWay(state, service, view);
   return (
-    allowed.has(view.slot) && (!watch.isProven || isRecent(state, service, watch, view.slot, policy.delayMs))
+    allowed.has(view.slot) && (!watch.isProven || isNewlyHealthy(state, service, watch, view.slot, policy.delayMs))
   );
 }
 
@@ -169,13 +169,13 @@ function isBusy(
 function noteComplete(state: State, service: Service, { views, watch }: Watched): void {
   // Write no floor while an older generation is wanted again, as after a rollback. The floor would void its claims.
   const isAlike = views.some(({ holder }) => holder && service.alike.includes(holder.row.group));
-  if (isAlike || isComplete(state.table, service.id, service.generation)) return;
+  if (isAlike || isRolloutComplete(state.table, service.id, service.generation)) return;
   if (!views.every((view) => isMoved(state, view))) return;
-  if (views.some(({ slot }) => fallsBack(state, service, slot))) return;
+  if (views.some(({ slot }) => isSlotFallingBack(state, service, slot))) return;
   const isWatched = ({ slot }: SlotView): boolean =>
-    isRecent(state, service, watch, slot, watch.isProven ? watch.laterMs : watch.firstMs);
+    isNewlyHealthy(state, service, watch, slot, watch.isProven ? watch.laterMs : watch.firstMs);
   if (views.some(isWatched)) return;
-  writeUpdate(state, service, { slots: [], floor: service.generation, completedAt: Math.floor(state.wall) });
+  writeRollout(state, service, { slots: [], floor: service.generation, completedAt: Math.floor(state.wall) });
 }
 
 /** Records which new tasks have failed. */
@@ -186,25 +186,25 @@ function noteFailures(state: State, service: Service, { views, policy, watch }: 
     // The claim of another host may still show a failure that `forgetRecovered` would forget again at once.
     .filter(
       ({ slot }) =>
-        !known.slots.has(slot) && (policy.onFailure !== 'wait' || isShaky(state, service, watch, slot)),
+        !known.slots.has(slot) && (policy.onFailure !== 'wait' || isUnrecovered(state, service, watch, slot)),
     )
-    .map((view) => ({ slot: view.slot, why: failureOf(state, service, watch, view) }))
+    .map((view) => ({ slot: view.slot, why: whyNewTaskFailed(state, service, watch, view) }))
     .filter(({ why }) => why !== null);
   const [first] = news;
   if (!first) return known;
   const slots = [...known.slots, ...news.map(({ slot }) => slot)];
-  const why = known.why ?? shorten(first.why ?? '', MAX_LINE);
-  writeUpdate(state, service, { failed: { config: configStamp(state.table, service), slots, why } });
+  const why = known.why ?? shorten(first.why ?? '', MAX_CLAIM_TEXT);
+  writeRollout(state, service, { failed: { config: updateConfigStamp(state.table, service), slots, why } });
   return { ...known, slots: new Set(slots), why };
 }
 
 /** Without a failure action a failure counts only until its task has recovered. */
-function forgetRecovered(state: State, service: Service, watch: Watch): void {
+function forgetRecovered(state: State, service: Service, watch: UpdateWatch): void {
   const own = ownUpdate(state, service);
   if (own?.generation !== service.generation || own.failed?.config !== watch.config) return;
-  const slots = own.failed.slots.filter((slot) => isShaky(state, service, watch, slot));
+  const slots = own.failed.slots.filter((slot) => isUnrecovered(state, service, watch, slot));
   if (!sameValue(slots, own.failed.slots))
-    writeUpdate(state, service, { failed: slots.length > 0 ? { ...own.failed, slots } : undefined });
+    writeRollout(state, service, { failed: slots.length > 0 ? { ...own.failed, slots } : undefined });
 }
 
 /**
@@ -214,23 +214,23 @@ function forgetRecovered(state: State, service: Service, watch: Watch): void {
 function goBack(state: State, service: Service, { why, isOfRequests }: UpdateFailures): void {
   const to = workingGeneration(state, service);
   const obstacle = obstacleToRollback(state, service);
-  if (obstacle) lookAgainAt(state, service.id, obstacle.until);
-  if (to === null || obstacle || (state.identity.role !== 'operator' && needsOperator(state, service)))
+  if (obstacle) scheduleEvaluation(state, service.id, obstacle.until);
+  if (to === null || obstacle || (state.identity.role !== 'operator' && rollbackNeedsOperator(state, service)))
     return;
   writeRollback(state, service, to, { why: why ?? '', isOfRequests });
 }
 
 /** Writes that the service returns from the version in its rows to a former one. */
 export function writeRollback(state: State, service: Service, to: Generation, cause: RollbackCause): void {
-  const times = nextRollback(state.table, service.id);
+  const times = nextAutoRollbackCount(state.table, service.id);
   // The rollback must be later than the change that it takes back, whose stamp may be ahead of the clock.
   const at = Math.max(state.wall, service.updatedAt);
   const back = { from: currentGeneration(state.table, service.id), to, ...cause, times, at };
-  writeUpdate(state, service, { back });
+  writeRollout(state, service, { back });
 }
 
 /** Returns true if there are claims of an older generation: an update is under way, or its end is not recorded yet. */
-export function hasOldRows(state: State, service: Service): boolean {
+export function hasOlderClaims(state: State, service: Service): boolean {
   return entriesOfService(state.table, service.id).some(
     ({ row }) => row.kind === 'claim' && row.group < service.generation,
   );
@@ -243,8 +243,8 @@ export function hasOldRows(state: State, service: Service): boolean {
  */
 const isMoved = (state: State, { slot, holder, older }: SlotView): boolean =>
   isHealthy(holder?.body) &&
-  older.every(({ row }) => isUnattended(state, row.origin)) &&
-  (isUnattended(state, holder.row.origin) || !isUnsure(state, { slot, holder }));
+  older.every(({ row }) => lacksAgentOrEngine(state, row.origin)) &&
+  (lacksAgentOrEngine(state, holder.row.origin) || !holderMayRollBack(state, { slot, holder }));
 
 /**
  * Returns true if the update must wait for this slot before it goes on to the next. A slot that no host can
@@ -262,14 +262,14 @@ function isOnItsWay(state: State, service: Service, { slot, holder, blocked }: S
 function allow(state: State, service: Service, next: readonly Slot[]): void {
   const own = ownUpdate(state, service);
   const slots = own?.generation === service.generation ? own.slots : [];
-  writeUpdate(state, service, { slots: [...slots, ...next] });
+  writeRollout(state, service, { slots: [...slots, ...next] });
 }
 
 const ownUpdate = ({ table, self }: State, { id }: Service): RolloutBody | undefined =>
-  ownerBody(table, 'rollout', id, 'update', self);
+  bodyByOrigin(table, 'rollout', id, 'update', self);
 
 /** Changes the row of this host about the update. A floor makes all older claims void (rule C21). */
-export function writeUpdate(state: State, service: Service, patch: Partial<RolloutBody>): void {
+export function writeRollout(state: State, service: Service, patch: Partial<RolloutBody>): void {
   const own = ownUpdate(state, service);
   const { generation } = service;
   writeRow(state, 'rollout', service.id, 'update', {

@@ -2,39 +2,39 @@
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { reasonText } from '../../auction/claims/texts.ts';
-import type { Work } from '../../auction/claims/work.ts';
-import { release } from '../../auction/placement/auction.ts';
+import type { ClaimWork } from '../../auction/claims/work.ts';
+import { releaseClaim } from '../../auction/placement/auction.ts';
 import { dueTaskIn, specifiedSlots } from '../../auction/slots/slots.ts';
-import { ofTask } from '../../auction/slots/task-name.ts';
-import type { Failure } from '../../base/reasons/reason.ts';
+import { taskFields } from '../../auction/slots/task-name.ts';
+import type { FailureReason } from '../../base/reasons/reason.ts';
 import { claimId, type Slot, slotIndex, slotOf, splitClaimId } from '../../base/slot.ts';
-import { lookAgainAt, type State } from '../../base/state.ts';
+import { scheduleEvaluation, type State } from '../../base/state.ts';
 import { shorten } from '../../base/text/shorten.ts';
 import { isoText, type Millis } from '../../base/time.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
-import { happened } from '../../membership/verdict/happened.ts';
-import { pastTime } from '../../membership/verdict/past.ts';
-import { dueTasks } from '../../model/schedules/due.ts';
-import { oldestKept, ownRun, ownRuns, runsOf } from '../../model/schedules/runs.ts';
-import { jobTime, ticksAround } from '../../model/schedules/ticks.ts';
-import { isAtStop, type Service } from '../../model/services/read.ts';
+import { emitEvent } from '../../membership/verdict/mesh-event.ts';
+import { clampToPast } from '../../membership/verdict/past.ts';
+import { dueJobTasks } from '../../model/schedules/due.ts';
+import { oldestKeptRunAt, ownOpenRun, ownRuns, scheduledRuns } from '../../model/schedules/runs.ts';
+import { scheduleNow, ticksAround } from '../../model/schedules/ticks.ts';
+import { isStopped, type Service } from '../../model/services/read.ts';
 import type { Schedule } from '../../model/services/schedule.ts';
 import { type ClaimBody, hasWon } from '../../rows/records/claim.ts';
 import { MAX_RUN_TASKS, MAX_RUN_TEXT, type RunRecord } from '../../rows/records/run.ts';
-import { ownerBody } from '../../rows/records/table.ts';
+import { bodyByOrigin } from '../../rows/records/table.ts';
 import { writeRow } from '../../rows/records/write.ts';
 
 /** Writes the record of a task before its container starts, so that no host begins it again (rule J1). */
-export function beginRun(state: State, service: Service, { slot, container }: Work): void {
-  const begun = ownRun(state, service, slot);
+export function beginScheduledRun(state: State, service: Service, { slot, container }: ClaimWork): void {
+  const begun = ownOpenRun(state, service, slot);
   if (begun) return patchRun(state, service, begun, { container });
   const due = dueTaskIn(state, service, slot);
   if (!due) return;
-  const now = jobTime(state);
+  const now = scheduleNow(state);
   const { at, isManual, tasks } = due;
   const run = { at, isManual, tasks, index: slotIndex(slot), container, startedAt: now };
-  const known = runsOf(state, service, now);
-  const from = oldestKept([{ ...run, host: state.self, result: 'running' }, ...known]);
+  const known = scheduledRuns(state, service, now);
+  const from = oldestKeptRunAt([{ ...run, host: state.self, result: 'running' }, ...known]);
   const kept = ownRuns(state, service).filter((one) => one.at >= from || one.endedAt === undefined);
   // A floor voids the claims of older versions, so it must wait until none of them runs (rule C21).
   const isIdle = known.every(({ result }) => result !== 'running');
@@ -42,14 +42,14 @@ export function beginRun(state: State, service: Service, { slot, container }: Wo
 }
 
 /** Records how a task has ended, and gives up its slot. A container that still runs, but is not healthy, is stopped. */
-export function endRun(state: State, service: Service, work: Work, entry: ClaimEntry, reason: Failure): void {
-  const run = ownRun(state, service, work.slot);
+export function endScheduledRun(state: State, service: Service, work: ClaimWork, entry: ClaimEntry, reason: FailureReason): void {
+  const run = ownOpenRun(state, service, work.slot);
   const seen = state.local.containers.get(work.container);
   const ended = seen?.state === 'exited' ? seen : undefined;
   const isWell = reason.kind === 'exited' && reason.code === 0 && !ended?.isHalted;
   const why = ended?.isHalted ? 'was stopped so that its volume could be copied' : reasonText(state, reason);
   if (run) {
-    const now = jobTime(state);
+    const now = scheduleNow(state);
     // The container may have ended long ago, while the agent was down. Ticks since then are missed, not skipped.
     const endedAt = Math.round((ended?.endedAt ?? 0) + now - state.wall);
     patchRun(state, service, run, {
@@ -65,7 +65,7 @@ export function endRun(state: State, service: Service, work: Work, entry: ClaimE
 
 function giveUp(state: State, { row, body }: ClaimEntry, patch: Partial<ClaimBody> = {}): void {
   const cleared = { attempts: undefined, lastFailure: undefined, crashLoop: undefined };
-  release(state, { row, body: { ...body, ...cleared, ...patch } }, { kind: 'run-over' });
+  releaseClaim(state, { row, body: { ...body, ...cleared, ...patch } }, { kind: 'run-over' });
   state.local.work.delete(claimId(row.id, row.group));
   state.local.failures.delete(claimId(row.id, row.group));
   state.dirty.works = true;
@@ -75,24 +75,24 @@ function giveUp(state: State, { row, body }: ClaimEntry, patch: Partial<ClaimBod
 const NEAR_MS = 1_500;
 
 /** Reviews this host's scheduled jobs, once a second. A timer for a distant tick would miss it if the clock is set meanwhile. */
-export function reviewRuns(state: State): void {
+export function reviewScheduledRuns(state: State): void {
   const { schedules, isReady, hasInventory } = state.local;
   for (const id of schedules.keys()) if (!state.services.get(id)?.schedule) schedules.delete(id);
   for (const service of state.services.values()) {
     const { schedule, id } = service;
     if (!schedule || !isReady) continue;
-    const now = jobTime(state);
+    const now = scheduleNow(state);
     const { latest: tick, next } = ticksAround(state.calendar, schedule, now);
     const before = schedules.get(id);
-    if (before && tick > before.tick && !isAtStop(service)) tellSkipped(state, service, tick);
+    if (before && tick > before.tick && !isStopped(service)) tellSkipped(state, service, tick);
     for (const run of hasInventory ? ownRuns(state, service) : [])
       if (run.endedAt === undefined) watchRun(state, service, schedule, run, now);
     // A lost run may give way to a due one in the same slot, by time alone.
-    const due = dueTasks(state, service, specifiedSlots(state, service));
+    const due = dueJobTasks(state, service, specifiedSlots(state, service));
     const wanted = due.map(({ slot, stage }) => `${slot} ${stage}`).join();
     schedules.set(id, { tick, wanted });
     const isNear = next - now < NEAR_MS;
-    if (isNear) lookAgainAt(state, id, state.now + next - now + state.config.tunables.batchMs);
+    if (isNear) scheduleEvaluation(state, id, state.now + next - now + state.config.tunables.batchMs);
     if (wanted === before?.wanted && !isNear) continue;
     state.atRest.delete(id);
     state.dirty.services.add(id);
@@ -102,9 +102,9 @@ export function reviewRuns(state: State): void {
 function tellSkipped(state: State, service: Service, tick: Millis): void {
   const run = ownRuns(state, service).find(({ endedAt, at }) => endedAt === undefined && at < tick);
   if (!run) return;
-  happened(state, {
+  emitEvent(state, {
     kind: 'job.skipped',
-    ...ofTask(state, slotOf(service.id, run.index)),
+    ...taskFields(state, slotOf(service.id, run.index)),
     detail: isoText(tick),
     cause: `its run of ${isoText(run.at)} has not finished`,
   });
@@ -121,11 +121,11 @@ function watchRun(
   const slot = slotOf(service.id, run.index);
   const claim = claimsOfHost(state, state.self).find(({ row, body }) => row.id === slot && hasWon(body));
   if (claim && run.result === undefined) {
-    if (isAtStop(service)) {
+    if (isStopped(service)) {
       state.dirty.slots.add(slot);
       return patchRun(state, service, run, { result: 'failed', why: 'was stopped by `shoal stop`' });
     }
-    if (now < pastTime(state, run.startedAt, now) + timeoutMs) return;
+    if (now < clampToPast(state, run.startedAt, now) + timeoutMs) return;
     patchRun(state, service, run, { result: 'timed-out', why: `was stopped after ${timeoutMs / 1_000} s` });
     giveUp(state, claim);
   } else if (isRunning(state, slot)) return;
@@ -144,12 +144,12 @@ function patchRun(state: State, service: Service, run: RunRecord, patch: Partial
   const runs = ownRuns(state, service).map((one) => (one.container === run.container ? after : one));
   writeRuns(state, service, runs, false);
   if (patch.result === undefined) return;
-  const about = ofTask(state, slotOf(service.id, run.index));
-  happened(state, { kind: 'job.ended', ...about, detail: patch.result, cause: patch.why ?? null });
+  const about = taskFields(state, slotOf(service.id, run.index));
+  emitEvent(state, { kind: 'job.ended', ...about, detail: patch.result, cause: patch.why ?? null });
 }
 
 function writeRuns(state: State, service: Service, runs: readonly RunRecord[], raisesFloor: boolean): void {
-  const own = ownerBody(state.table, 'rollout', service.id, 'update', state.self);
+  const own = bodyByOrigin(state.table, 'rollout', service.id, 'update', state.self);
   writeRow(state, 'rollout', service.id, 'update', {
     ...(own ?? { generation: '', slots: [], floor: '' }),
     ...(raisesFloor && { floor: service.generation }),

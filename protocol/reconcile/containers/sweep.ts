@@ -3,26 +3,26 @@
  * it is stopped.
  */
 
-import { itemOf, ownCandidateNow } from '../../auction/candidates/candidates.ts';
+import { taskRequest, ownCandidateNow } from '../../auction/candidates/candidates.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
-import type { Work } from '../../auction/claims/work.ts';
+import type { ClaimWork } from '../../auction/claims/work.ts';
 import { ownClaim, writeClaim } from '../../auction/claims/write.ts';
-import { room } from '../../auction/filters/room.ts';
+import { capacityFilter } from '../../auction/filters/room.ts';
 import { isWantedIn } from '../../auction/slots/rollout-rows.ts';
 import { isDesired, unheardHolders, viewSlot } from '../../auction/slots/slots.ts';
 import { isFrozen } from '../../auction/standby/fence.ts';
 import { reasonToStop } from '../../auction/start-order/stopping.ts';
 import type { ClaimId, ObservedContainer } from '../../base/engine.ts';
 import { claimId, slotService, splitClaimId } from '../../base/slot.ts';
-import { askEngine, type State } from '../../base/state.ts';
-import { ownRun } from '../../model/schedules/runs.ts';
-import { isAtStop, reservationsOf } from '../../model/services/read.ts';
+import { requestFromEngine, type State } from '../../base/state.ts';
+import { ownOpenRun } from '../../model/schedules/runs.ts';
+import { isStopped, reservationsOf } from '../../model/services/read.ts';
 import { isServiceRow } from '../../model/services/rows.ts';
-import { hasWon, isActive, RUN } from '../../rows/records/claim.ts';
+import { hasWon, isClaimActive, CLAIM_PHASE } from '../../rows/records/claim.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import { isRemovedService } from '../../rows/records/service.ts';
-import { keptContainers, mayKeep } from './kept.ts';
-import { onContainer } from './observe.ts';
+import { retainedContainers, mayRetainContainer } from './kept.ts';
+import { onContainerChanged } from './observe.ts';
 import { stopGraceOf } from './plan.ts';
 import { alwaysRestarts } from './restart-policy.ts';
 
@@ -42,7 +42,7 @@ export function adoptUnclaimed(state: State): void {
 /** Stops containers that no claim needs. Called after each evaluation, and when the work timer fires. */
 export function sweepContainers(state: State): void {
   if (!state.local.hasInventory || !state.local.isReady) return;
-  const kept = keptContainers(state);
+  const kept = retainedContainers(state);
   for (const container of state.local.containers.values()) {
     const { name } = container;
     if (isNeeded(state, container) || kept.has(name)) state.local.ending.delete(name);
@@ -54,11 +54,11 @@ export function sweepContainers(state: State): void {
     const { claim, graceMs } = ending;
     const container = state.local.containers.get(name);
     ending.asked = true;
-    const keep = container?.state === 'running' && mayKeep(state, container);
+    const keep = container?.state === 'running' && mayRetainContainer(state, container);
     ending.keep = keep;
     const kill = container !== undefined && isFrozen(state, container);
     const flags = { ...(keep && { keep }), ...(kill && { kill }) };
-    askEngine(state, name, { op: 'stop', name, claim, graceMs, ...flags });
+    requestFromEngine(state, name, { op: 'stop', name, claim, graceMs, ...flags });
   }
 }
 
@@ -67,9 +67,9 @@ export function sweepContainers(state: State): void {
  * does not tell how it ended. Otherwise a job that has finished would run again. It also stops the containers of stopped and
  * removed services, which needs no write.
  */
-export function removeEnded(state: State): void {
+export function sweepWhileReadOnly(state: State): void {
   if (!state.local.hasInventory || !state.local.isReady) return;
-  const kept = keptContainers(state);
+  const kept = retainedContainers(state);
   for (const container of state.local.containers.values()) {
     const { name, claim } = container;
     const isSpent = container.state === 'exited' && !kept.has(name) && !isClaimed(state, container);
@@ -80,7 +80,7 @@ export function removeEnded(state: State): void {
     const kill = !isSpent && isFrozen(state, container);
     const keep = !isSpent && state.services.has(slotService(claim));
     const flags = { ...(keep && { keep }), ...(kill && { kill }) };
-    askEngine(state, name, { op: 'stop', name, claim, graceMs, ...flags });
+    requestFromEngine(state, name, { op: 'stop', name, claim, graceMs, ...flags });
   }
 }
 
@@ -90,7 +90,7 @@ function runsUnwanted(state: State, container: ObservedContainer): boolean {
   const id = slotService(container.claim);
   const service = state.services.get(id);
   if (!service) return isRemovedService(state.table, id);
-  if (!isAtStop(service) || !alwaysRestarts(service.spec)) return false;
+  if (!isStopped(service) || !alwaysRestarts(service.spec)) return false;
   const entry = ownClaim(state, splitClaimId(container.claim));
   return !entry || reasonToStop(state, service, entry) !== null;
 }
@@ -149,7 +149,7 @@ function adoptContainer(state: State, container: ObservedContainer): boolean {
   if (held && !isOutdated(state, held, container)) return isYetToMatch(state, held);
   if (!isWantedIn(state, service, slot, generation)) return false;
   // The container of an earlier run must not stand for the run that is due now.
-  const run = ownRun(state, service, slot);
+  const run = ownOpenRun(state, service, slot);
   if (service.schedule && (run?.container !== container.name || run.result !== undefined)) return false;
   const view = viewSlot(state, service, slot);
   if (view.holder || !isDesired(state, service, slot)) return false;
@@ -158,9 +158,9 @@ function adoptContainer(state: State, container: ObservedContainer): boolean {
   // Later tasks may have taken the capacity. Do not count tasks that wait to start again, since they check
   // the capacity once more.
   const here = ownCandidateNow(state, ({ row }) => isWaiting(state, claimId(row.id, row.group)));
-  if (room.refuse(here, itemOf(service, slot)) !== null) return false;
+  if (capacityFilter.refuse(here, taskRequest(service, slot)) !== null) return false;
   writeClaim(state, slot, generation, {
-    run: RUN.started,
+    run: CLAIM_PHASE.started,
     ran: true,
     movesWithGroup: true,
     finished: false,
@@ -184,7 +184,7 @@ function adoptContainer(state: State, container: ObservedContainer): boolean {
     why: undefined,
   });
   if (!ownClaim(state, { slot, generation })) return false;
-  const work: Work = {
+  const work: ClaimWork = {
     slot,
     generation,
     phase: 'up',
@@ -196,7 +196,7 @@ function adoptContainer(state: State, container: ObservedContainer): boolean {
     reasons: null,
   };
   state.local.work.set(container.claim, work);
-  onContainer(state, container);
+  onContainerChanged(state, container);
   return true;
 }
 
@@ -215,7 +215,7 @@ const isOutdated = ({ local }: State, { row, body }: ClaimEntry, { name }: Obser
 
 /** Returns true if the claim arrived after the inventory. The next tick compares the two. */
 const isYetToMatch = (state: State, { row, body }: ClaimEntry): boolean =>
-  isActive(body) && !state.local.work.has(claimId(row.id, row.group));
+  isClaimActive(body) && !state.local.work.has(claimId(row.id, row.group));
 
 /**
  * Schedules the stop of a container. A serving container stops only after a pause, in which clients forget

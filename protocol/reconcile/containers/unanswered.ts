@@ -7,7 +7,7 @@ const ANSWER_MS = 60_000;
 /** Far above the driver's own timeouts, since a start may be queued behind many others. */
 const START_MS = 15 * 60_000;
 
-export function askAgain(state: State): void {
+export function retryUnansweredEngineOps(state: State): void {
   const { local, now } = state;
   for (const [key, question] of local.questions) {
     const { op, askedAt } = question;

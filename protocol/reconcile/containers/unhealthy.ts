@@ -3,16 +3,16 @@
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { claimStatus } from '../../auction/claims/status.ts';
 import { type FailedCheck, failedCheckIn, hasTurnedUnhealthy } from '../../auction/claims/unhealthy.ts';
-import type { Work } from '../../auction/claims/work.ts';
-import { desiredSlots, publishedClaim } from '../../auction/slots/slots.ts';
-import { whyNeverStopped } from '../../auction/updates/left-running.ts';
+import type { ClaimWork } from '../../auction/claims/work.ts';
+import { desiredSlots, servingClaim } from '../../auction/slots/slots.ts';
+import { whyKeptIfUnhealthy } from '../../auction/updates/left-running.ts';
 import type { ObservedContainer } from '../../base/engine.ts';
-import { UNHEALTHY_LABEL } from '../../base/formats/labels.ts';
+import { UNHEALTHY_POLICY_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
-import { fromNanos, type Millis } from '../../base/time.ts';
-import { isUnattended } from '../../membership/verdict/endpoints.ts';
+import { nanosToMs, type Millis } from '../../base/time.ts';
+import { lacksAgentOrEngine } from '../../membership/verdict/endpoints.ts';
 import type { Service } from '../../model/services/read.ts';
-import { type ClaimBody, isHealthy, isStarting } from '../../rows/records/claim.ts';
+import { type ClaimBody, isHealthy, isClaimStarting } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { missingPorts } from './listening.ts';
 import { checkRoundMs, startAllowanceMs } from './plan.ts';
@@ -22,10 +22,10 @@ import { mayRestart, restartPolicyOf } from './restart-policy.ts';
 const MAX_START_MS = 3_600_000;
 
 /** Returns undefined if the container is healthy, or still has time for its start. */
-export function failedCheckOf(
+export function detectFailedCheck(
   state: State,
   service: Service,
-  work: Work,
+  work: ClaimWork,
   { body }: ClaimEntry,
   seen: ObservedContainer,
 ): FailedCheck | undefined {
@@ -48,7 +48,7 @@ export function failedCheckOf(
 export function startLimitMs(
   state: State,
   service: Service,
-  work: Work,
+  work: ClaimWork,
   body: ClaimBody,
   seen: ObservedContainer,
 ): Millis {
@@ -56,13 +56,13 @@ export function startLimitMs(
   return Math.max(usualMs, doubledStartMs(body));
 }
 
-function usualStartMs(state: State, service: Service, work: Work, seen: ObservedContainer): Millis {
+function usualStartMs(state: State, service: Service, work: ClaimWork, seen: ObservedContainer): Millis {
   const { name, health, healthcheck = service.spec.TaskTemplate.ContainerSpec.Healthcheck } = seen;
   if (health === 'unhealthy') return 0;
   if (health === 'starting') return startAllowanceMs(state, service, name);
   // With a check, the time for the ports begins when that has passed.
   const checkMs = (work.passedAt ?? work.startedAt) - work.startedAt;
-  return checkMs + state.config.tunables.startDeadlineMs + fromNanos(healthcheck?.StartPeriod);
+  return checkMs + state.config.tunables.startDeadlineMs + nanosToMs(healthcheck?.StartPeriod);
 }
 
 /** Returns twice the time of the previous start if that ran out of time, on whatever host, and otherwise 0 (rule C55). */
@@ -72,18 +72,18 @@ function doubledStartMs({ lastFailure }: ClaimBody): Millis {
 }
 
 /** Returns true if the container is to be stopped now. */
-export function isStoppedFor(
+export function mustStopUnhealthy(
   state: State,
   service: Service,
-  work: Work,
+  work: ClaimWork,
   entry: ClaimEntry,
   failure: FailedCheck,
 ): boolean {
   const isOfPorts = failure.kind === 'never-healthy' && failure.ports !== undefined;
-  if (service.spec.Labels?.[UNHEALTHY_LABEL] === 'restart' && !isOfPorts) return true;
+  if (service.spec.Labels?.[UNHEALTHY_POLICY_LABEL] === 'restart' && !isOfPorts) return true;
   // The task's previous container still runs, and takes over again.
   if (work.replaces !== undefined) return true;
-  if (whyKept(state, service, entry, failure) !== null) return false;
+  if (whyUnhealthyStays(state, service, entry, failure) !== null) return false;
   if (failure.kind === 'never-healthy') return true;
   if (!isNextToReplace(state, service, entry)) {
     work.replacedAt = undefined;
@@ -94,23 +94,23 @@ export function isStoppedFor(
   return state.now >= work.replacedAt;
 }
 
-export type Keeping = 'setting' | 'data' | 'restart-policy';
+export type UnhealthyKeepReason = 'setting' | 'data' | 'restart-policy';
 
 /** Says why a task is not stopped for its check, whatever the other replicas do. Null: it may be stopped. */
-export function whyKept(
+export function whyUnhealthyStays(
   state: State,
   service: Service,
   { row, body }: ClaimEntry,
   failure: FailedCheck,
-): Keeping | null {
-  const why = whyNeverStopped(state, service, row.id);
+): UnhealthyKeepReason | null {
+  const why = whyKeptIfUnhealthy(state, service, row.id);
   if (why !== null) return why;
   const startsAgain = mayRestart(restartPolicyOf(service.spec), null, body.attempts ?? 0);
   return failure.kind === 'unhealthy' && !startsAgain ? 'restart-policy' : null;
 }
 
 export const hasHealthyReplica = (state: State, service: Service): boolean =>
-  desiredSlots(state, service).some((slot) => publishedClaim(state, slot) !== undefined);
+  desiredSlots(state, service).some((slot) => servingClaim(state, slot) !== undefined);
 
 /**
  * True if another replica is healthy, none is starting, and this is the first one that waits for its replacement. All hosts
@@ -119,13 +119,13 @@ export const hasHealthyReplica = (state: State, service: Service): boolean =>
 function isNextToReplace(state: State, service: Service, own: ClaimEntry): boolean {
   if (!hasHealthyReplica(state, service)) return false;
   const unwell = desiredSlots(state, service)
-    .filter((slot) => slot === own.row.id || publishedClaim(state, slot) === undefined)
+    .filter((slot) => slot === own.row.id || servingClaim(state, slot) === undefined)
     .flatMap((slot) => entriesOf(state.table, 'claim', slot))
-    .filter((claim) => isStarting(claim.body) && claimStatus(state, claim).counts)
-    .filter(({ row }) => !isUnattended(state, row.origin));
+    .filter((claim) => isClaimStarting(claim.body) && claimStatus(state, claim).counts)
+    .filter(({ row }) => !lacksAgentOrEngine(state, row.origin));
   if (unwell.some(({ body }) => !failedCheckIn(body))) return false;
   const first = unwell.find(
-    (claim) => hasTurnedUnhealthy(claim.body) && !whyKept(state, service, claim, { kind: 'unhealthy' }),
+    (claim) => hasTurnedUnhealthy(claim.body) && !whyUnhealthyStays(state, service, claim, { kind: 'unhealthy' }),
   );
   return first?.row.id === own.row.id;
 }

@@ -1,28 +1,28 @@
 /** Confirms the attributes and rollbacks that workers have stated, once, when an operator host opens a store of release 0.1 or 0.2. Otherwise the upgrade would keep new secrets from them, and undo their rollbacks (rules S3, T12). */
 
-import { CONFIRMED_PREFIX } from '../../base/formats/labels.ts';
+import { CONFIRMED_LABEL_PREFIX } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { NODE_LABELS } from '../../membership/verdict/confirmed.ts';
-import { levelOf } from '../../membership/verdict/level.ts';
+import { NODE_LABELS_PREFIX } from '../../membership/verdict/confirmed.ts';
+import { releaseLevelOf } from '../../membership/verdict/level.ts';
 import { hostBody, knownHosts } from '../../membership/verdict/view.ts';
-import { usesOf } from '../../model/files/uses.ts';
-import { ALWAYS_STATED, statedValue, unconfirmed } from '../../model/services/constraints/confirmed.ts';
-import { describeHost } from '../../model/services/constraints/describe.ts';
-import { ENGINE_LABELS } from '../../model/services/constraints/engine-label.ts';
+import { fileUses } from '../../model/files/uses.ts';
+import { UNIVERSAL_ATTRIBUTES, selfReportedValue, unconfirmedConstraints } from '../../model/services/constraints/confirmed.ts';
+import { hostAttributes } from '../../model/services/constraints/describe.ts';
+import { ENGINE_LABEL_PREFIX } from '../../model/services/constraints/engine-label.ts';
 import { attributeOf } from '../../model/services/constraints/parse.ts';
-import { goneBack } from '../../model/services/history.ts';
-import { liveServices, readService, type Service } from '../../model/services/read.ts';
+import { autoRollbackOf } from '../../model/services/history.ts';
+import { liveServiceIds, readService, type Service } from '../../model/services/read.ts';
 import { currentGeneration } from '../../rows/records/generation.ts';
 import { labelGroup } from '../../rows/records/label.ts';
 import { isWorker } from '../../rows/records/member.ts';
 import { MAX_LABEL_LENGTH } from '../../rows/records/node.ts';
-import { returnFrom } from '../../rows/records/rollout.ts';
-import { hasEntry, ownerBody } from '../../rows/records/table.ts';
-import { rowSizeFault, writeAt, writeRow, writingAsOf } from '../../rows/records/write.ts';
+import { autoRollbackFrom } from '../../rows/records/rollout.ts';
+import { hasEntry, bodyByOrigin } from '../../rows/records/table.ts';
+import { rowSizeFault, writeAtStamp, writeRow, withEarlierStamp } from '../../rows/records/write.ts';
 
 /** A row of the mesh without a value, which says that the workers have been confirmed. */
-const DONE_GROUP = labelGroup(`${CONFIRMED_PREFIX}at-upgrade`);
+const DONE_GROUP = labelGroup(`${CONFIRMED_LABEL_PREFIX}at-upgrade`);
 /** The rows get the oldest stamp, so that every command of an operator wins over them, even if a host repeats them late. */
 const OLDEST = 1;
 /** The level of 0.3, the first release that asks for confirmations. */
@@ -34,44 +34,44 @@ const isDue = (state: State): boolean =>
   !hasEntry(state.table, 'node', state.identity.mesh, DONE_GROUP);
 
 /** Call this before the host publishes its new record. */
-export const isFromBeforeConfirmations = (state: State): boolean =>
-  levelOf(state, state.self) < CONFIRMING_LEVEL;
+export const predatesConfirmations = (state: State): boolean =>
+  releaseLevelOf(state, state.self) < CONFIRMING_LEVEL;
 
-export function confirmWorkers(state: State): void {
+export function confirmWorkersAtUpgrade(state: State): void {
   if (!isDue(state)) return;
-  const ids = liveServices(state.table);
+  const ids = liveServiceIds(state.table);
   for (const id of ids) keepRollback(state, id);
   const services = ids
     .flatMap((id) => readService(state.table, id) ?? [])
-    .filter(({ spec }) => usesOf(spec).some(({ kind }) => kind === 'secret'));
-  writingAsOf(state, OLDEST, () => {
+    .filter(({ spec }) => fileUses(spec).some(({ kind }) => kind === 'secret'));
+  withEarlierStamp(state, OLDEST, () => {
     for (const host of knownHosts(state)) if (isWorker(state.table, host)) confirmHost(state, host, services);
-    writeAt(state, 'node', state.identity.mesh, DONE_GROUP, { value: undefined });
+    writeAtStamp(state, 'node', state.identity.mesh, DONE_GROUP, { value: undefined });
   });
 }
 
 function confirmHost(state: State, host: HostId, services: readonly Service[]): void {
   const confirm = (subject: string, value = ''): void => {
-    const group = labelGroup(CONFIRMED_PREFIX + subject);
+    const group = labelGroup(CONFIRMED_LABEL_PREFIX + subject);
     if (value && value.length <= MAX_LABEL_LENGTH && !rowSizeFault(state.config.tunables, group, { value }))
-      writeAt(state, 'node', host, group, { value });
+      writeAtStamp(state, 'node', host, group, { value });
   };
   const { labels = {}, engineLabels = {} } = hostBody(state, host) ?? {};
-  for (const subject of ALWAYS_STATED) confirm(subject, attributeOf(describeHost(state, host), subject));
-  for (const [key, value] of Object.entries(labels)) confirm(NODE_LABELS + key, value);
-  for (const [key, value] of Object.entries(engineLabels)) confirm(ENGINE_LABELS + key, value);
+  for (const subject of UNIVERSAL_ATTRIBUTES) confirm(subject, attributeOf(hostAttributes(state, host), subject));
+  for (const [key, value] of Object.entries(labels)) confirm(NODE_LABELS_PREFIX + key, value);
+  for (const [key, value] of Object.entries(engineLabels)) confirm(ENGINE_LABEL_PREFIX + key, value);
   // Only the role is left. A worker stays a manager only if a service has given it a secret in that role.
   for (const { constraints } of services)
-    for (const one of unconfirmed(state, host, constraints) ?? [])
-      confirm(one.subject, statedValue(state, host, one));
+    for (const one of unconfirmedConstraints(state, host, constraints) ?? [])
+      confirm(one.subject, selfReportedValue(state, host, one));
 }
 
 /** Rewrites, as this host's own, a rollback that a worker has written but would not be allowed to write now. */
 function keepRollback(state: State, id: string): void {
   const { table, self } = state;
   const generation = currentGeneration(table, id);
-  const back = returnFrom(table, id, generation, () => true);
-  if (!back || back.to === goneBack(table, id)?.to) return;
-  const own = ownerBody(table, 'rollout', id, 'update', self) ?? { generation, slots: [], floor: '' };
+  const back = autoRollbackFrom(table, id, generation, () => true);
+  if (!back || back.to === autoRollbackOf(table, id)?.to) return;
+  const own = bodyByOrigin(table, 'rollout', id, 'update', self) ?? { generation, slots: [], floor: '' };
   writeRow(state, 'rollout', id, 'update', { ...own, back });
 }

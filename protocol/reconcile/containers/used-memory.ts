@@ -1,6 +1,6 @@
 /** Notes in this host's claims how much memory their containers use, so coarsely that the mesh still comes to rest (rule C66). */
 
-import { measuredUseOf } from '../../auction/candidates/memory.ts';
+import { measuredMemory } from '../../auction/candidates/memory.ts';
 import { ownClaim, writeClaim } from '../../auction/claims/write.ts';
 import { hash32 } from '../../base/random.ts';
 import { splitClaimId } from '../../base/slot.ts';
@@ -35,7 +35,7 @@ export function noteUsedMemory(state: State, bytesById: Record<string, number>):
     if (body.containerId !== id || !hasWon(body)) continue;
     const usedBytes = roundedUp(bytes);
     // A figure of 0.6 includes page cache that the kernel can reclaim, so it is replaced once. Later figures only rise, so that the mesh comes to rest.
-    if (!body.excludesCache || usedBytes > (measuredUseOf(body) ?? 0))
+    if (!body.excludesCache || usedBytes > (measuredMemory(body) ?? 0))
       writeClaim(state, row.id, row.group, { ...body, usedBytes, usedBy: hash32(id), excludesCache: true });
   }
 }

@@ -1,18 +1,18 @@
 /** Keeps this host's reports on images up to date, while it is in doubt whether hosts can get them (rule N30). */
 
-import { fetchImage, pullPolicyOf } from '../../auction/images/pull.ts';
+import { ensureImagePull, pullPolicyOf } from '../../auction/images/pull.ts';
 import {
-  hostsThatFailed,
+  hostsWithFailedPull,
   imageStatus,
-  isImageWatched,
+  needsImageReports,
   mayNeedImage,
   reportImage,
-  reportsOf,
+  imageReportsOf,
 } from '../../auction/images/reports.ts';
 import { digestOf } from '../../base/formats/image-name.ts';
 import { emit, type State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
-import { imageIn } from '../../model/services/image.ts';
+import { specImage } from '../../model/services/image.ts';
 import type { Service } from '../../model/services/read.ts';
 import { type ClaimBody, hasRegistryDigest } from '../../rows/records/claim.ts';
 import { entriesOfService } from '../../rows/records/table.ts';
@@ -23,10 +23,10 @@ const LOOK_EVERY_MS: Millis = 60_000;
 
 /** True if a host has failed to get the image, hosts may not pull it, or no registry is known to have it. */
 function isInDoubt(state: State, service: Service): boolean {
-  if (!isImageWatched(service)) return false;
+  if (!needsImageReports(service)) return false;
   const image = service.spec.TaskTemplate.ContainerSpec.Image;
   const policy = pullPolicyOf(service.spec);
-  if (policy === 'never' || hostsThatFailed(state, image).length > 0) return true;
+  if (policy === 'never' || hostsWithFailedPull(state, image).length > 0) return true;
   if (policy === 'mesh' || digestOf(image) !== null) return false;
   const started = entriesOfService(state.table, service.id)
     .flatMap(({ row, body }) => (row.kind === 'claim' ? (body as ClaimBody) : []))
@@ -40,8 +40,8 @@ export function reviewImages(state: State): void {
   if (!local.isReady || local.engine === null || now < local.nextImageReviewAt) return;
   local.nextImageReviewAt = now + REVIEW_MS;
   const services = [...state.services.values()].filter((service) => isInDoubt(state, service));
-  const inDoubt = new Map(services.map((service) => [imageIn(service.spec), service]));
-  for (const { image, status } of reportsOf(state, self)) {
+  const inDoubt = new Map(services.map((service) => [specImage(service.spec), service]));
+  for (const { image, status } of imageReportsOf(state, self)) {
     const isOutdated = status === 'failed' ? !mayNeedImage(state, image) : !inDoubt.has(image);
     if (isOutdated) reportImage(state, image);
   }
@@ -52,6 +52,6 @@ export function reviewImages(state: State): void {
     local.imageChecks.set(image, { ...check, dueAt: now + LOOK_EVERY_MS });
     if (imageStatus(state, self, image) !== 'failed')
       emit(state, { kind: 'engine', op: { op: 'look', requirements: [`image:${image}`] } });
-    else if (!state.membership.load.disk?.isFull) fetchImage(state, service);
+    else if (!state.membership.load.disk?.isFull) ensureImagePull(state, service);
   }
 }

@@ -4,15 +4,15 @@ import { digestOf, familiarImage } from '../../base/formats/image-name.ts';
 import { BUILT_ID_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { isEverybodyHeard, liveHosts, presentHosts } from '../../membership/verdict/view.ts';
-import { formerVersions, isOfThePast, lastWorking, PREVIOUS_GROUP } from '../../model/services/history.ts';
-import { pinnedTask } from '../../model/services/parts.ts';
-import { liveServices } from '../../model/services/read.ts';
-import { groupRow, serviceRows } from '../../model/services/rows.ts';
-import { settingsOf } from '../../network/domains/documents.ts';
+import { formerVersions, isHistoryGroup, lastWorking, PREVIOUS_GROUP } from '../../model/services/history.ts';
+import { pinnedTemplate } from '../../model/services/parts.ts';
+import { liveServiceIds } from '../../model/services/read.ts';
+import { fieldGroupRow, serviceRows } from '../../model/services/rows.ts';
+import { domainSettings } from '../../network/domains/documents.ts';
 import { TASK_GROUP } from '../../rows/records/generation.ts';
 import { isRemovedService } from '../../rows/records/service.ts';
 
-export interface Need {
+export interface ImageNeed {
   image: string;
   /** the image's id on the machine that built it; null: a registry has the image */
   builtId: string | null;
@@ -22,36 +22,36 @@ export interface Need {
   version: 'current' | 'previous' | 'older';
 }
 
-export function imageNeeds(state: State): Need[] {
-  const proxy: Need = { image: settingsOf(state).image, builtId: null, service: null, version: 'current' };
-  return [proxy, ...liveServices(state.table).flatMap((service) => needsOf(state, service))];
+export function imageNeeds(state: State): ImageNeed[] {
+  const proxy: ImageNeed = { image: domainSettings(state).image, builtId: null, service: null, version: 'current' };
+  return [proxy, ...liveServiceIds(state.table).flatMap((service) => needsOf(state, service))];
 }
 
 /** Reads the rows themselves, since a service that only newer hosts can read needs its images too. */
-function needsOf({ table, services }: State, service: string): Need[] {
-  const needOf = (template: unknown, version: Need['version']): Need[] => {
+function needsOf({ table, services }: State, service: string): ImageNeed[] {
+  const needOf = (template: unknown, version: ImageNeed['version']): ImageNeed[] => {
     const { Image: image, Labels } = Object(Object(template).ContainerSpec);
     const id = Object(Labels)[BUILT_ID_LABEL];
     return typeof image === 'string'
       ? [{ image, builtId: typeof id === 'string' ? id : null, service, version }]
       : [];
   };
-  const written = groupRow(table, service, TASK_GROUP);
+  const written = fieldGroupRow(table, service, TASK_GROUP);
   const groups = new Set(serviceRows(table, service).map(({ row }) => row.group));
   return [
     ...needOf(services.get(service)?.spec.TaskTemplate, 'current'),
     ...needOf(services.get(service)?.next?.spec?.TaskTemplate, 'current'),
-    ...needOf(written && pinnedTask(table, service, written), 'current'),
+    ...needOf(written && pinnedTemplate(table, service, written), 'current'),
     ...needOf(lastWorking(formerVersions(table, service))?.task, 'previous'),
-    ...[...groups].filter(isOfThePast).flatMap((group) => {
-      const { task } = Object(groupRow(table, service, group)?.body.value);
+    ...[...groups].filter(isHistoryGroup).flatMap((group) => {
+      const { task } = Object(fieldGroupRow(table, service, group)?.body.value);
       return needOf(task, group === PREVIOUS_GROUP ? 'previous' : 'older');
     }),
   ];
 }
 
 /** Returns a function that finds the needs for an image, by its id and its names. */
-export function needFinder(needs: readonly Need[]): (id: string, names: readonly string[]) => Need[] {
+export function createImageNeedFinder(needs: readonly ImageNeed[]): (id: string, names: readonly string[]) => ImageNeed[] {
   const keyOf = (name: string): string => digestOf(name) ?? familiarImage(name);
   const byKey = Map.groupBy(needs, ({ image }) => keyOf(image));
   const byBuild = Map.groupBy(needs, ({ builtId }) => builtId);
@@ -66,11 +66,11 @@ export function needFinder(needs: readonly Need[]): (id: string, names: readonly
 }
 
 /** False if this host has lost the service's rows. Such a service may come back from another host or from a backup. */
-export const isAccountedFor = ({ table }: State, service: string): boolean =>
-  isRemovedService(table, service) || groupRow(table, service, TASK_GROUP) !== undefined;
+export const isServiceAccountedFor = ({ table }: State, service: string): boolean =>
+  isRemovedService(table, service) || fieldGroupRow(table, service, TASK_GROUP) !== undefined;
 
 /** Says why this host may lack versions that other hosts know; null if its state is complete. */
-export function whyIncomplete(state: State): string | null {
+export function whyStateMayBeIncomplete(state: State): string | null {
   if (!state.local.isReady || !isEverybodyHeard(state)) return 'it has not reached all hosts yet';
   const others = presentHosts(state).filter((host) => host !== state.self);
   if (others.length === 0) return null;

@@ -1,18 +1,18 @@
 /** Decides which images a host removes (rule N22). */
 import type { Tunables } from '../../base/config.ts';
 import type { ImageInfo } from '../../base/contract/images.ts';
-import { familiarImage, repositoryOf } from '../../base/formats/image-name.ts';
-import { type DiskSpace, diskLoad } from '../../base/load.ts';
+import { familiarImage, imageRepository } from '../../base/formats/image-name.ts';
+import { type DiskSpace, fullestDisk } from '../../base/load.ts';
 import type { Millis } from '../../base/time.ts';
-import type { Need } from './needs.ts';
+import type { ImageNeed } from './needs.ts';
 
 /** An image stays this long after its last need, so that `rm` and a new deploy do not fetch it again. */
 const GRACE_MS: Millis = 5 * 60_000;
 /** A deploy sends all its images before it writes the services, and may build for a long time in between. */
-export const DEPLOY_MS: Millis = 60 * 60_000;
+export const DEPLOY_IMAGE_HOLD_MS: Millis = 60 * 60_000;
 
 /** A host's note of an image that shoal has pulled or built. Times are by the wall clock. */
-export interface Brought {
+export interface ManagedImage {
   id: string;
   origin: 'pulled' | 'built';
   /** the names that shoal gave it */
@@ -35,12 +35,12 @@ export interface StoredImage {
 }
 
 /** Brings the note up to date with the image's needs. `isLost` is true for a service whose rows this host lacks. */
-export function withNeeds(
-  note: Brought,
-  needs: readonly Need[],
+export function withImageNeeds(
+  note: ManagedImage,
+  needs: readonly ImageNeed[],
   wall: Millis,
   isLost: (service: string) => boolean,
-): Brought {
+): ManagedImage {
   const services = [...note.services.filter(isLost), ...needs.flatMap(({ service }) => service ?? [])];
   return {
     ...note,
@@ -51,15 +51,15 @@ export function withNeeds(
 }
 
 /** True if shoal gave the image this name. The engine adds digests by itself at a pull or push, so a digest counts as a user's only in another repository. */
-const isOwnName = ({ names }: Brought, name: string): boolean =>
+const isOwnName = ({ names }: ManagedImage, name: string): boolean =>
   name.includes('@')
-    ? names.some((own) => repositoryOf(own) === repositoryOf(name))
+    ? names.some((own) => imageRepository(own) === imageRepository(name))
     : names.includes(familiarImage(name));
 
-export function useOf(
+export function imageUseOf(
   { names, hasContainer }: Pick<StoredImage, 'names' | 'hasContainer'>,
-  note: Brought | undefined,
-  needs: readonly Need[],
+  note: ManagedImage | undefined,
+  needs: readonly ImageNeed[],
   wall: Millis,
 ): ImageInfo['use'] {
   if (needs.some(({ version }) => version === 'current')) return 'current';
@@ -74,29 +74,29 @@ type Pressure = 'none' | 'tight' | 'full';
 /** A fifth of a large disk is plenty, so a tight disk also has less than this many times `diskSpareBytes` left. */
 const TIGHT_SPARES = 4;
 
-export function pressureOf(disks: readonly DiskSpace[], tunables: Tunables): Pressure {
-  if (diskLoad(disks, tunables)?.isFull) return 'full';
+export function diskPressureOf(disks: readonly DiskSpace[], tunables: Tunables): Pressure {
+  if (fullestDisk(disks, tunables)?.isFull) return 'full';
   const short = disks.filter(({ freeBytes }) => freeBytes < TIGHT_SPARES * tunables.diskSpareBytes);
-  return (diskLoad(short, tunables)?.usedMille ?? 0) >= tunables.diskTightMille ? 'tight' : 'none';
+  return (fullestDisk(short, tunables)?.usedMille ?? 0) >= tunables.diskTightMille ? 'tight' : 'none';
 }
 
-export interface Occasion {
+export interface ImagePruneContext {
   wall: Millis;
   pressure: Pressure;
   /** an operator has called `shoal image prune` */
   isAsked: boolean;
 }
 
-export function mayRemove(
+export function mayRemoveImage(
   image: Pick<StoredImage, 'names' | 'hasContainer'>,
-  note: Brought,
-  needs: readonly Need[],
-  { wall, pressure, isAsked }: Occasion,
+  note: ManagedImage,
+  needs: readonly ImageNeed[],
+  { wall, pressure, isAsked }: ImagePruneContext,
 ): boolean {
-  if (useOf(image, note, [], wall) !== 'unused') return false;
+  if (imageUseOf(image, note, [], wall) !== 'unused') return false;
   if (needs.length > 0) {
     // A registry can send its image again, but a built image is gone for good.
-    const isSpare = ({ version, builtId }: Need): boolean =>
+    const isSpare = ({ version, builtId }: ImageNeed): boolean =>
       version === 'older' && (builtId === null || pressure === 'full');
     return pressure !== 'none' && needs.every(isSpare);
   }

@@ -4,8 +4,8 @@
  */
 
 import { integer, object, oneOf } from '../../base/wire/shape.ts';
-import type { Entry, RecordKind } from './kind.ts';
-import { hasEntry, ownerBody, type Table } from './table.ts';
+import type { RowEntry, RecordKind } from './kind.ts';
+import { hasEntry, bodyByOrigin, type Table } from './table.ts';
 
 /** `silentMs`: how long the host had been silent when this was written. */
 const parse = object({
@@ -16,16 +16,16 @@ const parse = object({
 export type AlertBody = ReturnType<typeof parse>;
 
 /** True if the host that a report is about was removed, or has a newer incarnation. */
-export function isSubjectGone(entry: Entry<{ incarnation: number }>, table: Table): boolean {
+export function isReportedHostGone(entry: RowEntry<{ incarnation: number }>, table: Table): boolean {
   if (hasEntry(table, 'node', entry.row.id, 'removed')) return true;
-  const subject = ownerBody(table, 'host', entry.row.id, 'self');
+  const subject = bodyByOrigin(table, 'host', entry.row.id, 'self');
   return subject !== undefined && subject.incarnation > entry.body.incarnation;
 }
 
-export const alert: RecordKind<AlertBody> = {
+export const alertKind: RecordKind<AlertBody> = {
   writer: 'owner',
   retention: 'memory',
   parse,
   mayWrite: (id, group, origin) => group === 'verdict' && id !== origin,
-  isVoid: isSubjectGone,
+  isVoid: isReportedHostGone,
 };

@@ -2,14 +2,14 @@
 import type { HostId } from '../../base/identity.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { isOnDisk } from './index.ts';
-import { isPieceGroup, isWakingGroup } from './object.ts';
+import { isKindOnDisk } from './index.ts';
+import { isFilePieceGroup, isHeaderOrKeysGroup } from './object.ts';
 import { type Row, rowKey } from './row.ts';
 
 export function queuePersist(state: State, row: Row): void {
   const key = rowKey(row);
   state.out.remove.delete(key);
-  if (isOnDisk(row.kind)) state.out.put.set(key, row);
+  if (isKindOnDisk(row.kind)) state.out.put.set(key, row);
   // Other hosts' rows can wait. An own row that came back from another host may be sent again in this very
   // step, so it must be on disk (rule R8).
   if (row.origin === state.self) state.out.mustPersist = true;
@@ -23,13 +23,13 @@ export function queueRemove(state: State, row: Row): void {
 }
 
 /** Marks what must be computed again because of this row. */
-export function noteChange(state: State, row: Row): void {
+export function markDirtyForRow(state: State, row: Row): void {
   switch (row.kind) {
     case 'service':
       state.dirty.services.add(row.id);
-      noteObject(state, row);
+      markObjectDirty(state, row);
       // A task may wait for the last piece of its file.
-      if (isPieceGroup(row.group)) state.dirty.works = true;
+      if (isFilePieceGroup(row.group)) state.dirty.works = true;
       break;
     case 'rollout':
       state.dirty.services.add(row.id);
@@ -47,7 +47,7 @@ export function noteChange(state: State, row: Row): void {
       break;
     case 'volume':
     case 'copy':
-      noteAllServices(state);
+      markAllServicesDirty(state);
       break;
     case 'lease':
       // The addresses of tasks may have changed.
@@ -64,12 +64,12 @@ export function noteChange(state: State, row: Row): void {
 }
 
 /** Queues the row of an object. Its type later decides what must be computed again (`objects/wake.ts`). */
-export function noteObject(state: State, row: Row): void {
-  if (row.kind === 'service' && isWakingGroup(row.group)) state.dirty.objects.push(row);
+export function markObjectDirty(state: State, row: Row): void {
+  if (row.kind === 'service' && isHeaderOrKeysGroup(row.group)) state.dirty.objects.push(row);
 }
 
 /** Marks all services for evaluation, idle ones too, since their tasks may run on other hosts now. */
-export function noteAllServices(state: State): void {
+export function markAllServicesDirty(state: State): void {
   state.dirty.all = true;
   state.atRest.clear();
 }

@@ -4,12 +4,12 @@
  */
 
 import type { PortPlan } from '../../base/engine.ts';
-import { probedShape } from '../../base/formats/probed.ts';
-import { failedCheck, portList, reasonCheck } from '../../base/reasons/reason.ts';
+import { pageProbesShape } from '../../base/formats/probed.ts';
+import { failureRecordShape, portListShape, taskReasonShape } from '../../base/reasons/reason.ts';
 import { slotService } from '../../base/slot.ts';
-import { LAST_DATE_MS } from '../../base/time.ts';
+import { MAX_DATE_MS } from '../../base/time.ts';
 import {
-  type Check,
+  type Validator,
   dictionary,
   flag,
   integer,
@@ -21,16 +21,16 @@ import {
   pair,
   text,
 } from '../../base/wire/shape.ts';
-import { type Lines, type Reasons, reasonsOf } from '../../base/words/older.ts';
+import { type LegacyClaimTexts, type TaskReasons, readClaimReasons } from '../../base/words/older.ts';
 import { currentGeneration } from './generation.ts';
-import type { Entry, RecordKind } from './kind.ts';
+import type { RowEntry, RecordKind } from './kind.ts';
 import { generationFloor } from './rollout.ts';
 import { rowKey } from './row.ts';
 import { isRemovedService } from './service.ts';
 import { entriesOf, type Table } from './table.ts';
 
-export const RUN = { released: -1, bidding: 0, started: 1, healthy: 2 } as const;
-type Run = (typeof RUN)[keyof typeof RUN];
+export const CLAIM_PHASE = { released: -1, bidding: 0, started: 1, healthy: 2 } as const;
+type Run = (typeof CLAIM_PHASE)[keyof typeof CLAIM_PHASE];
 
 const inPhase =
   <Phase extends Run>(...phases: Phase[]) =>
@@ -38,13 +38,13 @@ const inPhase =
     phases.includes(body?.run as Phase);
 
 /** The phases of a claim, in their order. A task that has finished still counts as won, but not as active. */
-export const isBidding = inPhase(RUN.bidding);
-export const isStarting = inPhase(RUN.started);
-export const isHealthy = inPhase(RUN.healthy);
-export const isReleased = inPhase(RUN.released);
+export const isBidding = inPhase(CLAIM_PHASE.bidding);
+export const isClaimStarting = inPhase(CLAIM_PHASE.started);
+export const isHealthy = inPhase(CLAIM_PHASE.healthy);
+export const isReleased = inPhase(CLAIM_PHASE.released);
 /** The host has won the slot, and has not released it. */
-export const hasWon = inPhase(RUN.started, RUN.healthy);
-export const isActive = (body: ClaimBody): boolean => hasWon(body) && !body.finished;
+export const hasWon = inPhase(CLAIM_PHASE.started, CLAIM_PHASE.healthy);
+export const isClaimActive = (body: ClaimBody): boolean => hasWon(body) && !body.finished;
 
 export interface ClaimPort extends PortPlan {
   /** the host address and port that the port is bound to, such as 127.0.0.1:5432; `published` is 0 then */
@@ -53,7 +53,7 @@ export interface ClaimPort extends PortPlan {
   entry?: number | undefined;
 }
 
-const port: Check<ClaimPort> = object({
+const port: Validator<ClaimPort> = object({
   protocol: oneOf('tcp', 'udp'),
   target: integer(1, 65535),
   published: integer(0, 65535),
@@ -62,7 +62,7 @@ const port: Check<ClaimPort> = object({
 });
 
 /** Returns the host port that this port occupies; 0: none. */
-export const takenPort = ({ published, bound }: ClaimPort): number =>
+export const occupiedHostPort = ({ published, bound }: ClaimPort): number =>
   published || Number(bound?.slice(bound.lastIndexOf(':') + 1) ?? 0);
 
 export interface Bid {
@@ -77,7 +77,7 @@ export interface Bid {
   strain?: string[] | undefined;
 }
 
-const bid: Check<Bid> = object({
+const bid: Validator<Bid> = object({
   host: text(40),
   score: integer(),
   term: integer(),
@@ -101,23 +101,23 @@ const why = object({
  * Limit of terms, far above any real count of takeovers: one above the highest term of any member must still
  * be valid.
  */
-export const MAX_TERM = 2 ** 40;
+export const MAX_CLAIM_TERM = 2 ** 40;
 /** Limit of the restart count, which carries over when the task moves to another host. */
-export const MAX_ATTEMPTS = 2 ** 40;
+export const MAX_RESTART_ATTEMPTS = 2 ** 40;
 /** Longest line of text in a claim. */
-export const MAX_LINE = 500;
+export const MAX_CLAIM_TEXT = 500;
 /** Limit of digests: an image may have a different digest in each registry. */
-export const MAX_DIGESTS = 20;
+export const MAX_CLAIM_DIGESTS = 20;
 /** Longest slot and generation together, since probe rows are named by both. */
 const MAX_NAME = 200;
 
-export const MAX_CRASHES = 20;
+export const MAX_RECORDED_CRASHES = 20;
 export const MAX_LATE_CRASHES = 3;
 
-const time = integer(0, LAST_DATE_MS);
+const time = integer(0, MAX_DATE_MS);
 
 const shape = object({
-  run: oneOf<Run>(RUN.released, RUN.bidding, RUN.started, RUN.healthy),
+  run: oneOf<Run>(CLAIM_PHASE.released, CLAIM_PHASE.bidding, CLAIM_PHASE.started, CLAIM_PHASE.healthy),
   /**
    * true if the task was started at least once; the release of such a claim is kept, or an
    * old running row could come back
@@ -134,7 +134,7 @@ const shape = object({
   /** name of the host that ran a finished task, if another host has taken over its record (rule D11) */
   ranOn: optional(text(253)),
   /** rises by one each time a claim replaces a lost holder; the lower term is the original */
-  term: integer(0, MAX_TERM),
+  term: integer(0, MAX_CLAIM_TERM),
   /** 0..10^6, larger is better */
   score: integer(0, 1_000_000),
   /** set since 0.6: the score begins with the host's rank, and the service may be evened out (rules C64, C65) */
@@ -154,7 +154,7 @@ const shape = object({
   image: text(),
   /** the image's id on this host, and its digests in registries if the name has none */
   imageId: optional(text(100)),
-  digests: optional(list(text(150), MAX_DIGESTS)),
+  digests: optional(list(text(150), MAX_CLAIM_DIGESTS)),
   /** true if the task is the run of a job, which later versions wait for (rule C58) */
   isJob: optional(flag),
   /** true if the container has a health check */
@@ -162,13 +162,13 @@ const shape = object({
   /** true while a container without a health check refuses connections at the ports of its service (rule C32) */
   isNotListening: optional(flag),
   /** the TCP ports that the container listens on, except on loopback; absent: none are known */
-  listening: optional(portList),
+  listening: optional(portListShape),
   /** set since 0.6 if the container is known to listen on no such port (rule C58) */
   hasNoPorts: optional(flag),
   /** set since 0.6: the container's answers at the front pages of its service (rule E24) */
-  probed: optional(probedShape),
+  probed: optional(pageProbesShape),
   /** the ports of the task that this one replaces, until this one is healthy (rule C57) */
-  listenedBefore: optional(portList),
+  listenedBefore: optional(portListShape),
   /** set since 0.7: the generation of a task that takes no requests and has stopped for this one; it starts again if this one fails early (rule D8) */
   returnsTo: optional(text(80)),
   /** while the container starts: how long its host lets it take */
@@ -179,25 +179,25 @@ const shape = object({
   lastExit: optional(
     object({
       at: time,
-      text: text(MAX_LINE),
+      text: text(MAX_CLAIM_TEXT),
       /** how many containers in a row have exited with 0 */
       cleanEnds: optional(integer()),
       /** the pause before the next start */
       pauseMs: optional(integer()),
       /** the last crashes that nothing outside the service explains (rule C60) */
-      crashes: optional(list(time, MAX_CRASHES)),
+      crashes: optional(list(time, MAX_RECORDED_CRASHES)),
       /** the `crashes` whose container had run for a while */
       lateCrashes: list(time, MAX_LATE_CRASHES),
     }),
   ),
   /** set since 0.7: the crash of the first container on a new volume (rule C59) */
-  fillCrash: optional(object({ at: time, volume: text(MAX_LINE), text: text(MAX_LINE) })),
+  fillCrash: optional(object({ at: time, volume: text(MAX_CLAIM_TEXT), text: text(MAX_CLAIM_TEXT) })),
   /** when the kernel last killed a process for memory while its container ran on */
   oomAt: optional(time),
   /** the stopped container that the next start uses again; `turn` rises with each stop of the slot (rule C70) */
-  kept: optional(object({ container: text(300), address: nullable(text(60)), turn: integer(0, MAX_TERM) })),
+  kept: optional(object({ container: text(300), address: nullable(text(60)), turn: integer(0, MAX_CLAIM_TERM) })),
   /** the last stop after which the task has started here, and whether it got the same container */
-  resumed: optional(object({ turn: integer(0, MAX_TERM), isKept: flag })),
+  resumed: optional(object({ turn: integer(0, MAX_CLAIM_TERM), isKept: flag })),
   container: nullable(text(300)),
   containerId: nullable(text(100)),
   /** the container's hostname, if that is a further name for it in DNS (rule N28) */
@@ -207,17 +207,17 @@ const shape = object({
   /** Unix ms of the last change by the host's clock: shown to people, never compared */
   since: time,
   /** restarts of this slot and generation that count against the restart policy */
-  attempts: optional(integer(0, MAX_ATTEMPTS)),
+  attempts: optional(integer(0, MAX_RESTART_ATTEMPTS)),
   /** why the task waits, failed or was released */
-  reason: optional(reasonCheck),
+  reason: optional(taskReasonShape),
   /** failure of the attempt before this one, on whatever host: shown while the next one is made */
-  lastFailure: optional(failedCheck),
+  lastFailure: optional(failureRecordShape),
   /** set if the service is in a crash loop on this host (see candidates/quarantine.ts) */
-  crashLoop: optional(failedCheck),
+  crashLoop: optional(failureRecordShape),
   /** `reason`, `lastFailure` and `crashLoop` as text, as releases up to 0.4 have stored them. Only words/older.ts reads these. */
-  note: text(MAX_LINE),
-  failure: optional(text(MAX_LINE)),
-  quarantine: optional(text(MAX_LINE)),
+  note: text(MAX_CLAIM_TEXT),
+  failure: optional(text(MAX_CLAIM_TEXT)),
+  quarantine: optional(text(MAX_CLAIM_TEXT)),
   why: optional(why),
 });
 type Shape = ReturnType<typeof shape>;
@@ -245,13 +245,13 @@ type Facts =
   | 'usedBy'
   | 'excludesCache'
   | 'oomAt';
-export type ClaimBody = Omit<Shape, keyof Reasons | keyof Lines | Facts> &
-  Partial<Reasons & Pick<Shape, Facts>> &
-  Lines;
+export type ClaimBody = Omit<Shape, keyof TaskReasons | keyof LegacyClaimTexts | Facts> &
+  Partial<TaskReasons & Pick<Shape, Facts>> &
+  LegacyClaimTexts;
 
 const parse = (value: unknown, path: string): ClaimBody => {
   const body = shape(value, path);
-  return { ...body, ...reasonsOf(body, body) };
+  return { ...body, ...readClaimReasons(body, body) };
 };
 
 export type ClaimReasons = NonNullable<ClaimBody['why']>;
@@ -267,7 +267,7 @@ export const NO_CONTAINER = {
   ports: [],
 };
 
-export const claim: RecordKind<ClaimBody> = {
+export const claimKind: RecordKind<ClaimBody> = {
   writer: 'owner',
   retention: 'disk',
   parse,
@@ -278,7 +278,7 @@ export const claim: RecordKind<ClaimBody> = {
     entry.row.group < generationFloor(table, slotService(entry.row.id)) ||
     (hasNeverRun(entry.body) &&
       entriesOf(table, 'claim', entry.row.id).some((other) => voids(table, other, entry))),
-  affects: (entry, table) => (ranTerm(entry.body) >= 0 ? entriesOf(table, 'claim', entry.row.id) : []),
+  affects: (entry, table) => (highestTermRun(entry.body) >= 0 ? entriesOf(table, 'claim', entry.row.id) : []),
 };
 
 const hasNeverRun = (body: ClaimBody): boolean => !hasWon(body) && !body.ran;
@@ -287,7 +287,7 @@ const hasNeverRun = (body: ClaimBody): boolean => !hasWon(body) && !body.ran;
  * Returns the highest term in which the claim is known to have run; -1: never. The value never falls,
  * whatever its host writes next.
  */
-export function ranTerm(body: ClaimBody): number {
+export function highestTermRun(body: ClaimBody): number {
   if (!body.ran && !hasWon(body)) return -1;
   return isBidding(body) ? body.term - 1 : body.term;
 }
@@ -298,11 +298,11 @@ export function ranTerm(body: ClaimBody): number {
  * stay: they replace a host that was lost or drained. If the specification of its generation is lost, `ran` voids no
  * older bids, since nobody could fill the slot any more (rule C21).
  */
-const voids = (table: Table, ran: Entry<ClaimBody>, row: Entry<ClaimBody>): boolean =>
-  ranTerm(ran.body) >= 0 &&
+const voids = (table: Table, ran: RowEntry<ClaimBody>, row: RowEntry<ClaimBody>): boolean =>
+  highestTermRun(ran.body) >= 0 &&
   rowKey(ran.row) !== rowKey(row.row) &&
   ((ran.row.group > row.row.group && ran.row.group <= currentGeneration(table, slotService(row.row.id))) ||
-    (ran.row.group === row.row.group && ranTerm(ran.body) >= row.body.term));
+    (ran.row.group === row.row.group && highestTermRun(ran.body) >= row.body.term));
 
 /** True if the task's image is known to come from a registry. The containerd image store gives every image its id as a digest. */
 export const hasRegistryDigest = ({ digests = [], imageId }: ClaimBody): boolean =>

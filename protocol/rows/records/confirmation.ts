@@ -9,7 +9,7 @@ import type { RecordKind } from './kind.ts';
 const parse = object({ upTo: integer(), known: bytes(16, 64) });
 export type ConfirmationBody = ReturnType<typeof parse>;
 
-export const confirmation: RecordKind<ConfirmationBody> = {
+export const confirmationKind: RecordKind<ConfirmationBody> = {
   writer: 'owner',
   retention: 'disk',
   parse,

@@ -1,8 +1,8 @@
 /** A host's record that it has a volume with data. It stays when that host is lost or removed: the data may come back (rule D1). */
-import { LAST_DATE_MS } from '../../base/time.ts';
+import { MAX_DATE_MS } from '../../base/time.ts';
 import { flag, integer, object, oneOf, optional, text } from '../../base/wire/shape.ts';
 import type { RecordKind } from './kind.ts';
-import { isVolumeId } from './volume.ts';
+import { isVolumeRowId } from './volume.ts';
 
 /** The task of an anonymous volume. `isFormer`: the task has gone on without it; `holds`: as the engine last saw it (rule D18). */
 const anonymous = object({
@@ -16,7 +16,7 @@ const anonymous = object({
   hasRdb: optional(flag),
 });
 type Use = ReturnType<typeof anonymous>;
-export type AnonymousUse = Omit<Use, 'holds' | 'hasRdb'> & Partial<Use>;
+export type AnonymousVolumeUse = Omit<Use, 'holds' | 'hasRdb'> & Partial<Use>;
 
 /**
  * Describes a set-aside volume. The volume holds the former primary's data after a `takeover`, a copy left by a move, a standby, or files
@@ -25,17 +25,17 @@ export type AnonymousUse = Omit<Use, 'holds' | 'hasRdb'> & Partial<Use>;
 const aside = object({
   of: text(200),
   kind: oneOf('owner', 'copy', 'standby', 'restore'),
-  at: integer(0, LAST_DATE_MS),
+  at: integer(0, MAX_DATE_MS),
   takeover: optional(integer()),
   /** is the same for all volumes that one restore has replaced */
   batch: optional(integer()),
 });
 type ParsedAside = ReturnType<typeof aside>;
-export type Aside = Omit<ParsedAside, 'takeover' | 'batch'> & Partial<ParsedAside>;
+export type SetAsideInfo = Omit<ParsedAside, 'takeover' | 'batch'> & Partial<ParsedAside>;
 
 /** id = volume, group = host; `since`: Unix ms; `gone`: an operator has deleted the copy; `takeover`: the stamp of the last failover before the copy was created (rule F5) */
 const parse = object({
-  since: integer(0, LAST_DATE_MS),
+  since: integer(0, MAX_DATE_MS),
   gone: flag,
   unnamed: optional(anonymous),
   takeover: optional(integer()),
@@ -43,21 +43,21 @@ const parse = object({
   /** the lineage of the data in use when the copy arrived, so that a move that broke off can be repeated (rule D20) */
   lineage: optional(integer()),
   /** for a copy that was given up while its host did not answer: its last write, but at least the time of that decision (rule D5) */
-  wroteUntil: optional(integer(0, LAST_DATE_MS)),
+  wroteUntil: optional(integer(0, MAX_DATE_MS)),
 });
 type Parsed = ReturnType<typeof parse>;
 export interface CopyBody extends Pick<Parsed, 'since' | 'gone'> {
-  unnamed?: AnonymousUse | undefined;
+  unnamed?: AnonymousVolumeUse | undefined;
   takeover?: number | undefined;
   lineage?: number | undefined;
   wroteUntil?: number | undefined;
-  aside?: Aside | undefined;
+  aside?: SetAsideInfo | undefined;
 }
 
-export const copy: RecordKind<CopyBody> = {
+export const copyKind: RecordKind<CopyBody> = {
   writer: 'owner',
   retention: 'disk',
   parse,
   outlivesOrigin: true,
-  mayWrite: (id, group, origin) => group === origin && isVolumeId(id),
+  mayWrite: (id, group, origin) => group === origin && isVolumeRowId(id),
 };

@@ -1,7 +1,7 @@
 /** The generation of a service: the version of its container settings, as a pair of stamps (rule C1). */
 
-import { stampText } from '../../base/time.ts';
-import { latest, type Table } from './table.ts';
+import { formatStamp } from '../../base/time.ts';
+import { latestEntry, type Table } from './table.ts';
 
 /**
  * `max-min` of the stamps of task template and host ports. Replicas, labels and other ports never change it.
@@ -18,11 +18,11 @@ const NEVER = '0'.repeat(25);
 
 /** Returns the generation according to the rows stored here; '' before the task template has arrived. */
 export function currentGeneration(table: Table, service: string): Generation {
-  const task = latest(table, 'service', service, TASK_GROUP);
+  const task = latestEntry(table, 'service', service, TASK_GROUP);
   if (!task) return '';
-  const ports = latest(table, 'service', service, HOST_PORTS_GROUP);
-  const a = stampText(task.row.hlc, task.row.origin);
-  const b = ports ? stampText(ports.row.hlc, ports.row.origin) : NEVER;
+  const ports = latestEntry(table, 'service', service, HOST_PORTS_GROUP);
+  const a = formatStamp(task.row.hlc, task.row.origin);
+  const b = ports ? formatStamp(ports.row.hlc, ports.row.origin) : NEVER;
   return a >= b ? `${a}-${b}` : `${b}-${a}`;
 }
 
@@ -30,4 +30,4 @@ export function currentGeneration(table: Table, service: string): Generation {
  * The generation of a service that has rolled back from `from`. It sorts after `from`, and before any later
  * version.
  */
-export const returnedGeneration = (from: Generation): Generation => `${from}~`;
+export const generationAfterRollback = (from: Generation): Generation => `${from}~`;

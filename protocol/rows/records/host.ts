@@ -1,12 +1,12 @@
 /** The record of a host about itself. A higher incarnation voids all accusations of lower ones (rule V15). */
 
-import type { Requirement } from '../../base/engine.ts';
+import type { HostRequirement } from '../../base/engine.ts';
 import { dictionary, flag, integer, list, object, oneOf, optional, text } from '../../base/wire/shape.ts';
-import type { Entry, RecordKind } from './kind.ts';
+import type { RowEntry, RecordKind } from './kind.ts';
 import { entriesOf } from './table.ts';
 
 /** Limit of agent starts: they are sent as 32 bits, and the count must still be able to rise. */
-export const MAX_STARTS = 4_000_000_000;
+export const MAX_AGENT_STARTS = 4_000_000_000;
 
 const MAX_LACKS = 500;
 /** The missing requirements may take up this many characters in the record. */
@@ -16,7 +16,7 @@ const MAX_LACKS_LENGTH = 16_000;
  * Cuts the list of missing requirements to what fits into the record. For a requirement that was cut, the
  * host refuses a task only after it has won the slot.
  */
-export function shortenLacks(requirements: Requirement[]): Requirement[] {
+export function truncateMissingRequirements(requirements: HostRequirement[]): HostRequirement[] {
   let length = 0;
   return requirements.slice(0, MAX_LACKS).filter((one) => {
     length += one.length;
@@ -25,15 +25,15 @@ export function shortenLacks(requirements: Requirement[]): Requirement[] {
 }
 
 /** Requirements of kinds that only later versions know are kept unchanged. */
-const requirement = (value: unknown, path: string): Requirement => text(4_200)(value, path) as Requirement;
+const requirement = (value: unknown, path: string): HostRequirement => text(4_200)(value, path) as HostRequirement;
 
 export const MAX_FAILING_DOMAINS = 20;
 export const MAX_DATA_DISKS = 5;
-export const MAX_DISK_NAMES = 600;
+export const MAX_DISK_NAMES_LENGTH = 600;
 
 /** `names`: its folders and volumes, in words; `isOfFiles`: it lacks inodes, not bytes */
 const dataDisk = object({
-  names: text(MAX_DISK_NAMES),
+  names: text(MAX_DISK_NAMES_LENGTH),
   usedMille: integer(0, 1000),
   isFull: flag,
   isOfFiles: flag,
@@ -43,21 +43,21 @@ const dataDisk = object({
 export const MAX_PATH_REPORTS = 20;
 
 /** Counts of the latest requests whose path begins with `path`, since the given release of the domain's stack. */
-export const PATH_FIELDS = {
+export const PATH_REPORT_FIELDS = {
   domain: text(253),
   path: text(200),
   release: text(80),
   good: integer(),
   failed: integer(),
 };
-const pathReport = object({ ...PATH_FIELDS, before: object({ good: integer(), failed: integer() }) });
+const pathReport = object({ ...PATH_REPORT_FIELDS, before: object({ good: integer(), failed: integer() }) });
 export type PathReport = ReturnType<typeof pathReport>;
 
-export const MAX_BYSTANDERS = 20;
+export const MAX_ALARM_BYSTANDERS = 20;
 /** The bystanders of an alarm: the ids of the services whose next release does not end it. */
-export const bystanders = optional(list(text(80), MAX_BYSTANDERS));
-const domainAlarm = object({ domain: text(253), release: text(80), bystanders });
-export type DomainAlarm = ReturnType<typeof domainAlarm>;
+export const bystandersShape = optional(list(text(80), MAX_ALARM_BYSTANDERS));
+const domainAlarm = object({ domain: text(253), release: text(80), bystanders: bystandersShape });
+export type FailingDomainAlarm = ReturnType<typeof domainAlarm>;
 
 const pathDifference = object({
   service: text(80),
@@ -70,19 +70,19 @@ const pathDifference = object({
 });
 export type PathDifference = ReturnType<typeof pathDifference>;
 
-export const MAX_BAD_PATHS = 20;
+export const MAX_REPORTED_LINKS = 20;
 
 /** `isPortOpen`: a TCP connect succeeds; `isApart`: no third host passes rows on either */
 const missingLink = object({ host: text(100), isPortOpen: flag, isApart: flag });
-export type MissingLink = ReturnType<typeof missingLink>;
+export type MissingPeerLink = ReturnType<typeof missingLink>;
 
-export const MAX_FAULTS = 5;
+export const MAX_HOST_FAULTS = 5;
 export const MAX_CHANGED_PATHS = 100;
-export const MAX_FAULT_LENGTH = 700;
+export const MAX_HOST_FAULT_LENGTH = 700;
 
 /** `isSilent`: its heartbeats are missing, else only the overlay network fails; `domains`: those that cannot be served, in words */
-const unreached = object({ host: text(100), isSilent: flag, domains: optional(text(MAX_FAULT_LENGTH)) });
-export type Unreached = ReturnType<typeof unreached>;
+const unreached = object({ host: text(100), isSilent: flag, domains: optional(text(MAX_HOST_FAULT_LENGTH)) });
+export type UnreachedHost = ReturnType<typeof unreached>;
 
 /** `isStopping`: the tasks that stay are being stopped; `backAt`: when the agent started again. Times are Unix ms. */
 const shutdown = object({
@@ -91,14 +91,14 @@ const shutdown = object({
   isStopping: flag,
   backAt: optional(integer()),
 });
-export type Shutdown = ReturnType<typeof shutdown>;
+export type HostShutdown = ReturnType<typeof shutdown>;
 
 export const MAX_IMAGE_REPORTS = 50;
-export const MAX_IMAGE_NAME = 500;
+export const MAX_IMAGE_NAME_LENGTH = 500;
 
 /** `absent`: the host lacks the image, and has not tried to get it; `failed`: its last try has failed */
-const imageReport = object({ image: text(MAX_IMAGE_NAME), status: oneOf('present', 'absent', 'failed') });
-export type ImageReport = ReturnType<typeof imageReport>;
+const imageReport = object({ image: text(MAX_IMAGE_NAME_LENGTH), status: oneOf('present', 'absent', 'failed') });
+export type ImageStatusReport = ReturnType<typeof imageReport>;
 
 const parse = object({
   name: text(253),
@@ -133,7 +133,7 @@ const parse = object({
    * the count of agent starts in this host's datagrams, once it has heard another host with its key; the host
    * that keeps the key continues above this count
    */
-  starts: optional(integer(0, MAX_STARTS)),
+  starts: optional(integer(0, MAX_AGENT_STARTS)),
   /** the needs of services that this host meets (`services/needs.ts`) */
   meets: optional(list(text(40), 200)),
   /** the level of this host's version; hosts of 0.1 and 0.2 write none (rule K6) */
@@ -146,18 +146,18 @@ const parse = object({
   /** why this host has no overlay network */
   noOverlay: optional(text(300)),
   /** neighbours whose heartbeats arrive while no link to them works (rule V29) */
-  unlinked: optional(list(missingLink, MAX_BAD_PATHS)),
+  unlinked: optional(list(missingLink, MAX_REPORTED_LINKS)),
   /** live hosts that this one has not reached for a while (rule V36) */
-  unreached: optional(list(unreached, MAX_BAD_PATHS)),
+  unreached: optional(list(unreached, MAX_REPORTED_LINKS)),
   /** one line for each fault of the agent, and for each removal that it does not obey (rule V36) */
-  faults: optional(list(text(MAX_FAULT_LENGTH), MAX_FAULTS)),
-  disputes: optional(list(text(MAX_FAULT_LENGTH), MAX_FAULTS)),
+  faults: optional(list(text(MAX_HOST_FAULT_LENGTH), MAX_HOST_FAULTS)),
+  disputes: optional(list(text(MAX_HOST_FAULT_LENGTH), MAX_HOST_FAULTS)),
   /** the file origins on this host that differ from their stored copies; `isSeen`: the service's tasks here see the change (rule D6) */
   changedPaths: optional(
     list(object({ service: text(100), version: text(100), isSeen: flag }), MAX_CHANGED_PATHS),
   ),
   /** blocks of the hosts to which the overlay network loses large packets (rule V31) */
-  narrow: optional(list(integer(), MAX_BAD_PATHS)),
+  narrow: optional(list(integer(), MAX_REPORTED_LINKS)),
   /** the fullest disk while it is nearly full */
   fullDisk: optional(object({ usedMille: integer(0, 1000), isFull: flag })),
   /** the further disks with data that are nearly full, the fullest first (rule R11) */
@@ -199,12 +199,12 @@ const parse = object({
 });
 export type HostBody = ReturnType<typeof parse>;
 
-export const host: RecordKind<HostBody> = {
+export const hostKind: RecordKind<HostBody> = {
   writer: 'owner',
   retention: 'disk',
   parse,
   mayWrite: (id, group, origin) => id === origin && group === 'self',
-  affects: (entry, table): Entry[] => [
+  affects: (entry, table): RowEntry[] => [
     ...entriesOf(table, 'alert', entry.row.id),
     ...entriesOf(table, 'probe', entry.row.id),
   ],

@@ -1,26 +1,26 @@
-/** The registry of record kinds. To add one, write its file and a line here and in `Bodies`. */
+/** The registry of record kinds. To add one, write its file and a line here and in `RecordBodies`. */
 
-import { type AlertBody, alert } from './alert.ts';
-import { type ClaimBody, claim } from './claim.ts';
-import { type ConfirmationBody, confirmation } from './confirmation.ts';
-import { type CopyBody, copy } from './copy.ts';
-import { type DutyBody, duty } from './duty.ts';
-import { type HostBody, host } from './host.ts';
-import { type HostnameBody, hostname } from './hostname.ts';
+import { type AlertBody, alertKind } from './alert.ts';
+import { type ClaimBody, claimKind } from './claim.ts';
+import { type ConfirmationBody, confirmationKind } from './confirmation.ts';
+import { type CopyBody, copyKind } from './copy.ts';
+import { type DutyBody, dutyKind } from './duty.ts';
+import { type HostBody, hostKind } from './host.ts';
+import { type HostnameBody, hostnameKind } from './hostname.ts';
 import type { RecordKind } from './kind.ts';
-import { type LeaseBody, lease } from './lease.ts';
-import { type MemberBody, member } from './member.ts';
-import { type NodeBody, node } from './node.ts';
-import { type ProbeBody, probe } from './probe.ts';
-import { type RevocationBody, revocation } from './revocation.ts';
-import { type RolloutBody, rollout } from './rollout.ts';
+import { type LeaseBody, leaseKind } from './lease.ts';
+import { type MemberBody, memberKind } from './member.ts';
+import { type NodeBody, nodeKind } from './node.ts';
+import { type ProbeBody, probeKind } from './probe.ts';
+import { type RevocationBody, revocationKind } from './revocation.ts';
+import { type RolloutBody, rolloutKind } from './rollout.ts';
 import type { Row } from './row.ts';
-import { type ServiceBody, service } from './service.ts';
-import { type StandbyBody, standby } from './standby.ts';
-import { type VolumeBody, volume } from './volume.ts';
-import { type WatermarkBody, watermark } from './watermark.ts';
+import { type ServiceBody, serviceKind } from './service.ts';
+import { type StandbyBody, standbyKind } from './standby.ts';
+import { type VolumeBody, volumeKind } from './volume.ts';
+import { type WatermarkBody, watermarkKind } from './watermark.ts';
 
-export interface Bodies {
+export interface RecordBodies {
   alert: AlertBody;
   claim: ClaimBody;
   confirmation: ConfirmationBody;
@@ -40,37 +40,37 @@ export interface Bodies {
   watermark: WatermarkBody;
 }
 
-export type Kind = keyof Bodies;
+export type KindName = keyof RecordBodies;
 
-export const KINDS: { [K in Kind]: RecordKind<Bodies[K]> } = {
-  alert,
-  claim,
-  confirmation,
-  copy,
-  duty,
-  host,
-  hostname,
-  lease,
-  member,
-  node,
-  probe,
-  revocation,
-  rollout,
-  service,
-  standby,
-  volume,
-  watermark,
+export const RECORD_KINDS: { [K in KindName]: RecordKind<RecordBodies[K]> } = {
+  alert: alertKind,
+  claim: claimKind,
+  confirmation: confirmationKind,
+  copy: copyKind,
+  duty: dutyKind,
+  host: hostKind,
+  hostname: hostnameKind,
+  lease: leaseKind,
+  member: memberKind,
+  node: nodeKind,
+  probe: probeKind,
+  revocation: revocationKind,
+  rollout: rolloutKind,
+  service: serviceKind,
+  standby: standbyKind,
+  volume: volumeKind,
+  watermark: watermarkKind,
 };
 
-export const isKind = (name: string): name is Kind => Object.hasOwn(KINDS, name);
+export const isKindName = (name: string): name is KindName => Object.hasOwn(RECORD_KINDS, name);
 
 /**
  * True if rows of this kind are stored on disk. Rows of unknown kinds, from later versions, are stored too.
  */
-export const isOnDisk = (kind: string): boolean => !isKind(kind) || KINDS[kind].retention === 'disk';
+export const isKindOnDisk = (kind: string): boolean => !isKindName(kind) || RECORD_KINDS[kind].retention === 'disk';
 
-export const isOperators = ({ kind }: Row): boolean => isKind(kind) && KINDS[kind].writer === 'operator';
+export const isOperatorRow = ({ kind }: Row): boolean => isKindName(kind) && RECORD_KINDS[kind].writer === 'operator';
 
 /** True for the rows of a host about itself that end when it takes a new epoch. */
-export const endsWithEpoch = ({ kind }: Row): boolean =>
-  isKind(kind) && KINDS[kind].writer === 'owner' && !KINDS[kind].outlivesOrigin;
+export const rowEndsWithEpoch = ({ kind }: Row): boolean =>
+  isKindName(kind) && RECORD_KINDS[kind].writer === 'owner' && !RECORD_KINDS[kind].outlivesOrigin;

@@ -4,7 +4,7 @@ import type { HostId } from '../../base/identity.ts';
 import type { Row } from './row.ts';
 import type { Table } from './table.ts';
 
-export interface Entry<Body = unknown> {
+export interface RowEntry<Body = unknown> {
   row: Row;
   body: Body;
 }
@@ -26,7 +26,7 @@ export interface RecordKind<Body> {
   /** true if this origin may write this id and group at all; hosts write only their own rows */
   mayWrite(id: string, group: string, origin: HostId): boolean;
   /** true if other rows stored here void this one; it is then dropped without a tombstone */
-  isVoid?(entry: Entry<Body>, table: Table): boolean;
+  isVoid?(entry: RowEntry<Body>, table: Table): boolean;
   /** rows that this new entry may have made void */
-  affects?(entry: Entry<Body>, table: Table): readonly Entry[];
+  affects?(entry: RowEntry<Body>, table: Table): readonly RowEntry[];
 }

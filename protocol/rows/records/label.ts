@@ -7,4 +7,4 @@ export const labelGroup = (key: string): string => `${PREFIX}${escapeSlashes(key
 
 export const isLabelGroup = (group: string): boolean => group.startsWith(PREFIX);
 
-export const labelKey = (group: string): string => unescapeSlashes(group.slice(PREFIX.length));
+export const labelKeyOfGroup = (group: string): string => unescapeSlashes(group.slice(PREFIX.length));

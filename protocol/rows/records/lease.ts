@@ -2,15 +2,15 @@
  * The block from which a host's containers get their addresses. If two hosts took the same
  * one, network/lease.ts decides.
  */
-import { isPrivate, RANGE_BITS } from '../../base/addresses/range.ts';
+import { isPrivateRange, RANGE_PREFIX_LIMITS } from '../../base/addresses/range.ts';
 import {
-  type Check,
+  type Validator,
   flag,
   integer,
   list,
   object,
   oneOf,
-  only,
+  refine,
   optional,
   ShapeError,
   text,
@@ -20,13 +20,13 @@ import type { RecordKind } from './kind.ts';
 /** A block is only a number, since it is used in commands that program other hosts' kernels. */
 const block = integer(0, 2 ** 24 - 1);
 
-const anyRange = object({ first: block, bits: integer(RANGE_BITS.min, RANGE_BITS.max) });
+const anyRange = object({ first: block, bits: integer(RANGE_PREFIX_LIMITS.min, RANGE_PREFIX_LIMITS.max) });
 
 /**
  * Checks that the range is private. Kernels would refuse any other range, which would stop the network of
  * every host.
  */
-const range = only(anyRange, isPrivate, 'a private range');
+const range = refine(anyRange, isPrivateRange, 'a private range');
 
 /** A plain container on attachable networks (rule A4). */
 const guest = object({
@@ -40,10 +40,10 @@ const guest = object({
   /** all its networks are internal */
   isEnclosed: flag,
 });
-export type GuestBody = ReturnType<typeof guest>;
+export type GuestContainerRecord = ReturnType<typeof guest>;
 
 /** Checks a public key in the form that `wg` takes, since it becomes part of other hosts' configuration. */
-const publicKey: Check<string> = (value, path) => {
+const publicKey: Validator<string> = (value, path) => {
   if (typeof value === 'string' && /^[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=$/.test(value)) return value;
   throw new ShapeError(`${path}: expected 32 bytes in base64`);
 };
@@ -53,9 +53,9 @@ const wireGuard = object({ key: publicKey, isKernel: flag });
 export type WireGuardEnd = ReturnType<typeof wireGuard>;
 
 /** Most hosts that a lease lists as plain. The others are sent encrypted packets without waiting for a handshake. */
-export const MAX_PLAIN = 1_000;
-export const MAX_AWAITED = 1_000;
-export const MAX_OBSTACLE_CHARACTERS = 500;
+export const MAX_UNENCRYPTED_PEERS = 1_000;
+export const MAX_AWAITED_HANDSHAKES = 1_000;
+export const MAX_WIREGUARD_FAULT_LENGTH = 500;
 
 const parse = object({
   block,
@@ -78,17 +78,17 @@ const parse = object({
   /** absent: the host cannot encrypt */
   wireGuard: optional(wireGuard),
   /** why the host cannot encrypt, in words that complete `h1 has`; absent: it lacks WireGuard's programs */
-  obstacle: optional(text(MAX_OBSTACLE_CHARACTERS)),
+  obstacle: optional(text(MAX_WIREGUARD_FAULT_LENGTH)),
   /** blocks of the hosts that this one may still send plain packets to; absent: all, since encryption is off (rule X2) */
-  plainWith: optional(list(block, MAX_PLAIN)),
+  plainWith: optional(list(block, MAX_UNENCRYPTED_PEERS)),
   /** blocks of the hosts behind NAT whose handshake this host's WireGuard waits for (rule X7) */
-  awaits: optional(list(block, MAX_AWAITED)),
+  awaits: optional(list(block, MAX_AWAITED_HANDSHAKES)),
 });
 type Parsed = ReturnType<typeof parse>;
 type Optional = 'guests' | 'wireGuard' | 'obstacle' | 'plainWith' | 'awaits';
 export type LeaseBody = Omit<Parsed, Optional> & Partial<Pick<Parsed, Optional>>;
 
-export const lease: RecordKind<LeaseBody> = {
+export const leaseKind: RecordKind<LeaseBody> = {
   writer: 'owner',
   retention: 'disk',
   parse,

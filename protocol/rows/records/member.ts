@@ -4,12 +4,12 @@ import type { HostId } from '../../base/identity.ts';
 import { bytes, object } from '../../base/wire/shape.ts';
 import { decodeChain } from '../trust/certificate.ts';
 import type { RecordKind } from './kind.ts';
-import { ownerBody, type Table } from './table.ts';
+import { bodyByOrigin, type Table } from './table.ts';
 
 const parse = object({ chain: bytes(1, 32 * 1024) });
 export type MemberBody = ReturnType<typeof parse>;
 
-export const member: RecordKind<MemberBody> = {
+export const memberKind: RecordKind<MemberBody> = {
   writer: 'owner',
   retention: 'disk',
   parse,
@@ -17,15 +17,15 @@ export const member: RecordKind<MemberBody> = {
 };
 
 /** Returns the chain that the host has published, if its member row is stored here. */
-export const chainOf = (table: Table, host: HostId): Uint8Array | undefined =>
-  ownerBody(table, 'member', host, 'chain')?.chain;
+export const certificateChain = (table: Table, host: HostId): Uint8Array | undefined =>
+  bodyByOrigin(table, 'member', host, 'chain')?.chain;
 
 /** Cache of `isWorker` by chain. */
 const workers = new WeakMap<Uint8Array, boolean>();
 
 /** True if the host's certificate is a worker's. Its member row is stored only after its chain was verified. */
 export function isWorker(table: Table, host: HostId): boolean {
-  const chain = chainOf(table, host);
+  const chain = certificateChain(table, host);
   if (!chain) return false;
   const found = workers.get(chain) ?? decodeChain(chain)[0]?.role === 'worker';
   workers.set(chain, found);

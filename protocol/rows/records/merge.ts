@@ -4,14 +4,14 @@
  */
 import type { HostId } from '../../base/identity.ts';
 import { decode } from '../../base/wire/codec.ts';
-import { isKind, KINDS, type Kind } from './index.ts';
-import type { Entry, RecordKind } from './kind.ts';
-import { operatorOrder, ownerOrder, type Row, type RowKey, rowKey } from './row.ts';
+import { isKindName, RECORD_KINDS, type KindName } from './index.ts';
+import type { RowEntry, RecordKind } from './kind.ts';
+import { compareOperatorRows, compareOwnerRows, type Row, type RowKey, rowKey } from './row.ts';
 import {
-  countBytes,
+  countOriginBytes,
   entriesOfOrigin,
   hasEntry,
-  idsOf,
+  rowIds,
   insertEntry,
   removeRow,
   type Table,
@@ -36,7 +36,7 @@ export function mergeRow(table: Table, row: Row): MergeResult {
   if ('why' in parsed) return { outcome: 'refused', why: parsed.why };
   const dropped: Row[] = [];
   if (held) dropped.push(removeRow(table, held));
-  const entry: Entry = { row, body: parsed.body };
+  const entry: RowEntry = { row, body: parsed.body };
   if (isVoid(table, entry)) return { outcome: 'void', dropped };
   insertEntry(table, key, entry);
   dropped.push(...dropVoided(table, entry));
@@ -45,29 +45,29 @@ export function mergeRow(table: Table, row: Row): MergeResult {
 
 /** Compares rows of one key; the later one wins. Operators' rows go by stamp, all others by (epoch, sequence). */
 export function compareRows(a: Row, b: Row): number {
-  return isKind(a.kind) && KINDS[a.kind].writer === 'operator' ? operatorOrder(a, b) : ownerOrder(a, b);
+  return isKindName(a.kind) && RECORD_KINDS[a.kind].writer === 'operator' ? compareOperatorRows(a, b) : compareOwnerRows(a, b);
 }
 
 /**
  * Stores a row that must not be read yet. The row counts in the digest, so that repair does not fetch
  * it again and again (rule R13).
  */
-export function setAside(table: Table, row: Row): boolean {
+export function holdBackRow(table: Table, row: Row): boolean {
   const key = rowKey(row);
   const held = table.aside.get(key);
   if (held && compareRows(row, held) <= 0) return false;
-  if (held) takeAside(table, key);
+  if (held) takeHeldBackRow(table, key);
   table.aside.set(key, row);
-  countBytes(table, row, 1);
+  countOriginBytes(table, row, 1);
   updateDigest(table, row);
   return true;
 }
 
-export function takeAside(table: Table, key: RowKey): Row | undefined {
+export function takeHeldBackRow(table: Table, key: RowKey): Row | undefined {
   const row = table.aside.get(key);
   if (!row) return undefined;
   table.aside.delete(key);
-  countBytes(table, row, -1);
+  countOriginBytes(table, row, -1);
   updateDigest(table, row);
   return row;
 }
@@ -84,7 +84,7 @@ const UNKNOWN_BODY: Parsed = { body: {} };
 const parsed = new WeakMap<Row, Parsed>();
 
 function parseBody(row: Row): Parsed {
-  if (!isKind(row.kind)) return UNKNOWN_BODY;
+  if (!isKindName(row.kind)) return UNKNOWN_BODY;
   const known = parsed.get(row);
   if (known) return known;
   const found = readBody(row, row.kind);
@@ -92,8 +92,8 @@ function parseBody(row: Row): Parsed {
   return found;
 }
 
-function readBody(row: Row, name: Kind): Parsed {
-  const kind: RecordKind<unknown> = KINDS[name];
+function readBody(row: Row, name: KindName): Parsed {
+  const kind: RecordKind<unknown> = RECORD_KINDS[name];
   if (!kind.mayWrite(row.id, row.group, row.origin))
     return { why: 'the host that signed this row has no right to write it' };
   try {
@@ -103,7 +103,7 @@ function readBody(row: Row, name: Kind): Parsed {
   }
 }
 
-function isVoid(table: Table, entry: Entry): boolean {
+function isVoid(table: Table, entry: RowEntry): boolean {
   const kind = kindOf(entry.row.kind);
   // Rows of unknown kinds are only kept and passed on. This version cannot know whether such rows end with their host.
   if (!kind) return false;
@@ -123,14 +123,14 @@ const isOfEndedEpoch = (table: Table, row: Row): boolean =>
 export const isRemovedHost = (table: Table, host: HostId): boolean => removedHosts(table).has(host);
 
 export function removedHosts(table: Table): ReadonlySet<HostId> {
-  table.removedHosts ??= new Set(idsOf(table, 'node').filter((id) => hasEntry(table, 'node', id, 'removed')));
+  table.removedHosts ??= new Set(rowIds(table, 'node').filter((id) => hasEntry(table, 'node', id, 'removed')));
   return table.removedHosts;
 }
 
 const kindOf = (name: string): RecordKind<unknown> | undefined =>
-  isKind(name) ? (KINDS[name] as RecordKind<unknown>) : undefined;
+  isKindName(name) ? (RECORD_KINDS[name] as RecordKind<unknown>) : undefined;
 
-function dropVoided(table: Table, entry: Entry): Row[] {
+function dropVoided(table: Table, entry: RowEntry): Row[] {
   const candidates = [...(kindOf(entry.row.kind)?.affects?.(entry, table) ?? [])];
   if (noteEpoch(table, entry.row)) candidates.push(...entriesOfOrigin(table, entry.row.origin));
   const dropped: Row[] = [];

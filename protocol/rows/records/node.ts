@@ -5,7 +5,7 @@
 
 import type { HostId } from '../../base/identity.ts';
 import { list, object, optional, text } from '../../base/wire/shape.ts';
-import type { Entry, RecordKind } from './kind.ts';
+import type { RowEntry, RecordKind } from './kind.ts';
 import { isLabelGroup } from './label.ts';
 import type { Row } from './row.ts';
 import { entriesOf, entriesOfOrigin, type Table } from './table.ts';
@@ -29,30 +29,30 @@ const parse = object({
 });
 export type NodeBody = Partial<ReturnType<typeof parse>>;
 
-export const node: RecordKind<NodeBody> = {
+export const nodeKind: RecordKind<NodeBody> = {
   writer: 'operator',
   retention: 'disk',
   parse,
   mayWrite: (_id, group) => group === 'availability' || group === 'removed' || isLabelGroup(group),
-  isVoid: ({ row }, table) => isRemoval(row) && isOverruled(table, row),
-  affects: (entry, table) => (isRemoval(entry.row) ? rowsOfAndAbout(table, entry.row.id) : []),
+  isVoid: ({ row }, table) => isHostRemovalRow(row) && isOverruled(table, row),
+  affects: (entry, table) => (isHostRemovalRow(entry.row) ? rowsOfAndAbout(table, entry.row.id) : []),
 };
 
-export const isRemoval = ({ kind, group }: Row): boolean => kind === 'node' && group === 'removed';
+export const isHostRemovalRow = ({ kind, group }: Row): boolean => kind === 'node' && group === 'removed';
 
 /** True if the host that wrote this removal was itself removed, by an operator who did not know of this removal (rule T7). */
 function isOverruled(table: Table, { id, origin }: Row): boolean {
-  const removals = entriesOf(table, 'node', origin).filter(({ row }) => isRemoval(row));
+  const removals = entriesOf(table, 'node', origin).filter(({ row }) => isHostRemovalRow(row));
   return removals.length > 0 && removals.every(({ body }) => body.upheld?.includes(id) === false);
 }
 
 /** Returns the body of the row that removes a host. */
-export function removalOf(table: Table, host: HostId): NodeBody {
-  const upheld = entriesOfOrigin(table, host).flatMap(({ row }) => (isRemoval(row) ? row.id : []));
+export function hostRemovalBody(table: Table, host: HostId): NodeBody {
+  const upheld = entriesOfOrigin(table, host).flatMap(({ row }) => (isHostRemovalRow(row) ? row.id : []));
   return { value: 'removed', ...(upheld.length <= MAX_UPHELD && { upheld }) };
 }
 
-const rowsOfAndAbout = (table: Table, host: HostId): Entry[] => [
+const rowsOfAndAbout = (table: Table, host: HostId): RowEntry[] => [
   ...entriesOfOrigin(table, host),
   ...entriesOf(table, 'alert', host),
   ...entriesOf(table, 'probe', host),

@@ -12,10 +12,10 @@ export const NETWORK_GROUP = 'Network';
 export const FILE_GROUPS = { about: 'File', details: 'Details', piece: 'Piece.' } as const;
 
 /** the key of sealed content, for each host that may read it */
-export const KEYS_GROUP = 'Keys';
+export const OBJECT_KEYS_GROUP = 'Keys';
 
-export const isPieceGroup = (group: string): boolean => group.startsWith(FILE_GROUPS.piece);
+export const isFilePieceGroup = (group: string): boolean => group.startsWith(FILE_GROUPS.piece);
 
 /** True for the groups that name an object or decide which hosts can read it. */
-export const isWakingGroup = (group: string): boolean =>
-  group === FILE_GROUPS.about || group === KEYS_GROUP || group === OBJECT_GROUP || group === NETWORK_GROUP;
+export const isHeaderOrKeysGroup = (group: string): boolean =>
+  group === FILE_GROUPS.about || group === OBJECT_KEYS_GROUP || group === OBJECT_GROUP || group === NETWORK_GROUP;

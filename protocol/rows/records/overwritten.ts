@@ -1,10 +1,10 @@
 /** Tells whether an edit that this host has stored was overwritten by another host's edit. */
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { entryOf, latest } from './table.ts';
+import { entryOf, latestEntry } from './table.ts';
 
 /** True if another host's different value has replaced this host's value in one of these groups. */
-export const isOverwritten = (
+export const isOwnEditOverwritten = (
   { table, self }: State,
   kind: 'service' | 'node',
   id: string,
@@ -14,6 +14,6 @@ export const isOverwritten = (
     (group) =>
       !sameValue(
         entryOf(table, kind, id, group, self)?.body.value,
-        latest(table, kind, id, group)?.body.value,
+        latestEntry(table, kind, id, group)?.body.value,
       ),
   );

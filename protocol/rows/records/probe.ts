@@ -1,7 +1,7 @@
 /** The report of one observer about one endpoint of a host whose agent is down or stalled (rule V11). */
 
 import { flag, integer, object, optional } from '../../base/wire/shape.ts';
-import { isSubjectGone } from './alert.ts';
+import { isReportedHostGone } from './alert.ts';
 import type { RecordKind } from './kind.ts';
 
 /** id = host, group = claim (`slot|generation`) */
@@ -13,10 +13,10 @@ const parse = object({
 });
 export type ProbeBody = ReturnType<typeof parse>;
 
-export const probe: RecordKind<ProbeBody> = {
+export const probeKind: RecordKind<ProbeBody> = {
   writer: 'owner',
   retention: 'memory',
   parse,
   mayWrite: (id, _group, origin) => id !== origin,
-  isVoid: isSubjectGone,
+  isVoid: isReportedHostGone,
 };

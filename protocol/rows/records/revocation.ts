@@ -3,8 +3,8 @@
 import { bytes, integer, object, optional, text } from '../../base/wire/shape.ts';
 import type { RecordKind } from './kind.ts';
 
-export const HASH_BYTES = 16;
-export const HASHES_IN_PIECE = 3_000;
+export const REVOCATION_HASH_BYTES = 16;
+export const REVOCATION_HASHES_PER_ROW = 3_000;
 
 /**
  * id = the removed host; group = `LIST.PIECE`, where LIST is the host that made the list. `pieces`: how many rows the list has;
@@ -13,13 +13,13 @@ export const HASHES_IN_PIECE = 3_000;
  */
 const parse = object({
   pieces: integer(1),
-  kept: bytes(0, HASH_BYTES * HASHES_IN_PIECE),
+  kept: bytes(0, REVOCATION_HASH_BYTES * REVOCATION_HASHES_PER_ROW),
   at: optional(object({ address: text(255), port: integer(1, 65_535) })),
   block: optional(integer()),
 });
 export type RevocationBody = ReturnType<typeof parse>;
 
-export const revocation: RecordKind<RevocationBody> = {
+export const revocationKind: RecordKind<RevocationBody> = {
   writer: 'operator',
   retention: 'disk',
   parse,

@@ -1,16 +1,16 @@
 /** Written by the steward of an update: the slots that may move to the new generation (rule C9). */
 
-import { LAST_DATE_MS } from '../../base/time.ts';
+import { MAX_DATE_MS } from '../../base/time.ts';
 import { flag, integer, list, object, optional, text } from '../../base/wire/shape.ts';
 import { currentGeneration, type Generation } from './generation.ts';
-import { bystanders, PATH_FIELDS } from './host.ts';
+import { bystandersShape, PATH_REPORT_FIELDS } from './host.ts';
 import type { RecordKind } from './kind.ts';
 import { isWorker } from './member.ts';
-import { type RunRecord, runRecord } from './run.ts';
+import { type RunRecord, runRecordShape } from './run.ts';
 import { isRemovedService } from './service.ts';
 import { entriesOf, entriesOfService, type Table } from './table.ts';
 
-/** Upper limit of the rollback count. `nextRollback` stays within it, whatever a member has written. */
+/** Upper limit of the rollback count. `nextAutoRollbackCount` stays within it, whatever a member has written. */
 const MAX_TIMES = 2 ** 30;
 
 /**
@@ -26,9 +26,9 @@ const parse = object({
   /** the proxy of this host has seen the release fail requests (rule C29) */
   requests: optional(object({ config: text(80), why: text(600) })),
   /** Unix ms at which the update to `generation` was complete, and its trial began (rule C59) */
-  completedAt: optional(integer(0, LAST_DATE_MS)),
+  completedAt: optional(integer(0, MAX_DATE_MS)),
   /** a path that worked before this release has mostly failed since; `at`: Unix ms of a recent failure */
-  failingPath: optional(object({ ...PATH_FIELDS, bystanders, at: integer(0, LAST_DATE_MS) })),
+  failingPath: optional(object({ ...PATH_REPORT_FIELDS, bystanders: bystandersShape, at: integer(0, MAX_DATE_MS) })),
   /**
    * the service has rolled back from the failed version `from` to version `to` (rule C24); `times`: number of
    * automatic rollbacks since it was created; `at`: Unix ms, shown to people
@@ -41,21 +41,21 @@ const parse = object({
       /** the release has failed requests (rule C29); hosts of 0.5 do not say */
       isOfRequests: optional(flag),
       times: integer(1, MAX_TIMES),
-      at: integer(0, LAST_DATE_MS),
+      at: integer(0, MAX_DATE_MS),
     }),
   ),
   /** an operator has forced this generation, so the runs of a job's former versions are stopped (rule C58) */
   endsRuns: optional(flag),
   /** the latest tasks that this host has begun, if the service is a scheduled job */
-  runs: optional(list<RunRecord>(runRecord, 1_000)),
+  runs: optional(list<RunRecord>(runRecordShape, 1_000)),
 });
 type Parsed = ReturnType<typeof parse>;
 export type RolloutBody = Pick<Parsed, 'generation' | 'slots' | 'floor'> & Partial<Parsed>;
-export type Return = NonNullable<Parsed['back']>;
+export type AutoRollbackRecord = NonNullable<Parsed['back']>;
 export type RollbackCause = { why: string; isOfRequests: boolean };
-export type FailingPath = NonNullable<Parsed['failingPath']>;
+export type FailingRequestPath = NonNullable<Parsed['failingPath']>;
 
-export const rollout: RecordKind<RolloutBody> = {
+export const rolloutKind: RecordKind<RolloutBody> = {
   writer: 'owner',
   retention: 'disk',
   parse,
@@ -81,20 +81,20 @@ export function generationFloor(table: Table, service: string): Generation {
 }
 
 /** Returns true if all tasks of a service have reached this generation, and a steward has noted it. */
-export const isComplete = (table: Table, service: string, generation: Generation): boolean =>
+export const isRolloutComplete = (table: Table, service: string, generation: Generation): boolean =>
   entriesOf(table, 'rollout', service).some(({ body }) => body.floor >= generation);
 
 /**
  * Returns the automatic rollback from this generation; undefined if there was none. Both sides of a partition
  * may have written one, and all hosts choose the same row. `isAllowed` judges the rows of workers (rule T12).
  */
-export function returnFrom(
+export function autoRollbackFrom(
   table: Table,
   service: string,
   generation: Generation,
-  isAllowed: (back: Return) => boolean,
-): Return | undefined {
-  let best: Return | undefined;
+  isAllowed: (back: AutoRollbackRecord) => boolean,
+): AutoRollbackRecord | undefined {
+  let best: AutoRollbackRecord | undefined;
   for (const {
     row,
     body: { back },
@@ -106,11 +106,11 @@ export function returnFrom(
 }
 
 /** Returns the count for the next automatic rollback. */
-export const nextRollback = (table: Table, service: string): number =>
-  Math.min(MAX_TIMES, timesReturned(table, service) + 1);
+export const nextAutoRollbackCount = (table: Table, service: string): number =>
+  Math.min(MAX_TIMES, autoRollbackCount(table, service) + 1);
 
 /** Counts how often the service has rolled back automatically. */
-export const timesReturned = (table: Table, service: string): number =>
+export const autoRollbackCount = (table: Table, service: string): number =>
   Math.max(0, ...entriesOf(table, 'rollout', service).map(({ body }) => body.back?.times ?? 0));
 
 function findFloor(table: Table, service: string): Generation {

@@ -23,7 +23,7 @@ export interface Row {
 }
 
 /** Longest kind, id, group or origin of a row. */
-export const MAX_NAME = 300;
+export const MAX_ROW_NAME = 300;
 
 /** `kind/id/group/origin`. Each origin has a key of its own, so no host overwrites the row of another. */
 export type RowKey = string;
@@ -40,10 +40,10 @@ export function rowKey(row: Readonly<Pick<Row, 'kind' | 'id' | 'group' | 'origin
 const keys = new WeakMap<object, RowKey>();
 
 /** Compares rows of one key that a host wrote about itself, never by clock (rule R5). */
-export const ownerOrder = (a: Row, b: Row): number => a.epoch - b.epoch || a.seq - b.seq || sigOrder(a, b);
+export const compareOwnerRows = (a: Row, b: Row): number => a.epoch - b.epoch || a.seq - b.seq || sigOrder(a, b);
 
 /** Compares rows of one key that operators wrote: by stamp first, like readers that compare different origins. */
-export const operatorOrder = (a: Row, b: Row): number => a.hlc - b.hlc || ownerOrder(a, b);
+export const compareOperatorRows = (a: Row, b: Row): number => a.hlc - b.hlc || compareOwnerRows(a, b);
 
 /**
  * Compares the signatures if one origin signed two rows with one number, as after a disk was copied. So

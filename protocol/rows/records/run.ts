@@ -3,16 +3,16 @@
  * host, and hosts of all versions drop it with its service (rule J6).
  */
 
-import { LAST_DATE_MS } from '../../base/time.ts';
+import { MAX_DATE_MS } from '../../base/time.ts';
 import { flag, integer, object, oneOf, optional, text } from '../../base/wire/shape.ts';
 
 /** The records of a whole run must fit into one row, since one host may run all its tasks. */
 export const MAX_RUN_TASKS = 50;
 export const MAX_RUN_TEXT = 150;
 
-const time = integer(0, LAST_DATE_MS);
+const time = integer(0, MAX_DATE_MS);
 
-export const runRecord = object({
+export const runRecordShape = object({
   /** the tick, or the time of an operator's request: names the run (rule J1) */
   at: time,
   isManual: optional(flag),
@@ -29,5 +29,5 @@ export const runRecord = object({
   exitCode: optional(integer(-1, 0x7fffffff)),
   why: optional(text(MAX_RUN_TEXT)),
 });
-type Parsed = ReturnType<typeof runRecord>;
+type Parsed = ReturnType<typeof runRecordShape>;
 export type RunRecord = Pick<Parsed, 'at' | 'index' | 'tasks' | 'container' | 'startedAt'> & Partial<Parsed>;

@@ -6,7 +6,7 @@ import { flag, integer, object, optional } from '../../base/wire/shape.ts';
 import { HOST_PORTS_GROUP, TASK_GROUP } from './generation.ts';
 import type { RecordKind } from './kind.ts';
 import { entriesOf, entriesOfService, hasEntry, type Table } from './table.ts';
-import { isCollected } from './watermark.ts';
+import { isTombstoneCollected } from './watermark.ts';
 
 /**
  * `writes`: how many rows this origin has written for this service, this one included (rule R4).
@@ -16,10 +16,10 @@ import { isCollected } from './watermark.ts';
 const shape = object({ writes: integer(1), value: (value: unknown) => value, isRepeat: optional(flag) });
 export type ServiceBody = { writes: number; value: unknown; isRepeat?: boolean | undefined };
 
-export const REMOVED = 'removed';
+export const REMOVED_GROUP = 'removed';
 
 export const isRemovedService = (table: Table, id: string): boolean =>
-  hasEntry(table, 'service', id, REMOVED) || isCollected(table, id);
+  hasEntry(table, 'service', id, REMOVED_GROUP) || isTombstoneCollected(table, id);
 
 /**
  * Ids are creation stamps of 25 characters (time.ts). They must not contain the marks that separate the parts
@@ -27,17 +27,17 @@ export const isRemovedService = (table: Table, id: string): boolean =>
  */
 const ID = /^[^.|]{1,30}$/;
 
-export const service: RecordKind<ServiceBody> = {
+export const serviceKind: RecordKind<ServiceBody> = {
   writer: 'operator',
   retention: 'disk',
   parse: shape,
   mayWrite: (id) => ID.test(id),
   isVoid: (entry, table) =>
-    isCollected(table, entry.row.id) ||
-    (entry.row.group !== REMOVED && hasEntry(table, 'service', entry.row.id, REMOVED)),
+    isTombstoneCollected(table, entry.row.id) ||
+    (entry.row.group !== REMOVED_GROUP && hasEntry(table, 'service', entry.row.id, REMOVED_GROUP)),
   affects: (entry, table) => {
     const { id, group } = entry.row;
-    if (group === REMOVED) return [...entriesOf(table, 'service', id), ...entriesOfService(table, id)];
+    if (group === REMOVED_GROUP) return [...entriesOf(table, 'service', id), ...entriesOfService(table, id)];
     // The floor of a completed update may rise to this generation now that it is known here.
     return group === TASK_GROUP || group === HOST_PORTS_GROUP ? entriesOfService(table, id) : [];
   },

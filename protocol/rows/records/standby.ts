@@ -2,24 +2,24 @@
  * A host's part in the standby copies of a volume: where it sends them, or the one that it keeps (rule F2). Older hosts do not read this
  * kind, so they never take a standby for the data.
  */
-import { MAX_COPIES } from '../../base/formats/standby.ts';
-import { LAST_DATE_MS } from '../../base/time.ts';
+import { MAX_STANDBY_COPIES } from '../../base/formats/standby.ts';
+import { MAX_DATE_MS } from '../../base/time.ts';
 import { flag, integer, list, nullable, object, optional, text } from '../../base/wire/shape.ts';
 import type { RecordKind } from './kind.ts';
-import { isVolumeId } from './volume.ts';
+import { isVolumeRowId } from './volume.ts';
 
-export const MAX_WHY = 400;
-const time = integer(0, LAST_DATE_MS);
+export const MAX_STANDBY_TEXT = 400;
+const time = integer(0, MAX_DATE_MS);
 
 const plan = object({
-  keepers: list(text(40), MAX_COPIES),
+  keepers: list(text(40), MAX_STANDBY_COPIES),
   /** when the standby hosts or the interval last changed, in Unix ms */
   since: time,
   everyMs: integer(),
   /** why the last sync has failed, or why standby hosts are missing */
-  error: nullable(text(MAX_WHY)),
+  error: nullable(text(MAX_STANDBY_TEXT)),
   /** set while the pauses take half of their limit or more: what to do (rule M5) */
-  warning: optional(text(MAX_WHY)),
+  warning: optional(text(MAX_STANDBY_TEXT)),
   /** for `failover: fenced`: the successors, to which the volume may fail over, and the `since` of the home that they were chosen for (rule F8) */
   fence: optional(object({ heirs: list(text(40), 100), home: time })),
   /** the volume is synced separately, since a pause together with the other volumes of the stack was too long (rule F9) */
@@ -36,15 +36,15 @@ const held = object({
   /** the most writes that a failover gives up; null: all since `takenAt` */
   lostMs: nullable(integer()),
   /** for `failover: auto` while the primary is failed: why the volume has not failed over to this host */
-  waits: nullable(text(MAX_WHY)),
+  waits: nullable(text(MAX_STANDBY_TEXT)),
   /** with `waits`: the failover only needs time; hosts of 0.5 do not say */
   isDue: optional(flag),
   /** why this host could not start the tasks */
-  fault: optional(text(MAX_WHY)),
+  fault: optional(text(MAX_STANDBY_TEXT)),
   /** the mark that the primary had when the sync began (rule D40) */
   finalMark: optional(integer()),
 });
-export type Standby = ReturnType<typeof held>;
+export type StandbyRecord = ReturnType<typeof held>;
 
 /** id = volume, group = host; `accepts`: `since` of the primary's copy whose syncs this host is ready for */
 const parse = object({
@@ -57,11 +57,11 @@ const parse = object({
 type Parsed = ReturnType<typeof parse>;
 export type StandbyBody = Omit<Parsed, 'finalMark'> & Partial<Parsed>;
 
-export const standby: RecordKind<StandbyBody> = {
+export const standbyKind: RecordKind<StandbyBody> = {
   writer: 'owner',
   retention: 'disk',
   parse,
   // Older hosts keep rows of unknown kinds, so a row that ended with its epoch would be repaired for ever.
   outlivesOrigin: true,
-  mayWrite: (id, group, origin) => group === origin && isVolumeId(id),
+  mayWrite: (id, group, origin) => group === origin && isVolumeRowId(id),
 };

@@ -2,20 +2,20 @@
 import type { HostId } from '../../base/identity.ts';
 import { hash32 } from '../../base/random.ts';
 import { slotService } from '../../base/slot.ts';
-import type { Bodies, Kind } from './index.ts';
-import type { Entry } from './kind.ts';
+import type { RecordBodies, KindName } from './index.ts';
+import type { RowEntry } from './kind.ts';
 import { type Row, type RowKey, rowKey } from './row.ts';
 
-export type Digest = [high: number, low: number];
+export type TableDigest = [high: number, low: number];
 
-export const isSameDigest = (a: Digest, b: Digest): boolean => a[0] === b[0] && a[1] === b[1];
-export const BUCKETS = 256;
+export const isSameDigest = (a: TableDigest, b: TableDigest): boolean => a[0] === b[0] && a[1] === b[1];
+export const DIGEST_BUCKETS = 256;
 /** approximate size of a row without its body */
 const ROW_BYTES = 200;
 
 /** Rows of one index by their keys. `list` keeps them as an array, since reads are far more frequent than changes. */
-interface Entries extends Map<string, Entry> {
-  list: readonly Entry[] | null;
+interface Entries extends Map<string, RowEntry> {
+  list: readonly RowEntry[] | null;
 }
 
 export interface Table {
@@ -30,7 +30,7 @@ export interface Table {
   /** copies of anonymous volumes, by their slot */
   unnamedBySlot: Map<string, Entries>;
   /** the host records, which are read even more often than claims */
-  hosts: Map<HostId, Entry<Bodies['host']>>;
+  hosts: Map<HostId, RowEntry<RecordBodies['host']>>;
   /** the hosts whose record has a shutdown */
   shutdowns: Set<HostId>;
   /** epoch of each origin's newest certificate: its older rows about itself are void (rule R5) */
@@ -39,7 +39,7 @@ export interface Table {
   heldBytes: Map<HostId, number>;
   /** rows whose stamp is too far ahead: part of the digest, never read (rule R13) */
   aside: Map<RowKey, Row>;
-  digest: Digest;
+  digest: TableDigest;
   buckets: Uint32Array;
   /** existing hosts, sorted, and hosts that may have been added or removed since (see membership/view.ts) */
   knownHosts: readonly HostId[];
@@ -52,7 +52,7 @@ export interface Table {
    * cache of accusations and objections by accused host; an entry is dropped when they may have changed (see
    * membership/verdict.ts)
    */
-  alertsAbout: Map<HostId, ReadonlyMap<HostId, Bodies['alert']>>;
+  alertsAbout: Map<HostId, ReadonlyMap<HostId, RecordBodies['alert']>>;
   /** counts added and removed rows: a result computed at the same count is still valid */
   changes: number;
   /** value of `changes` at the last change of any service, and of each service; removed services have none */
@@ -90,7 +90,7 @@ export const createTable = (): Table => ({
   heldBytes: new Map(),
   aside: new Map(),
   digest: [0, 0],
-  buckets: new Uint32Array(BUCKETS * 2),
+  buckets: new Uint32Array(DIGEST_BUCKETS * 2),
   knownHosts: [],
   unlisted: new Set(),
   unjudged: new Set(),
@@ -124,17 +124,17 @@ export function copyTable(table: Table): Table {
   });
 }
 
-function indexHost(table: Table, entry: Entry<Bodies['host']>): void {
+function indexHost(table: Table, entry: RowEntry<RecordBodies['host']>): void {
   table.hosts.set(entry.row.id, entry);
   if (entry.body.shutdown) table.shutdowns.add(entry.row.id);
 }
 
-export function insertEntry(table: Table, key: RowKey, entry: Entry): void {
+export function insertEntry(table: Table, key: RowKey, entry: RowEntry): void {
   const { row } = entry;
   table.rows.set(key, row);
   addTo(table.byOrigin, row.origin, key, entry);
   if (row.kind === 'claim') addTo(table.claimsByOrigin, row.origin, key, entry);
-  else if (row.kind === 'host') indexHost(table, entry as Entry<Bodies['host']>);
+  else if (row.kind === 'host') indexHost(table, entry as RowEntry<RecordBodies['host']>);
   const service = serviceOf(row);
   if (service !== undefined) addTo(table.byService, service, key, entry);
   const slot = slotOfCopy(entry);
@@ -142,12 +142,12 @@ export function insertEntry(table: Table, key: RowKey, entry: Entry): void {
   const index = table.kinds.get(row.kind) ?? new Map<string, Entries>();
   table.kinds.set(row.kind, index);
   addTo(index, row.id, `${row.group}/${row.origin}`, entry);
-  countBytes(table, row, 1);
+  countOriginBytes(table, row, 1);
   updateDigest(table, row);
 }
 
 /** Adjusts the size of the origin's rows: a row was added (1) or removed (-1). */
-export function countBytes({ heldBytes }: Table, row: Row, change: 1 | -1): void {
+export function countOriginBytes({ heldBytes }: Table, row: Row, change: 1 | -1): void {
   heldBytes.set(row.origin, (heldBytes.get(row.origin) ?? 0) + change * (row.body.length + ROW_BYTES));
 }
 
@@ -166,7 +166,7 @@ export function removeRow(table: Table, row: Row): Row {
   if (service !== undefined) takeFrom(table.byService, service, key);
   const index = table.kinds.get(row.kind);
   if (index) takeFrom(index, row.id, `${row.group}/${row.origin}`);
-  countBytes(table, row, -1);
+  countOriginBytes(table, row, -1);
   updateDigest(table, row);
   return row;
 }
@@ -177,16 +177,16 @@ function serviceOf(row: Row): string | undefined {
   return row.kind === 'claim' ? slotService(row.id) : undefined;
 }
 
-const slotOfCopy = (entry: Entry | undefined): string | undefined =>
-  entry?.row.kind === 'copy' ? (entry.body as Bodies['copy'] | undefined)?.unnamed?.slot : undefined;
+const slotOfCopy = (entry: RowEntry | undefined): string | undefined =>
+  entry?.row.kind === 'copy' ? (entry.body as RecordBodies['copy'] | undefined)?.unnamed?.slot : undefined;
 
-export const anonymousOfSlot = (table: Table, slot: string): readonly Entry<Bodies['copy']>[] =>
-  listOf(table.unnamedBySlot.get(slot)) as readonly Entry<Bodies['copy']>[];
+export const anonymousCopyEntries = (table: Table, slot: string): readonly RowEntry<RecordBodies['copy']>[] =>
+  listOf(table.unnamedBySlot.get(slot)) as readonly RowEntry<RecordBodies['copy']>[];
 
 type Index = Map<string, Entries>;
 
-function addTo(index: Index, name: string, key: string, entry: Entry): void {
-  const entries = index.get(name) ?? Object.assign(new Map<string, Entry>(), { list: null });
+function addTo(index: Index, name: string, key: string, entry: RowEntry): void {
+  const entries = index.get(name) ?? Object.assign(new Map<string, RowEntry>(), { list: null });
   index.set(name, entries);
   entries.set(key, entry);
   entries.list = null;
@@ -200,34 +200,34 @@ function takeFrom(index: Index, name: string, key: string): void {
   if (entries.size === 0) index.delete(name);
 }
 
-function listOf(entries: Entries | undefined): readonly Entry[] {
+function listOf(entries: Entries | undefined): readonly RowEntry[] {
   if (!entries) return NONE;
   entries.list ??= [...entries.values()];
   return entries.list;
 }
 
-const NONE: readonly Entry[] = [];
+const NONE: readonly RowEntry[] = [];
 
 /** Eight bytes of the signature identify a row's exact content: Ed25519 is deterministic, and its bytes look random. */
-export const rowFingerprint = ({ sig }: Row): Digest => [wordAt(sig, 0), wordAt(sig, 4)];
+export const rowFingerprint = ({ sig }: Row): TableDigest => [wordAt(sig, 0), wordAt(sig, 4)];
 
 const wordAt = (bytes: Uint8Array, at: number): number =>
   ((bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!) >>> 0;
 
-export const bucketOf = (key: RowKey): number => hash32(key) % BUCKETS;
+export const digestBucketOf = (key: RowKey): number => hash32(key) % DIGEST_BUCKETS;
 
 /** Adds a row to the digest or removes it, and invalidates the caches that depend on the row. */
 export function updateDigest(table: Table, row: Row): void {
   noteChange(table, row);
   const [high, low] = rowFingerprint(row);
-  const at = bucketOf(rowKey(row)) * 2;
+  const at = digestBucketOf(rowKey(row)) * 2;
   table.buckets[at] = (table.buckets[at] ?? 0) ^ high;
   table.buckets[at + 1] = (table.buckets[at + 1] ?? 0) ^ low;
   table.digest[0] = (table.digest[0] ^ high) >>> 0;
   table.digest[1] = (table.digest[1] ^ low) >>> 0;
 }
 
-const ABOUT_HOSTS: ReadonlySet<string> = new Set<Kind>(['host', 'node', 'alert', 'probe']);
+const ABOUT_HOSTS: ReadonlySet<string> = new Set<KindName>(['host', 'node', 'alert', 'probe']);
 
 function noteChange(table: Table, row: Row): void {
   table.changes += 1;
@@ -268,20 +268,20 @@ function noteChangeIn(
 }
 
 /** Returns the present rows of an object. The list does not change while it is read. */
-export const entriesOf = <K extends Kind>(table: Table, kind: K, id: string): readonly Entry<Bodies[K]>[] =>
+export const entriesOf = <K extends KindName>(table: Table, kind: K, id: string): readonly RowEntry<RecordBodies[K]>[] =>
   asKind(kind, table.kinds.get(kind)?.get(id));
 
 /** Returns the row of that group and origin. */
-export function entryOf<K extends Kind>(
+export function entryOf<K extends KindName>(
   table: Table,
   kind: K,
   id: string,
   group: string,
   origin: HostId,
-): Entry<Bodies[K]> | undefined {
+): RowEntry<RecordBodies[K]> | undefined {
   const object = table.kinds.get(kind)?.get(id);
   // Searching a short list is faster than building the key, and nearly all objects have few rows.
-  if (object && object.size > FEW) return object.get(`${group}/${origin}`) as Entry<Bodies[K]> | undefined;
+  if (object && object.size > FEW) return object.get(`${group}/${origin}`) as RowEntry<RecordBodies[K]> | undefined;
   for (const entry of asKind(kind, object))
     if (entry.row.group === group && entry.row.origin === origin) return entry;
   return undefined;
@@ -289,30 +289,30 @@ export function entryOf<K extends Kind>(
 
 const FEW = 8;
 
-export const idsOf = (table: Table, kind: Kind): string[] => [...(table.kinds.get(kind)?.keys() ?? [])];
+export const rowIds = (table: Table, kind: KindName): string[] => [...(table.kinds.get(kind)?.keys() ?? [])];
 
-export const hasEntry = (table: Table, kind: Kind, id: string, group: string): boolean => {
+export const hasEntry = (table: Table, kind: KindName, id: string, group: string): boolean => {
   for (const { row } of entriesOf(table, kind, id)) if (row.group === group) return true;
   return false;
 };
 
 /** Returns the body that `origin` wrote. For rows about the writer itself, the origin is the id. */
-export const ownerBody = <K extends Kind>(
+export const bodyByOrigin = <K extends KindName>(
   table: Table,
   kind: K,
   id: string,
   group: string,
   origin: HostId = id,
-): Bodies[K] | undefined => entryOf(table, kind, id, group, origin)?.body;
+): RecordBodies[K] | undefined => entryOf(table, kind, id, group, origin)?.body;
 
 /** Returns the newest row of a field group, by (stamp, host). */
-export function latest<K extends Kind>(
+export function latestEntry<K extends KindName>(
   table: Table,
   kind: K,
   id: string,
   group: string,
-): Entry<Bodies[K]> | undefined {
-  let best: Entry<Bodies[K]> | undefined;
+): RowEntry<RecordBodies[K]> | undefined {
+  let best: RowEntry<RecordBodies[K]> | undefined;
   for (const entry of entriesOf(table, kind, id)) {
     if (entry.row.group === group && (!best || isLater(entry.row, best.row))) best = entry;
   }
@@ -321,15 +321,15 @@ export function latest<K extends Kind>(
 
 const isLater = (a: Row, b: Row): boolean => a.hlc > b.hlc || (a.hlc === b.hlc && a.origin > b.origin);
 
-export const entriesOfService = ({ byService }: Table, service: string): readonly Entry[] =>
+export const entriesOfService = ({ byService }: Table, service: string): readonly RowEntry[] =>
   listOf(byService.get(service));
-export const entriesOfOrigin = ({ byOrigin }: Table, origin: HostId): readonly Entry[] =>
+export const entriesOfOrigin = ({ byOrigin }: Table, origin: HostId): readonly RowEntry[] =>
   listOf(byOrigin.get(origin));
 export const claimsOfOrigin = (
   { claimsByOrigin }: Table,
   origin: HostId,
-): readonly Entry<Bodies['claim']>[] => asKind('claim', claimsByOrigin.get(origin));
+): readonly RowEntry<RecordBodies['claim']>[] => asKind('claim', claimsByOrigin.get(origin));
 
 /** Gives entries the body type of their kind. That is safe, since merge.ts parses each body before it is inserted. */
-const asKind = <K extends Kind>(_kind: K, held: Entries | undefined): readonly Entry<Bodies[K]>[] =>
-  listOf(held) as readonly Entry<Bodies[K]>[];
+const asKind = <K extends KindName>(_kind: K, held: Entries | undefined): readonly RowEntry<RecordBodies[K]>[] =>
+  listOf(held) as readonly RowEntry<RecordBodies[K]>[];

@@ -4,61 +4,61 @@
  * host still sends its rows.
  */
 
-import { type Hlc, stampedAt } from '../../base/time.ts';
+import { type Hlc, hlcOfStamp } from '../../base/time.ts';
 import { integer, list, object, text } from '../../base/wire/shape.ts';
-import type { Entry, RecordKind } from './kind.ts';
+import type { RowEntry, RecordKind } from './kind.ts';
 import { rowKey } from './row.ts';
-import { entriesOf, entriesOfService, idsOf, type Table } from './table.ts';
+import { entriesOf, entriesOfService, rowIds, type Table } from './table.ts';
 
 /** Number of ids that fit into one row. If more services exist, the tombstones stay. */
-export const MAX_LIVING = 2_000;
+export const MAX_WATERMARK_SERVICES = 2_000;
 
 /** `upTo`: the stamp up to which the list is complete */
-const parse = object({ upTo: integer(), living: list(text(30), MAX_LIVING) });
+const parse = object({ upTo: integer(), living: list(text(30), MAX_WATERMARK_SERVICES) });
 export type WatermarkBody = ReturnType<typeof parse>;
 
-export const WATERMARK = { id: 'services', group: 'living' } as const;
+export const WATERMARK_ROW = { id: 'services', group: 'living' } as const;
 
-export const watermark: RecordKind<WatermarkBody> = {
+export const watermarkKind: RecordKind<WatermarkBody> = {
   writer: 'operator',
   retention: 'disk',
   parse,
-  mayWrite: (id, group) => id === WATERMARK.id && group === WATERMARK.group,
+  mayWrite: (id, group) => id === WATERMARK_ROW.id && group === WATERMARK_ROW.group,
   isVoid: (entry, table) => watermarks(table).some((other) => replaces(other, entry)),
   affects: (entry, table) => [...watermarks(table), ...collectedBy(entry, table)],
 };
 
 /** True if the service was removed and its tombstone has been collected. */
-export const isCollected = (table: Table, service: string): boolean =>
+export const isTombstoneCollected = (table: Table, service: string): boolean =>
   watermarks(table).some((entry) => ends(entry, service));
 
-const watermarks = (table: Table): readonly Entry<WatermarkBody>[] =>
-  entriesOf(table, 'watermark', WATERMARK.id);
+const watermarks = (table: Table): readonly RowEntry<WatermarkBody>[] =>
+  entriesOf(table, 'watermark', WATERMARK_ROW.id);
 
-const ends = (entry: Entry<WatermarkBody>, service: string): boolean =>
-  stampedAt(service) <= endOf(entry) && !entry.body.living.includes(service);
+const ends = (entry: RowEntry<WatermarkBody>, service: string): boolean =>
+  hlcOfStamp(service) <= endOf(entry) && !entry.body.living.includes(service);
 
 /**
  * The last moment that the watermark covers. No row can remove services that were created after the row
  * itself.
  */
-const endOf = ({ row, body }: Entry<WatermarkBody>): Hlc => Math.min(row.hlc, body.upTo);
+const endOf = ({ row, body }: RowEntry<WatermarkBody>): Hlc => Math.min(row.hlc, body.upTo);
 
 /**
  * True if `entry` removes all services that `other` removes. If two watermarks are equal, the one with the
  * lower key stays.
  */
-const replaces = (entry: Entry<WatermarkBody>, other: Entry<WatermarkBody>): boolean =>
+const replaces = (entry: RowEntry<WatermarkBody>, other: RowEntry<WatermarkBody>): boolean =>
   entry.row !== other.row &&
   includes(entry, other) &&
   (!includes(other, entry) || rowKey(entry.row) < rowKey(other.row));
 
-const includes = (entry: Entry<WatermarkBody>, other: Entry<WatermarkBody>): boolean =>
+const includes = (entry: RowEntry<WatermarkBody>, other: RowEntry<WatermarkBody>): boolean =>
   endOf(entry) >= endOf(other) &&
-  entry.body.living.every((id) => stampedAt(id) > endOf(other) || other.body.living.includes(id));
+  entry.body.living.every((id) => hlcOfStamp(id) > endOf(other) || other.body.living.includes(id));
 
-function collectedBy(entry: Entry<WatermarkBody>, table: Table): Entry[] {
-  const ids = new Set([...idsOf(table, 'service'), ...table.byService.keys()]);
+function collectedBy(entry: RowEntry<WatermarkBody>, table: Table): RowEntry[] {
+  const ids = new Set([...rowIds(table, 'service'), ...table.byService.keys()]);
   return [...ids]
     .filter((id) => ends(entry, id))
     .flatMap((id) => [...entriesOf(table, 'service', id), ...entriesOfService(table, id)]);

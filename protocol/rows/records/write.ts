@@ -5,53 +5,53 @@ import { invariant } from '../../base/invariants.ts';
 import { log, type State } from '../../base/state.ts';
 import { type Hlc, hlcTick } from '../../base/time.ts';
 import { encode } from '../../base/wire/codec.ts';
-import { noteChange, noteObject, queuePersist, queueRemove } from './changed.ts';
-import { type Bodies, KINDS, type Kind } from './index.ts';
+import { markDirtyForRow, markObjectDirty, queuePersist, queueRemove } from './changed.ts';
+import { type RecordBodies, RECORD_KINDS, type KindName } from './index.ts';
 import { mergeRow } from './merge.ts';
-import { MAX_NAME, type Row, rowKey } from './row.ts';
+import { MAX_ROW_NAME, type Row, rowKey } from './row.ts';
 import { signRow } from './sign.ts';
-import { entriesOf, latest } from './table.ts';
-import { heldBefore } from './written.ts';
+import { entriesOf, latestEntry } from './table.ts';
+import { previousOwnBodies } from './written.ts';
 
 /**
  * Writes a row. Returns false if the store is read-only: a row that is not on disk must not leave this host
  * (rule R8). `body` must fit its kind, since it is parsed like that of any other host.
  */
-export function writeRow<K extends Kind>(
+export function writeRow<K extends KindName>(
   state: State,
   kind: K,
   id: string,
   group: string,
-  body: Bodies[K],
+  body: RecordBodies[K],
 ): boolean {
   if (state.commands.readOnly !== null) return false;
   // Only operators' rows need a new stamp. Rows about the host itself are ordered by (epoch, sequence), so a clock that
   // is wrong for a moment must not raise stamps for them.
-  if (KINDS[kind].writer === 'operator') state.meta.hlc = hlcTick(state.meta.hlc, state.wall);
-  writeAt(state, kind, id, group, body);
+  if (RECORD_KINDS[kind].writer === 'operator') state.meta.hlc = hlcTick(state.meta.hlc, state.wall);
+  writeAtStamp(state, kind, id, group, body);
   return true;
 }
 
 /** Writes a row with the present stamp. All rows of one command share it, which shows that they belong together. */
-export function writeAt<K extends Kind>(
+export function writeAtStamp<K extends KindName>(
   state: State,
   kind: K,
   id: string,
   group: string,
-  body: Bodies[K],
+  body: RecordBodies[K],
 ): void {
   const encoded = encode(body);
   const misfit = lengthFault(state.config.tunables, group, encoded.length);
   if (misfit) return log(state, 'error', `own ${kind} row not written: ${misfit}`, { id, group });
   const { asOf } = state.out;
-  if (asOf !== undefined && (latest(state.table, kind, id, group)?.row.hlc ?? 0) > asOf) return;
+  if (asOf !== undefined && (latestEntry(state.table, kind, id, group)?.row.hlc ?? 0) > asOf) return;
   state.meta.seq += 1;
   const { epoch, seq } = state.meta;
   const hlc = asOf ?? state.meta.hlc;
   const unsigned = { kind, id, group, origin: state.self, hlc, epoch, seq, body: encoded };
   const row = signRow(state.crypto, state.identity.mesh, unsigned);
-  const before = heldBefore(state, kind, id, group);
-  if (KINDS[kind].writer === 'operator' && asOf === undefined)
+  const before = previousOwnBodies(state, kind, id, group);
+  if (RECORD_KINDS[kind].writer === 'operator' && asOf === undefined)
     invariant(isLatest(state, row), 'a write is stamped later than what it read');
   const result = mergeRow(state.table, row);
   if (result.outcome === 'refused') throw new Error(`own ${kind} row refused: ${result.why}`);
@@ -64,12 +64,12 @@ export function writeAt<K extends Kind>(
   }
   state.out.mustPersist = true;
   state.gossip.outbox.set(rowKey(row), row);
-  noteChange(state, row);
-  for (const dropped of result.dropped) noteObject(state, dropped);
+  markDirtyForRow(state, row);
+  for (const dropped of result.dropped) markObjectDirty(state, dropped);
 }
 
 /** Lets `write` finish an earlier command. Its rows get that command's stamp, and groups that have changed since are not overwritten. */
-export function writingAsOf<T>(state: State, stamp: Hlc, write: () => T): T {
+export function withEarlierStamp<T>(state: State, stamp: Hlc, write: () => T): T {
   state.out.asOf = stamp;
   try {
     return write();
@@ -83,10 +83,10 @@ export const rowSizeFault = (tunables: Tunables, group: string, body: unknown): 
   lengthFault(tunables, group, encode(body).length);
 
 function lengthFault({ maxBodyBytes }: Tunables, group: string, length: number): string | null {
-  if (group.length > MAX_NAME) return `the name '${group.slice(0, 40)}…' is over ${MAX_NAME} characters`;
+  if (group.length > MAX_ROW_NAME) return `the name '${group.slice(0, 40)}…' is over ${MAX_ROW_NAME} characters`;
   return length > maxBodyBytes ? `${group} has ${length} bytes, at most ${maxBodyBytes} are allowed` : null;
 }
 
 /** True if this row's stamp is later than the stamps of all rows that other hosts wrote for the object. */
 const isLatest = ({ table, self }: State, { kind, id, hlc }: Row): boolean =>
-  entriesOf(table, kind as Kind, id).every((read) => read.row.origin === self || read.row.hlc < hlc);
+  entriesOf(table, kind as KindName, id).every((read) => read.row.origin === self || read.row.hlc < hlc);

@@ -2,7 +2,7 @@
 
 import type { State } from '../../base/state.ts';
 import type { ClaimBody } from './claim.ts';
-import type { Kind } from './index.ts';
+import type { KindName } from './index.ts';
 import type { RolloutBody } from './rollout.ts';
 import type { Row } from './row.ts';
 import { entryOf } from './table.ts';
@@ -13,12 +13,12 @@ interface Before {
   rollout?: RolloutBody | undefined;
 }
 
-export interface Written {
+export interface WrittenRow {
   row: Row;
   before: Before;
 }
 
-export function heldBefore({ table, self }: State, kind: Kind, id: string, group: string): Before {
+export function previousOwnBodies({ table, self }: State, kind: KindName, id: string, group: string): Before {
   if (kind === 'claim') return { claim: entryOf(table, 'claim', id, group, self)?.body };
   if (kind === 'rollout') return { rollout: entryOf(table, 'rollout', id, group, self)?.body };
   return {};

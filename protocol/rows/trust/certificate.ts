@@ -9,20 +9,20 @@ import type { Millis } from '../../base/time.ts';
 import { decode, encode } from '../../base/wire/codec.ts';
 import {
   bytes,
-  type Check,
+  type Validator,
   integer,
   list,
   oneOf,
   optional,
-  plain,
+  plainObject,
   ShapeError,
   text,
 } from '../../base/wire/shape.ts';
 import { type Crypto, keyId } from './crypto.ts';
 
-export type Role = 'operator' | 'worker';
+export type HostRole = 'operator' | 'worker';
 
-export interface Certificate {
+export interface MeshCertificate {
   version: 1;
   mesh: MeshId;
   kind: 'host' | 'invite';
@@ -30,7 +30,7 @@ export interface Certificate {
   subject: Uint8Array;
   /** X25519 public key for sealing secrets, 32 bytes; hosts only */
   dh?: Uint8Array;
-  role: Role;
+  role: HostRole;
   /** Ed25519 public key of the signer, 32 bytes */
   issuer: Uint8Array;
   /** random; the serial of an invite also names the last rotation (`swarm/rotation.ts`) */
@@ -43,13 +43,13 @@ export interface Certificate {
   signature: Uint8Array;
 }
 
-export type CertificateBody = Omit<Certificate, 'signature'>;
+export type CertificateBody = Omit<MeshCertificate, 'signature'>;
 
 type ChainVerdict =
   | {
       ok: true;
       host: HostId;
-      role: Role;
+      role: HostRole;
       subject: Uint8Array;
       /** absent only in the chain of an invite */
       dh?: Uint8Array;
@@ -60,10 +60,10 @@ type ChainVerdict =
  * Eight generations of invites. That is enough for any mesh, and limits how many signatures a non-member can
  * make a host verify.
  */
-export const MAX_CHAIN = 16;
-export const MAX_USES = 1_000_000;
+export const MAX_CHAIN_LENGTH = 16;
+export const MAX_INVITE_USES = 1_000_000;
 /** A new certificate is accepted if the clocks of the two hosts differ by up to this much. */
-export const CLOCK_SLACK_MS = 5 * 60_000;
+export const CERTIFICATE_SKEW_MS = 5 * 60_000;
 
 const DOMAIN = 'shoal certificate 1\n';
 
@@ -96,15 +96,15 @@ function signedBytes(body: CertificateBody): Uint8Array {
 export const signCertificate = (
   body: CertificateBody,
   sign: (bytes: Uint8Array) => Uint8Array,
-): Certificate => ({ ...body, signature: sign(signedBytes(body)) });
+): MeshCertificate => ({ ...body, signature: sign(signedBytes(body)) });
 
-export const encodeChain = (chain: Certificate[]): Uint8Array => encode(chain);
+export const encodeChain = (chain: MeshCertificate[]): Uint8Array => encode(chain);
 
 /** Throws an Error for anything but a list of certificates. It checks no signatures: see `verifyChain`. */
-export const decodeChain = (data: Uint8Array): Certificate[] => readChain(decode(data), 'chain');
+export const decodeChain = (data: Uint8Array): MeshCertificate[] => chainShape(decode(data), 'chain');
 
 /** Reads a chain inside another message. Throws a ShapeError. */
-export const readChain: Check<Certificate[]> = (value, path) => list(readCertificate, MAX_CHAIN)(value, path);
+export const chainShape: Validator<MeshCertificate[]> = (value, path) => list(readCertificate, MAX_CHAIN_LENGTH)(value, path);
 
 const key = bytes(32, 32);
 const instant = integer();
@@ -119,16 +119,16 @@ const READERS = {
   serial: text(64),
   notBefore: instant,
   notAfter: instant,
-  uses: optional(integer(1, MAX_USES)),
+  uses: optional(integer(1, MAX_INVITE_USES)),
   signature: bytes(64, 64),
 } as const;
 
 /** Refuses unknown fields, since the signature would not cover them. */
-const readCertificate: Check<Certificate> = (value, path) => {
-  const source = plain(value, path);
+const readCertificate: Validator<MeshCertificate> = (value, path) => {
+  const source = plainObject(value, path);
   const extra = Object.keys(source).find((name) => !Object.hasOwn(READERS, name));
   if (extra !== undefined) throw new ShapeError(`${path}.${extra}: not a field of a version 1 certificate`);
-  const field = <T>(name: keyof typeof READERS, check: Check<T>): T => check(source[name], `${path}.${name}`);
+  const field = <T>(name: keyof typeof READERS, check: Validator<T>): T => check(source[name], `${path}.${name}`);
   const dh = field('dh', READERS.dh);
   const uses = field('uses', READERS.uses);
   return {
@@ -153,14 +153,14 @@ const readCertificate: Check<Certificate> = (value, path) => {
  * expired. `invites/judge.ts` decides whether an invite still admits a new host.
  */
 export function verifyChain(
-  chain: Certificate[],
+  chain: MeshCertificate[],
   mesh: MeshId,
   crypto: Pick<Crypto, 'verify' | 'hash'>,
   wall: Millis,
 ): ChainVerdict {
   const leaf = chain[0];
   if (!leaf) return refuse('no certificate');
-  if (chain.length > MAX_CHAIN) return refuse(`chain of ${chain.length} certificates, at most ${MAX_CHAIN}`);
+  if (chain.length > MAX_CHAIN_LENGTH) return refuse(`chain of ${chain.length} certificates, at most ${MAX_CHAIN_LENGTH}`);
   let judgedAt = wall;
   for (const [i, certificate] of chain.entries()) {
     // A host that got its certificate by a clock that was ahead can invite others at once (rule R20).
@@ -182,8 +182,8 @@ const refuse = (why: string): ChainVerdict => ({ ok: false, why });
 
 /** `parent` undefined: the certificate must be signed by the root key itself. */
 function linkFault(
-  certificate: Certificate,
-  parent: Certificate | undefined,
+  certificate: MeshCertificate,
+  parent: MeshCertificate | undefined,
   mesh: MeshId,
   crypto: Pick<Crypto, 'verify' | 'hash'>,
 ): string | undefined {
@@ -206,7 +206,7 @@ function linkFault(
  * An invite may admit hosts, and an operator host may make invites. Nobody can grant a role that it does not
  * have.
  */
-function delegationFault(certificate: Certificate, parent: Certificate): string | undefined {
+function delegationFault(certificate: MeshCertificate, parent: MeshCertificate): string | undefined {
   if (certificate.kind === parent.kind) return `a ${parent.kind} cannot certify another ${certificate.kind}`;
   if (parent.kind === 'host' && parent.role !== 'operator')
     return 'invited by a worker host, which may not invite';
@@ -215,15 +215,15 @@ function delegationFault(certificate: Certificate, parent: Certificate): string 
   return undefined;
 }
 
-function timeFault(certificate: Certificate, at: Millis): string | undefined {
-  const early = certificate.notBefore - CLOCK_SLACK_MS - at;
-  if (early > 0) return `not valid for another ${spanText(early)} (is a clock wrong?)`;
+function timeFault(certificate: MeshCertificate, at: Millis): string | undefined {
+  const early = certificate.notBefore - CERTIFICATE_SKEW_MS - at;
+  if (early > 0) return `not valid for another ${formatDuration(early)} (is a clock wrong?)`;
   const late = at - certificate.notAfter;
-  return late > 0 ? `expired ${spanText(late)} ago` : undefined;
+  return late > 0 ? `expired ${formatDuration(late)} ago` : undefined;
 }
 
 /** A duration for people, in the largest unit that fits. */
-export function spanText(span: Millis): string {
+export function formatDuration(span: Millis): string {
   if (span < 59_500) return span < 1_500 ? '1 second' : `${Math.round(span / 1_000)} seconds`;
   const minutes = Math.round(span / 60_000);
   if (minutes < 120) return minutes === 1 ? '1 minute' : `${minutes} minutes`;

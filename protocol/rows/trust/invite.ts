@@ -9,21 +9,21 @@ import { escapeBreaks } from '../../base/text/line-breaks.ts';
 import type { Millis } from '../../base/time.ts';
 import { fromBase64url, toBase64url } from '../../base/wire/base64url.ts';
 import { decode, encode } from '../../base/wire/codec.ts';
-import { bytes, type Check, list, object, text } from '../../base/wire/shape.ts';
-import { type Certificate, readChain, sameBytes, spanText, verifyChain } from './certificate.ts';
+import { bytes, type Validator, list, object, text } from '../../base/wire/shape.ts';
+import { type MeshCertificate, chainShape, sameBytes, formatDuration, verifyChain } from './certificate.ts';
 import type { Crypto } from './crypto.ts';
 
 interface Invite {
   mesh: MeshId;
   /** the certificate of the invite comes first */
-  chain: Certificate[];
+  chain: MeshCertificate[];
   /** Ed25519 private key (seed, 32 bytes) of the invite: anybody who has the text can join */
   seed: Uint8Array;
   /** HOST:PORT of the members to dial first */
   addresses: string[];
 }
 
-type ParsedInvite = { ok: true; invite: Invite; certificate: Certificate } | { ok: false; why: string };
+type ParsedInvite = { ok: true; invite: Invite; certificate: MeshCertificate } | { ok: false; why: string };
 
 const PREFIX = 'shoal1:';
 const CHECKSUM_BYTES = 4;
@@ -62,7 +62,7 @@ export function decodeInvite(pasted: string, hash: Crypto['hash']): ParsedInvite
 }
 
 /** Like `decodeInvite`, but the invite must be valid at the time `wall`. */
-export function parseInvite(
+export function decodeAndVerifyInvite(
   pasted: string,
   crypto: Pick<Crypto, 'verify' | 'hash'>,
   wall: Millis,
@@ -72,7 +72,7 @@ export function parseInvite(
   const { invite, certificate } = decoded;
   if (wall > certificate.notAfter) {
     return refuse(
-      `invite expired ${spanText(wall - certificate.notAfter)} ago: ask for a new one (shoal invite)`,
+      `invite expired ${formatDuration(wall - certificate.notAfter)} ago: ask for a new one (shoal invite)`,
     );
   }
   const verdict = verifyChain(invite.chain, invite.mesh, crypto, wall);
@@ -81,9 +81,9 @@ export function parseInvite(
 
 const refuse = (why: string): ParsedInvite => ({ ok: false, why: escapeBreaks(why) });
 
-const inviteCheck: Check<Invite> = object({
+const inviteCheck: Validator<Invite> = object({
   mesh: text(64),
-  chain: readChain,
+  chain: chainShape,
   seed: bytes(32, 32),
   addresses: list(text(300), 32),
 });

@@ -3,7 +3,7 @@
  */
 import type { Crypto } from './crypto.ts';
 
-export interface Sealing {
+export interface SealingCrypto {
   /**
    * Derives the key for one plaintext. `about` must be unique to that plaintext, and includes its hash. No
    * other host can derive that key.
@@ -20,4 +20,4 @@ export interface Sealing {
   decrypt(key: Uint8Array, number: number, sealed: Uint8Array): Uint8Array | null;
 }
 
-export type HostCrypto = Crypto & Sealing;
+export type HostCrypto = Crypto & SealingCrypto;

@@ -2,66 +2,66 @@
 
 import { desiredSlots, onceHealthyClaim } from '../../auction/slots/slots.ts';
 import { standbyOf } from '../../auction/standby/info.ts';
-import { lateMs } from '../../auction/standby/sets.ts';
+import { lateAfterMs } from '../../auction/standby/sets.ts';
 import type { BackupInfo } from '../../base/contract/backups.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { VolumeInfo } from '../../base/contract/volume-info.ts';
-import { kindOfAddress } from '../../base/formats/backups.ts';
+import { repositoryKind } from '../../base/formats/backups.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { whyHeld } from '../../model/objects/mesh-backup.ts';
+import { whyBackupsPaused } from '../../model/objects/mesh-backup.ts';
 import { isOperator } from '../../model/objects/readers.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import { sharedFoldersOf } from '../../model/services/shared-folders.ts';
 import { dataSince } from '../../model/volumes/home.ts';
-import { namesOfVolumes } from '../../model/volumes/known.ts';
-import { freeSourcesOf, isOfSource, madeOf, sourcesOf, systemPathsOf } from '../../model/volumes/of-slot.ts';
+import { knownVolumeNames } from '../../model/volumes/known.ts';
+import { multiHostSourcesOf, isOfSource, volumeDrivers, volumeSources, writableSystemPaths } from '../../model/volumes/of-slot.ts';
 import { isWorker } from '../../rows/records/member.ts';
 import { volumeInfo } from '../queries/volumes.ts';
 import { type BackupPlan, servicesOfPlan } from './plans.ts';
-import { memoryOf } from './standing.ts';
+import { backupMemory } from './status.ts';
 
 /** Nobody expects these paths in a backup. */
 const WITHOUT_DATA = /^\/(proc|sys|dev|run|var\/run|etc\/localtime|etc\/timezone)(\/|$)|\.sock$/;
 
 /** Returns the volumes and bind mounts of a service that may have data. */
-export const mountedBy = (spec: ServiceSpec): string[] => [
-  ...sourcesOf(spec),
-  ...freeSourcesOf(spec),
-  ...systemPathsOf(spec).filter((path) => !WITHOUT_DATA.test(path)),
+export const dataMountsOf = (spec: ServiceSpec): string[] => [
+  ...volumeSources(spec),
+  ...multiHostSourcesOf(spec),
+  ...writableSystemPaths(spec).filter((path) => !WITHOUT_DATA.test(path)),
 ];
 
 /** Returns why no backup can hold this mount of a service, or null. */
-export function whyLeftOut({ spec }: Pick<Service, 'spec'>, source: string): string | null {
-  if (systemPathsOf(spec).includes(source))
+export function whyNotBackedUp({ spec }: Pick<Service, 'spec'>, source: string): string | null {
+  if (writableSystemPaths(spec).includes(source))
     return 'each host has its own files at this system path: if it holds data, add `x-shoal: {data: true}` to its mount';
   if (sharedFoldersOf(spec).includes(source)) return 'all hosts share it: back it up on its file server';
-  if (madeOf(spec).some(([name, made]) => name === source && made))
+  if (volumeDrivers(spec).some(([name, made]) => name === source && made))
     return 'it has a driver or options, so its files are elsewhere';
   return isGlobal(spec) ? `the global service ${spec.Name} has different data on each host` : null;
 }
 
-export const NO_DATA_YET = 'it has no data yet';
+export const NO_DATA_YET_REASON = 'it has no data yet';
 
 interface Contents extends Pick<BackupInfo, 'leftOut'> {
   volumes: VolumeInfo[];
 }
 
-export function contentsOf(state: State, plan: BackupPlan): Contents {
+export function backupContents(state: State, plan: BackupPlan): Contents {
   const { volume: only, exclude = [] } = plan.settings;
   const services = servicesOfPlan(state, plan);
-  const names = namesOfVolumes(state);
+  const names = knownVolumeNames(state);
   const volumes = new Map<string, VolumeInfo>();
   const leftOut = new Map<string, string>();
   for (const service of services)
-    for (const source of mountedBy(service.spec)) {
+    for (const source of dataMountsOf(service.spec)) {
       if (only !== undefined && source !== only) continue;
-      const why = exclude.includes(source) ? 'it is excluded' : whyLeftOut(service, source);
+      const why = exclude.includes(source) ? 'it is excluded' : whyNotBackedUp(service, source);
       const found = names
         .filter((name) => isOfSource(source, name))
         .map((name) => volumeInfo(state, name))
         .filter(({ copies, lostOn }) => lostOn !== undefined || copies.some(({ isUsed }) => isUsed));
-      if (why !== null || found.length === 0) leftOut.set(source, why ?? NO_DATA_YET);
+      if (why !== null || found.length === 0) leftOut.set(source, why ?? NO_DATA_YET_REASON);
       else for (const one of found) volumes.set(one.name, one);
     }
   for (const name of only === undefined ? names : []) {
@@ -78,7 +78,7 @@ export function contentsOf(state: State, plan: BackupPlan): Contents {
 }
 
 /** Volumes of one host that a backup holds as of one moment. */
-export interface Part {
+export interface BackupPart {
   host: HostId;
   volumes: string[];
   commands: { container: string; before?: string | undefined; after?: string | undefined }[];
@@ -92,19 +92,19 @@ const MAX_EVERY_MS = 120_000;
 /** Finds a standby that the backup can read instead of the volume. None suits a backup with commands, which must run around the pause, or one to a folder, which the standby host may lack. `set` names the standby's volumes. */
 function standbyFor(state: State, { settings, members, isOfMesh }: BackupPlan, volume: string) {
   const hasCommands = members.some((one) => (one.settings.before ?? one.settings.after) !== undefined);
-  const standby = hasCommands || kindOfAddress(settings.to) === 'folder' ? null : standbyOf(state, volume);
+  const standby = hasCommands || repositoryKind(settings.to) === 'folder' ? null : standbyOf(state, volume);
   const host = standby?.copies.find(({ stage }) => stage === 'current')?.hostId;
   if (!standby?.settings || host === undefined || standby.settings.everyMs > MAX_EVERY_MS) return null;
   if (isOfMesh && !isOperator(state, host)) return null;
-  return { set: standby.volumes.join(), host, waitMs: lateMs(standby.settings.everyMs) };
+  return { set: standby.volumes.join(), host, waitMs: lateAfterMs(standby.settings.everyMs) };
 }
 
 /** Splits a backup into its parts, or returns an error message if no complete backup can be made now. */
-export function partsOf(state: State, plan: BackupPlan): Part[] | string {
-  const { volumes, leftOut } = contentsOf(state, plan);
+export function backupParts(state: State, plan: BackupPlan): BackupPart[] | string {
+  const { volumes, leftOut } = backupContents(state, plan);
   if (plan.kind === 'volume' && volumes.length === 0)
     return `${plan.name} cannot be read, since ${leftOut[0]?.why ?? 'no service mounts it'}`;
-  const parts = new Map<string, Part>();
+  const parts = new Map<string, BackupPart>();
   for (const { name, copies, lostOn } of volumes) {
     const copy = copies.find(({ isUsed }) => isUsed);
     if (!copy || lostOn !== undefined) return `${name} is lost, and is waiting for a restore`;
@@ -136,10 +136,10 @@ export function partsOf(state: State, plan: BackupPlan): Part[] | string {
 }
 
 /** Names the protected volumes: their backup has succeeded at least once, and nothing blocks it now (rule U10). */
-export function savedVolumes(state: State, plan: BackupPlan): string[] {
-  const last = memoryOf(state, plan)?.last;
-  if (!last || whyHeld(state, plan.settings.to) !== null) return [];
-  const { volumes } = contentsOf(state, plan);
+export function backedUpVolumeNames(state: State, plan: BackupPlan): string[] {
+  const last = backupMemory(state, plan)?.last;
+  if (!last || whyBackupsPaused(state, plan.settings.to) !== null) return [];
+  const { volumes } = backupContents(state, plan);
   const isOnWorker = ({ hostId }: VolumeInfo): boolean => hostId !== null && isWorker(state.table, hostId);
   if (plan.isOfMesh && volumes.some(isOnWorker)) return [];
   const existed = (name: string): boolean =>

@@ -1,20 +1,20 @@
 /** Finds the stacks and volumes that have backups on a schedule. */
 
-import type { BackupSettings, Repository } from '../../base/contract/backups.ts';
+import type { BackupSettings, ResticRepo } from '../../base/contract/backups.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { MESH_BACKUP } from '../../base/formats/backups.ts';
-import { decodeSecret } from '../../base/formats/secret-text.ts';
+import { MESH_BACKUP_NAME } from '../../base/formats/backups.ts';
+import { decodeSecretText } from '../../base/formats/secret-text.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
-import { withSlot } from '../../base/formats/templates.ts';
+import { fillSlotTemplate } from '../../base/formats/templates.ts';
 import type { State } from '../../base/state.ts';
 import { hlcWall, type Millis } from '../../base/time.ts';
-import { isMeshPassword } from '../../model/objects/mesh-backup.ts';
-import { list, read } from '../../model/objects/store.ts';
-import { meshBackup, meshBackupKey, OF_MESH } from '../../model/objects/types/mesh-backup.ts';
-import { secret } from '../../model/objects/types/secret.ts';
-import { stackVolumes } from '../../model/objects/types/stack-volumes.ts';
-import { backupSettingsOf, idOfPlan } from '../../model/services/backups.ts';
-import { cloneOf } from '../../model/services/options/clone.ts';
+import { isMeshBackupPassword } from '../../model/objects/mesh-backup.ts';
+import { loadObjects, loadObject } from '../../model/objects/store.ts';
+import { meshBackupType, meshBackupKeyType, MESH_OBJECT_NAME } from '../../model/objects/types/mesh-backup.ts';
+import { secretType } from '../../model/objects/types/secret.ts';
+import { stackVolumesType } from '../../model/objects/types/stack-volumes.ts';
+import { backupSettingsOf, backupPlanId } from '../../model/services/backups.ts';
+import { clonedFrom } from '../../model/services/options/clone.ts';
 import { isOneOff, type Service } from '../../model/services/read.ts';
 
 export interface BackupPlan {
@@ -33,11 +33,11 @@ export interface BackupPlan {
   members: { service: Service; settings: BackupSettings }[];
 }
 
-export const nameOfPlan = (spec: ServiceSpec, { volume }: BackupSettings): string =>
-  volume === undefined ? (spec.Labels?.[STACK_LABEL] ?? spec.Name) : withSlot(volume, 'N');
+export const backupPlanName = (spec: ServiceSpec, { volume }: BackupSettings): string =>
+  volume === undefined ? (spec.Labels?.[STACK_LABEL] ?? spec.Name) : fillSlotTemplate(volume, 'N');
 
 /** The settings that all services of a backup have in common. */
-export const sharedText = ({ before: _, after: __, ...shared }: BackupSettings): string =>
+export const commonSettingsKey = ({ before: _, after: __, ...shared }: BackupSettings): string =>
   JSON.stringify(shared);
 
 /** A service that a deploy has left over keeps its former label. So the settings of most services count, and then the newest. */
@@ -45,7 +45,7 @@ function leaderOf(members: BackupPlan['members']): BackupPlan['members'][number]
   const newestFirst = members.toSorted(
     ({ service: a }, { service: b }) => b.updatedAt - a.updatedAt || (a.id < b.id ? -1 : 1),
   );
-  const alike = [...Map.groupBy(newestFirst, ({ settings }) => sharedText(settings)).values()];
+  const alike = [...Map.groupBy(newestFirst, ({ settings }) => commonSettingsKey(settings)).values()];
   return alike.reduce((most, one) => (one.length > most.length ? one : most))[0]!;
 }
 
@@ -53,14 +53,14 @@ function plansOfLabels({ services }: State): BackupPlan[] {
   const all: BackupPlan['members'] = [];
   for (const service of services.values())
     for (const settings of backupSettingsOf(service.spec)) all.push({ service, settings });
-  return [...Map.groupBy(all, ({ service, settings }) => nameOfPlan(service.spec, settings))].map(
+  return [...Map.groupBy(all, ({ service, settings }) => backupPlanName(service.spec, settings))].map(
     ([name, members]): BackupPlan => {
       const { service, settings } = leaderOf(members);
       const kind = settings.volume === undefined ? 'stack' : 'volume';
       const since = Math.min(...members.map((one) => one.service.createdAt));
       return {
         name,
-        id: idOfPlan(kind, settings.to),
+        id: backupPlanId(kind, settings.to),
         kind,
         stack: service.stack,
         isOfMesh: false,
@@ -74,14 +74,14 @@ function plansOfLabels({ services }: State): BackupPlan[] {
 
 /** Names the previews and clones. */
 export function temporaryStacks(state: State): Set<string> {
-  const previews = list(state, stackVolumes).flatMap(({ name, value }) => (value?.expiry ? name : []));
-  const clones = [...state.services.values()].filter(({ spec }) => cloneOf(spec) !== undefined);
+  const previews = loadObjects(state, stackVolumesType).flatMap(({ name, value }) => (value?.expiry ? name : []));
+  const clones = [...state.services.values()].filter(({ spec }) => clonedFrom(spec) !== undefined);
   return new Set([...previews, ...clones.flatMap(({ stack }) => stack ?? [])]);
 }
 
 /** The mesh's repository holds the mesh's settings, and each lasting stack without a backup of its own (rule U12). */
 function plansOfMesh(state: State, own: readonly BackupPlan[]): BackupPlan[] {
-  const [held] = list(state, meshBackup);
+  const [held] = loadObjects(state, meshBackupType);
   if (!held?.value) return [];
   const settings = held.value;
   const setAt = hlcWall(held.stamp);
@@ -89,8 +89,8 @@ function plansOfMesh(state: State, own: readonly BackupPlan[]): BackupPlan[] {
   const plans: BackupPlan[] = [
     {
       ...common,
-      name: MESH_BACKUP,
-      id: idOfPlan('mesh', settings.to),
+      name: MESH_BACKUP_NAME,
+      id: backupPlanId('mesh', settings.to),
       kind: 'mesh',
       stack: null,
       since: setAt,
@@ -101,7 +101,7 @@ function plansOfMesh(state: State, own: readonly BackupPlan[]): BackupPlan[] {
   for (const [stack, services] of Map.groupBy(lasting, (one) => one.stack)) {
     if (stack === null || skipped.has(stack)) continue;
     const since = Math.max(setAt, Math.min(...services.map(({ createdAt }) => createdAt)));
-    plans.push({ ...common, name: stack, id: idOfPlan('stack', settings.to), kind: 'stack', stack, since });
+    plans.push({ ...common, name: stack, id: backupPlanId('stack', settings.to), kind: 'stack', stack, since });
   }
   return plans;
 }
@@ -111,15 +111,15 @@ export function backupPlans(state: State): BackupPlan[] {
   return [...own, ...plansOfMesh(state, own)].sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-export const stackPlan = (state: State, stack: string | null): BackupPlan | undefined =>
+export const stackBackupPlan = (state: State, stack: string | null): BackupPlan | undefined =>
   backupPlans(state).find(({ kind, name }) => kind === 'stack' && name === stack);
 
 /** One service with the setting is enough, since a deploy of some services leaves the labels of the others. */
-export const backsUpFirst = ({ settings, members }: BackupPlan): boolean =>
+export const backsUpBeforeRelease = ({ settings, members }: BackupPlan): boolean =>
   [settings, ...members.map((one) => one.settings)].some(({ beforeRelease }) => beforeRelease);
 
 /** Returns the stacks whose backups go to the mesh's repository. */
-export const stacksOfMesh = (state: State): BackupPlan[] =>
+export const stackPlansOfMesh = (state: State): BackupPlan[] =>
   backupPlans(state).filter(({ isOfMesh, kind }) => isOfMesh && kind === 'stack');
 
 /** Returns the services whose volumes a backup covers. */
@@ -130,19 +130,19 @@ export const servicesOfPlan = ({ services }: State, { kind, stack, members }: Ba
 
 /** Returns the newest content of a secret. Throws one line if it is missing or no text. */
 function secretText(state: State, name: string): string {
-  const held = read(state, secret, name);
+  const held = loadObject(state, secretType, name);
   if (!held)
     throw new Error(`the secret ${name} is missing: create it with \`shoal secret set ${name} FILE\``);
-  const text = decodeSecret(held.bytes);
+  const text = decodeSecretText(held.bytes);
   if (text === null) throw new Error(`the secret ${name} is not text: save it as UTF-8, and set it again`);
   return text;
 }
 
 /** Returns a plan's repository with its secrets, which only an operator host can read. Returns an error message if that fails. */
-export function secretsOfPlan(state: State, { settings }: BackupPlan): Repository | string {
+export function repositoryOfPlan(state: State, { settings }: BackupPlan): ResticRepo | string {
   const { to, image, password, credentials } = settings;
   if (password === undefined) {
-    const key = read(state, meshBackupKey, OF_MESH);
+    const key = loadObject(state, meshBackupKeyType, MESH_OBJECT_NAME);
     return key?.to === to
       ? { ...key, image }
       : `this host lacks the password for ${to}: if that lasts, run \`shoal backups set\` again`;
@@ -155,9 +155,9 @@ export function secretsOfPlan(state: State, { settings }: BackupPlan): Repositor
   }
 }
 
-/** Like `secretsOfPlan`, but no other backup may use the mesh's password (rule U13). */
-export function repositoryOf(state: State, plan: BackupPlan): Repository | string {
-  const found = secretsOfPlan(state, plan);
-  if (typeof found === 'string' || plan.isOfMesh || !isMeshPassword(state, found.password)) return found;
+/** Like `repositoryOfPlan`, but no other backup may use the mesh's password (rule U13). */
+export function checkedRepositoryOf(state: State, plan: BackupPlan): ResticRepo | string {
+  const found = repositoryOfPlan(state, plan);
+  if (typeof found === 'string' || plan.isOfMesh || !isMeshBackupPassword(state, found.password)) return found;
   return `the secret ${plan.settings.password} has the password of another repository: choose a new one`;
 }

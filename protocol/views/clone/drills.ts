@@ -7,15 +7,15 @@ import { hash32 } from '../../base/random.ts';
 import type { State } from '../../base/state.ts';
 import { isoText, type Millis } from '../../base/time.ts';
 import { dictionary, integer, list, object, oneOf, optional, text } from '../../base/wire/shape.ts';
-import { isFuture } from '../../membership/verdict/past.ts';
-import { list as listObjects, read } from '../../model/objects/store.ts';
-import { drillResult } from '../../model/objects/types/drill-result.ts';
-import { jobTime, ticksAround } from '../../model/schedules/ticks.ts';
-import { isAtStop, isOneOff, type Service } from '../../model/services/read.ts';
+import { isBeyondClockSkew } from '../../membership/verdict/past.ts';
+import { loadObjects as listObjects, loadObject } from '../../model/objects/store.ts';
+import { drillResultType } from '../../model/objects/types/drill-result.ts';
+import { scheduleNow, ticksAround } from '../../model/schedules/ticks.ts';
+import { isStopped, isOneOff, type Service } from '../../model/services/read.ts';
 
 const names = optional(list(text(4_096), 200));
 
-export const drillShape = object({
+export const drillSettingsShape = object({
   from: optional(oneOf(...SAVED_SOURCES)),
   without: names,
   empty: names,
@@ -35,14 +35,14 @@ export interface DrillPlan {
 }
 
 /** All drills of a stack use one name, so that the next one finds what a dead agent has left (rule Q5). */
-export const drillStackOf = (mesh: string, stack: string): string =>
+export const drillStackName = (mesh: string, stack: string): string =>
   `drill-${(hash32(`${mesh} ${stack}`) >>> 0).toString(16).padStart(8, '0')}`;
 
 function planOf({ stack, spec, updatedAt }: Service): DrillPlan[] {
   const label = spec.Labels?.[DRILL_LABEL];
   if (label === undefined || stack === null) return [];
   return tryOr([], () => [
-    { name: stack, id: 'stack', settings: drillShape(JSON.parse(label), ''), changedAt: updatedAt },
+    { name: stack, id: 'stack', settings: drillSettingsShape(JSON.parse(label), ''), changedAt: updatedAt },
   ]);
 }
 
@@ -53,7 +53,7 @@ export function drillPlans({ services }: State): DrillPlan[] {
 }
 
 const isResting = ({ services }: State, { name }: DrillPlan): boolean =>
-  [...services.values()].every((one) => one.stack !== name || isAtStop(one) || isOneOff(one));
+  [...services.values()].every((one) => one.stack !== name || isStopped(one) || isOneOff(one));
 
 /** Lists the drills that have a schedule, except those of stopped stacks. */
 export const scheduledDrills = (state: State): DrillPlan[] =>
@@ -63,24 +63,24 @@ export const drillTicks = (state: State, { settings }: DrillPlan): ReturnType<ty
   ticksAround(
     state.calendar,
     { expression: settings.schedule ?? '', zone: settings.timezone ?? 'UTC', timeoutMs: 0 },
-    jobTime(state),
+    scheduleNow(state),
   );
 
 /** Returns when the oldest service of a stack was created; infinity if it has none. */
-export const stackSince = ({ services }: State, stack: string): Millis =>
+export const stackCreatedAt = ({ services }: State, stack: string): Millis =>
   Math.min(...[...services.values()].flatMap((one) => (one.stack === stack ? one.createdAt : [])));
 
 /** A result from before the stack was removed says nothing about the present one. */
 export function lastDrill(state: State, stack: string): DrillInfo['last'] {
-  const held = read(state, drillResult, stack);
-  const since = stackSince(state, stack);
-  if (!held || (held.at < since && !isFuture(state, since))) return null;
+  const held = loadObject(state, drillResultType, stack);
+  const since = stackCreatedAt(state, stack);
+  if (!held || (held.at < since && !isBeyondClockSkew(state, since))) return null;
   return { at: isoText(held.at), figures: held.figures, error: held.error };
 }
 
 export function listDrills(state: State): DrillInfo[] {
   const plans = drillPlans(state);
-  const stacks = new Set([...plans, ...listObjects(state, drillResult)].map(({ name }) => name));
+  const stacks = new Set([...plans, ...listObjects(state, drillResultType)].map(({ name }) => name));
   return [...stacks].sort().flatMap((stack) => {
     const plan = plans.find(({ name }) => name === stack);
     const { schedule = null, timezone = 'UTC' } = plan?.settings ?? {};

@@ -1,33 +1,33 @@
 /** Plans a clone: its services, the source of each volume, and all refusals that the records allow. */
 
 import { succeededAt } from '../../auction/jobs/once.ts';
-import { worksOn } from '../../auction/standby/repeat-jobs.ts';
-import type { CloneChoice } from '../../base/contract/clones.ts';
+import { affectsVolume } from '../../auction/standby/repeat-jobs.ts';
+import type { CloneOptions } from '../../base/contract/clones.ts';
 import type { Failure } from '../../base/contract/errors.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { failure } from '../../base/failures/errors.ts';
-import { cleanPath, isFolder, isSystemPath } from '../../base/formats/folder.ts';
+import { cleanPath, isBindPath, isSystemPath } from '../../base/formats/folder.ts';
 import type { State } from '../../base/state.ts';
-import { hint } from '../../base/text/nearest.ts';
+import { didYouMean } from '../../base/text/nearest.ts';
 import { isDrillStack } from '../../base/words/clones.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
 import { networksOf } from '../../model/services/attachments.ts';
 import { findStack, isFailure } from '../../model/services/find.ts';
-import { cloneOf } from '../../model/services/options/clone.ts';
-import { joinsOf } from '../../model/services/options/joins.ts';
-import { mountsOf } from '../../model/services/options/mesh-socket.ts';
+import { clonedFrom } from '../../model/services/options/clone.ts';
+import { containerJoins } from '../../model/services/options/joins.ts';
+import { rawMountsOf } from '../../model/services/options/mesh-socket.ts';
 import { isGlobal, isOneOff, replicasOf, type Service, shortName } from '../../model/services/read.ts';
 import { isOfSource } from '../../model/volumes/of-slot.ts';
 import { guestsOf } from '../../network/overlay/guests.ts';
 import { listVolumes } from '../queries/volumes.ts';
-import { hostAccessOf } from './isolation.ts';
-import { type Copy, copiesFor, whyUnfit } from './sources.ts';
-import { type Cloning, cloneSpec, nameInClone } from './spec.ts';
-import { type Store, storesOf } from './stores.ts';
+import { whyNotIsolatable } from './isolation.ts';
+import { type CloneCopy, planCloneCopies, whyUnfitForClone } from './sources.ts';
+import { type CloneContext, cloneSpec, nameInClone } from './spec.ts';
+import { type CloneStorage, cloneStorageOf } from './stores.ts';
 
 export interface ClonePlan {
   specs: ServiceSpec[];
-  copies: Copy[];
+  copies: CloneCopy[];
   /** all volumes of the clone, also those that start empty */
   volumes: string[];
   /** the jobs with `runs: once` whose work is in the copies, with the end of that work */
@@ -40,19 +40,19 @@ const MAX_NAME = 63;
 const refuse = (why: string): Failure => failure('BAD_REQUEST', why);
 
 /** Users may write a name of the stack with or without its prefix. */
-export const isNamed = (stack: string, given: string, whole: string): boolean =>
+export const matchesStackName = (stack: string, given: string, whole: string): boolean =>
   given === whole || `${stack}_${given}` === whole;
 
 function unknownOf(stack: string, given: readonly string[], known: readonly string[]): string | undefined {
-  const name = given.find((one) => !known.some((whole) => isNamed(stack, one, whole)));
-  return name === undefined ? undefined : `${name}${hint(name, new Set(known))}`;
+  const name = given.find((one) => !known.some((whole) => matchesStackName(stack, one, whole)));
+  return name === undefined ? undefined : `${name}${didYouMean(name, new Set(known))}`;
 }
 
-function serviceFault(service: Service, { as, services }: Omit<Cloning, 'stores'>): string | undefined {
+function serviceFault(service: Service, { as, services }: Omit<CloneContext, 'stores'>): string | undefined {
   const advice = `omit it with --without ${shortName(service)}`;
-  const access = hostAccessOf(service.spec);
+  const access = whyNotIsolatable(service.spec);
   if (access) return `${service.name} ${access}, so no clone of it can be isolated: ${advice}`;
-  const joined = joinsOf(service.spec).find((one) => !services.some(({ name }) => name === one.service));
+  const joined = containerJoins(service.spec).find((one) => !services.some(({ name }) => name === one.service));
   if (joined)
     return `${service.name} shares a namespace or volumes with ${joined.service}, which is not cloned: ${advice}`;
   const name = nameInClone(as, service);
@@ -62,14 +62,14 @@ function serviceFault(service: Service, { as, services }: Omit<Cloning, 'stores'
 }
 
 /** Refuses a clone whose stack, services or networks exist. */
-export function refuseTaken(state: State, as: string, specs: readonly ServiceSpec[]): Failure | null {
+export function refuseTakenName(state: State, as: string, specs: readonly ServiceSpec[]): Failure | null {
   const taken = (what: string, or = ''): Failure =>
     failure('NAME_TAKEN', `${what}: give the clone another name${or}`);
   const all = [...state.services.values()];
   // DNS ignores case, so `db.Shop` would answer for `db.shop`.
   const held = all.find(({ stack }) => stack?.toLowerCase() === as.toLowerCase());
   if (held) {
-    const or = cloneOf(held.spec) === undefined ? '' : `, or run \`shoal stack rm ${held.stack}\``;
+    const or = clonedFrom(held.spec) === undefined ? '' : `, or run \`shoal stack rm ${held.stack}\``;
     return taken(`the stack ${held.stack} exists`, or);
   }
   const networks = specs.flatMap((spec) => networksOf({ spec, stack: as }));
@@ -86,7 +86,7 @@ export function refuseTaken(state: State, as: string, specs: readonly ServiceSpe
 }
 
 /** A service without tasks counts as healthy, although nothing has read its data. */
-function refuseIdle(stores: readonly Store[], copies: readonly Copy[]): Failure | null {
+function refuseIdle(stores: readonly CloneStorage[], copies: readonly CloneCopy[]): Failure | null {
   const idle = stores.find(
     ({ users, volumes }) =>
       users.every(({ spec }) => !isGlobal(spec) && replicasOf(spec) === 0) &&
@@ -100,7 +100,7 @@ function refuseIdle(stores: readonly Store[], copies: readonly Copy[]): Failure 
 }
 
 /** Older data under a name of the clone would be taken for a copy. */
-function refuseVolumes(state: State, stores: readonly Store[]): Failure | null {
+function refuseVolumes(state: State, stores: readonly CloneStorage[]): Failure | null {
   const names = listVolumes(state)
     .filter(
       ({ name, copies, services }) =>
@@ -114,9 +114,9 @@ function refuseVolumes(state: State, stores: readonly Store[]): Failure | null {
   );
 }
 
-function mountNotes({ services, stores }: Cloning): string[] {
-  const folders = stores.map(({ source }) => source).filter(isFolder);
-  const binds = services.flatMap(({ spec }) => mountsOf(spec)).filter((mount) => mount.Type === 'bind');
+function mountNotes({ services, stores }: CloneContext): string[] {
+  const folders = stores.map(({ source }) => source).filter(isBindPath);
+  const binds = services.flatMap(({ spec }) => rawMountsOf(spec)).filter((mount) => mount.Type === 'bind');
   return binds.flatMap(({ Source, ReadOnly }) => {
     const path = cleanPath(Source);
     if (!ReadOnly && isSystemPath(path) && !folders.includes(path))
@@ -130,13 +130,13 @@ function mountNotes({ services, stores }: Cloning): string[] {
 }
 
 /** A job runs again only if all its data starts empty. One without known data may have written to any volume. */
-function successesIn(state: State, { as, services, stores }: Cloning, copies: readonly Copy[]) {
+function successesIn(state: State, { as, services, stores }: CloneContext, copies: readonly CloneCopy[]) {
   const volumes = stores.flatMap((store) => store.volumes.map(({ name }) => name));
   const successes: ClonePlan['succeededAt'] = {};
   for (const job of services) {
     const endedAt = succeededAt(state, job);
     if (endedAt === undefined) continue;
-    const own = volumes.filter((volume) => worksOn(state, job, volume));
+    const own = volumes.filter((volume) => affectsVolume(state, job, volume));
     const isCopied = copies.some(({ volume }) => own.length === 0 || own.includes(volume));
     if (isCopied) successes[nameInClone(as, job)] = endedAt;
   }
@@ -144,7 +144,7 @@ function successesIn(state: State, { as, services, stores }: Cloning, copies: re
 }
 
 /** `choice.from` is absent for a drill without a preference. */
-export function planClone(state: State, stack: string, as: string, choice: CloneChoice): ClonePlan | Failure {
+export function planClone(state: State, stack: string, as: string, choice: CloneOptions): ClonePlan | Failure {
   const { without = [], empty = [], from } = choice;
   const found = findStack(state, stack);
   if (isFailure(found)) return found;
@@ -155,28 +155,28 @@ export function planClone(state: State, stack: string, as: string, choice: Clone
     all.map(({ name }) => name),
   );
   if (stranger) return refuse(`${stack} has no service named ${stranger} to omit`);
-  const wanted = all.filter(({ name }) => !without.some((one) => isNamed(stack, one, name)));
+  const wanted = all.filter(({ name }) => !without.some((one) => matchesStackName(stack, one, name)));
   const services = wanted.filter(({ schedule }) => !schedule);
   if (services.length === 0) return refuse(`no service of ${stack} is left to clone`);
   const [fault] = services.flatMap((one) => serviceFault(one, { stack, as, services }) ?? []);
   if (fault) return refuse(fault);
-  if (liveHosts(state).every((host) => whyUnfit(state, host) !== null))
+  if (liveHosts(state).every((host) => whyUnfitForClone(state, host) !== null))
     return refuse(
       'a clone needs a host that has the overlay network and accepts tasks: `shoal doctor` shows why there is none',
     );
-  const stores = storesOf(state, stack, as, services);
+  const stores = cloneStorageOf(state, stack, as, services);
   const unknown = unknownOf(
     stack,
     empty,
-    storesOf(state, stack, as, all).map(({ source }) => source),
+    cloneStorageOf(state, stack, as, all).map(({ source }) => source),
   );
   if (unknown) return refuse(`${stack} has no data named ${unknown} to omit`);
-  const data = copiesFor(
+  const data = planCloneCopies(
     state,
     stores,
     from,
     ({ source, isBlank = false }) =>
-      (isBlank && from !== 'live') || empty.some((one) => isNamed(stack, one, source)),
+      (isBlank && from !== 'live') || empty.some((one) => matchesStackName(stack, one, source)),
   );
   if (typeof data === 'string') return refuse(data);
   if (from !== 'live' && !data.copies.some((copy) => (from ?? copy.from) === copy.from))
@@ -188,7 +188,7 @@ export function planClone(state: State, stack: string, as: string, choice: Clone
   );
   return (
     (isDrillStack(as) ? refuseIdle(stores, data.copies) : null) ??
-    refuseTaken(state, as, specs) ??
+    refuseTakenName(state, as, specs) ??
     refuseVolumes(state, stores) ?? {
       specs,
       copies: data.copies,

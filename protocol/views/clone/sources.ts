@@ -1,76 +1,76 @@
 /** Chooses where each volume of a clone gets its data, and on which host. No volume starts empty unless somebody has said so (rule Q4). */
 
-import { bareCandidate } from '../../auction/candidates/candidates.ts';
-import { canRun } from '../../auction/filters/feasible.ts';
+import { emptyCandidate } from '../../auction/candidates/candidates.ts';
+import { canRunGroup } from '../../auction/filters/feasible.ts';
 import { standbyOf } from '../../auction/standby/info.ts';
-import type { DataSource } from '../../base/contract/clones.ts';
+import type { CloneDataSource } from '../../base/contract/clones.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { shellWord } from '../../base/text/shell-word.ts';
+import { shellQuote } from '../../base/text/shell-word.ts';
 import { hostName, hostState, liveHosts } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
 import { unmetConstraint } from '../../model/services/constraints/parse.ts';
-import { servicesWith } from '../../model/services/groups.ts';
-import { CLONES } from '../../model/services/options/clone.ts';
-import { homeOf, isCreated } from '../../model/volumes/home.ts';
-import { lostOn } from '../../model/volumes/lost.ts';
+import { colocatedServices } from '../../model/services/groups.ts';
+import { CLONES_FEATURE } from '../../model/services/options/clone.ts';
+import { volumeHome, volumeExists } from '../../model/volumes/home.ts';
+import { lostHostName } from '../../model/volumes/lost.ts';
 import { bestStandby } from '../../model/volumes/standbys.ts';
-import { contentsOf } from '../backups/contents.ts';
-import { backupPlans, stacksOfMesh } from '../backups/plans.ts';
-import type { Store } from './stores.ts';
+import { backupContents } from '../backups/contents.ts';
+import { backupPlans, stackPlansOfMesh } from '../backups/plans.ts';
+import type { CloneStorage } from './stores.ts';
 
-export interface Copy {
+export interface CloneCopy {
   volume: string;
   as: string;
   isShared: boolean;
-  from: DataSource;
+  from: CloneDataSource;
   host: HostId;
 }
 
 /** Returns why a host can run no task of a clone, as the rest of a sentence about it. */
-export function whyUnfit(state: State, host: HostId): string | null {
+export function whyUnfitForClone(state: State, host: HostId): string | null {
   if (!liveHosts(state).includes(host)) return `is ${hostState(state, host)}`;
-  const { meets, drained, paused } = bareCandidate(state, host);
-  if (!meets.includes(CLONES)) return 'cannot isolate a clone, since it has no overlay network';
+  const { meets, drained, paused } = emptyCandidate(state, host);
+  if (!meets.includes(CLONES_FEATURE)) return 'cannot isolate a clone, since it has no overlay network';
   return drained || paused ? 'accepts no new tasks' : null;
 }
 
 /** Volumes that were on one host stay together, also if that host is gone. */
-function hostForBackup(state: State, stores: readonly Store[], home: HostId | null): HostId | undefined {
+function hostForBackup(state: State, stores: readonly CloneStorage[], home: HostId | null): HostId | undefined {
   const stacks = stores.flatMap(({ users }) => users.map(({ stack }) => stack));
-  const isOfMesh = stacksOfMesh(state).some(({ stack }) => stacks.includes(stack));
+  const isOfMesh = stackPlansOfMesh(state).some(({ stack }) => stacks.includes(stack));
   // No worker may open the mesh's repository (rule U13).
   const isFit = (host: HostId): boolean =>
-    whyUnfit(state, host) === null && (!isOfMesh || isOperator(state, host));
+    whyUnfitForClone(state, host) === null && (!isOfMesh || isOperator(state, host));
   const users = stores
-    .filter(({ volumes }) => volumes.some(({ name }) => homeOf(state, name) === home))
+    .filter(({ volumes }) => volumes.some(({ name }) => volumeHome(state, name) === home))
     .flatMap((store) => store.users);
-  const group = users.flatMap((one) => [one, ...servicesWith(state, one.slots[0] ?? '')]);
+  const group = users.flatMap((one) => [one, ...colocatedServices(state, one.slots[0] ?? '')]);
   const constraints = users.flatMap((one) => one.constraints);
   const hosts = [...(home === null ? [] : [home]), ...liveHosts(state)].filter(isFit);
   const isAllowed = (host: HostId): boolean =>
-    host === home || unmetConstraint(bareCandidate(state, host), constraints) === null;
-  return hosts.find((host) => canRun(state, host, group)) ?? hosts.find(isAllowed);
+    host === home || unmetConstraint(emptyCandidate(state, host), constraints) === null;
+  return hosts.find((host) => canRunGroup(state, host, group)) ?? hosts.find(isAllowed);
 }
 
-type Place = Pick<Copy, 'from' | 'host'>;
+type Place = Pick<CloneCopy, 'from' | 'host'>;
 
 const NO_SOURCE = 'it has no backup and no standby';
 
-function placeOn(state: State, from: DataSource, host: HostId): Place | string {
-  const why = whyUnfit(state, host);
+function placeOn(state: State, from: CloneDataSource, host: HostId): Place | string {
+  const why = whyUnfitForClone(state, host);
   return why === null ? { from, host } : `its ${from} copy is on ${hostName(state, host)}, which ${why}`;
 }
 
 function livePlace(state: State, volume: string): Place | string {
-  const home = homeOf(state, volume);
-  return home === null || lostOn(state, volume) !== null ? 'it is lost' : placeOn(state, 'live', home);
+  const home = volumeHome(state, volume);
+  return home === null || lostHostName(state, volume) !== null ? 'it is lost' : placeOn(state, 'live', home);
 }
 
 /** Returns a function that finds the backup or standby of a volume, or says why there is none. */
-function savedPlaces(state: State, stores: readonly Store[], preferred: DataSource | undefined) {
+function savedPlaces(state: State, stores: readonly CloneStorage[], preferred: CloneDataSource | undefined) {
   const saved = new Set(
-    backupPlans(state).flatMap((plan) => contentsOf(state, plan).volumes.map(({ name }) => name)),
+    backupPlans(state).flatMap((plan) => backupContents(state, plan).volumes.map(({ name }) => name)),
   );
   const used = new Set(stores.flatMap(({ volumes }) => volumes.map(({ name }) => name)));
   return (volume: string): Place | string => {
@@ -85,32 +85,32 @@ function savedPlaces(state: State, stores: readonly Store[], preferred: DataSour
     if (standby && (preferred === 'standby' || !saved.has(volume)))
       return 'no live host has a complete standby of it';
     if (!saved.has(volume)) return NO_SOURCE;
-    const host = hostForBackup(state, stores, homeOf(state, volume));
+    const host = hostForBackup(state, stores, volumeHome(state, volume));
     return host === undefined ? 'no host is eligible for its services' : { from: 'backup', host };
   };
 }
 
 /** The backup of another stack may exclude the same volume, which says nothing about this one. */
-const isExcluded = (state: State, { source, users }: Store): boolean =>
+const isExcluded = (state: State, { source, users }: CloneStorage): boolean =>
   backupPlans(state).some(
     ({ stack, settings }) => settings.exclude?.includes(source) && users.some((one) => one.stack === stack),
   );
 
 /** Returns an error message if a volume cannot get its data. `from` is absent for a drill without a preference. */
-export function copiesFor(
+export function planCloneCopies(
   state: State,
-  stores: readonly Store[],
-  from: DataSource | undefined,
-  isEmpty: (store: Store) => boolean,
-): { copies: Copy[]; notes: string[] } | string {
+  stores: readonly CloneStorage[],
+  from: CloneDataSource | undefined,
+  isEmpty: (store: CloneStorage) => boolean,
+): { copies: CloneCopy[]; notes: string[] } | string {
   const placeOf =
     from === 'live' ? (name: string) => livePlace(state, name) : savedPlaces(state, stores, from);
-  const copies: Copy[] = [];
+  const copies: CloneCopy[] = [];
   const notes = stores.filter(isEmpty).map(({ source }) => `${source} starts empty`);
   for (const store of stores.filter((one) => !isEmpty(one))) {
     const { source, isShared, volumes, obstacle } = store;
     for (const { name: volume, as } of volumes) {
-      if (!obstacle && !isCreated(state, volume) && lostOn(state, volume) === null) {
+      if (!obstacle && !volumeExists(state, volume) && lostHostName(state, volume) === null) {
         notes.push(`${volume} starts empty, since it has no data yet`);
         continue;
       }
@@ -121,7 +121,7 @@ export function copiesFor(
       else if (isUnsaved && isExcluded(state, store))
         notes.push(`${source} starts empty, since backups exclude it`);
       else
-        return `${source} cannot be copied: ${place}. To start without its data, add --empty ${shellWord(source)}`;
+        return `${source} cannot be copied: ${place}. To start without its data, add --empty ${shellQuote(source)}`;
     }
   }
   return { copies, notes: [...new Set(notes)] };

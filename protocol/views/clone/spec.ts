@@ -6,64 +6,64 @@ import { cleanPath } from '../../base/formats/folder.ts';
 import {
   BUILT_ID_LABEL,
   CLONE_LABEL,
-  CREATE_LABEL,
+  CREATE_OPTIONS_LABEL,
   DEPENDS_ON_LABEL,
-  INTERNAL_OPTION,
+  INTERNAL_NETWORK_OPTION,
   IPC_LABEL,
-  JOINS_LABEL,
-  NETWORK_LABEL,
+  JOINED_SERVICES_LABEL,
+  NETWORK_MODE_LABEL,
   PULL_POLICY_LABEL,
-  RUNS_LABEL,
+  RUN_POLICY_LABEL,
   SAME_HOST_LABEL,
   SHM_SIZE_LABEL,
 } from '../../base/formats/labels.ts';
 import { IMAGE_LABEL, STACK_LABEL } from '../../base/formats/spec.ts';
 import { attachmentsOf, networksOf } from '../../model/services/attachments.ts';
-import { joinsOf } from '../../model/services/options/joins.ts';
-import { mountsOf } from '../../model/services/options/mesh-socket.ts';
-import type { Mount } from '../../model/services/options/mounts.ts';
+import { containerJoins } from '../../model/services/options/joins.ts';
+import { rawMountsOf } from '../../model/services/options/mesh-socket.ts';
+import type { SpecMount } from '../../model/services/options/mounts.ts';
 import { isOnMeshNetwork } from '../../model/services/options/network-mode.ts';
 import { type Service, shortName } from '../../model/services/read.ts';
-import { checkLabel } from '../../network/domains/check-port.ts';
-import type { Store } from './stores.ts';
+import { httpCheckLabels } from '../../network/domains/check-port.ts';
+import type { CloneStorage } from './stores.ts';
 
-export interface Cloning {
+export interface CloneContext {
   stack: string;
   as: string;
   /** the services that are cloned */
   services: readonly Service[];
-  stores: readonly Store[];
+  stores: readonly CloneStorage[];
 }
 
-const OF_SERVICES = [IMAGE_LABEL, PULL_POLICY_LABEL, RUNS_LABEL];
-const OF_CONTAINERS = [NETWORK_LABEL, IPC_LABEL, SHM_SIZE_LABEL, CREATE_LABEL, BUILT_ID_LABEL];
+const OF_SERVICES = [IMAGE_LABEL, PULL_POLICY_LABEL, RUN_POLICY_LABEL];
+const OF_CONTAINERS = [NETWORK_MODE_LABEL, IPC_LABEL, SHM_SIZE_LABEL, CREATE_OPTIONS_LABEL, BUILT_ID_LABEL];
 
 const picked = (labels: Record<string, string> = {}, keys: readonly string[]): Record<string, string> =>
   Object.fromEntries(Object.entries(labels).filter(([key]) => keys.includes(key)));
 
 export const nameInClone = (as: string, service: Service): string => `${as}_${shortName(service)}`;
 
-function renamed({ as, services }: Cloning, name: string): string | undefined {
+function renamed({ as, services }: CloneContext, name: string): string | undefined {
   const service = services.find((one) => one.name === name);
   return service && nameInClone(as, service);
 }
 
 /** A network of another stack keeps its whole name behind the prefix, so that it stays apart from the stack's own. */
-const networkIn = ({ stack, as }: Cloning, name: string): string =>
+const networkIn = ({ stack, as }: CloneContext, name: string): string =>
   name.startsWith(`${stack}_`) ? `${as}${name.slice(stack.length)}` : `${as}_external_${name}`;
 
 /** The original's names become aliases, since programs may have them in their settings. */
-function networksIn(cloning: Cloning, service: Service): unknown[] {
+function networksIn(cloning: CloneContext, service: Service): unknown[] {
   const aliases = new Map(attachmentsOf(service.spec).map((one) => [one.network, one.aliases]));
   const former = [service.name, `${shortName(service)}.${cloning.stack}`];
   return networksOf(service).map((name) => ({
     Target: networkIn(cloning, name),
     Aliases: [...new Set([...(aliases.get(name) ?? []), ...former])],
-    DriverOpts: { [INTERNAL_OPTION]: 'true' },
+    DriverOpts: { [INTERNAL_NETWORK_OPTION]: 'true' },
   }));
 }
 
-function mountIn({ stores }: Cloning, mount: Mount): Mount {
+function mountIn({ stores }: CloneContext, mount: SpecMount): SpecMount {
   if (mount.Type === 'tmpfs') return mount;
   const { Type, Source, Target, ReadOnly } = mount;
   const source = Type === 'bind' ? cleanPath(Source) : Source;
@@ -81,17 +81,17 @@ function mountIn({ stores }: Cloning, mount: Mount): Mount {
   return { Type: 'volume', Source: store.as, Target, ...(ReadOnly && { ReadOnly }), VolumeOptions };
 }
 
-function mountsIn(cloning: Cloning, service: Service): Mount[] {
-  const named = cloning.stores.flatMap(({ path, as, users }): Mount[] =>
+function mountsIn(cloning: CloneContext, service: Service): SpecMount[] {
+  const named = cloning.stores.flatMap(({ path, as, users }): SpecMount[] =>
     path !== undefined && users.includes(service) ? [{ Type: 'volume', Source: as, Target: path }] : [],
   );
-  const others = mountsOf(service.spec).filter(
+  const others = rawMountsOf(service.spec).filter(
     ({ Target }) => !named.some((one) => one.Target === cleanPath(Target)),
   );
   return [...others.map((mount) => mountIn(cloning, mount)), ...named];
 }
 
-export function cloneSpec(cloning: Cloning, service: Service): ServiceSpec {
+export function cloneSpec(cloning: CloneContext, service: Service): ServiceSpec {
   const { Labels, Mode, UpdateConfig, RollbackConfig, EndpointSpec, TaskTemplate } = service.spec;
   // A log driver may send to a server, from the host's own address.
   const { Networks: _networks, LogDriver: _driver, ForceUpdate: _forced, ...task } = TaskTemplate;
@@ -100,7 +100,7 @@ export function cloneSpec(cloning: Cloning, service: Service): ServiceSpec {
     const name = renamed(cloning, one.service);
     return name === undefined ? [] : { ...one, service: name };
   });
-  const joins = joinsOf(service.spec).map(
+  const joins = containerJoins(service.spec).map(
     (one) => `${one.part}=${renamed(cloning, one.service)}${one.isReadOnly ? ':ro' : ''}`,
   );
   const Mounts = mountsIn(cloning, service);
@@ -122,8 +122,8 @@ export function cloneSpec(cloning: Cloning, service: Service): ServiceSpec {
         ...container,
         Labels: {
           ...picked(container.Labels, OF_CONTAINERS),
-          ...checkLabel(service.spec),
-          ...(joins.length > 0 && { [JOINS_LABEL]: joins.join(' ') }),
+          ...httpCheckLabels(service.spec),
+          ...(joins.length > 0 && { [JOINED_SERVICES_LABEL]: joins.join(' ') }),
           [CLONE_LABEL]: cloning.stack,
         },
         ...(Mounts.length > 0 && { Mounts }),

@@ -1,24 +1,24 @@
 /** Lists the places in which the services of a stack keep data, each with its new volume in a clone (rule Q1). */
 
-import { lastingSlots } from '../../auction/slots/slots.ts';
-import { isFolder } from '../../base/formats/folder.ts';
-import { withSlot } from '../../base/formats/templates.ts';
+import { slotsWhenStarted } from '../../auction/slots/slots.ts';
+import { isBindPath } from '../../base/formats/folder.ts';
+import { fillSlotTemplate } from '../../base/formats/templates.ts';
 import { hash32 } from '../../base/random.ts';
 import { slotIndex } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { isGlobal, replicasOf, type Service, shortName } from '../../model/services/read.ts';
 import { sharedFoldersOf } from '../../model/services/shared-folders.ts';
-import { anonymousFor, isScratchPath } from '../../model/volumes/anonymous.ts';
+import { inheritedVolumes, isScratchPath } from '../../model/volumes/anonymous.ts';
 import {
   decideSharing,
-  freeSourcesOf,
-  heldSharing,
-  madeOf,
-  nameOfReplica,
-  sourcesOf,
+  multiHostSourcesOf,
+  storedSharing,
+  volumeDrivers,
+  replicaVolumeName,
+  volumeSources,
 } from '../../model/volumes/of-slot.ts';
 
-export interface Store {
+export interface CloneStorage {
   /** a volume or writable bind mount as specifications name it, or `SERVICE:PATH` for anonymous volumes */
   source: string;
   /** the volume that the clone's specifications name */
@@ -44,7 +44,7 @@ function namer(stack: string, clone: string): (source: string) => string {
   const taken = new Set<string>();
   return (source) => {
     const short = source.startsWith(`${stack}_`) ? source.slice(stack.length + 1) : source;
-    const parts = withSlot(short, '\0').split('\0');
+    const parts = fillSlotTemplate(short, '\0').split('\0');
     const words = parts.map((part) => part.replace(/[^\w-]+/g, '-')).join(SLOT);
     const plain = `${clone}_${words.replace(/^-/, '')}`;
     const isFit = plain.length <= MAX_CHARACTERS && !taken.has(plain);
@@ -56,10 +56,10 @@ function namer(stack: string, clone: string): (source: string) => string {
   };
 }
 
-const mountedBy = ({ spec }: Service): string[] => [...sourcesOf(spec), ...freeSourcesOf(spec)];
+const mountedBy = ({ spec }: Service): string[] => [...volumeSources(spec), ...multiHostSourcesOf(spec)];
 
 function obstacleOf(source: string, users: readonly Service[]): string | undefined {
-  if (users.some(({ spec }) => madeOf(spec).some(([name, made]) => name === source && made)))
+  if (users.some(({ spec }) => volumeDrivers(spec).some(([name, made]) => name === source && made)))
     return 'it has a driver or options, so its files are elsewhere';
   if (users.some(({ spec }) => sharedFoldersOf(spec).includes(source)))
     return 'it is a shared folder that other hosts may write to during the copy';
@@ -67,28 +67,28 @@ function obstacleOf(source: string, users: readonly Service[]): string | undefin
   return global && `the global service ${global.name} has different data on each host`;
 }
 
-function namedStore(state: State, source: string, as: string, users: Service[]): Store {
+function namedStore(state: State, source: string, as: string, users: Service[]): CloneStorage {
   const obstacle = obstacleOf(source, users);
   const isShared =
-    !users.some(({ spec }) => isGlobal(spec)) && (heldSharing(state, source) ?? decideSharing(state, source));
+    !users.some(({ spec }) => isGlobal(spec)) && (storedSharing(state, source) ?? decideSharing(state, source));
   const length = isShared ? 1 : Math.max(1, ...users.map(({ spec }) => replicasOf(spec)));
   const volumes = Array.from({ length }, (_, at) => ({
-    name: nameOfReplica(source, at + 1),
-    as: nameOfReplica(as, at + 1),
+    name: replicaVolumeName(source, at + 1),
+    as: replicaVolumeName(as, at + 1),
   }));
   return { source, as, isShared, users, volumes, obstacle };
 }
 
-function anonymousStores(state: State, service: Service, nameOf: (source: string) => string): Store[] {
-  const all = lastingSlots(state, service)
-    .flatMap((slot) => anonymousFor(state, slot))
+function anonymousStores(state: State, service: Service, nameOf: (source: string) => string): CloneStorage[] {
+  const all = slotsWhenStarted(state, service)
+    .flatMap((slot) => inheritedVolumes(state, slot))
     .filter(({ path }) => !isScratchPath(path));
   return [...Map.groupBy(all, ({ path }) => path)].map(([path, found]) => {
     const as = nameOf(`${shortName(service)}${path}`);
     const source = `${service.name}:${path}`;
     const obstacle = obstacleOf(source, [service]);
     const newest = new Map(found.map(({ slot, volume }) => [obstacle ? 1 : Number(slotIndex(slot)), volume]));
-    const volumes = [...newest].map(([index, name]) => ({ name, as: nameOfReplica(as, index) }));
+    const volumes = [...newest].map(([index, name]) => ({ name, as: replicaVolumeName(as, index) }));
     return {
       source,
       as,
@@ -102,10 +102,10 @@ function anonymousStores(state: State, service: Service, nameOf: (source: string
   });
 }
 
-export function storesOf(state: State, stack: string, clone: string, services: readonly Service[]): Store[] {
+export function cloneStorageOf(state: State, stack: string, clone: string, services: readonly Service[]): CloneStorage[] {
   const nameOf = namer(stack, clone);
   // The stack's own volumes come first, so that they keep their short names.
-  const rank = (source: string): number => (source.startsWith(`${stack}_`) ? 0 : isFolder(source) ? 2 : 1);
+  const rank = (source: string): number => (source.startsWith(`${stack}_`) ? 0 : isBindPath(source) ? 2 : 1);
   const sources = [...new Set(services.flatMap(mountedBy))].sort().sort((a, b) => rank(a) - rank(b));
   return [
     ...sources.map((source) => {

@@ -7,60 +7,60 @@
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { type Happening, happened } from '../../membership/verdict/happened.ts';
+import { type EventDraft, emitEvent } from '../../membership/verdict/mesh-event.ts';
 import { hostName } from '../../membership/verdict/view.ts';
-import { readContent } from '../../model/objects/files/content.ts';
-import { detailsOf } from '../../model/objects/files/details.ts';
-import { newestOf, readVersion } from '../../model/objects/files/versions.ts';
-import { headerOf } from '../../model/objects/headers.ts';
-import { namesakesOf, open } from '../../model/objects/store.ts';
-import { access } from '../../model/objects/types/access.ts';
-import { network } from '../../model/objects/types/network.ts';
-import { isOfThePast } from '../../model/services/history.ts';
+import { readFileContent } from '../../model/objects/files/content.ts';
+import { fileDetailsOf } from '../../model/objects/files/details.ts';
+import { newestVersion, readFileVersion } from '../../model/objects/files/versions.ts';
+import { objectHeader } from '../../model/objects/headers.ts';
+import { objectsNamed, openObject } from '../../model/objects/store.ts';
+import { accessRuleType } from '../../model/objects/types/access.ts';
+import { networkType } from '../../model/objects/types/network.ts';
+import { isHistoryGroup } from '../../model/services/history.ts';
 import { ORIGINS_GROUP } from '../../model/services/origins.ts';
 import { PLATFORMS_GROUP } from '../../model/services/platforms.ts';
-import { GROUPS } from '../../model/services/read.ts';
-import { groupRow, groupRowBy, isRepeatedRow, isServiceRow } from '../../model/services/rows.ts';
+import { SERVICE_GROUPS } from '../../model/services/read.ts';
+import { fieldGroupRow, fieldGroupRowBy, isRepeatedRow, isServiceRow } from '../../model/services/rows.ts';
 import { RUN_NOW_GROUP } from '../../model/services/schedule.ts';
 import { FILE_GROUPS, NETWORK_GROUP, OBJECT_GROUP } from '../../rows/records/object.ts';
 import type { Row } from '../../rows/records/row.ts';
 import { entryOf } from '../../rows/records/table.ts';
-import { groupName, serviceName } from './names.ts';
+import { fieldGroupText, serviceNameForEvent } from './names.ts';
 
-export function tellOverwritten(state: State, row: Row): void {
+export function recordOverwriteEvent(state: State, row: Row): void {
   if (row.origin === state.self) return;
   const loss = lossOf(state, row);
   if (loss)
-    happened(state, {
+    emitEvent(state, {
       ...loss,
       from: hostName(state, row.origin),
       cause: 'both changes were made at the same time',
     });
 }
 
-function lossOf(state: State, row: Row): Happening | undefined {
+function lossOf(state: State, row: Row): EventDraft | undefined {
   const { kind, id, group } = row;
   if (kind === 'node') {
     if (!losesToOwn(state, row)) return undefined;
-    const detail = groupName(group);
+    const detail = fieldGroupText(group);
     if (id === state.identity.mesh) return { kind: 'mesh.overwritten', detail };
     return { kind: 'host.overwritten', host: id, detail, by: state.self };
   }
-  if (!isServiceRow(row) || group === GROUPS.pin || group === PLATFORMS_GROUP || isOfThePast(group))
+  if (!isServiceRow(row) || group === SERVICE_GROUPS.pin || group === PLATFORMS_GROUP || isHistoryGroup(group))
     return undefined;
   if (group === RUN_NOW_GROUP || group === ORIGINS_GROUP || isRepeatedRow(state.table, row)) return undefined;
   if (group === FILE_GROUPS.about || group === FILE_GROUPS.details) return fileLoss(state, row);
   if (group === NETWORK_GROUP) return networkLoss(state, row);
   if (group === OBJECT_GROUP) return ruleLoss(state, row);
-  const service = losesToOwn(state, row) ? serviceName(state, id) : undefined;
+  const service = losesToOwn(state, row) ? serviceNameForEvent(state, id) : undefined;
   if (service === undefined) return undefined;
-  return { kind: 'service.overwritten', service, serviceId: id, detail: groupName(group) };
+  return { kind: 'service.overwritten', service, serviceId: id, detail: fieldGroupText(group) };
 }
 
 function losesToOwn({ table, self }: State, row: Row): boolean {
   const rowBy = (origin: HostId) =>
     isServiceRow(row)
-      ? groupRowBy(table, row.id, row.group, origin)
+      ? fieldGroupRowBy(table, row.id, row.group, origin)
       : entryOf(table, 'node', row.id, row.group, origin);
   const [own, lost] = [rowBy(self), rowBy(row.origin)];
   return !!own && lost?.row === row && own.row.hlc >= row.hlc && !sameValue(own.body.value, lost.body.value);
@@ -70,35 +70,35 @@ function losesToOwn({ table, self }: State, row: Row): boolean {
  * Finds a lost edit of a config or secret. New content is a version of its own, and inherits the labels that
  * its host knew.
  */
-function fileLoss(state: State, row: Row): Happening | undefined {
+function fileLoss(state: State, row: Row): EventDraft | undefined {
   const { table, self } = state;
-  const version = readVersion(table, row.id);
+  const version = readFileVersion(table, row.id);
   if (version?.kind !== 'config' && version?.kind !== 'secret') return undefined;
   const { kind, name } = version;
-  const newest = newestOf(table, kind, name)?.id ?? row.id;
+  const newest = newestVersion(table, kind, name)?.id ?? row.id;
   const isContent = row.group === FILE_GROUPS.about;
   const isLost =
     newest === row.id
       ? !isContent && losesToOwn(state, row)
-      : groupRow(table, newest, FILE_GROUPS.about)?.row.origin === self &&
+      : fieldGroupRow(table, newest, FILE_GROUPS.about)?.row.origin === self &&
         (isContent
-          ? !sameValue(readContent(state, row.id), readContent(state, newest))
-          : !sameValue(detailsOf(table, row.id).labels, detailsOf(table, newest).labels));
+          ? !sameValue(readFileContent(state, row.id), readFileContent(state, newest))
+          : !sameValue(fileDetailsOf(table, row.id).labels, fileDetailsOf(table, newest).labels));
   const change = `${name} (${isContent ? 'content' : 'labels'})`;
   return isLost ? { kind: `${kind}.overwritten`, detail: name, change } : undefined;
 }
 
-function networkLoss(state: State, { id }: Row): Happening | undefined {
-  const lost = headerOf(state.table, id);
-  const [kept] = lost ? namesakesOf(state, network, lost.name) : [];
+function networkLoss(state: State, { id }: Row): EventDraft | undefined {
+  const lost = objectHeader(state.table, id);
+  const [kept] = lost ? objectsNamed(state, networkType, lost.name) : [];
   if (!lost || kept?.row.origin !== state.self) return undefined;
-  const isSame = sameValue(open(state, network, kept), open(state, network, lost));
+  const isSame = sameValue(openObject(state, networkType, kept), openObject(state, networkType, lost));
   return isSame ? undefined : { kind: 'network.conflict', detail: kept.name };
 }
 
-function ruleLoss(state: State, { id }: Row): Happening | undefined {
-  const lost = headerOf(state.table, id);
-  const [kept] = lost?.type === access.type ? namesakesOf(state, access, lost.name) : [];
+function ruleLoss(state: State, { id }: Row): EventDraft | undefined {
+  const lost = objectHeader(state.table, id);
+  const [kept] = lost?.type === accessRuleType.type ? objectsNamed(state, accessRuleType, lost.name) : [];
   return kept?.row.origin === state.self
     ? { kind: 'mesh.overwritten', detail: `access rule ${kept.name}` }
     : undefined;

@@ -1,35 +1,35 @@
 /** Makes events of updates from the steward's row. */
 
-import { isPausedBy } from '../../auction/slots/rollout-rows.ts';
+import { isUpdatePaused } from '../../auction/slots/rollout-rows.ts';
 import { desiredSlots } from '../../auction/slots/slots.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { happened } from '../../membership/verdict/happened.ts';
-import type { Entry } from '../../rows/records/kind.ts';
+import { emitEvent } from '../../membership/verdict/mesh-event.ts';
+import type { RowEntry } from '../../rows/records/kind.ts';
 import type { RolloutBody } from '../../rows/records/rollout.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 
-export function tellRollout(state: State, before: RolloutBody | undefined, after: Entry<RolloutBody>): void {
+export function recordRolloutEvents(state: State, before: RolloutBody | undefined, after: RowEntry<RolloutBody>): void {
   const { id } = after.row;
   const { generation, floor, back, failed } = after.body;
   const service = state.services.get(id);
   if (service?.schedule) return;
   const about = { service: service?.name ?? id, serviceId: id, host: null };
   if (back && back.from !== before?.back?.from)
-    return happened(state, { kind: 'service.rolled-back', ...about, cause: back.why });
+    return emitEvent(state, { kind: 'service.rolled-back', ...about, cause: back.why });
   if (after.body.requests && !sameValue(after.body.requests, before?.requests))
-    return happened(state, { kind: 'rollout.paused', ...about, cause: after.body.requests.why });
+    return emitEvent(state, { kind: 'rollout.paused', ...about, cause: after.body.requests.why });
   const isPausedIn = (body: RolloutBody | undefined): boolean => {
     const isJudged = body?.generation === generation && body.failed?.config === failed?.config;
     const failures = (isJudged && body.failed?.slots.length) || 0;
-    return service !== undefined && isPausedBy(service, failures, desiredSlots(state, service).length);
+    return service !== undefined && isUpdatePaused(service, failures, desiredSlots(state, service).length);
   };
   if (failed && isPausedIn(after.body) && !isPausedIn(before))
-    return happened(state, { kind: 'rollout.paused', ...about, cause: failed.why });
-  if (floor !== (before?.floor ?? '')) return happened(state, { kind: 'rollout.done', ...about });
+    return emitEvent(state, { kind: 'rollout.paused', ...about, cause: failed.why });
+  if (floor !== (before?.floor ?? '')) return emitEvent(state, { kind: 'rollout.done', ...about });
   // Another steward may have begun this update. A host that takes over reports no new one.
   const known = entriesOf(state.table, 'rollout', id).some(
     ({ row, body }) => row.origin !== state.self && body.generation === generation,
   );
-  if (generation !== before?.generation && !known) happened(state, { kind: 'rollout.started', ...about });
+  if (generation !== before?.generation && !known) emitEvent(state, { kind: 'rollout.started', ...about });
 }

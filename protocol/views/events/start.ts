@@ -2,8 +2,8 @@
 
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
-import { happened } from '../../membership/verdict/happened.ts';
-import { spanText } from '../../rows/trust/certificate.ts';
+import { emitEvent } from '../../membership/verdict/mesh-event.ts';
+import { formatDuration } from '../../rows/trust/certificate.ts';
 
 const CAUSES = {
   reboot: 'the host has booted after an orderly shutdown',
@@ -19,10 +19,10 @@ export interface AgentStart {
   awayMs?: Millis;
 }
 
-export function tellStart(state: State, { cause, awayMs = -1 }: AgentStart): void {
+export function recordAgentStart(state: State, { cause, awayMs = -1 }: AgentStart): void {
   if (cause === 'reboot' || cause === 'power-cut') state.local.bootCause = CAUSES[cause];
   // A clock without a battery may be behind after a boot.
-  const span = awayMs < 120_000 ? `${Math.round(awayMs / 1000)} s` : spanText(awayMs);
+  const span = awayMs < 120_000 ? `${Math.round(awayMs / 1000)} s` : formatDuration(awayMs);
   const away = awayMs < 0 ? '' : `; the last sign of life was ${span} ago`;
-  happened(state, { kind: 'agent.started', detail: cause, cause: `${CAUSES[cause]}${away}` });
+  emitEvent(state, { kind: 'agent.started', detail: cause, cause: `${CAUSES[cause]}${away}` });
 }

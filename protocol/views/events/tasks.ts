@@ -1,38 +1,38 @@
 /** Makes events of this host's own claims. Only the host that holds a slot reports what happens to its task. */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
-import { claimStatus, isLastResort, isLost } from '../../auction/claims/status.ts';
+import { claimStatus, isLastResort, isClaimLost } from '../../auction/claims/status.ts';
 import { claimText } from '../../auction/claims/texts.ts';
 import { failedCheckIn } from '../../auction/claims/unhealthy.ts';
-import { offerIn } from '../../auction/placement/moves.ts';
-import { ofTask } from '../../auction/slots/task-name.ts';
-import type { Reason } from '../../base/reasons/reason.ts';
+import { moveOfferIn } from '../../auction/placement/moves.ts';
+import { taskFields } from '../../auction/slots/task-name.ts';
+import type { TaskReason } from '../../base/reasons/reason.ts';
 import { claimId, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { type Happening, happened } from '../../membership/verdict/happened.ts';
+import { type EventDraft, emitEvent } from '../../membership/verdict/mesh-event.ts';
 import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
 import { hostName, hostState, isDrained } from '../../membership/verdict/view.ts';
 import { hasVolumes } from '../../model/volumes/of-slot.ts';
-import { type ClaimBody, hasWon, isHealthy, isReleased, ranTerm } from '../../rows/records/claim.ts';
+import { type ClaimBody, hasWon, isHealthy, isReleased, highestTermRun } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 
-export function tellClaim(state: State, before: ClaimBody | undefined, entry: ClaimEntry): void {
+export function recordClaimEvents(state: State, before: ClaimBody | undefined, entry: ClaimEntry): void {
   const { body } = entry;
-  const about = ofTask(state, entry.row.id);
+  const about = taskFields(state, entry.row.id);
   const ran = before !== undefined && hasWon(before);
   // Only the record of a finished job has moved to this host.
   if (body.ranOn !== undefined) return;
   if (isReleased(body)) {
     if (ran && !before.finished && !isToldFailed(state, about.task)) {
-      happened(state, { kind: 'task.released', ...about, cause: claimText(state, body) });
+      emitEvent(state, { kind: 'task.released', ...about, cause: claimText(state, body) });
     }
     return;
   }
   if (!hasWon(body)) return;
-  if (!ran) happened(state, { ...about, ...takenFrom(state, before, entry) });
+  if (!ran) emitEvent(state, { ...about, ...takenFrom(state, before, entry) });
   if (body.finished) {
     const detail = String(body.exitCode ?? 'unknown');
-    if (!before?.finished) happened(state, { kind: 'task.finished', ...about, detail });
+    if (!before?.finished) emitEvent(state, { kind: 'task.finished', ...about, detail });
     return;
   }
   const isFound = body.reason?.kind === 'adopted';
@@ -41,11 +41,11 @@ export function tellClaim(state: State, before: ClaimBody | undefined, entry: Cl
     before?.reason?.kind === 'resumed'
       ? (state.local.bootCause ?? 'the host or its engine has restarted')
       : null;
-  if (isBegun) happened(state, { kind: 'task.started', ...about, cause });
+  if (isBegun) emitEvent(state, { kind: 'task.started', ...about, cause });
   if (isHealthy(body) && (isBegun || !isHealthy(before) || before.finished))
-    happened(state, { kind: 'task.healthy', ...about });
+    emitEvent(state, { kind: 'task.healthy', ...about });
   if (failedCheckIn(body) && !(before && failedCheckIn(before)))
-    happened(state, { kind: 'task.unhealthy', ...about, cause: claimText(state, body) });
+    emitEvent(state, { kind: 'task.unhealthy', ...about, cause: claimText(state, body) });
 }
 
 /** True if this step has already reported a failure, which then also stands for the release. */
@@ -57,7 +57,7 @@ const isToldFailed = (state: State, task: string | null | undefined): boolean =>
       ['task.failed', 'task.quarantined', 'job.ended'].includes(effect.event.kind),
   );
 
-type Taking = Pick<Happening, 'kind' | 'from' | 'cause'>;
+type Taking = Pick<EventDraft, 'kind' | 'from' | 'cause'>;
 
 /**
  * Finds the host that ran the task before and why it no longer does. Without such a host, the task has not
@@ -94,9 +94,9 @@ function takenFrom(state: State, before: ClaimBody | undefined, own: ClaimEntry)
 }
 
 /** Reasons to give up a claim that is no longer wanted. The next holder of the slot starts afresh. */
-const ENDED = new Set<Reason['kind']>(['scaled-down', 'stopped', 'unsuitable', 'outdated', 'run-over']);
+const ENDED = new Set<TaskReason['kind']>(['scaled-down', 'stopped', 'unsuitable', 'outdated', 'run-over']);
 /** Reasons to give up a claim because another host had the slot. */
-const NEVER_HELD = new Set<Reason['kind']>([
+const NEVER_HELD = new Set<TaskReason['kind']>([
   'yielded',
   'too-late',
   'taken-over',
@@ -117,12 +117,12 @@ function lastHolder(
 ): ClaimEntry | undefined {
   const [last] = others
     .filter(({ row, body }) => row.group === own.row.group && !isGivenUpAs(body, NEVER_HELD))
-    .sort((a, b) => ranTerm(b.body) - ranTerm(a.body));
+    .sort((a, b) => highestTermRun(b.body) - highestTermRun(a.body));
   if (!last || isGivenUpAs(last.body, ENDED)) return undefined;
-  return before && ranTerm(before) > ranTerm(last.body) ? undefined : last;
+  return before && highestTermRun(before) > highestTermRun(last.body) ? undefined : last;
 }
 
-const isGivenUpAs = ({ run, reason }: ClaimBody, kinds: Set<Reason['kind']>): boolean =>
+const isGivenUpAs = ({ run, reason }: ClaimBody, kinds: Set<TaskReason['kind']>): boolean =>
   isReleased({ run }) && reason !== undefined && kinds.has(reason.kind);
 
 const LOST: Partial<Record<ReturnType<typeof hostState>, string>> = {
@@ -135,7 +135,7 @@ function whyLost(state: State, held: ClaimEntry): string {
   const host = held.row.origin;
   const name = hostName(state, host);
   if (isReleased(held.body)) return `${name} released it: ${claimText(state, held.body)}`;
-  if (offerIn(held)?.to === state.self)
+  if (moveOfferIn(held)?.to === state.self)
     return `${hostName(state, state.self)} has less than its share of tasks`;
   if (claimStatus(state, held).counts) {
     if (isDrained(state, host)) return `${name} is drained`;
@@ -148,5 +148,5 @@ function whyLost(state: State, held: ClaimEntry): string {
   const lost = LOST[hostState(state, host)];
   if (lost) return `${name} ${lost}`;
   if (isLastResort(state, held)) return `no agent is managing the task on ${name}`;
-  return isLost(state, held) ? `the task no longer answers on ${name}` : `${name} has restarted`;
+  return isClaimLost(state, held) ? `the task no longer answers on ${name}` : `${name} has restarted`;
 }

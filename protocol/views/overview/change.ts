@@ -1,6 +1,6 @@
 /** Compares two overviews. An entry that has not changed is the same object in both, so nothing is compared twice. */
 import type { ListChange, MeshState, StateChange } from '../../base/contract/state.ts';
-import { byKey, STATE_LISTS } from '../../base/formats/state.ts';
+import { compareByKey, MESH_STATE_LISTS } from '../../base/formats/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 
 interface Entry {
@@ -8,7 +8,7 @@ interface Entry {
 }
 
 /** Sorts the new entries, and keeps the old object of each entry that is the same. Returns the old list if all are. */
-export function renewed<T extends Entry>(
+export function reuseUnchanged<T extends Entry>(
   old: T[],
   fresh: T[],
   isSame: (a: T, b: T) => boolean = sameValue,
@@ -19,13 +19,13 @@ export function renewed<T extends Entry>(
       const known = before.get(entry.key);
       return known && (known === entry || isSame(known, entry)) ? known : entry;
     })
-    .sort(byKey);
+    .sort(compareByKey);
   return list.length === old.length && list.every((entry, at) => entry === old[at]) ? old : list;
 }
 
 /** Returns null if nothing has changed. */
-export function changeBetween(from: MeshState, to: MeshState): StateChange | null {
-  const lists = STATE_LISTS.filter((list) => from[list] !== to[list]);
+export function diffMeshStates(from: MeshState, to: MeshState): StateChange | null {
+  const lists = MESH_STATE_LISTS.filter((list) => from[list] !== to[list]);
   if (lists.length === 0) return null;
   return Object.fromEntries(lists.map((list) => [list, listChange(from[list] ?? [], to[list] ?? [])]));
 }

@@ -7,7 +7,7 @@ const LOAD_STEP_MILLE = 20;
 
 const MEASURED = { heardMsAgo: null, load: null, clockOffsetMs: null, rttMs: null };
 
-export const hasSameFacts = (a: HostInfo, b: HostInfo): boolean =>
+export const isSameExceptMetrics = (a: HostInfo, b: HostInfo): boolean =>
   sameValue({ ...a, ...MEASURED }, { ...b, ...MEASURED });
 
 export function hasSimilarLoad({ load: a }: HostInfo, { load: b }: HostInfo): boolean {

@@ -1,21 +1,21 @@
 /** Keeps the lists of `GET /state` up to date, and computes again only what may have changed. */
 
-import { isAtRest } from '../../auction/placement/rest.ts';
+import { isServiceIdle } from '../../auction/placement/idle.ts';
 import type { HostInfo, TaskInfo, TaskState } from '../../base/contract/api.ts';
-import type { Keyed, MeshState } from '../../base/contract/state.ts';
+import type { WithListKey, MeshState } from '../../base/contract/state.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { viewOf } from '../../membership/verdict/view.ts';
+import { membershipView } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
 import { listAddressHealth } from '../problems/address-health.ts';
 import { listProblems } from '../problems/index.ts';
 import { listDomains } from '../queries/domains.ts';
-import { listFiles } from '../queries/files.ts';
+import { listStoredFiles } from '../queries/files.ts';
 import { listHosts } from '../queries/hosts.ts';
 import { type ServiceReport, serviceReport } from '../queries/services.ts';
 import { listVolumes } from '../queries/volumes.ts';
-import { renewed } from './change.ts';
-import { hasSameFacts, hasSimilarLoad } from './hosts.ts';
+import { reuseUnchanged } from './change.ts';
+import { isSameExceptMetrics, hasSimilarLoad } from './hosts.ts';
 
 /** Values that are compared by identity. While they stay the same, so does what was computed from them. */
 type Marks = readonly unknown[];
@@ -34,7 +34,7 @@ interface Overview {
   readonly services: ReadonlyMap<string, Described>;
 }
 
-export const NO_OVERVIEW: Overview = {
+export const EMPTY_OVERVIEW: Overview = {
   mesh: {
     hosts: [],
     services: [],
@@ -51,58 +51,58 @@ export const NO_OVERVIEW: Overview = {
 
 /** Comparisons of hosts. `facts` ignores measured values, and `loads` their small changes. */
 const GRAINS = {
-  facts: hasSameFacts,
-  loads: (a: HostInfo, b: HostInfo) => hasSameFacts(a, b) && hasSimilarLoad(a, b),
+  facts: isSameExceptMetrics,
+  loads: (a: HostInfo, b: HostInfo) => isSameExceptMetrics(a, b) && hasSimilarLoad(a, b),
   exact: sameValue,
 };
-export type Grain = keyof typeof GRAINS;
+export type HostComparison = keyof typeof GRAINS;
 
 const isSame = (a: Marks, b: Marks): boolean => a.length === b.length && a.every((one, at) => one === b[at]);
 
 const marksOf = (state: State): Marks => [
   state,
   state.table.changes,
-  viewOf(state),
+  membershipView(state),
   state.openSlots.size,
   state.local.engineDown,
   state.commands.readOnly,
 ];
 
 /** A cheap test for changes. Changes of load, and those by time alone, are found only by `nextOverview`. */
-export const hasNews = (state: State, { marks }: Overview): boolean => !isSame(marks, marksOf(state));
+export const isOverviewStale = (state: State, { marks }: Overview): boolean => !isSame(marks, marksOf(state));
 
-export function nextOverview(state: State, last: Overview, grain: Grain): Overview {
+export function nextOverview(state: State, last: Overview, grain: HostComparison): Overview {
   const services = new Map(
     [...state.services].map(([id, service]) => [id, describe(state, service, last.services.get(id))]),
   );
   const all = [...services.values()];
-  const [old, isNew] = [last.mesh, hasNews(state, last)];
+  const [old, isNew] = [last.mesh, isOverviewStale(state, last)];
   const files = (): MeshState['files'] =>
     keyed(
-      [...listFiles(state, 'config'), ...listFiles(state, 'secret')],
+      [...listStoredFiles(state, 'config'), ...listStoredFiles(state, 'secret')],
       ({ kind, name }) => `${kind}/${name}`,
     );
   const mesh: MeshState = {
-    hosts: renewed(old.hosts, keyed(listHosts(state), nameAndId), GRAINS[grain]),
-    services: renewed(
+    hosts: reuseUnchanged(old.hosts, keyed(listHosts(state), nameAndId), GRAINS[grain]),
+    services: reuseUnchanged(
       old.services,
       all.map(({ info }) => info),
     ),
-    tasks: renewed(
+    tasks: reuseUnchanged(
       old.tasks,
       all.flatMap(({ tasks }) => tasks),
     ),
-    volumes: isNew ? renewed(old.volumes, keyed(listVolumes(state), nameOf)) : old.volumes,
-    domains: renewed(old.domains, keyed(listDomains(state), nameOf)),
-    files: isNew ? renewed(old.files, files()) : old.files,
-    troubles: renewed(
+    volumes: isNew ? reuseUnchanged(old.volumes, keyed(listVolumes(state), nameOf)) : old.volumes,
+    domains: reuseUnchanged(old.domains, keyed(listDomains(state), nameOf)),
+    files: isNew ? reuseUnchanged(old.files, files()) : old.files,
+    troubles: reuseUnchanged(
       old.troubles,
       listProblems(
         state,
         all.map(({ report }) => report),
       ),
     ),
-    addresses: renewed(old.addresses ?? [], keyed(listAddressHealth(state), nameOf)),
+    addresses: reuseUnchanged(old.addresses ?? [], keyed(listAddressHealth(state), nameOf)),
   };
   return { mesh, marks: marksOf(state), services };
 }
@@ -113,7 +113,7 @@ function describe(state: State, service: Service, last: Described | undefined): 
   const { table, atRest } = state;
   // The next run of a scheduled job becomes due by time alone.
   const marks =
-    isAtRest(state, service) && !service.schedule
+    isServiceIdle(state, service) && !service.schedule
       ? [atRest.get(service.id), table.servicesChangedAt, table.hostChanges, table.leaseChanges]
       : null;
   if (marks && last?.marks && isSame(marks, last.marks)) return last;
@@ -125,7 +125,7 @@ function describe(state: State, service: Service, last: Described | undefined): 
   return {
     report,
     info: last && sameValue(last.info, entry) ? last.info : entry,
-    tasks: renewed(last?.tasks ?? [], keyed(tasks, placeOf)),
+    tasks: reuseUnchanged(last?.tasks ?? [], keyed(tasks, placeOf)),
     marks: isSettled ? marks : null,
   };
 }
@@ -135,7 +135,7 @@ const nameAndId = ({ name, id }: { name: string; id: string }): string => `${nam
 const placeOf = ({ name, hostId, version }: TaskInfo): string => `${name}/${hostId ?? ''}/${version ?? ''}`;
 
 /** Gives each entry its key. Entries that would share one are numbered. */
-function keyed<T>(entries: readonly T[], keyOf: (entry: T) => string): Keyed<T>[] {
+function keyed<T>(entries: readonly T[], keyOf: (entry: T) => string): WithListKey<T>[] {
   const taken = new Set<string>();
   return entries.map((entry) => {
     let key = keyOf(entry);

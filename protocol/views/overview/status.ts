@@ -1,21 +1,21 @@
 /** Answers "is all well?" for the mesh or for one stack. */
 
 import type { Problem } from '../../base/contract/problems.ts';
-import type { StatusInfo, TrialStatus } from '../../base/contract/status.ts';
+import type { StatusInfo, ReleaseTrialStatus } from '../../base/contract/status.ts';
 import { PROBLEM_KINDS } from '../../base/formats/problem-kinds.ts';
 import type { State } from '../../base/state.ts';
 import { hostState, presentHosts } from '../../membership/verdict/view.ts';
 import { routesOf } from '../../model/services/routes.ts';
-import { usersOf } from '../../model/volumes/of-slot.ts';
+import { volumeUsers } from '../../model/volumes/of-slot.ts';
 import { backupPlans } from '../backups/plans.ts';
 import { listAddressHealth } from '../problems/address-health.ts';
 import { listProblems } from '../problems/index.ts';
-import { type ServiceReport, serviceReport, shutPortsIn } from '../queries/services.ts';
-import { differencesOf } from '../release/differences.ts';
-import { outcomeOf } from '../release/outcome.ts';
+import { type ServiceReport, serviceReport, unopenedPorts } from '../queries/services.ts';
+import { releaseDifferences } from '../release/differences.ts';
+import { releaseOutcomeOf } from '../release/outcome.ts';
 import { listRisks } from '../risks/index.ts';
 
-export function statusOf(state: State, stack?: string): StatusInfo {
+export function overallStatus(state: State, stack?: string): StatusInfo {
   const reports = [...state.services.values()]
     .filter((service) => stack === undefined || service.stack === stack)
     .map((service) => serviceReport(state, service));
@@ -28,7 +28,7 @@ export function statusOf(state: State, stack?: string): StatusInfo {
   const hosts = presentHosts(state);
   const stopped = reports.flatMap(({ info }) => (info.stopped ? info.name : [])).sort();
   const differences = reports.flatMap(({ service, info }) =>
-    info.trialEndsAt ? differencesOf(state, service) : [],
+    info.trialEndsAt ? releaseDifferences(state, service) : [],
   );
   const kept = reports.flatMap(({ info }) => (info.kept ? { service: info.name, parts: info.kept } : []));
   const sum = (key: 'running' | 'desired'): number => reports.reduce((all, { info }) => all + info[key], 0);
@@ -37,7 +37,7 @@ export function statusOf(state: State, stack?: string): StatusInfo {
   const suspects = new Set(fatal.map(({ subject }) => subject.name));
   const hasBadRelease = reports
     .filter((one) => [one.info.name, ...domainNames(one)].some((name) => suspects.has(name)))
-    .some((one) => outcomeOf(state, one).state === 'bad');
+    .some((one) => releaseOutcomeOf(state, one).state === 'bad');
   return {
     isWell: problems.length === 0,
     ...(hasBadRelease && { hasBadRelease }),
@@ -65,14 +65,14 @@ function rankOf({ kind, severity }: Problem): number {
   return severity === 'critical' ? 1 : 2;
 }
 
-function trialOf({ info: { name, update, trialEndsAt } }: ServiceReport): TrialStatus[] {
+function trialOf({ info: { name, update, trialEndsAt } }: ServiceReport): ReleaseTrialStatus[] {
   if (update !== null) return [{ service: name, endsAt: null }];
   return trialEndsAt ? [{ service: name, endsAt: trialEndsAt }] : [];
 }
 
 function concerning(state: State, stack: string, reports: ServiceReport[]): (problem: Problem) => boolean {
   const domains = new Set(reports.flatMap(domainNames));
-  const places = reports.flatMap(({ service, tasks }) => [...tasks, ...shutPortsIn(state, service)]);
+  const places = reports.flatMap(({ service, tasks }) => [...tasks, ...unopenedPorts(state, service)]);
   const hosts = new Set(places.map(({ host }) => host));
   return ({ kind, subject: { type, name } }) => {
     switch (type) {
@@ -83,7 +83,7 @@ function concerning(state: State, stack: string, reports: ServiceReport[]): (pro
       case 'backup':
         return backupPlans(state).some((plan) => plan.name === name && plan.stack === stack);
       case 'volume':
-        return usersOf(state, name).some((service) => service.stack === stack);
+        return volumeUsers(state, name).some((service) => service.stack === stack);
       case 'stack':
       case 'drill':
         return name === stack;

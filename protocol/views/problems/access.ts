@@ -1,22 +1,22 @@
 /** An access rule is missing, can be got round, or is not applied by a proxy. */
 
-import { unconfirmedText } from '../../base/formats/domains.ts';
+import { unconfirmedRuleMessage } from '../../base/formats/domains.ts';
 import {
   accessRuleInfo,
-  consoleGuard,
-  domainGuard,
-  type Guard,
-  guardOf,
+  consoleRuleBinding,
+  domainRuleBinding,
+  type RuleBinding,
+  serviceRuleBinding,
 } from '../../network/domains/access/guards.ts';
-import { concerns, domainAccessRules } from '../../network/domains/access/names.ts';
+import { domainsOverlap, domainAccessRules } from '../../network/domains/access/names.ts';
 import type { Domain } from '../../network/domains/routes.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { type Check, shoal } from './finding.ts';
+import { type ProblemCheck, shoalCommand } from './finding.ts';
 
-const accessFault: Check<Guard | undefined> = (state, guard) => {
+const accessFault: ProblemCheck<RuleBinding | undefined> = (state, guard) => {
   if (!guard) return null;
   const { name, fault, unconfirmed } = accessRuleInfo(state, guard);
-  const common = { kind: 'access', command: shoal('access', 'ls'), done: null } as const;
+  const common = { kind: 'access', command: shoalCommand('access', 'ls'), done: null } as const;
   if (fault !== null)
     return {
       ...common,
@@ -30,20 +30,20 @@ const accessFault: Check<Guard | undefined> = (state, guard) => {
   return {
     ...common,
     severity,
-    text: unconfirmedText({ name, unconfirmed }),
+    text: unconfirmedRuleMessage({ name, unconfirmed }),
     cause: null,
     done: 'each host applies the rule once its agent receives it',
   };
 };
 
-export const serviceAccess: Check<ServiceReport> = (state, { service }) =>
-  accessFault(state, guardOf(state, service));
+export const serviceAccessProblem: ProblemCheck<ServiceReport> = (state, { service }) =>
+  accessFault(state, serviceRuleBinding(state, service));
 
-export const domainAccess: Check<Domain> = (state, { name }) => {
-  const accessRules = domainAccessRules(state).filter(({ domain }) => concerns(domain, name));
-  const found = accessRules.flatMap((accessRule) => accessFault(state, domainGuard(state, accessRule)) ?? []);
+export const domainAccessProblem: ProblemCheck<Domain> = (state, { name }) => {
+  const accessRules = domainAccessRules(state).filter(({ domain }) => domainsOverlap(domain, name));
+  const found = accessRules.flatMap((accessRule) => accessFault(state, domainRuleBinding(state, accessRule)) ?? []);
   return found.find(({ severity }) => severity === 'critical') ?? found[0] ?? null;
 };
 
-export const consoleAccess: Check<Domain> = (state, { consoleRule }) =>
-  consoleRule === undefined ? null : accessFault(state, consoleGuard(state));
+export const consoleAccessProblem: ProblemCheck<Domain> = (state, { consoleRule }) =>
+  consoleRule === undefined ? null : accessFault(state, consoleRuleBinding(state));

@@ -1,31 +1,31 @@
 /** Says what visitors get at each domain and published port, from tasks and counted requests (rule E29). */
 
 import { isAnyJob } from '../../auction/jobs/former-runs.ts';
-import { keepsData } from '../../auction/slots/rollout-rows.ts';
+import { isStateful } from '../../auction/slots/rollout-rows.ts';
 import type { SlotView } from '../../auction/slots/slots.ts';
-import { behindOf, endsOnPurpose, stackMates } from '../../auction/start-order/dependency-down.ts';
+import { withDependencies, exitsOnPurpose, stackMates } from '../../auction/start-order/dependency-down.ts';
 import { viewsOf } from '../../auction/updates/watch.ts';
 import type { Problem } from '../../base/contract/problems.ts';
 import type { PortConfig } from '../../base/contract/spec.ts';
 import type { AddressHealth } from '../../base/contract/status.ts';
-import { subjectId } from '../../base/formats/problem-kinds.ts';
+import { problemSubjectId } from '../../base/formats/problem-kinds.ts';
 import { routeKey } from '../../base/formats/route.ts';
-import { MAX_LISTENING } from '../../base/reasons/reason.ts';
+import { MAX_LISTEN_PORTS } from '../../base/reasons/reason.ts';
 import type { State } from '../../base/state.ts';
 import { hasProxy } from '../../membership/verdict/proxies.ts';
 import { hostBody, hostState, liveHosts } from '../../membership/verdict/view.ts';
 import { portKey } from '../../model/services/published.ts';
 import { isOneOff, type Service } from '../../model/services/read.ts';
 import { certificateOf } from '../../network/domains/documents.ts';
-import { entranceFault } from '../../network/domains/entrances.ts';
+import { entrancesDownFault } from '../../network/domains/entrances.ts';
 import { type Domain, domainsOf, type ServiceRoute } from '../../network/domains/routes.ts';
 import { isSwitchedOff, servedPorts, servedReleases, servingClaims } from '../../network/domains/served.ts';
 import { domainVisitFault } from '../../network/domains/visits.ts';
 import type { ClaimBody } from '../../rows/records/claim.ts';
 import { closedPorts } from '../queries/closed-ports.ts';
-import { probeResults, rejectionOf } from '../queries/probed.ts';
-import { shutPortsIn } from '../queries/services.ts';
-import { alarmsOf } from './requests-fail.ts';
+import { probeResults, domainRejectionMessage } from '../queries/probed.ts';
+import { unopenedPorts } from '../queries/services.ts';
+import { domainAlarms } from './requests-fail.ts';
 
 type Verdict = Pick<AddressHealth, 'health' | 'reason'>;
 
@@ -44,7 +44,7 @@ function whyMissing(state: State, service: Service): string | null {
   const serving = servingClaims(state, service).filter(({ body }) => !body.finished);
   if (serving.some(({ row }) => hostState(state, row.origin) === 'alive')) return null;
   if (serving.length > 0) return `${service.name} runs only on hosts that are not responding`;
-  const lacksTask = (view: SlotView): boolean => !endsOnPurpose(view) || Boolean(view.holder?.body.exitCode);
+  const lacksTask = (view: SlotView): boolean => !exitsOnPurpose(view) || Boolean(view.holder?.body.exitCode);
   return viewsOf(state, service).some(lacksTask) ? `${service.name} has no healthy task` : null;
 }
 
@@ -54,11 +54,11 @@ function whyMissing(state: State, service: Service): string | null {
  */
 function neededServices(state: State, service: Service): Service[] {
   const stack = stackMates(state, service);
-  const declared = behindOf(service, stack);
+  const declared = withDependencies(service, stack);
   function mayBeNeeded(one: Service): boolean {
     if (declared.has(one)) return true;
-    if (isSwitchedOff(one)) return keepsData(state, one) && one.dependsOn.length === 0;
-    return !behindOf(one, stack).has(service);
+    if (isSwitchedOff(one)) return isStateful(state, one) && one.dependsOn.length === 0;
+    return !withDependencies(one, stack).has(service);
   }
   return stack.filter((one) => runsAlways(state, one) && mayBeNeeded(one));
 }
@@ -78,7 +78,7 @@ const tasksInService = (state: State, { id }: Service) => state.zone.services.ge
 
 function mayListen({ listening, isNotListening }: ClaimBody, port: number): boolean {
   if (!listening) return !isNotListening;
-  return listening.includes(port) || listening.length >= MAX_LISTENING;
+  return listening.includes(port) || listening.length >= MAX_LISTEN_PORTS;
 }
 
 function judgePort(state: State, service: Service, port: PortConfig, ofService: Verdict): Verdict {
@@ -91,7 +91,7 @@ function judgePort(state: State, service: Service, port: PortConfig, ofService: 
   const isOpen = (target: number) =>
     claims.length === 0 || claims.some(({ body }) => mayListen(body, target));
   if (!targets.some(({ target }) => isOpen(target))) return unreached(service);
-  const shut = shutPortsIn(state, service).filter(({ line }) => line.startsWith(`port ${portKey(port)} `));
+  const shut = unopenedPorts(state, service).filter(({ line }) => line.startsWith(`port ${portKey(port)} `));
   return shut.length < liveHosts(state).length ? ofService : down('no host can open it');
 }
 
@@ -102,12 +102,12 @@ function judgeRoute(state: State, domain: Domain, route: ServiceRoute, ofService
   const closed = closedPorts(state, service).filter((one) => routeKey(one.route) === routeKey(route));
   if (!isServed || listening.length <= closed.length) return unreached(service);
   const proxies = liveHosts(state).filter((host) => hasProxy(state, host));
-  if (proxies.length === 0 || entranceFault(state)) return down('no live host takes visitors');
+  if (proxies.length === 0 || entrancesDownFault(state)) return down('no live host takes visitors');
 
   const hasExcusedFailures = proxies.some((host) => hostBody(state, host)?.excusedDomains?.includes(name));
-  if (alarmsOf(state, domain).length > 0 || (ofService.reason && hasExcusedFailures))
+  if (domainAlarms(state, domain).length > 0 || (ofService.reason && hasExcusedFailures))
     return failing(`most requests get an error${ofService.reason ? `, and ${ofService.reason}` : ''}`);
-  if (rejectionOf(state, domain) ?? domainVisitFault(state, name))
+  if (domainRejectionMessage(state, domain) ?? domainVisitFault(state, name))
     return failing('a test request has failed');
   if (ofService.reason) return ofService;
 
@@ -152,7 +152,7 @@ export function listAddressHealth(state: State, services = [...state.services.va
 /** Gives each problem of a service the domains and ports of its stack. */
 export function withAddressHealth(state: State, problems: Problem[]): Problem[] {
   const stacks = problems.map((problem) => {
-    const service = problem.subject.type === 'service' && state.services.get(subjectId(problem));
+    const service = problem.subject.type === 'service' && state.services.get(problemSubjectId(problem));
     return service ? stackMates(state, service) : [];
   });
   if (stacks.every(({ length }) => length === 0)) return problems;

@@ -1,34 +1,34 @@
 /** Data in an anonymous volume is not where its owner expects it (rule D19). */
 
-import { askedVolumes } from '../../auction/standby/sets.ts';
+import { volumesWantingStandby } from '../../auction/standby/sets.ts';
 import type { State } from '../../base/state.ts';
 import { manualFix } from '../../base/words/fixes.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
-import { hostOfCopy } from '../../model/volumes/advice.ts';
-import { anonymousFor, hasFiles, isGivenUp } from '../../model/volumes/anonymous.ts';
-import { sourcesOf } from '../../model/volumes/of-slot.ts';
+import { hostArgForCopy } from '../../model/volumes/advice.ts';
+import { inheritedVolumes, hasFiles, isAnonymousGivenUp } from '../../model/volumes/anonymous.ts';
+import { volumeSources } from '../../model/volumes/of-slot.ts';
 import { isLostHost } from '../../model/volumes/standbys.ts';
-import { contentsOf } from '../backups/contents.ts';
+import { backupContents } from '../backups/contents.ts';
 import { backupPlans, servicesOfPlan } from '../backups/plans.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { type Check, shoal } from './finding.ts';
+import { type ProblemCheck, shoalCommand } from './finding.ts';
 
 const anonymousIn = (state: State, { slots }: Service) =>
-  state.table.unnamedBySlot.size === 0 ? [] : slots.flatMap((slot) => anonymousFor(state, slot));
+  state.table.unnamedBySlot.size === 0 ? [] : slots.flatMap((slot) => inheritedVolumes(state, slot));
 
 /** A task has started with an empty anonymous volume, since its data is on a lost host. The problem lasts until that host is back, or an operator gives its volume up. */
-export const beganEmpty: Check<ServiceReport> = (state, { service }) => {
+export const beganEmptyProblem: ProblemCheck<ServiceReport> = (state, { service }) => {
   const all = anonymousIn(state, service);
   const lost = all.find(
     (one) =>
       isLostHost(state, one.host) &&
       one.holds !== 'nothing' &&
-      !isGivenUp(state, one) &&
+      !isAnonymousGivenUp(state, one) &&
       all.some(({ slot, path, host }) => slot === one.slot && path === one.path && !isLostHost(state, host)),
   );
   if (!lost) return null;
-  const forget = shoal('volume', 'forget', lost.volume, '--host', hostOfCopy(state, lost.volume, lost.host));
+  const forget = shoalCommand('volume', 'forget', lost.volume, '--host', hostArgForCopy(state, lost.volume, lost.host));
   return {
     kind: 'began-empty',
     severity: 'warning',
@@ -39,7 +39,7 @@ export const beganEmpty: Check<ServiceReport> = (state, { service }) => {
       manualFix(`bring ${hostName(state, lost.host)} back`),
       { command: forget, does: 'gives that volume up', loses: `the earlier files of ${lost.path}` },
     ],
-    command: shoal('volume', 'ls'),
+    command: shoalCommand('volume', 'ls'),
   };
 };
 
@@ -47,11 +47,11 @@ export const beganEmpty: Check<ServiceReport> = (state, { service }) => {
 function savedVolume(state: State, service: Service): string | undefined {
   const saved = backupPlans(state)
     .filter((plan) => servicesOfPlan(state, plan).includes(service))
-    .flatMap((plan) => contentsOf(state, plan).volumes.map(({ name }) => name));
-  return askedVolumes(state, service)[0] ?? sourcesOf(service.spec).find((source) => saved.includes(source));
+    .flatMap((plan) => backupContents(state, plan).volumes.map(({ name }) => name));
+  return volumesWantingStandby(state, service)[0] ?? volumeSources(service.spec).find((source) => saved.includes(source));
 }
 
-export const unsavedData: Check<ServiceReport> = (state, { service }) => {
+export const unsavedDataProblem: ProblemCheck<ServiceReport> = (state, { service }) => {
   const found = anonymousIn(state, service).find((one) => hasFiles(one) && !isLostHost(state, one.host));
   const saved = found && savedVolume(state, service);
   if (!found || saved === undefined) return null;
@@ -61,6 +61,6 @@ export const unsavedData: Check<ServiceReport> = (state, { service }) => {
     text: `${found.task} keeps data in ${found.path}, which no standby or backup covers`,
     cause: `that path is an anonymous volume, and not part of ${saved}`,
     done: `shoal copies only named volumes, and these files are in ${found.volume}`,
-    command: shoal('volume', 'ls'),
+    command: shoalCommand('volume', 'ls'),
   };
 };

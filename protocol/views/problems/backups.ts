@@ -1,19 +1,19 @@
 /** The last good backup of a stack or volume is too old (rule G4), its new settings do not work (rule U10), or its repository keeps growing. */
 
 import { isoText } from '../../base/time.ts';
-import { whyHeld } from '../../model/objects/mesh-backup.ts';
+import { whyBackupsPaused } from '../../model/objects/mesh-backup.ts';
 import type { BackupPlan } from '../backups/plans.ts';
-import { backupStanding } from '../backups/standing.ts';
-import { trialOf } from '../backups/trial.ts';
-import { type Check, shoal } from './finding.ts';
+import { backupStatus } from '../backups/status.ts';
+import { repositoryTestStatus } from '../backups/repository-test.ts';
+import { type ProblemCheck, shoalCommand } from './finding.ts';
 
 /** Another backup into the same repository may hold its lock once or twice. */
 const WARNINGS = 3;
 
-export const backupProblem: Check<BackupPlan> = (state, plan) => {
-  const { memory, error, isRunning, isLate } = backupStanding(state, plan);
-  const common = { severity: 'warning', command: shoal('backups', 'ls', plan.name) } as const;
-  const held = whyHeld(state, plan.settings.to);
+export const backupProblem: ProblemCheck<BackupPlan> = (state, plan) => {
+  const { memory, error, isRunning, isLate } = backupStatus(state, plan);
+  const common = { severity: 'warning', command: shoalCommand('backups', 'ls', plan.name) } as const;
+  const held = whyBackupsPaused(state, plan.settings.to);
   if (isLate && held !== null)
     return {
       ...common,
@@ -32,7 +32,7 @@ export const backupProblem: Check<BackupPlan> = (state, plan) => {
       cause: error ?? (isRunning ? 'the backup is still running' : null),
       done: memory ? 'shoal keeps trying' : 'no operator host has started it',
     };
-  const trial = trialOf(state, plan);
+  const trial = repositoryTestStatus(state, plan);
   if (trial.error !== null)
     return {
       ...common,

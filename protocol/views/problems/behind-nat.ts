@@ -2,20 +2,20 @@
 
 import { SITE_LABEL } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
-import { fewOf } from '../../base/text/few-of.ts';
-import { shellWord } from '../../base/text/shell-word.ts';
+import { shortList } from '../../base/text/few-of.ts';
+import { shellQuote } from '../../base/text/shell-word.ts';
 import { manualFix } from '../../base/words/fixes.ts';
 import {
-  callBackAdvice,
+  unreachableHostAdvice,
   hostsOutOfReach,
-  ONE_SITE_TEXT,
-  siteBehindNat,
+  ONE_NAT_SITE_MESSAGE,
+  suggestedNatSite,
 } from '../../membership/verdict/behind-nat.ts';
 import { siteOf } from '../../membership/verdict/sites.ts';
-import { hostBody, hostName, hostState, hostWord, sortedNames } from '../../membership/verdict/view.ts';
-import { type Check, shoal } from './finding.ts';
+import { hostBody, hostName, hostState, hostArgument, sortedNames } from '../../membership/verdict/view.ts';
+import { type ProblemCheck, shoalCommand } from './finding.ts';
 
-export const noCallBack: Check<HostId> = (state, host) => {
+export const noCallBackProblem: ProblemCheck<HostId> = (state, host) => {
   if (!hostBody(state, host)?.noCallBack || hostState(state, host) !== 'alive') return null;
   return {
     kind: 'behind-nat',
@@ -23,30 +23,30 @@ export const noCallBack: Check<HostId> = (state, host) => {
     text: `other hosts cannot connect to ${hostName(state, host)}`,
     cause: null,
     done: null,
-    fixes: [manualFix(callBackAdvice(state, host))],
-    command: shoal('doctor', '--network'),
+    fixes: [manualFix(unreachableHostAdvice(state, host))],
+    command: shoalCommand('doctor', '--network'),
   };
 };
 
 /** Two sites are both behind NAT. Only one of them is reported, so that the advice for all hosts leads to the same site. */
-export const secondSite: Check<HostId> = (state, host) => {
+export const secondNatSiteProblem: ProblemCheck<HostId> = (state, host) => {
   const others = hostsOutOfReach(state, host);
   if (others.length === 0) return null;
-  const site = siteBehindNat(state);
-  if (site === shellWord(siteOf(state, host))) return null;
+  const site = suggestedNatSite(state);
+  if (site === shellQuote(siteOf(state, host))) return null;
   return {
     kind: 'behind-nat',
     severity: 'warning',
-    text: `${hostName(state, host)} is at another site than ${fewOf(sortedNames(state, others))}, and neither side has a public address`,
-    cause: ONE_SITE_TEXT,
+    text: `${hostName(state, host)} is at another site than ${shortList(sortedNames(state, others))}, and neither side has a public address`,
+    cause: ONE_NAT_SITE_MESSAGE,
     done: null,
     fixes: [
       {
-        command: `shoal host label ${hostWord(state, host)} ${SITE_LABEL}=${site}`,
+        command: `shoal host label ${hostArgument(state, host)} ${SITE_LABEL}=${site}`,
         does: 'puts them at one site, which is right if they are on one network',
         loses: null,
       },
     ],
-    command: shoal('hosts'),
+    command: shoalCommand('hosts'),
   };
 };

@@ -2,33 +2,33 @@
 
 import { integer, list, nullable, object, text } from '../../base/wire/shape.ts';
 import type { Service } from '../../model/services/read.ts';
-import { type Remembered, readDuty } from '../../rows/records/duty.ts';
+import { type DutyMemorySpec, readDuty } from '../../rows/records/duty.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { type Check, shoal } from './finding.ts';
-import { MESH } from './targets.ts';
+import { type ProblemCheck, shoalCommand } from './finding.ts';
+import { MESH_SUBJECT } from './targets.ts';
 
-export const MAX_UNMET = 50;
-export const UNMET_LENGTH = 400;
+export const MAX_UNMET_DEMANDS = 50;
+export const MAX_UNMET_TEXT_LENGTH = 400;
 
 /** `service`: its id; `why`: what the hosts lack, or null if the service is at its `max` */
 const unmet = object({
   service: text(80),
   count: integer(),
   max: integer(),
-  why: nullable(text(UNMET_LENGTH)),
+  why: nullable(text(MAX_UNMET_TEXT_LENGTH)),
 });
-export type Unmet = ReturnType<typeof unmet>;
+export type UnmetDemand = ReturnType<typeof unmet>;
 
-export const UNMET_DEMAND: Remembered<Unmet[]> = { type: 'autoscale', shape: list(unmet, MAX_UNMET) };
+export const AUTOSCALE_MEMORY: DutyMemorySpec<UnmetDemand[]> = { type: 'autoscale', shape: list(unmet, MAX_UNMET_DEMANDS) };
 
 /** An entry applies only while the service has the count and the maximum that it was recorded for. */
-export const unmetAmong = (all: readonly Unmet[], { id, autoscale }: Service): Unmet | undefined =>
+export const findUnmetDemand = (all: readonly UnmetDemand[], { id, autoscale }: Service): UnmetDemand | undefined =>
   all.find(
     ({ service, count, max }) => service === id && count === autoscale?.count && max === autoscale.max,
   );
 
-export const cannotGrow: Check<ServiceReport> = ({ table }, { service }) => {
-  const found = service.autoscale && unmetAmong(readDuty(table, UNMET_DEMAND, MESH)?.memory ?? [], service);
+export const cannotGrowProblem: ProblemCheck<ServiceReport> = ({ table }, { service }) => {
+  const found = service.autoscale && findUnmetDemand(readDuty(table, AUTOSCALE_MEMORY, MESH_SUBJECT)?.memory ?? [], service);
   if (!found) return null;
   const replicas = found.count === 1 ? 'its replica is' : `its ${found.count} replicas are`;
   return {
@@ -37,6 +37,6 @@ export const cannotGrow: Check<ServiceReport> = ({ table }, { service }) => {
     text: `${service.name} needs ${found.why === null ? 'a higher max under autoscale' : 'another host'}: ${replicas} too busy`,
     cause: found.why ?? `max is ${found.max}`,
     done: null,
-    command: shoal('top', service.name),
+    command: shoalCommand('top', service.name),
   };
 };

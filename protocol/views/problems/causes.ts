@@ -1,21 +1,21 @@
 /** Finds the problem that has brought another one about (rule U5). Each problem looks only at what its subject needs. */
 
-import { awaitedDatabase } from '../../auction/candidates/anonymous-home.ts';
-import { awaitedInSlot } from '../../auction/slots/dependencies.ts';
-import { publishedClaim } from '../../auction/slots/slots.ts';
-import { unmetOf } from '../../auction/start-order/awaited.ts';
+import { pinningDatabase } from '../../auction/candidates/anonymous-home.ts';
+import { slotWaitsFor } from '../../auction/slots/dependencies.ts';
+import { servingClaim } from '../../auction/slots/slots.ts';
+import { unmetDependency } from '../../auction/start-order/awaited.ts';
 import type { Problem } from '../../base/contract/problems.ts';
-import { roleOf, subjectId } from '../../base/formats/problem-kinds.ts';
+import { causalRoleOf, problemSubjectId } from '../../base/formats/problem-kinds.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { idOfName } from '../../model/services/read.ts';
-import { homesElsewhere } from '../../model/volumes/home.ts';
+import { serviceIdOf } from '../../model/services/read.ts';
+import { homesOnOtherHosts } from '../../model/volumes/home.ts';
 import { type Domain, domainsOf } from '../../network/domains/routes.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { routeFaults } from '../queries/domains.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { failingPathOf } from '../trial/failing-path.ts';
-import { isOfStart } from './failing-starts.ts';
+import { isStartFailure } from './failing-starts.ts';
 
 interface Look {
   state: State;
@@ -34,10 +34,10 @@ const ofTopics = ({ problems }: Look, id: string | undefined, ...topics: string[
   topics.flatMap((topic) => problems.get(`${topic}:${id}`) ?? []);
 
 const ofAwaited = (look: Look, awaited: { service: string } | null): Causes =>
-  awaited ? ofTopics(look, idOfName(look.state.table, awaited.service), 'tasks', 'update', 'listening') : [];
+  awaited ? ofTopics(look, serviceIdOf(look.state.table, awaited.service), 'tasks', 'update', 'listening') : [];
 
 const slotsDown = ({ state }: Look, { slots }: ServiceReport): Slot[] =>
-  [...slots].filter((slot) => !publishedClaim(state, slot));
+  [...slots].filter((slot) => !servingClaim(state, slot));
 
 function lostHosts(look: Look, report: ServiceReport): Causes {
   const { state } = look;
@@ -47,8 +47,8 @@ function lostHosts(look: Look, report: ServiceReport): Causes {
     // The claims of a dead host stay, but they do not explain why the task fails elsewhere.
     const failsElsewhere = claims.some(({ row, body }) => body.lastFailure && !lossesOf(row.origin)[0]);
     const holders = failsElsewhere ? [] : claims.map(({ row }) => row.origin);
-    const homes = homesElsewhere(state, report.service, slot, '');
-    return homes.concat(awaitedDatabase(state, slot)?.host ?? [], holders).flatMap(lossesOf);
+    const homes = homesOnOtherHosts(state, report.service, slot, '');
+    return homes.concat(pinningDatabase(state, slot)?.host ?? [], holders).flatMap(lossesOf);
   });
 }
 
@@ -56,12 +56,12 @@ function lostHosts(look: Look, report: ServiceReport): Causes {
 function dependenciesDown(look: Look, report: ServiceReport): Causes {
   const { table } = look.state;
   const claims = slotsDown(look, report).flatMap((slot) => entriesOf(table, 'claim', slot));
-  if (claims.some(({ body }) => body.lastFailure && isOfStart(body.lastFailure))) return [];
+  if (claims.some(({ body }) => body.lastFailure && isStartFailure(body.lastFailure))) return [];
   return report.service.dependsOn
     .filter(({ required, condition }) => required && condition !== 'service_completed_successfully')
-    .flatMap(({ service }) => ofTopics(look, idOfName(table, service), 'tasks'))
+    .flatMap(({ service }) => ofTopics(look, serviceIdOf(table, service), 'tasks'))
     .filter((problem) => {
-      const tasks = look.reports.get(subjectId(problem))?.tasks ?? [];
+      const tasks = look.reports.get(problemSubjectId(problem))?.tasks ?? [];
       // A crash loop is critical only between two starts.
       const isLooping = problem.kind === 'crashing' && tasks.every(({ restarts }) => restarts);
       return isLooping || problem.severity === 'critical' || tasks.every(({ state }) => state !== 'running');
@@ -71,7 +71,7 @@ function dependenciesDown(look: Look, report: ServiceReport): Causes {
 /** Lists what an update waits for. If there is nothing, the update has failed by itself. */
 function obstacles(look: Look, report: ServiceReport): Causes {
   const { service, info } = report;
-  if (service.next?.spec) return ofAwaited(look, unmetOf(look.state, service.next));
+  if (service.next?.spec) return ofAwaited(look, unmetDependency(look.state, service.next));
   const down = (info.heldBackBy ?? []).filter(({ isDown }) => isDown);
   if (down.length > 0) return down.flatMap(({ serviceId }) => ofTopics(look, serviceId, 'tasks'));
   return info.update === 'paused' ? [] : lostHosts(look, report);
@@ -79,12 +79,12 @@ function obstacles(look: Look, report: ServiceReport): Causes {
 
 function causesForService(look: Look, problem: Problem, report: ServiceReport): Causes {
   const { service } = report;
-  if (roleOf(problem) === 'update') return obstacles(look, report);
+  if (causalRoleOf(problem) === 'update') return obstacles(look, report);
   const update = ofTopics(look, service.id, 'update').filter(() => obstacles(look, report).length === 0);
-  if (roleOf(problem) !== 'effect')
+  if (causalRoleOf(problem) !== 'effect')
     return [...update, ...dependenciesDown(look, report), ...ofTopics(look, service.id, 'tasks')];
   if (problem.kind === 'waits-for-data') return lostHosts(look, report);
-  const awaited = slotsDown(look, report).map((slot) => awaitedInSlot(look.state, service, slot));
+  const awaited = slotsDown(look, report).map((slot) => slotWaitsFor(look.state, service, slot));
   const hasStarted = report.tasks.some(({ containerId, restarts }) => containerId || restarts);
   return [
     ...awaited.flatMap((one) => ofAwaited(look, one)),
@@ -109,7 +109,7 @@ function causesForDomain(look: Look, { kind }: Problem, { name, routes }: Domain
 }
 
 function directCause(look: Look, problem: Problem): Problem | undefined {
-  const id = subjectId(problem);
+  const id = problemSubjectId(problem);
   const report = look.reports.get(id);
   // The other problems of a domain are about DNS, firewalls and certificates.
   const domain = problem.key === `routes:${id}` && look.domains.get(id);
@@ -121,10 +121,10 @@ function directCause(look: Look, problem: Problem): Problem | undefined {
 
 /** Sets `causedBy` to the first problem of each chain of causes. */
 export function withCauses(state: State, problems: Problem[], reports: readonly ServiceReport[]): Problem[] {
-  const related = problems.filter((problem) => roleOf(problem) !== 'alone');
+  const related = problems.filter((problem) => causalRoleOf(problem) !== 'alone');
   if (related.length < 2) return problems;
   const domainOf = (problem: Problem) =>
-    failingPathOf(state, state.services.get(subjectId(problem))!)?.domain;
+    failingPathOf(state, state.services.get(problemSubjectId(problem))!)?.domain;
   const paths = related.filter(({ kind }) => kind === 'path-fails');
   const look: Look = {
     state,

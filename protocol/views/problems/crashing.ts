@@ -1,29 +1,29 @@
 /** A service keeps crashing. The problem lasts while its tasks run between two crashes (rules C59, C60). */
 
 import type { ServiceReport } from '../queries/services.ts';
-import { crashesOf } from '../trial/crashes.ts';
+import { repeatedCrashes } from '../trial/crashes.ts';
 import { versionText } from '../trial/info.ts';
-import { type Check, endsBy, severityOf, shoal } from './finding.ts';
-import { releaseFixes } from './way-back.ts';
+import { type ProblemCheck, alertEndText, severityOf, shoalCommand } from './finding.ts';
+import { failingReleaseFixes } from './rollback-offer.ts';
 
 /** One rule finds both kinds. They differ only in how long the last container had run. */
 const ofKind =
-  (kind: 'crashing' | 'slow-crashes'): Check<ServiceReport> =>
+  (kind: 'crashing' | 'slow-crashes'): ProblemCheck<ServiceReport> =>
   (state, { service, info }) => {
-    const crashes = crashesOf(state, service);
+    const crashes = repeatedCrashes(state, service);
     if (!crashes || crashes.isSlow !== (kind === 'slow-crashes')) return null;
     const subject = crashes.isOfRelease ? `${versionText(state, service)} of ${info.name}` : info.name;
-    const retries = `shoal starts its tasks again each time; ${endsBy(crashes.until)}`;
+    const retries = `shoal starts its tasks again each time; ${alertEndText(crashes.until)}`;
     return {
       kind,
       severity: crashes.isSlow ? 'warning' : severityOf(info),
       text: `${subject} keeps crashing`,
       cause: crashes.last.text,
       done: retries,
-      ...releaseFixes(state, service),
-      command: shoal('logs', '--previous', info.name),
+      ...failingReleaseFixes(state, service),
+      command: shoalCommand('logs', '--previous', info.name),
     };
   };
 
-export const crashing = ofKind('crashing');
-export const slowCrashes = ofKind('slow-crashes');
+export const crashingProblem = ofKind('crashing');
+export const slowCrashesProblem = ofKind('slow-crashes');

@@ -1,74 +1,74 @@
 /** Lists the fixes for data that is out of reach: waiting first, then the newest data, and an empty volume last (rules D20, U16). */
 
-import { awaitedDatabase } from '../../auction/candidates/anonymous-home.ts';
+import { pinningDatabase } from '../../auction/candidates/anonymous-home.ts';
 import type { Fix } from '../../base/contract/problems.ts';
-import type { Recovery } from '../../base/contract/volume-info.ts';
+import type { RecoveryOption } from '../../base/contract/volume-info.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { fewOf } from '../../base/text/few-of.ts';
+import { shortList } from '../../base/text/few-of.ts';
 import { fixText, manualFix } from '../../base/words/fixes.ts';
-import { isOffered, secondText } from '../../base/words/volume-info.ts';
+import { isRecoveryOffered, formatUtc } from '../../base/words/volume-info.ts';
 import { expectedShutdown } from '../../membership/verdict/shutdown.ts';
-import { hostName, hostWord, isDrained, liveHosts } from '../../membership/verdict/view.ts';
+import { hostName, hostArgument, isDrained, liveHosts } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
-import { volumesGivenUpOn } from '../../model/volumes/abandoned.ts';
+import { volumesAbandonedOn } from '../../model/volumes/abandoned.ts';
 import {
-  forgetEffect,
-  heldBackText,
-  hostOfCopy,
-  isOut,
+  forgetVolumeEffect,
+  blockedRecoveryText,
+  hostArgForCopy,
+  isHostGone,
   rejoinedAs,
-  rejoinFix,
+  rejoinedHostFix,
 } from '../../model/volumes/advice.ts';
-import { homeOf, homesElsewhere } from '../../model/volumes/home.ts';
-import { isOnEachHost, namesOfVolumes } from '../../model/volumes/known.ts';
-import { lostOn } from '../../model/volumes/lost.ts';
+import { volumeHome, homesOnOtherHosts } from '../../model/volumes/home.ts';
+import { isOnEachHost, knownVolumeNames } from '../../model/volumes/known.ts';
+import { lostHostName } from '../../model/volumes/lost.ts';
 import { hasLostHome, recoveriesOf } from '../../model/volumes/recoveries.ts';
 import {
   bestStandby,
   isFailoverDue,
   isLostHost,
-  lossText,
+  lostWritesText,
   standbysOf,
 } from '../../model/volumes/standbys.ts';
-import { type Fixes, shoal } from './finding.ts';
+import { type NonEmptyFixes, shoalCommand } from './finding.ts';
 
 /** `notes`: what shoal does by itself, and why there is no better fix */
 interface Advice {
-  fixes: Fixes;
+  fixes: NonEmptyFixes;
   notes: string[];
 }
 
 /** Lists the hosts whose data a task needs. The empty host id matches no host, so none is left out. */
-export const homesOfTask = (state: State, service: Service, slot: Slot): HostId[] =>
-  homesElsewhere(state, service, slot, '').concat(awaitedDatabase(state, slot)?.host ?? []);
+export const dataHostsOfTask = (state: State, service: Service, slot: Slot): HostId[] =>
+  homesOnOtherHosts(state, service, slot, '').concat(pinningDatabase(state, slot)?.host ?? []);
 
-export function returnFix(state: State, host: HostId, name = hostName(state, host)): Fix {
-  const givenUp = volumesGivenUpOn(state, host);
+export function bringHostBackFix(state: State, host: HostId, name = hostName(state, host)): Fix {
+  const givenUp = volumesAbandonedOn(state, host);
   const effect =
-    givenUp.length === 0 ? 'and lose nothing' : `but its latest writes to ${fewOf(givenUp, 3)} stay given up`;
+    givenUp.length === 0 ? 'and lose nothing' : `but its latest writes to ${shortList(givenUp, 3)} stay given up`;
   return manualFix(`bring ${name} back or wait for it, ${effect}`);
 }
 
 /** One command may bring back several volumes, so the oldest of them says what it loses. */
-function lossOf(state: State, volume: string, { kind, host, command }: Recovery): string | null {
-  const volumes = namesOfVolumes(state).filter((one) => one === volume || hasLostHome(state, one));
+function lossOf(state: State, volume: string, { kind, host, command }: RecoveryOption): string | null {
+  const volumes = knownVolumeNames(state).filter((one) => one === volume || hasLostHome(state, one));
   const covered = volumes.flatMap((name) =>
     recoveriesOf(state, name).flatMap((one) => (one.command === command ? { ...one, name } : [])),
   );
   if (kind !== 'standby') {
     const until = Math.min(...covered.flatMap((one) => one.until ?? []));
-    return `all writes since ${Number.isFinite(until) ? secondText(until) : 'that backup'}`;
+    return `all writes since ${Number.isFinite(until) ? formatUtc(until) : 'that backup'}`;
   }
   const standbys = covered.flatMap(({ name }) => standbysOf(state, name).filter((one) => one.host === host));
   const lostMs = Math.max(...standbys.map((one) => one.lostMs));
   if (lostMs === 0) return null;
   const later = hasLostHome(state, volume) ? ', and any later ones if it is still running' : '';
-  return lossText(state, volume, lostMs) + later;
+  return lostWritesText(state, volume, lostMs) + later;
 }
 
-function recoveryFix(state: State, volume: string, recovery: Recovery): Fix {
+function recoveryFix(state: State, volume: string, recovery: RecoveryOption): Fix {
   const { kind, until, isRejected, command, request } = recovery;
   const host = hostName(state, recovery.host ?? '');
   const does = {
@@ -87,7 +87,7 @@ function recoveryFix(state: State, volume: string, recovery: Recovery): Fix {
 export function failoverFixes(state: State, volume: string): Fix[] {
   const best = bestStandby(state, volume);
   return recoveriesOf(state, volume)
-    .filter((one) => one.kind === 'standby' && one.host === best?.host && isOffered(one))
+    .filter((one) => one.kind === 'standby' && one.host === best?.host && isRecoveryOffered(one))
     .map((one) => recoveryFix(state, volume, one));
 }
 
@@ -104,26 +104,26 @@ function standbyNotes(state: State, volume: string): string[] {
 }
 
 function emptyFix(state: State, volume: string, lost?: HostId): Fix {
-  const flags = lost === undefined ? [] : ['--host', hostOfCopy(state, volume, lost)];
-  const command = shoal('volume', 'forget', volume, ...flags);
-  if (lost !== undefined) return { command, ...forgetEffect(state, volume, lost) };
+  const flags = lost === undefined ? [] : ['--host', hostArgForCopy(state, volume, lost)];
+  const command = shoalCommand('volume', 'forget', volume, ...flags);
+  if (lost !== undefined) return { command, ...forgetVolumeEffect(state, volume, lost) };
   return { command, does: 'lets its task start empty', loses: `all data of ${volume}` };
 }
 
 function ownBackupFix(state: State, volume: string): Fix {
   const each = isOnEachHost(state, volume) ? ' on each host that had data' : '';
-  const help = shoal('help', 'volume', 'restore');
+  const help = shoalCommand('help', 'volume', 'restore');
   return manualFix(`if you have your own backup of ${volume}, restore it${each}: \`${help}\` explains how`);
 }
 
 /** Returns the fix that brings the data in use back, which loses nothing. Null: its host is out of the mesh. */
 function homeFix(state: State, volume: string, home: HostId): Fix | null {
-  if (isOut(state, home)) return rejoinFix(state, volume, home);
-  if (!liveHosts(state).includes(home)) return returnFix(state, home);
+  if (isHostGone(state, home)) return rejoinedHostFix(state, volume, home);
+  if (!liveHosts(state).includes(home)) return bringHostBackFix(state, home);
   if (!isDrained(state, home))
     return manualFix(`bring the files of ${volume} back on ${hostName(state, home)}`);
   return {
-    command: `shoal host activate ${hostWord(state, home)}`,
+    command: `shoal host activate ${hostArgument(state, home)}`,
     does: `lets ${hostName(state, home)} run tasks again`,
     loses: null,
     request: {
@@ -148,19 +148,19 @@ export function anonymousAdvice(state: State, volume: string, home: HostId): Adv
   return { fixes: [again, ...empty], notes: [uselessText(state, home)] };
 }
 
-export function volumeAdvice(state: State, volume: string): Advice {
-  const home = homeOf(state, volume);
-  if (home === null || lostOn(state, volume) !== null)
+export function recoveryAdvice(state: State, volume: string): Advice {
+  const home = volumeHome(state, volume);
+  if (home === null || lostHostName(state, volume) !== null)
     return { fixes: [ownBackupFix(state, volume), emptyFix(state, volume)], notes: [] };
   const back = homeFix(state, volume, home);
   const all = recoveriesOf(state, volume);
   const dated = all.filter(({ until }) => until !== null);
   const newest = dated.find(({ isRejected }) => !isRejected);
-  const notes = [...standbyNotes(state, volume), ...(newest?.obstacle ? [heldBackText(state, newest)] : [])];
+  const notes = [...standbyNotes(state, volume), ...(newest?.obstacle ? [blockedRecoveryText(state, newest)] : [])];
   // Only a standby can take over from a host that is not lost, and a reboot is no reason to go back to older data.
-  if (back && (!hasLostHome(state, volume) || (expectedShutdown(state, home) && !isOut(state, home))))
+  if (back && (!hasLostHome(state, volume) || (expectedShutdown(state, home) && !isHostGone(state, home))))
     return { fixes: [back, ...failoverFixes(state, volume)], notes };
-  const offered = dated.filter(isOffered).slice(0, 2);
+  const offered = dated.filter(isRecoveryOffered).slice(0, 2);
   const lastResort = all.filter(({ obstacle }) => obstacle === null).slice(0, 1);
   const offers = (offered.length > 0 ? offered : lastResort).map((one) => recoveryFix(state, volume, one));
   if (offered.length === 0) notes.push(`shoal knows of no usable copy of ${volume}`);

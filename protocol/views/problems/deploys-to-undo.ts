@@ -2,22 +2,22 @@
 
 import { viewsOf } from '../../auction/updates/watch.ts';
 import type { State } from '../../base/state.ts';
-import { read } from '../../model/objects/store.ts';
-import { type StoredDeploy, stackDeploys } from '../../model/objects/types/stack-deploys.ts';
-import { versionsOf } from '../../model/services/history.ts';
+import { loadObject } from '../../model/objects/store.ts';
+import { type StoredDeploy, stackDeploysType } from '../../model/objects/types/stack-deploys.ts';
+import { serviceVersions } from '../../model/services/history.ts';
 import type { Service } from '../../model/services/read.ts';
-import { lastTries, seriesIn } from '../queries/last-tries.ts';
-import { tasksOf } from '../queries/tasks.ts';
+import { lastFileDeploys, repairSeries } from '../queries/last-tries.ts';
+import { serviceTasks } from '../queries/tasks.ts';
 import { updateInfo } from '../queries/update.ts';
 import { updateOutcome } from '../queries/update-outcome.ts';
-import { crashesOf } from '../trial/crashes.ts';
-import { isHindered } from './late.ts';
+import { repeatedCrashes } from '../trial/crashes.ts';
+import { isTaskHindered } from './late.ts';
 
 export type Touched = StoredDeploy['services'][number];
 
 /** Returns the number of the version that was last asked for, also if that still waits or was rolled back automatically. */
 export function askedNumber(state: State, { id, next, back }: Service): number {
-  const present = versionsOf(state, id).at(-1)?.number ?? 0;
+  const present = serviceVersions(state, id).at(-1)?.number ?? 0;
   return present + Number(next?.spec !== undefined) - Number(back !== undefined);
 }
 
@@ -26,10 +26,10 @@ function hasFailed(state: State, service: Service): boolean {
   if (service.back) return true;
   if (updateOutcome(state, service).hasData) return false;
   const { update } = updateInfo(state, service, viewsOf(state, service));
-  if (update === 'paused' || crashesOf(state, service)?.isOfRelease) return true;
+  if (update === 'paused' || repeatedCrashes(state, service)?.isOfRelease) return true;
   return (
     update !== null &&
-    tasksOf(state, service).some((task) => !task.isFormer && isHindered(state, service, task))
+    serviceTasks(state, service).some((task) => !task.isFormer && isTaskHindered(state, service, task))
   );
 }
 
@@ -44,8 +44,8 @@ export function failedIn(state: State, deploys: readonly StoredDeploy[]): string
 
 /** Returns the tries of the last file. If that has failed as a repair of failed deploys, these come before it. */
 export function deploysToUndo(state: State, stack: string): StoredDeploy[] {
-  const tries = lastTries(state, stack);
-  const series = seriesIn(read(state, stackDeploys, stack) ?? []);
+  const tries = lastFileDeploys(state, stack);
+  const series = repairSeries(loadObject(state, stackDeploysType, stack) ?? []);
   if (series.length === tries.length) return tries;
   // A second rollback covers the same deploys as the first, and so changes nothing.
   const isWhole = series[0]?.undone !== undefined || failedIn(state, series).length > 0;

@@ -1,61 +1,61 @@
 /** A disk that a host's agent or engine needs, or one with the data of its tasks, is nearly full. */
 
 import type { Fix } from '../../base/contract/problems.ts';
-import { isFolder } from '../../base/formats/folder.ts';
+import { isBindPath } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { fewOf } from '../../base/text/few-of.ts';
+import { shortList } from '../../base/text/few-of.ts';
 import { manualFix } from '../../base/words/fixes.ts';
-import { saveFirstText } from '../../base/words/volume-info.ts';
+import { saveFirstAdvice } from '../../base/words/volume-info.ts';
 import { fullDiskOf } from '../../membership/verdict/full-disk.ts';
 import { hostBody, hostName, hostState } from '../../membership/verdict/view.ts';
-import { volumesAt } from '../../model/volumes/advice.ts';
-import { allAside } from '../../model/volumes/aside.ts';
-import { usersOf } from '../../model/volumes/of-slot.ts';
-import { type Check, shoal } from './finding.ts';
+import { volumesHomedAt } from '../../model/volumes/advice.ts';
+import { setAsideVolumes } from '../../model/volumes/aside.ts';
+import { volumeUsers } from '../../model/volumes/of-slot.ts';
+import { type ProblemCheck, shoalCommand } from './finding.ts';
 
 const MORE_SPACE = manualFix('delete files on that disk, or make it larger');
 
 /** Names the volumes that services use on a host. Null: there are none. */
-export function dataText(state: State, host: HostId): string | null {
-  const used = volumesAt(state, host).filter((volume) => usersOf(state, volume).length > 0);
-  return used.length > 0 ? `${hostName(state, host)} has the data of ${fewOf(used.sort(), 4)}` : null;
+export function describeHostData(state: State, host: HostId): string | null {
+  const used = volumesHomedAt(state, host).filter((volume) => volumeUsers(state, volume).length > 0);
+  return used.length > 0 ? `${hostName(state, host)} has the data of ${shortList(used.sort(), 4)}` : null;
 }
 
 /** No prune deletes set-aside volumes, so they pile up. */
 function asideFixes(state: State, host: HostId): Fix[] {
-  const [oldest] = allAside(state)
-    .filter((one) => one.host === host && !one.isGone && !isFolder(one.name))
+  const [oldest] = setAsideVolumes(state)
+    .filter((one) => one.host === host && !one.isGone && !isBindPath(one.name))
     .sort((a, b) => a.at - b.at);
   if (!oldest) return [];
-  return [manualFix(`its oldest set-aside volume ${saveFirstText(oldest.name, hostName(state, host))}`)];
+  return [manualFix(`its oldest set-aside volume ${saveFirstAdvice(oldest.name, hostName(state, host))}`)];
 }
 
-export const diskFull: Check<HostId> = (state, host) => {
+export const diskFullProblem: ProblemCheck<HostId> = (state, host) => {
   const disk = fullDiskOf(state, host);
   if (!disk || hostState(state, host) === 'failed') return null;
-  // `dataDiskFull` names this disk.
+  // `dataDiskFullProblem` names this disk.
   if (hostBody(state, host)?.fullDataDisks?.some((one) => one.isOfVolumes && one.usedMille >= disk.usedMille))
     return null;
-  const prune = { command: shoal('image', 'prune'), does: 'deletes unused images', loses: null };
+  const prune = { command: shoalCommand('image', 'prune'), does: 'deletes unused images', loses: null };
   return {
     kind: 'disk-full',
     severity: disk.isFull ? 'critical' : 'warning',
     text: `the disk of ${hostName(state, host)} is ${disk.usedMille / 10} % full`,
-    cause: dataText(state, host),
+    cause: describeHostData(state, host),
     done: disk.isFull ? 'the host accepts no new tasks' : 'shoal prefers other hosts for new tasks',
     fixes: [prune, ...asideFixes(state, host), MORE_SPACE],
-    command: shoal('volume', 'ls', '--size'),
+    command: shoalCommand('volume', 'ls', '--size'),
   };
 };
 
-export const dataDiskFull: Check<HostId> = (state, host) => {
+export const dataDiskFullProblem: ProblemCheck<HostId> = (state, host) => {
   const disks = hostBody(state, host)?.fullDataDisks ?? [];
   const [first] = disks;
   if (!first || hostState(state, host) === 'failed') return null;
   const name = hostName(state, host);
   const grow = manualFix(
-    `grow the file that holds the volumes with \`${shoal('host', 'volumes', name)} SIZE\``,
+    `grow the file that holds the volumes with \`${shoalCommand('host', 'volumes', name)} SIZE\``,
   );
   const causes = [
     ...(first.isOfFiles ? ['it has too many files, and few inodes are left'] : []),
@@ -68,6 +68,6 @@ export const dataDiskFull: Check<HostId> = (state, host) => {
     cause: causes.join('; ') || null,
     done: first.isOfVolumes && first.isFull && !first.isOfFiles ? 'the host accepts no new tasks' : null,
     fixes: first.isOfVolumes ? [grow, ...asideFixes(state, host)] : [MORE_SPACE],
-    command: shoal('volume', 'ls', '--size'),
+    command: shoalCommand('volume', 'ls', '--size'),
   };
 };

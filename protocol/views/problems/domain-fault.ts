@@ -1,22 +1,22 @@
 /** Requests for a domain reach no task, or not even a proxy. */
 
 import type { State } from '../../base/state.ts';
-import { isAtStop, type Service } from '../../model/services/read.ts';
-import { entranceFault } from '../../network/domains/entrances.ts';
+import { isStopped, type Service } from '../../model/services/read.ts';
+import { entrancesDownFault } from '../../network/domains/entrances.ts';
 import type { Domain } from '../../network/domains/routes.ts';
-import { domainVisitFault, overloadedFor } from '../../network/domains/visits.ts';
-import { lostRouteFaults, routeFaults } from '../queries/domains.ts';
-import { rejectionOf } from '../queries/probed.ts';
+import { domainVisitFault, hostsTimingOutFor } from '../../network/domains/visits.ts';
+import { duplicateRouteFaults, routeFaults } from '../queries/domains.ts';
+import { domainRejectionMessage } from '../queries/probed.ts';
 import { serviceReport } from '../queries/services.ts';
-import { type Check, shoal } from './finding.ts';
-import { isLate, missingTasks } from './late.ts';
+import { type ProblemCheck, shoalCommand } from './finding.ts';
+import { isTaskLate, missingTasks } from './late.ts';
 
-export const domainFault: Check<Domain> = (state, domain) => {
+export const domainRoutesProblem: ProblemCheck<Domain> = (state, domain) => {
   const dark = domain.routes.flatMap((route) => {
     const faults = routeFaults(state, route);
-    return faults.length === 0 || isAtStop(route.service) || isStarting(state, route.service) ? [] : faults;
+    return faults.length === 0 || isStopped(route.service) || isServiceStarting(state, route.service) ? [] : faults;
   });
-  const faults = new Set([...dark, ...lostRouteFaults(domain)]);
+  const faults = new Set([...dark, ...duplicateRouteFaults(domain)]);
   if (faults.size === 0) return null;
   return {
     kind: 'domain-fault',
@@ -27,15 +27,15 @@ export const domainFault: Check<Domain> = (state, domain) => {
         : `two services have the domain ${domain.name}`,
     cause: [...faults].join('; '),
     done: null,
-    command: shoal('domain', 'ls'),
+    command: shoalCommand('domain', 'ls'),
   };
 };
 
-export const domainUnreachable: Check<Domain> = (state, domain) => {
+export const domainUnreachableProblem: ProblemCheck<Domain> = (state, domain) => {
   const { name } = domain;
-  // `proxyOverloaded` names all domains of such a host at once.
-  const ofVisit = overloadedFor(state, name).length > 0 ? null : domainVisitFault(state, name);
-  const cause = entranceFault(state) ?? rejectionOf(state, domain) ?? ofVisit;
+  // `proxyOverloadProblem` names all domains of such a host at once.
+  const ofVisit = hostsTimingOutFor(state, name).length > 0 ? null : domainVisitFault(state, name);
+  const cause = entrancesDownFault(state) ?? domainRejectionMessage(state, domain) ?? ofVisit;
   if (cause === null) return null;
   return {
     kind: 'domain-fault',
@@ -43,11 +43,11 @@ export const domainUnreachable: Check<Domain> = (state, domain) => {
     text: `visitors cannot reach ${name}`,
     cause,
     done: null,
-    command: shoal('domain', 'ls'),
+    command: shoalCommand('domain', 'ls'),
   };
 };
 
-export function isStarting(state: State, service: Service): boolean {
+export function isServiceStarting(state: State, service: Service): boolean {
   const missing = missingTasks(serviceReport(state, service));
-  return missing.length > 0 && !missing.some((task) => isLate(state, service, task));
+  return missing.length > 0 && !missing.some((task) => isTaskLate(state, service, task));
 }

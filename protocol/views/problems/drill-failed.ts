@@ -1,8 +1,8 @@
 /** The last drill of a stack with a schedule has failed (rule Q6). */
 import { type DrillPlan, lastDrill } from '../clone/drills.ts';
-import { type Check, shoal } from './finding.ts';
+import { type ProblemCheck, shoalCommand } from './finding.ts';
 
-export const drillFailed: Check<DrillPlan> = (state, { name }) => {
+export const drillFailedProblem: ProblemCheck<DrillPlan> = (state, { name }) => {
   const cause = lastDrill(state, name)?.error ?? null;
   if (cause === null) return null;
   return {
@@ -11,6 +11,6 @@ export const drillFailed: Check<DrillPlan> = (state, { name }) => {
     text: `the last drill of ${name} has failed`,
     cause,
     done: 'shoal tries again at the next scheduled time',
-    command: shoal('drill', name),
+    command: shoalCommand('drill', name),
   };
 };

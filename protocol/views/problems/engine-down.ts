@@ -2,9 +2,9 @@
 import type { HostId } from '../../base/identity.ts';
 import { isEngineGone } from '../../membership/verdict/endpoints.ts';
 import { hostName, hostState } from '../../membership/verdict/view.ts';
-import { type Check, shoal } from './finding.ts';
+import { type ProblemCheck, shoalCommand } from './finding.ts';
 
-export const engineDown: Check<HostId> = (state, host) => {
+export const engineDownProblem: ProblemCheck<HostId> = (state, host) => {
   const cause = (host === state.self && state.local.engineDown) || null;
   if (hostState(state, host) === 'failed' || (cause === null && !isEngineGone(state, host))) return null;
   const name = hostName(state, host);
@@ -14,6 +14,6 @@ export const engineDown: Check<HostId> = (state, host) => {
     text: `the container engine of ${name} does not answer`,
     cause,
     done: 'the host accepts no new tasks, and other hosts take over any of its tasks that no longer answer',
-    command: shoal('ps', '--host', name),
+    command: shoalCommand('ps', '--host', name),
   };
 };

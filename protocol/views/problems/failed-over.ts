@@ -3,47 +3,47 @@
 import type { FailoverAction } from '../../base/contract/failovers.ts';
 import type { Fix } from '../../base/contract/problems.ts';
 import type { State } from '../../base/state.ts';
-import { fewOf } from '../../base/text/few-of.ts';
+import { shortList } from '../../base/text/few-of.ts';
 import { hlcWall } from '../../base/time.ts';
 import { hostState } from '../../membership/verdict/view.ts';
-import { isOut } from '../../model/volumes/advice.ts';
-import type { Taken } from '../../model/volumes/aside.ts';
+import { isHostGone } from '../../model/volumes/advice.ts';
+import type { FailoverWithAside } from '../../model/volumes/aside.ts';
 import {
-  type Failover,
-  isUndoable,
-  lostRestoreWarnings,
-  lostWritesText,
+  type StackFailover,
+  isFailoverUndoable,
+  undoneRestoreWarnings,
+  describeLostWrites,
 } from '../../model/volumes/failovers.ts';
 import { whyTwoWriters } from '../../model/volumes/handover.ts';
-import { latestHome } from '../../model/volumes/home-row.ts';
-import { jobsAfterFailovers } from '../queries/failover.ts';
-import { type Check, shoal } from './finding.ts';
+import { latestHomeRow } from '../../model/volumes/home-row.ts';
+import { describeFailoverJobs } from '../queries/failover.ts';
+import { type ProblemCheck, shoalCommand } from './finding.ts';
 
-const listed = (names: string[]): string => fewOf([...new Set(names)].sort(), 4);
+const listed = (names: string[]): string => shortList([...new Set(names)].sort(), 4);
 
 /** An undo needs the host of the former data. A restore or a move rewrites the row of the home, and an undo would discard that choice. */
-function fitsUndo(state: State, one: Taken): boolean {
+function fitsUndo(state: State, one: FailoverWithAside): boolean {
   if (!one.aside || hostState(state, one.aside.host) !== 'alive') return false;
   if (whyTwoWriters(state, [one.volume], one.aside.host) !== null) return false;
-  return isUndoable(state, one) && latestHome(state.table, one.volume)?.isStandby === true;
+  return isFailoverUndoable(state, one) && latestHomeRow(state.table, one.volume)?.isStandby === true;
 }
 
-export const failedOver: Check<Failover> = (state, { stack, from, takeovers }) => {
+export const failedOverProblem: ProblemCheck<StackFailover> = (state, { stack, from, takeovers }) => {
   const asides = takeovers.flatMap(({ aside }) => aside?.name ?? []);
   const isBack = asides.length > 0;
   const canUndo = takeovers.some((one) => fitsUndo(state, one));
-  const mayReturn = !isBack && takeovers.some(({ fromId }) => !isOut(state, fromId));
+  const mayReturn = !isBack && takeovers.some(({ fromId }) => !isHostGone(state, fromId));
   const hosts = listed(takeovers.map(({ to }) => to));
   const volumes = listed(takeovers.map(({ volume }) => volume));
   const where = isBack
     ? `${from} keeps those writes in ${listed(asides)}`
     : `those writes to ${volumes} are only on ${from}, as are any later ones if that host kept running`;
-  const jobs = jobsAfterFailovers(state, takeovers);
+  const jobs = describeFailoverJobs(state, takeovers);
   const copies = takeovers.flatMap(({ volume, since, stamp, isUndo }) =>
     isUndo || since === null ? [] : { volume, since, until: hlcWall(stamp) },
   );
   const fixBy = (action: FailoverAction, does: string, loses: string | null): Fix => ({
-    command: shoal('failover', stack, `--${action}`) + (action === 'undo' ? ' --yes' : ''),
+    command: shoalCommand('failover', stack, `--${action}`) + (action === 'undo' ? ' --yes' : ''),
     does,
     loses,
     request: { route: 'POST /failovers/:stack', params: { stack }, body: { action } },
@@ -54,11 +54,11 @@ export const failedOver: Check<Failover> = (state, { stack, from, takeovers }) =
   return {
     kind: isBack ? 'set-aside' : 'taken-over',
     severity: jobs.failures.length > 0 ? 'critical' : 'warning',
-    text: `${stack} has failed over from ${from} to ${hosts}, and is missing ${lostWritesText(takeovers)}`,
-    cause: [...jobs.failures, where, ...lostRestoreWarnings(state, copies)].join('; '),
+    text: `${stack} has failed over from ${from} to ${hosts}, and is missing ${describeLostWrites(takeovers)}`,
+    cause: [...jobs.failures, where, ...undoneRestoreWarnings(state, copies)].join('; '),
     done: [...done, ...jobs.notes].join('; ') || null,
     fixes: canUndo ? [keep, undo] : [keep],
-    command: shoal('volume', 'ls'),
+    command: shoalCommand('volume', 'ls'),
     failover: { stack, actions: canUndo ? ['keep', 'undo'] : ['keep'] },
   };
 };

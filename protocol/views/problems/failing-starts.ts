@@ -3,56 +3,56 @@
  * crash while a dependency is down (rule C17). The problem ends with a good start.
  */
 
-import { quarantineIn } from '../../auction/candidates/quarantine.ts';
+import { crashLoopIn } from '../../auction/candidates/quarantine.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { lastFailureText } from '../../auction/claims/texts.ts';
 import { wantedClaims } from '../../auction/slots/rollout-rows.ts';
-import type { Failed } from '../../base/reasons/reason.ts';
+import type { FailureRecord } from '../../base/reasons/reason.ts';
 import type { Slot } from '../../base/slot.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
 import { missingVolumeIn } from '../../model/volumes/advice.ts';
-import { homeOf } from '../../model/volumes/home.ts';
+import { volumeHome } from '../../model/volumes/home.ts';
 import { isHealthy } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { ageOf } from '../queries/update.ts';
-import { volumeAdvice } from './data-fixes.ts';
-import { type Check, endsBy, severityOf, shoal } from './finding.ts';
-import { releaseFixes } from './way-back.ts';
+import { claimAgeMs } from '../queries/update.ts';
+import { recoveryAdvice } from './data-fixes.ts';
+import { type ProblemCheck, alertEndText, severityOf, shoalCommand } from './finding.ts';
+import { failingReleaseFixes } from './rollback-offer.ts';
 
-export const isOfStart = ({ reason }: Failed): boolean =>
+export const isStartFailure = ({ reason }: FailureRecord): boolean =>
   ['image-failed', 'start-failed', 'port-held'].includes(reason.kind);
 
-export const failingStarts: Check<ServiceReport> = (state, { service, info, slots }) => {
+export const failingStartsProblem: ProblemCheck<ServiceReport> = (state, { service, info, slots }) => {
   const isLive = ({ row }: ClaimEntry): boolean => liveHosts(state).includes(row.origin);
   const runsFor = (slot: Slot, ms: number): boolean =>
     wantedClaims(state, service, slot).some(
-      (claim) => isLive(claim) && isHealthy(claim.body) && ageOf(state, claim) >= ms,
+      (claim) => isLive(claim) && isHealthy(claim.body) && claimAgeMs(state, claim) >= ms,
     );
   const [latest] = [...slots]
     .flatMap((slot) => entriesOf(state.table, 'claim', slot))
     .filter((claim) => {
-      const loop = claim.body.crashLoop && quarantineIn(state, claim);
+      const loop = claim.body.crashLoop && crashLoopIn(state, claim);
       if (!loop || !isLive(claim)) return false;
-      return !runsFor(claim.row.id, isOfStart(loop) ? 0 : state.config.tunables.steadyMs);
+      return !runsFor(claim.row.id, isStartFailure(loop) ? 0 : state.config.tunables.steadyMs);
     })
     .sort((a, b) => b.body.since - a.body.since);
   const loop = latest?.body.crashLoop;
   if (!loop) return null;
-  const hasNotStarted = isOfStart(loop);
+  const hasNotStarted = isStartFailure(loop);
   const { lastExit } = latest.body;
   const end =
-    lastExit && !hasNotStarted ? `; ${endsBy(lastExit.at + state.config.tunables.quarantineWindowMs)}` : '';
+    lastExit && !hasNotStarted ? `; ${alertEndText(lastExit.at + state.config.tunables.quarantineWindowMs)}` : '';
   const cause = lastFailureText(state, loop);
   const missing = missingVolumeIn(cause);
-  const lacksData = missing !== undefined && homeOf(state, missing) === latest.row.origin;
+  const lacksData = missing !== undefined && volumeHome(state, missing) === latest.row.origin;
   return {
     kind: 'crashing',
     severity: severityOf(info),
     text: `${info.name} ${hasNotStarted ? 'keeps failing to start' : 'keeps crashing'}`,
     cause,
     done: `shoal retries with increasing delays, on another host if one can run the task${end}`,
-    ...(lacksData ? { fixes: volumeAdvice(state, missing).fixes } : releaseFixes(state, service)),
-    command: hasNotStarted ? shoal('ps', info.name) : shoal('logs', '--previous', info.name),
+    ...(lacksData ? { fixes: recoveryAdvice(state, missing).fixes } : failingReleaseFixes(state, service)),
+    command: hasNotStarted ? shoalCommand('ps', info.name) : shoalCommand('logs', '--previous', info.name),
   };
 };

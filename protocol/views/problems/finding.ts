@@ -4,31 +4,31 @@ import type { Fix, Problem, ProblemKind } from '../../base/contract/problems.ts'
 import type { ServiceInfo, TaskInfo } from '../../base/contract/services.ts';
 import type { KindWithFixes } from '../../base/formats/cures.ts';
 import type { State } from '../../base/state.ts';
-import { shellWord } from '../../base/text/shell-word.ts';
-import { isoText, LAST_DATE_MS, type Millis } from '../../base/time.ts';
+import { shellQuote } from '../../base/text/shell-word.ts';
+import { isoText, MAX_DATE_MS, type Millis } from '../../base/time.ts';
 import { manualFix } from '../../base/words/fixes.ts';
 
-export type Fixes = [Fix, ...Fix[]] | [...Fix[], Fix];
+export type NonEmptyFixes = [Fix, ...Fix[]] | [...Fix[], Fix];
 
 type Finding = Omit<Problem, 'key' | 'subject' | 'kind' | 'fixes'> &
-  ({ kind: KindWithFixes; fixes: Fixes } | { kind: Exclude<ProblemKind, KindWithFixes>; fixes?: never });
+  ({ kind: KindWithFixes; fixes: NonEmptyFixes } | { kind: Exclude<ProblemKind, KindWithFixes>; fixes?: never });
 
-export const NEW_VERSION = manualFix('correct the program or its settings, and deploy again');
+export const DEPLOY_AGAIN_FIX = manualFix('correct the program or its settings, and deploy again');
 
 /** Returns null if the subject does not have this kind of problem. */
-export type Check<Subject> = (state: State, subject: Subject) => Finding | null;
+export type ProblemCheck<Subject> = (state: State, subject: Subject) => Finding | null;
 
-export const shoal = (...words: string[]): string => ['shoal', ...words.map(shellWord)].join(' ');
+export const shoalCommand = (...words: string[]): string => ['shoal', ...words.map(shellQuote)].join(' ');
 
 export const severityOf = ({ running }: ServiceInfo): Finding['severity'] =>
   running === 0 ? 'critical' : 'warning';
 
-export const runsText = ({ running, desired }: ServiceInfo): string =>
+export const runningCountText = ({ running, desired }: ServiceInfo): string =>
   `runs ${running} of ${desired} ${desired === 1 ? 'task' : 'tasks'}`;
 
-export const taskText = ({ name, state, message }: TaskInfo): string =>
+export const taskStateText = ({ name, state, message }: TaskInfo): string =>
   message === null ? `${name} is ${state}` : `${name}: ${message}`;
 
 /** Names the end of a problem that outlasts its last failure. */
-export const endsBy = (at: Millis): string =>
-  `without another failure, this alert clears by ${isoText(Math.min(at + 59_999, LAST_DATE_MS)).slice(11, 16)} UTC`;
+export const alertEndText = (at: Millis): string =>
+  `without another failure, this alert clears by ${isoText(Math.min(at + 59_999, MAX_DATE_MS)).slice(11, 16)} UTC`;

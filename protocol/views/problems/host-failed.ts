@@ -1,21 +1,21 @@
 /** The observers of a host agree that it has failed. */
 
-import { isDesired, publishedClaim, viewSlot } from '../../auction/slots/slots.ts';
+import { isDesired, servingClaim, viewSlot } from '../../auction/slots/slots.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { fewOf } from '../../base/text/few-of.ts';
+import { shortList } from '../../base/text/few-of.ts';
 import { manualFix } from '../../base/words/fixes.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
 import { shutdownOf } from '../../membership/verdict/shutdown.ts';
-import { hostName, hostState, hostWord, isDrained } from '../../membership/verdict/view.ts';
+import { hostName, hostState, hostArgument, isDrained } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
-import { isActive } from '../../rows/records/claim.ts';
-import { homesOfTask, returnFix } from './data-fixes.ts';
-import { type Check, shoal } from './finding.ts';
+import { isClaimActive } from '../../rows/records/claim.ts';
+import { dataHostsOfTask, bringHostBackFix } from './data-fixes.ts';
+import { type ProblemCheck, shoalCommand } from './finding.ts';
 
-export const hostFailed: Check<HostId> = (state, host) => {
+export const hostFailedProblem: ProblemCheck<HostId> = (state, host) => {
   if (hostState(state, host) !== 'failed') return null;
   const name = hostName(state, host);
   return {
@@ -25,10 +25,10 @@ export const hostFailed: Check<HostId> = (state, host) => {
     cause: 'it sends no heartbeats and accepts no connection, so it is off or disconnected',
     done: failedOver(state, host),
     fixes: [
-      returnFix(state, host),
-      manualFix(`if it is gone for good, remove it with \`${shoal('host', 'rm', hostWord(state, host))}\``),
+      bringHostBackFix(state, host),
+      manualFix(`if it is gone for good, remove it with \`${shoalCommand('host', 'rm', hostArgument(state, host))}\``),
     ],
-    command: shoal('events', '--host', name),
+    command: shoalCommand('events', '--host', name),
   };
 };
 
@@ -40,7 +40,7 @@ function fateOf(state: State, host: HostId): string {
 
 /** Lists the wanted slots that a host has run. */
 function slotsOf(state: State, host: HostId): { slot: Slot; service: Service }[] {
-  const held = claimsOfHost(state, host).filter(({ body }) => isActive(body));
+  const held = claimsOfHost(state, host).filter(({ body }) => isClaimActive(body));
   return [...new Set(held.map(({ row }) => row.id))].flatMap((slot) => {
     const service = state.services.get(slotService(slot));
     return service && isDesired(state, service, slot) ? { slot, service } : [];
@@ -50,16 +50,16 @@ function slotsOf(state: State, host: HostId): { slot: Slot; service: Service }[]
 /** True while another host starts one of this host's tasks. */
 export const areTasksMoving = (state: State, host: HostId): boolean =>
   slotsOf(state, host).some(
-    ({ slot, service }) => !publishedClaim(state, slot) && viewSlot(state, service, slot).current.length > 0,
+    ({ slot, service }) => !servingClaim(state, slot) && viewSlot(state, service, slot).current.length > 0,
   );
 
 function failedOver(state: State, host: HostId): string | null {
   const slots = slotsOf(state, host);
-  const down = slots.filter(({ slot }) => !publishedClaim(state, slot));
+  const down = slots.filter(({ slot }) => !servingClaim(state, slot));
   const isBound = ({ slot, service }: (typeof slots)[number]): boolean =>
-    homesOfTask(state, service, slot).includes(host);
+    dataHostsOfTask(state, service, slot).includes(host);
   const named = (some: typeof slots): string =>
-    fewOf(some.map(({ slot }) => taskName(state, slot)).sort(), 5);
+    shortList(some.map(({ slot }) => taskName(state, slot)).sort(), 5);
   const bound = down.filter(isBound);
   const moving = down.filter((one) => !isBound(one));
   if (slots.length === 1 && bound.length === 0)

@@ -2,9 +2,9 @@
 import type { HostId } from '../../base/identity.ts';
 import { hostBody, hostName, hostState } from '../../membership/verdict/view.ts';
 import { agentFaults } from '../queries/hosts.ts';
-import { type Check, shoal } from './finding.ts';
+import { type ProblemCheck, shoalCommand } from './finding.ts';
 
-export const hostFault: Check<HostId> = (state, host) => {
+export const hostFaultProblem: ProblemCheck<HostId> = (state, host) => {
   const body = hostBody(state, host);
   // A read-only host cannot record its fault. The others see it as stalled.
   const ofAgent = host === state.self && state.commands.readOnly ? agentFaults(state) : body?.faults;
@@ -16,6 +16,6 @@ export const hostFault: Check<HostId> = (state, host) => {
     text: `${hostName(state, host)} reports a fault`,
     cause: faults.join('; '),
     done: null,
-    command: shoal('doctor'),
+    command: shoalCommand('doctor'),
   };
 };

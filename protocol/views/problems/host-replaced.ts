@@ -1,29 +1,29 @@
 /** A live host has the name or address of a dead one. That proves nothing (rule T4), so the advice is conditional and uses ids. */
 
 import type { Fix } from '../../base/contract/problems.ts';
-import { isPublic } from '../../base/formats/public-address.ts';
+import { isPublicIpv4 } from '../../base/formats/public-address.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { fewOf } from '../../base/text/few-of.ts';
+import { shortList } from '../../base/text/few-of.ts';
 import { manualFix } from '../../base/words/fixes.ts';
-import { hostBody, hostName, hostState, liveHosts, viewOf } from '../../membership/verdict/view.ts';
-import { volumesAt } from '../../model/volumes/advice.ts';
-import { usersOf } from '../../model/volumes/of-slot.ts';
+import { hostBody, hostName, hostState, liveHosts, membershipView } from '../../membership/verdict/view.ts';
+import { volumesHomedAt } from '../../model/volumes/advice.ts';
+import { volumeUsers } from '../../model/volumes/of-slot.ts';
 import { isWorker } from '../../rows/records/member.ts';
-import { returnFix } from './data-fixes.ts';
-import { type Check, shoal } from './finding.ts';
-import { hostFailed } from './host-failed.ts';
-import { hostSilent } from './host-silent.ts';
+import { bringHostBackFix } from './data-fixes.ts';
+import { type ProblemCheck, shoalCommand } from './finding.ts';
+import { hostFailedProblem } from './host-failed.ts';
+import { hostSilentProblem } from './host-silent.ts';
 
-export const hostReplaced: Check<HostId> = (state, host) => {
+export const hostReplacedProblem: ProblemCheck<HostId> = (state, host) => {
   if (['alive', 'suspect', 'unknown'].includes(hostState(state, host))) return null;
   const found = replacementOf(state, host);
   if (!found) return null;
-  const finding = hostFailed(state, host) ?? hostSilent(state, host);
+  const finding = hostFailedProblem(state, host) ?? hostSilentProblem(state, host);
   if (!finding) return null;
   const { next, shared } = found;
   const removal = {
-    command: shoal('host', 'rm', host),
+    command: shoalCommand('host', 'rm', host),
     does: 'removes the old host if it is gone for good',
     loses: 'everything that is stored only there',
   };
@@ -33,11 +33,11 @@ export const hostReplaced: Check<HostId> = (state, host) => {
     kind: finding.kind === 'host-failed' ? 'host-failed' : 'host-silent',
     cause: `the live host ${hostName(state, next)} (${next}) has the same ${shared}`,
     fixes: [
-      returnFix(state, host, `the old ${hostName(state, host)}`),
+      bringHostBackFix(state, host, `the old ${hostName(state, host)}`),
       removal,
       ...oldDiskFixes(state, host, next),
     ],
-    command: shoal('host', 'inspect', next),
+    command: shoalCommand('host', 'inspect', next),
   };
 };
 
@@ -55,27 +55,27 @@ function replacementOf(state: State, host: HostId): { next: HostId; shared: stri
 function hasSameAddress(state: State, host: HostId, other: HostId): boolean {
   const [old, live] = [hostBody(state, host), hostBody(state, other)];
   if (!old || old.address !== live?.address || old.port !== live.port) return false;
-  const { sites } = viewOf(state);
-  return isPublic(old.address) || sites.get(host) === sites.get(other);
+  const { sites } = membershipView(state);
+  return isPublicIpv4(old.address) || sites.get(host) === sites.get(other);
 }
 
 /** `--keep-invite` is for workers only, so they get a command of their own. */
-export function removalAdvice(state: State, hosts: readonly HostId[]): string {
+export function hostRemovalAdvice(state: State, hosts: readonly HostId[]): string {
   const byRole = Map.groupBy(hosts, (host) => isWorker(state.table, host));
   const commands = [...byRole].map(([areWorkers, ids]) => {
-    const command = `\`${shoal('host', 'rm', ...ids)}\``;
+    const command = `\`${shoalCommand('host', 'rm', ...ids)}\``;
     return areWorkers ? `${command} (add --keep-invite if a template still needs the invite)` : command;
   });
   return `run ${commands.join(' and ')}`;
 }
 
 function oldDiskFixes(state: State, host: HostId, next: HostId): Fix[] {
-  const volumes = volumesAt(state, host).filter((volume) => usersOf(state, volume).length > 0);
+  const volumes = volumesHomedAt(state, host).filter((volume) => volumeUsers(state, volume).length > 0);
   if (volumes.length === 0) return [];
-  const commands = volumes.map((volume) => `\`${shoal('volume', 'use', volume, next)}\``);
+  const commands = volumes.map((volume) => `\`${shoalCommand('volume', 'use', volume, next)}\``);
   return [
     manualFix(
-      `remove it, and if the live host has the old disk, continue with its data: ${fewOf(commands, 5)}`,
+      `remove it, and if the live host has the old disk, continue with its data: ${shortList(commands, 5)}`,
     ),
   ];
 }

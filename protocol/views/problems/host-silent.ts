@@ -4,8 +4,8 @@ import type { HostState } from '../../base/contract/hosts.ts';
 import type { HostId } from '../../base/identity.ts';
 import { manualFix } from '../../base/words/fixes.ts';
 import { hostName, hostState } from '../../membership/verdict/view.ts';
-import { dataText } from './disk-full.ts';
-import { type Check, shoal } from './finding.ts';
+import { describeHostData } from './disk-full.ts';
+import { type ProblemCheck, shoalCommand } from './finding.ts';
 
 const UNATTENDED = 'its tasks stay as long as they answer, and other hosts take over the rest';
 
@@ -19,11 +19,11 @@ const WORDS: Partial<Record<HostState, [cause: string, done: string | null]>> = 
   'agent-down': ['the machine answers, but its agent does not', UNATTENDED],
 };
 
-export const hostSilent: Check<HostId> = (state, host) => {
+export const hostSilentProblem: ProblemCheck<HostId> = (state, host) => {
   const words = WORDS[hostState(state, host)];
   if (!words) return null;
   const [[cause, done], name] = [words, hostName(state, host)];
-  const data = hostState(state, host) === 'stalled' ? dataText(state, host) : null;
+  const data = hostState(state, host) === 'stalled' ? describeHostData(state, host) : null;
   return {
     kind: 'host-silent',
     severity: 'warning',
@@ -31,6 +31,6 @@ export const hostSilent: Check<HostId> = (state, host) => {
     cause: data ? `${cause}; ${data}` : cause,
     done,
     fixes: [manualFix(`check that ${name} is on and connected, and that its agent runs`)],
-    command: shoal('inspect', name),
+    command: shoalCommand('inspect', name),
   };
 };

@@ -2,145 +2,145 @@
 
 import { stackMates } from '../../auction/start-order/dependency-down.ts';
 import type { Fix, Problem } from '../../base/contract/problems.ts';
-import { CURES } from '../../base/formats/cures.ts';
+import { PROBLEM_CURES } from '../../base/formats/cures.ts';
 import { groupProblems, problemsToFix } from '../../base/formats/problem-groups.ts';
-import { subjectId } from '../../base/formats/problem-kinds.ts';
-import { byKey } from '../../base/formats/state.ts';
+import { problemSubjectId } from '../../base/formats/problem-kinds.ts';
+import { compareByKey } from '../../base/formats/state.ts';
 import type { State } from '../../base/state.ts';
 import { isDrillStack } from '../../base/words/clones.ts';
 import { manualFix } from '../../base/words/fixes.ts';
 import { hostName, presentHosts } from '../../membership/verdict/view.ts';
 import { mutesOf } from '../../model/objects/mutes.ts';
-import { list } from '../../model/objects/store.ts';
-import { target } from '../../model/objects/types/target.ts';
-import { isAtStop, isOneOff, type Service } from '../../model/services/read.ts';
+import { loadObjects } from '../../model/objects/store.ts';
+import { alertTargetType } from '../../model/objects/types/target.ts';
+import { isStopped, isOneOff, type Service } from '../../model/services/read.ts';
 import { allLostWrites } from '../../model/volumes/abandoned.ts';
-import { openFailovers } from '../../model/volumes/failovers.ts';
+import { openStackFailovers } from '../../model/volumes/failovers.ts';
 import { type Domain, domainsOf } from '../../network/domains/routes.ts';
-import { zonesOf } from '../../network/domains/zones/zone.ts';
+import { publicZones } from '../../network/domains/zones/zone.ts';
 import { backupPlans } from '../backups/plans.ts';
 import { scheduledDrills } from '../clone/drills.ts';
 import { type ServiceReport, serviceReport } from '../queries/services.ts';
-import { consoleAccess, domainAccess, serviceAccess } from './access.ts';
+import { consoleAccessProblem, domainAccessProblem, serviceAccessProblem } from './access.ts';
 import { withAddressHealth } from './address-health.ts';
-import { beganEmpty, unsavedData } from './anonymous-data.ts';
+import { beganEmptyProblem, unsavedDataProblem } from './anonymous-data.ts';
 import { backupProblem } from './backups.ts';
-import { largePackets, noHeartbeats, noLink } from './bad-paths.ts';
-import { noCallBack, secondSite } from './behind-nat.ts';
-import { cannotGrow } from './cannot-grow.ts';
+import { largePacketLossCheck, noHeartbeatsCheck, noLinkCheck } from './bad-paths.ts';
+import { noCallBackProblem, secondNatSiteProblem } from './behind-nat.ts';
+import { cannotGrowProblem } from './cannot-grow.ts';
 import { withCauses } from './causes.ts';
-import { certificate } from './certificate.ts';
-import { crashing, slowCrashes } from './crashing.ts';
-import { dataDiskFull, diskFull } from './disk-full.ts';
-import { domainFault, domainUnreachable } from './domain-fault.ts';
-import { drillFailed } from './drill-failed.ts';
-import { engineDown } from './engine-down.ts';
-import { failedOver } from './failed-over.ts';
-import { failingStarts } from './failing-starts.ts';
-import type { Check } from './finding.ts';
-import { frozen } from './frozen.ts';
-import { hostFailed } from './host-failed.ts';
-import { hostFault } from './host-fault.ts';
-import { hostReplaced } from './host-replaced.ts';
-import { hostSilent } from './host-silent.ts';
-import { hostTooOld } from './host-too-old.ts';
-import { imageCheck } from './image-check.ts';
-import { jobFailed } from './job-failed.ts';
-import { jobUndone, withJobsBeforeRollback } from './job-undone.ts';
-import { longPause } from './long-pause.ts';
-import { lostWrites } from './lost-writes.ts';
-import { noMemory } from './no-memory.ts';
-import { noRoom } from './no-room.ts';
-import { notListening } from './not-listening.ts';
-import { outOfMemory } from './out-of-memory.ts';
-import { outdatedFiles } from './outdated-files.ts';
-import { overlayFault } from './overlay-fault.ts';
-import { pathFails } from './path-fails.ts';
-import { proxyFault, proxyOverloaded } from './proxy-fault.ts';
-import { publicDnsFault } from './public-dns.ts';
-import { hostRebooting, rebootExcuses } from './rebooting.ts';
-import { requestsFail } from './requests-fail.ts';
-import { dispute } from './revocation.ts';
-import { rolledBack } from './rolled-back.ts';
-import { runFailed, runStuck } from './run-failed.ts';
-import { serverError } from './server-error.ts';
-import { serviceFault } from './service-fault.ts';
-import { stackExpires } from './stack-expires.ts';
-import { standbyLate } from './standby-late.ts';
-import { stoppedData } from './stopped-data.ts';
-import { targetFails } from './targets.ts';
-import { tasksMissing } from './tasks-missing.ts';
-import { hostUnencrypted, serviceUnencrypted } from './unencrypted.ts';
-import { unhealthy } from './unhealthy.ts';
-import { updateStopped } from './update-stopped.ts';
-import { waitsForData } from './waits-for-data.ts';
+import { certificateProblem } from './certificate.ts';
+import { crashingProblem, slowCrashesProblem } from './crashing.ts';
+import { dataDiskFullProblem, diskFullProblem } from './disk-full.ts';
+import { domainRoutesProblem, domainUnreachableProblem } from './domain-fault.ts';
+import { drillFailedProblem } from './drill-failed.ts';
+import { engineDownProblem } from './engine-down.ts';
+import { failedOverProblem } from './failed-over.ts';
+import { failingStartsProblem } from './failing-starts.ts';
+import type { ProblemCheck } from './finding.ts';
+import { frozenTaskProblem } from './frozen.ts';
+import { hostFailedProblem } from './host-failed.ts';
+import { hostFaultProblem } from './host-fault.ts';
+import { hostReplacedProblem } from './host-replaced.ts';
+import { hostSilentProblem } from './host-silent.ts';
+import { hostTooOldProblem } from './host-too-old.ts';
+import { imageCheckProblem } from './image-check.ts';
+import { jobFailedProblem } from './job-failed.ts';
+import { lostJobWorkProblem, withJobRerunFixes } from './job-undone.ts';
+import { longSyncPauseProblem } from './long-pause.ts';
+import { lostWritesProblem } from './lost-writes.ts';
+import { hostMemoryProblem } from './no-memory.ts';
+import { noSpareCapacityCheck } from './no-room.ts';
+import { notListeningProblem } from './not-listening.ts';
+import { oomKillProblem } from './out-of-memory.ts';
+import { outdatedFilesProblem } from './outdated-files.ts';
+import { overlayFaultCheck } from './overlay-fault.ts';
+import { failingPathProblem } from './path-fails.ts';
+import { proxyFaultProblem, proxyOverloadProblem } from './proxy-fault.ts';
+import { publicDnsProblem } from './public-dns.ts';
+import { hostRebootingProblem, rebootMutes } from './rebooting.ts';
+import { failingRequestsProblem } from './requests-fail.ts';
+import { splitMeshProblem } from './revocation.ts';
+import { rolledBackProblem } from './rolled-back.ts';
+import { jobRunFailedProblem, jobRunStuckProblem } from './run-failed.ts';
+import { serverErrorProblem } from './server-error.ts';
+import { serviceConflictProblem } from './service-fault.ts';
+import { stackExpiresProblem } from './stack-expires.ts';
+import { standbyLateProblem } from './standby-late.ts';
+import { stoppedDataProblem } from './stopped-data.ts';
+import { alertTargetProblem } from './targets.ts';
+import { tasksMissingProblem } from './tasks-missing.ts';
+import { unencryptedHostProblem, unencryptedServiceProblem } from './unencrypted.ts';
+import { unhealthyTaskProblem } from './unhealthy.ts';
+import { updateStoppedProblem } from './update-stopped.ts';
+import { waitsForDataProblem } from './waits-for-data.ts';
 
 /**
  * Checks by topic, of which the first finding counts. The topic is part of the key, so a silent host that then fails stays one
  * problem.
  */
-type Topics<Subject> = Record<string, Check<Subject>[]>;
+type Topics<Subject> = Record<string, ProblemCheck<Subject>[]>;
 
 const OF_HOSTS = {
-  engine: [engineDown],
-  disk: [diskFull],
-  data: [dataDiskFull],
-  memory: [noMemory],
-  encryption: [hostUnencrypted],
-  agent: [dispute, hostFault],
-  version: [hostTooOld],
-  proxy: [proxyOverloaded, proxyFault],
-  site: [noCallBack, secondSite],
+  engine: [engineDownProblem],
+  disk: [diskFullProblem],
+  data: [dataDiskFullProblem],
+  memory: [hostMemoryProblem],
+  encryption: [unencryptedHostProblem],
+  agent: [splitMeshProblem, hostFaultProblem],
+  version: [hostTooOldProblem],
+  proxy: [proxyOverloadProblem, proxyFaultProblem],
+  site: [noCallBackProblem, secondNatSiteProblem],
 };
 const OF_SERVICES = {
-  access: [serviceAccess],
+  access: [serviceAccessProblem],
   tasks: [
-    frozen,
-    waitsForData,
-    runStuck,
-    runFailed,
-    jobFailed,
-    unhealthy,
-    crashing,
-    failingStarts,
-    tasksMissing,
+    frozenTaskProblem,
+    waitsForDataProblem,
+    jobRunStuckProblem,
+    jobRunFailedProblem,
+    jobFailedProblem,
+    unhealthyTaskProblem,
+    crashingProblem,
+    failingStartsProblem,
+    tasksMissingProblem,
   ],
-  undone: [jobUndone],
-  listening: [notListening],
-  files: [outdatedFiles],
-  crashes: [slowCrashes],
-  paths: [pathFails, serverError],
-  memory: [outOfMemory],
-  update: [rolledBack, updateStopped],
-  service: [serviceFault],
-  standby: [standbyLate, longPause],
-  emptied: [beganEmpty],
-  unsaved: [unsavedData],
-  images: [imageCheck],
-  encryption: [serviceUnencrypted],
-  expiry: [stackExpires],
-  growth: [cannotGrow],
+  undone: [lostJobWorkProblem],
+  listening: [notListeningProblem],
+  files: [outdatedFilesProblem],
+  crashes: [slowCrashesProblem],
+  paths: [failingPathProblem, serverErrorProblem],
+  memory: [oomKillProblem],
+  update: [rolledBackProblem, updateStoppedProblem],
+  service: [serviceConflictProblem],
+  standby: [standbyLateProblem, longSyncPauseProblem],
+  emptied: [beganEmptyProblem],
+  unsaved: [unsavedDataProblem],
+  images: [imageCheckProblem],
+  encryption: [unencryptedServiceProblem],
+  expiry: [stackExpiresProblem],
+  growth: [cannotGrowProblem],
 };
 const OF_STOPPED = {
-  tasks: [stoppedData],
-  standby: [standbyLate],
-  emptied: [beganEmpty],
-  unsaved: [unsavedData],
-  expiry: [stackExpires],
+  tasks: [stoppedDataProblem],
+  standby: [standbyLateProblem],
+  emptied: [beganEmptyProblem],
+  unsaved: [unsavedDataProblem],
+  expiry: [stackExpiresProblem],
 };
 const OF_DOMAINS = {
-  certificate: [certificate],
-  routes: [domainFault, requestsFail],
-  console: [consoleAccess],
-  rule: [domainAccess],
-  outside: [domainUnreachable],
+  certificate: [certificateProblem],
+  routes: [domainRoutesProblem, failingRequestsProblem],
+  console: [consoleAccessProblem],
+  rule: [domainAccessProblem],
+  outside: [domainUnreachableProblem],
 };
-const OF_ZONES = { zone: [publicDnsFault] };
+const OF_ZONES = { zone: [publicDnsProblem] };
 const OF_BACKUPS = { backup: [backupProblem] };
-const OF_FAILOVERS = { takeover: [failedOver] };
-const OF_LOST_WRITES = { writes: [lostWrites] };
-const OF_DRILLS = { drill: [drillFailed] };
-const OF_TARGETS = { target: [targetFails] };
+const OF_FAILOVERS = { takeover: [failedOverProblem] };
+const OF_LOST_WRITES = { writes: [lostWritesProblem] };
+const OF_DRILLS = { drill: [drillFailedProblem] };
+const OF_TARGETS = { target: [alertTargetProblem] };
 
 function findIn<T>(
   state: State,
@@ -153,7 +153,7 @@ function findIn<T>(
     for (const check of checks) {
       const found = check(state, about);
       if (!found) continue;
-      const fixes = found.fixes ?? [manualFix(CURES[found.kind])];
+      const fixes = found.fixes ?? [manualFix(PROBLEM_CURES[found.kind])];
       return { key: `${topic}:${id}`, subject, ...found, fixes };
     }
     return [];
@@ -176,7 +176,7 @@ export function serviceFixes(state: State, services: readonly Service[]): (servi
   const all = groupProblems(listProblems(state, reports));
   const groups = [...all.filter(({ severity }) => severity === 'critical'), ...all];
   return ({ id }) => {
-    const isOwn = (problem: Problem): boolean => subjectId(problem) === id;
+    const isOwn = (problem: Problem): boolean => problemSubjectId(problem) === id;
     const group = groups.find(({ cause, effects }) => [cause, ...effects].some(isOwn));
     const toFix = group ? problemsToFix(group) : [];
     return (toFix.find(isOwn) ?? toFix[0])?.fixes ?? [];
@@ -189,7 +189,7 @@ export function listProblems(
   isWanted: (problem: Problem) => boolean = () => true,
 ): Problem[] {
   const mutes = mutesOf(state);
-  const excusedUntil = rebootExcuses(state);
+  const excusedUntil = rebootMutes(state);
   const find = <T>(topics: Topics<T>, about: T, id: string, subject: Problem['subject']): Problem[] =>
     findIn(state, topics, about, id, subject).map((found) => {
       const mutedUntil = mutes.get(`${found.kind}:${subject.name}`) ?? excusedUntil(found.kind, id);
@@ -197,12 +197,12 @@ export function listProblems(
     });
   const ofHosts = {
     ...OF_HOSTS,
-    host: [hostRebooting, hostReplaced, hostFailed, noHeartbeats(state), hostSilent],
-    overlay: [overlayFault(state)],
-    link: [noLink(state)],
-    packets: [largePackets(state)],
+    host: [hostRebootingProblem, hostReplacedProblem, hostFailedProblem, noHeartbeatsCheck(state), hostSilentProblem],
+    overlay: [overlayFaultCheck(state)],
+    link: [noLinkCheck(state)],
+    packets: [largePacketLossCheck(state)],
   };
-  const ofServices = { ...OF_SERVICES, room: [noRoom(state)] };
+  const ofServices = { ...OF_SERVICES, room: [noSpareCapacityCheck(state)] };
   const problems = [
     ...presentHosts(state).flatMap((host) =>
       find(ofHosts, host, host, { type: 'host', name: hostName(state, host) }),
@@ -211,17 +211,17 @@ export function listProblems(
     ...reports
       .filter(({ service }) => !isOneOff(service) && !isDrillStack(service.stack))
       .flatMap((one) =>
-        find(isAtStop(one.service) ? OF_STOPPED : ofServices, one, one.info.id, {
+        find(isStopped(one.service) ? OF_STOPPED : ofServices, one, one.info.id, {
           type: 'service',
           name: one.info.name,
-        }).map((problem) => withJobsBeforeRollback(state, one.service, problem)),
+        }).map((problem) => withJobRerunFixes(state, one.service, problem)),
       ),
     ...domainsOf(state).flatMap((one) => find(OF_DOMAINS, one, one.name, { type: 'domain', name: one.name })),
-    ...zonesOf(state).flatMap((one) => find(OF_ZONES, one, one.name, { type: 'domain', name: one.name })),
+    ...publicZones(state).flatMap((one) => find(OF_ZONES, one, one.name, { type: 'domain', name: one.name })),
     ...backupPlans(state).flatMap((one) =>
       find(OF_BACKUPS, one, one.name, { type: 'backup', name: one.name }),
     ),
-    ...openFailovers(state).flatMap((one) =>
+    ...openStackFailovers(state).flatMap((one) =>
       find(OF_FAILOVERS, one, one.id, { type: 'stack', name: one.stack }),
     ),
     ...allLostWrites(state).flatMap((one) =>
@@ -230,9 +230,9 @@ export function listProblems(
     ...scheduledDrills(state).flatMap((one) =>
       find(OF_DRILLS, one, one.name, { type: 'drill', name: one.name }),
     ),
-    ...list(state, target).flatMap((one) =>
+    ...loadObjects(state, alertTargetType).flatMap((one) =>
       find(OF_TARGETS, one, one.id, { type: 'target', name: one.name }),
     ),
   ];
-  return withAddressHealth(state, withCauses(state, problems.filter(isWanted).sort(byKey), reports));
+  return withAddressHealth(state, withCauses(state, problems.filter(isWanted).sort(compareByKey), reports));
 }

@@ -1,20 +1,20 @@
 /** A host that was only cut off has written to a copy after an operator had given that copy up (rule D5). */
 
 import { manualFix } from '../../base/words/fixes.ts';
-import { secondText } from '../../base/words/volume-info.ts';
-import { hostName, hostWord } from '../../membership/verdict/view.ts';
+import { formatUtc } from '../../base/words/volume-info.ts';
+import { hostName, hostArgument } from '../../membership/verdict/view.ts';
 import type { LostWrites } from '../../model/volumes/abandoned.ts';
-import { type Check, type Fixes, shoal } from './finding.ts';
+import { type ProblemCheck, type NonEmptyFixes, shoalCommand } from './finding.ts';
 
-export const lostWrites: Check<LostWrites> = (state, { volume, host, at, wroteUntil, keptIn }) => {
+export const lostWritesProblem: ProblemCheck<LostWrites> = (state, { volume, host, at, wroteUntil, keptIn }) => {
   const name = hostName(state, host);
-  const word = hostWord(state, host);
-  const back = keptIn === volume ? shoal('volume', 'use', volume, word) : shoal('volume', 'revert', keptIn);
-  const save = shoal('volume', 'backup', keptIn, '--host', word);
-  const fixes: Fixes = [
+  const word = hostArgument(state, host);
+  const back = keptIn === volume ? shoalCommand('volume', 'use', volume, word) : shoalCommand('volume', 'revert', keptIn);
+  const save = shoalCommand('volume', 'backup', keptIn, '--host', word);
+  const fixes: NonEmptyFixes = [
     manualFix(`save the copy of ${name} with \`${save} > FILE\``),
     {
-      command: shoal('volume', 'accept', volume),
+      command: shoalCommand('volume', 'accept', volume),
       does: 'accepts the loss',
       loses: null,
       request: { route: 'POST /volumes/:volume/accept', params: { volume } },
@@ -32,10 +32,10 @@ export const lostWrites: Check<LostWrites> = (state, { volume, host, at, wroteUn
   return {
     kind: 'lost-writes',
     severity: 'warning',
-    text: `${volume} is missing the writes on ${name} from ${secondText(at)} to ${secondText(wroteUntil + 999)}`,
+    text: `${volume} is missing the writes on ${name} from ${formatUtc(at)} to ${formatUtc(wroteUntil + 999)}`,
     cause: `${name} did not answer when its copy was given up, but went on writing to it; its earlier writes are missing too, unless the data in use has them`,
     done: null,
     fixes,
-    command: shoal('volume', 'ls'),
+    command: shoalCommand('volume', 'ls'),
   };
 };

@@ -2,24 +2,24 @@
 
 import type { State } from '../../base/state.ts';
 import { list, nullable, object, text } from '../../base/wire/shape.ts';
-import { type Remembered, readDuty } from '../../rows/records/duty.ts';
+import { type DutyMemorySpec, readDuty } from '../../rows/records/duty.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { type Check, shoal } from './finding.ts';
-import { meshWithTargets } from './targets.ts';
+import { type ProblemCheck, shoalCommand } from './finding.ts';
+import { meshIfAlerting } from './targets.ts';
 
 export const MAX_SHORTAGES = 50;
-export const SHORTAGE_LENGTH = 200;
+export const MAX_SHORTAGE_TEXT_LENGTH = 200;
 
-const words = text(SHORTAGE_LENGTH);
+const words = text(MAX_SHORTAGE_TEXT_LENGTH);
 /** `service`: its id; `host`: the name of the host whose loss would leave the task without room */
 const shortage = object({ service: text(80), task: words, host: words, why: nullable(words) });
-export type Shortage = ReturnType<typeof shortage>;
+export type RoomShortage = ReturnType<typeof shortage>;
 
-export const SHORTAGES: Remembered<Shortage[]> = { type: 'room', shape: list(shortage, MAX_SHORTAGES) };
+export const SHORTAGE_MEMORY: DutyMemorySpec<RoomShortage[]> = { type: 'room', shape: list(shortage, MAX_SHORTAGES) };
 
 /** Reads the shortages once, and returns the check for all services. */
-export function noRoom(state: State): Check<ServiceReport> {
-  const all = meshWithTargets(state).flatMap((mesh) => readDuty(state.table, SHORTAGES, mesh)?.memory ?? []);
+export function noSpareCapacityCheck(state: State): ProblemCheck<ServiceReport> {
+  const all = meshIfAlerting(state).flatMap((mesh) => readDuty(state.table, SHORTAGE_MEMORY, mesh)?.memory ?? []);
   return (_, { service }) => {
     const found = all.find((one) => one.service === service.id);
     if (!found) return null;
@@ -29,7 +29,7 @@ export function noRoom(state: State): Check<ServiceReport> {
       text: `${found.task} would find no host to run on if ${found.host} failed`,
       cause: found.why,
       done: null,
-      command: shoal('whatif', '--lose', found.host),
+      command: shoalCommand('whatif', '--lose', found.host),
     };
   };
 }

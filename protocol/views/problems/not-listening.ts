@@ -2,10 +2,10 @@
 
 import { closedPorts } from '../queries/closed-ports.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { type Check, shoal } from './finding.ts';
-import { releaseFixes } from './way-back.ts';
+import { type ProblemCheck, shoalCommand } from './finding.ts';
+import { failingReleaseFixes } from './rollback-offer.ts';
 
-export const notListening: Check<ServiceReport> = (state, { service, info }) =>
+export const notListeningProblem: ProblemCheck<ServiceReport> = (state, { service, info }) =>
   info.notListening === undefined
     ? null
     : {
@@ -14,6 +14,6 @@ export const notListening: Check<ServiceReport> = (state, { service, info }) =>
         text: `${info.name} is running, but does not answer`,
         cause: info.notListening,
         done: null,
-        ...releaseFixes(state, service),
-        command: shoal('logs', info.name),
+        ...failingReleaseFixes(state, service),
+        command: shoalCommand('logs', info.name),
       };

@@ -4,10 +4,10 @@ import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { wantedClaims } from '../../auction/slots/rollout-rows.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
 import type { State } from '../../base/state.ts';
-import { bytes } from '../../base/text/bytes.ts';
+import { formatBytes } from '../../base/text/bytes.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { type Check, endsBy, shoal } from './finding.ts';
+import { type ProblemCheck, alertEndText, shoalCommand } from './finding.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -16,7 +16,7 @@ const claimsOf = (state: State, { service, slots }: ServiceReport): ClaimEntry[]
 
 const isRecent = ({ wall }: State, at = 0): boolean => Math.abs(wall - at) < HOUR_MS;
 
-export const outOfMemory: Check<ServiceReport> = (state, report) => {
+export const oomKillProblem: ProblemCheck<ServiceReport> = (state, report) => {
   const [claim] = claimsOf(state, report)
     .filter(({ body }) => isRecent(state, body.oomAt))
     .sort((a, b) => b.body.oomAt! - a.body.oomAt!);
@@ -27,9 +27,9 @@ export const outOfMemory: Check<ServiceReport> = (state, report) => {
     severity: 'warning',
     text: `the kernel is killing processes of ${report.info.name} for lack of memory`,
     cause: limit
-      ? `${taskName(state, claim.row.id)} has reached its limit of ${bytes(limit)}`
+      ? `${taskName(state, claim.row.id)} has reached its limit of ${formatBytes(limit)}`
       : `${hostName(state, claim.row.origin)} has run out of memory`,
-    done: `shoal restarts nothing, since the container is still running; ${endsBy(claim.body.oomAt! + HOUR_MS)}`,
-    command: shoal('top', '--since', '1h'),
+    done: `shoal restarts nothing, since the container is still running; ${alertEndText(claim.body.oomAt! + HOUR_MS)}`,
+    command: shoalCommand('top', '--since', '1h'),
   };
 };

@@ -5,20 +5,20 @@ import type { State } from '../../base/state.ts';
 import { WIREGUARD_PORT } from '../../base/words/encryption.ts';
 import { isSameSite } from '../../membership/verdict/sites.ts';
 import { hostBody, hostName, liveHosts } from '../../membership/verdict/view.ts';
-import { outerAddressOf } from '../../membership/verdict/way.ts';
-import { unableText } from '../../network/overlay/changeover.ts';
+import { publicIpOf } from '../../membership/verdict/reachability.ts';
+import { cannotEncryptText } from '../../network/overlay/changeover.ts';
 import { wireGuardOf } from '../../network/overlay/encryption.ts';
-import { namesOf } from './bad-paths.ts';
-import { type Check, shoal } from './finding.ts';
-import { type BrokenPath, brokenPaths } from './reports.ts';
+import { reporterNames } from './bad-paths.ts';
+import { type ProblemCheck, shoalCommand } from './finding.ts';
+import { type BrokenHostPath, brokenHostPaths } from './reports.ts';
 
-export function overlayFault(state: State): Check<HostId> {
-  const all = brokenPaths(state).filter(({ isSilent }) => !isSilent);
+export function overlayFaultCheck(state: State): ProblemCheck<HostId> {
+  const all = brokenHostPaths(state).filter(({ isSilent }) => !isSilent);
   const about = {
     kind: 'overlay-fault',
     severity: 'critical',
     done: 'tasks there are reachable through published ports only',
-    command: shoal('doctor', '--network'),
+    command: shoalCommand('doctor', '--network'),
   } as const;
   return (_, host) => {
     const cause = hostBody(state, host)?.noOverlay;
@@ -37,13 +37,13 @@ export function overlayFault(state: State): Check<HostId> {
       };
     return {
       ...about,
-      text: `${namesOf(state, reports)} cannot reach the containers of ${hostName(state, host)}`,
+      text: `${reporterNames(state, reports)} cannot reach the containers of ${hostName(state, host)}`,
       cause: 'a firewall blocks the overlay network, or another route leads to its addresses',
     };
   };
 }
 
-function tunnelText(state: State, { by, host, domains }: BrokenPath): string {
+function tunnelText(state: State, { by, host, domains }: BrokenHostPath): string {
   const reporter = hostName(state, by);
   const text = `the tunnel between ${reporter} and ${hostName(state, host)} is down`;
   return domains ? `${text}, so ${reporter} cannot serve ${domains}` : text;
@@ -51,10 +51,10 @@ function tunnelText(state: State, { by, host, domains }: BrokenPath): string {
 
 function tunnelCause(state: State, pair: readonly HostId[]): string {
   const unable = pair.filter((host) => !wireGuardOf(state, host));
-  const addresses = pair.flatMap((host) => outerAddressOf(state, host) ?? []);
+  const addresses = pair.flatMap((host) => publicIpOf(state, host) ?? []);
   if (addresses.length === 0) return 'they are at different sites, and neither has a public address';
   return (
-    unableText(state, unable) ??
+    cannotEncryptText(state, unable) ??
     `a firewall probably blocks UDP port ${WIREGUARD_PORT} of ${addresses.join(' or ')}`
   );
 }

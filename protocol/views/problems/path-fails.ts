@@ -2,24 +2,24 @@
 
 import { rollbackFix } from '../../base/words/rollback.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { failingPathOf, pathText } from '../trial/failing-path.ts';
+import { failingPathOf, requestPathText } from '../trial/failing-path.ts';
 import { versionText } from '../trial/info.ts';
-import { type Check, endsBy, NEW_VERSION, shoal } from './finding.ts';
-import { rollbackOffer } from './way-back.ts';
+import { type ProblemCheck, alertEndText, DEPLOY_AGAIN_FIX, shoalCommand } from './finding.ts';
+import { rollbackOffer } from './rollback-offer.ts';
 
-export const pathFails: Check<ServiceReport> = (state, { service }) => {
+export const failingPathProblem: ProblemCheck<ServiceReport> = (state, { service }) => {
   const path = failingPathOf(state, service);
   if (!path) return null;
-  const end = endsBy(path.at + state.config.tunables.trialMs);
+  const end = alertEndText(path.at + state.config.tunables.trialMs);
   const offer = rollbackOffer(state, service);
   return {
     kind: 'path-fails',
     severity: 'critical',
-    text: `${pathText(path)} has been failing since ${versionText(state, service)} of ${service.name} was deployed`,
+    text: `${requestPathText(path)} has been failing since ${versionText(state, service)} of ${service.name} was deployed`,
     cause: `${path.failed} of its last ${path.failed + path.good} requests hung or returned an error (status 400 or 5xx), and it worked before`,
     done: offer ? `shoal does not roll back by itself; ${end}` : end,
-    fixes: offer ? [rollbackFix(offer), NEW_VERSION] : [NEW_VERSION],
+    fixes: offer ? [rollbackFix(offer), DEPLOY_AGAIN_FIX] : [DEPLOY_AGAIN_FIX],
     ...(offer && { rollback: offer }),
-    command: shoal('logs', service.stack ?? service.name),
+    command: shoalCommand('logs', service.stack ?? service.name),
   };
 };

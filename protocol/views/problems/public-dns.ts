@@ -1,25 +1,25 @@
 /** Public DNS leads to a host that does not serve, or shoal cannot use the zone. */
 
-import { fewOf } from '../../base/text/few-of.ts';
+import { shortList } from '../../base/text/few-of.ts';
 import { sortedNames } from '../../membership/verdict/view.ts';
 import {
-  fitnessByAddress,
+  dnsFitnessByAddress,
   inStateMs,
   proxyHosts,
   publicAddressesOf,
 } from '../../network/domains/zones/hosts.ts';
-import { memoryOfZone, standingOfZone, type Zone } from '../../network/domains/zones/zone.ts';
-import { NO_ADDRESS } from '../queries/zones.ts';
-import { type Check, shoal } from './finding.ts';
+import { publicZoneMemory, zoneDutyStatus, type PublicZone } from '../../network/domains/zones/zone.ts';
+import { NO_PUBLIC_ADDRESS_FAULT } from '../queries/zones.ts';
+import { type ProblemCheck, shoalCommand } from './finding.ts';
 
 const DEAD_MS = 120_000;
 /** These tries take about a minute. */
 const TRIES = 6;
 
-export const publicDnsFault: Check<Zone> = (state, zone) => {
-  const memory = memoryOfZone(state, zone);
-  const { error = null, tries = 0 } = (memory && standingOfZone(state, zone)) ?? {};
-  const fitness = fitnessByAddress(state);
+export const publicDnsProblem: ProblemCheck<PublicZone> = (state, zone) => {
+  const memory = publicZoneMemory(state, zone);
+  const { error = null, tries = 0 } = (memory && zoneDutyStatus(state, zone)) ?? {};
+  const fitness = dnsFitnessByAddress(state);
   const stale = (memory?.addresses ?? [])
     .filter(({ outSince, answers }) => outSince === null && (error !== null || !answers))
     .flatMap(({ address }) => (fitness.get(address) === 'lost' ? address : []));
@@ -27,12 +27,12 @@ export const publicDnsFault: Check<Zone> = (state, zone) => {
     (host) =>
       inStateMs(state, host) >= DEAD_MS && publicAddressesOf(state, host).some((one) => stale.includes(one)),
   );
-  const common = { kind: 'public-dns', command: shoal('domain', 'zone', 'ls') } as const;
+  const common = { kind: 'public-dns', command: shoalCommand('domain', 'zone', 'ls') } as const;
   if (dead.length > 0)
     return {
       ...common,
       severity: 'critical',
-      text: `the zone ${zone.name} still points visitors to ${fewOf(sortedNames(state, dead), 5)} (failed)`,
+      text: `the zone ${zone.name} still points visitors to ${shortList(sortedNames(state, dead), 5)} (failed)`,
       cause:
         error ??
         memory?.refusal ??
@@ -41,7 +41,7 @@ export const publicDnsFault: Check<Zone> = (state, zone) => {
     };
   if (fitness.size === 0 && memory?.names.some((one) => one.state === 'empty')) {
     const text = `domains in the zone ${zone.name} have no records`;
-    return { ...common, severity: 'critical', text, cause: NO_ADDRESS, done: null };
+    return { ...common, severity: 'critical', text, cause: NO_PUBLIC_ADDRESS_FAULT, done: null };
   }
   const cause = tries >= TRIES ? error : (memory?.refusal ?? null);
   if (cause === null) return null;

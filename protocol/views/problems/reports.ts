@@ -2,7 +2,7 @@
 
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { fewOf } from '../../base/text/few-of.ts';
+import { shortList } from '../../base/text/few-of.ts';
 import { shorten } from '../../base/text/shorten.ts';
 import type { Millis } from '../../base/time.ts';
 import { sameValue } from '../../base/wire/same.ts';
@@ -10,25 +10,25 @@ import { disputeTexts } from '../../gossip/removed.ts';
 import { isObserver } from '../../membership/verdict/accuse.ts';
 import { hasProxy } from '../../membership/verdict/proxies.ts';
 import { publishHost } from '../../membership/verdict/self.ts';
-import { twinText } from '../../membership/verdict/twin.ts';
-import { hostBody, hostName, liveHosts, nearPeers } from '../../membership/verdict/view.ts';
-import { leasesOf } from '../../model/leases.ts';
-import { changedPathReports } from '../../reconcile/containers/project-paths.ts';
-import { MAX_BAD_PATHS, MAX_FAULT_LENGTH, MAX_FAULTS, type Unreached } from '../../rows/records/host.ts';
-import { cutOffDomains } from '../queries/tunnels.ts';
+import { duplicateKeyWarning } from '../../membership/verdict/duplicate-key.ts';
+import { hostBody, hostName, liveHosts, directPeers } from '../../membership/verdict/view.ts';
+import { blockLeasesOf } from '../../model/leases.ts';
+import { changedPathsForRecord } from '../../reconcile/containers/project-paths.ts';
+import { MAX_REPORTED_LINKS, MAX_HOST_FAULT_LENGTH, MAX_HOST_FAULTS, type UnreachedHost } from '../../rows/records/host.ts';
+import { domainsViaDeadTunnel } from '../queries/tunnels.ts';
 
 /** The delay before an unreached host is reported. By then a dead host counts as failed and a returned one is reached, so neither costs a write. */
 const REPORT_MS = 15_000;
 
 /** Called about once a second. */
-export function reportFaults(state: State): void {
-  const twin = twinText(state);
+export function publishLocalFaults(state: State): void {
+  const twin = duplicateKeyWarning(state);
   const unreached = unreachedHosts(state);
   const reports = {
     faults: linesToRecord(twin === null ? [] : [twin]),
     disputes: linesToRecord(disputeTexts(state, hostName(state, state.self))),
     unreached: unreached.length > 0 ? unreached : undefined,
-    changedPaths: changedPathReports(state),
+    changedPaths: changedPathsForRecord(state),
   };
   if (sameValue(reports, state.membership.reports)) return;
   state.membership.reports = reports;
@@ -36,19 +36,19 @@ export function reportFaults(state: State): void {
 }
 
 const linesToRecord = (lines: string[]): string[] | undefined =>
-  lines.length > 0 ? lines.slice(0, MAX_FAULTS).map((line) => shorten(line, MAX_FAULT_LENGTH)) : undefined;
+  lines.length > 0 ? lines.slice(0, MAX_HOST_FAULTS).map((line) => shorten(line, MAX_HOST_FAULT_LENGTH)) : undefined;
 
-function unreachedHosts(state: State): Unreached[] {
+function unreachedHosts(state: State): UnreachedHost[] {
   const { silentSince, lostSince } = state.membership;
-  const silentNow = nearPeers(state).flatMap(([host, { silentMs }]) =>
+  const silentNow = directPeers(state).flatMap(([host, { silentMs }]) =>
     silentMs > 0 && isObserver(state, host) ? host : [],
   );
-  const lostNow = state.network.up?.lost.flatMap((block) => leasesOf(state).holders.get(block)?.host ?? []);
+  const lostNow = state.network.up?.lost.flatMap((block) => blockLeasesOf(state).holders.get(block)?.host ?? []);
   const silent = lasting(state, silentSince, silentNow);
   const lost = lasting(state, lostSince, lostNow ?? []);
-  return [...new Set([...silent, ...lost])].slice(0, MAX_BAD_PATHS).map((host) => {
-    const names = hasProxy(state, state.self) ? cutOffDomains(state, host) : [];
-    const domains = names.length > 0 ? shorten(fewOf(names), MAX_FAULT_LENGTH) : undefined;
+  return [...new Set([...silent, ...lost])].slice(0, MAX_REPORTED_LINKS).map((host) => {
+    const names = hasProxy(state, state.self) ? domainsViaDeadTunnel(state, host) : [];
+    const domains = names.length > 0 ? shorten(shortList(names), MAX_HOST_FAULT_LENGTH) : undefined;
     return { host, isSilent: silent.includes(host), domains };
   });
 }
@@ -61,10 +61,10 @@ function lasting(state: State, since: Map<HostId, Millis>, hosts: HostId[]): Hos
   return [...since].flatMap(([host, at]) => (state.now - at >= REPORT_MS ? host : []));
 }
 
-export type BrokenPath = Unreached & { by: HostId };
+export type BrokenHostPath = UnreachedHost & { by: HostId };
 
 /** Lists the reported paths between live hosts, in the same order on every host. */
-export function brokenPaths(state: State): BrokenPath[] {
+export function brokenHostPaths(state: State): BrokenHostPath[] {
   const live = liveHosts(state).toSorted();
   return live
     .flatMap((by) => hostBody(state, by)?.unreached?.map((report) => ({ ...report, by })) ?? [])

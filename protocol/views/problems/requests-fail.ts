@@ -2,37 +2,37 @@
 
 import { stackMates } from '../../auction/start-order/dependency-down.ts';
 import type { State } from '../../base/state.ts';
-import { fewOf } from '../../base/text/few-of.ts';
+import { shortList } from '../../base/text/few-of.ts';
 import { hostBody, liveHosts, sortedNames } from '../../membership/verdict/view.ts';
-import { isAtStop } from '../../model/services/read.ts';
+import { isStopped } from '../../model/services/read.ts';
 import type { Domain } from '../../network/domains/routes.ts';
-import { overloadedFor } from '../../network/domains/visits.ts';
-import { isUnmended } from '../trial/failing-path.ts';
-import { type Check, shoal } from './finding.ts';
+import { hostsTimingOutFor } from '../../network/domains/visits.ts';
+import { isAlarmCurrent } from '../trial/failing-path.ts';
+import { type ProblemCheck, shoalCommand } from './finding.ts';
 
 /** `isOfRelease` is false for a host of 0.5, whose alarm names no release and outlasts the fix. */
-export function alarmsOf(state: State, { name, routes }: Domain) {
+export function domainAlarms(state: State, { name, routes }: Domain) {
   return liveHosts(state).flatMap((host) => {
     const body = hostBody(state, host);
     if (!body?.failingDomains?.includes(name)) return [];
     const alarm = body.domainAlarms?.find(({ domain }) => domain === name);
     const services = routes.flatMap((route) => stackMates(state, route.service));
-    return !alarm || isUnmended(alarm, services) ? { host, isOfRelease: alarm !== undefined } : [];
+    return !alarm || isAlarmCurrent(alarm, services) ? { host, isOfRelease: alarm !== undefined } : [];
   });
 }
 
-export const requestsFail: Check<Domain> = (state, domain) => {
+export const failingRequestsProblem: ProblemCheck<Domain> = (state, domain) => {
   const { name, routes } = domain;
-  const hosts = alarmsOf(state, domain).map(({ host }) => host);
+  const hosts = domainAlarms(state, domain).map(({ host }) => host);
   const service = routes.findLast(({ redirect }) => redirect === null)?.service;
-  if (hosts.length === 0 || !service || routes.some((route) => isAtStop(route.service))) return null;
-  if (hosts.every((host) => overloadedFor(state, name).includes(host))) return null;
+  if (hosts.length === 0 || !service || routes.some((route) => isStopped(route.service))) return null;
+  if (hosts.every((host) => hostsTimingOutFor(state, name).includes(host))) return null;
   return {
     kind: 'requests-fail',
     severity: 'critical',
     text: `most requests for ${name} are failing`,
-    cause: `they hang, or return an error (status 400 or 5xx), on ${fewOf(sortedNames(state, hosts), 3)}`,
+    cause: `they hang, or return an error (status 400 or 5xx), on ${shortList(sortedNames(state, hosts), 3)}`,
     done: 'this ends with good answers, with a new version, or ten minutes after the last failure',
-    command: shoal('logs', service.stack ?? service.name),
+    command: shoalCommand('logs', service.stack ?? service.name),
   };
 };

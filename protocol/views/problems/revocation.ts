@@ -2,9 +2,9 @@
 
 import type { HostId } from '../../base/identity.ts';
 import { hostBody, hostName, hostState } from '../../membership/verdict/view.ts';
-import { type Check, shoal } from './finding.ts';
+import { type ProblemCheck, shoalCommand } from './finding.ts';
 
-export const dispute: Check<HostId> = (state, host) => {
+export const splitMeshProblem: ProblemCheck<HostId> = (state, host) => {
   const texts = hostBody(state, host)?.disputes ?? [];
   if (texts.length === 0 || hostState(state, host) === 'failed') return null;
   return {
@@ -13,6 +13,6 @@ export const dispute: Check<HostId> = (state, host) => {
     text: `${hostName(state, host)} is in one of two meshes that refuse each other`,
     cause: texts.join('; '),
     done: 'no container is stopped',
-    command: shoal('doctor'),
+    command: shoalCommand('doctor'),
   };
 };

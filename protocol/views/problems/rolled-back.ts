@@ -1,17 +1,17 @@
 /** An update has failed and was rolled back. The problem lasts until the next version, since the service does not run what was deployed. */
 
-import { stampedAt } from '../../base/time.ts';
+import { hlcOfStamp } from '../../base/time.ts';
 import { rollbackFix } from '../../base/words/rollback.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { undoneChange } from '../trial/withdrawn.ts';
-import { type Check, NEW_VERSION, shoal } from './finding.ts';
-import { rollbackOffer, twoReleasesText } from './way-back.ts';
+import { undoneStackChange } from '../trial/withdrawn.ts';
+import { type ProblemCheck, DEPLOY_AGAIN_FIX, shoalCommand } from './finding.ts';
+import { rollbackOffer, describeMixedReleases } from './rollback-offer.ts';
 
-export const rolledBack: Check<ServiceReport> = (state, { service, info }) => {
+export const rolledBackProblem: ProblemCheck<ServiceReport> = (state, { service, info }) => {
   const { back, auto } = service;
-  if (!back || !info.wentBack || info.update === 'paused' || undoneChange(state, service)) return null;
-  const isAutomatic = auto?.stamp === stampedAt(back.from);
-  const ahead = twoReleasesText(state, service);
+  if (!back || !info.wentBack || info.update === 'paused' || undoneStackChange(state, service)) return null;
+  const isAutomatic = auto?.stamp === hlcOfStamp(back.from);
+  const ahead = describeMixedReleases(state, service);
   const offer = rollbackOffer(state, service);
   // The service itself is back already.
   const rollback = offer?.type === 'stack' ? offer : null;
@@ -21,8 +21,8 @@ export const rolledBack: Check<ServiceReport> = (state, { service, info }) => {
     text: `the ${isAutomatic ? 'automatic ' : ''}update of ${info.name} has failed`,
     cause: back.why || null,
     done: `shoal ${info.update === null ? 'has rolled' : 'is rolling'} it back to the previous version${isAutomatic ? ', and does not try this image again' : ''}${ahead}`,
-    fixes: rollback ? [rollbackFix(rollback), NEW_VERSION] : [NEW_VERSION],
+    fixes: rollback ? [rollbackFix(rollback), DEPLOY_AGAIN_FIX] : [DEPLOY_AGAIN_FIX],
     ...(rollback && { rollback }),
-    command: shoal('history', info.name),
+    command: shoalCommand('history', info.name),
   };
 };

@@ -4,13 +4,13 @@ import { specifiedSlots } from '../../auction/slots/slots.ts';
 import { slotIndex } from '../../base/slot.ts';
 import { isoText } from '../../base/time.ts';
 import { manualFix } from '../../base/words/fixes.ts';
-import { dueTasks } from '../../model/schedules/due.ts';
-import { type Run, runsOf } from '../../model/schedules/runs.ts';
-import { jobTime } from '../../model/schedules/ticks.ts';
+import { dueJobTasks } from '../../model/schedules/due.ts';
+import { type ScheduledRun, scheduledRuns } from '../../model/schedules/runs.ts';
+import { scheduleNow } from '../../model/schedules/ticks.ts';
 import { isGlobal } from '../../model/services/read.ts';
-import { jobRun, whyWaiting } from '../queries/jobs.ts';
+import { jobRunInfo, whySlotWaits } from '../queries/jobs.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { type Check, type Fixes, shoal } from './finding.ts';
+import { type ProblemCheck, type NonEmptyFixes, shoalCommand } from './finding.ts';
 
 /** A task that is due may take this long to begin. */
 const START_MS = 60_000;
@@ -20,10 +20,10 @@ const SLOW = `it has been due for more than ${SLOW_START_MS / 60_000} minutes`;
 const ABOUT = {
   kind: 'job-failed' as const,
   severity: 'warning' as const,
-  fixes: [manualFix('remove the cause, and wait for the next run')] satisfies Fixes,
+  fixes: [manualFix('remove the cause, and wait for the next run')] satisfies NonEmptyFixes,
 };
 
-export const runStuck: Check<ServiceReport> = (state, { service }) => {
+export const jobRunStuckProblem: ProblemCheck<ServiceReport> = (state, { service }) => {
   const { schedule, name } = service;
   if (!schedule) return null;
   const stuck = (cause: string, command: string) => ({
@@ -31,32 +31,32 @@ export const runStuck: Check<ServiceReport> = (state, { service }) => {
     text: `the job ${name} cannot start`,
     cause,
     done: 'shoal starts one run as soon as it can',
-    command: shoal(command, name),
+    command: shoalCommand(command, name),
   });
-  const [now, slots] = [jobTime(state), specifiedSlots(state, service)];
+  const [now, slots] = [scheduleNow(state), specifiedSlots(state, service)];
   if (slots.length === 0 && isGlobal(service.spec))
     return stuck('no active host meets its constraints', 'inspect');
-  for (const { slot, stage, at, idleSince } of dueTasks(state, service, slots)) {
+  for (const { slot, stage, at, idleSince } of dueJobTasks(state, service, slots)) {
     if (stage === 'running') continue;
     // Each tick takes the place of the one before, so the wait counts from the first tick that has not run.
     const first = state.calendar.next(schedule.expression, schedule.zone, idleSince) ?? at;
     const dueAt = stage === 'queued' ? idleSince : Math.min(at, first);
-    const cause = now - dueAt > START_MS ? whyWaiting(state, service, slot) : null;
+    const cause = now - dueAt > START_MS ? whySlotWaits(state, service, slot) : null;
     if (cause !== null) return stuck(cause, 'why');
     if (now - dueAt > SLOW_START_MS) return stuck(SLOW, 'ps');
   }
   return null;
 };
 
-const ENDS: Partial<Record<Run['result'], string>> = {
+const ENDS: Partial<Record<ScheduledRun['result'], string>> = {
   failed: 'has failed',
   'timed-out': 'has timed out',
   lost: 'was interrupted',
 };
 
-export const runFailed: Check<ServiceReport> = (state, { service }) => {
+export const jobRunFailedProblem: ProblemCheck<ServiceReport> = (state, { service }) => {
   if (!service.schedule) return null;
-  const ended = runsOf(state, service, jobTime(state)).filter(({ result }) => result !== 'running');
+  const ended = scheduledRuns(state, service, scheduleNow(state)).filter(({ result }) => result !== 'running');
   const ofSlots = Map.groupBy(ended, ({ index }) => index);
   const failed = specifiedSlots(state, service)
     .flatMap((slot) => {
@@ -66,12 +66,12 @@ export const runFailed: Check<ServiceReport> = (state, { service }) => {
     })
     .find(({ result }) => result !== 'succeeded');
   if (!failed) return null;
-  const { host, message } = jobRun(state, service, failed);
+  const { host, message } = jobRunInfo(state, service, failed);
   return {
     ...ABOUT,
     text: `the job ${service.name} ${ENDS[failed.result]}`,
     cause: `the run of ${isoText(failed.at)} on ${host}: ${message}`,
     done: 'shoal does not repeat this run, and starts the next one at its scheduled time',
-    command: shoal('logs', service.name),
+    command: shoalCommand('logs', service.name),
   };
 };

@@ -1,56 +1,56 @@
 /** The front page of a service answers with status 500 or 502 (rule E24). */
 
-import { runsToEnd } from '../../auction/jobs/former-runs.ts';
+import { isDeployJob } from '../../auction/jobs/former-runs.ts';
 import { stackMates } from '../../auction/start-order/dependency-down.ts';
 import type { Fix } from '../../base/contract/problems.ts';
-import { IF_INTENDED } from '../../base/formats/check.ts';
+import { WATCH_REQUESTS_HINT } from '../../base/formats/check.ts';
 import type { State } from '../../base/state.ts';
-import { isAtStop, releaseOf, type Service } from '../../model/services/read.ts';
+import { isStopped, latestReleaseId, type Service } from '../../model/services/read.ts';
 import { domainsOf } from '../../network/domains/routes.ts';
-import { checkLine, passesCheck } from '../queries/check-advice.ts';
-import { errorText } from '../queries/front-pages.ts';
+import { checkSettingText, passesHealthCheck } from '../queries/check-advice.ts';
+import { describePageError } from '../queries/front-pages.ts';
 import { probeResults } from '../queries/probed.ts';
 import { type ServiceReport, serviceReport } from '../queries/services.ts';
 import { latestRelease } from '../trial/failing-path.ts';
-import { type Check, shoal } from './finding.ts';
-import { requestsFail } from './requests-fail.ts';
-import { releaseFixes } from './way-back.ts';
+import { type ProblemCheck, shoalCommand } from './finding.ts';
+import { failingRequestsProblem } from './requests-fail.ts';
+import { failingReleaseFixes } from './rollback-offer.ts';
 
 function isDown(state: State, service: Service): boolean {
   const { running, desired } = serviceReport(state, service).info;
-  return !isAtStop(service) && running === 0 && desired > 0;
+  return !isStopped(service) && running === 0 && desired > 0;
 }
 
 const hasFailingDomain = (state: State, { id }: Service): boolean =>
   domainsOf(state).some(
-    (one) => one.routes.some(({ service }) => service.id === id) && requestsFail(state, one),
+    (one) => one.routes.some(({ service }) => service.id === id) && failingRequestsProblem(state, one),
   );
 
 const startFix = ({ name }: Service): Fix => ({
-  command: shoal('start', name),
+  command: shoalCommand('start', name),
   does: `starts ${name}, which is stopped`,
   loses: null,
   request: { route: 'POST /start', params: {}, body: { names: [name] } },
 });
 
-export const serverError: Check<ServiceReport> = (state, { service, info }) => {
+export const serverErrorProblem: ProblemCheck<ServiceReport> = (state, { service, info }) => {
   const failed = probeResults(state, service).find(({ answer }) => answer.flaw === 'server-error');
   if (!failed) return null;
-  const stack = stackMates(state, service).filter((one) => !runsToEnd(state, one));
+  const stack = stackMates(state, service).filter((one) => !isDeployJob(state, one));
   // Skip it while a service of the stack is down or the domain fails: that has its own problem, and one outage should not raise two alerts.
   if (stack.some((one) => isDown(state, one)) || hasFailingDomain(state, service)) return null;
   const isOfOwnRelease =
-    failed.before && passesCheck(failed.before) && releaseOf(service) === latestRelease(stack);
+    failed.before && passesHealthCheck(failed.before) && latestReleaseId(service) === latestRelease(stack);
   const check =
-    isOfOwnRelease && `once the page works again, \`${checkLine(service, failed.page)}\` stops such releases`;
-  const latest = stack.find((one) => releaseOf(one) === latestRelease(stack)) ?? service;
+    isOfOwnRelease && `once the page works again, \`${checkSettingText(service, failed.page)}\` stops such releases`;
+  const latest = stack.find((one) => latestReleaseId(one) === latestRelease(stack)) ?? service;
   return {
     kind: 'server-error',
     severity: 'critical',
     text: `${info.name} is running, but its front page fails`,
-    cause: `${errorText(info.name, failed.page, failed.answer.status)} ${IF_INTENDED}`,
+    cause: `${describePageError(info.name, failed.page, failed.answer.status)} ${WATCH_REQUESTS_HINT}`,
     done: check || null,
-    ...releaseFixes(state, latest, stack.filter(isAtStop).slice(0, 1).map(startFix)),
-    command: shoal('logs', service.stack === null ? service.name : `stack:${service.stack}`),
+    ...failingReleaseFixes(state, latest, stack.filter(isStopped).slice(0, 1).map(startFix)),
+    command: shoalCommand('logs', service.stack === null ? service.name : `stack:${service.stack}`),
   };
 };

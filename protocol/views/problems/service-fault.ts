@@ -1,10 +1,10 @@
 /** A service has lost its published port or its name to an older one. */
-import { lostPortText, type ServiceReport } from '../queries/services.ts';
-import { type Check, shoal } from './finding.ts';
+import { portConflictMessage, type ServiceReport } from '../queries/services.ts';
+import { type ProblemCheck, shoalCommand } from './finding.ts';
 
-export const serviceFault: Check<ServiceReport> = (state, { service }) => {
+export const serviceConflictProblem: ProblemCheck<ServiceReport> = (state, { service }) => {
   const { name, ownName, conflict } = service;
-  const port = lostPortText(state, service);
+  const port = portConflictMessage(state, service);
   if (port === null && conflict === null) return null;
   return {
     kind: 'service-fault',
@@ -15,6 +15,6 @@ export const serviceFault: Check<ServiceReport> = (state, { service }) => {
         : `${name} is not reachable on its published port`,
     cause: port ?? 'both were created at the same time, or on two sides of a network split',
     done: port === null ? `shoal has renamed the newer one to ${name}` : null,
-    command: shoal('service', 'ls'),
+    command: shoalCommand('service', 'ls'),
   };
 };

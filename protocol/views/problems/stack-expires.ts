@@ -1,25 +1,25 @@
 /** A stack expires within a day (rule A9). Its first service has the problem. A stack that lives no longer than a day has none. */
-import { read } from '../../model/objects/store.ts';
-import { stackVolumes } from '../../model/objects/types/stack-volumes.ts';
-import { jobTime } from '../../model/schedules/ticks.ts';
-import { minuteText } from '../queries/domains.ts';
+import { loadObject } from '../../model/objects/store.ts';
+import { stackVolumesType } from '../../model/objects/types/stack-volumes.ts';
+import { scheduleNow } from '../../model/schedules/ticks.ts';
+import { utcMinuteText } from '../queries/domains.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { membersOf } from '../queries/stacks.ts';
-import { type Check, shoal } from './finding.ts';
+import { stackServices } from '../queries/stacks.ts';
+import { type ProblemCheck, shoalCommand } from './finding.ts';
 
-export const NOTICE_MS = 86_400_000;
+export const EXPIRY_NOTICE_MS = 86_400_000;
 
-export const stackExpires: Check<ServiceReport> = (state, { service: { stack, id } }) => {
-  const expiry = stack === null ? null : read(state, stackVolumes, stack)?.expiry;
-  if (stack === null || !expiry || expiry.forMs <= NOTICE_MS || jobTime(state) < expiry.at - NOTICE_MS)
+export const stackExpiresProblem: ProblemCheck<ServiceReport> = (state, { service: { stack, id } }) => {
+  const expiry = stack === null ? null : loadObject(state, stackVolumesType, stack)?.expiry;
+  if (stack === null || !expiry || expiry.forMs <= EXPIRY_NOTICE_MS || scheduleNow(state) < expiry.at - EXPIRY_NOTICE_MS)
     return null;
-  if (membersOf(state, stack)[0]?.id !== id) return null;
+  if (stackServices(state, stack)[0]?.id !== id) return null;
   return {
     kind: 'stack-expires',
     severity: 'warning',
-    text: `the stack ${stack} expires on ${minuteText(expiry.at)}`,
+    text: `the stack ${stack} expires on ${utcMinuteText(expiry.at)}`,
     cause: 'it was deployed with --expires',
     done: 'shoal removes it and its volumes once all operator hosts are alive, unless it is deployed again',
-    command: shoal('inspect', `stack:${stack}`),
+    command: shoalCommand('inspect', `stack:${stack}`),
   };
 };

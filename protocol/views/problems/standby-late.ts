@@ -1,12 +1,12 @@
 /** A volume has too few recent standby copies, or one that a failover could not use, so the loss of its host would cost more than its settings say. */
 
 import { standbyOf } from '../../auction/standby/info.ts';
-import { askedVolumes } from '../../auction/standby/sets.ts';
+import { volumesWantingStandby } from '../../auction/standby/sets.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { type Check, shoal } from './finding.ts';
+import { type ProblemCheck, shoalCommand } from './finding.ts';
 
-export const standbyLate: Check<ServiceReport> = (state, { service }) => {
-  for (const volume of askedVolumes(state, service)) {
+export const standbyLateProblem: ProblemCheck<ServiceReport> = (state, { service }) => {
+  for (const volume of volumesWantingStandby(state, service)) {
     const info = standbyOf(state, volume);
     const fault = info?.copies.find(({ stage, fault }) => stage === 'current' && fault)?.fault;
     if (fault && !info?.isLate)
@@ -16,7 +16,7 @@ export const standbyLate: Check<ServiceReport> = (state, { service }) => {
         text: `the standby host of ${volume} would not be able to start the task after a failover`,
         cause: fault,
         done: 'shoal keeps syncing, and tries to get the image once a minute',
-        command: shoal('volume', 'ls'),
+        command: shoalCommand('volume', 'ls'),
       };
     if (!info?.isLate) continue;
     const hasCopy = info.copies.some(({ stage }) => stage !== 'first');
@@ -30,7 +30,7 @@ export const standbyLate: Check<ServiceReport> = (state, { service }) => {
           ? 'a sync takes longer than three intervals: raise `every`'
           : 'the first sync is still in progress'),
       done: hasCopy ? 'shoal keeps the last complete copy, and continues trying' : 'shoal keeps trying',
-      command: shoal('volume', 'ls'),
+      command: shoalCommand('volume', 'ls'),
     };
   }
   return null;

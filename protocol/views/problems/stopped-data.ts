@@ -1,31 +1,31 @@
 /** A stopped service could not start again, since its data is gone or its host is. */
 
-import { dataOf } from '../../auction/slots/stopped-data.ts';
+import { serviceVolumes } from '../../auction/slots/stopped-data.ts';
 import type { State } from '../../base/state.ts';
 import { hostBody, hostName, liveHosts } from '../../membership/verdict/view.ts';
-import { homeOf } from '../../model/volumes/home.ts';
-import { lostOn } from '../../model/volumes/lost.ts';
+import { volumeHome } from '../../model/volumes/home.ts';
+import { lostHostName } from '../../model/volumes/lost.ts';
 import { isRemoteVolume } from '../../model/volumes/of-slot.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { volumeAdvice } from './data-fixes.ts';
-import { type Check, shoal } from './finding.ts';
+import { recoveryAdvice } from './data-fixes.ts';
+import { type ProblemCheck, shoalCommand } from './finding.ts';
 
 function whyGone(state: State, volume: string): string | null {
-  if (lostOn(state, volume) !== null) return 'is lost, and is waiting for a restore';
+  if (lostHostName(state, volume) !== null) return 'is lost, and is waiting for a restore';
   const live = liveHosts(state);
   const lacking = live.find((host) => hostBody(state, host)?.missingVolumes?.includes(volume));
   if (lacking) return `is missing on ${hostName(state, lacking)}: was it pruned, or is its disk not mounted?`;
-  const home = homeOf(state, volume);
+  const home = volumeHome(state, volume);
   return home === null || live.includes(home) || isRemoteVolume(state, volume)
     ? null
     : `is on ${hostName(state, home)}, which is gone`;
 }
 
-export const stoppedData: Check<ServiceReport> = (state, { service }) => {
-  for (const volume of dataOf(state, service)) {
+export const stoppedDataProblem: ProblemCheck<ServiceReport> = (state, { service }) => {
+  for (const volume of serviceVolumes(state, service)) {
     const why = whyGone(state, volume);
     if (why === null) continue;
-    const advice = volumeAdvice(state, volume);
+    const advice = recoveryAdvice(state, volume);
     return {
       kind: 'waits-for-data',
       severity: 'critical',
@@ -33,7 +33,7 @@ export const stoppedData: Check<ServiceReport> = (state, { service }) => {
       cause: `${volume} ${why}`,
       done: advice.notes.join('; ') || null,
       fixes: advice.fixes,
-      command: shoal('volume', 'ls'),
+      command: shoalCommand('volume', 'ls'),
     };
   }
   return null;

@@ -8,17 +8,17 @@ import { isGlobal, type Service } from '../../model/services/read.ts';
 import { volumeToFailOver } from '../../model/volumes/standbys.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { failoverFixes } from './data-fixes.ts';
-import { type Check, type Fixes, runsText, severityOf, shoal, taskText } from './finding.ts';
-import { isLate, missingTasks } from './late.ts';
+import { type ProblemCheck, type NonEmptyFixes, runningCountText, severityOf, shoalCommand, taskStateText } from './finding.ts';
+import { isTaskLate, missingTasks } from './late.ts';
 
 /** The host of its data may be alive and yet unable to run the task, as with a full disk. A standby is then a way out. */
-function missingFixes(state: State, service: Service, { hostId, slot }: TaskInfo): Fixes {
+function missingFixes(state: State, service: Service, { hostId, slot }: TaskInfo): NonEmptyFixes {
   const copied = hostId === null ? volumeToFailOver(state, slotOf(service.id, slot)) : undefined;
   const cure = manualFix('remove the cause, or wait if it will pass');
   return [cure, ...(copied === undefined ? [] : failoverFixes(state, copied))];
 }
 
-export const tasksMissing: Check<ServiceReport> = (state, report) => {
+export const tasksMissingProblem: ProblemCheck<ServiceReport> = (state, report) => {
   const { service, info } = report;
   if (service.schedule) return null;
   const about = { kind: 'tasks-missing', severity: severityOf(info) } as const;
@@ -29,20 +29,20 @@ export const tasksMissing: Check<ServiceReport> = (state, report) => {
       cause: 'no active host meets its constraints',
       done: null,
       fixes: [manualFix('change its constraints, or the labels of a host')],
-      command: shoal('inspect', info.name),
+      command: shoalCommand('inspect', info.name),
     };
-  const late = missingTasks(report).filter((task) => isLate(state, service, task));
+  const late = missingTasks(report).filter((task) => isTaskLate(state, service, task));
   const told = late.find(({ message }) => message !== null) ?? late[0];
   if (!told) return null;
   const isTaken = told.host !== null && told.state !== 'lost' && told.state !== 'pending';
   return {
     ...about,
-    text: `${info.name} ${runsText(info)}`,
-    cause: taskText(told),
+    text: `${info.name} ${runningCountText(info)}`,
+    cause: taskStateText(told),
     done: isTaken
       ? `shoal is starting ${told.name} on ${told.host}`
       : `shoal starts ${told.name} as soon as it can`,
     fixes: missingFixes(state, service, told),
-    command: shoal(told.host === null ? 'why' : 'ps', info.name),
+    command: shoalCommand(told.host === null ? 'why' : 'ps', info.name),
   };
 };

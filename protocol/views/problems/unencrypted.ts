@@ -1,11 +1,11 @@
 /** Encryption is on and a host does not follow, or it is off and the network of a service asks for it. */
 import type { HostId } from '../../base/identity.ts';
-import { encryptedOf } from '../../network/overlay/needs-encryption.ts';
-import { encryptionFault, unmetText } from '../queries/encryption.ts';
+import { encryptedNetworks } from '../../network/overlay/needs-encryption.ts';
+import { encryptionFault, unmetEncryptionText } from '../queries/encryption.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { type Check, shoal } from './finding.ts';
+import { type ProblemCheck, shoalCommand } from './finding.ts';
 
-export const hostUnencrypted: Check<HostId> = (state, host) => {
+export const unencryptedHostProblem: ProblemCheck<HostId> = (state, host) => {
   const fault = encryptionFault(state, host);
   if (!fault) return null;
   const { isCutOff, text, cause } = fault;
@@ -15,12 +15,12 @@ export const hostUnencrypted: Check<HostId> = (state, host) => {
     text,
     cause,
     done: isCutOff ? 'the other hosts do not send it unencrypted packets' : null,
-    command: shoal('doctor', '--network'),
+    command: shoalCommand('doctor', '--network'),
   };
 };
 
-export const serviceUnencrypted: Check<ServiceReport> = (state, { service }) => {
-  const cause = unmetText(state, encryptedOf(service.spec));
+export const unencryptedServiceProblem: ProblemCheck<ServiceReport> = (state, { service }) => {
+  const cause = unmetEncryptionText(state, encryptedNetworks(service.spec));
   if (cause === null) return null;
   const text = `the traffic of ${service.name} is not encrypted`;
   return {
@@ -29,6 +29,6 @@ export const serviceUnencrypted: Check<ServiceReport> = (state, { service }) => 
     text,
     cause,
     done: null,
-    command: shoal('network', 'ls'),
+    command: shoalCommand('network', 'ls'),
   };
 };

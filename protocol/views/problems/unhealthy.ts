@@ -5,27 +5,27 @@ import type { TaskInfo } from '../../base/contract/services.ts';
 import { slotOf } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Service } from '../../model/services/read.ts';
-import { hasHealthyReplica, type Keeping, whyKept } from '../../reconcile/containers/unhealthy.ts';
+import { hasHealthyReplica, type UnhealthyKeepReason, whyUnhealthyStays } from '../../reconcile/containers/unhealthy.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { type Check, severityOf, shoal, taskText } from './finding.ts';
+import { type ProblemCheck, severityOf, shoalCommand, taskStateText } from './finding.ts';
 import { missingTasks } from './late.ts';
-import { releaseFixes } from './way-back.ts';
+import { failingReleaseFixes } from './rollback-offer.ts';
 
-const WHY_KEPT: Record<Keeping, string> = {
+const WHY_KEPT: Record<UnhealthyKeepReason, string> = {
   setting: 'the service has `unhealthy: keep`',
   data: 'it writes to a volume and may be recovering its data',
   'restart-policy': 'its restart policy would not start it again',
 };
 
-export const unhealthy: Check<ServiceReport> = (state, report) => {
+export const unhealthyTaskProblem: ProblemCheck<ServiceReport> = (state, report) => {
   const { service, info } = report;
   const [task, ...others] = missingTasks(report).filter(({ state: is }) => is === 'unhealthy');
   if (!task) return null;
   const fault = (whose: string): string =>
     task.hasHealthCheck ? `failing ${whose} health check` : 'not listening';
   const whyLeft = whyLeftRunning(state, service, task);
-  const restart = { command: shoal('restart', service.name), does: 'replaces the containers', loses: null };
+  const restart = { command: shoalCommand('restart', service.name), does: 'replaces the containers', loses: null };
   return {
     kind: 'unhealthy',
     severity: severityOf(info),
@@ -33,17 +33,17 @@ export const unhealthy: Check<ServiceReport> = (state, report) => {
       others.length === 0
         ? `${task.name} is ${fault('its')}`
         : `${others.length + 1} tasks of ${info.name} are ${fault('their')}`,
-    cause: taskText(task),
+    cause: taskStateText(task),
     done: whyLeft ?? 'shoal replaces unhealthy tasks one at a time',
-    ...releaseFixes(state, service, whyLeft === null ? [] : [restart]),
-    command: shoal('logs', info.name),
+    ...failingReleaseFixes(state, service, whyLeft === null ? [] : [restart]),
+    command: shoalCommand('logs', info.name),
   };
 };
 
 function whyLeftRunning(state: State, service: Service, task: TaskInfo): string | null {
   const [kept] = entriesOf(state.table, 'claim', slotOf(service.id, task.slot)).flatMap((claim) => {
     const failure = claim.row.origin === task.hostId ? failedCheckIn(claim.body) : undefined;
-    return (failure && whyKept(state, service, claim, failure)) ?? [];
+    return (failure && whyUnhealthyStays(state, service, claim, failure)) ?? [];
   });
   if (kept) return `shoal leaves ${task.name} running, since ${WHY_KEPT[kept]}`;
   if (hasHealthyReplica(state, service)) return null;

@@ -1,35 +1,35 @@
 /** An update has paused, waits for a replica that is down, or cannot start a new task. */
 
-import { runsToEnd } from '../../auction/jobs/former-runs.ts';
+import { isDeployJob } from '../../auction/jobs/former-runs.ts';
 import type { RollbackOffer } from '../../base/contract/problems.ts';
 import type { State } from '../../base/state.ts';
-import { heldBackFixes, heldBackText } from '../../base/words/held-back.ts';
+import { blockedUpdateFixes, blockedUpdateMessage } from '../../base/words/held-back.ts';
 import { rollbackFix } from '../../base/words/rollback.ts';
 import { restoreFixes } from '../backups/before-release.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { type Check, type Fixes, NEW_VERSION, runsText, severityOf, shoal, taskText } from './finding.ts';
-import { isHindered } from './late.ts';
-import { rollbackOffer, twoReleasesText } from './way-back.ts';
+import { type ProblemCheck, type NonEmptyFixes, DEPLOY_AGAIN_FIX, runningCountText, severityOf, shoalCommand, taskStateText } from './finding.ts';
+import { isTaskHindered } from './late.ts';
+import { rollbackOffer, describeMixedReleases } from './rollback-offer.ts';
 
 function adviceOf(state: State, { service, info }: ServiceReport) {
   // If the rollback itself has stopped, another one would lead back to the release that failed.
   const own: RollbackOffer | null = service.back ? null : { type: 'service', name: info.name };
   const rollback = rollbackOffer(state, service) ?? own;
-  const isJob = runsToEnd(state, service);
-  const stopped = `shoal replaces no more tasks, and ${info.name} ${runsText(info)}${twoReleasesText(state, service)}`;
+  const isJob = isDeployJob(state, service);
+  const stopped = `shoal replaces no more tasks, and ${info.name} ${runningCountText(info)}${describeMixedReleases(state, service)}`;
   const done = isJob ? 'shoal updates no service that waits for this job' : stopped;
   const restores = isJob ? restoreFixes(state, service) : [];
-  if (!rollback) return { done, fixes: [NEW_VERSION, ...restores] satisfies Fixes };
+  if (!rollback) return { done, fixes: [DEPLOY_AGAIN_FIX, ...restores] satisfies NonEmptyFixes };
   const back = rollbackFix(rollback);
   // Unlike the job's own rollback, that of its stack runs no old migration on the present data.
-  const fixes: Fixes =
+  const fixes: NonEmptyFixes =
     isJob && rollback.type === 'service'
-      ? [NEW_VERSION, { ...back, does: 'runs the previous version of this job again' }, ...restores]
-      : [back, NEW_VERSION, ...restores];
+      ? [DEPLOY_AGAIN_FIX, { ...back, does: 'runs the previous version of this job again' }, ...restores]
+      : [back, DEPLOY_AGAIN_FIX, ...restores];
   return { done, fixes, rollback };
 }
 
-export const updateStopped: Check<ServiceReport> = (state, report) => {
+export const updateStoppedProblem: ProblemCheck<ServiceReport> = (state, report) => {
   const { service, info, tasks } = report;
   if (info.update === null) return null;
   if (info.heldBackBy?.some(({ isDown }) => isDown))
@@ -37,13 +37,13 @@ export const updateStopped: Check<ServiceReport> = (state, report) => {
       kind: 'update-stopped',
       severity: severityOf(info),
       text: `the update of ${info.name} is pending`,
-      cause: heldBackText(info.heldBackBy),
+      cause: blockedUpdateMessage(info.heldBackBy),
       done: 'shoal continues once enough tasks are running',
-      fixes: heldBackFixes([info.name]),
-      command: shoal('ps', info.stack ?? info.name),
+      fixes: blockedUpdateFixes([info.name]),
+      command: shoalCommand('ps', info.stack ?? info.name),
     };
   const hindered = tasks.find(
-    (task) => !task.isFormer && task.message !== null && isHindered(state, service, task),
+    (task) => !task.isFormer && task.message !== null && isTaskHindered(state, service, task),
   );
   const isPaused = info.update === 'paused';
   if (!isPaused && !hindered) return null;
@@ -51,8 +51,8 @@ export const updateStopped: Check<ServiceReport> = (state, report) => {
     kind: 'update-stopped',
     severity: severityOf(info),
     text: `the update of ${info.name} ${isPaused ? 'has stopped' : 'is stuck'}`,
-    cause: (isPaused ? info.progress : null) ?? (hindered ? taskText(hindered) : info.message),
+    cause: (isPaused ? info.progress : null) ?? (hindered ? taskStateText(hindered) : info.message),
     ...adviceOf(state, report),
-    command: shoal('ps', info.name),
+    command: shoalCommand('ps', info.name),
   };
 };

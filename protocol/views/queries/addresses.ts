@@ -4,9 +4,9 @@ import { taskName } from '../../auction/slots/task-name.ts';
 import { serviceAddressIn } from '../../base/addresses/service-block.ts';
 import { slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { translationsFor } from '../../network/overlay/translations.ts';
+import { vipTranslationsFor } from '../../network/overlay/translations.ts';
 
-export interface AddressTarget {
+export interface VirtualIpTest {
   service: string;
   address: string;
   /** addresses of the containers behind it; a few are enough to compare with */
@@ -19,12 +19,12 @@ export interface AddressTarget {
 const MAX_TASKS = 3;
 
 /** Counts the services whose virtual IPs lead to tasks. At least the hosts of those tasks test them. */
-export const countAddresses = ({ network }: State): number =>
+export const countVirtualIps = ({ network }: State): number =>
   [...network.translations.values()].filter(({ to }) => to.length > 0).length;
 
-export function addressTargets(state: State): AddressTarget[] {
+export function virtualIpTests(state: State): VirtualIpTest[] {
   const { up, placed, translations } = state.network;
-  const here = new Set(up ? translationsFor(state, up.block) : []);
+  const here = new Set(up ? vipTranslationsFor(state, up.block) : []);
   const clients = [...state.local.containers.values()].flatMap(({ id, claim, address = '', state: is }) => {
     const { networks = [], addresses = [] } = placed.get(slotService(claim)) ?? {};
     return is === 'running' && addresses.includes(address) ? { id, claim, networks } : [];

@@ -2,13 +2,13 @@
 
 import { viewsOf } from '../../auction/updates/watch.ts';
 import type { AutoUpdateInfo } from '../../base/contract/auto-update.ts';
-import { timeWord } from '../../base/formats/auto-update.ts';
+import { formatInterval } from '../../base/formats/auto-update.ts';
 import type { State } from '../../base/state.ts';
-import { isoText, LAST_DATE_MS } from '../../base/time.ts';
-import { checksOf, type LastCheck } from '../../model/autoupdate/checks.ts';
-import { followersOf } from '../../model/autoupdate/followers.ts';
-import { hasDigest, refusalOf } from '../../model/autoupdate/refused.ts';
-import { faultOf, type UpdateSet, updateSets } from '../../model/autoupdate/sets.ts';
+import { isoText, MAX_DATE_MS } from '../../base/time.ts';
+import { readImageCheck, type LastImageCheck } from '../../model/autoupdate/checks.ts';
+import { restartingDependants } from '../../model/autoupdate/followers.ts';
+import { hasImageDigest, whyDigestRefused } from '../../model/autoupdate/refused.ts';
+import { updateSetFault, type AutoUpdateSet, autoUpdateSets } from '../../model/autoupdate/sets.ts';
 import type { Service } from '../../model/services/read.ts';
 import { updateInfo } from './update.ts';
 
@@ -17,23 +17,23 @@ interface Standing extends Pick<AutoUpdateInfo, 'state' | 'message'> {
   due?: Service[];
 }
 
-export function standingOf(state: State, set: UpdateSet, last: LastCheck | null): Standing {
-  const fault = faultOf(set);
+export function autoUpdateStatus(state: State, set: AutoUpdateSet, last: LastImageCheck | null): Standing {
+  const fault = updateSetFault(set);
   if (fault) return { state: 'blocked', message: fault };
   if (!last) return { state: 'unchecked', message: null };
-  const refusals = set.members.flatMap((one) => refusalOf(state, one, last.digest, last) ?? []);
+  const refusals = set.members.flatMap((one) => whyDigestRefused(state, one, last.digest, last) ?? []);
   const refusal = refusals.find(({ hasFailed }) => hasFailed) ?? refusals[0];
   if (refusal) return { state: 'refused', message: refusal.why };
-  const behind = set.members.filter((one) => !hasDigest(one, last.digest));
-  const busy = updateAmong(state, [...set.members, ...followersOf(state, behind)]);
+  const behind = set.members.filter((one) => !hasImageDigest(one, last.digest));
+  const busy = updateAmong(state, [...set.members, ...restartingDependants(state, behind)]);
   if (behind.length === 0) return { state: busy ? 'updating' : 'current', message: busy };
   const unfit = last.unfit.find(({ id }) => behind.some((one) => one.id === id));
   if (unfit) return { state: 'blocked', message: unfit.why };
-  const ripeAt = Math.min(LAST_DATE_MS, last.since + set.minAgeMs);
+  const ripeAt = Math.min(MAX_DATE_MS, last.since + set.minAgeMs);
   if (state.wall < ripeAt)
     return {
       state: 'waiting',
-      message: `the new image reaches its min_age of ${timeWord(set.minAgeMs)} at ${minuteText(ripeAt)}`,
+      message: `the new image reaches its min_age of ${formatInterval(set.minAgeMs)} at ${minuteText(ripeAt)}`,
     };
   if (busy) return { state: 'waiting', message: `for the update of ${busy}` };
   const backup = last.backups?.find(({ stack }) => stack === set.stack);
@@ -54,10 +54,10 @@ function updateAmong(state: State, services: readonly Service[]): string | null 
   return null;
 }
 
-export function autoUpdateInfo(state: State, set: UpdateSet): AutoUpdateInfo {
-  const checks = checksOf(state, set.tag);
+export function autoUpdateInfo(state: State, set: AutoUpdateSet): AutoUpdateInfo {
+  const checks = readImageCheck(state, set.tag);
   const last = checks?.memory ?? null;
-  const { state: word, message } = standingOf(state, set, last);
+  const { state: word, message } = autoUpdateStatus(state, set, last);
   return {
     image: set.tag,
     stack: set.stack,
@@ -75,4 +75,4 @@ export function autoUpdateInfo(state: State, set: UpdateSet): AutoUpdateInfo {
 }
 
 export const listAutoUpdates = (state: State): AutoUpdateInfo[] =>
-  updateSets(state).map((set) => autoUpdateInfo(state, set));
+  autoUpdateSets(state).map((set) => autoUpdateInfo(state, set));

@@ -1,41 +1,41 @@
 /** Lists the desired state as objects that commands can create again: the main part of a backup. */
 
 import { succeededAt } from '../../auction/jobs/once.ts';
-import type { BackupHost, BackupService, BackupVolume, NetworkInput } from '../../base/contract/api.ts';
+import type { HostInBackup, ServiceInBackup, VolumeInBackup, NetworkInput } from '../../base/contract/api.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { hostName, knownHosts, operatorLabels } from '../../membership/verdict/view.ts';
 import { refusedDigests } from '../../model/autoupdate/refused.ts';
-import { updateSets } from '../../model/autoupdate/sets.ts';
-import { list } from '../../model/objects/store.ts';
-import { network } from '../../model/objects/types/network.ts';
-import { COUNT_GROUP } from '../../model/services/autoscale.ts';
+import { autoUpdateSets } from '../../model/autoupdate/sets.ts';
+import { loadObjects } from '../../model/objects/store.ts';
+import { networkType } from '../../model/objects/types/network.ts';
+import { AUTOSCALE_GROUP } from '../../model/services/autoscale.ts';
 import { isOneOff } from '../../model/services/parts.ts';
 import { serviceRows } from '../../model/services/rows.ts';
-import { allAnonymous } from '../../model/volumes/anonymous.ts';
-import { filledHome } from '../../model/volumes/home.ts';
-import { hostnamesOf } from '../../model/volumes/hostnames.ts';
-import { isGivenUpSince, lostHome } from '../../model/volumes/lost.ts';
-import { anonymousUseOf, heldSharing } from '../../model/volumes/of-slot.ts';
-import { succeededBy } from '../../model/volumes/writers.ts';
-import type { Entry } from '../../rows/records/kind.ts';
-import { entriesOf, latest } from '../../rows/records/table.ts';
-import { volumeId } from '../../rows/records/volume.ts';
+import { allAnonymousVolumes } from '../../model/volumes/anonymous.ts';
+import { homeWithData } from '../../model/volumes/home.ts';
+import { volumeHostnames } from '../../model/volumes/hostnames.ts';
+import { isLostGivenUpSince, lostHomeMarker } from '../../model/volumes/lost.ts';
+import { anonymousUseOf, storedSharing } from '../../model/volumes/of-slot.ts';
+import { predecessorIdsOf } from '../../model/volumes/writers.ts';
+import type { RowEntry } from '../../rows/records/kind.ts';
+import { entriesOf, latestEntry } from '../../rows/records/table.ts';
+import { volumeRowId } from '../../rows/records/volume.ts';
 import { listVolumes } from './volumes.ts';
 
 /** Lists the services. One-off commands (`shoal run`) are left out, since a restore would run them again. */
-export function backupServices(state: State): BackupService[] {
-  const inUse = allAnonymous(state).filter(
+export function servicesForBackup(state: State): ServiceInBackup[] {
+  const inUse = allAnonymousVolumes(state).filter(
     ({ volume, isFormer }) => !isFormer && anonymousUseOf(state, volume),
   );
-  const sets = updateSets(state);
+  const sets = autoUpdateSets(state);
   return [...state.services.values()]
     .filter((service) => !isOneOff(service))
     .map((service) => {
       const { id, name, spec } = service;
       const set = sets.find(({ members }) => members.includes(service));
       const refused = set ? refusedDigests(state, set, service) : [];
-      const succeeds = succeededBy(state, id).flatMap((other) => state.services.get(other)?.name ?? []);
+      const succeeds = predecessorIdsOf(state, id).flatMap((other) => state.services.get(other)?.name ?? []);
       const anonymous = [
         ...new Set(inUse.flatMap(({ slot, path }) => (slotService(slot) === id ? path : []))),
       ];
@@ -48,52 +48,52 @@ export function backupServices(state: State): BackupService[] {
         ...(endedAt !== undefined && { succeededAt: endedAt }),
         ...(anonymous.length > 0 && { unnamed: anonymous }),
         ...(refused.length > 0 && { refused }),
-        stamp: stampOf(serviceRows(state.table, id).filter(({ row }) => row.group !== COUNT_GROUP)),
+        stamp: stampOf(serviceRows(state.table, id).filter(({ row }) => row.group !== AUTOSCALE_GROUP)),
       };
     })
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
 /** Lists the hosts that operators have changed. */
-export const backupHosts = (state: State): BackupHost[] =>
+export const hostsForBackup = (state: State): HostInBackup[] =>
   knownHosts(state)
     .filter((host) => entriesOf(state.table, 'node', host).length > 0)
     .map((host) => ({
       id: host,
       name: hostName(state, host),
       availability: availabilityOf(state, host),
-      ...(latest(state.table, 'node', host, 'availability')?.body.value === 'pause' && { isPaused: true }),
+      ...(latestEntry(state.table, 'node', host, 'availability')?.body.value === 'pause' && { isPaused: true }),
       labels: operatorLabels(state, host),
       stamp: stampOf(entriesOf(state.table, 'node', host)),
     }));
 
 /** Lists where the data of services is. Without this a restored service would begin with an empty volume on another host. */
-export const backupVolumes = (state: State): BackupVolume[] =>
+export const volumesForBackup = (state: State): VolumeInBackup[] =>
   // No task would follow an anonymous volume to a new host.
   listVolumes(state)
     .filter(({ unnamed }) => !unnamed)
-    .flatMap(({ name, host, hostId, copies, lostOn }): BackupVolume[] => {
-      const hostnames = hostnamesOf(state, name);
+    .flatMap(({ name, host, hostId, copies, lostOn }): VolumeInBackup[] => {
+      const hostnames = volumeHostnames(state, name);
       const rest = {
         ...(hostnames.length > 0 && { hostnames }),
-        isShared: heldSharing(state, name) ?? false,
-        stamp: stampOf(entriesOf(state.table, 'volume', volumeId(name))),
+        isShared: storedSharing(state, name) ?? false,
+        stamp: stampOf(entriesOf(state.table, 'volume', volumeRowId(name))),
       };
       if (lostOn !== undefined)
-        return [{ name, host: lostHome(lostOn), hostName: lostOn, isLost: true, ...rest }];
+        return [{ name, host: lostHomeMarker(lostOn), hostName: lostOn, isLost: true, ...rest }];
       const hasData = host !== null && hostId !== null && copies.some(({ isUsed }) => isUsed);
-      const beganEmpty = filledHome(state, name) === null && !isGivenUpSince(state, name, 0);
+      const beganEmpty = homeWithData(state, name) === null && !isLostGivenUpSince(state, name, 0);
       return hasData
         ? [{ name, host: hostId, hostName: host, ...(beganEmpty && { beganEmpty }), ...rest }]
         : [];
     });
 
-export const backupNetworks = (state: State): NetworkInput[] =>
-  list(state, network).flatMap(({ value }) => value ?? []);
+export const networksForBackup = (state: State): NetworkInput[] =>
+  loadObjects(state, networkType).flatMap(({ value }) => value ?? []);
 
-const stampOf = (entries: readonly Entry[]): number => Math.max(0, ...entries.map(({ row }) => row.hlc));
+const stampOf = (entries: readonly RowEntry[]): number => Math.max(0, ...entries.map(({ row }) => row.hlc));
 
-function availabilityOf({ table }: State, host: string): BackupHost['availability'] {
-  const value = latest(table, 'node', host, 'availability')?.body.value;
+function availabilityOf({ table }: State, host: string): HostInBackup['availability'] {
+  const value = latestEntry(table, 'node', host, 'availability')?.body.value;
   return value === 'active' || value === 'drain' ? value : null;
 }

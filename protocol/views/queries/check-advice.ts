@@ -1,28 +1,28 @@
 /** Advises a check only with a path that has answered, since a wrong one takes a working site down (rule C31). */
 
-import { isServed, type PageAnswer } from '../../base/formats/probed.ts';
+import { isPageServed, type PageResponse } from '../../base/formats/probed.ts';
 import type { State } from '../../base/state.ts';
 import type { Service } from '../../model/services/read.ts';
 import { routedPorts } from '../../model/services/routes.ts';
-import { type Page, pagesOf } from './front-pages.ts';
+import { type PageTarget, frontPagesOf } from './front-pages.ts';
 import { probeResults } from './probed.ts';
 
-export const passesCheck = (answer: PageAnswer): boolean => isServed(answer) && answer.status < 400;
+export const passesHealthCheck = (answer: PageResponse): boolean => isPageServed(answer) && answer.status < 400;
 
-export const checkLine = ({ spec }: Service, { port, path }: Page): string =>
+export const checkSettingText = ({ spec }: Service, { port, path }: PageTarget): string =>
   `x-shoal: {check: ${port === routedPorts(spec)[0] ? '' : port}${path}}`;
 
 /** Only the first page counts, since a check begins with the first domain. */
 function adviceFor(state: State, service: Service): string {
-  const [first] = pagesOf(service);
+  const [first] = frontPagesOf(service);
   const results = probeResults(state, service).filter(({ url }) => url === first?.url);
-  const isProven = first && results.length > 0 && results.every(({ answer }) => passesCheck(answer));
+  const isProven = first && results.length > 0 && results.every(({ answer }) => passesHealthCheck(answer));
   return isProven
-    ? checkLine(service, first)
+    ? checkSettingText(service, first)
     : 'set `check` under `x-shoal` to a path that answers with status 200';
 }
 
-export function checkAdvice(names: string[], state: State): string {
+export function healthCheckAdvice(names: string[], state: State): string {
   const services = names.flatMap((name) => [...state.services.values()].filter((one) => one.name === name));
   const groups = [...Map.groupBy(services, (one) => adviceFor(state, one))];
   return groups

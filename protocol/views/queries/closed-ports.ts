@@ -1,32 +1,32 @@
 /** Compares the ports of a service's domains and its published ports with those that its tasks listen on (rule C32). */
 
-import { LISTEN_MS } from '../../auction/placement/release-claim.ts';
+import { SUCCESSOR_LISTEN_MS } from '../../auction/placement/release-claim.ts';
 import type { SlotView } from '../../auction/slots/slots.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { DOMAINS_LABEL } from '../../base/formats/labels.ts';
-import { NO_ANSWER } from '../../base/formats/probed.ts';
-import { type Route, routeKey, routeText } from '../../base/formats/route.ts';
+import { NO_HTTP_STATUS } from '../../base/formats/probed.ts';
+import { type DomainRoute, routeKey, routeText } from '../../base/formats/route.ts';
 import { mayServeHttp, usuallyServesHttp } from '../../base/formats/web-port.ts';
-import { MAX_LISTENING } from '../../base/reasons/reason.ts';
+import { MAX_LISTEN_PORTS } from '../../base/reasons/reason.ts';
 import type { State } from '../../base/state.ts';
-import { fewOf } from '../../base/text/few-of.ts';
-import { shellWord } from '../../base/text/shell-word.ts';
-import { fromNanos, type Millis } from '../../base/time.ts';
-import { pastTime } from '../../membership/verdict/past.ts';
+import { shortList } from '../../base/text/few-of.ts';
+import { shellQuote } from '../../base/text/shell-word.ts';
+import { nanosToMs, type Millis } from '../../base/time.ts';
+import { clampToPast } from '../../membership/verdict/past.ts';
 import { isRollback } from '../../model/services/history.ts';
 import { isOnMeshNetwork } from '../../model/services/options/network-mode.ts';
-import { hasOwnRuntime } from '../../model/services/options/runtime.ts';
+import { hasCustomRuntime } from '../../model/services/options/runtime.ts';
 import { portsOf, type Service } from '../../model/services/read.ts';
 import { routesOf } from '../../model/services/routes.ts';
-import { exposedDomains } from '../../network/domains/routes.ts';
+import { manualDomains } from '../../network/domains/routes.ts';
 import { type ProbedTask, probedTasks } from './probed.ts';
 
 /** A program that listens nowhere yet may only be slow. */
 const MAX_SILENT_START_MS = 300_000;
 
 interface ClosedPort {
-  route: Route;
+  route: DomainRoute;
   listensElsewhere: boolean;
   /** the time for the task's start is over */
   isLasting: boolean;
@@ -44,14 +44,14 @@ export function closedPorts(state: State, service: Service, views?: SlotView[]):
       .map((route) => ({
         route,
         listensElsewhere,
-        isLasting: state.wall - pastTime(state, since) >= startMs(state, service, listensElsewhere),
+        isLasting: state.wall - clampToPast(state, since) >= startMs(state, service, listensElsewhere),
         text: `nothing is listening on port ${route.port} of ${taskName(state, task.claim.row.id)}${advice(service, route, listening)}`,
       }));
   });
 }
 
 /** On a shared network, or with a runtime that has its own kernel, the agent only knows the ports that the service names. */
-export const hasVisiblePorts = (spec: ServiceSpec): boolean => isOnMeshNetwork(spec) && !hasOwnRuntime(spec);
+export const canSeeListeningPorts = (spec: ServiceSpec): boolean => isOnMeshNetwork(spec) && !hasCustomRuntime(spec);
 
 /** Names the published ports that a task does not use although it listens. Unused ports are common, so they are no problem. */
 export function unusedPortsWarning(state: State, service: Service): string | undefined {
@@ -62,11 +62,11 @@ export function unusedPortsWarning(state: State, service: Service): string | und
     const { row, body } = task.claim;
     const unused = published.filter(({ TargetPort }) => isClosed(service, task, TargetPort));
     if (!body.listening || unused.length === 0) continue;
-    const ports = fewOf(
+    const ports = shortList(
       unused.map(({ PublishedPort, TargetPort }) => `${PublishedPort}:${TargetPort}`),
       3,
     );
-    return `nothing answers at ${ports} yet, since ${taskName(state, row.id)} listens only on ${fewOf(body.listening.map(String), 5)}`;
+    return `nothing answers at ${ports} yet, since ${taskName(state, row.id)} listens only on ${shortList(body.listening.map(String), 5)}`;
   }
   return undefined;
 }
@@ -74,24 +74,24 @@ export function unusedPortsWarning(state: State, service: Service): string | und
 /** The list of ports lags behind, and on a shared network it only has the named ones. So an answer to the probe outweighs it. */
 function isClosed({ spec }: Service, { claim, isAwaited, results }: ProbedTask, port: number): boolean {
   const { listening, hasNoPorts = false } = claim.body;
-  const isMissing = listening ? listening.length < MAX_LISTENING && !listening.includes(port) : hasNoPorts;
+  const isMissing = listening ? listening.length < MAX_LISTEN_PORTS && !listening.includes(port) : hasNoPorts;
   if (!isMissing || isAwaited) return false;
   const tried = results.filter(({ page }) => page.port === port);
-  return tried.length > 0 ? tried.every(({ answer }) => answer.status === NO_ANSWER) : isOnMeshNetwork(spec);
+  return tried.length > 0 ? tried.every(({ answer }) => answer.status === NO_HTTP_STATUS) : isOnMeshNetwork(spec);
 }
 
 function startMs(state: State, service: Service, listensElsewhere: boolean): Millis {
-  const periodMs = fromNanos(service.spec.TaskTemplate.ContainerSpec.Healthcheck?.StartPeriod);
+  const periodMs = nanosToMs(service.spec.TaskTemplate.ContainerSpec.Healthcheck?.StartPeriod);
   if (!listensElsewhere) return periodMs + MAX_SILENT_START_MS;
-  return periodMs + (isRollback(state.table, service) ? state.config.tunables.startDeadlineMs : LISTEN_MS);
+  return periodMs + (isRollback(state.table, service) ? state.config.tunables.startDeadlineMs : SUCCESSOR_LISTEN_MS);
 }
 
-function advice(service: Service, route: Route, listening: number[] = []): string {
+function advice(service: Service, route: DomainRoute, listening: number[] = []): string {
   const port = listening.find(usuallyServesHttp) ?? listening.find(mayServeHttp);
   if (port === undefined) return ': check the port, and that the program listens on 0.0.0.0';
   const corrected = routeText({ ...route, port });
-  const fix = exposedDomains(service).includes(routeKey(route))
-    ? `run \`shoal domain add ${service.name} ${shellWord(corrected)}\``
+  const fix = manualDomains(service).includes(routeKey(route))
+    ? `run \`shoal domain add ${service.name} ${shellQuote(corrected)}\``
     : `write \`${DOMAINS_LABEL}: ${corrected}\``;
-  return `, only on ${fewOf(listening.map(String), 5)}: ${fix}, or raise start_period if it opens the port later`;
+  return `, only on ${shortList(listening.map(String), 5)}: ${fix}, or raise start_period if it opens the port later`;
 }

@@ -2,35 +2,35 @@
 
 import type { CertificateInfo } from '../../base/contract/domains.ts';
 import type { KnownDomain } from '../../base/contract/state.ts';
-import { accessRuleText, textOfAccessRule } from '../../base/formats/access.ts';
+import { accessRuleText, formatAccessRule } from '../../base/formats/access.ts';
 import { isWildcard, routeKey } from '../../base/formats/route.ts';
 import type { State } from '../../base/state.ts';
-import { shellWord } from '../../base/text/shell-word.ts';
-import { isoText, LAST_DATE_MS, type Millis } from '../../base/time.ts';
-import { stoppedText } from '../../base/words/stopped.ts';
+import { shellQuote } from '../../base/text/shell-word.ts';
+import { isoText, MAX_DATE_MS, type Millis } from '../../base/time.ts';
+import { stoppedMessage } from '../../base/words/stopped.ts';
 import { hostName, liveHosts } from '../../membership/verdict/view.ts';
-import { versions } from '../../model/objects/files/versions.ts';
-import { isAtStop } from '../../model/services/read.ts';
+import { allFileVersions } from '../../model/objects/files/versions.ts';
+import { isStopped } from '../../model/services/read.ts';
 import { servesConsole } from '../../network/domains/access/guards.ts';
-import { accessRulesOver, domainAccessRules } from '../../network/domains/access/names.ts';
-import { type Certificate, certificateOf, type Order } from '../../network/domains/documents.ts';
-import { entranceFault } from '../../network/domains/entrances.ts';
+import { accessRulesCovering, domainAccessRules } from '../../network/domains/access/names.ts';
+import { type TlsCertificate, certificateOf, type AcmeOrder } from '../../network/domains/documents.ts';
+import { entrancesDownFault } from '../../network/domains/entrances.ts';
 import {
-  dueAt,
-  isOrdered,
-  orderedName,
-  ordererOf,
-  orderOf,
-  overdueSince,
+  nextAcmeRequestAt,
+  usesAcme,
+  certificateName,
+  acmeHostFor,
+  acmeOrderOf,
+  certificateOverdueSince,
 } from '../../network/domains/orders.ts';
 import { type Domain, domainsOf, type ServiceRoute } from '../../network/domains/routes.ts';
 import { domainVisitFault } from '../../network/domains/visits.ts';
-import { zoneOf } from '../../network/domains/zones/zone.ts';
+import { publicZoneOf } from '../../network/domains/zones/zone.ts';
 import { backendOf } from '../../network/overlay/backends.ts';
 import { closedPorts } from './closed-ports.ts';
-import { rejectionOf } from './probed.ts';
+import { domainRejectionMessage } from './probed.ts';
 import { serviceInfo } from './services.ts';
-import { recordsOf } from './zones.ts';
+import { domainRecordsInfo } from './zones.ts';
 
 /** An operator's own certificate counts as a fault this long before it expires. */
 const WARN_MS = 14 * 24 * 3_600_000;
@@ -38,10 +38,10 @@ const WARN_MS = 14 * 24 * 3_600_000;
 /** Each answer carries the warnings, so further domains are only counted. */
 const MAX_WARNINGS = 3;
 
-const isoOf = (at: Millis): string => isoText(Math.min(at, LAST_DATE_MS));
-export const minuteText = (at: Millis): string => `${isoOf(at).slice(0, 16).replace('T', ' ')} UTC`;
+const isoOf = (at: Millis): string => isoText(Math.min(at, MAX_DATE_MS));
+export const utcMinuteText = (at: Millis): string => `${isoOf(at).slice(0, 16).replace('T', ' ')} UTC`;
 
-export const certificateInfo = ({ issuer, serial, notAfter, authority }: Certificate): CertificateInfo => ({
+export const certificateInfo = ({ issuer, serial, notAfter, authority }: TlsCertificate): CertificateInfo => ({
   issuer,
   serial,
   until: isoOf(notAfter),
@@ -54,7 +54,7 @@ export const listDomains = (state: State): KnownDomain[] =>
 function routeInfo(state: State, route: ServiceRoute): KnownDomain['routes'][number] {
   const { path, service, port, redirect, spec } = route;
   const rules = new Set([
-    ...accessRulesOver(domainAccessRules(state), route.name).map(textOfAccessRule),
+    ...accessRulesCovering(domainAccessRules(state), route.name).map(formatAccessRule),
     accessRuleText(spec),
   ]);
   const access = redirect === null && [...rules].filter((text) => text !== undefined).join(' + ');
@@ -77,11 +77,11 @@ function consoleRoute(state: State, access: string): KnownDomain['routes'][numbe
 function describe(state: State, domain: Domain): KnownDomain {
   const { name, isPlain, routes, consoleRule } = domain;
   const certificate = isPlain ? null : certificateOf(state, name);
-  const orderer = isOrdered(state, domain) ? ordererOf(state, orderedName(state, name)) : undefined;
-  const order = orderOf(state, orderedName(state, name));
-  const { records, faults, notes } = recordsOf(state, name);
+  const orderer = usesAcme(state, domain) ? acmeHostFor(state, certificateName(state, name)) : undefined;
+  const order = acmeOrderOf(state, certificateName(state, name));
+  const { records, faults, notes } = domainRecordsInfo(state, name);
   const isRefused = order !== null && (order.fault?.isRefusal || order.limitedUntil > state.wall);
-  const ofVisit = entranceFault(state) ?? rejectionOf(state, domain) ?? domainVisitFault(state, name);
+  const ofVisit = entrancesDownFault(state) ?? domainRejectionMessage(state, domain) ?? domainVisitFault(state, name);
   const isExpected = orderer !== undefined && !isRefused;
   return {
     name,
@@ -92,13 +92,13 @@ function describe(state: State, domain: Domain): KnownDomain {
         : [consoleRoute(state, consoleRule)],
     certificate: certificate && certificateInfo(certificate),
     orderedBy: orderer === undefined ? null : hostName(state, orderer),
-    order: order && isOrdered(state, domain) ? (isRefused ? 'refused' : 'open') : null,
+    order: order && usesAcme(state, domain) ? (isRefused ? 'refused' : 'open') : null,
     isStuck: !isPlain && (certificate ? certificate.notAfter < state.wall : !isExpected),
     faults: [
       ...tlsFaults(state, domain),
       ...routes.flatMap((route) => routeFaults(state, route)),
       ...routes.flatMap((route) => closedPortFault(state, route) ?? []),
-      ...lostRouteFaults(domain),
+      ...duplicateRouteFaults(domain),
       ...faults,
       ...(ofVisit === null ? [] : [ofVisit]),
     ],
@@ -108,10 +108,10 @@ function describe(state: State, domain: Domain): KnownDomain {
 
 export const tlsFaults = (state: State, domain: Domain): string[] => [
   ...(domain.isPlain ? [] : certificateFaults(state, domain.name, certificateOf(state, domain.name))),
-  ...(isOrdered(state, domain) ? orderFaults(state, domain.name) : []),
+  ...(usesAcme(state, domain) ? orderFaults(state, domain.name) : []),
 ];
 
-export const lostRouteFaults = ({ name, lost }: Domain): string[] =>
+export const duplicateRouteFaults = ({ name, lost }: Domain): string[] =>
   lost.map(
     ({ service, path }) =>
       `${service.name} gets no requests for ${name}${path}, since an older service has the same domain: remove the domain from one of them`,
@@ -126,20 +126,20 @@ const tasksOf = (state: State, { service, port, redirect }: ServiceRoute): numbe
 export function routeFaults(state: State, route: ServiceRoute): string[] {
   const { service, port, redirect } = route;
   if (redirect !== null || tasksOf(state, route) > 0) return [];
-  if (isAtStop(service)) return [stoppedText(service.name)];
+  if (isStopped(service)) return [stoppedMessage(service.name)];
   return serviceInfo(state, service).running > 0 && !backendOf(state, service.id, port)?.isFlat
     ? [`the tasks of ${service.name} are not on the overlay network: publish their port ${port}`]
     : [`no task of ${service.name} is accepting requests: \`shoal ps ${service.name}\` shows why`];
 }
 
-const endText = (wall: Millis, { notAfter }: Certificate): string =>
-  `the certificate ${notAfter < wall ? 'has expired' : 'expires'} on ${minuteText(notAfter)}`;
+const endText = (wall: Millis, { notAfter }: TlsCertificate): string =>
+  `the certificate ${notAfter < wall ? 'has expired' : 'expires'} on ${utcMinuteText(notAfter)}`;
 
-function certificateFaults(state: State, name: string, certificate: Certificate | null): string[] {
+function certificateFaults(state: State, name: string, certificate: TlsCertificate | null): string[] {
   const { wall } = state;
   const command = `\`shoal domain cert '${name}' CHAIN KEY\``;
   if (!certificate)
-    return isWildcard(name) && !zoneOf(state, name)
+    return isWildcard(name) && !publicZoneOf(state, name)
       ? [
           `a wildcard needs a certificate of your own: run ${command}, or let shoal order one with \`shoal domain zone add\``,
         ]
@@ -151,35 +151,35 @@ function certificateFaults(state: State, name: string, certificate: Certificate 
 }
 
 function orderFaults(state: State, name: string): string[] {
-  if (ordererOf(state, name) === undefined)
+  if (acmeHostFor(state, name) === undefined)
     return ['only operator hosts can request certificates, and none is alive'];
-  const ordered = orderedName(state, name);
-  const order = orderOf(state, ordered);
+  const ordered = certificateName(state, name);
+  const order = acmeOrderOf(state, ordered);
   if (!order?.fault) return [];
   const sooner =
-    order.limitedUntil > state.wall ? '' : `, or now with \`shoal domain retry ${shellWord(name)}\``;
-  return [`${faultText(order)} (next try on ${minuteText(dueAt(state, ordered))}${sooner})`];
+    order.limitedUntil > state.wall ? '' : `, or now with \`shoal domain retry ${shellQuote(name)}\``;
+  return [`${describeOrderFault(order)} (next try on ${utcMinuteText(nextAcmeRequestAt(state, ordered))}${sooner})`];
 }
 
 /** The text may end with a link, so whatever follows must begin with a space. */
-export const faultText = ({ fault }: Order): string => fault?.whole ?? fault?.text ?? '';
+export const describeOrderFault = ({ fault }: AcmeOrder): string => fault?.whole ?? fault?.text ?? '';
 
 /** Returns null unless the domain's certificate has been overdue for a day. */
-export function overdueText(state: State, domain: Domain): string | null {
+export function overdueRenewalMessage(state: State, domain: Domain): string | null {
   const { name } = domain;
-  const since = isOrdered(state, domain) ? overdueSince(state, orderedName(state, name)) : null;
+  const since = usesAcme(state, domain) ? certificateOverdueSince(state, certificateName(state, name)) : null;
   if (since === null) return null;
   const certificate = certificateOf(state, name);
   return certificate
-    ? `the renewal of ${name} is overdue since ${minuteText(since)}, and ${endText(state.wall, certificate)}`
-    : `${name} has no certificate, although one should have been ordered by ${minuteText(since)}`;
+    ? `the renewal of ${name} is overdue since ${utcMinuteText(since)}, and ${endText(state.wall, certificate)}`
+    : `${name} has no certificate, although one should have been ordered by ${utcMinuteText(since)}`;
 }
 
 /** Lists the domains whose certificate has been overdue for a day. */
-export function renewalWarnings(state: State): string[] {
-  if (!versions(state.table).some(({ kind }) => kind === 'certificate' || kind === 'order')) return [];
+export function certificateWarnings(state: State): string[] {
+  if (!allFileVersions(state.table).some(({ kind }) => kind === 'certificate' || kind === 'order')) return [];
   const lines = domainsOf(state).flatMap((domain) => {
-    const what = overdueText(state, domain);
+    const what = overdueRenewalMessage(state, domain);
     return what === null ? [] : `${what}: \`shoal domain ls\` shows why it fails`;
   });
   if (lines.length <= MAX_WARNINGS + 1) return lines;

@@ -3,21 +3,21 @@
 import type { EncryptionInfo } from '../../base/contract/encryption.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { fewOf } from '../../base/text/few-of.ts';
+import { shortList } from '../../base/text/few-of.ts';
 import { hlcWall } from '../../base/time.ts';
 import { ENCRYPT_COMMAND, WIREGUARD_PORT } from '../../base/words/encryption.ts';
-import { pastTime } from '../../membership/verdict/past.ts';
-import { isStarting } from '../../membership/verdict/unproven.ts';
+import { clampToPast } from '../../membership/verdict/past.ts';
+import { isHostJoining } from '../../membership/verdict/unproven.ts';
 import { hostName, hostState } from '../../membership/verdict/view.ts';
-import { leasesOf } from '../../model/leases.ts';
-import { list } from '../../model/objects/store.ts';
-import { encryption } from '../../model/objects/types/encryption.ts';
+import { blockLeasesOf } from '../../model/leases.ts';
+import { loadObjects } from '../../model/objects/store.ts';
+import { encryptionType } from '../../model/objects/types/encryption.ts';
 import {
-  changeoverOf,
+  encryptionProgress,
   hostEncryption,
-  namesOf,
-  obstacleOf,
-  unableText,
+  listHostNames,
+  whyCannotEncrypt,
+  cannotEncryptText,
 } from '../../network/overlay/changeover.ts';
 import { networksNeedingEncryption } from '../../network/overlay/needs-encryption.ts';
 
@@ -26,7 +26,7 @@ const MAX_PAIRS = 100;
 const GRACE_MS = 20_000;
 
 export function encryptionInfo(state: State): EncryptionInfo {
-  const { isOn, members, unable, open } = changeoverOf(state);
+  const { isOn, members, unable, open } = encryptionProgress(state);
   const nameOf = (host: HostId): string => hostName(state, host);
   const pairs = [...open]
     .flatMap(([host, others]) => others.filter((other) => host < other).map((other) => [host, other]))
@@ -39,7 +39,7 @@ export function encryptionInfo(state: State): EncryptionInfo {
   return {
     isOn,
     traffic: isMixed ? 'mixed' : isOn ? 'encrypted' : 'plain',
-    obstacle: obstacleOf(state),
+    obstacle: whyCannotEncrypt(state),
     hosts: members
       .map((host) => ({ host: nameOf(host), ...hostEncryption(state, host) }))
       .sort((a, b) => (a.host < b.host ? -1 : 1)),
@@ -51,8 +51,8 @@ export function encryptionInfo(state: State): EncryptionInfo {
 /** False for a failed host, which is a fault of its own, and for one whose network has only just begun. */
 const isDue = (state: State, host: HostId): boolean =>
   hostState(state, host) !== 'failed' &&
-  !isStarting(state, host) &&
-  state.wall - (leasesOf(state).of.get(host)?.since ?? 0) > GRACE_MS;
+  !isHostJoining(state, host) &&
+  state.wall - (blockLeasesOf(state).of.get(host)?.since ?? 0) > GRACE_MS;
 
 interface Fault {
   isCutOff: boolean;
@@ -63,45 +63,45 @@ interface Fault {
 
 /** Returns why a host does not follow the setting `on`, once it has had time for that. */
 export function encryptionFault(state: State, host: HostId): Fault | null {
-  const { isOn, unable, open } = changeoverOf(state);
+  const { isOn, unable, open } = encryptionProgress(state);
   if (!isOn || !isDue(state, host)) return null;
   const name = hostName(state, host);
   if (unable.includes(host)) {
     const text = `the containers of ${name} are cut off from the encrypted network`;
-    return { isCutOff: true, text, cause: unableText(state, [host]) };
+    return { isCutOff: true, text, cause: cannotEncryptText(state, [host]) };
   }
   const others = open.get(host)?.filter((other) => isDue(state, other)) ?? [];
   if (
     others.length === 0 ||
-    state.wall - pastTime(state, hlcWall(list(state, encryption)[0]?.stamp ?? 0)) < GRACE_MS
+    state.wall - clampToPast(state, hlcWall(loadObjects(state, encryptionType)[0]?.stamp ?? 0)) < GRACE_MS
   )
     return null;
   return {
     isCutOff: false,
-    text: `traffic between ${name} and ${namesOf(state, others)} is not encrypted yet`,
+    text: `traffic between ${name} and ${listHostNames(state, others)} is not encrypted yet`,
     cause: `the WireGuard tunnel is not connected: allow UDP ${WIREGUARD_PORT} between these hosts`,
   };
 }
 
 /** Returns why networks that ask for encryption have none. A partition or a rollback can bring that about. */
-export function unmetText(state: State, networks: readonly string[]): string | null {
-  if (networks.length === 0 || changeoverOf(state).isOn) return null;
-  const asks = networks.length > 1 ? `networks ${fewOf(networks)} ask` : `network ${networks[0]} asks`;
+export function unmetEncryptionText(state: State, networks: readonly string[]): string | null {
+  if (networks.length === 0 || encryptionProgress(state).isOn) return null;
+  const asks = networks.length > 1 ? `networks ${shortList(networks)} ask` : `network ${networks[0]} asks`;
   return `${asks} for encryption, which is off: run \`${ENCRYPT_COMMAND}\``;
 }
 
 /** Lists the faults for every answer of the API. All open pairs share one line. */
 export function encryptionWarnings(state: State): string[] {
-  const { isOn, unable, open } = changeoverOf(state);
-  if (!isOn) return [unmetText(state, networksNeedingEncryption(state))].filter((text) => text !== null);
+  const { isOn, unable, open } = encryptionProgress(state);
+  if (!isOn) return [unmetEncryptionText(state, networksNeedingEncryption(state))].filter((text) => text !== null);
   const cutOff = unable.filter((host) => isDue(state, host));
   const late = [...open.keys()].filter((host) => encryptionFault(state, host));
   return [
     ...(cutOff.length > 0
-      ? [`containers are cut off from the encrypted network, since ${unableText(state, cutOff)}`]
+      ? [`containers are cut off from the encrypted network, since ${cannotEncryptText(state, cutOff)}`]
       : []),
     ...(late.length > 0
-      ? [`some traffic of ${namesOf(state, late)} is not encrypted yet: \`shoal doctor\` lists the pairs`]
+      ? [`some traffic of ${listHostNames(state, late)} is not encrypted yet: \`shoal doctor\` lists the pairs`]
       : []),
   ];
 }

@@ -22,7 +22,7 @@ export interface EndedContainer {
 }
 
 /** True if all tasks of the service have ended for good. */
-export const isOver = (state: State, service: Service): boolean =>
+export const haveAllTasksFinished = (state: State, service: Service): boolean =>
   desiredSlots(state, service).every((slot) => viewSlot(state, service, slot).holder?.body.finished);
 
 export const endedContainers = ({ local }: State, service: string): EndedContainer[] =>
@@ -41,7 +41,7 @@ export const endedContainers = ({ local }: State, service: string): EndedContain
  * Lists hosts that ran tasks of the service and do not answer, so that their output cannot be read. `index` limits
  * this to one task.
  */
-export const awayWithTasks = (state: State, service: string, index: string | null): HostId[] =>
+export const unreachableTaskHosts = (state: State, service: string, index: string | null): HostId[] =>
   knownHosts(state).filter(
     (host) =>
       ['failed', 'unknown'].includes(hostState(state, host)) &&

@@ -3,18 +3,18 @@
 import type { State } from '../../base/state.ts';
 import { hasProxy } from '../../membership/verdict/proxies.ts';
 import { isAtOtherSite } from '../../membership/verdict/sites.ts';
-import { hostBody, hostName, listedAddress, liveHosts } from '../../membership/verdict/view.ts';
-import { EVERY_HOST } from '../../model/services/needs.ts';
+import { hostBody, hostName, displayedAddress, liveHosts } from '../../membership/verdict/view.ts';
+import { INGRESS_PORTS_FEATURE } from '../../model/services/needs.ts';
 import { certificateOf } from '../../network/domains/documents.ts';
 import { domainsOf } from '../../network/domains/routes.ts';
 import { backendOf } from '../../network/overlay/backends.ts';
-import { entriesHere } from '../../network/overlay/entries.ts';
-import { cutOffHost } from './tunnels.ts';
+import { ingressPortsToOpen } from '../../network/overlay/ingress-ports.ts';
+import { hostBehindDeadTunnel } from './tunnels.ts';
 
 /** A host tries itself and the next hosts, so that the work does not grow with the square of their number. */
 const MAX_HOSTS = 5;
 
-export interface EntryTargets {
+export interface IngressTests {
   /** this host first */
   hosts: { name: string; address: string; hasPorts: boolean; hasProxy: boolean }[];
   /** TCP ports that are open on every host and have tasks */
@@ -27,7 +27,7 @@ export interface EntryTargets {
   cutOff?: string[];
 }
 
-export function entryTargets(state: State): EntryTargets {
+export function ingressTests(state: State): IngressTests {
   // The address of a host at another site may belong to a stranger here (rule V32).
   const near = liveHosts(state).filter((host) => !isAtOtherSite(state, host));
   const live = [...new Set([state.self, ...near])].sort();
@@ -38,7 +38,7 @@ export function entryTargets(state: State): EntryTargets {
     : [];
   const cutOff: string[] = [];
   const isReached = (what: string, endpoint: string | undefined): endpoint is string => {
-    const host = endpoint && cutOffHost(state, endpoint);
+    const host = endpoint && hostBehindDeadTunnel(state, endpoint);
     if (host) cutOff.push(`${what} leads to ${hostName(state, host)}, and the tunnel to that host is down`);
     return endpoint !== undefined && !host;
   };
@@ -46,11 +46,11 @@ export function entryTargets(state: State): EntryTargets {
     cutOff,
     hosts: [...live.slice(own), ...live.slice(0, own)].slice(0, MAX_HOSTS).map((host) => ({
       name: hostName(state, host),
-      address: listedAddress(state, host)?.address ?? '',
-      hasPorts: hostBody(state, host)?.meets?.includes(EVERY_HOST) ?? false,
+      address: displayedAddress(state, host)?.address ?? '',
+      hasPorts: hostBody(state, host)?.meets?.includes(INGRESS_PORTS_FEATURE) ?? false,
       hasProxy: hasProxy(state, host),
     })),
-    ports: (entriesHere(state) ?? []).filter(
+    ports: (ingressPortsToOpen(state) ?? []).filter(
       ({ protocol, port, to }) => protocol === 'tcp' && isReached(`port ${port}`, to[0]),
     ),
     names: domains.map(({ name, isPlain }) => ({

@@ -2,42 +2,42 @@
 
 import type { FileKind } from '../../base/contract/files.ts';
 import type { State } from '../../base/state.ts';
-import { shellWord } from '../../base/text/shell-word.ts';
-import { exposedObjects, exposedTargets } from '../../model/objects/exposed.ts';
-import { versions } from '../../model/objects/files/versions.ts';
-import { dnsZone } from '../../model/objects/types/dns-zone.ts';
-import { meshBackupKey } from '../../model/objects/types/mesh-backup.ts';
+import { shellQuote } from '../../base/text/shell-word.ts';
+import { objectsExposedToRemoved, exposedAlertTargets } from '../../model/objects/exposed.ts';
+import { allFileVersions } from '../../model/objects/files/versions.ts';
+import { dnsZoneType } from '../../model/objects/types/dns-zone.ts';
+import { meshBackupKeyType } from '../../model/objects/types/mesh-backup.ts';
 import { readDocument } from '../../network/domains/documents.ts';
-import { exposedTo, isBackupPassword } from './files.ts';
+import { removedReadersOf, isBackupPassword } from './files.ts';
 
 const removed = (hosts: string[]): string =>
   `the removed ${hosts.length === 1 ? 'host' : 'hosts'} ${hosts.join(', ')}`;
 
 /** Returns one line for each exposed secret, login, certificate and target of alerts, with the way to replace it. */
-export const exposureLines = (state: State): string[] => [
+export const exposedSecretWarnings = (state: State): string[] => [
   ...(['secret', 'login', 'certificate'] as const).flatMap((kind) => {
-    const names = new Set(versions(state.table).flatMap((one) => (one.kind === kind ? one.name : [])));
+    const names = new Set(allFileVersions(state.table).flatMap((one) => (one.kind === kind ? one.name : [])));
     return [...names].sort().flatMap((name) => {
-      const hosts = exposedTo(state, kind, name);
+      const hosts = removedReadersOf(state, kind, name);
       return hosts.length === 0 ? [] : `${removed(hosts)} could read ${adviceFor(state, kind, name)}`;
     });
   }),
-  ...exposedTargets(state).map(
+  ...exposedAlertTargets(state).map(
     ({ name, hosts }) =>
       `${removed(hosts)} could read the URL of the alert target ${name}: give it a new one with \`shoal notify add --name ${name}\``,
   ),
-  ...exposedObjects(state, dnsZone).map(
+  ...objectsExposedToRemoved(state, dnsZoneType).map(
     ({ name, hosts }) =>
       `${removed(hosts)} could read the key of the zone ${name}: revoke it, and set a new one with \`shoal domain zone add ${name}\``,
   ),
-  ...exposedObjects(state, meshBackupKey).map(
+  ...objectsExposedToRemoved(state, meshBackupKeyType).map(
     ({ hosts }) =>
       `${removed(hosts)} could read the password and credentials of the mesh's backups: revoke the credentials, and start a new repository with a new password using \`shoal backups set ADDRESS\`. Keep the old password for the old backups`,
   ),
 ];
 
 function adviceFor(state: State, kind: FileKind, name: string): string {
-  const word = shellWord(name);
+  const word = shellQuote(name);
   if (kind === 'secret' && isBackupPassword(state, name))
     return `the backup password ${name}: first change it in the repository with \`restic key passwd\`, or shoal is locked out, and then run \`shoal secret set ${word}\``;
   if (kind === 'secret') return `the secret ${name}: give it a new value with \`shoal secret set ${word}\``;

@@ -2,21 +2,21 @@
 import type { FailoverProgress } from '../../base/contract/failovers.ts';
 import { slotOf } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { isAtStop, isGlobal, isOneOff, type Service } from '../../model/services/read.ts';
-import { allFailovers, type Taken } from '../../model/volumes/aside.ts';
-import { failoverNameOfService } from '../../model/volumes/failover-name.ts';
-import { oldestData, stackOfFailover } from '../../model/volumes/failovers.ts';
-import { homesElsewhere, lastFailover } from '../../model/volumes/home.ts';
-import { latestHome } from '../../model/volumes/home-row.ts';
-import { mustInstall } from '../../model/volumes/volume-failover.ts';
-import { jobsAfterLoss } from './lost-jobs.ts';
-import { tasksOf } from './tasks.ts';
+import { isStopped, isGlobal, isOneOff, type Service } from '../../model/services/read.ts';
+import { allVolumeFailovers, type FailoverWithAside } from '../../model/volumes/aside.ts';
+import { failoverArgOfService } from '../../model/volumes/failover-name.ts';
+import { oldestFailoverDataAt, stackOfFailover } from '../../model/volumes/failovers.ts';
+import { homesOnOtherHosts, lastFailover } from '../../model/volumes/home.ts';
+import { latestHomeRow } from '../../model/volumes/home-row.ts';
+import { mustInstallStandby } from '../../model/volumes/volume-failover.ts';
+import { jobsAfterDataLoss } from './lost-jobs.ts';
+import { serviceTasks } from './tasks.ts';
 
 /** Describes what has become of the jobs whose work these failovers may have lost. */
-export function jobsAfterFailovers(state: State, failovers: readonly Taken[]) {
-  const { repeating, repeated, failed, named } = jobsAfterLoss(state, {
+export function describeFailoverJobs(state: State, failovers: readonly FailoverWithAside[]) {
+  const { repeating, repeated, failed, named } = jobsAfterDataLoss(state, {
     volumes: failovers.map(({ volume }) => volume),
-    since: oldestData(failovers),
+    since: oldestFailoverDataAt(failovers),
     stamp: Math.min(...failovers.map(({ stamp }) => stamp)),
   });
   const isLossless = failovers.every(({ finalMark }) => finalMark !== undefined);
@@ -33,25 +33,25 @@ export function jobsAfterFailovers(state: State, failovers: readonly Taken[]) {
 
 /** Describes the tasks of a service that do not run yet, or still run on the former data. */
 function lateTasks(state: State, service: Service): string[] {
-  if (service.schedule || isAtStop(service) || isOneOff(service) || isGlobal(service.spec)) return [];
-  return tasksOf(state, service).flatMap(({ name, slot, hostId, host, state: is, message }) => {
+  if (service.schedule || isStopped(service) || isOneOff(service) || isGlobal(service.spec)) return [];
+  return serviceTasks(state, service).flatMap(({ name, slot, hostId, host, state: is, message }) => {
     if (is === 'finished' || is === 'stopped') return [];
     if (is !== 'running') return `${name} is ${is}${message === null ? '' : `: ${message}`}`;
-    const homes = homesElsewhere(state, service, slotOf(service.id, slot), hostId ?? '');
+    const homes = homesOnOtherHosts(state, service, slotOf(service.id, slot), hostId ?? '');
     return homes.length > 0 ? `${name} still runs on ${host}` : [];
   });
 }
 
 export function failoverProgress(state: State, stack: string): FailoverProgress {
-  const failovers = allFailovers(state).filter(
+  const failovers = allVolumeFailovers(state).filter(
     (one) => stackOfFailover(state, one) === stack && one.stamp === lastFailover(state, one.volume),
   );
   const jobs =
-    failovers.length > 0 ? jobsAfterFailovers(state, failovers) : { running: [], failures: [], notes: [] };
-  const services = [...state.services.values()].filter((one) => failoverNameOfService(one) === stack);
+    failovers.length > 0 ? describeFailoverJobs(state, failovers) : { running: [], failures: [], notes: [] };
+  const services = [...state.services.values()].filter((one) => failoverArgOfService(one) === stack);
   const tasks = services.flatMap((service) => lateTasks(state, service));
   const volumes = failovers
-    .filter(({ volume }) => mustInstall(state, volume, latestHome(state.table, volume)?.host ?? ''))
+    .filter(({ volume }) => mustInstallStandby(state, volume, latestHomeRow(state.table, volume)?.host ?? ''))
     .map(({ volume }) => `the data of ${volume} is not in place yet`);
   const [waitsFor = null] = [...jobs.failures, ...tasks, ...volumes, ...jobs.running];
   return { waitsFor, hasFailed: jobs.failures.length > 0, notes: jobs.notes };

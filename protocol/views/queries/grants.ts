@@ -2,16 +2,16 @@
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { Grant } from '../../base/contract/users.ts';
-import { accessOf, accessRuleText } from '../../base/formats/access.ts';
-import { AUTO_PORT, subjectOf, uniqueGrants } from '../../base/formats/grants.ts';
+import { accessLabelOf, accessRuleText } from '../../base/formats/access.ts';
+import { AUTO_PORT, grantSubject, uniqueGrants } from '../../base/formats/grants.ts';
 import { PORT_ADDRESSES_LABEL } from '../../base/formats/labels.ts';
-import { type Route, routeText } from '../../base/formats/route.ts';
+import { type DomainRoute, routeText } from '../../base/formats/route.ts';
 import type { State } from '../../base/state.ts';
-import { usesOf } from '../../model/files/uses.ts';
-import { list } from '../../model/objects/store.ts';
-import { type StoredGrant, stackGrants } from '../../model/objects/types/stack-grants.ts';
+import { fileUses } from '../../model/files/uses.ts';
+import { loadObjects } from '../../model/objects/store.ts';
+import { type StoredGrant, stackGrantsType } from '../../model/objects/types/stack-grants.ts';
 import { networksOf } from '../../model/services/attachments.ts';
-import { allMountsIn } from '../../model/services/options/mounts.ts';
+import { checkedMountsOf } from '../../model/services/options/mounts.ts';
 import { portsOf, type Service } from '../../model/services/read.ts';
 import { routesOf } from '../../model/services/routes.ts';
 
@@ -34,9 +34,9 @@ export function portGrants(spec: ServiceSpec): Grant[] {
   return uniqueGrants(names.map((name): Grant => ({ kind: 'port', name })));
 }
 
-export function domainGrant(spec: ServiceSpec, route: Route): Grant {
+export function domainGrant(spec: ServiceSpec, route: DomainRoute): Grant {
   const name = routeText({ ...route, port: null, redirect: null });
-  return { kind: 'domain', name, access: accessRuleText(spec) ?? accessOf(spec) };
+  return { kind: 'domain', name, access: accessRuleText(spec) ?? accessLabelOf(spec) };
 }
 
 export const exclusiveGrants = (spec: ServiceSpec): Grant[] => [
@@ -44,15 +44,15 @@ export const exclusiveGrants = (spec: ServiceSpec): Grant[] => [
   ...routesOf(spec).map((route) => domainGrant(spec, route)),
 ];
 
-export const volumesIn = ({ TaskTemplate }: ServiceSpec) =>
-  allMountsIn(TaskTemplate).flatMap((mount) => (mount.Type === 'volume' && mount.Source ? mount : []));
+export const namedMounts = ({ TaskTemplate }: ServiceSpec) =>
+  checkedMountsOf(TaskTemplate).flatMap((mount) => (mount.Type === 'volume' && mount.Source ? mount : []));
 
-/** Lists all that a specification uses, in the form of `subjectOf`. */
-export const subjectsIn = (spec: ServiceSpec, stack: string | null): string[] => [
-  ...exclusiveGrants(spec).map(subjectOf),
-  ...volumesIn(spec).map(({ Source }) => `volume ${Source}`),
+/** Lists all that a specification uses, in the form of `grantSubject`. */
+export const grantSubjects = (spec: ServiceSpec, stack: string | null): string[] => [
+  ...exclusiveGrants(spec).map(grantSubject),
+  ...namedMounts(spec).map(({ Source }) => `volume ${Source}`),
   ...networksOf({ spec, stack }).map((name) => `network ${name}`),
-  ...usesOf(spec).map(({ kind, name }) => `${kind} ${name}`),
+  ...fileUses(spec).map(({ kind, name }) => `${kind} ${name}`),
 ];
 
 /** Cache of subjects by service, since a range of ports asks once for each port. */
@@ -61,18 +61,18 @@ const known = new WeakMap<Service, Set<string>>();
 function subjectsOf(service: Service): Set<string> {
   const { spec, next, stack } = service;
   const subjects =
-    known.get(service) ?? new Set([spec, next?.spec].flatMap((one) => (one ? subjectsIn(one, stack) : [])));
+    known.get(service) ?? new Set([spec, next?.spec].flatMap((one) => (one ? grantSubjects(one, stack) : [])));
   known.set(service, subjects);
   return subjects;
 }
 
 /** Lists the services of all stacks that use what a grant is about. */
-export function servicesUsing({ services }: State, grant: Grant): Service[] {
-  const subject = subjectOf(grant);
+export function grantUsers({ services }: State, grant: Grant): Service[] {
+  const subject = grantSubject(grant);
   return [...services.values()].filter((one) => subjectsOf(one).has(subject));
 }
 
 export const storedGrants = (state: State): (StoredGrant & { stack: string })[] =>
-  list(state, stackGrants).flatMap(({ name: stack, value }) =>
+  loadObjects(state, stackGrantsType).flatMap(({ name: stack, value }) =>
     (value?.grants ?? []).map((grant) => ({ ...grant, stack })),
   );

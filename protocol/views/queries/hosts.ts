@@ -1,22 +1,22 @@
 /** Hosts as the API shows them, and how fresh this host's knowledge is. */
 
-import { takesRoom } from '../../auction/candidates/candidates.ts';
+import { reservesCapacity } from '../../auction/candidates/candidates.ts';
 import { claimStatus } from '../../auction/claims/status.ts';
-import type { Freshness, HostInfo } from '../../base/contract/api.ts';
-import type { Reserved } from '../../base/contract/hosts.ts';
+import type { AnswerFreshness, HostInfo } from '../../base/contract/api.ts';
+import type { ReservedResources } from '../../base/contract/hosts.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { disputeTexts } from '../../gossip/removed.ts';
 import { clockOffset } from '../../membership/verdict/clocks.ts';
 import { conditionOf } from '../../membership/verdict/condition.ts';
-import { confirmedOf, unconfirmedLabels } from '../../membership/verdict/confirmed.ts';
+import { confirmedAttributes, unconfirmedLabels } from '../../membership/verdict/confirmed.ts';
 import { demotionText, isDemotedOperator } from '../../membership/verdict/demoted.ts';
 import { claimsOfHost, isEngineGone } from '../../membership/verdict/endpoints.ts';
-import { levelOf } from '../../membership/verdict/level.ts';
-import { observersIn } from '../../membership/verdict/observers.ts';
+import { releaseLevelOf } from '../../membership/verdict/level.ts';
+import { currentObservers } from '../../membership/verdict/observers.ts';
 import { expectedShutdown } from '../../membership/verdict/shutdown.ts';
 import { hasSites, siteOf } from '../../membership/verdict/sites.ts';
-import { twinText } from '../../membership/verdict/twin.ts';
+import { duplicateKeyWarning } from '../../membership/verdict/duplicate-key.ts';
 import { alertsAbout } from '../../membership/verdict/verdict.ts';
 import {
   availabilityOf,
@@ -25,23 +25,23 @@ import {
   hostState,
   knownHosts,
   labelsOf,
-  listedAddress,
+  displayedAddress,
   loadOf,
   presentHosts,
 } from '../../membership/verdict/view.ts';
-import { wayTo } from '../../membership/verdict/way.ts';
+import { reachabilityOf } from '../../membership/verdict/reachability.ts';
 import { hostEncryption } from '../../network/overlay/changeover.ts';
 import { hasWon } from '../../rows/records/claim.ts';
 import type { HostBody } from '../../rows/records/host.ts';
 import { isWorker } from '../../rows/records/member.ts';
-import { renewalWarnings } from './domains.ts';
+import { certificateWarnings } from './domains.ts';
 import { encryptionWarnings } from './encryption.ts';
 import { isTunnelDown } from './tunnels.ts';
 
 export function hostInfo(state: State, host: HostId): HostInfo {
   const body = hostBody(state, host);
   const peer = state.membership.peers.get(host);
-  const at = listedAddress(state, host);
+  const at = displayedAddress(state, host);
   const self = host === state.self;
   const encryption = hostEncryption(state, host);
   const shutdown = expectedShutdown(state, host);
@@ -57,18 +57,18 @@ export function hostInfo(state: State, host: HostId): HostInfo {
     ...(shutdown && { shutdown: shutdown.isPowerOff ? 'power-off' : 'reboot' }),
     self,
     ...(site !== '' && { site }),
-    ...(hasSites(state) && !self && { way: wayTo(state, host) }),
+    ...(hasSites(state) && !self && { way: reachabilityOf(state, host) }),
     ...(isTunnelDown(state, host) && { isTunnelDown: true }),
     heardMsAgo: self ? 0 : heardMsAgo(state, host),
     labels: labelsOf(state, host),
     ...(isWorker(state.table, host) && {
-      confirmed: confirmedOf(state, host),
+      confirmed: confirmedAttributes(state, host),
       unconfirmed: unconfirmedLabels(state, host),
     }),
     ...(isDemotedOperator(state, host) && { demotion: demotionText(state, host) }),
     engine: engineText(state, host),
     ...(body ? versionOf(body) : { version: '' }),
-    level: levelOf(state, host),
+    level: releaseLevelOf(state, host),
     nanoCpus: body?.nanoCpus ?? 0,
     memoryBytes: body?.memoryBytes ?? 0,
     reserved: reservedOn(state, host),
@@ -96,11 +96,11 @@ function versionOf({ version: text, meets }: HostBody): Pick<HostInfo, 'version'
   return build.length === 0 ? { version } : { version, build: build.join('+') };
 }
 
-function reservedOn(state: State, host: HostId): Reserved {
+function reservedOn(state: State, host: HostId): ReservedResources {
   const reserved = { nanoCpus: 0, memoryBytes: 0 };
   for (const entry of claimsOfHost(state, host)) {
     const { nanoCpus, memoryBytes } = entry.body;
-    if (nanoCpus + memoryBytes === 0 || !takesRoom(state, entry)) continue;
+    if (nanoCpus + memoryBytes === 0 || !reservesCapacity(state, entry)) continue;
     reserved.nanoCpus += nanoCpus;
     reserved.memoryBytes += memoryBytes;
   }
@@ -117,7 +117,7 @@ function engineText(state: State, host: HostId): string {
 
 function observersOfHost(state: State, host: HostId): HostInfo['observers'] {
   const alerts = alertsAbout(state, host);
-  return observersIn(state, host).map((o) => ({
+  return currentObservers(state, host).map((o) => ({
     host: hostName(state, o),
     says: alerts.get(o)?.says ?? 'no objection',
   }));
@@ -136,7 +136,7 @@ export const listHosts = (state: State): HostInfo[] =>
 /** Lists the faults of this host's agent, one line each. */
 export function agentFaults(state: State): string[] {
   const problems: string[] = [];
-  const twin = twinText(state);
+  const twin = duplicateKeyWarning(state);
   if (twin) problems.push(twin);
   problems.push(...disputeTexts(state));
   if (state.commands.readOnly) problems.push(`store: ${state.commands.readOnly}; this host is read-only`);
@@ -144,7 +144,7 @@ export function agentFaults(state: State): string[] {
 }
 
 /** Lists the faults of this host, one line each. */
-export function ownProblems(state: State): string[] {
+export function ownHostFaults(state: State): string[] {
   const problems = agentFaults(state);
   if (state.local.engineDown !== '') problems.push(`container engine: ${state.local.engineDown}`);
   else if (!state.local.isReady)
@@ -177,7 +177,7 @@ function problemsOf(state: State, host: HostId): string[] {
  * Describes how fresh an answer is: when each other host was last heard, and whose news may be missing. Every answer
  * carries this.
  */
-export function freshness(state: State): Freshness {
+export function answerFreshness(state: State): AnswerFreshness {
   const others = presentHosts(state).filter((host) => host !== state.self);
   return {
     host: hostName(state, state.self),
@@ -192,9 +192,9 @@ export function freshness(state: State): Freshness {
       .map((host) => hostName(state, host))
       .sort(),
     warnings: [
-      ...ownProblems(state),
+      ...ownHostFaults(state),
       ...[state.self, ...others].flatMap((host) => problemsOf(state, host)),
-      ...renewalWarnings(state),
+      ...certificateWarnings(state),
       ...encryptionWarnings(state),
     ],
   };

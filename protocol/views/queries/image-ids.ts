@@ -4,7 +4,7 @@ import { runningClaims } from '../../auction/slots/slots.ts';
 import { digestOf } from '../../base/formats/image-name.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { fewOf } from '../../base/text/few-of.ts';
+import { shortList } from '../../base/text/few-of.ts';
 import { sortedNames } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
 
@@ -12,7 +12,7 @@ const SHOWN = 12;
 const MAX_HOSTS = 3;
 
 /** Returns one line for each host about the image that the service's tasks run there, or none if all run the same one. */
-export function differingImages(state: State, service: Service): Map<HostId, string> {
+export function imageMismatchMessages(state: State, service: Service): Map<HostId, string> {
   const { Image: image } = service.spec.TaskTemplate.ContainerSpec;
   const told = digestOf(image) === null ? runningClaims(state, service) : [];
   const known = told.flatMap(({ row, body }) =>
@@ -32,5 +32,5 @@ export function differingImages(state: State, service: Service): Map<HostId, str
 const short = (id: string): string => id.replace(/^sha256:/, '').slice(0, SHOWN);
 
 function listed(state: State, hosts: HostId[]): string {
-  return fewOf(sortedNames(state, hosts), MAX_HOSTS);
+  return shortList(sortedNames(state, hosts), MAX_HOSTS);
 }

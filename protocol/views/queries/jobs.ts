@@ -7,10 +7,10 @@ import { type Slot, slotOf } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { isoText } from '../../base/time.ts';
 import { hostName } from '../../membership/verdict/view.ts';
-import { dueTasks } from '../../model/schedules/due.ts';
-import { oldestKept, type Run, runsOf } from '../../model/schedules/runs.ts';
-import { jobTime, ticksAround } from '../../model/schedules/ticks.ts';
-import { isAtStop, isGlobal, type Service } from '../../model/services/read.ts';
+import { dueJobTasks } from '../../model/schedules/due.ts';
+import { oldestKeptRunAt, type ScheduledRun, scheduledRuns } from '../../model/schedules/runs.ts';
+import { scheduleNow, ticksAround } from '../../model/schedules/ticks.ts';
+import { isStopped, isGlobal, type Service } from '../../model/services/read.ts';
 import { tasksOfSlot } from './tasks.ts';
 
 export const listJobs = (state: State): JobInfo[] =>
@@ -22,14 +22,14 @@ export const listJobs = (state: State): JobInfo[] =>
 export function jobInfo(state: State, service: Service): JobInfo | null {
   const { id, name, stack, schedule } = service;
   if (!schedule) return null;
-  const now = jobTime(state);
+  const now = scheduleNow(state);
   const slots = specifiedSlots(state, service);
-  const due = dueTasks(state, service, slots);
+  const due = dueJobTasks(state, service, slots);
   const waiting = due.find(({ stage }) => stage !== 'running');
-  const runs = runsOf(state, service, now);
+  const runs = scheduledRuns(state, service, now);
   const { next } = ticksAround(state.calendar, schedule, now);
-  const isPaused = isAtStop(service) || (slots.length === 0 && !isGlobal(service.spec));
-  const from = oldestKept(runs);
+  const isPaused = isStopped(service) || (slots.length === 0 && !isGlobal(service.spec));
+  const from = oldestKeptRunAt(runs);
   return {
     id,
     name,
@@ -40,21 +40,21 @@ export function jobInfo(state: State, service: Service): JobInfo | null {
     next: Number.isFinite(next) && !isPaused ? isoText(next) : null,
     isRunning: runs.some(({ result }) => result === 'running') || due.some(({ stage }) => stage === 'queued'),
     waiting: waiting
-      ? { scheduledAt: isoText(waiting.at), why: whyWaiting(state, service, waiting.slot) }
+      ? { scheduledAt: isoText(waiting.at), why: whySlotWaits(state, service, waiting.slot) }
       : null,
-    runs: runs.filter(({ at }) => at >= from).map((run) => jobRun(state, service, run)),
+    runs: runs.filter(({ at }) => at >= from).map((run) => jobRunInfo(state, service, run)),
   };
 }
 
-export const whyWaiting = (state: State, service: Service, slot: Slot): string | null =>
+export const whySlotWaits = (state: State, service: Service, slot: Slot): string | null =>
   tasksOfSlot(state, service, slot, true).find(({ message }) => message !== null)?.message ?? null;
 
-const UNSAID: Partial<Record<Run['result'], string>> = {
+const UNSAID: Partial<Record<ScheduledRun['result'], string>> = {
   lost: 'its host, or the container engine there, failed or restarted during the run',
   'timed-out': 'its host has not reported its result',
 };
 
-export const jobRun = (state: State, { id }: Service, run: Run): JobRun => ({
+export const jobRunInfo = (state: State, { id }: Service, run: ScheduledRun): JobRun => ({
   scheduledAt: isoText(run.at),
   isManual: run.isManual === true,
   task: taskName(state, slotOf(id, run.index)),

@@ -1,17 +1,17 @@
 /** Tells which parts of an earlier release are still in use, although the last file no longer has them (rules E28, C91). */
 
-import type { KeptPart } from '../../base/contract/results.ts';
-import type { Outcome } from '../../base/contract/services.ts';
+import type { DeferredPart } from '../../base/contract/results.ts';
+import type { ReleaseOutcome } from '../../base/contract/services.ts';
 import { withoutDigest } from '../../base/formats/image-name.ts';
 import { routeKey } from '../../base/formats/route.ts';
 import type { State } from '../../base/state.ts';
 import { aliasesOf, networksOf } from '../../model/services/attachments.ts';
-import { servedAliases, servedNetworks } from '../../model/services/deferred.ts';
+import { activeAliasesOf, activeNetworksOf } from '../../model/services/deferred.ts';
 import { versionNumbers } from '../../model/services/history.ts';
-import { imageIn } from '../../model/services/image.ts';
-import { askedSpec } from '../../model/services/owners.ts';
+import { specImage } from '../../model/services/image.ts';
+import { ownAddressSpec } from '../../model/services/owners.ts';
 import { portKey, publishedAddresses } from '../../model/services/published.ts';
-import { type Service, sharedPortsOf } from '../../model/services/read.ts';
+import { type Service, ingressPortsOf } from '../../model/services/read.ts';
 import { specOfTask } from '../../model/services/releases.ts';
 import {
   routesOfReleases,
@@ -20,32 +20,32 @@ import {
   servingClaims,
 } from '../../network/domains/served.ts';
 
-function keptParts(state: State, service: Service): KeptPart[] {
+function keptParts(state: State, service: Service): DeferredPart[] {
   const { name, stack, earlier, deferred, failedSpec, next } = service;
   if (!earlier?.length && !deferred && !failedSpec && !next?.spec) return [];
-  const file = { stack, spec: next?.spec && !deferred?.pruned ? next.spec : askedSpec(service) };
+  const file = { stack, spec: next?.spec && !deferred?.pruned ? next.spec : ownAddressSpec(service) };
   const releases = servedReleases(state, service);
   const Ports = servedPorts(releases);
   const addresses = publishedAddresses(file.spec);
-  const partsOf = (kind: KeptPart['kind'], served: string[], asked: string[] = []): KeptPart[] =>
+  const partsOf = (kind: DeferredPart['kind'], served: string[], asked: string[] = []): DeferredPart[] =>
     served.filter((one) => !asked.includes(one)).map((one) => ({ kind, name: one }));
   return [
     ...partsOf('service', deferred?.pruned ? [name] : []),
-    ...partsOf('port', sharedPortsOf({ EndpointSpec: { Ports } }).map(portKey), addresses),
+    ...partsOf('port', ingressPortsOf({ EndpointSpec: { Ports } }).map(portKey), addresses),
     ...partsOf('domain', routesOfReleases(releases).map(routeKey), addresses),
-    ...partsOf('network', servedNetworks(service), networksOf(file)),
-    ...partsOf('alias', servedAliases(service), aliasesOf(file)),
+    ...partsOf('network', activeNetworksOf(service), networksOf(file)),
+    ...partsOf('alias', activeAliasesOf(service), aliasesOf(file)),
   ];
 }
 
 /** Returns the key `kept` of an answer, which is absent if nothing is kept. */
-export function keptKey(state: State, service: Service | undefined): { kept?: KeptPart[] } {
+export function keptPartsField(state: State, service: Service | undefined): { kept?: DeferredPart[] } {
   const kept = service ? keptParts(state, service) : [];
   return kept.length > 0 ? { kept } : {};
 }
 
 /** Finds a release that serves in place of the one that was asked for. */
-export function earlierServing(state: State, service: Service): Outcome['serving'] {
+export function servingOldRelease(state: State, service: Service): ReleaseOutcome['serving'] {
   const { id, generation, alike, back, next } = service;
   const isBehind = back !== undefined || next?.spec !== undefined;
   const serving = servingClaims(state, service)
@@ -53,5 +53,5 @@ export function earlierServing(state: State, service: Service): Outcome['serving
     .find((one) => isBehind || (one !== generation && !alike.includes(one)));
   const version = serving && versionNumbers(state, id).get(serving);
   if (!serving || !version) return undefined;
-  return { version, image: withoutDigest(imageIn(specOfTask(state.table, service, serving))) };
+  return { version, image: withoutDigest(specImage(specOfTask(state.table, service, serving))) };
 }

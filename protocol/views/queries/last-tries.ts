@@ -1,9 +1,9 @@
 /** Finds the recorded deploys of a stack's last file (rule C51). */
 
 import type { State } from '../../base/state.ts';
-import { restOf } from '../../base/words/older.ts';
-import { read } from '../../model/objects/store.ts';
-import { type StoredDeploy, stackDeploys } from '../../model/objects/types/stack-deploys.ts';
+import { otherChangesOf } from '../../base/words/older.ts';
+import { loadObject } from '../../model/objects/store.ts';
+import { type StoredDeploy, stackDeploysType } from '../../model/objects/types/stack-deploys.ts';
 
 /** Deploying an unchanged file makes these changes after `shoal scale` or `shoal stop`. */
 const BY_COMMANDS = ['replicas', 'started'];
@@ -11,25 +11,25 @@ const BY_COMMANDS = ['replicas', 'started'];
 const renews = ({ services }: StoredDeploy): boolean => services.some(({ versions }) => versions);
 
 /** True for a deploy that has changed only settings, such as a domain. It comes from a different file, although its containers are the same. */
-export const onlyEdits = (deploy: StoredDeploy): boolean =>
-  !renews(deploy) && deploy.services.flatMap(restOf).some(({ kind }) => !BY_COMMANDS.includes(kind));
+export const changesOnlySettings = (deploy: StoredDeploy): boolean =>
+  !renews(deploy) && deploy.services.flatMap(otherChangesOf).some(({ kind }) => !BY_COMMANDS.includes(kind));
 
 /** A deploy that is repeated after a failure touches only the services that have failed, so all tries of the last file count as one. */
-export const lastTries = (state: State, stack: string): StoredDeploy[] =>
-  triesIn(read(state, stackDeploys, stack) ?? []);
+export const lastFileDeploys = (state: State, stack: string): StoredDeploy[] =>
+  triesIn(loadObject(state, stackDeploysType, stack) ?? []);
 
 function triesIn(deploys: readonly StoredDeploy[]): StoredDeploy[] {
   const alike = deploys.slice(deploys.findLastIndex(({ sum }) => sum !== deploys.at(-1)?.sum) + 1);
-  const editAt = alike.findLastIndex(onlyEdits);
-  return editAt > alike.findLastIndex(renews) ? alike.slice(editAt) : alike.filter((one) => !onlyEdits(one));
+  const editAt = alike.findLastIndex(changesOnlySettings);
+  return editAt > alike.findLastIndex(renews) ? alike.slice(editAt) : alike.filter((one) => !changesOnlySettings(one));
 }
 
 /** Returns the tries of the last file, after those of the failed files that it was to repair. An earlier rollback ends the series. */
-export function seriesIn(deploys: readonly StoredDeploy[]): StoredDeploy[] {
+export function repairSeries(deploys: readonly StoredDeploy[]): StoredDeploy[] {
   const tries = triesIn(deploys);
   const [first] = tries;
   if (!first?.isRepair) return tries;
   const before = deploys.slice(0, deploys.indexOf(first));
   const isSettled = before.at(-1)?.undone && !tries.at(-1)?.undone;
-  return isSettled ? tries : [...seriesIn(before), ...tries];
+  return isSettled ? tries : [...repairSeries(before), ...tries];
 }

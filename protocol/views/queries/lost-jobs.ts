@@ -1,14 +1,14 @@
 /** Tells what becomes of finished jobs when older data comes back, by a failover, an undo or a restore (rule J10). */
 
 import { claimText, failureText } from '../../auction/claims/texts.ts';
-import { jobsLostBy, type OlderData } from '../../auction/standby/older-data.ts';
-import { isRepeating, runsOf, worksOn } from '../../auction/standby/repeat-jobs.ts';
+import { jobsMissingFromData, type VolumeRewind } from '../../auction/standby/older-data.ts';
+import { isJobRepeatDue, currentJobRuns, affectsVolume } from '../../auction/standby/repeat-jobs.ts';
 import { hasEndedBadly } from '../../auction/start-order/awaited.ts';
 import type { State } from '../../base/state.ts';
 import { type Hlc, hlcWall, type Millis } from '../../base/time.ts';
 import { isOneOff, type Service } from '../../model/services/read.ts';
-import { usersOf } from '../../model/volumes/of-slot.ts';
-import { endOf, mayBeMissing, repeatOf } from '../../model/volumes/repeat.ts';
+import { volumeUsers } from '../../model/volumes/of-slot.ts';
+import { claimEndedAt, mayLackJobWork, rerunOrderOf } from '../../model/volumes/repeat.ts';
 
 interface Loss {
   volumes: readonly string[];
@@ -28,7 +28,7 @@ interface LostJobs {
   named: { job: string; command: string; text: string }[];
 }
 
-export function jobsAfterLoss(state: State, loss: Loss): LostJobs {
+export function jobsAfterDataLoss(state: State, loss: Loss): LostJobs {
   const found: LostJobs = { repeating: [], repeated: [], failed: [], named: [] };
   for (const service of servicesNear(state, loss.volumes)) {
     const job = service.name;
@@ -36,7 +36,7 @@ export function jobsAfterLoss(state: State, loss: Loss): LostJobs {
     if (isRepeatedFor(state, service, loss)) {
       const why = whyFailed(state, service);
       if (why !== null) found.failed.push({ job, why, command });
-      else if (isRepeating(state, service)) found.repeating.push(job);
+      else if (isJobRepeatDue(state, service)) found.repeating.push(job);
       else found.repeated.push(job);
     } else if (isWorkMissing(state, service, loss)) {
       const text = `the data may lack the work of the job ${job}: \`${command}\` runs it again`;
@@ -47,8 +47,8 @@ export function jobsAfterLoss(state: State, loss: Loss): LostJobs {
 }
 
 /** Warns, before an undo or a restore, of the jobs that `shoal status` would report afterwards. */
-export const lostWorkWarnings = (state: State, data: readonly OlderData[]): string[] =>
-  jobsLostBy(state, data)
+export const lostJobWorkWarnings = (state: State, data: readonly VolumeRewind[]): string[] =>
+  jobsMissingFromData(state, data)
     .map(({ name }) => name)
     .sort()
     .map(
@@ -58,33 +58,33 @@ export const lostWorkWarnings = (state: State, data: readonly OlderData[]): stri
 
 /** Many files leave `depends_on` out, so any job of the stack may have worked on its volumes. */
 function servicesNear(state: State, volumes: readonly string[]): Service[] {
-  const stacks = volumes.flatMap((volume) => usersOf(state, volume)).flatMap(({ stack }) => stack ?? []);
+  const stacks = volumes.flatMap((volume) => volumeUsers(state, volume)).flatMap(({ stack }) => stack ?? []);
   return [...state.services.values()]
     .filter((one) => !one.schedule && !isOneOff(one))
     .filter(
-      (one) => stacks.includes(one.stack ?? '') || volumes.some((volume) => worksOn(state, one, volume)),
+      (one) => stacks.includes(one.stack ?? '') || volumes.some((volume) => affectsVolume(state, one, volume)),
     )
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
 function isRepeatedFor(state: State, job: Service, { volumes, stamp }: Loss): boolean {
-  const taken = repeatOf(state, job)?.taken ?? [];
+  const taken = rerunOrderOf(state, job)?.taken ?? [];
   return stamp !== undefined && taken.some((one) => volumes.includes(one.volume) && one.stamp >= stamp);
 }
 
 function isWorkMissing(state: State, job: Service, { since, stamp }: Loss): boolean {
   const lostAt = stamp === undefined ? Number.POSITIVE_INFINITY : hlcWall(stamp);
   // A restore takes back the order to repeat a job.
-  if (stamp === undefined && isRepeating(state, job)) return true;
-  return runsOf(state, job).some((run) => mayBeMissing(run, since ?? 0) && endOf(run) <= lostAt);
+  if (stamp === undefined && isJobRepeatDue(state, job)) return true;
+  return currentJobRuns(state, job).some((run) => mayLackJobWork(run, since ?? 0) && claimEndedAt(run) <= lostAt);
 }
 
 function whyFailed(state: State, job: Service): string | null {
-  const runs = runsOf(state, job);
+  const runs = currentJobRuns(state, job);
   const ended = runs.find(hasEndedBadly);
   if (ended) return claimText(state, ended) ?? `exited with code ${ended.exitCode}`;
-  if (!isRepeating(state, job)) return null;
-  const stamp = repeatOf(state, job)?.stamp;
+  if (!isJobRepeatDue(state, job)) return null;
+  const stamp = rerunOrderOf(state, job)?.stamp;
   const failure = runs.find(({ repeats, lastFailure }) => repeats === stamp && lastFailure)?.lastFailure;
   return failure ? failureText(state, failure) : null;
 }

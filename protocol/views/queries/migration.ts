@@ -6,17 +6,17 @@ import type { ObservedContainer } from '../../base/engine.ts';
 import { digestOf } from '../../base/formats/image-name.ts';
 import { BUILT_ID_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
-import { stampedAt } from '../../base/time.ts';
+import { hlcOfStamp } from '../../base/time.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { usesOf } from '../../model/files/uses.ts';
-import { formerVersions, lastWorking, withMade } from '../../model/services/history.ts';
-import { allMountsIn } from '../../model/services/options/mounts.ts';
-import { idOfName, type Service } from '../../model/services/read.ts';
+import { fileUses } from '../../model/files/uses.ts';
+import { formerVersions, lastWorking, withSetup } from '../../model/services/history.ts';
+import { checkedMountsOf } from '../../model/services/options/mounts.ts';
+import { serviceIdOf, type Service } from '../../model/services/read.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 
 function codeOf(spec: ServiceSpec) {
   const { Image, Labels } = spec.TaskTemplate.ContainerSpec;
-  const files = usesOf(spec).flatMap(({ kind, id }) => (kind === 'config' ? id : []));
+  const files = fileUses(spec).flatMap(({ kind, id }) => (kind === 'config' ? id : []));
   return {
     image: Labels?.[BUILT_ID_LABEL] ?? Image,
     isPinned: Boolean(Labels?.[BUILT_ID_LABEL] ?? digestOf(Image)),
@@ -31,10 +31,10 @@ function hasSameCode(
   { image }: ObservedContainer,
   wasRejected: boolean,
 ): boolean {
-  if (allMountsIn(service.spec.TaskTemplate).some(({ Type }) => Type === 'bind')) return false;
+  if (checkedMountsOf(service.spec.TaskTemplate).some(({ Type }) => Type === 'bind')) return false;
   const code = codeOf(service.spec);
   const working = lastWorking(formerVersions(state.table, service.id));
-  if (!working || !sameValue(codeOf(withMade(service.spec, working)), code)) return false;
+  if (!working || !sameValue(codeOf(withSetup(service.spec, working)), code)) return false;
   if (code.isPinned) return true;
   const ids = desiredSlots(state, service)
     .flatMap((slot) => entriesOf(state.table, 'claim', slot))
@@ -48,10 +48,10 @@ function hasSameCode(
 function hasMigrated(state: State, service: Service): boolean {
   const code = codeOf(service.spec);
   return service.dependsOn.some(({ service: name, condition }) => {
-    const job = state.services.get(idOfName(state.table, name) ?? '');
+    const job = state.services.get(serviceIdOf(state.table, name) ?? '');
     if (!job || job.schedule || condition !== 'service_completed_successfully') return false;
     const isOfRelease =
-      stampedAt(job.generation) >= stampedAt(service.generation) ||
+      hlcOfStamp(job.generation) >= hlcOfStamp(service.generation) ||
       (code.isPinned && sameValue(codeOf(job.spec), code));
     return isOfRelease && state.order.statuses.get(name)?.[condition];
   });

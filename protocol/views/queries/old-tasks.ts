@@ -1,26 +1,26 @@
 /** Tasks that are stopping or were killed. Only their hosts know of them, since a complete update voids their claims (rule C21). */
 
 import { taskName } from '../../auction/slots/task-name.ts';
-import type { ListedTask, TaskStop } from '../../base/contract/old-tasks.ts';
+import type { TaskWithStop, TaskStopInfo } from '../../base/contract/old-tasks.ts';
 import { digestOf, withoutDigest } from '../../base/formats/image-name.ts';
 import type { HostId } from '../../base/identity.ts';
 import { slotIndex, slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { isoText } from '../../base/time.ts';
-import { killedCause, stoppingText } from '../../base/words/old-tasks.ts';
+import { killedMessage, stopGraceWarning } from '../../base/words/old-tasks.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import { versionNumbers } from '../../model/services/history.ts';
 import { specOfTask } from '../../model/services/releases.ts';
 import { stopGraceOf } from '../../reconcile/containers/plan.ts';
 
-export interface OldContainer extends TaskStop {
+export interface StoppingContainer extends TaskStopInfo {
   claim: string;
   id: string;
   /** Unix ms by its host's clock */
   since: number;
 }
 
-export function ownOldContainers(state: State): OldContainer[] {
+export function ownStoppingContainers(state: State): StoppingContainer[] {
   const { containers, ending, killed, hasInventory } = state.local;
   if (!hasInventory) return [];
   return [...containers.values()].flatMap((container) => {
@@ -35,7 +35,7 @@ export function ownOldContainers(state: State): OldContainer[] {
 }
 
 /** Returns null if its service was removed. */
-export function oldTask(state: State, hostId: HostId, container: OldContainer): ListedTask | null {
+export function stoppingTask(state: State, hostId: HostId, container: StoppingContainer): TaskWithStop | null {
   const { claim, id, since, graceMs, forMs, isKilled } = container;
   const service = state.services.get(slotService(claim));
   if (!service) return null;
@@ -58,13 +58,13 @@ export function oldTask(state: State, hostId: HostId, container: OldContainer): 
     exitCode: null,
     isFormer: generation !== service.generation,
     version: versionNumbers(state, service.id).get(generation) ?? null,
-    message: isKilled ? `killed: ${killedCause(graceMs)}` : stoppingText(graceMs),
+    message: isKilled ? `killed: ${killedMessage(graceMs)}` : stopGraceWarning(graceMs),
     stop: { graceMs, forMs, isKilled },
   };
 }
 
 /** Puts each old task below the others of its name. If its container is listed already, that row is brought up to date. */
-export function withOldTasks(tasks: readonly ListedTask[], old: readonly ListedTask[]): ListedTask[] {
+export function withStoppingTasks(tasks: readonly TaskWithStop[], old: readonly TaskWithStop[]): TaskWithStop[] {
   const all = [...tasks];
   for (const task of old) {
     const same = all.find((one) => one.hostId === task.hostId && one.containerId === task.containerId);

@@ -1,15 +1,15 @@
 /** Describes a wanted slot that no host holds: which host bids for it, or why none can take it. */
 
-import { awaitedDatabase } from '../../auction/candidates/anonymous-home.ts';
+import { pinningDatabase } from '../../auction/candidates/anonymous-home.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
-import { isLost } from '../../auction/claims/status.ts';
+import { isClaimLost } from '../../auction/claims/status.ts';
 import { lastFailureText, reasonText } from '../../auction/claims/texts.ts';
-import { unmetEverywhere } from '../../auction/filters/expression.ts';
-import { missingEverywhere } from '../../auction/filters/requirements.ts';
-import { hasQueue } from '../../auction/jobs/turns.ts';
+import { unmetConstraintMessage } from '../../auction/filters/expression.ts';
+import { unmetRequirementMessage } from '../../auction/filters/requirements.ts';
+import { hasConcurrencyLimit } from '../../auction/jobs/turns.ts';
 import { lastFailure } from '../../auction/placement/bid.ts';
 import { type Nomination, nominate } from '../../auction/placement/nominate.ts';
-import { awaitedInSlot } from '../../auction/slots/dependencies.ts';
+import { slotWaitsFor } from '../../auction/slots/dependencies.ts';
 import { wantedClaims } from '../../auction/slots/rollout-rows.ts';
 import { desiredSlots, type SlotView } from '../../auction/slots/slots.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
@@ -17,22 +17,22 @@ import type { TaskInfo } from '../../base/contract/api.ts';
 import { digestOf, withoutDigest } from '../../base/formats/image-name.ts';
 import { type Slot, slotIndex } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { fewOf } from '../../base/text/few-of.ts';
+import { shortList } from '../../base/text/few-of.ts';
 import { isoText, type Millis } from '../../base/time.ts';
 import { hostName, presentHosts } from '../../membership/verdict/view.ts';
-import { servicesWith } from '../../model/services/groups.ts';
+import { colocatedServices } from '../../model/services/groups.ts';
 import { concurrencyOf, reservationsOf, type Service } from '../../model/services/read.ts';
-import { isOut } from '../../model/volumes/advice.ts';
-import { homeOf, homesElsewhere } from '../../model/volumes/home.ts';
-import { whyLost } from '../../model/volumes/lost.ts';
-import { firstToRecover } from '../../model/volumes/recoveries.ts';
+import { isHostGone } from '../../model/volumes/advice.ts';
+import { volumeHome, homesOnOtherHosts } from '../../model/volumes/home.ts';
+import { whyDataLost } from '../../model/volumes/lost.ts';
+import { firstVolumeToRecover } from '../../model/volumes/recoveries.ts';
 import { hasWon, isReleased } from '../../rows/records/claim.ts';
 
 /** Tells how the auction of a slot would end now. */
-export type Forecast = (slot: Slot) => Nomination | undefined;
+export type AuctionForecast = (slot: Slot) => Nomination | undefined;
 
-export const forecastAlone =
-  (state: State, service: Service): Forecast =>
+export const singleSlotForecast =
+  (state: State, service: Service): AuctionForecast =>
   (slot) =>
     nominate(state, service, [slot])[0];
 
@@ -40,10 +40,10 @@ export const forecastAlone =
  * Returns a forecast for many slots of a service. The open slots share one auction, as they do when hosts
  * bid. One auction for each slot would take quadratic time.
  */
-export function forecastAll(state: State, service: Service): Forecast {
+export function sharedAuctionForecast(state: State, service: Service): AuctionForecast {
   let open: Map<Slot, Nomination> | undefined;
   return (slot) => {
-    if (!state.openSlots.has(slot)) return forecastAlone(state, service)(slot);
+    if (!state.openSlots.has(slot)) return singleSlotForecast(state, service)(slot);
     if (!open) {
       const slots = desiredSlots(state, service).filter((one) => state.openSlots.has(one));
       open = new Map(nominate(state, service, slots).map((one) => [one.slot, one]));
@@ -55,15 +55,15 @@ export function forecastAll(state: State, service: Service): Forecast {
 /** A lost host has not released its claim, so no row says since when its slot is open. */
 function isLostAfter(state: State, claim: ClaimEntry, at: Millis): boolean {
   const verdictAt = state.membership.peers.get(claim.row.origin)?.stateSince ?? state.now;
-  return hasWon(claim.body) && isLost(state, claim) && state.now - verdictAt < state.wall - at;
+  return hasWon(claim.body) && isClaimLost(state, claim) && state.now - verdictAt < state.wall - at;
 }
 
-export function openTask(
+export function openSlotTaskInfo(
   state: State,
   service: Service,
   view: SlotView,
   entries: ClaimEntry[],
-  forecast: Forecast,
+  forecast: AuctionForecast,
 ): TaskInfo {
   const { slot } = view;
   const best = view.current[0];
@@ -97,20 +97,20 @@ function whyOpen(
   state: State,
   service: Service,
   { slot, blocked, current }: SlotView,
-  forecast: Forecast,
+  forecast: AuctionForecast,
 ): Pick<TaskInfo, 'message' | 'obstacle'> {
-  const lost = whyLost(state, service, slot);
+  const lost = whyDataLost(state, service, slot);
   if (lost) return { message: lost };
-  const awaited = awaitedInSlot(state, service, slot);
+  const awaited = slotWaitsFor(state, service, slot);
   if (awaited) return { message: reasonText(state, awaited) };
-  if (hasQueue(service) && !state.openSlots.has(slot))
+  if (hasConcurrencyLimit(service) && !state.openSlots.has(slot))
     return { message: `waiting for its turn: at most ${concurrencyOf(service.spec)} run at a time` };
   const failed = lastFailure(state, service, slot);
   const failure = failed && lastFailureText(state, failed);
   // A forecast reads all tasks of the mesh, so a large deploy must not get one for each service (rule R21).
   const isUnderWay = state.auction.queue.has(slot) || Boolean(state.openSlots.get(slot)?.expected);
   const nomination = isUnderWay ? undefined : forecast(slot);
-  const refusal = nomination && whyNowhere(state, service, nomination);
+  const refusal = nomination && whyUnplaceable(state, service, nomination);
   const obstacle = [failure, refusal].filter(Boolean).join('; ');
   const late = !obstacle && current.length === 0 && whyLate(state, slot, nomination);
   if (!blocked) return late ? { message: late, obstacle } : { message: obstacle || null };
@@ -129,14 +129,14 @@ function whyLate(state: State, slot: Slot, forecast: Nomination | undefined): st
   const host = hostName(state, expected);
   if (readOnly !== null && expected === state.self)
     return `${host} could run it, but cannot save its state: ${readOnly}`;
-  const needsLook = servicesWith(state, slot).some(({ requirements }) => requirements.length > 0);
+  const needsLook = colocatedServices(state, slot).some(({ requirements }) => requirements.length > 0);
   return needsLook
     ? `waiting for ${host} to check that it has the files, devices and runtime that the task needs`
     : `waiting for ${host}, which can run it but has not taken it yet`;
 }
 
 /** Returns why no host can take the slot. Null: some host can, or all hosts only pause after a failure. */
-export function whyNowhere(state: State, service: Service, nomination: Nomination): string | null {
+export function whyUnplaceable(state: State, service: Service, nomination: Nomination): string | null {
   if (nomination.expected !== null) return null;
   if (nomination.refused.length === 0) return 'no live host could run it';
   const others = nomination.refused.filter(({ filter }) => !AFTER_FAILURES.includes(filter));
@@ -155,16 +155,16 @@ function awaitedHost(
   refused: Nomination['refused'],
 ): string | undefined {
   const [{ host } = { host: '' }] = refused;
-  const volume = firstToRecover(state, slot);
-  const named = volume ? homeOf(state, volume) : homesElsewhere(state, service, slot, host)[0];
-  const database = named ? undefined : awaitedDatabase(state, slot);
+  const volume = firstVolumeToRecover(state, slot);
+  const named = volume ? volumeHome(state, volume) : homesOnOtherHosts(state, service, slot, host)[0];
+  const database = named ? undefined : pinningDatabase(state, slot);
   const home = named ?? database?.host;
   if (home === undefined) return undefined;
   // A host that has joined again may have lost its labels too.
-  if (!isOut(state, home) && !volume && refused.some(({ filter }) => filter !== 'data')) return undefined;
+  if (!isHostGone(state, home) && !volume && refused.some(({ filter }) => filter !== 'data')) return undefined;
   const waits = `waiting for ${hostName(state, home)}, which has its data`;
   if (database) return `${waits} in ${database.path}`;
-  return isOut(state, home) ? `${waits} but is no longer in the mesh` : waits;
+  return isHostGone(state, home) ? `${waits} but is no longer in the mesh` : waits;
 }
 
 /** Maximum number of reasons in one line. `shoal why` shows them all. */
@@ -181,11 +181,11 @@ function refusalText(state: State, { item, refused }: Nomination, told: Nominati
   const present = presentHosts(state);
   const isAll = present.length <= refused.length;
   const everywhere =
-    common && (unmetEverywhere(item, common[0], isAll) ?? missingEverywhere(item, common[0], isAll));
+    common && (unmetConstraintMessage(item, common[0], isAll) ?? unmetRequirementMessage(item, common[0], isAll));
   if (everywhere) return everywhere;
   const parts = groups.slice(0, MAX_REASONS).map(([reason, hosts]) => {
     const names = hosts.map(({ host }) => hostName(state, host));
-    return `${fewOf(names, MAX_HOSTS)}: ${reason}`;
+    return `${shortList(names, MAX_HOSTS)}: ${reason}`;
   });
   const rest = groups.length - parts.length;
   return `no host can run it: ${[...parts, ...(rest > 0 ? [`${rest} more reasons`] : [])].join('; ')}`;

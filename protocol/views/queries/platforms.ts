@@ -1,14 +1,14 @@
 import { runningClaims } from '../../auction/slots/slots.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { digestOf } from '../../base/formats/image-name.ts';
-import { fits, platformOf } from '../../base/formats/platform.ts';
+import { runsAnyPlatform, platformOf } from '../../base/formats/platform.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { hostBody, presentHosts } from '../../membership/verdict/view.ts';
-import { describeHost } from '../../model/services/constraints/describe.ts';
-import { type Described, isMet, parseConstraint } from '../../model/services/constraints/parse.ts';
+import { hostAttributes } from '../../model/services/constraints/describe.ts';
+import { type HostAttributes, isMet, parseConstraint } from '../../model/services/constraints/parse.ts';
 import { containerOptions } from '../../model/services/options/index.ts';
 import { MAX_PLATFORMS, storedPlatforms } from '../../model/services/platforms.ts';
 import type { Service } from '../../model/services/read.ts';
@@ -24,7 +24,7 @@ export interface PlatformFindings {
   emulated?: string[];
 }
 
-export interface WithImage {
+export interface ImageChange {
   spec: ServiceSpec;
   held: Service | undefined;
   /** the image with its digest, if that is stored beside the specification */
@@ -36,10 +36,10 @@ const PROOF_MS: Millis = 10_000;
 
 const PLATFORM = /^[\w.-]{1,12}(\/[\w.-]{1,12}){0,2}$/;
 
-export const pinnedImageOf = ({ spec, pin }: WithImage): string =>
+export const pinnedImageOf = ({ spec, pin }: ImageChange): string =>
   pin ?? spec.TaskTemplate.ContainerSpec.Image;
 
-export const isNewImage = ({ held, spec }: WithImage): boolean =>
+export const isNewImage = ({ held, spec }: ImageChange): boolean =>
   held?.spec.TaskTemplate.ContainerSpec.Image !== spec.TaskTemplate.ContainerSpec.Image;
 
 /** Reads `Placement.Platforms`, where Docker's clients list the platforms of the image. Any value may be stored there. */
@@ -51,9 +51,9 @@ export function listedPlatforms({ TaskTemplate }: ServiceSpec): string[] {
 }
 
 /** Returns the platforms that this command has learnt; undefined: the stored ones stay. */
-export function learntPlatforms(
+export function discoveredPlatforms(
   state: State,
-  wanted: WithImage,
+  wanted: ImageChange,
   findings: PlatformFindings | undefined,
 ): string[] | undefined {
   const { spec, held } = wanted;
@@ -64,13 +64,13 @@ export function learntPlatforms(
   const isListedAnew = !sameValue(listed, held ? listedPlatforms(held.spec) : []);
   const platforms = isListedAnew && listed.length > 0 ? listed : (found ?? carried(state, wanted, listed));
   if (platforms === undefined || platforms.length === 0) return platforms;
-  const proven = provenHosts(state, wanted).filter((host) => !fits(platforms, host));
+  const proven = provenHosts(state, wanted).filter((host) => !runsAnyPlatform(platforms, host));
   const all = [...new Set([...platforms, ...proven.map(platformOf)])];
   return all.length <= MAX_PLATFORMS && all.every((one) => PLATFORM.test(one)) ? all : [];
 }
 
 /** A client that repeats the list means it for a new image too. An emptied list lifts its limit. */
-function carried(state: State, wanted: WithImage, listed: string[]): string[] | undefined {
+function carried(state: State, wanted: ImageChange, listed: string[]): string[] | undefined {
   const { held } = wanted;
   if (!held) return undefined;
   if (listed.length === 0) return listedPlatforms(held.spec).length > 0 ? [] : undefined;
@@ -79,25 +79,25 @@ function carried(state: State, wanted: WithImage, listed: string[]): string[] | 
     : listed;
 }
 
-const provenHosts = (state: State, wanted: WithImage): Described[] =>
+const provenHosts = (state: State, wanted: ImageChange): HostAttributes[] =>
   (wanted.held && !isNewImage(wanted) ? runningClaims(state, wanted.held) : [])
     .filter(({ body }) => isHealthy(body) && state.wall - body.since >= PROOF_MS)
-    .map(({ row }) => describeHost(state, row.origin));
+    .map(({ row }) => hostAttributes(state, row.origin));
 
 /** The hosts that meet the service's own constraints, also those that are away. */
-export function hostsFor(state: State, { TaskTemplate }: ServiceSpec): Described[] {
+export function matchingHosts(state: State, { TaskTemplate }: ServiceSpec): HostAttributes[] {
   const constraints = (TaskTemplate.Placement?.Constraints ?? []).map(parseConstraint);
   return presentHosts(state)
     .filter((host) => hostBody(state, host)?.engineKind !== 'none')
-    .map((host) => describeHost(state, host))
+    .map((host) => hostAttributes(state, host))
     .filter((host) => constraints.every((parsed) => 'why' in parsed || isMet(parsed, host)));
 }
 
 /** Returns the service's `platform` if its hosts could only emulate that. */
-export function foreignPlatform(state: State, spec: ServiceSpec): string | undefined {
+export function emulatedPlatformOf(state: State, spec: ServiceSpec): string | undefined {
   const { platform } = containerOptions(spec);
-  const hosts = platform === undefined ? [] : hostsFor(state, spec);
-  return hosts.length > 0 && !hosts.some((host) => fits([platform ?? ''], host)) ? platform : undefined;
+  const hosts = platform === undefined ? [] : matchingHosts(state, spec);
+  return hosts.length > 0 && !hosts.some((host) => runsAnyPlatform([platform ?? ''], host)) ? platform : undefined;
 }
 
-export const namesIn = (hosts: Described[]): string => hosts.map(({ name }) => name).join(', ');
+export const joinHostNames = (hosts: HostAttributes[]): string => hosts.map(({ name }) => name).join(', ');

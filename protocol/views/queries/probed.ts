@@ -5,7 +5,7 @@ import { ownClaim } from '../../auction/claims/write.ts';
 import { stackMates } from '../../auction/start-order/dependency-down.ts';
 import { viewsOf } from '../../auction/updates/watch.ts';
 import type { ObservedContainer } from '../../base/engine.ts';
-import { NOT_PROBED, type Probed } from '../../base/formats/probed.ts';
+import { NO_PAGE_PROBES, type PageProbes } from '../../base/formats/probed.ts';
 import { hash32 } from '../../base/random.ts';
 import { slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
@@ -16,19 +16,19 @@ import type { Domain } from '../../network/domains/routes.ts';
 import { type ClaimBody, isHealthy } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { latestRelease } from '../trial/failing-path.ts';
-import { type Page, pagesOf, rejectionText, withRoutes } from './front-pages.ts';
+import { type PageTarget, frontPagesOf, rejectionText, withAllRoutes } from './front-pages.ts';
 
-export interface ProbePlan extends Pick<Probed, 'key' | 'release'> {
+export interface ProbePlan extends Pick<PageProbes, 'key' | 'release'> {
   address: string;
   isRollback: boolean;
-  pages(): Page[];
+  pages(): PageTarget[];
 }
 
 export interface ProbedTask {
   claim: ClaimEntry;
   /** its host has yet to probe it in the present state of the stack */
   isAwaited: boolean;
-  results: (Probed['pages'][number] & { page: Page })[];
+  results: (PageProbes['pages'][number] & { page: PageTarget })[];
 }
 
 const serves = ({ run, finished }: ClaimBody): boolean => isHealthy({ run }) && !finished;
@@ -61,7 +61,7 @@ function stageOf(state: State, service: Service): string | null {
 }
 
 /** A result counts for as long as this number stays the same. All hosts compute the same number. */
-function probeKey(stage: string, pages: Page[], { listening, isNotListening }: ClaimBody): number {
+function probeKey(stage: string, pages: PageTarget[], { listening, isNotListening }: ClaimBody): number {
   const open = pages.map(({ port }) => listening?.includes(port));
   return hash32(JSON.stringify([stage, pages, open, isNotListening])) >>> 0;
 }
@@ -76,7 +76,7 @@ export function knownProbes(state: State, container: ObservedContainer) {
   const claims = entriesOf(state.table, 'claim', splitClaimId(container.claim).slot);
   const results = claims.flatMap(({ body }) => body.probed ?? []);
   const inherited = results.sort((a, b) => (a.release < b.release ? -1 : 1)).at(-1);
-  return { probed: claimOf(state, container)?.probed ?? NOT_PROBED, inherited };
+  return { probed: claimOf(state, container)?.probed ?? NO_PAGE_PROBES, inherited };
 }
 
 /** The returned function gives null for a container with nothing to probe. It looks at each stack only once. */
@@ -84,7 +84,7 @@ export function probePlanner(state: State): (container: ObservedContainer) => Pr
   const stages = new Map<string, string | null>();
   return (container) => {
     const service = state.services.get(slotService(container.claim));
-    const pages = service ? pagesOf(service) : [];
+    const pages = service ? frontPagesOf(service) : [];
     const body = pages.length > 0 && claimOf(state, container);
     const address = service && body && addressOf(service, body);
     if (!service || !body || !address) return null;
@@ -97,7 +97,7 @@ export function probePlanner(state: State): (container: ObservedContainer) => Pr
       key: probeKey(stage, pages, body),
       release: latestRelease(stackMates(state, service)),
       isRollback: isRollback(state.table, service),
-      pages: () => withRoutes(state, pages),
+      pages: () => withAllRoutes(state, pages),
     };
   };
 }
@@ -108,7 +108,7 @@ const addressOf = ({ spec }: Service, { address }: ClaimBody): string | null =>
 /** Lists the serving tasks of the wanted version. */
 export function probedTasks(state: State, service: Service, views = viewsOf(state, service)): ProbedTask[] {
   const claims = views.flatMap(({ holder }) => (holder && serves(holder.body) ? holder : []));
-  const pages = claims.some(({ body }) => body.probed) ? pagesOf(service) : [];
+  const pages = claims.some(({ body }) => body.probed) ? frontPagesOf(service) : [];
   const stage = pages.length > 0 ? stageOf(state, service) : null;
   return claims.map((claim) => {
     const { probed } = claim.body;
@@ -121,10 +121,10 @@ export function probedTasks(state: State, service: Service, views = viewsOf(stat
 }
 
 export const probeResults = (state: State, service: Service): ProbedTask['results'] =>
-  pagesOf(service).length > 0 ? probedTasks(state, service).flatMap(({ results }) => results) : [];
+  frontPagesOf(service).length > 0 ? probedTasks(state, service).flatMap(({ results }) => results) : [];
 
 /** Says why an application turns the visitors of a domain away. */
-export function rejectionOf(state: State, { name, routes }: Domain): string | null {
+export function domainRejectionMessage(state: State, { name, routes }: Domain): string | null {
   const texts = [...new Set(routes.map(({ service }) => service))].flatMap((service) =>
     probeResults(state, service)
       .filter(({ page }) => page.name === name)

@@ -1,23 +1,23 @@
 /** Tells whether a one-off command would be a second server on the files of a running service (rule D16). */
 
 import { hasLiveTasks } from '../../auction/slots/task-hosts.ts';
-import type { RunSettings } from '../../base/contract/run.ts';
+import type { RunOverrides } from '../../base/contract/run.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { cleanPath } from '../../base/formats/folder.ts';
-import { repositoryOf } from '../../base/formats/image-name.ts';
+import { imageRepository } from '../../base/formats/image-name.ts';
 import { ONE_OFF_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { serviceNamed } from '../../model/services/find.ts';
-import { imageIn } from '../../model/services/image.ts';
-import { allMountsIn } from '../../model/services/options/mounts.ts';
+import { specImage } from '../../model/services/image.ts';
+import { checkedMountsOf } from '../../model/services/options/mounts.ts';
 import { isOneOff, type Service } from '../../model/services/read.ts';
 import { isDatabasePath } from '../../model/volumes/anonymous.ts';
 import { writtenSourcesOf } from '../../model/volumes/of-slot.ts';
 import { allowsOtherWriters } from '../../model/volumes/writers.ts';
 
 const databaseVolumesOf = ({ TaskTemplate }: ServiceSpec): string[] =>
-  allMountsIn(TaskTemplate).flatMap((mount) =>
+  checkedMountsOf(TaskTemplate).flatMap((mount) =>
     mount.Type !== 'tmpfs' && mount.Source && !mount.ReadOnly && isDatabasePath(cleanPath(mount.Target))
       ? mount.Source
       : [],
@@ -25,10 +25,10 @@ const databaseVolumesOf = ({ TaskTemplate }: ServiceSpec): string[] =>
 
 /** A tool with an image of its own, such as one for backups, may mount the database's folder too. */
 const hasSameProgram = (oneOff: ServiceSpec, { ownName, spec }: Service): boolean =>
-  oneOff.Labels?.[ONE_OFF_LABEL] === ownName || repositoryOf(imageIn(oneOff)) === repositoryOf(imageIn(spec));
+  oneOff.Labels?.[ONE_OFF_LABEL] === ownName || imageRepository(specImage(oneOff)) === imageRepository(specImage(spec));
 
 /** Lists the running databases whose files the command would write with the same program. */
-export function databasesBeside(state: State, oneOff: ServiceSpec): { server: Service; volume: string }[] {
+export function databasesAtRisk(state: State, oneOff: ServiceSpec): { server: Service; volume: string }[] {
   if (allowsOtherWriters(oneOff)) return [];
   const own = databaseVolumesOf(oneOff);
   return [...state.services.values()].flatMap((server) => {
@@ -39,7 +39,7 @@ export function databasesBeside(state: State, oneOff: ServiceSpec): { server: Se
 }
 
 /** `ofImage` has the default commands of the server's image. */
-export function startsServer(oneOff: ServiceSpec, server: ServiceSpec, ofImage: string[][]): boolean {
+export function startsDatabase(oneOff: ServiceSpec, server: ServiceSpec, ofImage: string[][]): boolean {
   const { Command: entrypoint = [], Args: args = [] } = oneOff.TaskTemplate.ContainerSpec;
   const { Command: serverEntrypoint = [], Args: serverArgs = [] } = server.TaskTemplate.ContainerSpec;
   const ownEntrypoint = sameValue(entrypoint, serverEntrypoint) ? [] : entrypoint;
@@ -53,7 +53,7 @@ export function startsServer(oneOff: ServiceSpec, server: ServiceSpec, ofImage: 
 }
 
 /** Returns a warning if the service's own command is to run beside its tasks, on their data. */
-export function secondCopyWarning(state: State, oneOff: ServiceSpec, settings: RunSettings): string | null {
+export function secondWriterWarning(state: State, oneOff: ServiceSpec, settings: RunOverrides): string | null {
   if (settings.command?.length || settings.entrypoint || allowsOtherWriters(oneOff)) return null;
   const service = serviceNamed(state, oneOff.Labels?.[ONE_OFF_LABEL] ?? '');
   if (!service || !hasLiveTasks(state, service)) return null;

@@ -1,14 +1,14 @@
 /** A stack as the API shows it: its services, its deploys and its compose file. */
 
-import type { StackConfig, StackDeploy, StackDetail } from '../../base/contract/stacks.ts';
+import type { StackConfig, StackDeployInfo, StackDetail } from '../../base/contract/stacks.ts';
 import type { State } from '../../base/state.ts';
 import { type Hlc, hlcWall, isoText } from '../../base/time.ts';
-import { read } from '../../model/objects/store.ts';
-import { type StoredDeploy, stackDeploys } from '../../model/objects/types/stack-deploys.ts';
-import { stackFile } from '../../model/objects/types/stack-file.ts';
-import { keptTexts } from '../../model/services/kept-defaults.ts';
-import { NEXT_GROUP } from '../../model/services/next-release.ts';
-import { GROUPS, isOneOff, type Service, STOPPED_GROUP } from '../../model/services/read.ts';
+import { loadObject } from '../../model/objects/store.ts';
+import { type StoredDeploy, stackDeploysType } from '../../model/objects/types/stack-deploys.ts';
+import { stackFileType } from '../../model/objects/types/stack-file.ts';
+import { describeKeptDefaults } from '../../model/services/kept-defaults.ts';
+import { NEXT_RELEASE_GROUP } from '../../model/services/next-release.ts';
+import { SERVICE_GROUPS, isOneOff, type Service, STOPPED_GROUP } from '../../model/services/read.ts';
 import { routesOf } from '../../model/services/routes.ts';
 import { serviceRows } from '../../model/services/rows.ts';
 import { isLabelGroup } from '../../rows/records/label.ts';
@@ -16,12 +16,12 @@ import { serviceInfo } from './services.ts';
 import { listVolumes } from './volumes.ts';
 
 /** The services of a stack, by name, without those of `shoal run`. */
-export const membersOf = ({ services }: State, stack: string): Service[] =>
+export const stackServices = ({ services }: State, stack: string): Service[] =>
   [...services.values()]
     .filter((one) => one.stack === stack && !isOneOff(one))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 
-export const deployInfo = ({ number, at, by, caller, services }: StoredDeploy): StackDeploy => ({
+export const deployInfo = ({ number, at, by, caller, services }: StoredDeploy): StackDeployInfo => ({
   number,
   at: isoText(at),
   by,
@@ -29,17 +29,17 @@ export const deployInfo = ({ number, at, by, caller, services }: StoredDeploy): 
   services: services.map(({ service, result, changes }) => ({ service, result, changes })),
 });
 
-export const stackHistory = (state: State, stack: string): StackDeploy[] =>
-  (read(state, stackDeploys, stack) ?? []).map(deployInfo).reverse();
+export const stackHistory = (state: State, stack: string): StackDeployInfo[] =>
+  (loadObject(state, stackDeploysType, stack) ?? []).map(deployInfo).reverse();
 
 /** True if a rollback of the service's stack has undone the version with this number. */
-export function isUndone(state: State, { id, stack }: Service, number: number): boolean {
-  const deploys = stack === null ? null : read(state, stackDeploys, stack);
+export function isVersionRolledBack(state: State, { id, stack }: Service, number: number): boolean {
+  const deploys = stack === null ? null : loadObject(state, stackDeploysType, stack);
   return deploys?.some(({ undone }) => undone?.[id] === number) ?? false;
 }
 
 export function stackDetail(state: State, name: string): StackDetail {
-  const members = membersOf(state, name);
+  const members = stackServices(state, name);
   const isMember = (service: string): boolean => members.some((one) => one.name === service);
   return {
     name,
@@ -50,8 +50,8 @@ export function stackDetail(state: State, name: string): StackDetail {
   };
 }
 
-const { pin: _pin, monitor: _monitor, downtime: _downtime, ...OF_SPEC } = GROUPS;
-const SPECIFYING: string[] = [...Object.values(OF_SPEC), NEXT_GROUP];
+const { pin: _pin, monitor: _monitor, downtime: _downtime, ...OF_SPEC } = SERVICE_GROUPS;
+const SPECIFYING: string[] = [...Object.values(OF_SPEC), NEXT_RELEASE_GROUP];
 
 const isChangedSince = ({ table }: State, { id, back, auto }: Service, stamp: Hlc): boolean =>
   Math.max(back?.at ?? 0, auto?.at ?? 0) > hlcWall(stamp) ||
@@ -61,9 +61,9 @@ const isChangedSince = ({ table }: State, { id, back, auto }: Service, stamp: Hl
   );
 
 export function stackConfig(state: State, stack: string): StackConfig {
-  const held = read(state, stackFile, stack);
-  const members = membersOf(state, stack);
-  const texts = members.flatMap((one) => keptTexts(one.name, one.kept));
+  const held = loadObject(state, stackFileType, stack);
+  const members = stackServices(state, stack);
+  const texts = members.flatMap((one) => describeKeptDefaults(one.name, one.kept));
   const kept = texts.length > 0 ? texts : undefined;
   if (!held) return { text: null, at: null, changed: [], kept };
   const differs = (one: Service) =>

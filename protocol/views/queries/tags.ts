@@ -2,15 +2,15 @@
 
 import { runningClaims } from '../../auction/slots/slots.ts';
 import type { PullChoice, ServiceSpec } from '../../base/contract/spec.ts';
-import { digestOf, imageFault, registryIn, repositoryOf } from '../../base/formats/image-name.ts';
+import { digestOf, imageNameFault, imageRegistry, imageRepository } from '../../base/formats/image-name.ts';
 import { ONE_OFF_LABEL, PULL_POLICY_LABEL } from '../../base/formats/labels.ts';
 import type { Command } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';
-import { asksUpdates } from '../../model/autoupdate/sets.ts';
-import { checkStored } from '../../model/services/check.ts';
+import { asksForAutoUpdates } from '../../model/autoupdate/sets.ts';
+import { checkStoredSpec } from '../../model/services/check.ts';
 import { findService, isFailure, serviceNamed } from '../../model/services/find.ts';
-import { imageIn, isFixed, isOfTag } from '../../model/services/image.ts';
-import { isBuilt } from '../../model/services/options/built.ts';
+import { specImage, isImmutableImage, isImageOfTag } from '../../model/services/image.ts';
+import { hasBuiltImage } from '../../model/services/options/built.ts';
 import type { Service } from '../../model/services/read.ts';
 import { hasRegistryDigest } from '../../rows/records/claim.ts';
 
@@ -19,11 +19,11 @@ import { hasRegistryDigest } from '../../rows/records/claim.ts';
  * `linux/arm/v7`; absent if unknown. `isLocal`: the host that asked has the image, but not from a registry.
  * `isPresent`: it has the image, from wherever.
  */
-export type TagFinding =
+export type TagLookup =
   { digest: string; platforms?: string[] } | { why: string; isLocal: boolean; isPresent?: boolean };
 
 /** findings by image name, as written in the command */
-export type TagFindings = Record<string, TagFinding>;
+export type TagLookups = Record<string, TagLookup>;
 
 export interface TagQuery {
   image: string;
@@ -34,7 +34,7 @@ export interface TagQuery {
 }
 
 /** A tag that a command gives to a service. */
-export interface TagUse {
+export interface ImageTagUse {
   service: string;
   image: string;
   held: Service | undefined;
@@ -44,8 +44,8 @@ export interface TagUse {
 }
 
 /** Lists the tags that must be looked up before this command. Only deploys and new images need that. */
-export function tagsToRead(state: State, command: Command): TagQuery[] {
-  const uses = tagUsesIn(state, command);
+export function tagsToResolve(state: State, command: Command): TagQuery[] {
+  const uses = imageTagUsesIn(state, command);
   return [...new Set(uses.map(({ image }) => image))].map((image) =>
     queryOf(
       state,
@@ -56,7 +56,7 @@ export function tagsToRead(state: State, command: Command): TagQuery[] {
 }
 
 /** Makes the query for a client of Docker's API, which does not say for which service it asks. */
-export function clientQuery(state: State, image: string): TagQuery {
+export function dockerClientTagQuery(state: State, image: string): TagQuery {
   const uses = [...state.services.values()].map((held) => ({
     service: held.name,
     image,
@@ -67,23 +67,23 @@ export function clientQuery(state: State, image: string): TagQuery {
   return { image, ...(need && { need }) };
 }
 
-function queryOf(state: State, image: string, uses: readonly TagUse[]): TagQuery {
-  const digests = new Set(uses.map((use) => (isSameTag(use) ? digestOf(imageIn(use.held!.spec)) : null)));
+function queryOf(state: State, image: string, uses: readonly ImageTagUse[]): TagQuery {
+  const digests = new Set(uses.map((use) => (keepsSameTag(use) ? digestOf(specImage(use.held!.spec)) : null)));
   const [known] = digests.size === 1 ? digests : [];
-  const needs = uses.map((use) => (use.isFollowed ? 'always' : needOf(state, use)));
+  const needs = uses.map((use) => (use.isFollowed ? 'always' : digestRequirement(state, use)));
   const need = needs.includes('always') ? 'always' : needs.find((one) => one !== undefined);
   return { image, ...(known && { known }), ...(need && { need }) };
 }
 
-export function tagUsesIn(state: State, command: Command): TagUse[] {
+export function imageTagUsesIn(state: State, command: Command): ImageTagUse[] {
   if (command.command === 'deploy')
     return command.services.flatMap((candidate) => {
-      const checked = checkStored(candidate);
+      const checked = checkStoredSpec(candidate);
       if ('why' in checked) return [];
       const { spec } = checked;
       const pull = command.pull ?? (keepsDigest(spec, command.named) ? 'missing' : undefined);
-      const uses = useOf(serviceNamed(state, spec.Name), spec, imageIn(spec), pull);
-      return uses.filter((use) => !keepsItsTag({ ...use, held: digestSource(state, spec) }));
+      const uses = useOf(serviceNamed(state, spec.Name), spec, specImage(spec), pull);
+      return uses.filter((use) => !keepsItsTag({ ...use, held: digestSourceService(state, spec) }));
     });
   if (command.command !== 'update' || command.change.image === undefined) return [];
   const service = findService(state, command.service);
@@ -91,18 +91,18 @@ export function tagUsesIn(state: State, command: Command): TagUse[] {
 }
 
 /** Returns the service whose digest a specification keeps if its tag is not looked up. For a one-off command, that is its original. */
-export const digestSource = (state: State, { Name, Labels }: ServiceSpec): Service | undefined =>
+export const digestSourceService = (state: State, { Name, Labels }: ServiceSpec): Service | undefined =>
   serviceNamed(state, Name) ?? serviceNamed(state, Labels?.[ONE_OFF_LABEL] ?? '');
 
-const keepsItsTag = (use: TagUse): boolean => use.policy === 'missing' && isSameTag(use);
+const keepsItsTag = (use: ImageTagUse): boolean => use.policy === 'missing' && keepsSameTag(use);
 
 /** True for a dependency that was not named, unless its file says when to pull (rule C56). */
 const keepsDigest = ({ Name, Labels }: ServiceSpec, named: readonly string[] | undefined): boolean =>
   named !== undefined && !named.includes(Name) && Labels?.[PULL_POLICY_LABEL] === undefined;
 
-function useOf(held: Service | undefined, spec: ServiceSpec, image: string, pull?: PullChoice): TagUse[] {
-  const isOwn = isBuilt(spec) && image === imageIn(spec);
-  if (imageFault(image) !== null || isFixed(image) || isOwn) return [];
+function useOf(held: Service | undefined, spec: ServiceSpec, image: string, pull?: PullChoice): ImageTagUse[] {
+  const isOwn = hasBuiltImage(spec) && image === specImage(spec);
+  if (imageNameFault(image) !== null || isImmutableImage(image) || isOwn) return [];
   const written = spec.Labels?.[PULL_POLICY_LABEL];
   // Hosts pull nothing for a service with `never`, so they could not get a new digest.
   const use = {
@@ -110,19 +110,19 @@ function useOf(held: Service | undefined, spec: ServiceSpec, image: string, pull
     image,
     held,
     policy: written === 'never' ? written : (pull ?? written),
-    isFollowed: asksUpdates({ spec }),
+    isFollowed: asksForAutoUpdates({ spec }),
   };
   return use.policy === 'never' || keepsItsTag(use) ? [] : [use];
 }
 
-export const isSameTag = ({ held, image }: TagUse): boolean =>
-  held !== undefined && isOfTag(imageIn(held.spec), image);
+export const keepsSameTag = ({ held, image }: ImageTagUse): boolean =>
+  held !== undefined && isImageOfTag(specImage(held.spec), image);
 
-export function needOf(state: State, { held, image, policy }: TagUse): TagQuery['need'] {
-  if (!held || isBuilt(held.spec)) return undefined;
-  const [former, next] = [repositoryOf(imageIn(held.spec)), repositoryOf(image)];
-  if (registryIn(former) !== registryIn(next)) return undefined;
-  if (digestOf(imageIn(held.spec)) !== null)
+export function digestRequirement(state: State, { held, image, policy }: ImageTagUse): TagQuery['need'] {
+  if (!held || hasBuiltImage(held.spec)) return undefined;
+  const [former, next] = [imageRepository(specImage(held.spec)), imageRepository(image)];
+  if (imageRegistry(former) !== imageRegistry(next)) return undefined;
+  if (digestOf(specImage(held.spec)) !== null)
     return former === next && policy !== 'missing' ? 'always' : 'unlessLocal';
   const isPulled = runningClaims(state, held).some(({ body }) => hasRegistryDigest(body));
   return isPulled ? 'unlessLocal' : undefined;

@@ -1,27 +1,27 @@
 /** Says what has come of the update to a service's present version, for its history (rule C76). */
 
-import { runsToEnd } from '../../auction/jobs/former-runs.ts';
+import { isDeployJob } from '../../auction/jobs/former-runs.ts';
 import { mayHaveStarted } from '../../auction/slots/fallback.ts';
 import {
-  formerInSlot,
-  isPausedBy,
-  isStopped,
-  keepsData,
+  rolledBackGeneration,
+  isUpdatePaused,
+  hasRolledBackSlot,
+  isStateful,
   updateFailures,
 } from '../../auction/slots/rollout-rows.ts';
-import { lastingSlots } from '../../auction/slots/slots.ts';
+import { slotsWhenStarted } from '../../auction/slots/slots.ts';
 import { viewsOf } from '../../auction/updates/watch.ts';
 import type { State } from '../../base/state.ts';
 import { shorten } from '../../base/text/shorten.ts';
-import type { Outcome } from '../../model/services/history.ts';
-import { isAtStop, type Service } from '../../model/services/read.ts';
+import type { VersionOutcome } from '../../model/services/history.ts';
+import { isStopped, type Service } from '../../model/services/read.ts';
 import { writesData } from '../../model/volumes/of-slot.ts';
-import { type ClaimBody, isHealthy, MAX_LINE } from '../../rows/records/claim.ts';
+import { type ClaimBody, isHealthy, MAX_CLAIM_TEXT } from '../../rows/records/claim.ts';
 import { entriesOfService } from '../../rows/records/table.ts';
 import { updateInfo } from './update.ts';
 
-export function updateOutcome(state: State, service: Service): Outcome {
-  if (!service.fallback || runsToEnd(state, service)) return { isUnproven: false };
+export function updateOutcome(state: State, service: Service): VersionOutcome {
+  if (!service.fallback || isDeployJob(state, service)) return { isUnproven: false };
   const views = viewsOf(state, service);
   // A release that still waits says nothing about this version.
   const { update, progress } = updateInfo(state, { ...service, next: undefined }, views);
@@ -34,23 +34,23 @@ export function updateOutcome(state: State, service: Service): Outcome {
   const hasStarted = entriesOfService(state.table, service.id)
     .filter(({ row }) => row.kind === 'claim' && row.group === service.generation)
     .some(
-      ({ row, body }) => mayHaveStarted(body as ClaimBody) && formerInSlot(state, service, row.id) === null,
+      ({ row, body }) => mayHaveStarted(body as ClaimBody) && rolledBackGeneration(state, service, row.id) === null,
     );
   return {
     isUnproven: true,
-    updateFailure: hasFailed ? shorten(why, MAX_LINE) : undefined,
-    hasData: (writesData(service) || keepsData(state, service)) && hasStarted,
+    updateFailure: hasFailed ? shorten(why, MAX_CLAIM_TEXT) : undefined,
+    hasData: (writesData(service) || isStateful(state, service)) && hasStarted,
   };
 }
 
 /** A stopped service shows no update, but its failures are still noted. */
 function hadFailedAtStop(state: State, service: Service): boolean {
-  if (!isAtStop(service)) return false;
+  if (!isStopped(service)) return false;
   const { slots, isOfRequests } = updateFailures(state, service);
   return (
     isOfRequests ||
-    isStopped(state, service) ||
-    isPausedBy(service, slots.size, lastingSlots(state, service).length)
+    hasRolledBackSlot(state, service) ||
+    isUpdatePaused(service, slots.size, slotsWhenStarted(state, service).length)
   );
 }
 

@@ -2,52 +2,52 @@
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { claimText, reasonText } from '../../auction/claims/texts.ts';
-import { isAwaitedAtPorts } from '../../auction/claims/unhealthy.ts';
-import { endsFormerRuns, formerRunOf } from '../../auction/jobs/former-runs.ts';
-import { waitFor } from '../../auction/slots/dependencies.ts';
+import { updateAwaitsPorts } from '../../auction/claims/unhealthy.ts';
+import { isForcedUpdate, unfinishedFormerRun } from '../../auction/jobs/former-runs.ts';
+import { waitsForReason } from '../../auction/slots/dependencies.ts';
 import {
-  allowedSlots,
-  isGivenUp,
-  isPausedBy,
-  isStopped,
-  isUnsure,
-  keepsData,
-  rollsBack,
+  rolloutAllowedSlots,
+  isUpdateGivenUp,
+  isUpdatePaused,
+  hasRolledBackSlot,
+  holderMayRollBack,
+  isStateful,
+  rollsBackOnFailure,
   updateFailures,
 } from '../../auction/slots/rollout-rows.ts';
 import type { SlotView } from '../../auction/slots/slots.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
-import { unmetOf } from '../../auction/start-order/awaited.ts';
-import { awaitedByUpdate, type Disruption } from '../../auction/updates/disruption-budget.ts';
-import { firstLeftRunning } from '../../auction/updates/left-running.ts';
+import { unmetDependency } from '../../auction/start-order/awaited.ts';
+import { budgetBlockers, type Disruption } from '../../auction/updates/disruption-budget.ts';
+import { firstKeptUnhealthy } from '../../auction/updates/left-running.ts';
 import { obstacleToRollback, workingGeneration } from '../../auction/updates/rollback.ts';
 import type { ServiceInfo } from '../../base/contract/api.ts';
-import type { AwaitedTask } from '../../base/contract/services.ts';
+import type { BlockingTask } from '../../base/contract/services.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
-import { heldBackText } from '../../base/words/held-back.ts';
+import { blockedUpdateMessage } from '../../base/words/held-back.ts';
 import { clockOffset } from '../../membership/verdict/clocks.ts';
-import { pastTime } from '../../membership/verdict/past.ts';
+import { clampToPast } from '../../membership/verdict/past.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import type { NextRelease } from '../../model/services/next-release.ts';
 import type { Service } from '../../model/services/read.ts';
-import { isAtStop } from '../../model/services/read.ts';
-import { updatePolicyOf, watchTimesOf } from '../../model/services/update-policy.ts';
-import { hasOldRows } from '../../reconcile/containers/rollout.ts';
+import { isStopped } from '../../model/services/read.ts';
+import { updatePolicyOf, monitorTimesOf } from '../../model/services/update-policy.ts';
+import { hasOlderClaims } from '../../reconcile/containers/rollout.ts';
 import { isHealthy } from '../../rows/records/claim.ts';
-import { isComplete } from '../../rows/records/rollout.ts';
+import { isRolloutComplete } from '../../rows/records/rollout.ts';
 
 type Update = Required<Pick<ServiceInfo, 'update' | 'progress' | 'wentBack' | 'isWatched'>> &
   Pick<ServiceInfo, 'heldBackBy'>;
 
 export function updateInfo(state: State, service: Service, views: readonly SlotView[]): Update {
   const about = { wentBack: service.back !== undefined, isWatched: false };
-  if (isAtStop(service)) return { ...about, update: null, progress: null };
+  if (isStopped(service)) return { ...about, update: null, progress: null };
   if (service.next?.spec) return { ...nextInfo(state, service.next), wentBack: false, isWatched: false };
   if (service.schedule) return { ...about, update: null, progress: null };
   const failures = updateFailures(state, service);
-  if (failures.isOfRequests && !rollsBack(state, service))
+  if (failures.isOfRequests && !rollsBackOnFailure(state, service))
     return {
       ...about,
       update: 'paused',
@@ -59,17 +59,17 @@ export function updateInfo(state: State, service: Service, views: readonly SlotV
     workingGeneration(state, service) !== null
   )
     return { ...about, update: 'updating', progress: `rolling back: ${failures.why}` };
-  if (failures.isOfRequests || isGivenUp(service, failures.slots.size, views.length))
+  if (failures.isOfRequests || isUpdateGivenUp(service, failures.slots.size, views.length))
     return { ...about, update: 'paused', progress: whyPaused(state, service, failures.why) };
-  if (isStopped(state, service)) {
+  if (hasRolledBackSlot(state, service)) {
     // The steward rolls such a service back as soon as it learns of the failure.
-    const goesBack = rollsBack(state, service) && !keepsData(state, service);
+    const goesBack = rollsBackOnFailure(state, service) && !isStateful(state, service);
     return { ...about, update: goesBack ? 'updating' : 'paused', progress: null };
   }
   const isUpdating = isUnderWay(state, service, views);
-  const left = isUpdating ? firstLeftRunning(state, service, views) : undefined;
+  const left = isUpdating ? firstKeptUnhealthy(state, service, views) : undefined;
   if (left) return { ...about, update: 'paused', progress: leftRunningText(state, left) };
-  if (isUpdating && isPausedBy(service, failures.slots.size, views.length))
+  if (isUpdating && isUpdatePaused(service, failures.slots.size, views.length))
     return {
       ...about,
       update: 'paused',
@@ -86,7 +86,7 @@ export function updateInfo(state: State, service: Service, views: readonly SlotV
   };
 }
 
-export const awaitedTask = (state: State, { slot, cause }: Disruption): AwaitedTask => ({
+export const awaitedTaskInfo = (state: State, { slot, cause }: Disruption): BlockingTask => ({
   name: taskName(state, slot),
   serviceId: slotService(slot),
   isDown: cause === 'down',
@@ -94,17 +94,17 @@ export const awaitedTask = (state: State, { slot, cause }: Disruption): AwaitedT
 
 /** Says what a release waits for (rule C27). */
 function nextInfo(state: State, next: NextRelease): Pick<Update, 'update' | 'progress'> {
-  const unmet = unmetOf(state, next);
+  const unmet = unmetDependency(state, next);
   if (unmet?.hasFailed)
     return { update: 'paused', progress: `keeps its current version, since ${unmet.service} has failed` };
-  const awaited = unmet ? reasonText(state, waitFor(unmet)) : 'waiting for an operator host to start it';
+  const awaited = unmet ? reasonText(state, waitsForReason(unmet)) : 'waiting for an operator host to start it';
   return { update: 'updating', progress: `the new version is ${awaited}` };
 }
 
 /** Says which tasks take the requests that a release has failed (rule C29). */
 function whoServes(state: State, service: Service, views: readonly SlotView[]): string {
   const former = views.filter(({ older }) => older.length > 0).length;
-  if (keepsData(state, service)) return 'its new tasks have data, so they keep serving';
+  if (isStateful(state, service)) return 'its new tasks have data, so they keep serving';
   if (former === 0) return 'its old tasks have stopped, so the new ones keep serving';
   return former === views.length
     ? 'the old tasks are serving'
@@ -122,7 +122,7 @@ function whyPaused(state: State, service: Service, why: string | null): string {
 
 function leftRunningText(state: State, { row, body }: ClaimEntry): string {
   const task = `${taskName(state, row.id)} on ${hostName(state, row.origin)}`;
-  return `the update continues once ${task} is ${body.isChecked && !isAwaitedAtPorts(body) ? 'healthy' : 'listening'}: ${claimText(state, body)}`;
+  return `the update continues once ${task} is ${body.isChecked && !updateAwaitsPorts(body) ? 'healthy' : 'listening'}: ${claimText(state, body)}`;
 }
 
 const returnText = ({ back }: Service, isOnItsWay: boolean): string =>
@@ -130,11 +130,11 @@ const returnText = ({ back }: Service, isOnItsWay: boolean): string =>
 
 /** True while tasks are being replaced, or the new tasks are still monitored for failures. */
 function isUnderWay(state: State, service: Service, views: readonly SlotView[]): boolean {
-  if (isComplete(state.table, service.id, service.generation)) return false;
-  if (views.some((view) => view.older.length > 0 || isUnsure(state, view))) return true;
+  if (isRolloutComplete(state.table, service.id, service.generation)) return false;
+  if (views.some((view) => view.older.length > 0 || holderMayRollBack(state, view))) return true;
   // No steward records the end of an update that keeps the containers of an equivalent version (rule C23).
   const keepsAlike = views.some(({ holder }) => holder && service.alike.includes(holder.row.group));
-  return !keepsAlike && hasOldRows(state, service);
+  return !keepsAlike && hasOlderClaims(state, service);
 }
 
 /** True if the update waits until the slot's new task listens (rules C32, C57). */
@@ -146,7 +146,7 @@ function isAwaitedToListen({ holder, older }: SlotView): boolean {
 
 function formerRunText(state: State, service: Service, { row }: ClaimEntry): string {
   const run = `the previous run on ${hostName(state, row.origin)}`;
-  if (endsFormerRuns(state, service)) return `stopping ${run}`;
+  if (isForcedUpdate(state, service)) return `stopping ${run}`;
   return `waiting for ${run} to finish; if it hangs, \`shoal update --force ${service.name}\` stops it`;
 }
 
@@ -154,17 +154,17 @@ function stepOf(
   state: State,
   service: Service,
   views: readonly SlotView[],
-): { text: string; isWatched: boolean; heldBackBy?: AwaitedTask[] } {
-  const run = formerRunOf(state, service);
+): { text: string; isWatched: boolean; heldBackBy?: BlockingTask[] } {
+  const run = unfinishedFormerRun(state, service);
   if (run) return { text: formerRunText(state, service, run), isWatched: false };
   // Waiting for its own new task is the ordinary course of an update.
-  const heldBackBy = awaitedByUpdate(state, service, views)
-    .map((one) => awaitedTask(state, one))
+  const heldBackBy = budgetBlockers(state, service, views)
+    .map((one) => awaitedTaskInfo(state, one))
     .filter(({ isDown, serviceId }) => isDown || serviceId !== service.id);
-  if (heldBackBy.length > 0) return { text: heldBackText(heldBackBy), isWatched: false, heldBackBy };
+  if (heldBackBy.length > 0) return { text: blockedUpdateMessage(heldBackBy), isWatched: false, heldBackBy };
   const { delayMs } = updatePolicyOf(service);
-  const { firstMs, laterMs } = watchTimesOf(service, state.config.tunables);
-  const allowed = allowedSlots(state, service);
+  const { firstMs, laterMs } = monitorTimesOf(service, state.config.tunables);
+  const allowed = rolloutAllowedSlots(state, service);
   const serves = ({ holder }: SlotView): boolean =>
     holder?.row.group === service.generation && isHealthy(holder.body);
   const serving = views.filter(serves);
@@ -172,10 +172,10 @@ function stepOf(
   if (awaited) {
     // The wait of a rollback ends by itself, so it does not use up the command's timeout.
     const isWatched =
-      serves(awaited) && ageOf(state, awaited.holder!) < state.config.tunables.startDeadlineMs;
+      serves(awaited) && claimAgeMs(state, awaited.holder!) < state.config.tunables.startDeadlineMs;
     return { text: `waiting until the new ${taskName(state, awaited.slot)} is listening`, isWatched };
   }
-  const ages = serving.flatMap(({ holder }) => (holder && !holder.body.finished ? ageOf(state, holder) : []));
+  const ages = serving.flatMap(({ holder }) => (holder && !holder.body.finished ? claimAgeMs(state, holder) : []));
   const isCalm = views.every((view) => serves(view) || (view.older.length > 0 && !allowed.has(view.slot)));
   if (isCalm && ages.length > 0 && ages.every((ms) => ms < firstMs) && serving.length <= allowed.size)
     return { text: `monitoring the first new task for ${seconds(firstMs)}`, isWatched: true };
@@ -190,10 +190,10 @@ function stepOf(
 }
 
 /** Returns how long a claim has been as it is, by the clock of its host as far as that is known here. */
-export function ageOf(state: State, { row, body }: ClaimEntry): Millis {
+export function claimAgeMs(state: State, { row, body }: ClaimEntry): Millis {
   const peer = state.membership.peers.get(row.origin);
   const now = state.wall + ((peer && clockOffset(state, peer)) ?? 0);
-  return Math.max(0, Math.round(now - pastTime(state, body.since, now)));
+  return Math.max(0, Math.round(now - clampToPast(state, body.since, now)));
 }
 
 const seconds = (ms: Millis): string => `${Math.round(ms / 100) / 10} s`;

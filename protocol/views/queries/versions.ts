@@ -3,20 +3,20 @@
 import { isAnyJob } from '../../auction/jobs/former-runs.ts';
 import { takesNoRequests } from '../../auction/slots/no-requests.ts';
 import { desiredSlots } from '../../auction/slots/slots.ts';
-import type { Difference, ReplacementInfo, VersionInfo } from '../../base/contract/results.ts';
+import type { SpecDifference, ReplacementInfo, VersionInfo } from '../../base/contract/results.ts';
 import type { Right } from '../../base/contract/rights.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
-import type { Made } from '../../model/services/changes.ts';
-import { differencesOf } from '../../model/services/differences.ts';
-import { historyOf, versionsOf, withMade } from '../../model/services/history.ts';
+import type { ContainerSetup } from '../../model/services/changes.ts';
+import { specDifferences } from '../../model/services/differences.ts';
+import { historyOf, serviceVersions, withSetup } from '../../model/services/history.ts';
 import { rollbackTarget } from '../../model/services/last-working.ts';
 import type { Service } from '../../model/services/read.ts';
 import { withSettings } from '../../model/services/release-settings.ts';
 import { updatePolicyOf } from '../../model/services/update-policy.ts';
-import { anonymousOf, startsFirst } from '../../model/volumes/anonymous.ts';
-import { sourcesOf } from '../../model/volumes/of-slot.ts';
-import { holdsPartOfHost, needsHostPort, replacementOf } from '../../model/volumes/replacement.ts';
+import { anonymousVolumesOf, asksAndCanStartFirst } from '../../model/volumes/anonymous.ts';
+import { volumeSources } from '../../model/volumes/of-slot.ts';
+import { usesHostNetOrDevice, needsHostPort, replacementOf } from '../../model/volumes/replacement.ts';
 import { updateOutcome } from './update-outcome.ts';
 
 export function serviceHistory(state: State, service: Service): VersionInfo[] {
@@ -30,17 +30,17 @@ export function serviceHistory(state: State, service: Service): VersionInfo[] {
 }
 
 export function detailedHistory(state: State, service: Service, right: Right): VersionInfo[] {
-  const versions = versionsOf(state, service.id);
+  const versions = serviceVersions(state, service.id);
   // Only an admin gets the values of environment variables (rule A5).
-  const compare = (before: ServiceSpec | undefined, after: ServiceSpec): Difference[] =>
-    differencesOf(before, after, { hidesVariables: right !== 'admin' });
+  const compare = (before: ServiceSpec | undefined, after: ServiceSpec): SpecDifference[] =>
+    specDifferences(before, after, { hidesVariables: right !== 'admin' });
   const hasAnonymous = desiredSlots(state, service).some((slot) =>
-    anonymousOf(state, slot).some(({ isFormer }) => !isFormer),
+    anonymousVolumesOf(state, slot).some(({ isFormer }) => !isFormer),
   );
   return serviceHistory(state, service).map((info) => {
     const at = versions.findIndex(({ number }) => number === info.number);
     const [before, made] = [versions[at - 1], versions[at]!];
-    const spec = info.current ? service.spec : withSettings(withMade(service.spec, made), made.settings);
+    const spec = info.current ? service.spec : withSettings(withSetup(service.spec, made), made.settings);
     // `RollbackConfig` applies when a service returns to the equivalent of a former generation.
     const then = { ...service, spec, alike: info.current ? [] : [service.generation] };
     const details = {
@@ -52,7 +52,7 @@ export function detailedHistory(state: State, service: Service, right: Right): V
   });
 }
 
-const specOfMade = ({ task, hostPorts, shared = [] }: Made): ServiceSpec => ({
+const specOfMade = ({ task, hostPorts, shared = [] }: ContainerSetup): ServiceSpec => ({
   Name: '',
   TaskTemplate: task,
   Ports: [...shared, ...hostPorts],
@@ -60,13 +60,13 @@ const specOfMade = ({ task, hostPorts, shared = [] }: Made): ServiceSpec => ({
 
 function replacementInfo(state: State, service: Service, hasAnonymous: boolean): ReplacementInfo {
   const { parallelism, delayMs, onFailure } = updatePolicyOf(service);
-  const handsOver = hasAnonymous && !startsFirst(service);
+  const handsOver = hasAnonymous && !asksAndCanStartFirst(service);
   return {
     stopsFirst: whyStopsFirst(state, service, handsOver),
     parallelism: Number.isFinite(parallelism) ? parallelism : null,
     delayMs,
     onFailure,
-    volumes: [...new Set(sourcesOf(service.spec))],
+    volumes: [...new Set(volumeSources(service.spec))],
     unnamed: hasAnonymous ? (handsOver ? 'kept' : 'empty') : null,
   };
 }
@@ -76,7 +76,7 @@ function whyStopsFirst(state: State, service: Service, handsOver: boolean): Repl
   if (replacementOf(service, handsOver).needsData) reasons.push('data');
   if (isAnyJob(state, service)) reasons.push('job');
   else if (updatePolicyOf(service).asksToStopFirst) reasons.push('order');
-  if (holdsPartOfHost(service)) reasons.push('host');
+  if (usesHostNetOrDevice(service)) reasons.push('host');
   if (needsHostPort(service)) reasons.push('port');
   const hasNoRequests = desiredSlots(state, service).some((slot) => takesNoRequests(state, service, slot));
   if (reasons.length === 0 && hasNoRequests) reasons.push('no-requests');

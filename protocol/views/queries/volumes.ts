@@ -3,67 +3,67 @@
 import { standbyOf } from '../../auction/standby/info.ts';
 import type { VolumeInfo } from '../../base/contract/api.ts';
 import type { StandbyInfo } from '../../base/contract/standby.ts';
-import { isFolder } from '../../base/formats/folder.ts';
-import { failoverOf } from '../../base/formats/standby.ts';
+import { isBindPath } from '../../base/formats/folder.ts';
+import { failoverModeOf } from '../../base/formats/standby.ts';
 import type { State } from '../../base/state.ts';
 import { isoText } from '../../base/time.ts';
 import { hostName, hostState } from '../../membership/verdict/view.ts';
-import { slotsWith } from '../../model/services/groups.ts';
+import { colocatedSlots } from '../../model/services/groups.ts';
 import { isGlobal } from '../../model/services/read.ts';
-import { databasesOf, keptInDrain } from '../../model/volumes/anonymous.ts';
-import { asideOf, hasLostWrites, type SetAside } from '../../model/volumes/aside.ts';
+import { anonymousDatabases, anonymousKeptInDrain } from '../../model/volumes/anonymous.ts';
+import { setAsideVolumeNamed, hasLostWrites, type SetAsideVolume } from '../../model/volumes/aside.ts';
 import {
   copiesOf,
-  filledHome,
-  homeOf,
-  homeSince,
-  leftBehindAt,
+  homeWithData,
+  volumeHome,
+  homeChosenAt,
+  copyLeftBehindAt,
   mayHaveOwnWrites,
 } from '../../model/volumes/home.ts';
-import { isOnEachHost, namesOfVolumes } from '../../model/volumes/known.ts';
-import { lostOn } from '../../model/volumes/lost.ts';
+import { isOnEachHost, knownVolumeNames } from '../../model/volumes/known.ts';
+import { lostHostName } from '../../model/volumes/lost.ts';
 import {
   anonymousUseOf,
   isOfSource,
   isRemoteVolume,
-  isUsedBy,
-  madeOf,
-  sourcesOf,
-  usersOf,
+  isVolumeUsedBy,
+  volumeDrivers,
+  volumeSources,
+  volumeUsers,
 } from '../../model/volumes/of-slot.ts';
 import { hasLostHome, recoveriesOf } from '../../model/volumes/recoveries.ts';
-import { asideWith, dataIn, mismatchWarnings } from '../../model/volumes/way-back.ts';
+import { setAsideWith, dataPointOf, partialRevertWarnings } from '../../model/volumes/way-back.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
-import { lostWorkWarnings } from './lost-jobs.ts';
+import { lostJobWorkWarnings } from './lost-jobs.ts';
 
 /** Volumes that have data, or a host that is to create them. */
 export const listVolumes = (state: State): VolumeInfo[] =>
-  namesOfVolumes(state)
+  knownVolumeNames(state)
     .map((name) => volumeInfo(state, name))
     .filter(({ host, copies, lostOn }) => host !== null || copies.length > 0 || lostOn !== undefined);
 
 export function volumeInfo(state: State, name: string): VolumeInfo {
-  const users = usersOf(state, name);
+  const users = volumeUsers(state, name);
   // A release that waits needs its volumes too, so `volume prune` must leave them (rule C27).
   const awaiting = [...state.services.values()].filter(
-    ({ next }) => next?.spec && sourcesOf(next.spec).some((source) => isOfSource(source, name)),
+    ({ next }) => next?.spec && volumeSources(next.spec).some((source) => isOfSource(source, name)),
   );
   const isEverywhere = isOnEachHost(state, name);
-  const former = lostOn(state, name);
-  const home = isEverywhere || former !== null ? null : homeOf(state, name);
-  const found = former === null ? filledHome(state, name) : null;
+  const former = lostHostName(state, name);
+  const home = isEverywhere || former !== null ? null : volumeHome(state, name);
+  const found = former === null ? homeWithData(state, name) : null;
   const copies = copiesOf(state, name).map(({ row, body }) => ({ host: row.group, since: body.since }));
   // A copy that was found is recorded by its host once a task runs there.
   if (found !== null && !copies.some(({ host }) => host === found))
-    copies.push({ host: found, since: homeSince(state, name) });
+    copies.push({ host: found, since: homeChosenAt(state, name) });
   const use = anonymousUseOf(state, name);
-  const isAwaited = use && databasesOf(state, use.slot).some(({ volume }) => volume === name);
+  const isAwaited = use && anonymousDatabases(state, use.slot).some(({ volume }) => volume === name);
   const losesFiles =
     use?.isFormer === false &&
     use.holds !== 'nothing' &&
     !users.some(({ spec }) => isGlobal(spec)) &&
-    slotsWith(state, use.slot).every((slot) => keptInDrain(state, slot).length === 0);
-  const aside = asideOf(state, name);
+    colocatedSlots(state, use.slot).every((slot) => anonymousKeptInDrain(state, slot).length === 0);
+  const aside = setAsideVolumeNamed(state, name);
   const standby = standbyOf(state, name);
   return {
     name,
@@ -71,7 +71,7 @@ export function volumeInfo(state: State, name: string): VolumeInfo {
     hostId: home,
     services: [...new Set([...users, ...awaiting])].map((service) => service.name).sort(),
     usedBy: users
-      .filter((service) => isUsedBy(state, service, name))
+      .filter((service) => isVolumeUsedBy(state, service, name))
       .map((service) => service.name)
       .sort(),
     isRemote: isRemoteVolume(state, name),
@@ -96,7 +96,7 @@ export function volumeInfo(state: State, name: string): VolumeInfo {
       isUsed: isEverywhere || host === home,
       ...(!isEverywhere &&
         home !== null &&
-        host !== home && { unusedSince: isoText(Math.max(since, leftBehindAt(state, name, host))) }),
+        host !== home && { unusedSince: isoText(Math.max(since, copyLeftBehindAt(state, name, host))) }),
       ...(hasLostWrites(state, name, host) && { hasLostWrites: true as const }),
       ...(home !== null && mayHaveOwnWrites(state, name, host) && { mayHaveOwnWrites: true as const }),
       bytes: null,
@@ -113,7 +113,7 @@ const describeStandby = ({
 }: StandbyInfo): NonNullable<VolumeInfo['standby']> => ({
   wanted: settings?.copies ?? 0,
   everyMs: settings?.everyMs ?? null,
-  failover: failoverOf(settings),
+  failover: failoverModeOf(settings),
   isLate,
   why,
   copies: copies.map(({ host, hostId, state, stage, takenAt, fault }) => ({
@@ -127,31 +127,31 @@ const describeStandby = ({
 });
 
 /** Returns the volumes with data that no service would use once `services` are removed. */
-export function volumesLeftBy(state: State, services: readonly { id: string }[]): string[] {
+export function volumesOrphanedBy(state: State, services: readonly { id: string }[]): string[] {
   const removed = new Set(services.map(({ id }) => id));
-  return namesOfVolumes(state).filter((name) => {
-    const users = usersOf(state, name);
+  return knownVolumeNames(state).filter((name) => {
+    const users = volumeUsers(state, name);
     const hasData =
-      copiesOf(state, name).length > 0 || (filledHome(state, name) !== null && lostOn(state, name) === null);
+      copiesOf(state, name).length > 0 || (homeWithData(state, name) !== null && lostHostName(state, name) === null);
     return hasData && users.length > 0 && users.every(({ id }) => removed.has(id));
   });
 }
 
 /** Returns those of `volumes` whose files no command deletes: they are in a folder of a host, or on a file server. */
-export const volumesOutside = (state: State, volumes: readonly string[]): string[] =>
+export const undeletableVolumes = (state: State, volumes: readonly string[]): string[] =>
   volumes.filter(
     (name) =>
-      isFolder(name) ||
-      usersOf(state, name).some(({ spec }) =>
-        madeOf(spec).some(
+      isBindPath(name) ||
+      volumeUsers(state, name).some(({ spec }) =>
+        volumeDrivers(spec).some(
           ([source, made]) => isOfSource(source, name) && made?.options['device'] !== undefined,
         ),
       ),
   );
 
-function revertOf(state: State, aside: SetAside): NonNullable<VolumeInfo['revert']> {
-  const all = asideWith(state, aside);
-  const data = all.map(dataIn);
-  const warnings = [...mismatchWarnings(state, all), ...lostWorkWarnings(state, data)];
+function revertOf(state: State, aside: SetAsideVolume): NonNullable<VolumeInfo['revert']> {
+  const all = setAsideWith(state, aside);
+  const data = all.map(dataPointOf);
+  const warnings = [...partialRevertWarnings(state, all), ...lostJobWorkWarnings(state, data)];
   return { volumes: data.map(({ volume }) => volume).sort(), warnings };
 }

@@ -4,37 +4,37 @@ import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { lastFailureText } from '../../auction/claims/texts.ts';
 import { lastFailure } from '../../auction/placement/bid.ts';
 import type { Nomination } from '../../auction/placement/nominate.ts';
-import { ORDER, RANK_STEP } from '../../auction/placement/rank.ts';
+import { RANK_CRITERIA, BID_POINTS_PER_RANK } from '../../auction/placement/rank.ts';
 import { preferredSite } from '../../auction/placement/stack-site.ts';
-import { straysOf, takersAt } from '../../auction/placement/strays.ts';
+import { strayReplicas, eligibleHostsAtSite } from '../../auction/placement/strays.ts';
 import { desiredSlots, viewSlot } from '../../auction/slots/slots.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
 import type { TaskInfo, TaskState } from '../../base/contract/api.ts';
-import type { WhyInfo } from '../../base/contract/why.ts';
-import type { Load } from '../../base/load.ts';
+import type { PlacementInfo } from '../../base/contract/why.ts';
+import type { HostLoad } from '../../base/load.ts';
 import { type Slot, slotIndex } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { atSite } from '../../base/words/sites.ts';
-import { strainsAmong } from '../../base/words/strain.ts';
+import { atSiteText } from '../../base/words/sites.ts';
+import { knownStrains } from '../../base/words/strain.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import type { ClaimReasons } from '../../rows/records/claim.ts';
-import { type Forecast, forecastAll } from './open-task.ts';
-import { tasksOf } from './tasks.ts';
+import { type AuctionForecast, sharedAuctionForecast } from './open-task.ts';
+import { serviceTasks } from './tasks.ts';
 
 /** `index`: the number or host name of one slot; null: all slots. */
-export function whyService(state: State, service: Service, index: string | null): WhyInfo[] {
+export function placementInfo(state: State, service: Service, index: string | null): PlacementInfo[] {
   const slots = desiredSlots(state, service).filter((slot) => {
     if (index === null) return true;
     const own = slotIndex(slot);
     return own === index || (isGlobal(service.spec) && hostName(state, own) === index);
   });
-  const tasks = Map.groupBy(tasksOf(state, service), ({ slot }) => slot);
-  const forecast = forecastAll(state, service);
+  const tasks = Map.groupBy(serviceTasks(state, service), ({ slot }) => slot);
+  const forecast = sharedAuctionForecast(state, service);
   // Besides the reasons stored in a claim, only missing host requirements are shown. They are the same for
   // all replicas, so one forecast is enough.
   let shared: Nomination | undefined;
-  const forKept: Forecast = isGlobal(service.spec) ? forecast : (slot) => (shared ??= forecast(slot));
+  const forKept: AuctionForecast = isGlobal(service.spec) ? forecast : (slot) => (shared ??= forecast(slot));
   const infos = slots.map((slot) =>
     whySlot(state, service, slot, tasks.get(slotIndex(slot)) ?? [], (kept) =>
       (kept ? forKept : forecast)(slot),
@@ -50,7 +50,7 @@ function whySlot(
   slot: Slot,
   tasks: TaskInfo[],
   forecast: (kept: ClaimReasons | undefined) => Nomination | undefined,
-): WhyInfo {
+): PlacementInfo {
   const view = viewSlot(state, service, slot);
   const [task] = tasks;
   const tried = tasks.slice(1).find(({ state: is }) => BEFORE_RUNNING.has(is));
@@ -104,11 +104,11 @@ function refusalsOf(kept: ClaimReasons | undefined, now: Nomination | undefined)
 function strayText(state: State, service: Service, slot: Slot): string | null {
   const site = preferredSite(state, service);
   if (site === null) return null;
-  const [stray] = straysOf(state, service, site, [slot]);
+  const [stray] = strayReplicas(state, service, site, [slot]);
   if (!stray) return null;
-  const belongs = `its stack belongs ${atSite(site)}`;
+  const belongs = `its stack belongs ${atSiteText(site)}`;
   if (stray.stays !== null) return `${belongs}, but it stays on its host: ${stray.stays}`;
-  return takersAt(state, service, slot, site).length > 0
+  return eligibleHostsAtSite(state, service, slot, site).length > 0
     ? `${belongs}, and it moves there once a host there has stayed up for a while`
     : `${belongs}, but no host there can run it now`;
 }
@@ -119,7 +119,7 @@ const movedText = (state: State, kept: ClaimReasons | undefined): string | null 
     : `moved from ${hostName(state, kept.movedFrom)} to rebalance the hosts`;
 
 /** Names the entry in the order of hosts that put the winner before the next best host (rule C64). */
-function decisionOf(state: State, winner: ClaimEntry, kept: ClaimReasons): WhyInfo['decidedBy'] {
+function decisionOf(state: State, winner: ClaimEntry, kept: ClaimReasons): PlacementInfo['decidedBy'] {
   const { decidedBy: entry, movedFrom } = kept;
   const [first, second] = kept.bids;
   if (entry === undefined || movedFrom !== undefined || !first || !second) return undefined;
@@ -128,7 +128,7 @@ function decisionOf(state: State, winner: ClaimEntry, kept: ClaimReasons): WhyIn
     return { entry: 'late', text: `${best} was the first choice, but did not take the task in time` };
   if (entry === 'score' && first.score === second.score)
     return { entry: 'tie', text: `${best} and ${next} suited the task equally well` };
-  const advantage = ORDER.find(({ name }) => name === entry)?.advantage ?? 'a better score';
+  const advantage = RANK_CRITERIA.find(({ name }) => name === entry)?.advantage ?? 'a better score';
   return { entry, text: `${best} came before ${next} because it had ${advantage}` };
 }
 
@@ -141,7 +141,7 @@ function choiceText(state: State, service: Service, kept: ClaimReasons, entry?: 
   const [best, next] = kept.bids.map(({ host }) => hostName(state, host));
   if (entry === 'late') return `since the first choice, ${best}, did not take it in time`;
   if (entry === 'tie') return `which suited it just as well as ${next}`;
-  const advantage = ORDER.find(({ name }) => name === entry)?.advantage ?? scoreAdvantage(kept);
+  const advantage = RANK_CRITERIA.find(({ name }) => name === entry)?.advantage ?? scoreAdvantage(kept);
   return `which came before ${next} because it had ${advantage}`;
 }
 
@@ -185,7 +185,7 @@ function bidsOf(
   winner: ClaimEntry | undefined,
   reasons: ClaimReasons | undefined,
   current: ClaimEntry[],
-): WhyInfo['bids'] {
+): PlacementInfo['bids'] {
   const kept = reasons?.bids ?? [];
   const live = current.map(({ row, body }) => ({ host: row.origin, score: body.score, term: body.term }));
   const bids: ClaimReasons['bids'] = kept.length > 0 ? kept : live;
@@ -206,7 +206,7 @@ function sharesOf(score: number, parts: Record<string, number>): { name: string;
 }
 
 function sharesWithRank(bid: number, parts: Record<string, number>): ReturnType<typeof sharesOf> {
-  const score = bid % RANK_STEP;
+  const score = bid % BID_POINTS_PER_RANK;
   return [{ name: 'rank', score: bid - score }, ...sharesOf(score, parts)];
 }
 
@@ -214,15 +214,15 @@ function loadsOf(
   state: State,
   reasons: ClaimReasons | undefined,
   now: Nomination | undefined,
-): WhyInfo['loads'] {
+): PlacementInfo['loads'] {
   const loads = reasons?.loads ?? now?.loads ?? {};
   const bids = new Map((reasons?.bids ?? now?.ranking ?? []).map((bid) => [bid.host, bid]));
   return Object.entries(loads).map(([id, [cpuMille, tasks]]) => {
     const bid = bids.get(id);
-    const about = { host: hostName(state, id), tasks, strain: strainsAmong(bid?.strain) };
+    const about = { host: hostName(state, id), tasks, strain: knownStrains(bid?.strain) };
     if (!bid?.memory) return { ...about, load: null, ageMs: null };
     const [memoryMille, ageMs] = bid.memory;
-    const load: Load = { cpuMille, memoryMille, containers: tasks };
+    const load: HostLoad = { cpuMille, memoryMille, containers: tasks };
     if (bid.diskMille !== undefined) load.disk = { usedMille: bid.diskMille, isFull: false };
     return { ...about, load, ageMs };
   });

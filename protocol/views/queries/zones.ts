@@ -1,37 +1,37 @@
 /** Describes the zones: where each name points, and why a host is left out. */
 
 import type { DomainInfo } from '../../base/contract/domains.ts';
-import type { Pointing, ZoneInfo } from '../../base/contract/zones.ts';
+import type { DnsRecordStatus, ZoneInfo } from '../../base/contract/zones.ts';
 import { PUBLIC_ADDRESS_LABEL } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { isoText } from '../../base/time.ts';
-import { takeNote } from '../../base/words/zones.ts';
+import { foreignRecordsNote } from '../../base/words/zones.ts';
 import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
-import { hostName, hostWord } from '../../membership/verdict/view.ts';
-import { mayName } from '../../network/domains/access/console.ts';
-import { deepNameNotes } from '../../network/domains/zones/deep-names.ts';
+import { hostName, hostArgument } from '../../membership/verdict/view.ts';
+import { mayResolveTo } from '../../network/domains/access/console.ts';
+import { cloudflareDepthNotes } from '../../network/domains/zones/deep-names.ts';
 import {
-  cachedMs,
-  type Fitness,
-  fitnessOf,
+  dnsCacheLeftMs,
+  type DnsFitness,
+  hostDnsFitness,
   proxyHosts,
   publicAddressesOf,
 } from '../../network/domains/zones/hosts.ts';
 import {
-  MAX_NAMES,
-  memoryOfZone,
-  namesIn,
-  standingOfZone,
-  type Zone,
-  type ZoneMemory,
-  zoneOf,
-  zonesOf,
+  MAX_ZONE_NAMES,
+  publicZoneMemory,
+  domainsInZone,
+  zoneDutyStatus,
+  type PublicZone,
+  type PublicZoneMemory,
+  publicZoneOf,
+  publicZones,
 } from '../../network/domains/zones/zone.ts';
 
-export const NO_ADDRESS = `no host has a public address: set one for each host with \`shoal host label HOST ${PUBLIC_ADDRESS_LABEL}=ADDRESS\``;
+export const NO_PUBLIC_ADDRESS_FAULT = `no host has a public address: set one for each host with \`shoal host label HOST ${PUBLIC_ADDRESS_LABEL}=ADDRESS\``;
 
-const WHY_OUT: Partial<Record<Fitness, string>> = {
+const WHY_OUT: Partial<Record<DnsFitness, string>> = {
   doubted: 'it is not alive',
   broken: 'its proxy has a problem',
   lost: 'it has failed',
@@ -39,13 +39,13 @@ const WHY_OUT: Partial<Record<Fitness, string>> = {
   drained: 'it is drained',
 };
 
-function whyOut(state: State, memory: ZoneMemory, host: HostId): string | null {
+function whyOut(state: State, memory: PublicZoneMemory, host: HostId): string | null {
   const addresses = publicAddressesOf(state, host);
   if (addresses.length === 0)
-    return `it has no public address; set one with \`shoal host label ${hostWord(state, host)} ${PUBLIC_ADDRESS_LABEL}=ADDRESS\``;
-  if (cachedMs(state, memory, host) === null) return null;
+    return `it has no public address; set one with \`shoal host label ${hostArgument(state, host)} ${PUBLIC_ADDRESS_LABEL}=ADDRESS\``;
+  if (dnsCacheLeftMs(state, memory, host) === null) return null;
   if (isShuttingDown(state, host)) return 'it is rebooting or shut down';
-  const why = WHY_OUT[fitnessOf(state, host)];
+  const why = WHY_OUT[hostDnsFitness(state, host)];
   if (why) return why;
   const entry = memory.addresses.find(({ address }) => addresses.includes(address));
   if (!entry || memory.names.every((one) => one.state === 'foreign'))
@@ -57,47 +57,47 @@ function whyOut(state: State, memory: ZoneMemory, host: HostId): string | null {
     : 'it must first be alive for 30 s';
 }
 
-const hostsOf = (state: State, memory: ZoneMemory): ZoneInfo['hosts'] =>
+const hostsOf = (state: State, memory: PublicZoneMemory): ZoneInfo['hosts'] =>
   proxyHosts(state)
     .map((host) => ({
       name: hostName(state, host),
       addresses: publicAddressesOf(state, host),
       whyOut: whyOut(state, memory, host),
-      cachedMs: cachedMs(state, memory, host),
+      cachedMs: dnsCacheLeftMs(state, memory, host),
     }))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 
-function pointingOf(mesh: State, memory: ZoneMemory, name: string): Pointing {
+function pointingOf(mesh: State, memory: PublicZoneMemory, name: string): DnsRecordStatus {
   const { state = 'unchecked', others = [] } = memory.names.find((one) => one.name === name) ?? {};
   const inDns = memory.addresses.flatMap(({ address, outSince }) =>
-    outSince === null && mayName(mesh, name, address) ? address : [],
+    outSince === null && mayResolveTo(mesh, name, address) ? address : [],
   );
   const own = state === 'own' || state === 'wildcard' ? inDns.sort() : [];
   return { state: state === 'wildcard' && own.length === 0 ? 'empty' : state, pointsTo: [...own, ...others] };
 }
 
-function zoneFaults(state: State, zone: Zone, memory: ZoneMemory | null): string[] {
-  const error = memory && (standingOfZone(state, zone)?.error ?? memory.refusal);
+function zoneFaults(state: State, zone: PublicZone, memory: PublicZoneMemory | null): string[] {
+  const error = memory && (zoneDutyStatus(state, zone)?.error ?? memory.refusal);
   const limits = zoneLimits(state, zone, memory);
   return error ? [`the zone ${zone.name} cannot be read or changed: ${error}`, ...limits] : limits;
 }
 
 /** Lists the faults of a zone that do not come from its provider. */
-export const limitsOfZone = (state: State, name: string): string[] =>
-  zonesOf(state).flatMap((zone) =>
-    zone.name === name ? zoneLimits(state, zone, memoryOfZone(state, zone)) : [],
+export const zoneLimitFaults = (state: State, name: string): string[] =>
+  publicZones(state).flatMap((zone) =>
+    zone.name === name ? zoneLimits(state, zone, publicZoneMemory(state, zone)) : [],
   );
 
-function zoneLimits(state: State, zone: Zone, memory: ZoneMemory | null): string[] {
+function zoneLimits(state: State, zone: PublicZone, memory: PublicZoneMemory | null): string[] {
   return [
     memory &&
-      memory.names.length >= MAX_NAMES &&
-      `shoal keeps at most ${MAX_NAMES} names in the zone ${zone.name}: use a wildcard domain for further ones`,
-    memory && proxyHosts(state).every((host) => publicAddressesOf(state, host).length === 0) && NO_ADDRESS,
+      memory.names.length >= MAX_ZONE_NAMES &&
+      `shoal keeps at most ${MAX_ZONE_NAMES} names in the zone ${zone.name}: use a wildcard domain for further ones`,
+    memory && proxyHosts(state).every((host) => publicAddressesOf(state, host).length === 0) && NO_PUBLIC_ADDRESS_FAULT,
   ].filter((line) => typeof line === 'string');
 }
 
-const believedNotes = ({ addresses }: ZoneMemory): string[] =>
+const believedNotes = ({ addresses }: PublicZoneMemory): string[] =>
   addresses.some(({ isBelieved, outSince }) => isBelieved && outSince === null)
     ? [
         'no host can reach the public addresses, which happens behind some NATs, so shoal uses the addresses in the host labels without checking them',
@@ -105,12 +105,12 @@ const believedNotes = ({ addresses }: ZoneMemory): string[] =>
     : [];
 
 export const listZones = (state: State): ZoneInfo[] =>
-  zonesOf(state).map((zone) => {
-    const memory = memoryOfZone(state, zone);
+  publicZones(state).map((zone) => {
+    const memory = publicZoneMemory(state, zone);
     const names = memory
-      ? namesIn(state, zone).map((name) => ({ name, ...pointingOf(state, memory, name) }))
+      ? domainsInZone(state, zone).map((name) => ({ name, ...pointingOf(state, memory, name) }))
       : [];
-    const by = memory && standingOfZone(state, zone)?.host;
+    const by = memory && zoneDutyStatus(state, zone)?.host;
     return {
       name: zone.name,
       provider: zone.settings?.provider ?? null,
@@ -120,26 +120,26 @@ export const listZones = (state: State): ZoneInfo[] =>
       by: by ? hostName(state, by) : null,
       faults: zoneFaults(state, zone, memory),
       notes: [
-        ...names.filter((one) => one.state === 'foreign').map(({ name }) => takeNote(name)),
+        ...names.filter((one) => one.state === 'foreign').map(({ name }) => foreignRecordsNote(name)),
         ...(memory ? believedNotes(memory) : []),
       ],
     };
   });
 
 /** Returns what the zone adds to the description of a domain. */
-export function recordsOf(state: State, name: string): Pick<DomainInfo, 'records' | 'faults' | 'notes'> {
-  const zone = zoneOf(state, name);
-  const memory = zone && memoryOfZone(state, zone);
+export function domainRecordsInfo(state: State, name: string): Pick<DomainInfo, 'records' | 'faults' | 'notes'> {
+  const zone = publicZoneOf(state, name);
+  const memory = zone && publicZoneMemory(state, zone);
   const faults = zone ? zoneFaults(state, zone, memory ?? null) : [];
   if (!memory) return { faults };
   const records = pointingOf(state, memory, name);
   const leftOut = hostsOf(state, memory).flatMap((host) =>
     host.whyOut ? `the DNS records do not point to ${host.name}: ${host.whyOut}` : [],
   );
-  if (records.state === 'foreign') return { records, faults, notes: [takeNote(name)] };
+  if (records.state === 'foreign') return { records, faults, notes: [foreignRecordsNote(name)] };
   return {
     records,
     faults,
-    notes: [...(records.state === 'unchecked' ? [] : leftOut), ...deepNameNotes(state, name)],
+    notes: [...(records.state === 'unchecked' ? [] : leftOut), ...cloudflareDepthNotes(state, name)],
   };
 }

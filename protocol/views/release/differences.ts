@@ -5,10 +5,10 @@ import type { Finding } from '../../base/contract/findings.ts';
 import type { State } from '../../base/state.ts';
 import { hostBody, liveHosts } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
-import { WHOLE_DOMAIN } from '../../network/domains/answers.ts';
+import { ALL_PATHS_KEY } from '../../network/domains/answers.ts';
 import type { PathDifference } from '../../rows/records/host.ts';
-import { cleanExitsOf } from '../trial/crashes.ts';
-import { latestRelease, pathText } from '../trial/failing-path.ts';
+import { cleanExitWarnings } from '../trial/crashes.ts';
+import { latestRelease, requestPathText } from '../trial/failing-path.ts';
 import { frontPageDifferences } from './front-page.ts';
 
 const MAX_DIFFERENCES = 3;
@@ -16,10 +16,10 @@ const MAX_DIFFERENCES = 3;
 const covers = (outer: PathDifference, inner: PathDifference): boolean =>
   outer.kind === inner.kind &&
   outer.domain === inner.domain &&
-  (outer.path === WHOLE_DOMAIN || `${inner.path}/`.startsWith(`${outer.path}/`));
+  (outer.path === ALL_PATHS_KEY || `${inner.path}/`.startsWith(`${outer.path}/`));
 
 /** Picks the largest differences. A request counts for each prefix of its path, so the longest prefix that shows the whole difference stands for the others. */
-export function largestOf(differences: readonly PathDifference[]): PathDifference[] {
+export function topPathDifferences(differences: readonly PathDifference[]): PathDifference[] {
   const sorted = differences.toSorted((a, b) => b.size - a.size || b.path.length - a.path.length);
   const largest: PathDifference[] = [];
   for (const one of sorted)
@@ -30,7 +30,7 @@ export function largestOf(differences: readonly PathDifference[]): PathDifferenc
   return largest;
 }
 
-export function differencesOf(state: State, service: Service): Finding[] {
+export function releaseDifferences(state: State, service: Service): Finding[] {
   const reported = liveHosts(state)
     .toSorted()
     .flatMap((host) => hostBody(state, host)?.differences ?? [])
@@ -41,12 +41,12 @@ export function differencesOf(state: State, service: Service): Finding[] {
   }));
   // The probe says more about a page, such as where it redirects to.
   const isTold = (one: PathDifference): boolean =>
-    ofProbes.some(({ kind, text }) => kind === one.kind && text.startsWith(`${pathText(one)} `));
-  const ofProxies = largestOf(reported.filter((one) => !isTold(one))).map((one) => ({
+    ofProbes.some(({ kind, text }) => kind === one.kind && text.startsWith(`${requestPathText(one)} `));
+  const ofProxies = topPathDifferences(reported.filter((one) => !isTold(one))).map((one) => ({
     kind: one.kind,
-    text: `${pathText(one)} ${one.change}`,
+    text: `${requestPathText(one)} ${one.change}`,
   }));
   const subject = { type: 'service', name: service.name } as const;
-  const all = [...cleanExitsOf(state, service), ...ofProbes, ...ofProxies];
+  const all = [...cleanExitWarnings(state, service), ...ofProbes, ...ofProxies];
   return all.slice(0, MAX_DIFFERENCES).map(({ kind, text }) => ({ kind, subject, level: 'warning', text }));
 }

@@ -1,15 +1,15 @@
 /** What the probes add to the outcome of a release besides problems: a reason to wait, and warnings (rule E24). */
 
 import { taskName } from '../../auction/slots/task-name.ts';
-import { areAlike, NO_ANSWER, type PageAnswer } from '../../base/formats/probed.ts';
+import { isSameResponse, NO_HTTP_STATUS, type PageResponse } from '../../base/formats/probed.ts';
 import type { State } from '../../base/state.ts';
 import { isEngineGone } from '../../membership/verdict/endpoints.ts';
 import { hostState } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
 import { deniesAccess } from '../../network/domains/answers.ts';
 import type { Domain } from '../../network/domains/routes.ts';
-import { domainFault, domainUnreachable } from '../problems/domain-fault.ts';
-import { requestsFail } from '../problems/requests-fail.ts';
+import { domainRoutesProblem, domainUnreachableProblem } from '../problems/domain-fault.ts';
+import { failingRequestsProblem } from '../problems/requests-fail.ts';
 import { closedPorts } from '../queries/closed-ports.ts';
 import { probedTasks, probeResults } from '../queries/probed.ts';
 
@@ -22,20 +22,20 @@ function unprobedTask(state: State, service: Service): string | undefined {
 }
 
 /** Returns why it is too early to call the release good, or null. */
-export function awaitedProbe(state: State, service: Service): string | null {
+export function whyAwaitingProbe(state: State, service: Service): string | null {
   const task = unprobedTask(state, service);
   if (task) return `requesting the front page of ${task}`;
   return closedPorts(state, service).find((one) => one.listensElsewhere && !one.isLasting)?.text ?? null;
 }
 
-function answerText({ status, to }: PageAnswer, answers: string, redirects: string): string {
-  const result = status === NO_ANSWER ? `${answers} nothing` : `${answers} ${status}`;
+function answerText({ status, to }: PageResponse, answers: string, redirects: string): string {
+  const result = status === NO_HTTP_STATUS ? `${answers} nothing` : `${answers} ${status}`;
   if (to === undefined) return result;
   return `${redirects} to ${to}${status >= 200 && status < 400 ? '' : `, which ${result}`}`;
 }
 
 /** A page that denied access and now answers may have lost its protection. */
-const hasRecovered = (before: PageAnswer, { status }: PageAnswer): boolean =>
+const hasRecovered = (before: PageResponse, { status }: PageResponse): boolean =>
   before.status >= 400 && !deniesAccess(before.status) && status >= 200 && status < 300;
 
 /** Describes how the front pages answer differently since the release. Flawed answers are left out, since they are reported as problems. */
@@ -45,7 +45,7 @@ export function frontPageDifferences(state: State, service: Service): string[] {
     const asked = page.route ? `GET ${page.name}${page.route.path}/` : `GET / at port ${page.port}`;
     const now = answerText(answer, 'answers', 'redirects');
     if (before)
-      return areAlike(before, answer) || hasRecovered(before, answer)
+      return isSameResponse(before, answer) || hasRecovered(before, answer)
         ? []
         : `${asked} ${answerText(before, 'answered', 'redirected')}, and now ${now}`;
     if (!page.route || answer.status !== 400) return [];
@@ -56,12 +56,12 @@ export function frontPageDifferences(state: State, service: Service): string[] {
 }
 
 /** Says whether the applications behind a domain serve its visitors. The agent adds what the proxies say. */
-export function domainStanding(state: State, domain: Domain): 'ready' | 'waiting' | 'failed' {
+export function domainReadiness(state: State, domain: Domain): 'ready' | 'waiting' | 'failed' {
   const services = [...new Set(domain.routes.map(({ service }) => service))];
   const closed = services
     .flatMap((one) => closedPorts(state, one))
     .filter(({ route }) => route.name === domain.name);
-  const checks = [domainFault, domainUnreachable, requestsFail];
+  const checks = [domainRoutesProblem, domainUnreachableProblem, failingRequestsProblem];
   const hasProblem = checks.some((check) => check(state, domain)?.severity === 'critical');
   if (hasProblem || closed.some(({ isLasting }) => isLasting)) return 'failed';
   return closed.length > 0 || services.some((one) => unprobedTask(state, one)) ? 'waiting' : 'ready';

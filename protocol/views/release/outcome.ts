@@ -2,30 +2,30 @@
 
 import { stackMates } from '../../auction/start-order/dependency-down.ts';
 import type { Problem } from '../../base/contract/problems.ts';
-import type { Outcome, ServiceInfo, Weight } from '../../base/contract/services.ts';
+import type { ReleaseOutcome, ServiceInfo, ProblemWeight } from '../../base/contract/services.ts';
 import { PROBLEM_KINDS } from '../../base/formats/problem-kinds.ts';
 import type { State } from '../../base/state.ts';
 import { isOneOff, type Service } from '../../model/services/read.ts';
 import { type Domain, domainsOf } from '../../network/domains/routes.ts';
 import { domainProblems, serviceProblems } from '../problems/index.ts';
-import { alarmsOf } from '../problems/requests-fail.ts';
-import { rollbackOffer } from '../problems/way-back.ts';
+import { domainAlarms } from '../problems/requests-fail.ts';
+import { rollbackOffer } from '../problems/rollback-offer.ts';
 import { closedPorts, unusedPortsWarning } from '../queries/closed-ports.ts';
 import { routeFaults } from '../queries/domains.ts';
-import { earlierServing } from '../queries/kept.ts';
-import { rejectionOf } from '../queries/probed.ts';
+import { servingOldRelease } from '../queries/kept.ts';
+import { domainRejectionMessage } from '../queries/probed.ts';
 import { type ServiceReport, serviceReport } from '../queries/services.ts';
-import { crashesOf, fillCrashesOf } from '../trial/crashes.ts';
-import { watchesRequests } from '../trial/failing-path.ts';
-import { differencesOf } from './differences.ts';
-import { awaitedProbe } from './front-page.ts';
+import { repeatedCrashes, firstStartCrashWarnings } from '../trial/crashes.ts';
+import { areRequestsWatched } from '../trial/failing-path.ts';
+import { releaseDifferences } from './differences.ts';
+import { whyAwaitingProbe } from './front-page.ts';
 
 /** Some kinds have a milder form, which may still heal or is not the version's fault. */
 function weightForService(state: State, { service, info, tasks }: ServiceReport, problem: Problem) {
   switch (problem.kind) {
     case 'crashing':
     case 'slow-crashes': {
-      const crashes = crashesOf(state, service);
+      const crashes = repeatedCrashes(state, service);
       if (crashes?.isOfRelease || tasks.some(({ exitCode, isFormer }) => exitCode && !isFormer)) break;
       return crashes || info.running < info.desired ? 'delays' : 'warns';
     }
@@ -41,9 +41,9 @@ function weightForService(state: State, { service, info, tasks }: ServiceReport,
 
 /** A proxy cannot tell which route of a domain fails, so all must be of this stack, and none may fail on purpose. */
 function answersForRequests(state: State, service: Service, domain: Domain): boolean {
-  const watched = stackMates(state, service).filter(watchesRequests);
+  const watched = stackMates(state, service).filter(areRequestsWatched);
   const isOwn = domain.routes.every((route) => watched.some(({ id }) => id === route.service.id));
-  return isOwn && alarmsOf(state, domain).some(({ isOfRelease }) => isOfRelease);
+  return isOwn && domainAlarms(state, domain).some(({ isOfRelease }) => isOfRelease);
 }
 
 /** DNS, firewalls and the routes of other stacks say nothing about this version. */
@@ -52,7 +52,7 @@ function weightForDomain(state: State, service: Service, domain: Domain, { key, 
   if (kind !== 'domain-fault') return PROBLEM_KINDS[kind].weight;
   const routes = domain.routes.filter((one) => one.service.id === service.id);
   if (key === `outside:${domain.name}`)
-    return rejectionOf(state, { ...domain, routes }) ? PROBLEM_KINDS[kind].weight : 'warns';
+    return domainRejectionMessage(state, { ...domain, routes }) ? PROBLEM_KINDS[kind].weight : 'warns';
   return routes.some((one) => routeFaults(state, one).length > 0) ? 'delays' : 'warns';
 }
 
@@ -62,9 +62,9 @@ function withPorts(state: State, service: Service, problem: Problem): Problem & 
   return { ...problem, ports: [...new Set(closed.flatMap(({ route }) => route.port ?? []))] };
 }
 
-function weighedProblems(state: State, report: ServiceReport, domains: Domain[]): Outcome['problems'] {
+function weighedProblems(state: State, report: ServiceReport, domains: Domain[]): ReleaseOutcome['problems'] {
   const { service } = report;
-  const weigh = (problem: Problem, weight: Weight | null) => (weight ? [{ ...problem, weight }] : []);
+  const weigh = (problem: Problem, weight: ProblemWeight | null) => (weight ? [{ ...problem, weight }] : []);
   const own = serviceProblems(state, report).flatMap((one) =>
     weigh(withPorts(state, service, one), weightForService(state, report, one)),
   );
@@ -74,7 +74,7 @@ function weighedProblems(state: State, report: ServiceReport, domains: Domain[])
   return [...own, ...ofDomains];
 }
 
-export function outcomeOf(state: State, report: ServiceReport): Outcome {
+export function releaseOutcomeOf(state: State, report: ServiceReport): ReleaseOutcome {
   const { service, info } = report;
   if (info.desired === 0 || service.schedule || isOneOff(service))
     return { state: 'good', awaited: null, domains: [], problems: [], findings: [] };
@@ -82,10 +82,10 @@ export function outcomeOf(state: State, report: ServiceReport): Outcome {
     routes.some((one) => one.service.id === service.id),
   );
   const problems = weighedProblems(state, report, domains);
-  const has = (weight: Weight): boolean => problems.some((one) => one.weight === weight);
-  const awaited = awaitedProbe(state, service);
-  const differences = info.trialEndsAt || info.update ? differencesOf(state, service) : [];
-  const findings = [...fillCrashesOf(state, service), ...differences];
+  const has = (weight: ProblemWeight): boolean => problems.some((one) => one.weight === weight);
+  const awaited = whyAwaitingProbe(state, service);
+  const differences = info.trialEndsAt || info.update ? releaseDifferences(state, service) : [];
+  const findings = [...firstStartCrashWarnings(state, service), ...differences];
   const text = unusedPortsWarning(state, service);
   if (text)
     findings.push({
@@ -103,12 +103,12 @@ export function outcomeOf(state: State, report: ServiceReport): Outcome {
   return {
     state: has('fails') ? 'bad' : 'waiting',
     ...details,
-    serving: earlierServing(state, service),
+    serving: servingOldRelease(state, service),
     rollback,
   };
 }
 
-export function withOutcome<Info extends ServiceInfo>(state: State, info: Info): Info {
+export function withReleaseOutcome<Info extends ServiceInfo>(state: State, info: Info): Info {
   const service = state.services.get(info.id);
-  return service ? { ...info, outcome: outcomeOf(state, serviceReport(state, service, info)) } : info;
+  return service ? { ...info, outcome: releaseOutcomeOf(state, serviceReport(state, service, info)) } : info;
 }

@@ -1,33 +1,33 @@
 /** Tells when failed requests say nothing about a release (rules C29, C59). */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
-import { publishedClaim } from '../../auction/slots/slots.ts';
-import { endsOnPurpose, isHostJustLost } from '../../auction/start-order/dependency-down.ts';
+import { servingClaim } from '../../auction/slots/slots.ts';
+import { exitsOnPurpose, isHostJustLost } from '../../auction/start-order/dependency-down.ts';
 import { viewsOf } from '../../auction/updates/watch.ts';
 import type { State } from '../../base/state.ts';
 import { isRollback } from '../../model/services/history.ts';
 import { isJobModeOrOneOff, type Service } from '../../model/services/read.ts';
-import { ageOf } from '../queries/update.ts';
+import { claimAgeMs } from '../queries/update.ts';
 
 /** A task without a health check may need this long until it listens. */
 const START_MS = 60_000;
 
 export const mayBeStarting = (state: State, claim: ClaimEntry): boolean =>
-  !claim.body.isChecked && ageOf(state, claim) < START_MS;
+  !claim.body.isChecked && claimAgeMs(state, claim) < START_MS;
 
 /** True while requests may fail for another reason than the release: a host is lost, or a task of the stack is down or is being rolled back. */
-export function isDisturbed(state: State, service: Service, stack: readonly Service[]): boolean {
+export function isStackDisturbed(state: State, service: Service, stack: readonly Service[]): boolean {
   const isDown = (one: Service): boolean => {
     const views = viewsOf(state, one);
     const goesBack =
       one !== service && isRollback(state.table, one) && views.some(({ older }) => older.length > 0);
     // A release that makes its service grow must stay watched meanwhile (rule U23).
     const needed = one.autoscale ? views.slice(0, one.autoscale.min) : views;
-    return goesBack || needed.some((view) => !endsOnPurpose(view) && !publishedClaim(state, view.slot));
+    return goesBack || needed.some((view) => !exitsOnPurpose(view) && !servingClaim(state, view.slot));
   };
-  return isHostJustLost(state) || stack.filter(isLasting).some(isDown);
+  return isHostJustLost(state) || stack.filter(isAlwaysRunning).some(isDown);
 }
 
 /** True for a service that always restarts. Any other may be a job that is still to run, and has no task that could be down. */
-export const isLasting = (service: Service): boolean =>
+export const isAlwaysRunning = (service: Service): boolean =>
   !isJobModeOrOneOff(service) && (service.spec.TaskTemplate.RestartPolicy?.Condition ?? 'any') === 'any';

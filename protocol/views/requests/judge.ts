@@ -1,7 +1,7 @@
 /** Judges the requests at this host's proxy: which domains mostly fail, and whether an update has made them fail (rules C29, E11). */
 
-import { configStamp, keepsData, updateFailures } from '../../auction/slots/rollout-rows.ts';
-import { publishedClaim } from '../../auction/slots/slots.ts';
+import { updateConfigStamp, isStateful, updateFailures } from '../../auction/slots/rollout-rows.ts';
+import { servingClaim } from '../../auction/slots/slots.ts';
 import { stackMates } from '../../auction/start-order/dependency-down.ts';
 import { viewsOf } from '../../auction/updates/watch.ts';
 import type { State } from '../../base/state.ts';
@@ -9,54 +9,54 @@ import { isRollback } from '../../model/services/history.ts';
 import { isJobModeOrOneOff, type Service } from '../../model/services/read.ts';
 import { routesOf } from '../../model/services/routes.ts';
 import { updatePolicyOf } from '../../model/services/update-policy.ts';
-import { type Answers, type AnswerTable, goodIn, WHOLE_DOMAIN } from '../../network/domains/answers.ts';
-import { baselineOf, failsRequests, type Trial, verdictText } from '../../network/domains/requests.ts';
+import { type StatusCounts, type StatusCountTable, goodResponses, ALL_PATHS_KEY } from '../../network/domains/answers.ts';
+import { baselineOf, failsMoreThanBaseline, type TrialCounts, failedTrialMessage } from '../../network/domains/requests.ts';
 import type { RequestWatch } from '../../reconcile/containers/local.ts';
-import { hasOldRows, writeUpdate } from '../../reconcile/containers/rollout.ts';
+import { hasOlderClaims, writeRollout } from '../../reconcile/containers/rollout.ts';
 import { updateInfo } from '../queries/update.ts';
-import { latestRelease, watchesRequests } from '../trial/failing-path.ts';
-import { surveyApplications } from './application.ts';
-import { isDisturbed, mayBeStarting } from './disturbed.ts';
-import { countDomains, reviewDomains } from './domain-alarm.ts';
-import { countPaths } from './path-counts.ts';
-import { reviewPaths } from './path-trial.ts';
+import { latestRelease, areRequestsWatched } from '../trial/failing-path.ts';
+import { surveyRoutedStacks } from './routed-stack.ts';
+import { isStackDisturbed, mayBeStarting } from './disturbed.ts';
+import { countDomainRequests, reviewDomainAlarms } from './domain-alarm.ts';
+import { countPathRequests } from './path-counts.ts';
+import { reviewFailingPaths } from './path-trial.ts';
 
 const REVIEW_MS = 3_000;
 /** Requests do not count for this long after a disturbance. */
 const SETTLE_MS = 4_000;
 
-export function onRequests(state: State, counts: AnswerTable): void {
+export function onRequestCounts(state: State, counts: StatusCountTable): void {
   if (state.commands.readOnly === null) watchUpdates(state, counts);
-  countPaths(state, counts);
-  countDomains(state, counts);
+  countPathRequests(state, counts);
+  countDomainRequests(state, counts);
 }
 
 /** Called once a second. A new release is reviewed at once, so that its answers do not count for the old one. */
-export function reviewRequests(state: State): void {
+export function reviewProxyRequests(state: State): void {
   const { requests } = state.local;
   if (requests.paths.size === 0) return;
   const release = latestRelease([...state.services.values()]);
   if (release === requests.release && state.now < requests.reviewAt) return;
   requests.release = release;
   requests.reviewAt = state.now + REVIEW_MS;
-  const survey = surveyApplications(state);
-  reviewDomains(state, survey.ofDomain);
-  reviewPaths(state, survey.ofPath);
+  const survey = surveyRoutedStacks(state);
+  reviewDomainAlarms(state, survey.ofDomain);
+  reviewFailingPaths(state, survey.ofPath);
 }
 
-function watchUpdates(state: State, counts: AnswerTable): void {
+function watchUpdates(state: State, counts: StatusCountTable): void {
   const { requests } = state.local;
   const updated = [...state.services.values()].filter((service) => isJudged(state, service));
   // A database that is updated with its application is seldom the cause, and cannot be rolled back.
   const suspects = updated.filter(
     (one) =>
-      !keepsData(state, one) ||
-      !updated.some((other) => other.stack === one.stack && !keepsData(state, other)),
+      !isStateful(state, one) ||
+      !updated.some((other) => other.stack === one.stack && !isStateful(state, other)),
   );
   const before = requests.watches;
   requests.watches = new Map();
   for (const service of suspects) {
-    const key = `${service.id} ${service.generation} ${configStamp(state.table, service)}`;
+    const key = `${service.id} ${service.generation} ${updateConfigStamp(state.table, service)}`;
     const watch = before.get(key) ?? { countsFrom: 0, domains: new Map() };
     requests.watches.set(key, watch);
     watchUpdate(state, service, watch, counts);
@@ -65,17 +65,17 @@ function watchUpdates(state: State, counts: AnswerTable): void {
 
 const isJudged = (state: State, service: Service): boolean =>
   !isJobModeOrOneOff(service) &&
-  watchesRequests(service) &&
-  hasOldRows(state, service) &&
+  areRequestsWatched(service) &&
+  hasOlderClaims(state, service) &&
   updatePolicyOf(service).onFailure !== 'continue' &&
   !isRollback(state.table, service) &&
   !updateFailures(state, service).isOfRequests &&
   updateInfo(state, service, viewsOf(state, service)).update === 'updating';
 
-function watchUpdate(state: State, service: Service, watch: RequestWatch, counts: AnswerTable): void {
+function watchUpdate(state: State, service: Service, watch: RequestWatch, counts: StatusCountTable): void {
   const stack = stackMates(state, service);
-  if (isDisturbed(state, service, stack)) watch.countsFrom = state.now + SETTLE_MS;
-  const serving = viewsOf(state, service).flatMap(({ slot }) => publishedClaim(state, slot) ?? []);
+  if (isStackDisturbed(state, service, stack)) watch.countsFrom = state.now + SETTLE_MS;
+  const serving = viewsOf(state, service).flatMap(({ slot }) => servingClaim(state, slot) ?? []);
   const fresh = serving.filter(({ row }) => row.group === service.generation);
   if (fresh.length === 0) return;
   const mayStart = fresh.some((claim) => mayBeStarting(state, claim));
@@ -86,28 +86,28 @@ function watchUpdate(state: State, service: Service, watch: RequestWatch, counts
       trial: { answers: 0, errors: 0, answersOfNewTasks: 0, secondsWithErrors: 0 },
     };
     watch.domains.set(name, seen);
-    const count = counts[name]?.[WHOLE_DOMAIN];
+    const count = counts[name]?.[ALL_PATHS_KEY];
     if (!count || state.now < watch.countsFrom) continue;
     const { trial } = seen;
     addToTrial(trial, count, { fresh: fresh.length, serving: serving.length, mayStart });
     const baseline = baselineOf(seen.before);
-    if (!failsRequests(baseline, trial)) continue;
-    const why = verdictText(name, baseline, trial);
+    if (!failsMoreThanBaseline(baseline, trial)) continue;
+    const why = failedTrialMessage(name, baseline, trial);
     // These failures must not excuse the next release.
-    if (past && !keepsData(state, service)) past.counts = seen.before;
-    writeUpdate(state, service, { requests: { config: configStamp(state.table, service), why } });
+    if (past && !isStateful(state, service)) past.counts = seen.before;
+    writeRollout(state, service, { requests: { config: updateConfigStamp(state.table, service), why } });
     return;
   }
 }
 
 /** Adds one second to a trial. Errors that cannot be blamed on the update count neither as errors nor as answers. */
 function addToTrial(
-  trial: Trial,
-  count: Answers,
+  trial: TrialCounts,
+  count: StatusCounts,
   tasks: { fresh: number; serving: number; mayStart: boolean },
 ): void {
   const errors = count.error + (tasks.mayStart ? 0 : count.gateway);
-  const answers = goodIn(count) + errors;
+  const answers = goodResponses(count) + errors;
   trial.answers += answers;
   trial.errors += errors;
   trial.answersOfNewTasks += (answers * tasks.fresh) / tasks.serving;

@@ -2,31 +2,31 @@
 
 import type { State } from '../../base/state.ts';
 import {
-  type Answers,
-  type AnswerTable,
-  allIn,
-  failedIn,
-  goodIn,
-  noAnswers,
-  sumAnswers,
-  WHOLE_DOMAIN,
+  type StatusCounts,
+  type StatusCountTable,
+  totalResponses,
+  failedResponses,
+  goodResponses,
+  emptyResponseCounts,
+  sumStatusCounts,
+  ALL_PATHS_KEY,
 } from '../../network/domains/answers.ts';
 import {
-  changedClass,
-  changedForm,
-  type Difference,
-  moreFailures,
-  slower,
+  compareStatusClasses,
+  compareResponseForms,
+  type ResponseDifference,
+  compareFailureRates,
+  compareLatencies,
 } from '../../network/domains/compare.ts';
 import {
   isWorking,
-  MAX_PATHS,
+  MAX_TRACKED_PATHS,
   MIN_RECENT_REQUESTS,
   type PathCount,
-  sumOf,
+  sumPathCounts,
 } from '../../network/domains/paths.ts';
 import type { PathWatch } from '../../reconcile/containers/local.ts';
-import type { Application } from './application.ts';
+import type { RoutedStack } from './routed-stack.ts';
 
 /** A path is judged by its requests of this time, or by its last nine if those are more. */
 const RECENT_MS = 60_000;
@@ -38,87 +38,87 @@ const NOTICE_MS = 20_000;
 const MAX_ANSWERS = 2_000;
 
 /** This many answers show how often a path fails. */
-export const ENOUGH_ANSWERS = 100;
+export const MIN_PATH_SAMPLE = 100;
 
 const newWatch = (domain: string, path: string): PathWatch => ({
   domain,
   path,
   release: '',
   recent: [],
-  before: sumOf([]),
-  usual: noAnswers(),
-  mixed: noAnswers(),
-  own: noAnswers(),
-  earlier: noAnswers(),
+  before: sumPathCounts([]),
+  usual: emptyResponseCounts(),
+  mixed: emptyResponseCounts(),
+  own: emptyResponseCounts(),
+  earlier: emptyResponseCounts(),
 });
 
-export const pathCountOf = (answers: Answers): PathCount => ({
-  good: goodIn(answers),
-  failed: failedIn(answers),
+export const pathCountOf = (answers: StatusCounts): PathCount => ({
+  good: goodResponses(answers),
+  failed: failedResponses(answers),
 });
 
 export const pathKey = ({ domain, path }: { domain: string; path: string }): string => `${domain} ${path}`;
 
-export function countPaths(state: State, counts: AnswerTable): void {
+export function countPathRequests(state: State, counts: StatusCountTable): void {
   const { paths } = state.local.requests;
   for (const [domain, ofDomain] of Object.entries(counts))
     for (const [path, count] of Object.entries(ofDomain)) {
       const key = pathKey({ domain, path });
       // The many paths at which scanners find nothing must not crowd out those that work.
-      if (!paths.has(key) && count.refused === allIn(count) && paths.size >= MAX_PATHS / 2) continue;
+      if (!paths.has(key) && count.refused === totalResponses(count) && paths.size >= MAX_TRACKED_PATHS / 2) continue;
       const watch = paths.get(key) ?? newWatch(domain, path);
-      watch.fresh = watch.fresh ? sumAnswers([watch.fresh, count]) : count;
+      watch.fresh = watch.fresh ? sumStatusCounts([watch.fresh, count]) : count;
       // Insert it again, so that the map stays in the order of the last requests.
       paths.delete(key);
       paths.set(key, watch);
     }
   for (const key of paths.keys()) {
-    if (paths.size <= MAX_PATHS) break;
+    if (paths.size <= MAX_TRACKED_PATHS) break;
     paths.delete(key);
   }
 }
 
-function filledUp(own: Answers, earlier: Answers): Answers {
-  const missing = ENOUGH_ANSWERS - allIn(own);
+function filledUp(own: StatusCounts, earlier: StatusCounts): StatusCounts {
+  const missing = MIN_PATH_SAMPLE - totalResponses(own);
   if (missing <= 0) return own;
-  return sumAnswers([own, sumAnswers([earlier], missing / Math.max(missing, allIn(earlier)))]);
+  return sumStatusCounts([own, sumStatusCounts([earlier], missing / Math.max(missing, totalResponses(earlier)))]);
 }
 
 function beginRelease(watch: PathWatch, release: string): void {
-  const own = sumAnswers([watch.own, watch.fresh ?? noAnswers()]);
+  const own = sumStatusCounts([watch.own, watch.fresh ?? emptyResponseCounts()]);
   const { good, failed } = pathCountOf(own);
   const hasWorked = !watch.isBlamed && failed <= good;
-  if (hasWorked) watch.usual = allIn(own) >= MIN_RECENT_REQUESTS ? own : sumAnswers([watch.usual, own]);
+  if (hasWorked) watch.usual = totalResponses(own) >= MIN_RECENT_REQUESTS ? own : sumStatusCounts([watch.usual, own]);
   if (hasWorked) watch.earlier = filledUp(own, watch.earlier);
-  watch.own = noAnswers();
-  watch.mixed = noAnswers();
+  watch.own = emptyResponseCounts();
+  watch.mixed = emptyResponseCounts();
   watch.fresh = undefined;
   watch.release = release;
-  watch.before = watch.baseline ?? sumOf([]);
+  watch.before = watch.baseline ?? sumPathCounts([]);
   watch.recent = [];
   watch.isBlamed = false;
 }
 
-export function differenceOf({ path, usual, earlier, mixed, own }: PathWatch): Difference | undefined {
+export function pathDifference({ path, usual, earlier, mixed, own }: PathWatch): ResponseDifference | undefined {
   // A few answers without a failure prove little, so those of earlier releases add to the proof.
   const failures =
-    moreFailures(usual, own) ?? (failedIn(usual) === 0 ? moreFailures(earlier, own) : undefined);
-  if (failures || path === WHOLE_DOMAIN) return failures;
-  const compare = (now: Answers) => changedClass(usual, now) ?? changedForm(usual, now) ?? slower(usual, now);
+    compareFailureRates(usual, own) ?? (failedResponses(usual) === 0 ? compareFailureRates(earlier, own) : undefined);
+  if (failures || path === ALL_PATHS_KEY) return failures;
+  const compare = (now: StatusCounts) => compareStatusClasses(usual, now) ?? compareResponseForms(usual, now) ?? compareLatencies(usual, now);
   // Just after a deploy, most answers of the new tasks are from the time when the old ones still served too.
-  const isEarly = allIn(own) < MIN_RECENT_REQUESTS;
-  return compare(own) ?? (isEarly ? compare(sumAnswers([mixed, own])) : undefined);
+  const isEarly = totalResponses(own) < MIN_RECENT_REQUESTS;
+  return compare(own) ?? (isEarly ? compare(sumStatusCounts([mixed, own])) : undefined);
 }
 
 /** Takes in the requests since the last review. */
-export function updatePath(state: State, watch: PathWatch, application: Application): void {
+export function updatePathWatch(state: State, watch: PathWatch, application: RoutedStack): void {
   watch.release ||= application.release;
   if (watch.release !== application.release) beginRelease(watch, application.release);
   const answers = watch.fresh;
   watch.fresh = undefined;
   if (answers && !application.isChanging)
-    watch.own = sumAnswers([watch.own, answers], allIn(watch.own) > MAX_ANSWERS ? 0.5 : 1);
-  else if (answers && application.hasBegun) watch.mixed = sumAnswers([watch.mixed, answers]);
+    watch.own = sumStatusCounts([watch.own, answers], totalResponses(watch.own) > MAX_ANSWERS ? 0.5 : 1);
+  else if (answers && application.hasBegun) watch.mixed = sumStatusCounts([watch.mixed, answers]);
   const fresh = answers && pathCountOf(application.excuse(answers));
   if (application.isDisturbed) {
     watch.recent = watch.recent.filter(({ at }) => state.now - at > NOTICE_MS);
@@ -130,11 +130,11 @@ export function updatePath(state: State, watch: PathWatch, application: Applicat
   while (isOldestSpare(state, watch.recent)) watch.recent.shift();
   // The errors of a bad release must not excuse the next one.
   const isOnTrial = application.suspect !== undefined && (isWorking(watch.before) || watch.isBlamed);
-  const sum = sumOf(watch.recent);
+  const sum = sumPathCounts(watch.recent);
   if (!isOnTrial || sum.failed === 0) watch.baseline = sum;
 }
 
 const requestsIn = ({ good, failed }: PathCount): number => good + failed;
 
 const isOldestSpare = (state: State, [oldest, ...rest]: PathWatch['recent']): boolean =>
-  oldest !== undefined && state.now - oldest.at > RECENT_MS && requestsIn(sumOf(rest)) >= MIN_RECENT_REQUESTS;
+  oldest !== undefined && state.now - oldest.at > RECENT_MS && requestsIn(sumPathCounts(rest)) >= MIN_RECENT_REQUESTS;

@@ -6,21 +6,21 @@ import { publishHost } from '../../membership/verdict/self.ts';
 import { hostBody, liveHosts } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
 import {
-  allIn,
-  failedShare,
-  riseOf,
-  type Share,
-  SIGNIFICANT,
-  WHOLE_DOMAIN,
+  totalResponses,
+  failedProportion,
+  gTestOfRise,
+  type Proportion,
+  SIGNIFICANT_G_VALUE,
+  ALL_PATHS_KEY,
 } from '../../network/domains/answers.ts';
-import { isFailing, isWorking, MIN_FAILURES, type PathCount, sumOf } from '../../network/domains/paths.ts';
+import { isPathFailing, isWorking, MIN_PATH_FAILURES, type PathCount, sumPathCounts } from '../../network/domains/paths.ts';
 import type { PathWatch } from '../../reconcile/containers/local.ts';
-import { writeUpdate } from '../../reconcile/containers/rollout.ts';
+import { writeRollout } from '../../reconcile/containers/rollout.ts';
 import { MAX_PATH_REPORTS, type PathDifference, type PathReport } from '../../rows/records/host.ts';
-import { largestOf } from '../release/differences.ts';
-import { failingPathOf, recentlyFailed } from '../trial/failing-path.ts';
-import type { Application, Survey } from './application.ts';
-import { differenceOf, ENOUGH_ANSWERS, pathCountOf, pathKey, updatePath } from './path-counts.ts';
+import { topPathDifferences } from '../release/differences.ts';
+import { failingPathOf, recentlyFailedPaths } from '../trial/failing-path.ts';
+import type { RoutedStack, RoutedStackLookup } from './routed-stack.ts';
+import { pathDifference, MIN_PATH_SAMPLE, pathCountOf, pathKey, updatePathWatch } from './path-counts.ts';
 
 const REPORT_MS = 30_000;
 /** Time for the other proxies to add their counts. */
@@ -28,7 +28,7 @@ const CONFIRM_MS = 6_000;
 /** While the failures go on, the finding is written again after this share of a trial's time. */
 const RENEW_SHARE = 0.05;
 
-export function reviewPaths(state: State, applicationOf: Survey['ofPath']): void {
+export function reviewFailingPaths(state: State, applicationOf: RoutedStackLookup['ofPath']): void {
   const { requests } = state.local;
   if (state.commands.readOnly !== null) return;
   const ofOthers = liveHosts(state)
@@ -39,21 +39,21 @@ export function reviewPaths(state: State, applicationOf: Survey['ofPath']): void
   for (const [key, watch] of requests.paths) {
     const application = applicationOf(watch);
     if (!application) continue;
-    updatePath(state, watch, application);
+    updatePathWatch(state, watch, application);
     const { domain, path, release, before } = watch;
     const service = application.changed?.id;
-    const found = service && differenceOf(watch);
+    const found = service && pathDifference(watch);
     if (found) differences.push({ ...found, service, release, domain, path, size: Math.round(found.size) });
-    if (!application.suspect || path === WHOLE_DOMAIN) continue;
+    if (!application.suspect || path === ALL_PATHS_KEY) continue;
     endIfMended(state, watch, application.suspect);
-    const { good, failed } = sumOf(watch.recent);
+    const { good, failed } = sumPathCounts(watch.recent);
     const own = { domain, path, release, before, good, failed };
     const all = [own, ...ofOthers.filter((one) => one.release === release && pathKey(one) === key)];
     if (all.some((one) => one.failed > one.good)) reports.push(own);
     judgePath(state, watch, application, all);
   }
   const byService = [...Map.groupBy(differences, ({ service }) => service).values()];
-  publish(state, reports, byService.flatMap(largestOf).slice(0, MAX_PATH_REPORTS));
+  publish(state, reports, byService.flatMap(topPathDifferences).slice(0, MAX_PATH_REPORTS));
 }
 
 /** Ends the finding if the path has worked since a later release. That release was the fix, although its service had seemed unrelated. */
@@ -61,7 +61,7 @@ function endIfMended(state: State, watch: PathWatch, suspect: Service): void {
   if (!isWorking(pathCountOf(watch.own))) return;
   const known = failingPathOf(state, suspect);
   if (!known || known.release >= watch.release || pathKey(known) !== pathKey(watch)) return;
-  writeUpdate(state, suspect, { failingPath: { ...known, at: known.at + 1, bystanders: undefined } });
+  writeRollout(state, suspect, { failingPath: { ...known, at: known.at + 1, bystanders: undefined } });
 }
 
 /** The part of a report whose change other proxies must hear of at once. */
@@ -69,7 +69,7 @@ const gistOf = (report: PathReport): string =>
   [
     pathKey(report),
     report.release,
-    Math.min(MIN_FAILURES, report.failed),
+    Math.min(MIN_PATH_FAILURES, report.failed),
     report.failed > report.good,
   ].join();
 
@@ -78,15 +78,15 @@ const gistsOf = (reports: PathReport[], differences: PathDifference[]): string[]
 
 /** Where requests have always failed now and then, most of a few may fail by chance. */
 function mayBeChance({ paths }: State['local']['requests'], watch: PathWatch, recent: PathCount): boolean {
-  const whole = paths.get(pathKey({ domain: watch.domain, path: WHOLE_DOMAIN })) ?? watch;
+  const whole = paths.get(pathKey({ domain: watch.domain, path: ALL_PATHS_KEY })) ?? watch;
   // A rarely used path has too few answers to show how often it fails, so those of its domain stand in.
-  const { usual } = allIn(watch.usual) < ENOUGH_ANSWERS ? whole : watch;
-  const share = failedShare(usual);
-  const hasRisen = (now: Share): boolean => riseOf(share, now) >= SIGNIFICANT;
+  const { usual } = totalResponses(watch.usual) < MIN_PATH_SAMPLE ? whole : watch;
+  const share = failedProportion(usual);
+  const hasRisen = (now: Proportion): boolean => gTestOfRise(share, now) >= SIGNIFICANT_G_VALUE;
   return (
     share[0] > 0 &&
     !hasRisen([recent.failed, recent.good + recent.failed]) &&
-    !hasRisen(failedShare(watch.own))
+    !hasRisen(failedProportion(watch.own))
   );
 }
 
@@ -110,11 +110,11 @@ function publish(state: State, reports: PathReport[], differences: PathDifferenc
 function judgePath(
   state: State,
   watch: PathWatch,
-  { suspect, bystanders }: Application,
+  { suspect, bystanders }: RoutedStack,
   reports: readonly PathReport[],
 ): void {
-  const sum = sumOf(reports);
-  if (!suspect || !isFailing(sum) || mayBeChance(state.local.requests, watch, sum)) {
+  const sum = sumPathCounts(reports);
+  if (!suspect || !isPathFailing(sum) || mayBeChance(state.local.requests, watch, sum)) {
     watch.failingSince = undefined;
     return;
   }
@@ -122,8 +122,8 @@ function judgePath(
   const lastFailure = watch.recent.findLast(({ failed }) => failed > 0);
   if (!lastFailure || state.now - watch.failingSince < CONFIRM_MS) return;
   // An agent that has restarted knows only from the earlier finding that the path once worked.
-  const wasBlamed = recentlyFailed(state, suspect).some((one) => pathKey(one) === pathKey(watch));
-  if (!wasBlamed && !isWorking(sumOf(reports.map(({ before }) => before)))) return;
+  const wasBlamed = recentlyFailedPaths(state, suspect).some((one) => pathKey(one) === pathKey(watch));
+  if (!wasBlamed && !isWorking(sumPathCounts(reports.map(({ before }) => before)))) return;
   watch.isBlamed = true;
   watch.baseline = watch.before;
   const { trialMs } = state.config.tunables;
@@ -133,5 +133,5 @@ function judgePath(
   if (ageMs >= trialMs || (known && at - known.at < RENEW_SHARE * trialMs)) return;
   const { domain, path, release } = watch;
   const others = known?.bystanders ?? bystanders.filter((id) => id !== suspect.id);
-  writeUpdate(state, suspect, { failingPath: { domain, path, release, at, bystanders: others, ...sum } });
+  writeRollout(state, suspect, { failingPath: { domain, path, release, at, bystanders: others, ...sum } });
 }

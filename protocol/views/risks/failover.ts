@@ -1,32 +1,32 @@
 /** Finds the volumes whose failover cannot happen, or allows two writers (rules F7, F8). */
 
 import { standbyOf } from '../../auction/standby/info.ts';
-import { askedVolumes, setsOf, type VolumeSet } from '../../auction/standby/sets.ts';
+import { volumesWantingStandby, volumeSetsOf, type VolumeSet } from '../../auction/standby/sets.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { fewOf } from '../../base/text/few-of.ts';
+import { shortList } from '../../base/text/few-of.ts';
 import { expectedShutdown } from '../../membership/verdict/shutdown.ts';
 import { hostState, presentHosts, sortedNames } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
 import type { Service } from '../../model/services/read.ts';
-import { seesMajority } from '../../model/volumes/fenced.ts';
-import { homeOf } from '../../model/volumes/home.ts';
-import { planOf } from '../../model/volumes/standbys.ts';
-import { removalAdvice } from '../problems/host-replaced.ts';
+import { seesLiveMajority } from '../../model/volumes/fenced.ts';
+import { volumeHome } from '../../model/volumes/home.ts';
+import { standbyPlan } from '../../model/volumes/standbys.ts';
+import { hostRemovalAdvice } from '../problems/host-replaced.ts';
 
 /** With fewer hosts, those that survive the primary are no majority. */
 const MIN_HOSTS = 3;
 const ADD_HOST = 'shoal host add USER@HOST';
 
 function automaticSets(state: State, services: readonly Service[]): VolumeSet[] {
-  const asked = services.flatMap((service) => askedVolumes(state, service));
-  return setsOf(state, asked).filter(({ settings }) => settings?.isAuto);
+  const asked = services.flatMap((service) => volumesWantingStandby(state, service));
+  return volumeSetsOf(state, asked).filter(({ settings }) => settings?.isAuto);
 }
 
 /** A volume without any standby host has a problem instead. */
 function canFailOver(state: State, volume: string): boolean {
   if (presentHosts(state).length < MIN_HOSTS) return false;
-  const standbyHosts = planOf(state, volume)?.keepers ?? [];
+  const standbyHosts = standbyPlan(state, volume)?.keepers ?? [];
   return standbyHosts.length === 0 || standbyHosts.some((host) => isOperator(state, host));
 }
 
@@ -39,7 +39,7 @@ const downHosts = (state: State): HostId[] =>
 /** True if the hosts that would survive the primary are no majority. A primary that is down already is a problem instead. */
 function lacksMajority(state: State, volume: string): boolean {
   const down = downHosts(state);
-  if (down.includes(homeOf(state, volume) ?? state.self)) return false;
+  if (down.includes(volumeHome(state, volume) ?? state.self)) return false;
   const members = presentHosts(state).length;
   const survivors = members - down.length - 1;
   return 2 * survivors <= members;
@@ -47,15 +47,15 @@ function lacksMajority(state: State, volume: string): boolean {
 
 function majorityAdvice(state: State): string {
   const down = downHosts(state);
-  const repair = `bring ${fewOf(sortedNames(state, down), 5)} back`;
+  const repair = `bring ${shortList(sortedNames(state, down), 5)} back`;
   // A minority that removes the other hosts could become a second majority.
-  if (!seesMajority(state)) return repair;
+  if (!seesLiveMajority(state)) return repair;
   const isTooSmall = presentHosts(state).length - down.length < MIN_HOSTS;
   const addition = isTooSmall ? `add a host with \`${ADD_HOST}\`, then ` : '';
-  return `${repair}; if ${down.length > 1 ? 'they are' : 'it is'} gone for good, ${addition}${removalAdvice(state, down)}`;
+  return `${repair}; if ${down.length > 1 ? 'they are' : 'it is'} gone for good, ${addition}${hostRemovalAdvice(state, down)}`;
 }
 
-export const noFailover = {
+export const noFailoverRisk = {
   subjects: (state: State, services: readonly Service[]): string[] =>
     automaticSets(state, services)
       .flatMap(({ volumes }) => volumes)
@@ -63,7 +63,7 @@ export const noFailover = {
   text(listed: string, state: State, volumes: string[]): string {
     if (!volumes.some((volume) => canFailOver(state, volume)))
       return `automatic failover and fencing are off for ${listed}, since they need three hosts and a standby on an operator host`;
-    const down = fewOf(sortedNames(state, downHosts(state)), 5);
+    const down = shortList(sortedNames(state, downHosts(state)), 5);
     return `${listed} cannot fail over automatically: with ${down} down, losing one more host leaves no majority`;
   },
   fix: (volumes: string[], state: State): string =>
@@ -78,7 +78,7 @@ export const unfencedVolumes = (state: State, services: readonly Service[]): str
 /** A first copy that is late is a problem instead. */
 export function volumesInFirstSync(state: State, services: readonly Service[]): string[] {
   return services
-    .flatMap((service) => askedVolumes(state, service))
+    .flatMap((service) => volumesWantingStandby(state, service))
     .filter((volume) => {
       const { isLate = false, copies = [] } = standbyOf(state, volume) ?? {};
       return !isLate && copies.length > 0 && copies.every(({ stage }) => stage === 'first');
@@ -96,6 +96,6 @@ export function endedFailoverNotes(state: State, leaving: readonly HostId[]): st
   const isFenced = sets.some(({ settings }) => settings?.isFenced);
   const ended = isFenced ? 'automatic failover and fencing are' : 'automatic failover is';
   return [
-    `${ended} now off for ${fewOf(volumes, 5)}, since fewer than three hosts are left: add one with \`${ADD_HOST}\``,
+    `${ended} now off for ${shortList(volumes, 5)}, since fewer than three hosts are left: add one with \`${ADD_HOST}\``,
   ];
 }

@@ -2,9 +2,9 @@
 
 import type { Risk } from '../../base/contract/status.ts';
 import type { State } from '../../base/state.ts';
-import { fewOf } from '../../base/text/few-of.ts';
+import { shortList } from '../../base/text/few-of.ts';
 import { mutesOf } from '../../model/objects/mutes.ts';
-import { cloneOf } from '../../model/services/options/clone.ts';
+import { clonedFrom } from '../../model/services/options/clone.ts';
 import { isOneOff } from '../../model/services/parts.ts';
 import { RISKS } from './kinds.ts';
 
@@ -12,7 +12,7 @@ export function listRisks(state: State, stack?: string): Risk[] {
   const mutes = mutesOf(state);
   const services = [...state.services.values()].filter(
     (one) =>
-      (stack === undefined || one.stack === stack) && !isOneOff(one) && cloneOf(one.spec) === undefined,
+      (stack === undefined || one.stack === stack) && !isOneOff(one) && clonedFrom(one.spec) === undefined,
   );
   return Object.entries(RISKS).flatMap(([kind, { subjects: find, text, fix }]) => {
     const found = [...new Set(find(state, services))].sort();
@@ -22,7 +22,7 @@ export function listRisks(state: State, stack?: string): Risk[] {
         subjects,
         fix: typeof fix === 'string' ? fix : fix(subjects, state),
         isDismissed,
-        text: text(fewOf(subjects, 5), state, subjects),
+        text: text(shortList(subjects, 5), state, subjects),
       }),
     );
   });

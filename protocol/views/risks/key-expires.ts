@@ -1,17 +1,17 @@
 /** The risk that a user's key is about to expire, or has expired. */
 import type { State } from '../../base/state.ts';
-import { shellWord } from '../../base/text/shell-word.ts';
+import { shellQuote } from '../../base/text/shell-word.ts';
 import { knownUsers } from '../../model/objects/users.ts';
-import { jobTime } from '../../model/schedules/ticks.ts';
+import { scheduleNow } from '../../model/schedules/ticks.ts';
 
 /** A key that has been expired for longer than this was meant to end. */
 const NOTICE_MS = 14 * 86_400_000;
 
-export const keyExpires = {
+export const keyExpiryRisk = {
   subjects: (state: State): string[] =>
     knownUsers(state).flatMap(({ name, until }) =>
-      until !== null && Math.abs(until - jobTime(state)) < NOTICE_MS ? name : [],
+      until !== null && Math.abs(until - scheduleNow(state)) < NOTICE_MS ? name : [],
     ),
   text: (users: string): string => `the SSH key of ${users} expires within two weeks, or has just expired`,
-  fix: ([user = '']: string[]): string => `shoal user update ${shellWord(user)} --expires 180d`,
+  fix: ([user = '']: string[]): string => `shoal user update ${shellQuote(user)} --expires 180d`,
 };

@@ -4,33 +4,33 @@ import { misplacedTasks } from '../../auction/placement/misplaced.ts';
 import { desiredSlots, runningClaims } from '../../auction/slots/slots.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
 import { ACCESS_LABEL, DOMAINS_LABEL } from '../../base/formats/labels.ts';
-import { isPublic } from '../../base/formats/public-address.ts';
+import { isPublicIpv4 } from '../../base/formats/public-address.ts';
 import type { State } from '../../base/state.ts';
-import { fewOf } from '../../base/text/few-of.ts';
-import { hostName, listedAddress, presentHosts } from '../../membership/verdict/view.ts';
+import { shortList } from '../../base/text/few-of.ts';
+import { hostName, displayedAddress, presentHosts } from '../../membership/verdict/view.ts';
 import { meshBackupOf } from '../../model/objects/mesh-backup.ts';
-import { list } from '../../model/objects/store.ts';
-import { target } from '../../model/objects/types/target.ts';
+import { loadObjects } from '../../model/objects/store.ts';
+import { alertTargetType } from '../../model/objects/types/target.ts';
 import type { Service } from '../../model/services/read.ts';
 import { routedPorts, routesOf } from '../../model/services/routes.ts';
-import { anonymousFor, hasFiles } from '../../model/volumes/anonymous.ts';
-import { unlistedDataOf } from '../../model/volumes/folders.ts';
-import { isOfSource, isShared, sourcesOf, usersOf, writesVolumes } from '../../model/volumes/of-slot.ts';
-import { oldProxyFault, PROXY_UPDATE } from '../../network/domains/old-proxy.ts';
+import { inheritedVolumes, hasFiles } from '../../model/volumes/anonymous.ts';
+import { unlistedDataPaths } from '../../model/volumes/folders.ts';
+import { isOfSource, isShared, volumeSources, volumeUsers, writesVolumes } from '../../model/volumes/of-slot.ts';
+import { oldProxyFault, PROXY_UPDATE_COMMAND } from '../../network/domains/old-proxy.ts';
 import { isEncrypted } from '../../network/overlay/encrypted.ts';
-import { contentsOf, savedVolumes } from '../backups/contents.ts';
+import { backupContents, backedUpVolumeNames } from '../backups/contents.ts';
 import { backupPlans } from '../backups/plans.ts';
 import { outdatedPaths } from '../problems/outdated-files.ts';
-import { checkAdvice } from '../queries/check-advice.ts';
+import { healthCheckAdvice } from '../queries/check-advice.ts';
 import { listVolumes } from '../queries/volumes.ts';
-import { noFailover, unfencedVolumes, volumesInFirstSync } from './failover.ts';
-import { keyExpires } from './key-expires.ts';
-import { openPaths } from './open-paths.ts';
-import { scatteredData } from './scattered-data.ts';
-import { singleImage } from './single-image.ts';
-import { splitStack } from './split-stack.ts';
-import { busyHost, lowMemory, slowHost } from './strained.ts';
-import { uneven } from './uneven.ts';
+import { noFailoverRisk, unfencedVolumes, volumesInFirstSync } from './failover.ts';
+import { keyExpiryRisk } from './key-expires.ts';
+import { unintendedPublicPaths } from './open-paths.ts';
+import { scatteredDataRisk } from './scattered-data.ts';
+import { singleImageRisk } from './single-image.ts';
+import { splitStackRisk } from './split-stack.ts';
+import { busyHostRisk, lowMemoryRisk, slowHostRisk } from './strained.ts';
+import { unevenSpreadRisk } from './uneven.ts';
 
 interface Kind {
   /** Lists what has this risk, among these services and the mesh. */
@@ -46,22 +46,22 @@ const withDomains = (services: readonly Service[]): Service[] =>
 /** A second replica of such a service would start with an empty volume, or write to the files of the first. */
 const keepsData = (state: State, service: Service): boolean =>
   writesVolumes(service) ||
-  sourcesOf(service.spec).some((source) => !isShared(state, source)) ||
-  service.slots.some((slot) => anonymousFor(state, slot).some(hasFiles));
+  volumeSources(service.spec).some((source) => !isShared(state, source)) ||
+  service.slots.some((slot) => inheritedVolumes(state, slot).some(hasFiles));
 
 export const RISKS: Record<string, Kind> = {
   'no-alerts': {
-    subjects: (state) => ofMesh(list(state, target).every(({ value }) => value?.kind === 'watcher')),
+    subjects: (state) => ofMesh(loadObjects(state, alertTargetType).every(({ value }) => value?.kind === 'watcher')),
     text: () => 'nobody is notified when something goes wrong',
     fix: 'shoal notify add URL',
   },
   'no-backup': {
     subjects(state, services) {
-      const saved = backupPlans(state).flatMap((plan) => savedVolumes(state, plan));
+      const saved = backupPlans(state).flatMap((plan) => backedUpVolumeNames(state, plan));
       const excluded = backupPlans(state).flatMap(({ settings }) => settings.exclude ?? []);
       const isWritten = (name: string) => (service: Service) =>
         services.includes(service) &&
-        (writesVolumes(service) || !sourcesOf(service.spec).some((source) => isOfSource(source, name)));
+        (writesVolumes(service) || !volumeSources(service.spec).some((source) => isOfSource(source, name)));
       return listVolumes(state)
         .filter(
           ({ name, usedBy, unnamed }) =>
@@ -69,14 +69,14 @@ export const RISKS: Record<string, Kind> = {
         )
         .filter(
           ({ name }) =>
-            usersOf(state, name).some(isWritten(name)) &&
+            volumeUsers(state, name).some(isWritten(name)) &&
             !excluded.some((source) => isOfSource(source, name)),
         )
         .map(({ name, unnamed }) => unnamed?.task ?? name);
     },
     text: (volumes) => `no backup covers the data of ${volumes}`,
     fix(volumes, state) {
-      const planned = backupPlans(state).flatMap((plan) => contentsOf(state, plan).volumes);
+      const planned = backupPlans(state).flatMap((plan) => backupContents(state, plan).volumes);
       if (planned.some(({ name }) => volumes.includes(name))) return 'shoal backups run';
       return meshBackupOf(state)
         ? 'x-shoal: {backup: {to: ADDRESS, schedule: "@daily", password: SECRET}}'
@@ -84,7 +84,7 @@ export const RISKS: Record<string, Kind> = {
     },
   },
   'system-folder': {
-    subjects: (_, services) => services.flatMap(({ spec }) => unlistedDataOf(spec)),
+    subjects: (_, services) => services.flatMap(({ spec }) => unlistedDataPaths(spec)),
     text: (paths) =>
       `tasks can write to ${paths}, but system paths do not count as data, so a new task may start without these files`,
     fix: 'add :ro to the mount, or add x-shoal: {data: true} and run all tasks that mount it on one host',
@@ -99,30 +99,30 @@ export const RISKS: Record<string, Kind> = {
     text: (domains) => `a single task serves ${domains}`,
     fix: 'deploy: {replicas: 2}',
   },
-  'single-image': singleImage,
+  'single-image': singleImageRisk,
   'outdated-copy': {
     subjects: (state, services) =>
       services.filter((service) => outdatedPaths(state, service, false).length > 0).map(({ name }) => name),
     text(listed, state, names) {
       const services = [...state.services.values()].filter(({ name }) => names.includes(name));
       const paths = new Set(services.flatMap((service) => outdatedPaths(state, service, false)));
-      return `the tasks of ${listed} have an outdated copy of ${fewOf([...paths].sort())}`;
+      return `the tasks of ${listed} have an outdated copy of ${shortList([...paths].sort())}`;
     },
     fix: 'deploy again, or write an absolute path if the files change between deploys',
   },
-  uneven,
-  'low-memory': lowMemory,
-  'slow-host': slowHost,
-  'busy-host': busyHost,
+  uneven: unevenSpreadRisk,
+  'low-memory': lowMemoryRisk,
+  'slow-host': slowHostRisk,
+  'busy-host': busyHostRisk,
   'open-path': {
-    subjects: openPaths,
+    subjects: unintendedPublicPaths,
     text: (paths) => `anyone can visit ${paths}, although other parts of the site are private`,
     fix: ([path = '']) =>
       `if that is intended, list the address in ${DOMAINS_LABEL} and write ${ACCESS_LABEL}: public; otherwise protect a path with ${ACCESS_LABEL}: RULE, only /PATH, or the whole domain with shoal access set RULE --domain '${path.split('/')[0]}'`,
   },
-  'scattered-data': scatteredData,
-  'split-stack': splitStack,
-  'no-failover': noFailover,
+  'scattered-data': scatteredDataRisk,
+  'split-stack': splitStackRisk,
+  'no-failover': noFailoverRisk,
   'first-sync': {
     subjects: volumesInFirstSync,
     text: (volumes) => `there is no complete standby copy of ${volumes} yet, so you cannot fail over`,
@@ -143,7 +143,7 @@ export const RISKS: Record<string, Kind> = {
         .map(({ name }) => name),
     text: (services) =>
       `there is no health check for ${services}, so requests for a domain may reach a broken task`,
-    fix: checkAdvice,
+    fix: healthCheckAdvice,
   },
   misplaced: {
     subjects: (state, services) =>
@@ -162,16 +162,16 @@ export const RISKS: Record<string, Kind> = {
       return ofMesh(
         !isEncrypted(state) &&
           hosts.length > 1 &&
-          hosts.some((host) => isPublic(listedAddress(state, host)?.address ?? '')),
+          hosts.some((host) => isPublicIpv4(displayedAddress(state, host)?.address ?? '')),
       );
     },
     text: () => 'container traffic between public addresses is not encrypted',
     fix: 'shoal network encrypt on',
   },
-  'key-expires': keyExpires,
+  'key-expires': keyExpiryRisk,
   'old-proxy': {
     subjects: (state, services) => ofMesh(withDomains(services).length > 0 && oldProxyFault(state) !== null),
     text: (_, state) => oldProxyFault(state) ?? '',
-    fix: PROXY_UPDATE,
+    fix: PROXY_UPDATE_COMMAND,
   },
 };

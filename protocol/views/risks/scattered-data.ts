@@ -1,14 +1,14 @@
 /** The protected volumes of a stack are on several hosts, and a move would bring them together (rule D33). */
 
-import { whyNoRoom } from '../../auction/placement/volume-users.ts';
-import type { Move } from '../../auction/standby/together.ts';
+import { whyCannotRunAll } from '../../auction/placement/volume-users.ts';
+import type { AdvisedMove } from '../../auction/standby/together.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { hostWord, liveHosts } from '../../membership/verdict/view.ts';
+import { hostArgument, liveHosts } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
-import { hostOfSet, matesOf, type Protected, protectedSets, twinsOf } from '../backups/mates.ts';
+import { homeOfSet, companionSets, type ProtectedSet, protectedSets, sameImageSets } from '../backups/companions.ts';
 
-export function movesIn(state: State, services: readonly Service[]): Move[] {
+export function colocationMoves(state: State, services: readonly Service[]): AdvisedMove[] {
   const stacks = new Set(services.flatMap(({ stack }) => stack ?? []));
   return [...stacks].flatMap((stack) => {
     const sets = protectedSets(state, stack);
@@ -17,18 +17,18 @@ export function movesIn(state: State, services: readonly Service[]): Move[] {
 }
 
 /** Returns a move that would work. Of two sets, only one is advised to move to the other. */
-function moveOf(state: State, own: Protected, sets: readonly Protected[]): Move | undefined {
-  const from = hostOfSet(state, own);
+function moveOf(state: State, own: ProtectedSet, sets: readonly ProtectedSet[]): AdvisedMove | undefined {
+  const from = homeOfSet(state, own);
   const [volume] = own.volumes;
   if (from === undefined || volume === undefined) return undefined;
-  const mates = matesOf(own, sets);
+  const mates = companionSets(own, sets);
   const group = sets.filter((set) => set === own || mates.includes(set));
-  const hosts = liveHosts(state).filter((host) => group.some((set) => hostOfSet(state, set) === host));
+  const hosts = liveHosts(state).filter((host) => group.some((set) => homeOfSet(state, set) === host));
   if (hosts.length < 2 || !hosts.includes(from)) return undefined;
-  const movable = group.filter((set) => set.fixed.length === 0 && twinsOf(set, sets).length === 0);
+  const movable = group.filter((set) => set.fixed.length === 0 && sameImageSets(set, sets).length === 0);
   const choices = hosts.map((to) => {
     const coming = thoseThatFit(state, movable, to);
-    const present = group.filter((set) => hostOfSet(state, set) === to);
+    const present = group.filter((set) => homeOfSet(state, set) === to);
     return { to, coming, total: present.length + coming.length };
   });
   const [best] = choices.sort(
@@ -38,23 +38,23 @@ function moveOf(state: State, own: Protected, sets: readonly Protected[]): Move 
 }
 
 /** Returns sets of other hosts whose tasks this host could run all at once. */
-function thoseThatFit(state: State, sets: readonly Protected[], host: HostId): Protected[] {
-  const fitting: Protected[] = [];
-  for (const set of sets.filter((one) => hostOfSet(state, one) !== host)) {
+function thoseThatFit(state: State, sets: readonly ProtectedSet[], host: HostId): ProtectedSet[] {
+  const fitting: ProtectedSet[] = [];
+  for (const set of sets.filter((one) => homeOfSet(state, one) !== host)) {
     const users = [...fitting, set].flatMap((one) => one.users);
-    if (whyNoRoom(state, host, users) === null) fitting.push(set);
+    if (whyCannotRunAll(state, host, users) === null) fitting.push(set);
   }
   return fitting;
 }
 
-export const scatteredData = {
+export const scatteredDataRisk = {
   subjects: (state: State, services: readonly Service[]): string[] =>
-    movesIn(state, services).map(({ volume }) => volume),
+    colocationMoves(state, services).map(({ volume }) => volume),
   text: (volumes: string): string =>
     `the data of ${volumes} is on another host than the rest of its stack, so it may not match after a failover or restore`,
   fix: (volumes: string[], state: State): string =>
-    movesIn(state, [...state.services.values()])
+    colocationMoves(state, [...state.services.values()])
       .filter(({ volume }) => volumes.includes(volume))
-      .map(({ volume, to }) => `shoal volume move ${volume} --to ${hostWord(state, to)}`)
+      .map(({ volume, to }) => `shoal volume move ${volume} --to ${hostArgument(state, to)}`)
       .join(' && '),
 };

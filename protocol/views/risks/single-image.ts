@@ -4,16 +4,16 @@ import { imageStatus, meetsConstraints } from '../../auction/images/reports.ts';
 import { runningClaims } from '../../auction/slots/slots.ts';
 import type { State } from '../../base/state.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
-import { imageIn } from '../../model/services/image.ts';
-import { isAtStop, type Service } from '../../model/services/read.ts';
+import { specImage } from '../../model/services/image.ts';
+import { isStopped, type Service } from '../../model/services/read.ts';
 
 function hasSingleImage(state: State, service: Service): boolean {
-  const image = imageIn(service.spec);
+  const image = specImage(service.spec);
   const byStatus = Object.groupBy(liveHosts(state), (host) => imageStatus(state, host, image) ?? 'unknown');
   const { present = [], absent = [], failed = [], unknown = [] } = byStatus;
   const isNeededElsewhere =
     failed.length > 0 || absent.some((host) => meetsConstraints(state, host, service));
-  if (!isNeededElsewhere || isAtStop(service)) return false;
+  if (!isNeededElsewhere || isStopped(service)) return false;
   const running = runningClaims(state, service).flatMap(({ row, body }) =>
     body.container === null ? [] : row.origin,
   );
@@ -23,7 +23,7 @@ function hasSingleImage(state: State, service: Service): boolean {
   return copies === 1 || (copies === 0 && running.length > 0);
 }
 
-export const singleImage = {
+export const singleImageRisk = {
   subjects: (state: State, services: readonly Service[]): string[] =>
     services.filter((service) => hasSingleImage(state, service)).map(({ name }) => name),
   text: (services: string): string =>

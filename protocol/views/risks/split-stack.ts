@@ -2,42 +2,42 @@
 
 import {
   hostsAt,
-  namedSite,
+  configuredSite,
   preferredSite,
   type StackVolume,
   stackVolumesOf,
 } from '../../auction/placement/stack-site.ts';
-import { straysOf, takersAt } from '../../auction/placement/strays.ts';
-import { movingWith, whyNoRoom } from '../../auction/placement/volume-users.ts';
-import { isFolder } from '../../base/formats/folder.ts';
+import { strayReplicas, eligibleHostsAtSite } from '../../auction/placement/strays.ts';
+import { tasksMovingWith, whyCannotRunAll } from '../../auction/placement/volume-users.ts';
+import { isBindPath } from '../../base/formats/folder.ts';
 import { STACK_SITE_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
-import { shellWord } from '../../base/text/shell-word.ts';
+import { shellQuote } from '../../base/text/shell-word.ts';
 import { hasSites } from '../../membership/verdict/sites.ts';
-import { hostWord, liveHosts } from '../../membership/verdict/view.ts';
+import { hostArgument, liveHosts } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
-import { isJob, isOneOff, type Service } from '../../model/services/read.ts';
-import { refuseFolders } from '../../model/volumes/movable.ts';
+import { hasJobMode, isOneOff, type Service } from '../../model/services/read.ts';
+import { refuseUnmovable } from '../../model/volumes/movable.ts';
 
 /** Returns the commands that bring these volumes to a site, as far as they would work now. */
-export function movesTo(state: State, volumes: readonly StackVolume[], site: string): string[] {
+export function moveCommandsToSite(state: State, volumes: readonly StackVolume[], site: string): string[] {
   const live = liveHosts(state);
   const moved = new Set<string>();
   const commands: string[] = [];
   for (const { volume, host } of volumes) {
     if (moved.has(volume) || !live.includes(host) || !isOperator(state, host)) continue;
-    const users = movingWith(state, volume);
+    const users = tasksMovingWith(state, volume);
     const together = users.flatMap(({ names }) => names);
     for (const name of together) moved.add(name);
     if (!together.includes(volume)) continue;
-    const folders = together.filter(isFolder);
+    const folders = together.filter(isBindPath);
     const to = hostsAt(state, site).find(
       (one) =>
         live.includes(one) &&
-        !refuseFolders(state, folders, [host, one]) &&
-        !whyNoRoom(state, one, users, folders),
+        !refuseUnmovable(state, folders, [host, one]) &&
+        !whyCannotRunAll(state, one, users, folders),
     );
-    if (to) commands.push(`shoal volume move ${shellWord(volume)} --to ${hostWord(state, to)}`);
+    if (to) commands.push(`shoal volume move ${shellQuote(volume)} --to ${hostArgument(state, to)}`);
   }
   return commands;
 }
@@ -49,23 +49,23 @@ const isUp = (state: State, site: string): boolean =>
 function dataApart(state: State, service: Service): { away: StackVolume[]; site: string } {
   const volumes = stackVolumesOf(state, service);
   const [first = ''] = volumes.map(({ site }) => site).sort();
-  const site = namedSite(state, service) ?? preferredSite(state, service) ?? first;
+  const site = configuredSite(state, service) ?? preferredSite(state, service) ?? first;
   return { away: isUp(state, site) ? volumes.filter((one) => one.site !== site) : [], site };
 }
 
 /** While the site is down, its tasks are meant to run elsewhere. */
 function hasLastingStray(state: State, service: Service): boolean {
-  const site = isJob(service.spec) ? null : preferredSite(state, service);
+  const site = hasJobMode(service.spec) ? null : preferredSite(state, service);
   if (site === null || !isUp(state, site)) return false;
-  return straysOf(state, service, site).some(
+  return strayReplicas(state, service, site).some(
     ({ claim, stays, isUnderWay }) =>
-      !isUnderWay && (stays !== null || takersAt(state, service, claim.row.id, site).length === 0),
+      !isUnderWay && (stays !== null || eligibleHostsAtSite(state, service, claim.row.id, site).length === 0),
   );
 }
 
 /** Returns the site that the service names, if no host is there, as after a restore on new hosts. */
 const missingSite = (state: State, service: Service): string | undefined =>
-  namedSite(state, service) === null ? service.spec.Labels?.[STACK_SITE_LABEL] : undefined;
+  configuredSite(state, service) === null ? service.spec.Labels?.[STACK_SITE_LABEL] : undefined;
 
 const subjectOf = ({ stack, name }: Service): string => stack ?? name;
 
@@ -80,17 +80,17 @@ function fix(stacks: string[], state: State): string {
     (one) => stacks.includes(subjectOf(one)) && !isOneOff(one),
   );
   const [missing] = services.flatMap((service) => missingSite(state, service) ?? []);
-  if (missing) return `shoal host add USER@HOST --site ${shellWord(missing)}`;
+  if (missing) return `shoal host add USER@HOST --site ${shellQuote(missing)}`;
   const moves = services.flatMap((service) => {
     const { away, site } = dataApart(state, service);
-    return movesTo(state, away, site);
+    return moveCommandsToSite(state, away, site);
   });
   if (moves.length > 0) return [...new Set(moves)].join(' && ');
   const stray = services.find((service) => hasLastingStray(state, service));
   return stray ? `shoal why ${stray.name}` : 'shoal volume ls';
 }
 
-export const splitStack = {
+export const splitStackRisk = {
   subjects,
   text: (stacks: string): string =>
     `data or tasks of ${stacks} are away from the stack's site, and do not return by themselves`,

@@ -1,26 +1,26 @@
 /** Finds the services whose replicas could be spread better, and says why they are not (rule C65). */
 
-import { candidatesOf, itemOf, placementRequest } from '../../auction/candidates/candidates.ts';
-import { replicasOn, zoneOf } from '../../auction/candidates/spread.ts';
-import type { Candidate, Item } from '../../auction/filters/filter.ts';
-import { firstRefusal } from '../../auction/filters/index.ts';
-import { whyUnwelcome } from '../../auction/placement/balance.ts';
-import { takesPart } from '../../auction/placement/newcomers.ts';
-import { bestOf, differenceOf, measuresOf, SPREAD } from '../../auction/placement/rank.ts';
+import { candidatesOf, taskRequest, placementRequest } from '../../auction/candidates/candidates.ts';
+import { replicasOn, spreadZoneOf } from '../../auction/candidates/spread.ts';
+import type { Candidate, TaskRequest } from '../../auction/filters/filter.ts';
+import { filterRefusal } from '../../auction/filters/index.ts';
+import { whyNotMoveTarget } from '../../auction/placement/balance.ts';
+import { isRebalanceHost } from '../../auction/placement/newcomers.ts';
+import { bestOf, decidingCriterion, rankMeasures, SPREAD_CRITERIA } from '../../auction/placement/rank.ts';
 import { preferredSite } from '../../auction/placement/stack-site.ts';
 import type { State } from '../../base/state.ts';
-import { shellWord } from '../../base/text/shell-word.ts';
+import { shellQuote } from '../../base/text/shell-word.ts';
 import { hostName } from '../../membership/verdict/view.ts';
-import { leaderOf } from '../../model/services/groups.ts';
-import { isJob, type Service } from '../../model/services/read.ts';
-import { anonymousFor } from '../../model/volumes/anonymous.ts';
-import { foldersReadBy, isShared, sourcesOf, volumesOf } from '../../model/volumes/of-slot.ts';
-import { isBeingPlaced, keepsSpread, whyUnmovable } from '../../reconcile/containers/movable.ts';
+import { colocationLeader } from '../../model/services/groups.ts';
+import { hasJobMode, type Service } from '../../model/services/read.ts';
+import { inheritedVolumes } from '../../model/volumes/anonymous.ts';
+import { foldersReadBy, isShared, volumeSources, slotVolumes } from '../../model/volumes/of-slot.ts';
+import { isBeingPlaced, mayRebalanceForSpread, whyUnmovable } from '../../reconcile/containers/movable.ts';
 
 /** A move that would spread a service better. */
 interface Move {
   service: Service;
-  item: Item;
+  item: TaskRequest;
   from: Candidate;
   to: Candidate;
 }
@@ -31,26 +31,26 @@ const OBSTACLES = ['added-replica', 'data', 'disk', 'pause', 'ports', 'room'];
 /** Replicas that share local data, or follow another service, have no choice of hosts. */
 const isMeantToSpread = (state: State, service: Service): boolean =>
   service.slots.length > 1 &&
-  !isJob(service.spec) &&
-  !sourcesOf(service.spec).some((source) => isShared(state, source)) &&
+  !hasJobMode(service.spec) &&
+  !volumeSources(service.spec).some((source) => isShared(state, source)) &&
   foldersReadBy(state, service).length === 0 &&
-  service.slots.every((slot) => leaderOf(state, slot) === slot);
+  service.slots.every((slot) => colocationLeader(state, slot) === slot);
 
 function missingMove(state: State, service: Service, all: readonly Candidate[]): Move | undefined {
   const site = preferredSite(state, service);
   const hosts = all
     .filter((host) => site === null || host.site === site)
     .sort((a, b) => replicasOn(b, service.id) - replicasOn(a, service.id));
-  const { spreadOver } = itemOf(service, '');
+  const { spreadOver } = taskRequest(service, '');
   // The fullest host of each zone stands for the others.
-  for (const [from] of Map.groupBy(hosts, (host) => zoneOf(host, spreadOver)).values()) {
+  for (const [from] of Map.groupBy(hosts, (host) => spreadZoneOf(host, spreadOver)).values()) {
     const slot = service.slots.findLast((one) => from?.replicas.get(service.id)?.has(one));
     if (!from || !slot) continue;
     const item = placementRequest(state, service, slot);
-    const measures = measuresOf(item, hosts, SPREAD);
+    const measures = rankMeasures(item, hosts, SPREAD_CRITERIA);
     const better = hosts
-      .filter((host) => differenceOf(measures, host, from).lead > 0)
-      .filter((host) => firstRefusal(host, item, ...OBSTACLES) === null);
+      .filter((host) => decidingCriterion(measures, host, from).lead > 0)
+      .filter((host) => filterRefusal(host, item, ...OBSTACLES) === null);
     const able = better.filter((host) => obstacleOn(host, item) === null);
     const to = bestOf(able.length > 0 ? able : better, item, hosts);
     if (to) return { service, item, from, to };
@@ -59,8 +59,8 @@ function missingMove(state: State, service: Service, all: readonly Candidate[]):
 }
 
 /** Returns why the host could not take the task even with its data. */
-const obstacleOn = (host: Candidate, item: Item): string | null =>
-  whyUnwelcome({ ...host, dataElsewhere: () => null }, item);
+const obstacleOn = (host: Candidate, item: TaskRequest): string | null =>
+  whyNotMoveTarget({ ...host, dataElsewhere: () => null }, item);
 
 function missingMoves(state: State, services: readonly Service[]): Move[] {
   const spreading = services.filter((one) => isMeantToSpread(state, one) && !isBeingPlaced(state, one));
@@ -70,22 +70,22 @@ function missingMoves(state: State, services: readonly Service[]): Move[] {
 
 function adviceFor(state: State, { service, item, from, to }: Move): { reason: string; fix: string } {
   const target = hostName(state, to.host);
-  const fix = `shoal update --force ${shellWord(service.name)}`;
+  const fix = `shoal update --force ${shellQuote(service.name)}`;
   const obstacle = obstacleOn(to, item);
   if (obstacle !== null)
     return {
       reason: `${target} cannot take one (${obstacle})`,
       fix: `solve that on ${target}, or add a host`,
     };
-  const [volume] = volumesOf(state, service, item.slot);
+  const [volume] = slotVolumes(state, service, item.slot);
   const withData = 'its replicas stay with their data';
-  if (volume) return { reason: withData, fix: `shoal volume move ${shellWord(volume.name)} --to ${target}` };
-  if (anonymousFor(state, item.slot).length > 0)
+  if (volume) return { reason: withData, fix: `shoal volume move ${shellQuote(volume.name)} --to ${target}` };
+  if (inheritedVolumes(state, item.slot).length > 0)
     return { reason: withData, fix: 'name its volumes, and then use `shoal volume move`' };
   const unmovable = whyUnmovable(state, service);
   if (unmovable !== null) return { reason: unmovable, fix };
-  if (!keepsSpread(state, service)) return { reason: 'its replicas were placed before the upgrade', fix };
-  const exempt = [from, to].find(({ host }) => !takesPart(state, host));
+  if (!mayRebalanceForSpread(state, service)) return { reason: 'its replicas were placed before the upgrade', fix };
+  const exempt = [from, to].find(({ host }) => !isRebalanceHost(state, host));
   if (exempt) return { reason: `${hostName(state, exempt.host)} takes no part in rebalancing`, fix };
   return {
     reason: 'a move waits until tasks and hosts have been stable for a while',
@@ -99,7 +99,7 @@ function firstMove(state: State, [name]: string[]): Move | undefined {
   return missingMoves(state, named)[0];
 }
 
-export const uneven = {
+export const unevenSpreadRisk = {
   subjects: (state: State, services: readonly Service[]): string[] =>
     missingMoves(state, services).map(({ service }) => service.name),
   text(listed: string, state: State, names: string[]): string {

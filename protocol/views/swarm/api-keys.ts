@@ -5,9 +5,9 @@
 import { isObject } from '../../model/services/parts.ts';
 
 /** Keys in lower case, each with its usual spelling and the keys of its value. Null: the value is taken whole. */
-export type ApiKeys = ReadonlyMap<string, [key: string, inner: ApiKeys | null]>;
+export type DockerBodyKeys = ReadonlyMap<string, [key: string, inner: DockerBodyKeys | null]>;
 
-const keys = (whole: string, nested: Record<string, ApiKeys> = {}): ApiKeys =>
+const keys = (whole: string, nested: Record<string, DockerBodyKeys> = {}): DockerBodyKeys =>
   new Map(
     [...whole.split(/\s+/).filter(Boolean), ...Object.keys(nested)].map((key) => [
       key.toLowerCase(),
@@ -44,7 +44,7 @@ const ContainerSpec = keys(
   },
 );
 
-export const SERVICE_KEYS = keys('Name Labels', {
+export const SERVICE_BODY_KEYS = keys('Name Labels', {
   TaskTemplate: keys('PluginSpec NetworkAttachmentSpec ForceUpdate Runtime', {
     ContainerSpec,
     Resources: keys('', {
@@ -71,14 +71,14 @@ export const SERVICE_KEYS = keys('Name Labels', {
   EndpointSpec: keys('Mode', { Ports: keys('Name Protocol TargetPort PublishedPort PublishMode') }),
 });
 
-export const NODE_KEYS = keys('Name Labels Role Availability');
+export const NODE_BODY_KEYS = keys('Name Labels Role Availability');
 
-export const FILE_KEYS = {
+export const FILE_BODY_KEYS = {
   config: keys('Name Labels Data Templating'),
   secret: keys('Name Labels Data Templating Driver'),
 };
 
-export const SWARM_KEYS = keys('Name Labels', {
+export const SWARM_BODY_KEYS = keys('Name Labels', {
   Orchestration: keys('TaskHistoryRetentionLimit'),
   Raft: keys('SnapshotInterval KeepOldSnapshots LogEntriesForSlowFollowers ElectionTick HeartbeatTick'),
   Dispatcher: keys('HeartbeatPeriod'),
@@ -89,29 +89,29 @@ export const SWARM_KEYS = keys('Name Labels', {
 
 const ENTERING = 'ListenAddr AdvertiseAddr DataPathAddr Availability';
 
-export const INIT_KEYS = keys(
+export const INIT_BODY_KEYS = keys(
   `${ENTERING} DataPathPort ForceNewCluster AutoLockManagers DefaultAddrPool SubnetSize`,
-  { Spec: SWARM_KEYS },
+  { Spec: SWARM_BODY_KEYS },
 );
 
-export const JOIN_KEYS = keys(`${ENTERING} RemoteAddrs JoinToken`);
+export const JOIN_BODY_KEYS = keys(`${ENTERING} RemoteAddrs JoinToken`);
 
-export const NETWORK_KEYS = keys(
+export const NETWORK_BODY_KEYS = keys(
   `Name CheckDuplicate Driver Scope EnableIPv4 EnableIPv6 Internal Attachable Ingress ConfigOnly ConfigFrom Options
   Labels`,
   { IPAM: keys('Driver Options', { Config: keys('Subnet IPRange Gateway AuxiliaryAddresses') }) },
 );
 
 /** Returns a value without the keys that Docker ignores, and adds their paths to `ignored`. */
-export function withApiKeys(value: unknown, known: ApiKeys | null, ignored: string[], path = ''): unknown {
+export function dropUnknownKeys(value: unknown, known: DockerBodyKeys | null, ignored: string[], path = ''): unknown {
   if (known === null) return value;
   if (Array.isArray(value))
-    return value.map((item, at) => withApiKeys(item, known, ignored, `${path}[${at}]`));
+    return value.map((item, at) => dropUnknownKeys(item, known, ignored, `${path}[${at}]`));
   if (!isObject(value)) return value;
   const entries = Object.entries(value).flatMap(([given, inner]) => {
     const [key, below = null] = known.get(given.toLowerCase()) ?? [];
     const at = path ? `${path}.${given}` : given;
-    if (key !== undefined) return [[key, withApiKeys(inner, below, ignored, at)]];
+    if (key !== undefined) return [[key, dropUnknownKeys(inner, below, ignored, at)]];
     ignored.push(at);
     return [];
   });

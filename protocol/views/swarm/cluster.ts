@@ -1,13 +1,13 @@
 /** The mesh as a swarm. Each of its settings is an object of the type `mesh-setting`. */
 
-import { BLOCK_BITS, type Range, rangeText } from '../../base/addresses/range.ts';
-import { LABEL_PREFIX, NAME_LABEL } from '../../base/formats/labels.ts';
+import { BLOCK_BITS, type AddressRange, rangeCidr } from '../../base/addresses/range.ts';
+import { LABEL_PREFIX, DOCKER_NAME_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
-import { leasesOf } from '../../model/leases.ts';
-import { list } from '../../model/objects/store.ts';
-import { meshSetting } from '../../model/objects/types/mesh-setting.ts';
+import { blockLeasesOf } from '../../model/leases.ts';
+import { loadObjects } from '../../model/objects/store.ts';
+import { meshSettingType } from '../../model/objects/types/mesh-setting.ts';
 import { decodeChain } from '../../rows/trust/certificate.ts';
-import { nodeObject } from './nodes.ts';
+import { swarmNodeMeta } from './nodes.ts';
 import type { Labels, SwarmObject } from './objects.ts';
 
 /**
@@ -49,23 +49,23 @@ const ABSENT = {
 };
 
 /** The addresses of containers. A new mesh has its first lease only after some seconds. */
-export const meshRange = (state: State): Range | null =>
-  leasesOf(state).range ?? state.config.network?.range ?? null;
+export const meshAddressRange = (state: State): AddressRange | null =>
+  blockLeasesOf(state).range ?? state.config.network?.range ?? null;
 
-export const settingLabels = (state: State): Labels =>
+export const meshSettingLabels = (state: State): Labels =>
   Object.fromEntries(
-    list(state, meshSetting).flatMap(({ name, value }) => (value === null ? [] : [[name, value]])),
+    loadObjects(state, meshSettingType).flatMap(({ name, value }) => (value === null ? [] : [[name, value]])),
   );
 
 export function swarmCluster(state: State): SwarmCluster {
   const { mesh, chain } = state.identity;
-  const range = meshRange(state);
+  const range = meshAddressRange(state);
   return {
-    ...nodeObject(state, mesh, decodeChain(chain).at(-1)?.notBefore ?? 0),
-    Spec: { ...specOf(settingLabels(state)), ...ABSENT },
+    ...swarmNodeMeta(state, mesh, decodeChain(chain).at(-1)?.notBefore ?? 0),
+    Spec: { ...specOf(meshSettingLabels(state)), ...ABSENT },
     TLSInfo: {},
     RootRotationInProgress: false,
-    DefaultAddrPool: range && [rangeText(range)],
+    DefaultAddrPool: range && [rangeCidr(range)],
     SubnetSize: BLOCK_BITS,
   };
 }
@@ -82,7 +82,7 @@ function specOf(labels: Labels): ClusterSpec {
       }),
     );
   return {
-    Name: labels[NAME_LABEL] ?? DEFAULT_NAME,
+    Name: labels[DOCKER_NAME_LABEL] ?? DEFAULT_NAME,
     Labels: Object.fromEntries(Object.entries(labels).filter(([key]) => !key.startsWith(LABEL_PREFIX))),
     Orchestration: numbers('Orchestration'),
     Raft: numbers('Raft'),
@@ -90,7 +90,7 @@ function specOf(labels: Labels): ClusterSpec {
 }
 
 /** The labels that stand for a specification. Defaults need none. */
-export function clusterLabels(spec: ClusterSpec): Labels {
+export function clusterSpecToLabels(spec: ClusterSpec): Labels {
   const { Name = DEFAULT_NAME, Labels } = spec;
   const numbers = PARTS.flatMap((part) =>
     numbersIn(part).flatMap(({ key, usual, label }) => {
@@ -99,11 +99,11 @@ export function clusterLabels(spec: ClusterSpec): Labels {
       return given === usual ? [] : [[label, String(given)]];
     }),
   );
-  return { ...Labels, ...(Name !== DEFAULT_NAME && { [NAME_LABEL]: Name }), ...Object.fromEntries(numbers) };
+  return { ...Labels, ...(Name !== DEFAULT_NAME && { [DOCKER_NAME_LABEL]: Name }), ...Object.fromEntries(numbers) };
 }
 
 /** Names the numbers that operators have set, and that have no effect. */
-export function idleSettings(state: State): string[] {
-  const labels = settingLabels(state);
+export function noOpSwarmSettings(state: State): string[] {
+  const labels = meshSettingLabels(state);
   return PARTS.flatMap((part) => numbersIn(part).flatMap(({ key, label }) => (label in labels ? key : [])));
 }

@@ -2,7 +2,7 @@
 import type { EventInfo } from '../../base/contract/api.ts';
 import type { EventKind } from '../../base/event-kinds.ts';
 import type { State } from '../../base/state.ts';
-import { idFromName, type Labels } from './objects.ts';
+import { swarmIdFromName, type Labels } from './objects.ts';
 
 export interface SwarmEvent {
   Type: string;
@@ -54,7 +54,7 @@ export function swarmEvent(state: State, event: EventInfo): SwarmEvent | undefin
   if (!form) return undefined;
   const [Type, Action, attributes] = form;
   const name = (Type === 'node' ? event.host : (event.service ?? event.detail)) ?? '';
-  const ID = (Type === 'node' ? event.hostId : event.serviceId) ?? idFromName(state, Type, name);
+  const ID = (Type === 'node' ? event.hostId : event.serviceId) ?? swarmIdFromName(state, Type, name);
   const ms = new Date(event.at).getTime();
   const Actor = { ID, Attributes: { name, ...attributes, message: event.text } };
   return { Type, Action, Actor, scope: 'swarm', time: Math.floor(ms / 1000), timeNano: ms * 1e6 };

@@ -2,9 +2,9 @@
 
 import type { State } from '../../base/state.ts';
 import { hlcWall } from '../../base/time.ts';
-import { changedAt, detailsOf } from '../../model/objects/files/details.ts';
-import { listFiles } from '../queries/files.ts';
-import { idFromName, type Labels, type SwarmObject, swarmObject } from './objects.ts';
+import { fileChangedAt, fileDetailsOf } from '../../model/objects/files/details.ts';
+import { listStoredFiles } from '../queries/files.ts';
+import { swarmIdFromName, type Labels, type SwarmObject, swarmObjectMeta } from './objects.ts';
 
 export type SwarmFileKind = 'config' | 'secret';
 
@@ -13,11 +13,11 @@ export interface SwarmFile extends SwarmObject {
 }
 
 export const swarmFiles = (state: State, kind: SwarmFileKind): SwarmFile[] =>
-  listFiles(state, kind).map(({ name, version }) => {
-    const { labels, createdAt } = detailsOf(state.table, version);
-    const stamp = changedAt(state.table, version);
+  listStoredFiles(state, kind).map(({ name, version }) => {
+    const { labels, createdAt } = fileDetailsOf(state.table, version);
+    const stamp = fileChangedAt(state.table, version);
     return {
-      ...swarmObject(idFromName(state, kind, name), stamp, createdAt, hlcWall(stamp)),
+      ...swarmObjectMeta(swarmIdFromName(state, kind, name), stamp, createdAt, hlcWall(stamp)),
       Spec: { Name: name, Labels: labels },
     };
   });

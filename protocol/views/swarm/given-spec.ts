@@ -6,40 +6,40 @@ import { failure } from '../../base/failures/errors.ts';
 import {
   AUTOSCALE_LABEL,
   DEFAULT_PORT_LABEL,
-  ENCRYPTED_LABEL,
-  EXTERNAL_LABEL,
-  FINISHES_LABEL,
-  INTERNAL_OPTION,
-  LISTENS_LABEL,
-  NETWORK_LABEL,
+  ENCRYPTED_NETWORKS_LABEL,
+  EXTERNAL_VOLUMES_LABEL,
+  MAY_FINISH_LABEL,
+  INTERNAL_NETWORK_OPTION,
+  LISTEN_PORTS_LABEL,
+  NETWORK_MODE_LABEL,
   SELINUX_LABEL,
 } from '../../base/formats/labels.ts';
 import { IMAGE_LABEL, STACK_LABEL } from '../../base/formats/spec.ts';
 import type { State } from '../../base/state.ts';
-import { integer, list, object, optional, readStored, text } from '../../base/wire/shape.ts';
-import { usesOf, withVersions } from '../../model/files/uses.ts';
-import { detailsOf } from '../../model/objects/files/details.ts';
-import { newestOf } from '../../model/objects/files/versions.ts';
-import { saysVip } from '../../model/services/addresses.ts';
+import { integer, list, object, optional, readIfValid, text } from '../../base/wire/shape.ts';
+import { fileUses, withFileVersions } from '../../model/files/uses.ts';
+import { fileDetailsOf } from '../../model/objects/files/details.ts';
+import { newestVersion } from '../../model/objects/files/versions.ts';
+import { isVipMode } from '../../model/services/addresses.ts';
 import { attachmentsOf } from '../../model/services/attachments.ts';
 import { checkSpec } from '../../model/services/check.ts';
 import { chosenPortsOf, withoutChosenPorts, withPorts } from '../../model/services/chosen-ports.ts';
 import { isFailure, serviceNamed } from '../../model/services/find.ts';
-import { isJob, isObject, portsOf, saysAlways } from '../../model/services/parts.ts';
-import { meaningOf } from './go-json.ts';
-import { BUILT_IN, findNetwork } from './networks.ts';
-import { withNewerKeys } from './newer-keys.ts';
+import { hasJobMode, isObject, portsOf, asksRestartAlways } from '../../model/services/parts.ts';
+import { canonicalText } from './go-json.ts';
+import { BUILT_IN_NETWORKS, findSwarmNetwork } from './networks.ts';
+import { keepNewerFields } from './newer-keys.ts';
 import {
-  shownAttachments,
-  shownEndpoint,
-  shownMode,
-  shownPolicy,
-  shownTemplate,
+  swarmAttachments,
+  swarmEndpointSpec,
+  swarmServiceMode,
+  swarmUpdateConfig,
+  swarmTaskTemplate,
   templateWithDefaults,
 } from './shown-spec.ts';
 
 /** `body`: untrusted, after `fromGoJson`. */
-export function givenSpec(state: State, body: Record<string, unknown>): ServiceSpec | Failure {
+export function parseClientSpec(state: State, body: Record<string, unknown>): ServiceSpec | Failure {
   const task = Object(body['TaskTemplate']);
   if (!task.ContainerSpec?.Image)
     return failure('BAD_SPEC', 'ContainerSpec: image reference must be provided');
@@ -52,13 +52,13 @@ export function givenSpec(state: State, body: Record<string, unknown>): ServiceS
   if ('why' in checked) return failure('BAD_SPEC', checked.why);
   const { spec } = checked;
   // The core takes any value here, and Docker's clients could not read a list of services with a wrong one.
-  if (!readStored(unread, spec, ''))
+  if (!readIfValid(unread, spec, ''))
     return failure(
       'BAD_SPEC',
       `service ${spec.Name}: ForceUpdate, Platforms or the Name of a port has a wrong type`,
     );
   const modes = Object.keys(spec.Mode ?? {});
-  const Mode = shownMode(spec);
+  const Mode = swarmServiceMode(spec);
   if (modes.some((mode) => !(mode in Mode)))
     return failure(
       'BAD_SPEC',
@@ -88,17 +88,17 @@ const attachments = list(object({ Target: text(), Aliases: optional(list(text(25
 /** Networks are stored by name, and beside the task template: another network is no reason to replace containers. */
 function withNetworkNames(state: State, { Networks: beside, ...spec }: ServiceSpec): ServiceSpec | Failure {
   const { Networks: listed = beside ?? [], ...TaskTemplate } = spec.TaskTemplate;
-  if (!readStored(attachments, listed, ''))
+  if (!readIfValid(attachments, listed, ''))
     return failure('BAD_SPEC', `service ${spec.Name}: Networks: expected at most 100, each with a Target`);
   const wanted = attachmentsOf({ TaskTemplate, Networks: listed as unknown[] });
   const Networks: object[] = [];
   for (const { network, aliases, isInternal } of wanted) {
-    const found = findNetwork(state, network);
+    const found = findSwarmNetwork(state, network);
     if (isFailure(found)) return found;
-    if (BUILT_IN.includes(found.Name)) {
+    if (BUILT_IN_NETWORKS.includes(found.Name)) {
       if (wanted.length > 1)
         return failure('BAD_SPEC', `service ${spec.Name}: network ${found.Name} must be its only network`);
-      const Labels = { ...TaskTemplate.ContainerSpec.Labels, [NETWORK_LABEL]: found.Name };
+      const Labels = { ...TaskTemplate.ContainerSpec.Labels, [NETWORK_MODE_LABEL]: found.Name };
       return {
         ...spec,
         TaskTemplate: { ...TaskTemplate, ContainerSpec: { ...TaskTemplate.ContainerSpec, Labels } },
@@ -107,7 +107,7 @@ function withNetworkNames(state: State, { Networks: beside, ...spec }: ServiceSp
     Networks.push({
       Target: found.Name,
       ...(aliases.length > 0 && { Aliases: aliases }),
-      ...((isInternal || found.Internal) && { DriverOpts: { [INTERNAL_OPTION]: 'true' } }),
+      ...((isInternal || found.Internal) && { DriverOpts: { [INTERNAL_NETWORK_OPTION]: 'true' } }),
     });
   }
   return { ...spec, TaskTemplate, ...(Networks.length > 0 && { Networks }) };
@@ -115,28 +115,28 @@ function withNetworkNames(state: State, { Networks: beside, ...spec }: ServiceSp
 
 /** For each part of a specification, the form in which two of them are compared. */
 const PARTS: Record<string, (state: State, spec: ServiceSpec) => unknown> = {
-  TaskTemplate: (state, spec) => templateWithDefaults(state, shownTemplate(state, spec.TaskTemplate)),
-  Networks: shownAttachments,
-  EndpointSpec: (_, spec) => ({ ...shownEndpoint(withoutChosenPorts(spec)), isVip: saysVip(spec) }),
-  UpdateConfig: (_, { UpdateConfig }) => UpdateConfig && shownPolicy(UpdateConfig),
-  RollbackConfig: (_, { RollbackConfig }) => RollbackConfig && shownPolicy(RollbackConfig),
+  TaskTemplate: (state, spec) => templateWithDefaults(state, swarmTaskTemplate(state, spec.TaskTemplate)),
+  Networks: swarmAttachments,
+  EndpointSpec: (_, spec) => ({ ...swarmEndpointSpec(withoutChosenPorts(spec)), isVip: isVipMode(spec) }),
+  UpdateConfig: (_, { UpdateConfig }) => UpdateConfig && swarmUpdateConfig(UpdateConfig),
+  RollbackConfig: (_, { RollbackConfig }) => RollbackConfig && swarmUpdateConfig(RollbackConfig),
 };
 
 /**
  * Keeps each stored part that the client has sent back with the same meaning. Otherwise scaling would replace all containers, and
  * overwrite what another host has changed meanwhile. `api`: minor version that the client speaks.
  */
-export function editedSpec(state: State, held: ServiceSpec, given: ServiceSpec, api: number): ServiceSpec {
-  const ContainerSpec = withNewerKeys(given.TaskTemplate.ContainerSpec, held.TaskTemplate.ContainerSpec, api);
+export function mergeClientSpec(state: State, held: ServiceSpec, given: ServiceSpec, api: number): ServiceSpec {
+  const ContainerSpec = keepNewerFields(given.TaskTemplate.ContainerSpec, held.TaskTemplate.ContainerSpec, api);
   const { ForceUpdate } = held.TaskTemplate;
   const TaskTemplate = { ...(ForceUpdate && { ForceUpdate }), ...given.TaskTemplate, ContainerSpec };
   const EndpointSpec = editedEndpoint(held, given);
-  const spec = withVersions(
+  const spec = withFileVersions(
     { ...withUnsaidLabels(held, given), TaskTemplate, ...(EndpointSpec && { EndpointSpec }) },
-    ({ kind, name }) => usesOf(held).find((use) => use.kind === kind && use.name === name)?.id ?? '',
+    ({ kind, name }) => fileUses(held).find((use) => use.kind === kind && use.name === name)?.id ?? '',
   );
   const same = Object.entries(PARTS).filter(
-    ([key, form]) => meaningOf(form(state, spec), key) === meaningOf(form(state, held), key),
+    ([key, form]) => canonicalText(form(state, spec), key) === canonicalText(form(state, held), key),
   );
   const kept = Object.fromEntries(same.map(([key]) => [key, held[key]]));
   const chosen = 'EndpointSpec' in kept ? chosenPortsOf(held) : [];
@@ -158,25 +158,25 @@ const isOfFile = ({ Labels, TaskTemplate }: ServiceSpec): boolean =>
 /** Gives a finished service the newest versions of its stack's files. `docker stack deploy` has stored them by now, but that step skipped services whose tasks have ended. Services in a job mode keep their versions (rule D11). */
 function withStackFiles(state: State, spec: ServiceSpec): ServiceSpec {
   const held = serviceNamed(state, spec.Name);
-  if (!held || isJob(spec) || !keepsFiles(state, held)) return spec;
-  return withVersions(spec, ({ kind, name, id }) => {
-    const newest = newestOf(state.table, kind, name);
-    return newest && detailsOf(state.table, newest.id).labels[STACK_LABEL] === held.stack ? newest.id : id;
+  if (!held || hasJobMode(spec) || !keepsFiles(state, held)) return spec;
+  return withFileVersions(spec, ({ kind, name, id }) => {
+    const newest = newestVersion(state.table, kind, name);
+    return newest && fileDetailsOf(state.table, newest.id).labels[STACK_LABEL] === held.stack ? newest.id : id;
   });
 }
 
 /** Labels for compose keys that `docker stack deploy` does not send. Without them replicas get other volumes, and domains another port. */
-const UNSAID = [EXTERNAL_LABEL, DEFAULT_PORT_LABEL, LISTENS_LABEL, SELINUX_LABEL, ENCRYPTED_LABEL];
+const UNSAID = [EXTERNAL_VOLUMES_LABEL, DEFAULT_PORT_LABEL, LISTEN_PORTS_LABEL, SELINUX_LABEL, ENCRYPTED_NETWORKS_LABEL];
 
 function withUnsaidLabels(held: ServiceSpec, given: ServiceSpec): ServiceSpec {
-  const unsaid = saysAlways(given) ? UNSAID : [...UNSAID, FINISHES_LABEL];
+  const unsaid = asksRestartAlways(given) ? UNSAID : [...UNSAID, MAY_FINISH_LABEL];
   const kept = Object.entries(held.Labels ?? {}).filter(([key]) => unsaid.includes(key));
   return isOfFile(given) ? { ...given, Labels: { ...Object.fromEntries(kept), ...given.Labels } } : given;
 }
 
 /** A service without an endpoint mode is shown as `vip`. A client that only sends that back is not asking for a virtual IP. Such a specification is recognized by the shown `Runtime`, which `docker stack deploy` does not send. */
 function editedEndpoint(held: ServiceSpec, given: ServiceSpec): ServiceSpec['EndpointSpec'] {
-  const isEcho = saysVip(given) && !held.EndpointSpec?.Mode && given.TaskTemplate['Runtime'] !== undefined;
+  const isEcho = isVipMode(given) && !held.EndpointSpec?.Mode && given.TaskTemplate['Runtime'] !== undefined;
   const { Mode: _shown, ...rest } = given.EndpointSpec ?? {};
   return isEcho ? rest : given.EndpointSpec;
 }

@@ -51,14 +51,14 @@ const POINTERS = new Set(['StopGracePeriod', 'Delay', 'Init']);
 const UNORDERED = new Set(['Mounts', 'Ulimits', 'Ports', 'Networks']);
 
 /** Returns the same text for all values that differ only in what clients add, drop or sort on the way; '' for an empty value. */
-export function meaningOf(value: unknown, key = ''): string {
+export function canonicalText(value: unknown, key = ''): string {
   if (Array.isArray(value)) {
-    const items = value.map((item) => `[${meaningOf(item)}]`);
+    const items = value.map((item) => `[${canonicalText(item)}]`);
     return (UNORDERED.has(key) ? items.sort() : items).join('');
   }
   if (!isObject(value)) return value || (POINTERS.has(key) && value != null) ? JSON.stringify(value) : '';
   const parts = Object.entries(value).map(([name, inner]) => {
-    const meaning = MAPS.has(key) ? JSON.stringify(inner) : meaningOf(inner, name);
+    const meaning = MAPS.has(key) ? JSON.stringify(inner) : canonicalText(inner, name);
     return meaning && `${JSON.stringify(name)}{${meaning}}`;
   });
   return parts.sort().join('');

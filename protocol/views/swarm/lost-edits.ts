@@ -7,22 +7,22 @@ import type { NetworkInput } from '../../base/contract/backup.ts';
 import type { Command } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { readContent } from '../../model/objects/files/content.ts';
-import { detailsOf } from '../../model/objects/files/details.ts';
-import { newestOf } from '../../model/objects/files/versions.ts';
-import { read } from '../../model/objects/store.ts';
-import { network } from '../../model/objects/types/network.ts';
+import { readFileContent } from '../../model/objects/files/content.ts';
+import { fileDetailsOf } from '../../model/objects/files/details.ts';
+import { newestVersion } from '../../model/objects/files/versions.ts';
+import { loadObject } from '../../model/objects/store.ts';
+import { networkType } from '../../model/objects/types/network.ts';
 
 export function isFileOverwritten(
   state: State,
   { kind, name, labels, bytes }: Extract<Command, { command: 'editFile' }>,
 ): boolean {
-  const id = newestOf(state.table, kind, name)?.id;
-  if (id === undefined || !sameValue(detailsOf(state.table, id).labels, labels)) return true;
-  return bytes !== null && !sameValue(readContent(state, id)?.bytes, bytes);
+  const id = newestVersion(state.table, kind, name)?.id;
+  if (id === undefined || !sameValue(fileDetailsOf(state.table, id).labels, labels)) return true;
+  return bytes !== null && !sameValue(readFileContent(state, id)?.bytes, bytes);
 }
 
-export function isNetworkOutdone(state: State, wanted: NetworkInput): boolean {
-  const kept = read(state, network, wanted.name);
+export function isNetworkOverwritten(state: State, wanted: NetworkInput): boolean {
+  const kept = loadObject(state, networkType, wanted.name);
   return kept !== null && !sameValue(kept, wanted);
 }

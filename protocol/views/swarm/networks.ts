@@ -3,20 +3,20 @@
  * that services name.
  */
 
-import { rangeText } from '../../base/addresses/range.ts';
+import { rangeCidr } from '../../base/addresses/range.ts';
 import type { NetworkInput } from '../../base/contract/backup.ts';
 import type { Failure } from '../../base/contract/errors.ts';
 import type { State } from '../../base/state.ts';
-import { hlcWall, type Millis, stampedAt } from '../../base/time.ts';
-import { list } from '../../model/objects/store.ts';
-import { network as declared } from '../../model/objects/types/network.ts';
-import { attachableOf, attachmentsOf } from '../../model/services/attachments.ts';
-import { servedNetworks } from '../../model/services/deferred.ts';
+import { hlcWall, type Millis, hlcOfStamp } from '../../base/time.ts';
+import { loadObjects } from '../../model/objects/store.ts';
+import { networkType as declared } from '../../model/objects/types/network.ts';
+import { attachableNetworksOf, attachmentsOf } from '../../model/services/attachments.ts';
+import { activeNetworksOf } from '../../model/services/deferred.ts';
 import { isOnMeshNetwork } from '../../model/services/options/network-mode.ts';
 import type { Service } from '../../model/services/read.ts';
-import { encryptedOf } from '../../network/overlay/needs-encryption.ts';
-import { meshRange } from './cluster.ts';
-import { dateText, findObject, idFromName, type Labels } from './objects.ts';
+import { encryptedNetworks } from '../../network/overlay/needs-encryption.ts';
+import { meshAddressRange } from './cluster.ts';
+import { swarmDateText, findSwarmObject, swarmIdFromName, type Labels } from './objects.ts';
 
 export interface SwarmNetwork {
   Name: string;
@@ -42,19 +42,19 @@ const COMMON = {
 };
 
 /** Networks of each engine that services may name. */
-export const BUILT_IN = ['host', 'bridge'];
+export const BUILT_IN_NETWORKS = ['host', 'bridge'];
 
 export const meshNetworksOf = (service: Service): string[] =>
-  isOnMeshNetwork(service.spec) ? servedNetworks(service) : [];
+  isOnMeshNetwork(service.spec) ? activeNetworksOf(service) : [];
 
 export function swarmNetworks(state: State): SwarmNetwork[] {
   const found = new Map<string, SwarmNetwork>();
   const add = (network: Named, createdAt: Millis): void => {
     if (!found.has(network.name)) found.set(network.name, networkOf(state, network, createdAt));
   };
-  for (const { id, value } of list(state, declared)) if (value) add(value, hlcWall(stampedAt(id)));
-  const attachable = new Set([...state.services.values()].flatMap(({ spec }) => attachableOf(spec)));
-  const encrypted = new Set([...state.services.values()].flatMap(({ spec }) => encryptedOf(spec)));
+  for (const { id, value } of loadObjects(state, declared)) if (value) add(value, hlcWall(hlcOfStamp(id)));
+  const attachable = new Set([...state.services.values()].flatMap(({ spec }) => attachableNetworksOf(spec)));
+  const encrypted = new Set([...state.services.values()].flatMap(({ spec }) => encryptedNetworks(spec)));
   for (const service of [...state.services.values()].sort((a, b) => a.createdAt - b.createdAt))
     for (const name of meshNetworksOf(service)) {
       const isInternal = attachmentsOf(service.spec).some((one) => one.network === name && one.isInternal);
@@ -68,14 +68,14 @@ type Named = Partial<NetworkInput> & { name: string };
 
 function networkOf(state: State, network: Named, createdAt: Millis): SwarmNetwork {
   const { name, labels = {}, isInternal = false, isAttachable = false, options = {} } = network;
-  const isBuiltIn = BUILT_IN.includes(name);
-  const range = !isBuiltIn && meshRange(state);
+  const isBuiltIn = BUILT_IN_NETWORKS.includes(name);
+  const range = !isBuiltIn && meshAddressRange(state);
   return {
     Name: name,
-    Id: idFromName(state, 'network', name),
-    Created: dateText(createdAt),
+    Id: swarmIdFromName(state, 'network', name),
+    Created: swarmDateText(createdAt),
     Driver: isBuiltIn ? name : 'overlay',
-    IPAM: { Driver: 'default', Options: null, Config: range ? [{ Subnet: rangeText(range) }] : [] },
+    IPAM: { Driver: 'default', Options: null, Config: range ? [{ Subnet: rangeCidr(range) }] : [] },
     Internal: isInternal,
     Attachable: isAttachable,
     Labels: labels,
@@ -85,7 +85,7 @@ function networkOf(state: State, network: Named, createdAt: Millis): SwarmNetwor
 }
 
 /** Finds a network that services can be on. */
-export function findNetwork(state: State, wanted: string): SwarmNetwork | Failure {
-  const all = [...swarmNetworks(state), ...BUILT_IN.map((name) => networkOf(state, { name }, 0))];
-  return findObject('network', wanted, all, ({ Id, Name }) => [Id, Name]);
+export function findSwarmNetwork(state: State, wanted: string): SwarmNetwork | Failure {
+  const all = [...swarmNetworks(state), ...BUILT_IN_NETWORKS.map((name) => networkOf(state, { name }, 0))];
+  return findSwarmObject('network', wanted, all, ({ Id, Name }) => [Id, Name]);
 }

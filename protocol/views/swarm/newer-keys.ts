@@ -21,7 +21,7 @@ const SINCE: Record<string, number> = {
   OomScoreAdj: 46,
 };
 
-export const withNewerKeys = (
+export const keepNewerFields = (
   given: ContainerTemplate,
   held: ContainerTemplate,
   api: number,

@@ -1,6 +1,6 @@
 /** Hosts as nodes of a swarm. */
 import type { HostState } from '../../base/contract/api.ts';
-import { NAME_LABEL, ROLE_LABEL } from '../../base/formats/labels.ts';
+import { DOCKER_NAME_LABEL, ROLE_LABEL } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { hlcWall, type Millis } from '../../base/time.ts';
@@ -13,14 +13,14 @@ import {
   hostState,
   knownHosts,
   labelsOf,
-  listedAddress,
+  displayedAddress,
   liveHosts,
 } from '../../membership/verdict/view.ts';
-import { chainOf, isWorker } from '../../rows/records/member.ts';
+import { certificateChain, isWorker } from '../../rows/records/member.ts';
 import type { Availability } from '../../rows/records/node.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { decodeChain } from '../../rows/trust/certificate.ts';
-import { type Labels, type SwarmObject, swarmObject } from './objects.ts';
+import { type Labels, type SwarmObject, swarmObjectMeta } from './objects.ts';
 
 export interface NodeSpec {
   Name?: string | undefined;
@@ -52,7 +52,7 @@ const STATES: Record<HostState, string> = {
   left: 'down',
 };
 
-export const roleOf = (state: State, host: HostId): NodeSpec['Role'] =>
+export const swarmRoleOf = (state: State, host: HostId): NodeSpec['Role'] =>
   isWorker(state.table, host) || labelsOf(state, host)[ROLE_LABEL] === 'worker' ? 'worker' : 'manager';
 
 const writtenAt = ({ table }: State, host: HostId): Millis[] =>
@@ -65,29 +65,29 @@ export const nodeVersion = (state: State, host: HostId): number =>
     writtenAt(state, host).reduce((sum, at) => sum + at, 1),
   );
 
-export const nodeObject = (state: State, id: string, createdAt: Millis): SwarmObject =>
-  swarmObject(id, nodeVersion(state, id), createdAt, Math.max(createdAt, ...writtenAt(state, id)));
+export const swarmNodeMeta = (state: State, id: string, createdAt: Millis): SwarmObject =>
+  swarmObjectMeta(id, nodeVersion(state, id), createdAt, Math.max(createdAt, ...writtenAt(state, id)));
 
 /** The mesh has no leader. Scripts that are to run on one host look for one, so the first live manager is shown as such. */
 export function swarmNodes(state: State): SwarmNode[] {
-  const leader = liveHosts(state).find((host) => roleOf(state, host) === 'manager');
+  const leader = liveHosts(state).find((host) => swarmRoleOf(state, host) === 'manager');
   return knownHosts(state).map((host) => nodeOf(state, host, host === leader));
 }
 
 function nodeOf(state: State, host: HostId, Leader: boolean): SwarmNode {
-  const { [ROLE_LABEL]: _role, [NAME_LABEL]: Name, ...Labels } = labelsOf(state, host);
-  const { address = '', port = 0 } = listedAddress(state, host) ?? {};
-  const chain = chainOf(state.table, host);
+  const { [ROLE_LABEL]: _role, [DOCKER_NAME_LABEL]: Name, ...Labels } = labelsOf(state, host);
+  const { address = '', port = 0 } = displayedAddress(state, host) ?? {};
+  const chain = certificateChain(state.table, host);
   const joinedAt = (chain && decodeChain(chain)[0]?.notBefore) ?? 0;
   const verdict = hostState(state, host);
-  const Role = roleOf(state, host);
+  const Role = swarmRoleOf(state, host);
   const fault = verdict === 'alive' ? isEngineGone(state, host) && 'its engine does not answer' : verdict;
   // Docker's clients show nothing of the answer to a demotion, but `docker node inspect` shows this message.
   const Message = fault || (isDemotedOperator(state, host) && demotionText(state, host, 'the node'));
   const Reachability = STATES[verdict] === 'ready' ? 'reachable' : 'unreachable';
   const Addr = `${address.includes(':') ? `[${address}]` : address}:${port}`;
   return {
-    ...nodeObject(state, host, joinedAt),
+    ...swarmNodeMeta(state, host, joinedAt),
     Spec: { Name, Labels, Role, Availability: availabilityOf(state, host) },
     Description: descriptionOf(state, host),
     Status: { State: STATES[verdict], ...(Message && { Message }), Addr: address },

@@ -17,9 +17,9 @@ export interface SwarmObject {
 /** The end of the year 9999. Docker's clients refuse a whole list if one date in it is later. */
 const LAST_MS = 253_402_300_799_000;
 
-export const dateText = (ms: Millis): string => isoText(Math.min(LAST_MS, ms));
+export const swarmDateText = (ms: Millis): string => isoText(Math.min(LAST_MS, ms));
 
-export const swarmObject = (
+export const swarmObjectMeta = (
   ID: string,
   Index: number,
   createdAt: Millis,
@@ -27,16 +27,16 @@ export const swarmObject = (
 ): SwarmObject => ({
   ID,
   Version: { Index },
-  CreatedAt: dateText(createdAt),
-  UpdatedAt: dateText(updatedAt),
+  CreatedAt: swarmDateText(createdAt),
+  UpdatedAt: swarmDateText(updatedAt),
 });
 
 /** The id of a network, config or secret follows from its name. So it outlasts new content, and both sides of a partition agree. */
-export const idFromName = ({ identity }: State, kind: string, name: string): string =>
+export const swarmIdFromName = ({ identity }: State, kind: string, name: string): string =>
   hashText(`${identity.mesh} ${kind} ${name}`, 25);
 
 /** Finds an object as Docker does: by its id, its name, or the beginning of its id. */
-export function findObject<T>(
+export function findSwarmObject<T>(
   kind: string,
   wanted: string,
   all: readonly T[],
@@ -53,19 +53,19 @@ export function findObject<T>(
       return failure('BAD_REQUEST', `${kind} ${wanted} is ambiguous (${found.length} matches found)`);
     if (found[0] !== undefined) return found[0];
   }
-  return missing(kind, wanted);
+  return swarmNotFoundFailure(kind, wanted);
 }
 
 /** These refusals have Swarm's words, since clients and scripts look for them. */
-export const missing = (kind: string, name: string): Failure =>
+export const swarmNotFoundFailure = (kind: string, name: string): Failure =>
   failure('NOT_FOUND', `${kind} ${name} not found`);
-export const STALE = failure('STALE_VERSION', 'rpc error: code = Unknown desc = update out of sequence');
+export const OUT_OF_SEQUENCE = failure('STALE_VERSION', 'rpc error: code = Unknown desc = update out of sequence');
 export const nameTaken = (kind: string, name: string): Failure =>
   failure(
     'NAME_TAKEN',
     `rpc error: code = AlreadyExists desc = name conflicts with an existing object: ${kind} ${name} already exists`,
   );
-export const inUse = (kind: string, name: string, services: string[]): Failure =>
+export const inUseFailure = (kind: string, name: string, services: string[]): Failure =>
   failure(
     'BAD_REQUEST',
     `${kind} '${name}' is in use by the following service${services.length > 1 ? 's' : ''}: ${services.join(', ')}`,

@@ -4,43 +4,43 @@
  */
 
 import type { ServiceMode, ServiceSpec, TaskTemplate, UpdateConfig } from '../../base/contract/spec.ts';
-import { INTERNAL_OPTION, MESH_SOCKET_LABEL, NETWORK_LABEL } from '../../base/formats/labels.ts';
+import { INTERNAL_NETWORK_OPTION, MESH_SOCKET_LABEL, NETWORK_MODE_LABEL } from '../../base/formats/labels.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
 import type { State } from '../../base/state.ts';
-import { READABLE, usesOf } from '../../model/files/uses.ts';
+import { DEFAULT_FILE_MODE, fileUses } from '../../model/files/uses.ts';
 import { attachmentsOf, networksOf } from '../../model/services/attachments.ts';
 import { withoutChosenPorts } from '../../model/services/chosen-ports.ts';
 import { isOnMeshNetwork } from '../../model/services/options/network-mode.ts';
-import { concurrencyOf, isGlobal, isJob, portsOf, replicasOf } from '../../model/services/read.ts';
-import { BUILT_IN } from './networks.ts';
-import { idFromName } from './objects.ts';
+import { concurrencyOf, isGlobal, hasJobMode, portsOf, replicasOf } from '../../model/services/read.ts';
+import { BUILT_IN_NETWORKS } from './networks.ts';
+import { swarmIdFromName } from './objects.ts';
 
 /** Older clients look for networks beside the task template, newer ones in it. */
-export function shownSpec(state: State, stored: ServiceSpec): ServiceSpec {
+export function swarmSpec(state: State, stored: ServiceSpec): ServiceSpec {
   const spec = withoutChosenPorts(stored);
-  const attachments = shownAttachments(state, spec);
+  const attachments = swarmAttachments(state, spec);
   const Networks = attachments.length > 0 ? attachments : undefined;
-  const task = shownTemplate(state, spec.TaskTemplate);
-  const { [NETWORK_LABEL]: mode = '', ...Labels } = task.ContainerSpec.Labels ?? {};
-  const ContainerSpec = { ...task.ContainerSpec, ...(BUILT_IN.includes(mode) && { Labels }) };
+  const task = swarmTaskTemplate(state, spec.TaskTemplate);
+  const { [NETWORK_MODE_LABEL]: mode = '', ...Labels } = task.ContainerSpec.Labels ?? {};
+  const ContainerSpec = { ...task.ContainerSpec, ...(BUILT_IN_NETWORKS.includes(mode) && { Labels }) };
   const { Networks: _stored, UpdateConfig, RollbackConfig, ...rest } = spec;
   return {
     ...rest,
     TaskTemplate: { ...task, ContainerSpec, Networks },
-    Mode: shownMode(spec),
-    ...(UpdateConfig && { UpdateConfig: shownPolicy(UpdateConfig) }),
-    ...(RollbackConfig && { RollbackConfig: shownPolicy(RollbackConfig) }),
+    Mode: swarmServiceMode(spec),
+    ...(UpdateConfig && { UpdateConfig: swarmUpdateConfig(UpdateConfig) }),
+    ...(RollbackConfig && { RollbackConfig: swarmUpdateConfig(RollbackConfig) }),
     ...(Networks && { Networks }),
-    EndpointSpec: shownEndpoint(spec),
+    EndpointSpec: swarmEndpointSpec(spec),
   };
 }
 
-export function shownTemplate(state: State, task: TaskTemplate): TaskTemplate {
+export function swarmTaskTemplate(state: State, task: TaskTemplate): TaskTemplate {
   const files = (['Config', 'Secret'] as const).flatMap((Kind) => {
-    const uses = usesOf({ TaskTemplate: task }).filter(({ kind }) => kind === Kind.toLowerCase());
-    const shown = uses.map(({ kind, name, place: { Name, UID, GID, Mode = READABLE } }) => ({
+    const uses = fileUses({ TaskTemplate: task }).filter(({ kind }) => kind === Kind.toLowerCase());
+    const shown = uses.map(({ kind, name, place: { Name, UID, GID, Mode = DEFAULT_FILE_MODE } }) => ({
       File: { Name, UID: UID || '0', GID: GID || '0', Mode },
-      [`${Kind}ID`]: idFromName(state, kind, name),
+      [`${Kind}ID`]: swarmIdFromName(state, kind, name),
       [`${Kind}Name`]: name,
     }));
     return shown.length > 0 ? [[`${Kind}s`, shown]] : [];
@@ -57,10 +57,10 @@ export function shownTemplate(state: State, task: TaskTemplate): TaskTemplate {
 }
 
 /** The network of a stack is listed even if the service names none. Otherwise `--network-add` would take the service off it. */
-export function shownAttachments(state: State, spec: ServiceSpec): object[] {
-  const attachment = (name: string): { Target: string } => ({ Target: idFromName(state, 'network', name) });
-  const mode = spec.TaskTemplate.ContainerSpec.Labels?.[NETWORK_LABEL] ?? '';
-  if (BUILT_IN.includes(mode)) return [attachment(mode)];
+export function swarmAttachments(state: State, spec: ServiceSpec): object[] {
+  const attachment = (name: string): { Target: string } => ({ Target: swarmIdFromName(state, 'network', name) });
+  const mode = spec.TaskTemplate.ContainerSpec.Labels?.[NETWORK_MODE_LABEL] ?? '';
+  if (BUILT_IN_NETWORKS.includes(mode)) return [attachment(mode)];
   if (!isOnMeshNetwork(spec)) return [];
   const stack = spec.Labels?.[STACK_LABEL];
   const named = attachmentsOf(spec);
@@ -68,18 +68,18 @@ export function shownAttachments(state: State, spec: ServiceSpec): object[] {
   return named.map(({ network, aliases, isInternal }) => ({
     ...attachment(network),
     ...(aliases.length > 0 && { Aliases: aliases }),
-    ...(isInternal && { DriverOpts: { [INTERNAL_OPTION]: 'true' } }),
+    ...(isInternal && { DriverOpts: { [INTERNAL_NETWORK_OPTION]: 'true' } }),
   }));
 }
 
-export function shownMode(spec: ServiceSpec): ServiceMode {
-  if (isGlobal(spec)) return isJob(spec) ? { GlobalJob: {} } : { Global: {} };
-  return isJob(spec)
+export function swarmServiceMode(spec: ServiceSpec): ServiceMode {
+  if (isGlobal(spec)) return hasJobMode(spec) ? { GlobalJob: {} } : { Global: {} };
+  return hasJobMode(spec)
     ? { ReplicatedJob: { MaxConcurrent: concurrencyOf(spec), TotalCompletions: replicasOf(spec) } }
     : { Replicated: { Replicas: replicasOf(spec) } };
 }
 
-export const shownPolicy = (config: UpdateConfig = {}): UpdateConfig => ({
+export const swarmUpdateConfig = (config: UpdateConfig = {}): UpdateConfig => ({
   Parallelism: 1,
   FailureAction: 'pause',
   MaxFailureRatio: 0,
@@ -87,7 +87,7 @@ export const shownPolicy = (config: UpdateConfig = {}): UpdateConfig => ({
   ...config,
 });
 
-export function shownEndpoint(spec: ServiceSpec): NonNullable<ServiceSpec['EndpointSpec']> {
+export function swarmEndpointSpec(spec: ServiceSpec): NonNullable<ServiceSpec['EndpointSpec']> {
   const Ports = portsOf(spec).map((port) => ({ Protocol: 'tcp', PublishMode: 'ingress', ...port }) as const);
   return { Mode: spec.EndpointSpec?.Mode || 'vip', ...(Ports.length > 0 && { Ports }) };
 }
@@ -96,8 +96,8 @@ export function shownEndpoint(spec: ServiceSpec): NonNullable<ServiceSpec['Endpo
 export const withDefaults = (state: State, spec: ServiceSpec): ServiceSpec => ({
   ...spec,
   TaskTemplate: templateWithDefaults(state, spec.TaskTemplate),
-  UpdateConfig: shownPolicy(spec.UpdateConfig),
-  RollbackConfig: shownPolicy(spec.RollbackConfig),
+  UpdateConfig: swarmUpdateConfig(spec.UpdateConfig),
+  RollbackConfig: swarmUpdateConfig(spec.RollbackConfig),
 });
 
 export const templateWithDefaults = ({ config }: State, task: TaskTemplate): TaskTemplate => ({

@@ -7,19 +7,19 @@ import type { TaskInfo, TaskState } from '../../base/contract/api.ts';
 import type { PortConfig, TaskTemplate } from '../../base/contract/spec.ts';
 import { type Slot, slotIndex, slotOf } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { indexInTaskId, taskId, taskIdOf } from '../../base/task-id.ts';
+import { indexInTaskId, taskId, taskIdOfContainer } from '../../base/task-id.ts';
 import { knownHosts } from '../../membership/verdict/view.ts';
-import { isOnOverlay, leasesOf } from '../../model/leases.ts';
-import { isGlobal, isJob, type Service } from '../../model/services/read.ts';
+import { isOnOverlay, blockLeasesOf } from '../../model/leases.ts';
+import { isGlobal, hasJobMode, type Service } from '../../model/services/read.ts';
 import { specOfTask } from '../../model/services/releases.ts';
-import { isReleased, isStarting, takenPort } from '../../rows/records/claim.ts';
+import { isReleased, isClaimStarting, occupiedHostPort } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { slotsWithTasks } from '../queries/tasks.ts';
 import { meshNetworksOf } from './networks.ts';
-import { dateText, idFromName, type Labels, type SwarmObject, swarmObject } from './objects.ts';
-import { iterationOf } from './services.ts';
-import { shownSpec } from './shown-spec.ts';
-import { slotReader } from './slot-reader.ts';
+import { swarmDateText, swarmIdFromName, type Labels, type SwarmObject, swarmObjectMeta } from './objects.ts';
+import { jobIterationOf } from './services.ts';
+import { swarmSpec } from './shown-spec.ts';
+import { slotTaskReader } from './slot-reader.ts';
 
 interface TaskStatus {
   Timestamp: string;
@@ -43,7 +43,7 @@ export interface SwarmTask extends SwarmObject {
 }
 
 /** A task, and what filters need to know about it. */
-export interface ListedTask {
+export interface ListedSwarmTask {
   task: SwarmTask;
   slot: Slot;
   /** `web.3.ID` */
@@ -66,14 +66,14 @@ const STATES: Record<TaskState, string> = {
 };
 
 /** Tasks that were scaled away are not listed once they have ended, as with Swarm. */
-export function swarmTasks(state: State, service: Service): ListedTask[] {
+export function swarmTasks(state: State, service: Service): ListedSwarmTask[] {
   const desired = new Set(desiredSlots(state, service));
-  const present = shownSpec(state, service.spec).TaskTemplate;
+  const present = swarmSpec(state, service.spec).TaskTemplate;
   const networks = meshNetworksOf(service).map((Name) => ({
-    ID: idFromName(state, 'network', Name),
+    ID: swarmIdFromName(state, 'network', Name),
     Spec: { Name, Labels: {}, DriverConfiguration: { Name: 'overlay' }, Scope: 'swarm' },
   }));
-  const read = slotReader(state, service);
+  const read = slotTaskReader(state, service);
   return slotsWithTasks(state, service).flatMap((slot) =>
     read(slot, desired.has(slot)).flatMap(({ info, claim }) => {
       const isOver = info.state === 'lost' || isReleased(claim?.body);
@@ -82,16 +82,16 @@ export function swarmTasks(state: State, service: Service): ListedTask[] {
       const isUpToDate = !claim || isWantedIn(state, service, slot, generation);
       const spec = specOfTask(state.table, service, generation);
       const at = claim?.body.since ?? service.updatedAt;
-      const goal = isJob(service.spec) ? 'complete' : claim?.body.finished ? 'shutdown' : 'running';
+      const goal = hasJobMode(service.spec) ? 'complete' : claim?.body.finished ? 'shutdown' : 'running';
       const task: SwarmTask = {
         ...placedTask(service, slot, idOf(slot, claim), at),
         ...(info.hostId && { NodeID: info.hostId }),
-        Spec: spec === service.spec ? present : shownSpec(state, spec).TaskTemplate,
+        Spec: spec === service.spec ? present : swarmSpec(state, spec).TaskTemplate,
         Status: statusOf(info, claim, at),
         DesiredState: isOver || !desired.has(slot) ? 'shutdown' : goal,
         ...(claim && !isOver && { NetworksAttachments: attachmentsOf(state, claim, networks) }),
-        ...(isJob(service.spec) && {
-          JobIteration: iterationOf(isUpToDate ? service.generation : generation),
+        ...(hasJobMode(service.spec) && {
+          JobIteration: jobIterationOf(isUpToDate ? service.generation : generation),
         }),
       };
       return { task, slot, name: `${service.name}.${slotIndex(slot)}.${task.ID}`, isUpToDate };
@@ -100,7 +100,7 @@ export function swarmTasks(state: State, service: Service): ListedTask[] {
 }
 
 function idOf(slot: Slot, claim: ClaimEntry | undefined): string {
-  if (claim?.body.container) return taskIdOf(slot, claim.body.container);
+  if (claim?.body.container) return taskIdOfContainer(slot, claim.body.container);
   return claim ? idWithoutContainer(slot, claim) : taskId(slot);
 }
 
@@ -117,8 +117,8 @@ function placedTask(
   const index = slotIndex(slot);
   const number = /^\d{1,6}$/.test(index) ? Number(index) : null;
   const place =
-    number === null ? { NodeID: index } : { Slot: Math.max(0, isJob(spec) ? number - 1 : number) };
-  return { ...swarmObject(ID, at, at), Labels: {}, ServiceID: id, ...place };
+    number === null ? { NodeID: index } : { Slot: Math.max(0, hasJobMode(spec) ? number - 1 : number) };
+  return { ...swarmObjectMeta(ID, at, at), Labels: {}, ServiceID: id, ...place };
 }
 
 function statusOf(
@@ -127,17 +127,17 @@ function statusOf(
   at: number,
 ): TaskStatus {
   const isTroubled =
-    ['pending', 'failed', 'lost'].includes(state) || (isStarting(claim?.body) && claim.body.lastFailure);
-  const Ports = (claim?.body.ports ?? []).filter(takenPort).map(
+    ['pending', 'failed', 'lost'].includes(state) || (isClaimStarting(claim?.body) && claim.body.lastFailure);
+  const Ports = (claim?.body.ports ?? []).filter(occupiedHostPort).map(
     (port): PortConfig => ({
       Protocol: port.protocol,
       TargetPort: port.target,
-      PublishedPort: takenPort(port),
+      PublishedPort: occupiedHostPort(port),
       PublishMode: 'host',
     }),
   );
   return {
-    Timestamp: dateText(at),
+    Timestamp: swarmDateText(at),
     State: STATES[state],
     Message: message ?? (state === 'running' ? 'started' : state),
     ...(isTroubled && message && { Err: message }),
@@ -158,7 +158,7 @@ function attachmentsOf(
   networks: object[],
 ): NonNullable<SwarmTask['NetworksAttachments']> {
   const Addresses = isOnOverlay(state, row.origin, body.address)
-    ? [`${body.address}/${leasesOf(state).range?.bits}`]
+    ? [`${body.address}/${blockLeasesOf(state).range?.bits}`]
     : [];
   return networks.map((Network) => ({ Network, Addresses }));
 }
@@ -168,7 +168,7 @@ function attachmentsOf(
  * that task. Any other id belongs to an ended container, whose lines `docker service logs` prints only if it
  * finds their task.
  */
-export function formerTask(state: State, service: Service, id: string): ListedTask | undefined {
+export function findFormerTask(state: State, service: Service, id: string): ListedSwarmTask | undefined {
   const index = indexInTaskId(id, service.id);
   if (index === undefined) return undefined;
   const slot = slotOf(
@@ -184,9 +184,9 @@ export function formerTask(state: State, service: Service, id: string): ListedTa
   if (successor) return successor;
   const task = {
     ...placedTask(service, slot, id, service.updatedAt),
-    Spec: shownSpec(state, service.spec).TaskTemplate,
+    Spec: swarmSpec(state, service.spec).TaskTemplate,
     Status: {
-      Timestamp: dateText(service.updatedAt),
+      Timestamp: swarmDateText(service.updatedAt),
       State: 'shutdown',
       Message: 'no longer recorded',
       PortStatus: {},

@@ -4,27 +4,27 @@
  */
 
 import { lastFailureText } from '../../auction/claims/texts.ts';
-import { rollsBack, wantedClaims } from '../../auction/slots/rollout-rows.ts';
+import { rollsBackOnFailure, wantedClaims } from '../../auction/slots/rollout-rows.ts';
 import type { SlotView } from '../../auction/slots/slots.ts';
-import { firstLeftRunning } from '../../auction/updates/left-running.ts';
+import { firstKeptUnhealthy } from '../../auction/updates/left-running.ts';
 import { workingGeneration } from '../../auction/updates/rollback.ts';
-import { awaitsTurn, viewsOf } from '../../auction/updates/watch.ts';
+import { awaitsUpdateTurn, viewsOf } from '../../auction/updates/watch.ts';
 import type { State } from '../../base/state.ts';
-import { type Millis, stampedAt } from '../../base/time.ts';
+import { type Millis, hlcOfStamp } from '../../base/time.ts';
 import { problemLine } from '../../base/wait/scope.ts';
-import { pastTime } from '../../membership/verdict/past.ts';
-import { changedAt } from '../../model/services/auto-release.ts';
-import { lastEdit } from '../../model/services/last-edit.ts';
-import { isJob, type Service } from '../../model/services/read.ts';
-import { updatePolicyOf, watchTimesOf } from '../../model/services/update-policy.ts';
+import { clampToPast } from '../../membership/verdict/past.ts';
+import { serviceChangedAt } from '../../model/services/auto-release.ts';
+import { lastServiceEdit } from '../../model/services/last-edit.ts';
+import { hasJobMode, type Service } from '../../model/services/read.ts';
+import { updatePolicyOf, monitorTimesOf } from '../../model/services/update-policy.ts';
 import { isHealthy } from '../../rows/records/claim.ts';
-import { isComplete } from '../../rows/records/rollout.ts';
+import { isRolloutComplete } from '../../rows/records/rollout.ts';
 import { serviceReport } from '../queries/services.ts';
-import { ageOf, updateInfo } from '../queries/update.ts';
-import { outcomeOf } from '../release/outcome.ts';
-import { dateText } from './objects.ts';
+import { claimAgeMs, updateInfo } from '../queries/update.ts';
+import { releaseOutcomeOf } from '../release/outcome.ts';
+import { swarmDateText } from './objects.ts';
 
-export interface UpdateStatus {
+export interface SwarmUpdateStatus {
   State: string;
   StartedAt: string;
   CompletedAt?: string;
@@ -35,41 +35,41 @@ export interface UpdateStatus {
 const SETTLE_MS = 2_000;
 
 /** Undefined if the last change has replaced no container. With `completed`, the docker command would not wait for new replicas. */
-export function updateStatus(
+export function swarmUpdateStatus(
   state: State,
   service: Service,
   views: readonly SlotView[],
-): UpdateStatus | undefined {
-  if (isJob(service.spec)) return undefined;
-  const { stamp, isRollback, hasFailed } = lastEdit(state.table, service);
+): SwarmUpdateStatus | undefined {
+  if (hasJobMode(service.spec)) return undefined;
+  const { stamp, isRollback, hasFailed } = lastServiceEdit(state.table, service);
   const { update, progress } = updateInfo(state, service, views);
-  const begun = stampedAt(service.generation);
-  const isOfLastEdit = isRollback || (begun >= stamp && begun > stampedAt(service.id));
+  const begun = hlcOfStamp(service.generation);
+  const isOfLastEdit = isRollback || (begun >= stamp && begun > hlcOfStamp(service.id));
   if (update === null && !isOfLastEdit) return undefined;
   const startedAt =
     hasFailed && service.back
       ? service.back.at
-      : changedAt(state.table, service.id, isRollback ? stamp : begun);
+      : serviceChangedAt(state.table, service.id, isRollback ? stamp : begun);
   const [word, prefix] = isRollback ? ['rollback', 'rollback_'] : ['update', ''];
-  const status = (State: string, Message: string): UpdateStatus => ({
+  const status = (State: string, Message: string): SwarmUpdateStatus => ({
     State,
-    StartedAt: dateText(pastTime(state, startedAt)),
+    StartedAt: swarmDateText(clampToPast(state, startedAt)),
     Message,
   });
   const isDone =
     update === null &&
-    (isComplete(state.table, service.id, service.generation) ||
+    (isRolloutComplete(state.table, service.id, service.generation) ||
       views.every(({ holder }) => isHealthy(holder?.body)));
   const why = isDone ? null : whyPaused(state, service, views, update === 'paused');
   // Until the steward has noted a failure, the progress only counts the replaced tasks.
   if (why !== null) return status(`${prefix}paused`, update === 'paused' ? (progress ?? why) : why);
-  const steps = [startedAt, ...firstHealthyAt(views)].map((at) => pastTime(state, at));
+  const steps = [startedAt, ...firstHealthyAt(views)].map((at) => clampToPast(state, at));
   const completedAt = Math.max(...steps) + SETTLE_MS;
   if (!isDone || state.wall < completedAt)
     return status(isRollback ? 'rollback_started' : 'updating', progress ?? `${word} in progress`);
   return {
     ...status(`${prefix}completed`, progress ?? `${word} completed`),
-    CompletedAt: dateText(completedAt),
+    CompletedAt: swarmDateText(completedAt),
   };
 }
 
@@ -80,13 +80,13 @@ const VERIFY_MS = 5_000;
  * True while the docker command must not see the new tasks run, since its own verification would end before the
  * watch of the first one (rule C28).
  */
-export function isTooEarlyToVerify(state: State, service: Service): boolean {
+export function mustDelayDockerVerify(state: State, service: Service): boolean {
   const verifyMs = updatePolicyOf(service).monitorMs || VERIFY_MS;
-  const earlyMs = watchTimesOf(service, state.config.tunables).firstMs - verifyMs;
-  if (earlyMs <= 0 || isJob(service.spec)) return false;
+  const earlyMs = monitorTimesOf(service, state.config.tunables).firstMs - verifyMs;
+  if (earlyMs <= 0 || hasJobMode(service.spec)) return false;
   const views = viewsOf(state, service);
   const isYoung = ({ holder }: SlotView): boolean =>
-    holder?.row.group === service.generation && ageOf(state, holder) < earlyMs;
+    holder?.row.group === service.generation && claimAgeMs(state, holder) < earlyMs;
   return views.every(isYoung) && updateInfo(state, service, views).update === 'updating';
 }
 
@@ -99,17 +99,17 @@ function whyPaused(
 ): string | null {
   const { onFailure } = updatePolicyOf(service);
   // The service is about to roll back automatically, and clients should wait for that.
-  const mayRollBack = rollsBack(state, service) && workingGeneration(state, service) !== null;
-  if (mayRollBack && !firstLeftRunning(state, service, views)) return null;
+  const mayRollBack = rollsBackOnFailure(state, service) && workingGeneration(state, service) !== null;
+  if (mayRollBack && !firstKeptUnhealthy(state, service, views)) return null;
   // Docker's clients cannot tell whether the problem of a domain is older than their command.
-  const { problems } = outcomeOf(state, serviceReport(state, service));
+  const { problems } = releaseOutcomeOf(state, serviceReport(state, service));
   const fatal = problems.find(({ weight, subject }) => weight === 'fails' && subject.type === 'service');
   if (fatal && !isStopped && !service.back && !service.next?.spec && onFailure !== 'continue')
     return problemLine(fatal);
   if (!isStopped && onFailure !== 'wait') return null;
   const [failed] = views
     .filter(({ holder }) => !isHealthy(holder?.body))
-    .filter(({ slot }) => isStopped || !awaitsTurn(state, service, slot))
+    .filter(({ slot }) => isStopped || !awaitsUpdateTurn(state, service, slot))
     .flatMap(({ slot }) => wantedClaims(state, service, slot).flatMap(({ body }) => body.lastFailure ?? []));
   if (failed) return `a new task has failed: ${lastFailureText(state, failed)}`;
   return isStopped ? 'a new task has failed' : null;

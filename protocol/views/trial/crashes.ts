@@ -4,8 +4,8 @@ import { wantedClaims } from '../../auction/slots/rollout-rows.ts';
 import { desiredSlots } from '../../auction/slots/slots.ts';
 import type { Finding } from '../../base/contract/findings.ts';
 import type { State } from '../../base/state.ts';
-import { type Millis, stampedAt } from '../../base/time.ts';
-import { pastTime } from '../../membership/verdict/past.ts';
+import { type Millis, hlcOfStamp } from '../../base/time.ts';
+import { clampToPast } from '../../membership/verdict/past.ts';
 import type { Service } from '../../model/services/read.ts';
 import type { ClaimBody } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
@@ -13,7 +13,7 @@ import { trialEndOf, trialPeriodOf } from './period.ts';
 
 type Exit = NonNullable<ClaimBody['lastExit']>;
 
-export interface Crashes {
+export interface RepeatedCrashes {
   last: Exit;
   /** true if the last container that crashed had run for a while */
   isSlow: boolean;
@@ -44,21 +44,21 @@ export function hasCrashedOnTrial(state: State, service: Service): boolean {
   const isAfterDeploy = (at: Millis): boolean => !period.isEstimated && at >= period.from;
   return lastExits(state, service).some(
     (exit) =>
-      exit.lateCrashes.some((at) => at >= stampedAt(service.generation)) || timesOf(exit).some(isAfterDeploy),
+      exit.lateCrashes.some((at) => at >= hlcOfStamp(service.generation)) || timesOf(exit).some(isAfterDeploy),
   );
 }
 
 /** Returns undefined if the service does not keep crashing, or has recovered. */
-export function crashesOf(state: State, service: Service): Crashes | undefined {
+export function repeatedCrashes(state: State, service: Service): RepeatedCrashes | undefined {
   if (service.schedule) return undefined;
   const exits = lastExits(state, service);
   const times = exits.flatMap(timesOf).sort((a, b) => a - b);
   // A crash from before the clocks were set back must not hide those since (rule R19).
-  const latest = times.toSorted((a, b) => pastTime(state, a) - pastTime(state, b)).at(-1) ?? 0;
+  const latest = times.toSorted((a, b) => clampToPast(state, a) - clampToPast(state, b)).at(-1) ?? 0;
   const last = exits.find((exit) => timesOf(exit).includes(latest));
   if (!last) return undefined;
   const calmMs = calmNeeded(times);
-  const recoversAt = calmMs === undefined ? 0 : pastTime(state, latest) + (last.pauseMs ?? 0) + calmMs;
+  const recoversAt = calmMs === undefined ? 0 : clampToPast(state, latest) + (last.pauseMs ?? 0) + calmMs;
   const blamedUntil = endOfBlame(
     state,
     service,
@@ -102,7 +102,7 @@ function endOfBlame(
 }
 
 /** Exit code 0 is no crash, since many workers end on purpose. A version on trial gets a warning, unless it sets a pause between its runs. */
-export function cleanExitsOf(state: State, service: Service): Pick<Finding, 'kind' | 'text'>[] {
+export function cleanExitWarnings(state: State, service: Service): Pick<Finding, 'kind' | 'text'>[] {
   const { name, spec } = service;
   if (spec.TaskTemplate.RestartPolicy?.Delay || trialEndOf(state, service) === undefined) return [];
   const counts = desiredSlots(state, service)
@@ -114,12 +114,12 @@ export function cleanExitsOf(state: State, service: Service): Pick<Finding, 'kin
 }
 
 /** Warns if a task crashed during its first start on a new volume. The warning lasts as long as a trial, since the next container may look healthy on half-initialized data. */
-export function fillCrashesOf(state: State, service: Service): Finding[] {
+export function firstStartCrashWarnings(state: State, service: Service): Finding[] {
   const { name } = service;
   const crash = desiredSlots(state, service)
     .flatMap((slot) => entriesOf(state.table, 'claim', slot))
     .flatMap(({ body }) => body.fillCrash ?? [])
-    .find(({ at }) => state.wall - pastTime(state, at) < state.config.tunables.trialMs);
+    .find(({ at }) => state.wall - clampToPast(state, at) < state.config.tunables.trialMs);
   if (!crash) return [];
   const text = `${name} crashed during its first start on the new volume ${crash.volume} (${crash.text}), so that may be only partly filled: check its data and \`shoal logs --previous ${name}\`, because databases do not run their init scripts again`;
   return [{ kind: 'partly-filled', subject: { type: 'service', name }, level: 'warning', text }];

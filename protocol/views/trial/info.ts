@@ -3,22 +3,22 @@
 import type { ServiceInfo } from '../../base/contract/services.ts';
 import type { State } from '../../base/state.ts';
 import { isoText } from '../../base/time.ts';
-import { versionsOf } from '../../model/services/history.ts';
-import { isAtStop, type Service } from '../../model/services/read.ts';
-import { type Crashes, crashesOf } from './crashes.ts';
-import { failingPathOf, pathText } from './failing-path.ts';
+import { serviceVersions } from '../../model/services/history.ts';
+import { isStopped, type Service } from '../../model/services/read.ts';
+import { type RepeatedCrashes, repeatedCrashes } from './crashes.ts';
+import { failingPathOf, requestPathText } from './failing-path.ts';
 import { trialEndOf } from './period.ts';
 
 type TrialInfo = Pick<ServiceInfo, 'trialEndsAt' | 'releaseFault' | 'keepsCrashing'>;
 
 /** `version 7`, as `shoal history` numbers it */
 export const versionText = (state: State, { id }: Service): string =>
-  `version ${versionsOf(state, id).at(-1)?.number ?? 1}`;
+  `version ${serviceVersions(state, id).at(-1)?.number ?? 1}`;
 
 export function trialInfo(state: State, service: Service): TrialInfo {
-  if (isAtStop(service)) return {};
+  if (isStopped(service)) return {};
   const endsAt = trialEndOf(state, service);
-  const crashes = crashesOf(state, service);
+  const crashes = repeatedCrashes(state, service);
   const releaseFault = faultOf(state, service, crashes);
   const info: TrialInfo = {};
   if (endsAt !== undefined) info.trialEndsAt = isoText(Math.round(endsAt));
@@ -27,8 +27,8 @@ export function trialInfo(state: State, service: Service): TrialInfo {
   return info;
 }
 
-function faultOf(state: State, service: Service, crashes: Crashes | undefined): string | undefined {
+function faultOf(state: State, service: Service, crashes: RepeatedCrashes | undefined): string | undefined {
   if (crashes?.isOfRelease) return `${versionText(state, service)} keeps crashing: ${crashes.last.text}`;
   const path = failingPathOf(state, service);
-  return path && `${pathText(path)} has been failing since ${versionText(state, service)} was deployed`;
+  return path && `${requestPathText(path)} has been failing since ${versionText(state, service)} was deployed`;
 }

@@ -1,10 +1,10 @@
 /** The ten minutes after a deploy, in which failures are held against the release (rule C59). */
 
 import type { State } from '../../base/state.ts';
-import { type Millis, stampedAt } from '../../base/time.ts';
-import { pastTime } from '../../membership/verdict/past.ts';
-import { changedAt } from '../../model/services/auto-release.ts';
-import { isAtStop, isOneOff, type Service } from '../../model/services/read.ts';
+import { type Millis, hlcOfStamp } from '../../base/time.ts';
+import { clampToPast } from '../../membership/verdict/past.ts';
+import { serviceChangedAt } from '../../model/services/auto-release.ts';
+import { isStopped, isOneOff, type Service } from '../../model/services/read.ts';
 import type { RolloutBody } from '../../rows/records/rollout.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 
@@ -19,18 +19,18 @@ interface TrialPeriod {
 const FIRST_DEPLOY_SHARE = 0.1;
 
 /** Returns what the hosts have written about the present version's update. */
-export const notesOnRelease = (state: State, { id, generation }: Service): RolloutBody[] =>
+export const currentRolloutRows = (state: State, { id, generation }: Service): RolloutBody[] =>
   entriesOf(state.table, 'rollout', id)
     .map(({ body }) => body)
     .filter((body) => body.generation === generation);
 
 export function trialPeriodOf(state: State, service: Service): TrialPeriod | undefined {
-  if (service.back || service.schedule || isOneOff(service) || isAtStop(service)) return undefined;
+  if (service.back || service.schedule || isOneOff(service) || isStopped(service)) return undefined;
   const { trialMs } = state.config.tunables;
-  const deployedAt = pastTime(state, changedAt(state.table, service.id, stampedAt(service.generation)));
-  const ends = notesOnRelease(state, service)
+  const deployedAt = clampToPast(state, serviceChangedAt(state.table, service.id, hlcOfStamp(service.generation)));
+  const ends = currentRolloutRows(state, service)
     .flatMap(({ completedAt }) => completedAt ?? [])
-    .map((at) => pastTime(state, at));
+    .map((at) => clampToPast(state, at));
   const from = ends.length > 0 ? Math.min(...ends) : deployedAt + FIRST_DEPLOY_SHARE * trialMs;
   // A clock that was never set must not make the trial last for years.
   return from > state.wall + trialMs

@@ -1,8 +1,8 @@
 /** Commands of outside observers: API clients that have read something, DNS clients, and readers of disks. */
 
 import type { ServiceChange } from '../../../protocol/base/contract/spec.ts';
-import { explain } from '../../../protocol/network/dns/explain.ts';
-import { applyDelta, createZone, type Zone } from '../../../protocol/network/dns/zone.ts';
+import { explainDns } from '../../../protocol/network/dns/explain.ts';
+import { applyDelta, createMeshZone, type MeshZone } from '../../../protocol/network/dns/zone.ts';
 import { running } from '../../engine/engine.ts';
 import type { Host } from '../../machine/host.ts';
 import { alive, stateOf } from '../../mesh/mesh.ts';
@@ -50,7 +50,7 @@ export const clientCommands: Record<string, Handler> = {
       asked.map((host) => {
         const from = client === 'elsewhere' ? STRANGER : client ? hostAt(session, client).address : LOCAL;
         const name = word(args, 0, 'a name');
-        const { status, answers } = explain(zoneOf(host), name, args.options.get('type') ?? 'A', from);
+        const { status, answers } = explainDns(zoneOf(host), name, args.options.get('type') ?? 'A', from);
         const data = answers.map((answer) => answer.data).sort();
         return { name: host.name, lines: [`${status} ${data.join(', ')}`.trim()] };
       }),
@@ -79,8 +79,8 @@ export const clientCommands: Record<string, Handler> = {
 };
 
 /** The zone of the host's DNS worker. It is empty until the agent has sent something. */
-function zoneOf(host: Host): Zone {
-  const zone = createZone(stateOf(host).config.domain, host.id, ['127.0.0.0/8']);
+function zoneOf(host: Host): MeshZone {
+  const zone = createMeshZone(stateOf(host).config.domain, host.id, ['127.0.0.0/8']);
   const { services, hosts } = host.agent?.process.zone ?? { services: new Map(), hosts: [] };
   if (hosts.length > 0) applyDelta(zone, { serial: 1, services: [...services], hosts });
   return zone;

@@ -4,7 +4,7 @@
 
 import type { Effect } from '../../../protocol/base/effect.ts';
 import type { ProbeOutcome } from '../../../protocol/base/input.ts';
-import { publishSelf } from '../../../protocol/membership/verdict/self.ts';
+import { publishCertAndHost } from '../../../protocol/membership/verdict/self.ts';
 import {
   addCore,
   type Core,
@@ -46,7 +46,7 @@ export const coreCommands: Record<string, Handler> = {
   named: ({ cores }, args) => {
     const core = coreNamed(cores, word(args, 0, 'a core'));
     core.state.facts.name = word(args, 1, 'a name');
-    publishSelf(core.state);
+    publishCertAndHost(core.state);
     settleCore(cores, core);
   },
 

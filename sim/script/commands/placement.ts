@@ -2,14 +2,14 @@
 
 import type { ClaimEntry } from '../../../protocol/auction/claims/order.ts';
 import { compareClaims } from '../../../protocol/auction/claims/order.ts';
-import { claimStatus, isLost } from '../../../protocol/auction/claims/status.ts';
+import { claimStatus, isClaimLost } from '../../../protocol/auction/claims/status.ts';
 import { nominate } from '../../../protocol/auction/placement/nominate.ts';
 import { viewSlot } from '../../../protocol/auction/slots/slots.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { bidDelayMs } from '../../../protocol/gossip/bid-delay.ts';
 import { hostName, isDrained } from '../../../protocol/membership/verdict/view.ts';
 import { stewardOf } from '../../../protocol/reconcile/containers/rollout.ts';
-import { RUN } from '../../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE } from '../../../protocol/rows/records/claim.ts';
 import { entriesOf } from '../../../protocol/rows/records/table.ts';
 import { word } from '../parse.ts';
 import {
@@ -92,8 +92,8 @@ function claimsIn(session: Session, state: State, text: string): string[] {
   const service = serviceId(session, text.split('.')[0] ?? '');
   const lines = entries.map((entry) => {
     const { row, body } = entry;
-    const run = Object.entries(RUN).find(([, value]) => value === body.run)?.[0];
-    const standing = body.run === RUN.released ? '' : ` ${statusWord(state, entry)}`;
+    const run = Object.entries(CLAIM_PHASE).find(([, value]) => value === body.run)?.[0];
+    const standing = body.run === CLAIM_PHASE.released ? '' : ` ${statusWord(state, entry)}`;
     return `${hostName(state, row.origin)} ${generationName(session, service, row.group)} ${run} term ${body.term}${standing}`;
   });
   return lines.length > 0 ? lines : ['none'];
@@ -101,5 +101,5 @@ function claimsIn(session: Session, state: State, text: string): string[] {
 
 function statusWord(state: State, entry: ClaimEntry): string {
   if (claimStatus(state, entry).counts) return isDrained(state, entry.row.origin) ? 'leaving' : 'live';
-  return isLost(state, entry) ? 'masked' : 'blocked';
+  return isClaimLost(state, entry) ? 'masked' : 'blocked';
 }

@@ -2,8 +2,8 @@
 
 import { hlcFromWall } from '../../../protocol/base/time.ts';
 import { encode } from '../../../protocol/base/wire/codec.ts';
-import { NO_CONTAINER, RUN } from '../../../protocol/rows/records/claim.ts';
-import type { Bodies } from '../../../protocol/rows/records/index.ts';
+import { NO_CONTAINER, CLAIM_PHASE } from '../../../protocol/rows/records/claim.ts';
+import type { RecordBodies } from '../../../protocol/rows/records/index.ts';
 import { type Row, rowKey } from '../../../protocol/rows/records/row.ts';
 import { signRow } from '../../../protocol/rows/records/sign.ts';
 import { writeRow } from '../../../protocol/rows/records/write.ts';
@@ -104,8 +104,8 @@ export const rowCommands: Record<string, Handler> = {
 };
 
 type Draft =
-  | { kind: 'claim'; id: string; group: string; body: Bodies['claim'] }
-  | { kind: 'alert'; id: string; group: string; body: Bodies['alert'] };
+  | { kind: 'claim'; id: string; group: string; body: RecordBodies['claim'] }
+  | { kind: 'alert'; id: string; group: string; body: RecordBodies['alert'] };
 
 function draftOf(session: Session, author: Core, args: Args): Draft {
   const kind = word(args, 0, 'a kind');
@@ -124,11 +124,11 @@ const SAYS = ['alive', 'stalled', 'agent-down', 'unreachable'] as const;
 function claimDraft(session: Session, author: Core, args: Args, subject: string): Draft {
   const id = slotNamed(session, author.state, subject);
   const service = serviceId(session, subject.split('.')[0] ?? '');
-  const run = RUN[RUNS.find((name) => name === args.options.get('run')) ?? 'healthy'];
+  const run = CLAIM_PHASE[RUNS.find((name) => name === args.options.get('run')) ?? 'healthy'];
   const published = numberOption(args, 'port', 0);
-  const body: Bodies['claim'] = {
+  const body: RecordBodies['claim'] = {
     run,
-    ran: run >= RUN.started,
+    ran: run >= CLAIM_PHASE.started,
     finished: false,
     exitCode: undefined,
     ranOn: undefined,

@@ -1,7 +1,7 @@
 /** Commands that show services as each host reads them: fields, versions, generations. */
 
 import { portsOf, replicasOf } from '../../../protocol/model/services/read.ts';
-import { idsOf } from '../../../protocol/rows/records/table.ts';
+import { rowIds } from '../../../protocol/rows/records/table.ts';
 import { word } from '../parse.ts';
 import {
   agreed,
@@ -66,7 +66,7 @@ export const serviceCommands: Record<string, Handler> = {
   /** `tombstones`: services that are kept as removed */
   tombstones: (session, args) => {
     const told = viewsOn(session, args).map(({ name, state }) => {
-      const removed = idsOf(state.table, 'service').filter((id) => !state.services.has(id));
+      const removed = rowIds(state.table, 'service').filter((id) => !state.services.has(id));
       return {
         name,
         lines: [

@@ -1,7 +1,7 @@
 /** Commands that show what a simulated mesh presents to users: tasks, names, containers, messages. */
 
 import type { ZoneService } from '../../../protocol/network/dns/zone-view.ts';
-import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
+import { serviceTasks } from '../../../protocol/views/queries/tasks.ts';
 import { running } from '../../engine/engine.ts';
 import { alive } from '../../mesh/mesh.ts';
 import { RESTLESS } from '../../network/fabric.ts';
@@ -23,7 +23,7 @@ export const shownCommands: Record<string, Handler> = {
   tasks: (session, args) => {
     const told = viewsOn(session, args).map(({ name, state }) => {
       const services = [...state.services.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
-      const tasks = services.flatMap((service) => tasksOf(state, service));
+      const tasks = services.flatMap((service) => serviceTasks(state, service));
       const lines = tasks.map((task) => `${task.name} ${task.host ?? '-'} ${task.state} ${task.image}`);
       return { name, lines: lines.length > 0 ? lines : ['none'] };
     });

@@ -1,8 +1,8 @@
 /** Commands that show membership as each host sees it: states, observers, verdicts. */
 
 import type { State } from '../../../protocol/base/state.ts';
-import { observersIn } from '../../../protocol/membership/verdict/observers.ts';
-import { alertsAbout, judge, votersOn } from '../../../protocol/membership/verdict/verdict.ts';
+import { currentObservers } from '../../../protocol/membership/verdict/observers.ts';
+import { alertsAbout, judgeHost, votersOn } from '../../../protocol/membership/verdict/verdict.ts';
 import { hostName, hostState, knownHosts, peerOf } from '../../../protocol/membership/verdict/view.ts';
 import { word } from '../parse.ts';
 import { agreed, type Handler, hostNamed, viewsOn } from '../session.ts';
@@ -21,7 +21,7 @@ export const verdictCommands: Record<string, Handler> = {
       .filter(({ name }) => name !== subject)
       .map(({ name, state }) => {
         const host = hostNamed(state, subject);
-        return { name, lines: [`${judge(state, host, peerOf(state, host))} (${evidence(state, host)})`] };
+        return { name, lines: [`${judgeHost(state, host, peerOf(state, host))} (${evidence(state, host)})`] };
       });
     return agreed(told);
   },
@@ -29,7 +29,7 @@ export const verdictCommands: Record<string, Handler> = {
   /** `observers c`: the hosts that watch c */
   observers: (session, args) => {
     const told = viewsOn(session, args).map(({ name, state }) => {
-      const observers = observersIn(state, hostNamed(state, word(args, 0, 'a host')));
+      const observers = currentObservers(state, hostNamed(state, word(args, 0, 'a host')));
       return {
         name,
         lines: [

@@ -2,10 +2,10 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { eventFiles, readEvent } from '../../../agent/loop/events.ts';
+import { eventsFolder, readEvent } from '../../../agent/loop/events.ts';
 import { type Client, createClient } from '../../../cli/connection/client/client.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import { RUN } from '../../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE } from '../../../protocol/rows/records/claim.ts';
 import { on } from '../../cli/run.ts';
 import { REPO } from '../../hosts/agent.ts';
 import { must, ok } from '../../hosts/run.ts';
@@ -61,7 +61,7 @@ export async function showsStatus(host: Host): Promise<boolean> {
   return out !== '';
 }
 
-const eventsOf = (host: Host) => eventsIn(join(eventFiles(dataOf(host)), 'events.jsonl'));
+const eventsOf = (host: Host) => eventsIn(join(eventsFolder(dataOf(host)), 'events.jsonl'));
 
 export const countStalledVerdicts = (witness: Host): number =>
   eventsOf(witness).filter(({ kind }) => kind === 'host.stalled').length;
@@ -82,7 +82,7 @@ export function countWork(host: Host): { bids: number; starts: number } {
   // A host stores its own record before any other row.
   const self = rows[0]?.origin;
   return {
-    bids: rows.filter(({ origin, run }) => origin === self && run === RUN.bidding).length,
+    bids: rows.filter(({ origin, run }) => origin === self && run === CLAIM_PHASE.bidding).length,
     starts: lines.filter(({ kind, op }) => kind === 'engine-asked' && op === 'start').length,
   };
 }

@@ -1,6 +1,6 @@
 /** Places a list from one spot that knows everything at once: by best-fit, or by the score of the auction. */
-import { bareCandidate, itemOf } from '../../../protocol/auction/candidates/candidates.ts';
-import { packingOf, scoreOf } from '../../../protocol/auction/placement/score.ts';
+import { emptyCandidate, taskRequest } from '../../../protocol/auction/candidates/candidates.ts';
+import { binPackingOf, scoreOf } from '../../../protocol/auction/placement/score.ts';
 import { createMesh, deploy, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { createLedger, type Ledger } from './ledger.ts';
 import { happeningsOf, type Size, type Task } from './list.ts';
@@ -45,7 +45,7 @@ export function bestScore(hosts: readonly Size[], tasks: readonly Task[]): Ledge
   deploy(mesh, mesh.hosts[0]!, specOf('task', tasks[0]!));
   const state = stateOf(mesh.hosts[0]!);
   const service = [...state.services.values()][0]!;
-  const candidates = hosts.map((size) => ({ ...bareCandidate(state, state.self), ...reservationsOf(size) }));
+  const candidates = hosts.map((size) => ({ ...emptyCandidate(state, state.self), ...reservationsOf(size) }));
   return place(hosts, tasks, ({ used, counts }, task) => {
     for (const [at, candidate] of candidates.entries()) {
       const { memoryBytes, nanoCpus } = reservationsOf(used[at]!);
@@ -54,9 +54,9 @@ export function bestScore(hosts: readonly Size[], tasks: readonly Task[]): Ledge
       candidate.tasks = counts[at]!;
     }
     const item = {
-      ...itemOf(service, service.slots[0]!),
+      ...taskRequest(service, service.slots[0]!),
       ...reservationsOf(task),
-      packing: packingOf(candidates),
+      packing: binPackingOf(candidates),
     };
     return (host) => scoreOf(candidates[host]!, item);
   });

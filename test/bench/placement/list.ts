@@ -2,7 +2,7 @@
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { readTextFile, TextFileError } from '../../../cli/base/text/text-file.ts';
-import { createRandom, nextFraction, type Random } from '../../../protocol/base/random.ts';
+import { createRandom, randomFraction, type Random } from '../../../protocol/base/random.ts';
 import { InputError, readNumber, readTable } from './table.ts';
 
 export interface Size {
@@ -170,7 +170,7 @@ export function seededTasks(hosts: readonly Size[], seed: number): Task[] {
     add(used, task);
     if (more < TURNOVER || fullness(used, all) > FULL) more--;
     while (fullness(used, all) > FULL) {
-      const [leaving] = staying.splice(Math.floor(nextFraction(random) * staying.length), 1) as [Task];
+      const [leaving] = staying.splice(Math.floor(randomFraction(random) * staying.length), 1) as [Task];
       leaving.leaveS = atS;
       add(used, leaving, -1);
     }
@@ -181,4 +181,4 @@ export function seededTasks(hosts: readonly Size[], seed: number): Task[] {
 }
 
 const oneOf = (random: Random, values: number[]): number =>
-  values[Math.floor(nextFraction(random) * values.length)]!;
+  values[Math.floor(randomFraction(random) * values.length)]!;

@@ -3,8 +3,8 @@ import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import type { Command } from '../../../protocol/base/input.ts';
 import { slotOf } from '../../../protocol/base/slot.ts';
 import { isEverybodyHeard, liveHosts } from '../../../protocol/membership/verdict/view.ts';
-import { idOfName } from '../../../protocol/model/services/read.ts';
-import { RUN } from '../../../protocol/rows/records/claim.ts';
+import { serviceIdOf } from '../../../protocol/model/services/read.ts';
+import { CLAIM_PHASE } from '../../../protocol/rows/records/claim.ts';
 import { entriesOf } from '../../../protocol/rows/records/table.ts';
 import { createMesh, type Mesh, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
 import type { Figures } from '../figures.ts';
@@ -106,7 +106,7 @@ function remove(run: Run, tasks: readonly Task[]): void {
   const untilAll = (isKnown: boolean): void => {
     const isSo = (): boolean =>
       run.mesh.hosts.every((host) =>
-        services.every((name) => (idOfName(stateOf(host).table, name) !== undefined) === isKnown),
+        services.every((name) => (serviceIdOf(stateOf(host).table, name) !== undefined) === isKnown),
       );
     runUntilTrue(run.mesh, LIMIT_MS, isSo, () => `all hosts learn of ${services[0]}`);
   };
@@ -137,9 +137,9 @@ function wait({ mesh, ledger, open, names, figures }: Run, ms: number): void {
   const states = mesh.hosts.map(stateOf);
   for (const [task, since] of open) {
     const host = states.findIndex(({ table, self }) => {
-      const id = idOfName(table, names.get(task) ?? '');
+      const id = serviceIdOf(table, names.get(task) ?? '');
       const claims = id === undefined ? [] : entriesOf(table, 'claim', slotOf(id, 1));
-      return claims.some(({ row, body }) => row.origin === self && body.run >= RUN.started);
+      return claims.some(({ row, body }) => row.origin === self && body.run >= CLAIM_PHASE.started);
     });
     if (host < 0 || !ledger.fits(task, host)) continue;
     ledger.book(task, host);

@@ -1,16 +1,16 @@
 /** The network of one real core among stand-ins. Its neighbours send real heartbeats, confirm its rows and repair with it. */
-import { DEFAULTS } from '../../../protocol/base/config.ts';
+import { DEFAULT_TUNABLES } from '../../../protocol/base/config.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { Message } from '../../../protocol/base/message.ts';
-import { nextFraction } from '../../../protocol/base/random.ts';
+import { randomFraction } from '../../../protocol/base/random.ts';
 import type { Millis } from '../../../protocol/base/time.ts';
-import { answerBuckets, answerHeld, answerWant } from '../../../protocol/gossip/repair.ts';
+import { onBucketsMessage, onHeldMessage, onWantMessage } from '../../../protocol/gossip/repair.ts';
 import {
   createHeartbeat,
   type HeartbeatState,
   stepHeartbeat,
 } from '../../../protocol/membership/heartbeat/machine.ts';
-import { TICK_MS } from '../../../protocol/membership/heartbeat/timing.ts';
+import { HEARTBEAT_TICK_MS } from '../../../protocol/membership/heartbeat/timing.ts';
 import { isObserver } from '../../../protocol/membership/verdict/accuse.ts';
 import { mergeRow } from '../../../protocol/rows/records/merge.ts';
 import type { Row } from '../../../protocol/rows/records/row.ts';
@@ -113,9 +113,9 @@ function answer(light: Light, host: StandIn | undefined, message: Message): void
   if (message.type === 'ping')
     tell(light, host, [{ type: 'pong', token: message.token, incarnation: host.boots + 1 }]);
   else if (message.type === 'rows') for (const row of message.rows) mergeRow(shared.table, row);
-  else if (message.type === 'buckets') answerBuckets(shared, light.core.id, message.buckets);
-  else if (message.type === 'held') answerHeld(shared, light.core.id, message);
-  else if (message.type === 'want') answerWant(shared, light.core.id, message.prints);
+  else if (message.type === 'buckets') onBucketsMessage(shared, light.core.id, message.buckets);
+  else if (message.type === 'held') onHeldMessage(shared, light.core.id, message);
+  else if (message.type === 'want') onWantMessage(shared, light.core.id, message.prints);
   const answers = shared.out.effects.splice(0).flatMap((one) => (one.kind === 'send' ? [one.message] : []));
   tell(light, host, answers);
 }
@@ -146,7 +146,7 @@ function machineOf(light: Light, host: StandIn): HeartbeatState {
   const known = machines.get(host);
   if (known) return known;
   const identity = { mesh: MESH, self: host.id, epoch: 0, starts: host.boots };
-  const machine = createHeartbeat(identity, createMac(host.id), DEFAULTS);
+  const machine = createHeartbeat(identity, createMac(host.id), DEFAULT_TUNABLES);
   machines.set(host, machine);
   const feed = (): void => {
     const peer = { host: core.id, address: core.address, port: core.port, dh: new Uint8Array() };
@@ -162,10 +162,10 @@ function machineOf(light: Light, host: StandIn): HeartbeatState {
     if (machines.get(host) !== machine) return;
     feed();
     beat(light, host, { kind: 'tick', mainAgeMs: 0 });
-    after(world, TICK_MS, tick);
+    after(world, HEARTBEAT_TICK_MS, tick);
   };
   feed();
-  after(world, TICK_MS * nextFraction(light.paths.random), tick);
+  after(world, HEARTBEAT_TICK_MS * randomFraction(light.paths.random), tick);
   return machine;
 }
 

@@ -4,18 +4,18 @@
  */
 
 import { nominate } from '../../../protocol/auction/placement/nominate.ts';
-import { DEFAULTS, defaultConfig } from '../../../protocol/base/config.ts';
+import { DEFAULT_TUNABLES, defaultConfig } from '../../../protocol/base/config.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
-import { nextFraction } from '../../../protocol/base/random.ts';
+import { randomFraction } from '../../../protocol/base/random.ts';
 import { type Slot, slotOf } from '../../../protocol/base/slot.ts';
 import { decode } from '../../../protocol/base/wire/codec.ts';
 import { createService } from '../../../protocol/control/change/spec-rows.ts';
-import { TICK_MS } from '../../../protocol/membership/heartbeat/timing.ts';
-import { observersIn } from '../../../protocol/membership/verdict/observers.ts';
+import { HEARTBEAT_TICK_MS } from '../../../protocol/membership/heartbeat/timing.ts';
+import { currentObservers } from '../../../protocol/membership/verdict/observers.ts';
 import { hostBody } from '../../../protocol/membership/verdict/view.ts';
 import { readService } from '../../../protocol/model/services/read.ts';
 import { beginCommand } from '../../../protocol/model/services/write.ts';
-import { KINDS } from '../../../protocol/rows/records/index.ts';
+import { RECORD_KINDS } from '../../../protocol/rows/records/index.ts';
 import type { Row } from '../../../protocol/rows/records/row.ts';
 import { createHost, startAgent } from '../../../sim/machine/host.ts';
 import { stateOf } from '../../../sim/mesh/mesh.ts';
@@ -76,19 +76,19 @@ function winnerOfFirstSlot({ shared, byId }: StandIns): StandIn {
 /** Each observer accuses a lost host after the shortest silence since its last heartbeat, and a connect that gets no answer. */
 function cutPower(light: Light, ids: readonly HostId[]): void {
   const { world, standIns, paths } = light;
-  const { heartbeatMs, silenceFloorMs, confirmMs } = DEFAULTS;
+  const { heartbeatMs, silenceFloorMs, confirmMs } = DEFAULT_TUNABLES;
   const lost = ids.map((id) => standIns.byId.get(id)!);
   for (const host of lost) {
     host.hasPower = false;
     light.machines.delete(host);
   }
   for (const { id, boots } of lost)
-    for (const by of observersIn(stateOf(light.core), id)) {
+    for (const by of currentObservers(stateOf(light.core), id)) {
       const observer = standIns.byId.get(by);
       if (!observer?.hasPower) continue;
-      const silentMs = silenceFloorMs + TICK_MS * nextFraction(paths.random) + confirmMs;
+      const silentMs = silenceFloorMs + HEARTBEAT_TICK_MS * randomFraction(paths.random) + confirmMs;
       const alert = { incarnation: boots + 1, says: 'unreachable', silentMs: Math.round(silentMs) } as const;
-      after(world, silentMs - heartbeatMs * nextFraction(paths.random), () =>
+      after(world, silentMs - heartbeatMs * randomFraction(paths.random), () =>
         flood(light, observer, [write(standIns, observer, ['alert', id, 'verdict'], alert)]),
       );
     }
@@ -120,7 +120,7 @@ function copyClaims(light: Light, followers: Map<Slot, Follower[]>, rows: readon
   const own = claims.map(({ id }) => id);
   if (own.length > 0) addFollowers(light, followers, own);
   const copies = claims.flatMap(({ id, group, body }) => {
-    const claim = KINDS.claim.parse(decode(body), '');
+    const claim = RECORD_KINDS.claim.parse(decode(body), '');
     return (followers.get(id) ?? []).map((follower) => ({ ...follower, group, claim }));
   });
   for (const [host, ofHost] of Map.groupBy(copies, (copy) => copy.host)) {

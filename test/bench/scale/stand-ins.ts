@@ -6,7 +6,7 @@ import type { State } from '../../../protocol/base/state.ts';
 import { encode } from '../../../protocol/base/wire/codec.ts';
 import { hostBody } from '../../../protocol/membership/verdict/view.ts';
 import type { HostBody } from '../../../protocol/rows/records/host.ts';
-import type { Bodies, Kind } from '../../../protocol/rows/records/index.ts';
+import type { RecordBodies, KindName } from '../../../protocol/rows/records/index.ts';
 import { mergeRow } from '../../../protocol/rows/records/merge.ts';
 import type { Row } from '../../../protocol/rows/records/row.ts';
 import { signRow } from '../../../protocol/rows/records/sign.ts';
@@ -60,18 +60,18 @@ export const recordOf = ({ name, address, boots }: StandIn, like: HostBody): Hos
   engineStart: `${name}-engine-${boots}`,
 });
 
-function sign<K extends Kind>(host: StandIn, kind: K, id: string, group: string, body: Bodies[K]): Row {
+function sign<K extends KindName>(host: StandIn, kind: K, id: string, group: string, body: RecordBodies[K]): Row {
   host.seq += 1;
   const unsigned = { kind, id, group, origin: host.id, hlc: 0, epoch: 1, seq: host.seq, body: encode(body) };
   return signRow(createCrypto(host.name), MESH, unsigned);
 }
 
 /** Writes a row of this host into the shared state. */
-export function write<K extends Kind>(
+export function write<K extends KindName>(
   { shared }: StandIns,
   host: StandIn,
   [kind, id, group]: [K, string, string],
-  body: Bodies[K],
+  body: RecordBodies[K],
 ): Row {
   const row = sign(host, kind, id, group, body);
   mergeRow(shared.table, row);

@@ -1,8 +1,8 @@
 /** The links of a mesh by its rings, and the time that a flood takes along them. */
-import { DEFAULTS } from '../../../protocol/base/config.ts';
+import { DEFAULT_TUNABLES } from '../../../protocol/base/config.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { Millis } from '../../../protocol/base/time.ts';
-import { createRings, observersOf } from '../../../protocol/membership/verdict/rings.ts';
+import { createRings, ringObservers } from '../../../protocol/membership/verdict/rings.ts';
 import { type Paths, sendReliably } from '../../../sim/network/paths.ts';
 import { after, createWorld, runUntil, START_MS } from '../../../sim/world/world.ts';
 
@@ -13,7 +13,7 @@ export function linkAll(hosts: readonly HostId[]): Topology {
   const rings = createRings(hosts);
   const links = new Map(hosts.map((host) => [host, new Set<HostId>()]));
   for (const host of hosts)
-    for (const observer of observersOf(rings, host, DEFAULTS.observers, () => true)) {
+    for (const observer of ringObservers(rings, host, DEFAULT_TUNABLES.observers, () => true)) {
       links.get(host)?.add(observer);
       links.get(observer)?.add(host);
     }

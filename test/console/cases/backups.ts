@@ -2,7 +2,7 @@
 
 import type { Page } from 'playwright-core';
 import { expect, it, onTestFinished } from 'vitest';
-import { restoreOffer } from '../../../protocol/base/words/restore.ts';
+import { createRestoreOffer } from '../../../protocol/base/words/restore.ts';
 import { type Bed, newTab, seriousFindings, visit } from '../harness.ts';
 
 const COMPOSE = `
@@ -19,7 +19,7 @@ volumes: { rows: {} }
 secrets: { pass: { content: hush } }
 x-shoal: { backup: { to: /mnt/backups, schedule: "0 0 29 2 *", password: pass, before_release: true } }
 `;
-const RESTORE = restoreOffer('guarded', { backupAt: 0, volumes: 'guarded_rows' });
+const RESTORE = createRestoreOffer('guarded', { backupAt: 0, volumes: 'guarded_rows' });
 const DEPLOY = {
   number: 2,
   at: '2026-03-01T03:00:00Z',

@@ -3,27 +3,27 @@ import { constants } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { scratchBytes, writeTick } from '../../../agent/features/history/file.ts';
-import { TICK_MS } from '../../../agent/features/history/point.ts';
+import { scratchBytes, writeUsageTick } from '../../../agent/features/history/file.ts';
+import { USAGE_TICK_MS } from '../../../agent/features/history/point.ts';
 import { summaryOf } from '../../../cli/base/words/history.ts';
 import { createClient } from '../../../cli/connection/client/client.ts';
-import type { Routes } from '../../../protocol/base/contract/api.ts';
+import type { ApiRoutes } from '../../../protocol/base/contract/api.ts';
 import type { Host } from '../../cli/hosts.ts';
 import { type Bed, seriousFindings } from '../harness.ts';
 
 const STACK = 'services: {app: {image: x, command: [sleep, "600"], deploy: {replicas: 0}}}';
-const TEN_DAYS_AGO = Math.floor(Date.now() / TICK_MS) - 10 * 5_760;
+const TEN_DAYS_AGO = Math.floor(Date.now() / USAGE_TICK_MS) - 10 * 5_760;
 
 async function writePast({ dir }: Host, series: string, cpuMille: number): Promise<void> {
   const file = await open(join(dir, 'data', 'usage.bin'), constants.O_RDWR | constants.O_CREAT);
   const sample = { figures: [cpuMille, 2 ** 20, null, null], restarts: 2 };
-  await writeTick(file, scratchBytes(), TEN_DAYS_AGO, new Map([[series, sample]])).finally(() =>
+  await writeUsageTick(file, scratchBytes(), TEN_DAYS_AGO, new Map([[series, sample]])).finally(() =>
     file.close(),
   );
 }
 
 export function cases(bed: () => Bed): void {
-  const ask = async (query: Routes['GET /history']['query']) =>
+  const ask = async (query: ApiRoutes['GET /history']['query']) =>
     (await createClient(bed().hosts[0]!.socket).call('GET /history', { query })).data;
 
   test("a service's charts add up its hosts, and say in words what they show", async () => {

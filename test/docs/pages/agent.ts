@@ -1,10 +1,10 @@
 /** The page of the agent's settings, from the table behind `shoal agent --help`. */
 
-import { DEFAULTS, FLAGS, variableOf } from '../../../agent/startup/settings.ts';
-import { RANGE_BITS } from '../../../protocol/base/addresses/range.ts';
+import { AGENT_DEFAULTS, AGENT_FLAGS, envVariableOf } from '../../../agent/startup/settings.ts';
+import { RANGE_PREFIX_LIMITS } from '../../../protocol/base/addresses/range.ts';
 import { type Blocks, code, fenced, sentence, table } from '../markdown.ts';
 
-type Flag = keyof typeof FLAGS;
+type Flag = keyof typeof AGENT_FLAGS;
 
 /** Defaults that the agent works out at its start. */
 const FOUND: Partial<Record<Flag, string>> = {
@@ -31,7 +31,7 @@ const DETAILS: Partial<Record<Flag, string>> = {
   domain: 'At least two labels.',
   network:
     '`host-gw` uses plain routes between hosts on one link. With `none`, names lead to published ports.',
-  'network-range': `A private IPv4 range of /${RANGE_BITS.min} to /${RANGE_BITS.max}.`,
+  'network-range': `A private IPv4 range of /${RANGE_PREFIX_LIMITS.min} to /${RANGE_PREFIX_LIMITS.max}.`,
   mtu: 'The overlay network takes 50 bytes of it. See [MTU](../guides/connect-services.md#change-the-mtu-or-address-range).',
 };
 
@@ -46,11 +46,11 @@ export const CONFIG_EXAMPLE = [
 ];
 
 function row(name: Flag): string[] {
-  const { help, value } = FLAGS[name];
-  const fixed: unknown = Reflect.get(DEFAULTS, name);
+  const { help, value } = AGENT_FLAGS[name];
+  const fixed: unknown = Reflect.get(AGENT_DEFAULTS, name);
   return [
     code(`--${name} ${value}`),
-    code(variableOf(name)),
+    code(envVariableOf(name)),
     fixed === undefined ? (FOUND[name] ?? '') : code(String(fixed)),
     `${sentence(help)} ${DETAILS[name] ?? ''}`.trim(),
   ];
@@ -63,7 +63,7 @@ export const agent = (): Blocks => [
   '## Flags and variables',
   table(
     ['flag', 'variable', 'default', 'meaning'],
-    (Object.keys(FLAGS) as Flag[]).filter((name) => name !== 'help').map(row),
+    (Object.keys(AGENT_FLAGS) as Flag[]).filter((name) => name !== 'help').map(row),
   ),
   'In a variable, commas separate the values of a repeatable flag: `SHOAL_LABEL=zone=fra1,disk=ssd`. ' +
     'Values of a flag replace those of the variable, the file and the default; they are not added.',

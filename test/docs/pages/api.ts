@@ -4,9 +4,9 @@ import type { ErrorCode } from '../../../protocol/base/contract/errors.ts';
 import {
   CALLER_HEADER,
   MAX_CALLER_CHARACTERS,
-  RIGHT_HEADER,
+  LOWER_RIGHT_HEADER,
 } from '../../../protocol/base/contract/rights.ts';
-import { ROUTE_TABLE, type RouteKind } from '../../../protocol/base/contract/routes.ts';
+import { API_ROUTES, type ApiRouteKind } from '../../../protocol/base/contract/routes.ts';
 import { httpStatus } from '../../../protocol/base/failures/errors.ts';
 import { EXEC_FRAME, EXEC_PROTOCOL } from '../../../protocol/base/formats/exec-frames.ts';
 import { declarationOf, type Route, routeGroups, routesOf, typesIn } from '../contract.ts';
@@ -55,7 +55,7 @@ function typeText(type: string): string {
   return `${code(type)}${names.length > 0 ? `, with ${names.map((name) => linkTo(name)).join(', ')}` : ''}`;
 }
 
-function answerText(kind: RouteKind, { parts: { out = '' } }: Route): string {
+function answerText(kind: ApiRouteKind, { parts: { out = '' } }: Route): string {
   if (kind === 'upgrade') return `Answer: an ${linkTo('Upgraded connections', 'upgraded connection')}`;
   return `${kind === 'json' ? '`data`' : 'Each line'}: ${typeText(out)}`;
 }
@@ -64,7 +64,7 @@ function routeBlocks(route: Route): Blocks {
   const { name, about, parts } = route;
   if (about === '')
     throw new Error(`${name}: write a comment above it in protocol/base/contract/ that says what it does`);
-  const { needs, kind } = ROUTE_TABLE[name as keyof typeof ROUTE_TABLE];
+  const { needs, kind } = API_ROUTES[name as keyof typeof API_ROUTES];
   const lines = [
     `Needs: ${linkTo('Rights', code(needs))}`,
     ...(parts['query'] ? [`Query: ${typeText(parts['query'])}`] : []),
@@ -117,7 +117,7 @@ const rights = (): Blocks => [
     ['header', 'effect'],
     [
       [
-        code(`${RIGHT_HEADER}: read`),
+        code(`${LOWER_RIGHT_HEADER}: read`),
         'Lowers the right of this request. A route that needs more answers 403.',
       ],
       [

@@ -2,9 +2,9 @@
 
 import { Command, Help } from 'commander';
 import { DEFAULTS, type Default } from '../../../cli/actions/defaults.ts';
-import { GUESSES, OTHER_WORDS, SYNONYMS } from '../../../cli/commands/arguments/other-words.ts';
-import { type CommandEntry, type CommandModule, taughtIn } from '../../../cli/commands/command.ts';
-import { COMMANDS, TAUGHT } from '../../../cli/commands/index.ts';
+import { COMMAND_ALIASES, COMMAND_HINTS, SYNONYMS } from '../../../cli/commands/arguments/other-words.ts';
+import { type CommandEntry, type CommandModule, aliasTarget } from '../../../cli/commands/command.ts';
+import { COMMANDS, LISTED_COMMANDS } from '../../../cli/commands/index.ts';
 import { addGlobals } from '../../../cli/main.ts';
 import { type Blocks, code, fenced, linkTo, plain, sentence, table } from '../markdown.ts';
 
@@ -18,7 +18,7 @@ const optionRows = ({ options }: Command): string[][] =>
       plain(`${help.optionDescription(option)}${option.mandatory ? ' (required)' : ''}`),
     ]);
 
-const isSpelling = (command: Command): boolean => taughtIn(command.description()) !== undefined;
+const isSpelling = (command: Command): boolean => aliasTarget(command.description()) !== undefined;
 
 /** Leaves out the characters that zsh would act on in a pasted comment. `../comments.test.ts` explains why. */
 function commentOf(purpose: string): string {
@@ -68,9 +68,9 @@ type Spelling = [other: string, taught: string];
 
 /** Lists the other spellings among a command, its flags and its subcommands. */
 function spellingsOf(command: Command, words: string): Spelling[] {
-  const taught = taughtIn(command.description());
+  const taught = aliasTarget(command.description());
   const ofFlags = command.options.flatMap(({ short, long, description }): Spelling[] => {
-    const meant = taughtIn(description);
+    const meant = aliasTarget(description);
     return meant === undefined
       ? []
       : [short, long].filter(Boolean).map((flag) => [`${words} ${flag}`, meant]);
@@ -84,7 +84,7 @@ async function allSpellings(): Promise<Spelling[]> {
   const commands = await Promise.all(entries.map(([name, entry]) => defined(name, entry)));
   return [
     ...commands.flatMap((command) => spellingsOf(command, `shoal ${command.name()}`)),
-    ...Object.entries(GUESSES).map(([word, meant]): Spelling => [`shoal ${word}`, `shoal ${meant}`]),
+    ...Object.entries(COMMAND_ALIASES).map(([word, meant]): Spelling => [`shoal ${word}`, `shoal ${meant}`]),
     ...SYNONYMS.flatMap(([taught, ...others]) =>
       others.map((other): Spelling => [`shoal COMMAND ${other}`, `shoal COMMAND ${taught}`]),
     ),
@@ -116,14 +116,14 @@ export async function cli(): Promise<Blocks> {
   const program = new Command();
   addGlobals(program, {});
   const described = Object.entries<CommandEntry>(COMMANDS).filter(
-    ([, { summary }]) => summary !== '' && taughtIn(summary) === undefined,
+    ([, { summary }]) => summary !== '' && aliasTarget(summary) === undefined,
   );
   return [
     '# Commands',
     '`shoal` talks to the agent of one host, and any host of the mesh will do. `shoal COMMAND --help` prints what this page says, and `shoal help --all` lists every command.',
     table(
       ['command', 'purpose'],
-      TAUGHT.map(([name, { summary }]) => [linkTo(`shoal ${name}`, code(name)), plain(summary)]),
+      LISTED_COMMANDS.map(([name, { summary }]) => [linkTo(`shoal ${name}`, code(name)), plain(summary)]),
     ),
     '## Global options',
     'These options may stand before or after the command. `NO_COLOR=1` switches colours off. [Scripts and `--json`](json.md) has the documents and the exit codes.',
@@ -138,6 +138,6 @@ export async function cli(): Promise<Blocks> {
     spellingTable(['other spelling', 'the same as'], await allSpellings()),
     '## Commands of other tools',
     "These words don't run anything, but shoal answers with the command to use:",
-    spellingTable(['if you look for', 'use'], Object.entries(OTHER_WORDS)),
+    spellingTable(['if you look for', 'use'], Object.entries(COMMAND_HINTS)),
   ];
 }

@@ -17,7 +17,7 @@ import type { Key, Keys } from '../../../cli/compose/keys/key.ts';
 import { LOGGING_KEYS } from '../../../cli/compose/keys/logging.ts';
 import {
   LONG_MOUNT_KEYS,
-  MEMORY_KEYS,
+  TMPFS_KEYS,
   MOUNTED_FOLDER_KEYS,
   MOUNTED_VOLUME_KEYS,
 } from '../../../cli/compose/keys/mounts.ts';
@@ -57,7 +57,7 @@ export const SECTIONS: Record<string, Record<string, Keys<never>>> = {
   'Services: mounts': {
     'volumes[].': LONG_MOUNT_KEYS,
     'volumes[].bind.': MOUNTED_FOLDER_KEYS,
-    'volumes[].tmpfs.': MEMORY_KEYS,
+    'volumes[].tmpfs.': TMPFS_KEYS,
     'volumes[].volume.': MOUNTED_VOLUME_KEYS,
   },
   'Services: configs and secrets': { '': FILE_USE_KEYS },

@@ -1,8 +1,8 @@
 /** The page of metrics, from the registry that `/metrics` prints. */
-import { registry } from '../../../agent/serve/http/metrics.ts';
+import { metricsRegistry } from '../../../agent/serve/http/metrics.ts';
 import { type Blocks, code, fenced, sentence, table } from '../markdown.ts';
 
-function row(metric: ReturnType<typeof registry.getMetricsAsArray>[number]): string[] {
+function row(metric: ReturnType<typeof metricsRegistry.getMetricsAsArray>[number]): string[] {
   const labels: string[] = Reflect.get(metric, 'labelNames');
   return [code(metric.name), String(metric.type), labels.map(code).join(', '), sentence(metric.help)];
 }
@@ -12,7 +12,7 @@ export const metrics = (): Blocks => [
   'Each agent serves Prometheus metrics at `/metrics`, on the address of [`--http`](agent.md#flags-and-variables). ' +
     'Values are read at each scrape. [Monitoring](../guides/monitoring.md#use-prometheus-and-grafana) has the setup, alerts and a dashboard.',
   fenced('sh', 'curl -s http://127.0.0.1:7080/metrics | grep ^shoal_'),
-  table(['metric', 'type', 'labels', 'meaning'], registry.getMetricsAsArray().map(row)),
+  table(['metric', 'type', 'labels', 'meaning'], metricsRegistry.getMetricsAsArray().map(row)),
   'The agent also reports its own process, by the usual `process_*` and `nodejs_*` metrics of the Prometheus client for Node.js.',
   '## Queries over several agents',
   'Every agent reports all hosts, services and certificates of the mesh, so take the highest value of those. ' +

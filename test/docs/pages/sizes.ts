@@ -1,31 +1,31 @@
 /** The first table of the page of limits, from the constants in the code. */
-import { COMMAND_MS } from '../../../agent/data/backups/volumes.ts';
+import { BACKUP_HOOK_TIMEOUT_MS } from '../../../agent/data/backups/volumes.ts';
 import { DEFAULT_GRACE_MS } from '../../../agent/drivers/engine/contract.ts';
-import { MAX_HELD_PORTS } from '../../../agent/drivers/network/held-ports.ts';
+import { MAX_RESERVED_PORTS } from '../../../agent/drivers/network/port-reservations.ts';
 import { MAX_SERIES } from '../../../agent/features/history/layout.ts';
-import { MAX_GIB } from '../../../agent/features/images/uploads/spool.ts';
+import { MAX_UPLOAD_GIB } from '../../../agent/features/images/uploads/spool.ts';
 import { MAX_FILES } from '../../../cli/compose/read/folder.ts';
 import { MAX_FILE_BYTES } from '../../../cli/compose/read/limits.ts';
-import { MAX_PAUSE_MS } from '../../../protocol/base/contract/notify.ts';
-import { MAX_FORWARDED } from '../../../protocol/base/contract/sessions.ts';
-import { MAX_BYTES, MAX_STACK_BYTES } from '../../../protocol/base/formats/files.ts';
+import { MAX_ALERT_PAUSE_MS } from '../../../protocol/base/contract/notify.ts';
+import { MAX_FORWARDED_CONNECTIONS } from '../../../protocol/base/contract/sessions.ts';
+import { MAX_BYTES_BY_FILE_KIND, MAX_STACK_FILE_BYTES } from '../../../protocol/base/formats/files.ts';
 import { MAX_PORTS } from '../../../protocol/base/formats/ports.ts';
-import { MAX_ROUTES_LENGTH } from '../../../protocol/base/formats/route.ts';
+import { MAX_ROUTES_LABEL_LENGTH } from '../../../protocol/base/formats/route.ts';
 import { MAX_REPLICAS } from '../../../protocol/base/formats/spec.ts';
-import { MAX_KEYS } from '../../../protocol/base/formats/ssh-keys.ts';
-import { MAX_COPIES } from '../../../protocol/base/formats/standby.ts';
-import { MAX_MESH_BYTES } from '../../../protocol/control/commands/objects/new-files.ts';
-import { REBOOT_MS } from '../../../protocol/membership/verdict/shutdown.ts';
-import { access, domainRule } from '../../../protocol/model/objects/types/access.ts';
-import { dnsZone } from '../../../protocol/model/objects/types/dns-zone.ts';
-import { MAX_TRUSTED } from '../../../protocol/model/objects/types/domain-settings.ts';
-import { network } from '../../../protocol/model/objects/types/network.ts';
-import { target } from '../../../protocol/model/objects/types/target.ts';
-import { MAX_GRANTS, user } from '../../../protocol/model/objects/types/user.ts';
-import { STEADY_MS } from '../../../protocol/network/domains/zones/hosts.ts';
-import { MAX_NAMES } from '../../../protocol/network/domains/zones/zone.ts';
-import { KEPT_CONTAINERS } from '../../../protocol/reconcile/containers/kept.ts';
-import { MAX_LEAVING_MS } from '../../../protocol/reconcile/containers/shutdown.ts';
+import { MAX_SSH_KEYS } from '../../../protocol/base/formats/ssh-keys.ts';
+import { MAX_STANDBY_COPIES } from '../../../protocol/base/formats/standby.ts';
+import { MAX_MESH_FILE_BYTES } from '../../../protocol/control/commands/objects/new-files.ts';
+import { REBOOT_ALLOWANCE_MS } from '../../../protocol/membership/verdict/shutdown.ts';
+import { accessRuleType, domainRuleType } from '../../../protocol/model/objects/types/access.ts';
+import { dnsZoneType } from '../../../protocol/model/objects/types/dns-zone.ts';
+import { MAX_TRUSTED_PROXIES } from '../../../protocol/model/objects/types/domain-settings.ts';
+import { networkType } from '../../../protocol/model/objects/types/network.ts';
+import { alertTargetType } from '../../../protocol/model/objects/types/target.ts';
+import { MAX_USER_SCOPES, meshUserType } from '../../../protocol/model/objects/types/user.ts';
+import { DNS_ADD_AFTER_MS } from '../../../protocol/network/domains/zones/hosts.ts';
+import { MAX_ZONE_NAMES } from '../../../protocol/network/domains/zones/zone.ts';
+import { MAX_RETAINED_PER_SLOT } from '../../../protocol/reconcile/containers/kept.ts';
+import { MAX_SHUTDOWN_DRAIN_MS } from '../../../protocol/reconcile/containers/shutdown.ts';
 import { table } from '../markdown.ts';
 
 export const LIMITS = 'docs/reference/limits.md';
@@ -46,35 +46,35 @@ const time = (ms: number): string =>
 const ROWS = [
   ['Replicas of a service', count(MAX_REPLICAS)],
   ['Size of a Compose file or env file', size(MAX_FILE_BYTES)],
-  ['Size of a secret', size(MAX_BYTES.secret)],
-  ['Size of a config', size(MAX_BYTES.config)],
-  ['All secrets and configs of a stack', size(MAX_STACK_BYTES)],
-  ['All secrets, configs and logins of the mesh', size(MAX_MESH_BYTES)],
+  ['Size of a secret', size(MAX_BYTES_BY_FILE_KIND.secret)],
+  ['Size of a config', size(MAX_BYTES_BY_FILE_KIND.config)],
+  ['All secrets and configs of a stack', size(MAX_STACK_FILE_BYTES)],
+  ['All secrets, configs and logins of the mesh', size(MAX_MESH_FILE_BYTES)],
   ['Files and folders in a read-only project mount that a deploy copies', count(MAX_FILES)],
-  ['Size of an image that a deployer sends', size(MAX_GIB * 1024 ** 3)],
-  ['Characters in all domains of a service', count(MAX_ROUTES_LENGTH)],
-  ['Connections of `shoal forward` through one host', count(MAX_FORWARDED)],
-  ['Access rules', count(access.most)],
-  ['Domains with an attached access rule', count(domainRule.most)],
-  ['Address ranges of trusted proxies', count(MAX_TRUSTED)],
-  ['DNS zones', count(dnsZone.most)],
-  ['Names that shoal manages in one DNS zone', count(MAX_NAMES)],
-  ['Networks that you create with `docker`', count(network.most)],
+  ['Size of an image that a deployer sends', size(MAX_UPLOAD_GIB * 1024 ** 3)],
+  ['Characters in all domains of a service', count(MAX_ROUTES_LABEL_LENGTH)],
+  ['Connections of `shoal forward` through one host', count(MAX_FORWARDED_CONNECTIONS)],
+  ['Access rules', count(accessRuleType.most)],
+  ['Domains with an attached access rule', count(domainRuleType.most)],
+  ['Address ranges of trusted proxies', count(MAX_TRUSTED_PROXIES)],
+  ['DNS zones', count(dnsZoneType.most)],
+  ['Names that shoal manages in one DNS zone', count(MAX_ZONE_NAMES)],
+  ['Networks that you create with `docker`', count(networkType.most)],
   ['Published ports of a service, counting each in a range', count(MAX_PORTS)],
-  ['Ports that open on every host, in the whole mesh', count(MAX_HELD_PORTS)],
-  ['Standby copies of a volume', count(MAX_COPIES)],
-  ['Exited containers that a host keeps of each replica, with their logs', count(KEPT_CONTAINERS)],
+  ['Ports that open on every host, in the whole mesh', count(MAX_RESERVED_PORTS)],
+  ['Standby copies of a volume', count(MAX_STANDBY_COPIES)],
+  ['Exited containers that a host keeps of each replica, with their logs', count(MAX_RETAINED_PER_SLOT)],
   ['Services, domains and hosts whose past usage one host records', count(MAX_SERIES)],
-  ['Alert targets', count(target.most)],
-  ['Users', count(user.most)],
-  ['SSH keys of a user', count(MAX_KEYS)],
-  ['Stacks, domains or mounts of a user, each', count(MAX_GRANTS)],
+  ['Alert targets', count(alertTargetType.most)],
+  ['Users', count(meshUserType.most)],
+  ['SSH keys of a user', count(MAX_SSH_KEYS)],
+  ['Stacks, domains or mounts of a user, each', count(MAX_USER_SCOPES)],
   ['Time for a container to stop, unless you set `stop_grace_period`', time(DEFAULT_GRACE_MS)],
-  ['Time that a host must be alive before it enters public DNS', time(STEADY_MS)],
-  ['Time for tasks and visitors to leave a host that shuts down', time(MAX_LEAVING_MS)],
-  ['Time that a reboot may take before you get an alert', time(REBOOT_MS)],
-  ["Time for a backup's `before` or `after` command", time(COMMAND_MS)],
-  ['Longest pause or mute of alerts', time(MAX_PAUSE_MS)],
+  ['Time that a host must be alive before it enters public DNS', time(DNS_ADD_AFTER_MS)],
+  ['Time for tasks and visitors to leave a host that shuts down', time(MAX_SHUTDOWN_DRAIN_MS)],
+  ['Time that a reboot may take before you get an alert', time(REBOOT_ALLOWANCE_MS)],
+  ["Time for a backup's `before` or `after` command", time(BACKUP_HOOK_TIMEOUT_MS)],
+  ['Longest pause or mute of alerts', time(MAX_ALERT_PAUSE_MS)],
 ];
 
 export function sizesSection(): string {

@@ -8,9 +8,9 @@ import koffi from 'koffi';
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
 import { readIndex } from '../../../agent/data/mirror/blocks/index-file.ts';
 import { setXattr } from '../../../agent/data/mirror/blocks/linux.ts';
-import { scan } from '../../../agent/data/mirror/blocks/scan.ts';
-import { BLOCK, newKey, STRIPE } from '../../../agent/data/mirror/blocks/sums.ts';
-import { BLANK, type Change, type Entry, Tree } from '../../../agent/data/mirror/blocks/tree.ts';
+import { scanFolder } from '../../../agent/data/mirror/blocks/scan.ts';
+import { BLOCK_BYTES, newChecksumKey, STRIPE_BYTES } from '../../../agent/data/mirror/blocks/sums.ts';
+import { BLANK_ENTRY, type IndexChange, type IndexEntry, MirrorIndex } from '../../../agent/data/mirror/blocks/tree.ts';
 import { bytesBy, described, diceOf, keepingTime } from './folders.ts';
 import { age, Pair, play } from './pair.ts';
 
@@ -70,18 +70,18 @@ it.skipIf(process.getuid?.() !== 0)('keeps all that tar keeps', async () => {
 
 describe('a change that size and mtime do not show (rule M1)', () => {
   it('is found if the program puts mtime back, and costs one block', async () => {
-    const { pair, file } = await copied(3 * STRIPE);
+    const { pair, file } = await copied(3 * STRIPE_BYTES);
     keepingTime(Buffer.from(file), () => fs.writeFileSync(file, 'new', { flag: 'r+' }));
-    expect(await pair.copyAnew()).toBeLessThan(BLOCK + 2_000);
+    expect(await pair.copyAnew()).toBeLessThan(BLOCK_BYTES + 2_000);
     expect(described(pair.copy)).toEqual(described(pair.source));
     await pair.close();
   });
 
   it('is found if it goes through a memory map to a page that is dirty already', async () => {
     const libc = koffi.load(null);
-    const { pair, file } = await copied(BLOCK);
+    const { pair, file } = await copied(BLOCK_BYTES);
     const fd = fs.openSync(file, 'r+');
-    const map = libc.func('uintptr_t mmap(uintptr_t, size_t, int, int, int, long)')(0, BLOCK, 3, 1, fd, 0);
+    const map = libc.func('uintptr_t mmap(uintptr_t, size_t, int, int, int, long)')(0, BLOCK_BYTES, 3, 1, fd, 0);
     const fill = libc.func('uintptr_t memset(uintptr_t, int, size_t)');
     fill(map, 1, 10);
     await age();
@@ -93,7 +93,7 @@ describe('a change that size and mtime do not show (rule M1)', () => {
     await sender.end(1);
     await pair.catchUp();
     expect(fs.readFileSync(join(pair.copy, 'rows'))[0]).toBe(2);
-    libc.func('int munmap(uintptr_t, size_t)')(map, BLOCK);
+    libc.func('int munmap(uintptr_t, size_t)')(map, BLOCK_BYTES);
     fs.closeSync(fd);
     await pair.close();
   });
@@ -109,7 +109,7 @@ it('passes over unchanged files, and still finds each change beside them', async
   await sender.end(1);
   await pair.catchUp();
   const index = readIndex(pair.home, pair.numbers.at(-1)!);
-  expect([...scan(pair.source, () => undefined, undefined, index).keys()]).toEqual(['', '/a']);
+  expect([...scanFolder(pair.source, () => undefined, undefined, index).keys()]).toEqual(['', '/a']);
   for (const change of [
     'true',
     `echo 2 >a/edited; rm a/removed; ln a/linked second; rm ${file}; mkdir ${file}`,
@@ -126,11 +126,11 @@ it('passes over unchanged files, and still finds each change beside them', async
 
 it('sends no block again after a first copy broke off', async () => {
   const pair = new Pair(dir, false);
-  fs.writeFileSync(join(pair.source, 'rows'), bytesBy(dice, 8 * STRIPE));
-  pair.cutAfter = 6.5 * STRIPE;
+  fs.writeFileSync(join(pair.source, 'rows'), bytesBy(dice, 8 * STRIPE_BYTES));
+  pair.cutAfter = 6.5 * STRIPE_BYTES;
   await expect(pair.copyAnew()).rejects.toThrow();
   pair.cutAfter = Number.POSITIVE_INFINITY;
-  expect(await pair.copyAnew()).toBeLessThan(3.1 * STRIPE);
+  expect(await pair.copyAnew()).toBeLessThan(3.1 * STRIPE_BYTES);
   expect(described(pair.copy)).toEqual(described(pair.source));
   await pair.close();
 });
@@ -161,13 +161,13 @@ it('refuses an empty folder in the place of the source, but copies a source that
   await pair.close();
 });
 
-const put = (path: string, entry: Partial<Entry> = {}): Change => ({
+const put = (path: string, entry: Partial<IndexEntry> = {}): IndexChange => ({
   kind: 'put',
   path,
-  entry: { ...BLANK, ...entry },
+  entry: { ...BLANK_ENTRY, ...entry },
 });
 
-it.each<[string, Change]>([
+it.each<[string, IndexChange]>([
   ['a name that leads up', put('/..')],
   ['a path without a slash', put('x')],
   ['a character that would become a slash', put('/..\u012fx')],
@@ -177,7 +177,7 @@ it.each<[string, Change]>([
   ['data for a symbolic link', { kind: 'stripe', path: '/out', stripe: 0, sums: '' }],
   ['the removal of the top folder', { kind: 'remove', path: '' }],
 ])('refuses %s (rule M8)', (_, change) => {
-  const tree = new Tree(newKey());
+  const tree = new MirrorIndex(newChecksumKey());
   tree.apply(put('/out', { kind: 'symlink', target: dir }));
   expect(() => tree.apply(change)).toThrow('does not match the copy');
 });

@@ -3,16 +3,16 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { refuse } from '../../../agent/between/calls/opening.ts';
+import { refuseCall } from '../../../agent/between/calls/opening.ts';
 import {
   installMirror,
   listMirrors,
   removeMirror,
-  takeMirror,
-  wholeMirror,
+  moveMirrorTo,
+  acquireMirrorCopy,
 } from '../../../agent/data/mirror/copies.ts';
 import { NoMirror, openMirror, PauseTooLong } from '../../../agent/data/mirror/open.ts';
-import { serveMirror, UNABLE } from '../../../agent/data/mirror/serve.ts';
+import { serveMirror, CANNOT_MIRROR_MESSAGE } from '../../../agent/data/mirror/serve.ts';
 import { openEngine } from '../../../agent/drivers/engine/engine.ts';
 import { HOST, MESH } from '../beds.ts';
 import { H1, H2, hostAround } from './hosts.ts';
@@ -46,12 +46,12 @@ it('keeps standbys of one moment for their readers, and installs the newest (rul
     pauseLimitMs: 60_000,
   });
   await mirror.sync('running');
-  expect(await wholeMirror(h2, 'db', 'standby')).toBeNull();
+  expect(await acquireMirrorCopy(h2, 'db', 'standby')).toBeNull();
   const first = await mirror.sync('frozen');
-  const db = await wholeMirror(h2, 'db', 'standby');
+  const db = await acquireMirrorCopy(h2, 'db', 'standby');
   await write(volumes, 'second');
   const { takenAtMs } = await mirror.sync('frozen');
-  const uploads = await wholeMirror(h2, 'uploads', 'standby');
+  const uploads = await acquireMirrorCopy(h2, 'uploads', 'standby');
   expect([rowsIn(db?.folder), rowsIn(uploads?.folder), uploads?.takenAtMs]).toEqual([
     'first',
     'first',
@@ -92,15 +92,15 @@ it('copies a bind mount on its own host, and calls no copy whole that is being p
   const hasty = await openMirror(h1, { ...options, pauseLimitMs: 0 });
   await hasty.sync('stopped');
   await expect(hasty.sync('frozen')).rejects.toThrow(PauseTooLong);
-  expect(await wholeMirror(h1, folder, 'snapshot')).toBeNull();
+  expect(await acquireMirrorCopy(h1, folder, 'snapshot')).toBeNull();
 
   const mirror = await openMirror(h1, options);
   await mirror.sync('stopped');
-  const held = await wholeMirror(h1, folder, 'snapshot');
+  const held = await acquireMirrorCopy(h1, folder, 'snapshot');
   await write([folder], 'second');
   await expect(mirror.sync('stopped')).rejects.toThrow('is still being read');
   held?.release();
-  await takeMirror(h1, folder, 'snapshot', join(dir, 'taken'));
+  await moveMirrorTo(h1, folder, 'snapshot', join(dir, 'taken'));
   expect([rowsIn(join(dir, 'taken')), fs.existsSync(join(dir, '.bound.shoal-snapshot'))]).toEqual([
     'first',
     false,
@@ -116,7 +116,7 @@ it('neither creates nor copies a missing volume (rule M7)', async () => {
 
 it('tells a host that cannot copy by blocks from other failures', async () => {
   const caller = hostAround(engineOf('h1'), dir, H1, (_, stream) =>
-    refuse(stream, 'BAD_REQUEST', `h2 ${UNABLE}`),
+    refuseCall(stream, 'BAD_REQUEST', `h2 ${CANNOT_MIRROR_MESSAGE}`),
   );
   await write(['db'], 'rows');
   await expect(openMirror(caller, { volumes: ['db'], host: H2, purpose: 'move' })).rejects.toThrow(NoMirror);

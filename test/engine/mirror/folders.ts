@@ -9,7 +9,7 @@ import {
   setXattr,
   xattrNames,
 } from '../../../agent/data/mirror/blocks/linux.ts';
-import { BLOCK, STRIPE } from '../../../agent/data/mirror/blocks/sums.ts';
+import { BLOCK_BYTES, STRIPE_BYTES } from '../../../agent/data/mirror/blocks/sums.ts';
 
 /** Returns an integer below its argument. */
 export type Dice = (below: number) => number;
@@ -68,11 +68,11 @@ const IS_ROOT = process.getuid?.() === 0;
 
 /** Offsets and sizes lie near the borders of blocks and stripes. */
 const offsetBy = (dice: Dice): number =>
-  Math.max(0, dice(3) * STRIPE + dice(3) * BLOCK + [-1, 0, 1, 5_000][dice(4)]!);
+  Math.max(0, dice(3) * STRIPE_BYTES + dice(3) * BLOCK_BYTES + [-1, 0, 1, 5_000][dice(4)]!);
 
 function writeSome(dice: Dice, place: Buffer): void {
   const fd = fs.openSync(place, 'r+');
-  const length = [1, 8_192, BLOCK, BLOCK + 1, STRIPE + 7][dice(5)]!;
+  const length = [1, 8_192, BLOCK_BYTES, BLOCK_BYTES + 1, STRIPE_BYTES + 7][dice(5)]!;
   fs.writeSync(fd, dice(5) === 0 ? Buffer.alloc(length) : bytesBy(dice, length), 0, length, offsetBy(dice));
   fs.closeSync(fd);
 }

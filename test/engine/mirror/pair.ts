@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { Duplex, Transform } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, vi } from 'vitest';
-import { applyJournal, patchSteps } from '../../../agent/data/mirror/blocks/journal.ts';
-import { receive } from '../../../agent/data/mirror/blocks/receiver.ts';
-import { Sender } from '../../../agent/data/mirror/blocks/sender.ts';
-import { dataIn } from '../../../agent/data/mirror/home.ts';
+import { applyJournal, applyJournalInSteps } from '../../../agent/data/mirror/blocks/journal.ts';
+import { receiveSyncs } from '../../../agent/data/mirror/blocks/receiver.ts';
+import { MirrorSender } from '../../../agent/data/mirror/blocks/sender.ts';
+import { mirrorDataPath } from '../../../agent/data/mirror/paths.ts';
 import { change, described, diceOf } from './folders.ts';
 
 /** Lets the changes so far look old, so that their stamps count. The wait outlasts a tick of the kernel's clock. */
@@ -35,12 +35,12 @@ export class Pair {
   constructor(parent: string, hasJournal: boolean) {
     this.dir = realpathSync(mkdtempSync(join(parent, 'pair-')));
     [this.source, this.home] = [join(this.dir, 'source'), join(this.dir, 'home')];
-    this.copy = dataIn(this.home);
+    this.copy = mirrorDataPath(this.home);
     this.hasJournal = hasJournal;
     for (const folder of [this.source, this.copy]) mkdirSync(folder, { recursive: true });
   }
 
-  async open(bytesPerSecond?: number): Promise<Sender> {
+  async open(bytesPerSecond?: number): Promise<MirrorSender> {
     await this.close();
     // A socket is done with the bytes of a write, so the writers reuse their memory.
     const back = new Transform({ transform: (bytes: Buffer, _, done) => done(null, Buffer.from(bytes)) });
@@ -61,12 +61,12 @@ export class Pair {
       begin: async () => void (this.hasJournal || this.numbers.splice(0)),
       commit: async () => void this.numbers.push((this.numbers.at(-1) ?? 0) + 1),
     };
-    const received = receive(far, { targets, hasJournal: this.hasJournal, host: 'h2' }, catalog);
+    const received = receiveSyncs(far, { targets, hasJournal: this.hasJournal, host: 'h2' }, catalog);
     this.close = () => {
       cut();
       return received;
     };
-    const sender = new Sender(near, { folders: [this.source], bytesPerSecond }, () => undefined);
+    const sender = new MirrorSender(near, { folders: [this.source], bytesPerSecond }, () => undefined);
     await sender.open();
     return sender;
   }
@@ -102,7 +102,7 @@ export async function play(
     for (let left = dice(most + 1); left > 0; left -= 1) change(dice, pair.source, outside);
   };
   const counts = { cut: 0, whole: 0 };
-  let sender: Sender | undefined;
+  let sender: MirrorSender | undefined;
   let newest: string[] = [];
 
   async function sync(): Promise<void> {
@@ -138,7 +138,7 @@ export async function play(
     if (pair.numbers.length === 0 || dice(4) === 0) continue;
     for (let tries = pair.numbers.length > 1 ? dice(3) : 0; tries > 0; tries -= 1) {
       let steps = dice(20);
-      for (const _ of patchSteps(pair.home, pair.numbers[1]!)) if (steps-- === 0) break;
+      for (const _ of applyJournalInSteps(pair.home, pair.numbers[1]!)) if (steps-- === 0) break;
     }
     await pair.catchUp();
     expect(described(pair.copy), `seed ${seed}, round ${round}`).toEqual(newest);

@@ -1,15 +1,15 @@
 /** The notes of a handshake, with certificates and admissions, through the greeting and the judgement of invites. */
 import { rmSync } from 'node:fs';
 import type { CallStream } from '../../../agent/drivers/mesh/frame-stream.ts';
-import { greetAsDialer, greetAsListener, type Judge } from '../../../agent/drivers/mesh/greeting.ts';
-import type { Admitter } from '../../../agent/drivers/mesh/welcome.ts';
+import { handshakeAsDialer, handshakeAsListener, type CheckPeerChain } from '../../../agent/drivers/mesh/handshake.ts';
+import type { AdmissionPolicy } from '../../../agent/drivers/mesh/welcome.ts';
 import { openAdmitter } from '../../../agent/features/joining/let-in.ts';
 import type { Random } from '../../../protocol/base/random.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { encode } from '../../../protocol/base/wire/codec.ts';
 import { signAdmission } from '../../../protocol/control/invites/admission.ts';
 import {
-  type Certificate,
+  type MeshCertificate,
   decodeChain,
   encodeChain,
   signCertificate,
@@ -49,9 +49,9 @@ function make(random: Random): Uint8Array {
 
 /** Judges as `welcome.ts` does, but knows no key of a connection. `faults` gets exceptions, which the greeting would show as refusals. */
 const judgeBy =
-  (admitter: Admitter, { crypto, wall }: State, faults: unknown[]): Judge =>
+  (admitter: AdmissionPolicy, { crypto, wall }: State, faults: unknown[]): CheckPeerChain =>
   (encoded, admissions) => {
-    let chain: Certificate[];
+    let chain: MeshCertificate[];
     try {
       chain = decodeChain(encoded);
     } catch (error) {
@@ -89,7 +89,7 @@ export const surface: Surface = {
         // The peer repeats its note at each step of the handshake.
         const stream = { read: async () => input, write: async () => undefined } as unknown as CallStream;
         try {
-          await (input.length % 2 ? greetAsDialer : greetAsListener)(stream, greeting);
+          await (input.length % 2 ? handshakeAsDialer : handshakeAsListener)(stream, greeting);
           return true;
         } catch (error) {
           if (faults.length > 0) throw error;

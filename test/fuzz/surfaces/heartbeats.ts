@@ -1,5 +1,5 @@
 /** Heartbeats, most of them with a member's valid tag, through the heartbeat machine and the core's steps. */
-import { idPrefix, idShort, sealPacket, TAG_BYTES } from '../../../protocol/membership/heartbeat/packet.ts';
+import { hostIdPrefix, hostIdHash, sealPacket, TAG_BYTES } from '../../../protocol/membership/heartbeat/packet.ts';
 import { chance } from '../../../sim/faults/draws.ts';
 import { wall } from '../../../sim/machine/clocks.ts';
 import { createMac, hostIdOf } from '../../../sim/machine/crypto.ts';
@@ -24,11 +24,11 @@ export const surface: Surface = {
     const { id, mac } = pick(random, SENDERS);
     const valid = sealPacket(
       {
-        ...{ type: pick(random, ['beat', 'feeler', 'answer'] as const), sender: idPrefix(id) },
+        ...{ type: pick(random, ['beat', 'feeler', 'answer'] as const), sender: hostIdPrefix(id) },
         ...{ epoch: 0, starts: 1, counter: index + 1, incarnation: 1, digest: [1, 2] },
         ...{ mainAgeMs: 20, wall: WALL + index * STEP_MS, echo: index >> 5, echoDelayMs: 5, load: LOAD },
         relayed: SENDERS.filter(() => chance(random, 0.5)).map((one) => ({
-          short: idShort(one.id),
+          short: hostIdHash(one.id),
           load: LOAD,
           ageMs: 500,
         })),

@@ -1,11 +1,11 @@
 /** Invites as `shoal join` reads them. Most have a valid checksum, and half have valid signatures over changed certificates. */
 import type { Random } from '../../../protocol/base/random.ts';
 import {
-  type Certificate,
+  type MeshCertificate,
   type CertificateBody,
   signCertificate,
 } from '../../../protocol/rows/trust/certificate.ts';
-import { formatInvite, parseInvite } from '../../../protocol/rows/trust/invite.ts';
+import { formatInvite, decodeAndVerifyInvite } from '../../../protocol/rows/trust/invite.ts';
 import { chance } from '../../../sim/faults/draws.ts';
 import { createCrypto, hostIdOf } from '../../../sim/machine/crypto.ts';
 import { pick } from '../../../sim/run/event.ts';
@@ -27,7 +27,7 @@ const BODIES: CertificateBody[] = [
   { ...COMMON, kind: 'invite', subject: INVITE.publicKey, issuer: FOUNDER.publicKey, uses: 3 },
   { ...COMMON, kind: 'host', subject: FOUNDER.publicKey, issuer: ROOT.publicKey, dh: FOUNDER.publicKey },
 ];
-const certify = (body: CertificateBody, at: number): Certificate =>
+const certify = (body: CertificateBody, at: number): MeshCertificate =>
   signCertificate(body, [FOUNDER, ROOT][at]!.sign);
 
 const VALID = {
@@ -52,7 +52,7 @@ export const surface: Surface = {
   make: (random) => Buffer.from(textOf(random)),
   open: () => ({
     give(input) {
-      const parsed = parseInvite(Buffer.from(input).toString(), ROOT, WALL + 1);
+      const parsed = decodeAndVerifyInvite(Buffer.from(input).toString(), ROOT, WALL + 1);
       return parsed.ok || refused(parsed.why);
     },
   }),

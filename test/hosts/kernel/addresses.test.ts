@@ -1,13 +1,13 @@
 // The agent's rules in a real kernel: the addresses of a service lead to its tasks, on every path that packets take (rules L5, L7).
 import { existsSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { rulesOf } from '../../../agent/drivers/network/firewall.ts';
-import { shortcutOf } from '../../../agent/drivers/network/shortcut.ts';
-import { translationRulesOf } from '../../../agent/drivers/network/translations.ts';
-import { blockWith } from '../../../protocol/base/addresses/range.ts';
-import { CLONE_MAC } from '../../../protocol/network/overlay/address.ts';
+import { firewallRules } from '../../../agent/drivers/network/firewall.ts';
+import { fastPathRules } from '../../../agent/drivers/network/fast-path.ts';
+import { translationRules } from '../../../agent/drivers/network/translations.ts';
+import { ipBlockOf } from '../../../protocol/base/addresses/range.ts';
+import { CLONE_MAC_PREFIX } from '../../../protocol/network/overlay/address.ts';
 import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
-import type { Translation } from '../../../protocol/network/overlay/translations.ts';
+import type { VipTranslation } from '../../../protocol/network/overlay/translations.ts';
 import { available } from '../setup.ts';
 import {
   addContainer,
@@ -19,12 +19,12 @@ import {
   wireHost,
 } from './namespaces.ts';
 
-const A: Place = { block: blockWith('10.208.1.0')!, address: '192.0.2.1', mac: '02:00:00:00:00:01' };
-const B: Place = { block: blockWith('10.208.2.0')!, address: '192.0.2.2', mac: '02:00:00:00:00:02' };
+const A: Place = { block: ipBlockOf('10.208.1.0')!, address: '192.0.2.1', mac: '02:00:00:00:00:01' };
+const B: Place = { block: ipBlockOf('10.208.2.0')!, address: '192.0.2.2', mac: '02:00:00:00:00:02' };
 const [CLIENT, NEAR, FAR, OUTSIDER] = ['10.208.1.2', '10.208.1.3', '10.208.2.2', '10.208.1.4'];
 const [WHOLE, FIRST, SECOND, THIRD] = ['245.1.2.254', '245.1.2.1', '245.1.2.2', '245.1.2.3'];
-const BOTH: Translation = {
-  block: blockWith(WHOLE)!,
+const BOTH: VipTranslation = {
+  block: ipBlockOf(WHOLE)!,
   slots: [
     [1, NEAR],
     [2, FAR],
@@ -32,7 +32,7 @@ const BOTH: Translation = {
   to: [NEAR, FAR],
   isSharded: false,
 };
-const only = (task: string): Translation => ({ ...BOTH, slots: [], to: [task] });
+const only = (task: string): VipTranslation => ({ ...BOTH, slots: [], to: [task] });
 
 const BRIDGED = '/proc/sys/net/bridge/bridge-nf-call-iptables';
 
@@ -58,7 +58,7 @@ describe.skipIf(!available().ok).each(existsSync(BRIDGED) ? [0, 1] : [0])(
       host: Namespace,
       own: Place,
       other: Place,
-      translation: Translation,
+      translation: VipTranslation,
       over: Partial<NetworkPlan>,
     ) {
       const residents = [
@@ -68,7 +68,7 @@ describe.skipIf(!available().ok).each(existsSync(BRIDGED) ? [0, 1] : [0])(
           ...(address !== CLIENT && { isAddressed: true as const }),
         })),
         { address: OUTSIDER, circles: [1] },
-      ].filter(({ address }) => blockWith(address) === own.block);
+      ].filter(({ address }) => ipBlockOf(address) === own.block);
       const plan: NetworkPlan = {
         ...{ range: '10.208.0.0/12', leased: [A.block, B.block], block: own.block, mac: own.mac, residents },
         peers: [{ ...other, port: 7946, path: 'vxlan', mtu: 1_500 }],
@@ -79,10 +79,10 @@ describe.skipIf(!available().ok).each(existsSync(BRIDGED) ? [0, 1] : [0])(
       const wiring = { bridge: 'shoal0', mac: BRIDGE_MAC, mtu: 1_450, indexes: [], links };
       return host.sh(
         'nft -f -',
-        rulesOf(plan, [], BRIDGE_MAC) + shortcutOf(plan, wiring) + translationRulesOf([translation]),
+        firewallRules(plan, [], BRIDGE_MAC) + fastPathRules(plan, wiring) + translationRules([translation]),
       );
     }
-    const lead = (translation: Translation, over: Partial<NetworkPlan> = {}) =>
+    const lead = (translation: VipTranslation, over: Partial<NetworkPlan> = {}) =>
       load(a!, A, B, translation, over);
 
     it("a replica's address leads to its task, which sees the client's own address", async () => {
@@ -183,7 +183,7 @@ describe.skipIf(!available().ok).each(existsSync(BRIDGED) ? [0, 1] : [0])(
       const [address, gateway] = ['10.208.1.5', '10.208.1.1'];
       const clone = await addContainer(a!, address);
       onTestFinished(clone.end);
-      await clone.sh(`ip link set eth0 address ${CLONE_MAC}:05`);
+      await clone.sh(`ip link set eth0 address ${CLONE_MAC_PREFIX}:05`);
       await lead(BOTH);
       for (const host of [gateway, A.address, B.address]) {
         expect(await clone.ask({ address: host }), host).toBe('ECONNREFUSED');

@@ -1,9 +1,9 @@
 // The agent's rules in a real kernel: multicast and broadcast pass only between containers that share a network (rule L12).
 import { existsSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { rulesOf } from '../../../agent/drivers/network/firewall.ts';
-import { createRandom, nextBelow } from '../../../protocol/base/random.ts';
-import { drawCircles, type Placed } from '../../../protocol/network/overlay/circles.ts';
+import { firewallRules } from '../../../agent/drivers/network/firewall.ts';
+import { createRandom, randomBelow } from '../../../protocol/base/random.ts';
+import { buildMemberSets, type OverlayEndpoints } from '../../../protocol/network/overlay/member-sets.ts';
 import { planWith } from '../../unit/network/plan.ts';
 import { REPO } from '../agent.ts';
 import { available } from '../setup.ts';
@@ -39,24 +39,24 @@ describe.skipIf(!available().ok)('frames to a group', () => {
     'reach the known links on a shared network, with seed %i',
     async (seed) => {
       const random = createRandom(seed);
-      const placed = ADDRESSES.map((address): Placed => {
-        const networks = [nextBelow(random, 5), nextBelow(random, 5)].map(String);
+      const placed = ADDRESSES.map((address): OverlayEndpoints => {
+        const networks = [randomBelow(random, 5), randomBelow(random, 5)].map(String);
         return {
           networks,
           addresses: [address],
           targets: [],
           graceMs: 0,
-          ...(nextBelow(random, 2) === 0 && { isEnclosed: true }),
+          ...(randomBelow(random, 2) === 0 && { isEnclosed: true }),
         };
       });
-      const known = new Map(LINKS.filter(() => nextBelow(random, 5) > 0));
+      const known = new Map(LINKS.filter(() => randomBelow(random, 5) > 0));
       if (existsSync(BRIDGED)) await host.sh(`echo ${seed % 2} >${BRIDGED}`);
       await host.sh(
         'nft -f -',
-        rulesOf(
+        firewallRules(
           planWith(
             [],
-            drawCircles(placed, () => true),
+            buildMemberSets(placed, () => true),
           ),
           [],
           BRIDGE_MAC,

@@ -1,7 +1,7 @@
 // Hosts and containers as bare network namespaces, wired as the agent and Docker wire them. They start within a second, and end with their processes.
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
-import { addressIn, type Block } from '../../../protocol/base/addresses/range.ts';
+import { addressIn, type IpBlock } from '../../../protocol/base/addresses/range.ts';
 import { run } from '../run.ts';
 
 export interface Request {
@@ -53,7 +53,7 @@ export async function openNamespace(address: string): Promise<Namespace> {
 }
 
 export interface Place {
-  block: Block;
+  block: IpBlock;
   address: string;
   mac: string;
 }

@@ -1,19 +1,19 @@
 // The rules for ports in a real kernel: a packet that meets them while they are replaced costs no connection (rule E3).
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { portRulesOf } from '../../../agent/drivers/network/ports.ts';
-import { blockWith } from '../../../protocol/base/addresses/range.ts';
-import type { Entry } from '../../../protocol/network/overlay/entries.ts';
+import { publishedPortRules } from '../../../agent/drivers/network/ports.ts';
+import { ipBlockOf } from '../../../protocol/base/addresses/range.ts';
+import type { IngressPort } from '../../../protocol/network/overlay/ingress-ports.ts';
 import { available } from '../setup.ts';
 import { addContainer, type Namespace, openNamespace, type Place, wireHost } from './namespaces.ts';
 
-const HOST: Place = { block: blockWith('10.208.1.0')!, address: '192.0.2.1', mac: '02:00:00:00:00:01' };
-const PEER: Place = { block: blockWith('10.208.2.0')!, address: '192.0.2.2', mac: '02:00:00:00:00:02' };
+const HOST: Place = { block: ipBlockOf('10.208.1.0')!, address: '192.0.2.1', mac: '02:00:00:00:00:01' };
+const PEER: Place = { block: ipBlockOf('10.208.2.0')!, address: '192.0.2.2', mac: '02:00:00:00:00:02' };
 const TASK = '10.208.1.2';
 /** address of an outsider whose connection the peer has taken */
 const OUTSIDER = '198.51.100.7';
-const ENTRY: Entry = { protocol: 'tcp', port: 8080, target: 80, to: [TASK] };
+const ENTRY: IngressPort = { protocol: 'tcp', port: 8080, target: 80, to: [TASK] };
 
-const RULES = portRulesOf(
+const RULES = publishedPortRules(
   {
     ...{ range: '10.208.0.0/12', leased: [HOST.block, PEER.block], block: HOST.block, mac: HOST.mac },
     ...{ circles: [], residents: [], living: [TASK] },

@@ -1,13 +1,13 @@
 // The agent's rules in a real kernel: a UDP client that keeps its source port follows a published port's service (rule E3).
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { portRulesOf } from '../../../agent/drivers/network/ports.ts';
-import { blockWith } from '../../../protocol/base/addresses/range.ts';
-import type { Entry } from '../../../protocol/network/overlay/entries.ts';
+import { publishedPortRules } from '../../../agent/drivers/network/ports.ts';
+import { ipBlockOf } from '../../../protocol/base/addresses/range.ts';
+import type { IngressPort } from '../../../protocol/network/overlay/ingress-ports.ts';
 import { available } from '../setup.ts';
 import { addContainer, type Namespace, openNamespace, type Place, wireHost } from './namespaces.ts';
 
-const HOST: Place = { block: blockWith('10.208.1.0')!, address: '192.0.2.1', mac: '02:00:00:00:00:01' };
-const CLIENT: Place = { block: blockWith('10.208.2.0')!, address: '192.0.2.2', mac: '02:00:00:00:00:02' };
+const HOST: Place = { block: ipBlockOf('10.208.1.0')!, address: '192.0.2.1', mac: '02:00:00:00:00:01' };
+const CLIENT: Place = { block: ipBlockOf('10.208.2.0')!, address: '192.0.2.2', mac: '02:00:00:00:00:02' };
 const [OLD, NEW] = ['10.208.1.2', '10.208.1.3'];
 const FLOWS = new URL('../../../agent/drivers/network/stale-flows.ts', import.meta.url);
 const MASQUERADE = `table ip out {
@@ -27,10 +27,10 @@ describe.skipIf(!available().ok)('a steady UDP client of a published port', () =
     await host.sh('nft -f -', MASQUERADE);
   });
 
-  const entryOf = (port: number, to: string[]): Entry => ({ protocol: 'udp', port, target: 53, to });
+  const entryOf = (port: number, to: string[]): IngressPort => ({ protocol: 'udp', port, target: 53, to });
 
   /** Runs the agent's code in the host's namespace, with no program on its path. Returns the faults. */
-  async function follow(entries: Entry[], nodeFlags = ''): Promise<string[]> {
+  async function follow(entries: IngressPort[], nodeFlags = ''): Promise<string[]> {
     const script = `const flows = (await import('${FLOWS}')).openFlows(() => {});
       await flows.follow(${JSON.stringify(entries)}, ${JSON.stringify([OLD, NEW])});
       process.stdout.write(JSON.stringify(flows.faults()), () => process.exit());`;
@@ -38,7 +38,7 @@ describe.skipIf(!available().ok)('a steady UDP client of a published port', () =
       await host!.sh(`PATH=/none ${process.execPath} ${nodeFlags} --input-type=module`, script),
     );
   }
-  async function publish(...entries: Entry[]): Promise<void> {
+  async function publish(...entries: IngressPort[]): Promise<void> {
     const { block, mac } = HOST;
     const plan = {
       range: '10.208.0.0/12',
@@ -49,7 +49,7 @@ describe.skipIf(!available().ok)('a steady UDP client of a published port', () =
       circles: [],
       residents: [],
     };
-    await host!.sh('nft -f -', portRulesOf({ ...plan, living: [OLD, NEW] }, entries));
+    await host!.sh('nft -f -', publishedPortRules({ ...plan, living: [OLD, NEW] }, entries));
     expect(await follow(entries)).toEqual([]);
   }
   const ask = (port: number, keep = `${port}`, waitMs = 20_000) =>
@@ -66,7 +66,7 @@ describe.skipIf(!available().ok)('a steady UDP client of a published port', () =
   });
 
   it('stays with its task while that serves or is the last one, and then moves; TCP stays', async () => {
-    const tcp: Entry = { protocol: 'tcp', port: 5002, target: 80, to: [OLD] };
+    const tcp: IngressPort = { protocol: 'tcp', port: 5002, target: 80, to: [OLD] };
     const connection = { address: HOST.address, port: 5002, keep: 'tcp' };
     // Enough flows for several batches of a dump.
     const clients = Array.from({ length: 400 }, (_, at) => `client ${at}`);

@@ -3,7 +3,7 @@
 import { vi } from 'vitest';
 import { delay } from '../../../agent/base/waiting.ts';
 import type { Engine } from '../../../agent/drivers/engine/engine.ts';
-import { withChecks } from '../../../agent/features/checks/with-checks.ts';
+import { withHealthChecks } from '../../../agent/features/checks/with-checks.ts';
 import { parseRange } from '../../../protocol/base/addresses/range.ts';
 import type { Healthcheck } from '../../../protocol/base/contract/spec.ts';
 import type { EngineEvent, ObservedContainer } from '../../../protocol/base/engine.ts';
@@ -190,7 +190,7 @@ function equip(world: World, host: Host): void {
     const engine = fakeEngine(world, host, (report) => {
       next.report = (event) => report(withHealthchecks(host, event));
     });
-    checks = withChecks(engine, { read: (query) => query(stateOf(host)) });
+    checks = withHealthChecks(engine, { read: (query) => query(stateOf(host)) });
     checks.start(toCore);
   };
   Object.defineProperty(host.engine, 'driver', { get: () => driver, set });

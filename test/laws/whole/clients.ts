@@ -1,10 +1,10 @@
 /** What clients get from a simulated mesh. It follows the kernel's plan, the proxy's routes and DNS to the containers. */
 
-import { blockWith } from '../../../protocol/base/addresses/range.ts';
-import { readContent } from '../../../protocol/model/objects/files/content.ts';
-import { applyDelta, createZone, type Zone } from '../../../protocol/network/dns/zone.ts';
+import { ipBlockOf } from '../../../protocol/base/addresses/range.ts';
+import { readFileContent } from '../../../protocol/model/objects/files/content.ts';
+import { applyDelta, createMeshZone, type MeshZone } from '../../../protocol/network/dns/zone.ts';
 import { proxyPlan, type SiteRoute } from '../../../protocol/network/domains/proxy.ts';
-import type { Entry } from '../../../protocol/network/overlay/entries.ts';
+import type { IngressPort } from '../../../protocol/network/overlay/ingress-ports.ts';
 import { addressesOf } from '../../../sim/checks/ask.ts';
 import type { Container } from '../../../sim/engine/model.ts';
 import { writesIn } from '../../../sim/engine/writes.ts';
@@ -43,7 +43,7 @@ function targetAt(tasks: readonly Task[], address: string, port: number): Target
   return { task, port };
 }
 
-const targetsOf = (tasks: readonly Task[], rule: Pick<Entry, 'to' | 'target' | 'targets'>): Target[] =>
+const targetsOf = (tasks: readonly Task[], rule: Pick<IngressPort, 'to' | 'target' | 'targets'>): Target[] =>
   rule.to.map((address) => targetAt(tasks, address, rule.targets?.[address] ?? rule.target));
 
 function targetsOfRoute(host: Host, tasks: readonly Task[], { to }: SiteRoute): Target[] {
@@ -81,16 +81,16 @@ export const areConnected = (one: Task, other: Task): boolean =>
     ),
   );
 
-const zones = new WeakMap<Host, { parts: unknown[]; zone: Zone }>();
+const zones = new WeakMap<Host, { parts: unknown[]; zone: MeshZone }>();
 
 /** Returns the zone that the agent has given to its DNS server. It is built again only after a change. */
-function zoneOf(host: Host): Zone {
+function zoneOf(host: Host): MeshZone {
   const { services, hosts, flat } = host.agent!.process.zone;
   const parts = [...services.values(), hosts, flat];
   const known = zones.get(host);
   if (known?.parts.length === parts.length && known.parts.every((part, at) => part === parts[at]))
     return known.zone;
-  const zone = createZone(host.config.domain, host.id);
+  const zone = createMeshZone(host.config.domain, host.id);
   applyDelta(zone, { serial: 1, services: [...services], hosts, flat });
   zones.set(host, { parts, zone });
   return zone;
@@ -101,7 +101,7 @@ export function reaches(mesh: Mesh, task: Task, name: string, image: string): bo
   const translations = task.host.net.plan?.translations ?? [];
   const answer = addressesOf(zoneOf(task.host), name, task.seen.address!) ?? [];
   const ends = answer.flatMap(
-    (address) => translations.find(({ block }) => block === blockWith(address))?.to ?? [address],
+    (address) => translations.find(({ block }) => block === ipBlockOf(address))?.to ?? [address],
   );
   const servers = tasksAround(mesh, task.host).filter(({ plan }) => plan.image.startsWith(`${image}:`));
   const isServed = (end: string): boolean =>
@@ -116,6 +116,6 @@ export function dataOf({ host, plan }: Task): string {
 }
 
 export function passwordOf({ host, plan }: Task): string {
-  const contents = (plan.files ?? []).map(({ version }) => readContent(stateOf(host), version));
+  const contents = (plan.files ?? []).map(({ version }) => readFileContent(stateOf(host), version));
   return contents.map((content) => (content ? Buffer.from(content.bytes).toString() : 'unknown')).join();
 }

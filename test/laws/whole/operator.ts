@@ -1,18 +1,18 @@
 /** Gives commands to a simulated mesh and waits for them, as the command line does. */
 
 import { parseRange } from '../../../protocol/base/addresses/range.ts';
-import { DEFAULTS } from '../../../protocol/base/config.ts';
+import { DEFAULT_TUNABLES } from '../../../protocol/base/config.ts';
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import type { CommandResult } from '../../../protocol/base/effect.ts';
 import {
-  ENCRYPTED_LABEL,
+  ENCRYPTED_NETWORKS_LABEL,
   SHARED_FOLDERS_LABEL,
   SITE_LABEL,
   STACK_SITE_LABEL,
 } from '../../../protocol/base/formats/labels.ts';
 import type { Command } from '../../../protocol/base/input.ts';
-import { type Standing, wantedOf } from '../../../protocol/base/wait/standing.ts';
-import { createWait } from '../../../protocol/base/wait/waiting.ts';
+import { type ServiceProgress, pairResults } from '../../../protocol/base/wait/standing.ts';
+import { createDeployWait } from '../../../protocol/base/wait/waiting.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import {
   command,
@@ -42,16 +42,16 @@ export function meshFor(files: readonly StackFile[], hosts: number, seed: number
     seed,
     range: parseRange('10.208.0.0/12')!,
     image: imageModel,
-    tunables: { firstTaskMs: DEFAULTS.firstTaskMs, laterTaskMs: DEFAULTS.laterTaskMs },
+    tunables: { firstTaskMs: DEFAULT_TUNABLES.firstTaskMs, laterTaskMs: DEFAULT_TUNABLES.laterTaskMs },
     ...(hasLabel(STACK_SITE_LABEL) && { labels: () => ({ [SITE_LABEL]: SITE }) }),
     equip: ({ net, engine }) => {
       if (hasLabel(SHARED_FOLDERS_LABEL)) engine.volumes.set(FOLDER, 0);
-      if (hasLabel(ENCRYPTED_LABEL)) net.wireGuard = 'works';
+      if (hasLabel(ENCRYPTED_NETWORKS_LABEL)) net.wireGuard = 'works';
     },
   });
   runFor(mesh, 5_000);
   commandOk(mesh, mesh.hosts[0]!, STAFF);
-  if (hasLabel(ENCRYPTED_LABEL)) {
+  if (hasLabel(ENCRYPTED_NETWORKS_LABEL)) {
     commandOk(mesh, mesh.hosts[0]!, ENCRYPT);
     runFor(mesh, 10_000);
   }
@@ -79,7 +79,7 @@ export function order(mesh: Mesh, host: Host, what: Command): unknown {
 export interface Ended {
   /** the command has ended with 0 */
   isGood: boolean;
-  standings: Standing[];
+  standings: ServiceProgress[];
 }
 
 /** Plays `shoal deploy --prune`. `pass` lets time pass between two looks. The command ends with its agent. */
@@ -90,7 +90,7 @@ export function deployFile(mesh: Mesh, host: Host, file: StackFile, pass: (ms: n
   const deploy: Command = { command: 'deploy', stack: STACK, services, files, prune: true, waits: true };
   const results = order(mesh, host, deploy) as DeployResult[];
   const unfinished = results[0]?.unfinished;
-  const judge = createWait(wantedOf(services, results), {});
+  const judge = createDeployWait(pairResults(services, results), {});
   const endAt = mesh.world.now + MAX_DEPLOY_MS;
   for (; host.agent === agent; pass(LOOK_EVERY_MS)) {
     const { standings, isOver } = judge(mesh.world.now, lookAt(stateOf(host)));

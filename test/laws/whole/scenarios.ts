@@ -1,6 +1,6 @@
 /** Draws the scenarios of the law. A scenario is plain data, so a failed one can be made smaller by hand. */
 
-import { createRandom, hash32, nextBelow, type Random } from '../../../protocol/base/random.ts';
+import { createRandom, hash32, randomBelow, type Random } from '../../../protocol/base/random.ts';
 import { pick } from '../../../sim/run/event.ts';
 import { EDITS, type Edit, VISIBLE_EDITS } from './edits.ts';
 
@@ -53,7 +53,7 @@ export function scenarioOf(seed: number): Scenario {
   const random = createRandom(hash32(`whole releases ${seed}`));
   // The seeds take the visible edits in turn, so that few seeds have many of them.
   let edits = [VISIBLE_EDITS[seed % VISIBLE_EDITS.length]!];
-  for (let more = nextBelow(random, 3); more > 0; more--) edits = withAnother(random, edits);
+  for (let more = randomBelow(random, 3); more > 0; more--) edits = withAnother(random, edits);
   const start = pick(random, STARTS);
   const scenario: Scenario = {
     seed,
@@ -69,7 +69,7 @@ export function scenarioOf(seed: number): Scenario {
   if (scenario.ending !== 'second bad file') return scenario;
   // It takes some edits of the first bad file back, and adds one.
   const later = withAnother(random, edits).filter(
-    (edit) => !edits.includes(edit) || nextBelow(random, 3) > 0,
+    (edit) => !edits.includes(edit) || randomBelow(random, 3) > 0,
   );
   return { ...scenario, second: { edits: namesOf(later), failure: pick(random, FAILURES) } };
 }

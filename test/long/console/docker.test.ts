@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { TUNNEL_PORT } from '../../../agent/base/system/link-names.ts';
+import { VXLAN_PORT } from '../../../agent/base/system/link-names.ts';
 import type { ProblemKind } from '../../../protocol/base/contract/problems.ts';
 import { confirm, openDialog } from '../../console/changes.ts';
 import { ensureChromium } from '../../console/chromium.ts';
@@ -112,7 +112,7 @@ function problems(): void {
 
   test('shows a blocked overlay network as a problem, until the firewall lets it pass', async () => {
     await open('#/');
-    const rule = `table inet wall { chain in { type filter hook input priority -50; udp dport ${TUNNEL_PORT} drop; }; }`;
+    const rule = `table inet wall { chain in { type filter hook input priority -50; udp dport ${VXLAN_PORT} drop; }; }`;
     ok(await bed.exec(2, ['nft', rule]));
     await untilShown('overlay-fault').finally(() => bed.exec(2, ['nft', 'delete table inet wall']));
     await untilCalm();

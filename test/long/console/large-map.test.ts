@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { ToPage } from '../../../cli/console/messages.ts';
 import { type Served, serveConsole } from '../../../cli/console/server/serve.ts';
 import type { StateChange } from '../../../protocol/base/contract/state.ts';
-import { applyChange } from '../../../protocol/base/formats/state.ts';
+import { applyStateChange } from '../../../protocol/base/formats/state.ts';
 import { endAll, until } from '../../cli/hosts.ts';
 import { ensureChromium } from '../../console/chromium.ts';
 import { launchBrowser, openLink } from '../../console/harness.ts';
@@ -28,7 +28,7 @@ let beat: NodeJS.Timeout;
 const send = (message: ToPage): void => socket.send(JSON.stringify(message));
 
 function change(next: StateChange): void {
-  mesh = applyChange(mesh, next);
+  mesh = applyStateChange(mesh, next);
   send({ type: 'state', line: { change: next, freshness: freshnessOf(mesh) } });
 }
 

@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { WhatIf } from '../../../protocol/base/contract/whatif.ts';
+import type { WhatIfReport } from '../../../protocol/base/contract/whatif.ts';
 import { type Bed, ok, until } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
 import { WEB_IMAGE } from '../../hosts/images.ts';
@@ -59,7 +59,7 @@ describe.skipIf(!available().ok)('whatif on three hosts', () => {
   async function compare(flag: string, change: () => Promise<unknown>): Promise<string[]> {
     const before = await runningTasks();
     const { code, out } = await cli(bed.host(2), 'whatif', flag, 'h2', '--json');
-    const [{ tasks, dark }] = (JSON.parse(out).data as WhatIf).cases as [WhatIf['cases'][0]];
+    const [{ tasks, dark }] = (JSON.parse(out).data as WhatIfReport).cases as [WhatIfReport['cases'][0]];
     expect(code).toBe(1);
     expect(await runningTasks(), 'the question changes nothing').toEqual(before);
     expect(dark).toContainEqual({ type: 'port', name: '5432/tcp', service: 'shop_db', isBrief: false });
@@ -91,7 +91,7 @@ describe.skipIf(!available().ok)('whatif on three hosts', () => {
 
   it('tries each host, and refuses a name that no host has', async () => {
     const { code, out } = await cli(bed.host(1), 'whatif', '--json');
-    const { cases }: WhatIf = JSON.parse(out).data;
+    const { cases }: WhatIfReport = JSON.parse(out).data;
     expect(code).toBe(1);
     expect(cases.flatMap(({ lose, fits }) => (fits ? [] : lose)).toSorted()).toEqual(['h1', 'h2', 'h3']);
     expect(await cli(bed.host(1), 'whatif', '--lose', 'h9')).toMatchObject({

@@ -1,20 +1,20 @@
 // Measures `whatif` with 100 hosts and 2,000 tasks, and how long the agent's other work has to wait meanwhile.
 
 import { expect, it } from 'vitest';
-import { inSlices } from '../../../agent/data/standby/whatif.ts';
+import { runInTimeSlices } from '../../../agent/data/standby/whatif.ts';
 import { candidatesOf } from '../../../protocol/auction/candidates/candidates.ts';
 import { bidBody } from '../../../protocol/auction/placement/bid.ts';
 import { nominateAmong } from '../../../protocol/auction/placement/nominate.ts';
 import { viewSlot } from '../../../protocol/auction/slots/slots.ts';
-import type { WhatIf } from '../../../protocol/base/contract/whatif.ts';
+import type { WhatIfReport } from '../../../protocol/base/contract/whatif.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { createService } from '../../../protocol/control/change/spec-rows.ts';
-import { questionsOf, whatIf } from '../../../protocol/control/whatif/answer.ts';
-import type { Question } from '../../../protocol/control/whatif/trial.ts';
+import { whatIfScenarios, whatIf } from '../../../protocol/control/whatif/answer.ts';
+import type { WhatIfScenario } from '../../../protocol/control/whatif/scenario.ts';
 import { hostBody } from '../../../protocol/membership/verdict/view.ts';
 import { readService } from '../../../protocol/model/services/read.ts';
 import { beginCommand } from '../../../protocol/model/services/write.ts';
-import { RUN } from '../../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE } from '../../../protocol/rows/records/claim.ts';
 import { createStandIns, write } from '../../bench/scale/stand-ins.ts';
 import { reserving, service } from '../../unit/whatif/compare.ts';
 
@@ -39,7 +39,7 @@ function largeState(): State {
       const host = byId.get(nomination.expected!)!;
       const { boot, engineStart } = hostBody(shared, host.id)!;
       const bid = bidBody(shared, one, viewSlot(shared, one, nomination.slot), nomination);
-      const claim = { ...bid, boot, engineStart, run: RUN.healthy, ran: true, note: '' };
+      const claim = { ...bid, boot, engineStart, run: CLAIM_PHASE.healthy, ran: true, note: '' };
       write(standIns, host, ['claim', nomination.slot, one.generation], claim);
     }
   return shared;
@@ -51,7 +51,7 @@ const cpuMs = (): number => {
 };
 
 /** Counts processor time, since other programs may share the machine. */
-async function measure(what: string, state: State, lose: string[], drain: string[] = []): Promise<WhatIf> {
+async function measure(what: string, state: State, lose: string[], drain: string[] = []): Promise<WhatIfReport> {
   const began = cpuMs();
   let [turnAt, longestMs, turns] = [began, 0, 0];
   const turn = (): void => {
@@ -59,7 +59,7 @@ async function measure(what: string, state: State, lose: string[], drain: string
     next = setImmediate(turn);
   };
   let next = setImmediate(turn);
-  const answer = await inSlices(whatIf(state, questionsOf(state, lose, drain) as Question[], new Map()));
+  const answer = await runInTimeSlices(whatIf(state, whatIfScenarios(state, lose, drain) as WhatIfScenario[], new Map()));
   clearImmediate(next);
   console.log(
     `measured: ${what} ${Math.round(cpuMs() - began)} ms, longest pause ${Math.round(longestMs)} ms`,

@@ -4,7 +4,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Drill } from '../../../protocol/base/contract/clones.ts';
+import type { DrillResult } from '../../../protocol/base/contract/clones.ts';
 import { type Bed, BUSYBOX_IMAGE, ok, until } from '../../hosts/bed.ts';
 import { type Container, running } from '../../hosts/containers.ts';
 import { tell } from '../../hosts/mesh.ts';
@@ -214,7 +214,7 @@ describe.skipIf(!available().ok)('clones and drills', { timeout: 2 * WAIT_MS }, 
     const pagesAreWhole =
       'pg_basebackup -h 127.0.0.1 -U postgres --target=blackhole --wal-method=none --checkpoint=fast';
     const check = `db=${CHECK} && ${hasRow} && ${pagesAreWhole}`;
-    const drill = await dataOf<Drill>(bed.host(1), 'drill', 'pg', '--check', check);
+    const drill = await dataOf<DrillResult>(bed.host(1), 'drill', 'pg', '--check', check);
     expect(drill.checks).toBe(1);
     expect(drill.volumes).toContainEqual(expect.objectContaining({ of: 'orders', from: 'backup' }));
     expect([await leftovers(), mails.length]).toEqual([[], 2]);
@@ -291,7 +291,7 @@ describe.skipIf(!available().ok)('clones and drills', { timeout: 2 * WAIT_MS }, 
       (await scene.hostsAt(bed.host(1))).some(({ state }) => state === 'failed'),
     );
     for (const from of ['standby', 'backup']) {
-      const { volumes, checks }: Drill = JSON.parse(await must('drill', 'pg', '--from', from, '--json')).data;
+      const { volumes, checks }: DrillResult = JSON.parse(await must('drill', 'pg', '--from', from, '--json')).data;
       expect([checks, volumes.find(({ of }) => of === 'orders')]).toMatchObject([
         1,
         { from, host: bed.host(1).name },

@@ -4,13 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
-import { BLOCK, STRIPE } from '../../../agent/data/mirror/blocks/sums.ts';
-import { removeMirror, wholeMirror } from '../../../agent/data/mirror/copies.ts';
+import { BLOCK_BYTES, STRIPE_BYTES } from '../../../agent/data/mirror/blocks/sums.ts';
+import { removeMirror, acquireMirrorCopy } from '../../../agent/data/mirror/copies.ts';
 import { openMirror } from '../../../agent/data/mirror/open.ts';
 import { serveMirror } from '../../../agent/data/mirror/serve.ts';
-import { findStore } from '../../../agent/data/mirror/store.ts';
-import { takeSnapshot } from '../../../agent/data/tar/read.ts';
-import { createLocks } from '../../../agent/data/volumes/locks.ts';
+import { findMirrorStore } from '../../../agent/data/mirror/store.ts';
+import { takeExportSnapshot } from '../../../agent/data/tar/read.ts';
+import { createDataLocks } from '../../../agent/data/volumes/locks.ts';
 import { openEngine } from '../../../agent/drivers/engine/engine.ts';
 import { HOST, MESH } from '../../engine/beds.ts';
 import { bytesBy, change, described, diceOf } from '../../engine/mirror/folders.ts';
@@ -61,7 +61,7 @@ describe.skipIf(!available().ok)('a mirror on a real file system', () => {
     async (disk) => {
       const pair = new Pair(join(dir, disk), true);
       const file = join(pair.source, 'table');
-      fs.writeFileSync(file, bytesBy(dice, 64 * STRIPE));
+      fs.writeFileSync(file, bytesBy(dice, 64 * STRIPE_BYTES));
       const sender = await pair.open();
       await sender.send(true);
       await sender.end(1);
@@ -71,10 +71,10 @@ describe.skipIf(!available().ok)('a mirror on a real file system', () => {
       const taken = described(pair.source);
       const before = bytesRead();
       expect(sender.capture(60_000)).toBe(true);
-      expect(bytesRead() - before).toBeLessThan(BLOCK);
+      expect(bytesRead() - before).toBeLessThan(BLOCK_BYTES);
       fs.writeSync(fd, 'after the thaw', 0);
       await sender.end(2);
-      expect(bytesRead() - before).toBeLessThan(25 * BLOCK);
+      expect(bytesRead() - before).toBeLessThan(25 * BLOCK_BYTES);
       await pair.catchUp();
       expect(described(pair.copy)).toEqual(taken);
       fs.closeSync(fd);
@@ -86,10 +86,10 @@ describe.skipIf(!available().ok)('a mirror on a real file system', () => {
     const h1 = hostAround(engineIn('xfs/alone'), dir, H1);
     const source = await h1.engine.volumeFolder('db');
     for (let left = 50; left > 0; left -= 1) change(dice, source, '/nowhere');
-    fs.writeFileSync(join(source, 'table'), bytesBy(dice, 16 * STRIPE));
+    fs.writeFileSync(join(source, 'table'), bytesBy(dice, 16 * STRIPE_BYTES));
     const mirror = await openMirror(h1, { volumes: ['db'], host: H1, purpose: 'snapshot' });
-    expect((await mirror.sync('stopped').finally(mirror.close)).bytes).toBeLessThan(STRIPE);
-    expect(described((await wholeMirror(h1, 'db', 'snapshot'))!.folder)).toEqual(described(source));
+    expect((await mirror.sync('stopped').finally(mirror.close)).bytes).toBeLessThan(STRIPE_BYTES);
+    expect(described((await acquireMirrorCopy(h1, 'db', 'snapshot'))!.folder)).toEqual(described(source));
   });
 
   it('takes a snapshot for a backup only if its tar would fit too', async () => {
@@ -97,7 +97,7 @@ describe.skipIf(!available().ok)('a mirror on a real file system', () => {
     const rows = join(await host.engine.volumeFolder('db'), 'rows');
     const take = (megabytes: number) => {
       fs.writeFileSync(rows, bytesBy(dice, megabytes * 1e6));
-      return takeSnapshot({ ...host, locks: createLocks() }, 'db', new AbortController().signal);
+      return takeExportSnapshot({ ...host, locks: createDataLocks() }, 'db', new AbortController().signal);
     };
     await expect(take(10)).rejects.toThrow(NO_ROOM);
     await (await take(4)).release();
@@ -124,7 +124,7 @@ describe.skipIf(!available().ok)('a mirror on a real file system', () => {
       const mirror = await openMirror(h1, options);
       fill(megabytes);
       await expect(mirror.sync('stopped')).rejects.toThrow(NO_ROOM);
-      const whole = await wholeMirror(h2, 'db', 'standby');
+      const whole = await acquireMirrorCopy(h2, 'db', 'standby');
       expect(described(whole!.folder)).toEqual(former);
       whole?.release();
     }
@@ -157,8 +157,8 @@ describe.skipIf(!available().ok)('a mirror on a real file system', () => {
       await must(['cp', '--sparse=always', image, `${image}.next`]);
       fs.renameSync(`${image}.next`, image);
       await mount('cut', 'loop,nouuid');
-      await expect.poll(async () => (await findStore(h2.engine))?.sessions.size).toBe(0);
-      const wholes = await Promise.all(volumes.map((volume) => wholeMirror(h2, volume, 'standby')));
+      await expect.poll(async () => (await findMirrorStore(h2.engine))?.sessions.size).toBe(0);
+      const wholes = await Promise.all(volumes.map((volume) => acquireMirrorCopy(h2, volume, 'standby')));
       const found = wholes.map((whole) => described(whole!.folder));
       expect(allowed, `round ${round}`).toContainEqual(found);
       allowed = [found];

@@ -7,9 +7,9 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { installMirror, wholeMirror } from '../../../agent/data/mirror/copies.ts';
+import { installMirror, acquireMirrorCopy } from '../../../agent/data/mirror/copies.ts';
 import { openMirror, PauseTooLong } from '../../../agent/data/mirror/open.ts';
-import { freezeGroups, freezerOf } from '../../../agent/drivers/engine/docker/cgroup-freezer.ts';
+import { freezeCgroups, findFreezerFile } from '../../../agent/drivers/engine/docker/cgroup-freezer.ts';
 import { dockerBed, plan } from '../../engine/beds.ts';
 import { TEST_IMAGE, whyNoDockerd } from '../../engine/dockerd.ts';
 import { H1, hostAround } from '../../engine/mirror/hosts.ts';
@@ -21,7 +21,7 @@ vi.mock(import('../../../agent/drivers/engine/docker/cgroup-freezer.ts'), async 
   const { readdirSync } = await import('node:fs');
   const pids = (): number[] => readdirSync('/proc').map(Number).filter(Boolean);
   const freezerOf = (id: string) =>
-    pids().reduce<string | null>((found, pid) => found ?? real.freezerOf(id, pid), null);
+    pids().reduce<string | null>((found, pid) => found ?? real.findFreezerFile(id, pid), null);
   return { ...real, freezerOf };
 });
 
@@ -52,7 +52,7 @@ describe.skipIf(without)(`a mirror of Docker volumes${without ? `: ${without}` :
     for (let sync = 0; sync < syncs; sync += 1) {
       const acknowledged = lastRowIn(db);
       pauses.push((await mirror.sync('frozen')).pauseMs);
-      const wholes = await Promise.all(volumes.map((volume) => wholeMirror(copier, volume, 'standby')));
+      const wholes = await Promise.all(volumes.map((volume) => acquireMirrorCopy(copier, volume, 'standby')));
       const [named = 0, uploaded = 0] = wholes.map((whole) => lastRowIn(whole!.folder));
       expect(named).toBeGreaterThanOrEqual(acknowledged);
       expect([0, 1]).toContain(uploaded - named);
@@ -131,12 +131,12 @@ describe.skipIf(without)(`a mirror of Docker volumes${without ? `: ${without}` :
   });
 
   it('thaws and keeps the former copy if the pause is too long (rule M5)', async () => {
-    const former = await wholeMirror(host, 'db', 'standby');
+    const former = await acquireMirrorCopy(host, 'db', 'standby');
     former?.release();
     const mirror = await openMirror(host, { ...options, pauseLimitMs: 0 });
     await expect(mirror.sync('frozen')).rejects.toThrow(PauseTooLong);
     await expectWriting();
-    const whole = await wholeMirror(host, 'db', 'standby');
+    const whole = await acquireMirrorCopy(host, 'db', 'standby');
     expect(whole?.takenAtMs).toBe(former?.takenAtMs);
     whole?.release();
   });
@@ -145,7 +145,7 @@ describe.skipIf(without)(`a mirror of Docker volumes${without ? `: ${without}` :
     ['SIGKILL', 600_000],
     ['SIGSTOP', 5_000],
   ] as const)('thaws if the agent gets %s during the freeze (rule M6)', async (signal, limitMs) => {
-    const file = freezerOf((await bed.daemon.docker.getContainer('app.1').inspect()).Id, 0)!;
+    const file = findFreezerFile((await bed.daemon.docker.getContainer('app.1').inspect()).Id, 0)!;
     const program = join(import.meta.dirname, 'mirror-freezer.ts');
     const agent = spawn(process.execPath, [program, file, String(limitMs)], {
       stdio: ['ignore', 'pipe', 'inherit'],
@@ -201,7 +201,7 @@ it.skipIf(without || !unified)(
         writer.stdout.on('data', () => lines++),
         'data',
       );
-      const frozen = await freezeGroups([join(group, 'cgroup.freeze')], 60_000);
+      const frozen = await freezeCgroups([join(group, 'cgroup.freeze')], 60_000);
       await sleep(100);
       const before = lines;
       await sleep(300);

@@ -1,7 +1,7 @@
 /** Stands for an agent that freezes a cgroup, says so, and never thaws it. Arguments: the freezer's file, and the limit in ms. */
-import { freezeGroups } from '../../../agent/drivers/engine/docker/cgroup-freezer.ts';
+import { freezeCgroups } from '../../../agent/drivers/engine/docker/cgroup-freezer.ts';
 
 const [file = '', limitMs = ''] = process.argv.slice(2);
-await freezeGroups([file], Number(limitMs));
+await freezeCgroups([file], Number(limitMs));
 console.log('frozen');
 setInterval(() => undefined, 1_000);

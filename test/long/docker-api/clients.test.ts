@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { EventInfo } from '../../../protocol/base/contract/api.ts';
-import { CALLER_HEADER, RIGHT_HEADER } from '../../../protocol/base/contract/rights.ts';
+import { CALLER_HEADER, LOWER_RIGHT_HEADER } from '../../../protocol/base/contract/rights.ts';
 import { shoal } from '../../cli/run.ts';
 import { type Bed, BUSYBOX_IMAGE, ok, type Result, until, WEB_IMAGE } from '../../hosts/bed.ts';
 import { compose as bareCompose, COMPOSE, composeAvailable } from '../../hosts/compose.ts';
@@ -283,7 +283,7 @@ describe.skipIf(!available().ok)("Docker's clients", () => {
   });
 
   it('a docker command with the right read looks at another host, and changes nothing there', async () => {
-    const read = (...args: string[]) => dockerWith({ [RIGHT_HEADER]: 'read' }, ...args);
+    const read = (...args: string[]) => dockerWith({ [LOWER_RIGHT_HEADER]: 'read' }, ...args);
     const { id } = await taskOf('s_db');
     for (const args of [['ps'], ['logs', id], ['stats', '--no-stream', id], ['service', 'ps', 's_db']])
       ok(await read(...args));

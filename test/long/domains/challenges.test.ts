@@ -2,7 +2,7 @@
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { challengeSocket } from '../../../agent/features/domains/proxy/challenge.ts';
+import { createChallengeServer } from '../../../agent/features/domains/proxy/challenge.ts';
 import { CADDY, OLD_CADDY } from '../../hosts/public/images.ts';
 import { ready } from '../../hosts/public/world.ts';
 import { startProxy, startTask } from './loopback.ts';
@@ -23,7 +23,7 @@ describe.skipIf(!ready.ok).each([
     const routes = [{ path: '', to }];
     const sites = [{ name: 'app.test', isPlain: true, isOrdered: true, certificate: null, routes }];
     const { ask, folder } = await startProxy(program, dialect, routes, { sites, thumbprint: 'key' });
-    const serve = challengeSocket(folder);
+    const serve = createChallengeServer(folder);
     onTestFinished(() => serve({ thumbprint: null }));
     const answers = () => Promise.all(TOKENS.map(async (token) => (await ask(PATH + token)).text));
     return { ask, folder, serve, answers };

@@ -7,9 +7,9 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
-import { configOf, FOLDER_INSIDE } from '../../../agent/features/domains/proxy/admin.ts';
-import { appsOf } from '../../../agent/features/domains/proxy/config.ts';
-import type { Dialect } from '../../../agent/features/domains/proxy/dialect.ts';
+import { caddyConfigJson, CADDY_MOUNT } from '../../../agent/features/domains/proxy/admin.ts';
+import { caddyApps } from '../../../agent/features/domains/proxy/config.ts';
+import type { CaddyDialect } from '../../../agent/features/domains/proxy/dialect.ts';
 import { askHttp } from '../../../agent/features/domains/request.ts';
 import type { ProxyPlan, SiteRoute } from '../../../protocol/network/domains/proxy.ts';
 
@@ -31,7 +31,7 @@ export async function absentTask() {
 /** Serves `routes` as the domain app.test. */
 export async function startProxy(
   program: string,
-  dialect: Dialect,
+  dialect: CaddyDialect,
   routes: SiteRoute[],
   more: Partial<ProxyPlan> = {},
 ) {
@@ -49,8 +49,8 @@ export async function startProxy(
   };
   const folder = mkdtempSync(join(tmpdir(), 'caddy-'));
   const [{ port }, { port: tlsPort }] = await Promise.all([absentTask(), absentTask()]);
-  const config = configOf('test', appsOf(plan, { mesh: 'm', dialect }))
-    .replaceAll(`${FOLDER_INSIDE}/`, `${folder}/`)
+  const config = caddyConfigJson('test', caddyApps(plan, { mesh: 'm', dialect }))
+    .replaceAll(`${CADDY_MOUNT}/`, `${folder}/`)
     .replace('":80"', `"127.0.0.1:${port}"`)
     .replace('":443"', `"127.0.0.1:${tlsPort}"`);
   writeFileSync(join(folder, 'config.json'), config);

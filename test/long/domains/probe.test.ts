@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { probe } from '../../../agent/features/domains/probe.ts';
-import { OPTIONS_LABEL } from '../../../protocol/base/formats/labels.ts';
-import type { Certificate } from '../../../protocol/network/domains/documents.ts';
+import { probeHttp } from '../../../agent/features/domains/probe.ts';
+import { PROXY_OPTIONS_LABEL } from '../../../protocol/base/formats/labels.ts';
+import type { TlsCertificate } from '../../../protocol/network/domains/documents.ts';
 import type { SiteRoute } from '../../../protocol/network/domains/proxy.ts';
 import { domainPages } from '../../../protocol/views/queries/front-pages.ts';
 import { CADDY } from '../../hosts/public/images.ts';
@@ -81,20 +81,20 @@ describe.skipIf(!ready.ok)('the probe is a visitor', () => {
     const { cert, key } = selfSigned(folder, 'DNS:app.test');
     rmSync(folder, { recursive: true });
     const name = 'app.test';
-    const certificate = isPlain ? null : ({ chain: cert, key } as Certificate);
+    const certificate = isPlain ? null : ({ chain: cert, key } as TlsCertificate);
     const routes: SiteRoute[] = [{ path, to: task.to, options: isStripped ? ['strip-path'] : [] }];
     const { port, tlsPort } = await startProxy(CADDY, '2.8', [], {
       sites: [{ name, isPlain, isOrdered: false, certificate, routes }],
     });
     const Labels = {
       'shoal.host': `${isPlain ? 'http://' : ''}${name}${path}`,
-      [OPTIONS_LABEL]: isStripped ? 'strip-path' : '',
+      [PROXY_OPTIONS_LABEL]: isStripped ? 'strip-path' : '',
     };
     const page = domainPages({ Name: 'web', Labels, TaskTemplate: { ContainerSpec: { Image: 'web' } } })[0]!;
     const seen = new Set();
     for (const app of APPS) {
       listener = listenerOf(app, isStripped ? '' : path);
-      const { status, flaw } = await probe(
+      const { status, flaw } = await probeHttp(
         `127.0.0.1:${task.port}`,
         { ...page, routes: [{ name, path }] },
         30_000,

@@ -3,11 +3,11 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { triedZone } from '../../../agent/features/domains/zones/add.ts';
-import { publishText, removeText, wayOf } from '../../../agent/features/domains/zones/proof.ts';
-import { find, openProvider } from '../../../agent/features/domains/zones/provider.ts';
+import { verifyNewZone } from '../../../agent/features/domains/zones/add.ts';
+import { publishTxtRecord, removeTxtRecord, chooseChallenge } from '../../../agent/features/domains/zones/proof.ts';
+import { findZoneRecords, openDnsProvider } from '../../../agent/features/domains/zones/provider.ts';
 import type { NewZone } from '../../../protocol/base/contract/zones.ts';
-import { addressRecord, markOf } from '../../../protocol/network/domains/zones/records.ts';
+import { addressRecord, ownershipRecord } from '../../../protocol/network/domains/zones/records.ts';
 import { BIND_TOOLS, startBind } from '../../hosts/public/bind.ts';
 import { startCloudflare, TOKENS } from '../../hosts/public/cloudflare.ts';
 import { setUp } from '../../hosts/setup.ts';
@@ -28,7 +28,7 @@ describe.skipIf(!ready.ok).each(['rfc2136', 'cloudflare'] as const)('the provide
   let readingKey: string;
   let cloudflare: Awaited<ReturnType<typeof startCloudflare>> | undefined;
   let close: () => void;
-  const opened = async () => ({ ...(await triedZone('z.test', given)), name: 'z.test' });
+  const opened = async () => ({ ...(await verifyNewZone('z.test', given)), name: 'z.test' });
   beforeAll(async () => {
     const records = RECORDS.map((line) => line.split(' ')).map(([name, type = '', content = '']) => ({
       name: `${name}.z.test`,
@@ -53,9 +53,9 @@ describe.skipIf(!ready.ok).each(['rfc2136', 'cloudflare'] as const)('the provide
   });
 
   it('tells the records of a name from those of a wildcard', async () => {
-    const provider = await openProvider(await opened());
+    const provider = await openDnsProvider(await opened());
     const told = async (name: string) => {
-      const { records, isOfWildcard } = await find(provider, `${name}.z.test`);
+      const { records, isOfWildcard } = await findZoneRecords(provider, `${name}.z.test`);
       return `${records.map(({ type, value }) => `${type} ${value}`)}${isOfWildcard ? ' *' : ''}`;
     };
     const names = ['www', 'none', 'a.w', 'a.b.w', '*.w', '*.b.w', 'w', 'mail.w', 'alias', 'a.sub'];
@@ -74,14 +74,14 @@ describe.skipIf(!ready.ok).each(['rfc2136', 'cloudflare'] as const)('the provide
   });
 
   it('replaces a CNAME in one change, and removes single addresses', async () => {
-    const [provider, name] = [await openProvider(await opened()), 'alias.z.test'];
+    const [provider, name] = [await openDnsProvider(await opened()), 'alias.z.test'];
     const add = ['192.0.2.1', '192.0.2.2', '2001:db8:0:1::1'].map((one) => addressRecord(name, one, false));
-    await provider.change({ add: [...add, markOf(name, 'm')], remove: (await find(provider, name)).records });
+    await provider.change({ add: [...add, ownershipRecord(name, 'm')], remove: (await findZoneRecords(provider, name)).records });
     await provider.change({
       add: [],
-      remove: (await find(provider, name)).records.filter(({ value }) => value === '192.0.2.1'),
+      remove: (await findZoneRecords(provider, name)).records.filter(({ value }) => value === '192.0.2.1'),
     });
-    expect(await find(provider, name)).toMatchObject({
+    expect(await findZoneRecords(provider, name)).toMatchObject({
       records: [{ value: '192.0.2.2' }, { value: '2001:db8:0:1::1' }],
       marks: [{ value: 'shoal-mesh=m' }],
     });
@@ -89,17 +89,17 @@ describe.skipIf(!ready.ok).each(['rfc2136', 'cloudflare'] as const)('the provide
 
   it('keeps several challenges of one name apart', async () => {
     const [zone, name] = [await opened(), '_acme-challenge.z.test'];
-    for (const value of ['one', 'two', 'two']) await publishText(zone, { name, value }, 10_000);
-    await removeText(zone, { name, value: 'one' });
-    expect(await (await openProvider(zone)).ask([{ name, type: 'TXT' }])).toMatchObject([[{ value: 'two' }]]);
+    for (const value of ['one', 'two', 'two']) await publishTxtRecord(zone, { name, value }, 10_000);
+    await removeTxtRecord(zone, { name, value: 'one' });
+    expect(await (await openDnsProvider(zone)).ask([{ name, type: 'TXT' }])).toMatchObject([[{ value: 'two' }]]);
   });
 
   it('chooses a challenge that hides no name', async () => {
     const zone = await opened();
     const ways = ['www', 'lan', 'none', '*.w', 'a.w', '*.b.w'].map((name) =>
-      wayOf(zone, `${name}.z.test`, false),
+      chooseChallenge(zone, `${name}.z.test`, false),
     );
-    expect(await Promise.all([...ways, wayOf(zone, 'www.z.test', true)])).toEqual([
+    expect(await Promise.all([...ways, chooseChallenge(zone, 'www.z.test', true)])).toEqual([
       'http',
       'dns',
       'dns',
@@ -112,17 +112,17 @@ describe.skipIf(!ready.ok).each(['rfc2136', 'cloudflare'] as const)('the provide
 
   it('refuses a wrong key, a key that only reads, and another zone', async () => {
     await expect(
-      triedZone('z.test', { ...given, key: given.key.replace(/.{8}(=?)$/, 'AAAAAAAA$1') }),
+      verifyNewZone('z.test', { ...given, key: given.key.replace(/.{8}(=?)$/, 'AAAAAAAA$1') }),
     ).rejects.toThrow(/BADSIG|Authentication/);
-    await expect(triedZone('z.test', { ...given, key: readingKey })).rejects.toThrow(
+    await expect(verifyNewZone('z.test', { ...given, key: readingKey })).rejects.toThrow(
       /REFUSED|Authentication/,
     );
-    await expect(triedZone('other.test', given)).rejects.toThrow(/other\.test|REFUSED|NOTAUTH/);
+    await expect(verifyNewZone('other.test', given)).rejects.toThrow(/other\.test|REFUSED|NOTAUTH/);
   });
 
   it.runIf(kind === 'cloudflare')('passes on how long the rate is limited', async () => {
-    const provider = await openProvider(await opened());
+    const provider = await openDnsProvider(await opened());
     cloudflare!.isLimited = true;
-    await expect(find(provider, 'www.z.test')).rejects.toMatchObject({ retryAfterMs: 42_000 });
+    await expect(findZoneRecords(provider, 'www.z.test')).rejects.toMatchObject({ retryAfterMs: 42_000 });
   });
 });

@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { type Route, routeKey, routeText } from '../../../protocol/base/formats/route.ts';
-import { put } from '../../../protocol/model/objects/store.ts';
-import { domainRule } from '../../../protocol/model/objects/types/access.ts';
-import type { Certificate } from '../../../protocol/network/domains/documents.ts';
+import { type DomainRoute, routeKey, routeText } from '../../../protocol/base/formats/route.ts';
+import { saveObject } from '../../../protocol/model/objects/store.ts';
+import { domainRuleType } from '../../../protocol/model/objects/types/access.ts';
+import type { TlsCertificate } from '../../../protocol/network/domains/documents.ts';
 import { proxyPlan } from '../../../protocol/network/domains/proxy.ts';
 import { routeFor } from '../../../protocol/network/domains/routes.ts';
 import { commandOk, deploy, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
@@ -25,7 +25,7 @@ const NAMES = ZONES.flatMap((zone) => [`*.${zone}`, `a.${zone}`, `b.${zone}`]);
 const PRIVATE_NAMES = ['b.p.test', 'b.q.test', 'b.r.test', 'c.p.test'];
 
 /** The port of each route leads to a task that answers with the route's key. */
-async function generatedRoutes(): Promise<Route[]> {
+async function generatedRoutes(): Promise<DomainRoute[]> {
   const paths = fc.shuffledSubarray(['', '/api', '/Api/v1', '/apis'], { maxLength: 3 });
   const shapes = some(fc.record({ paths, isPlain: fc.boolean() }), NAMES.length);
   const routes = shapes.flatMap(({ paths, isPlain }, index) =>
@@ -39,21 +39,21 @@ async function generatedRoutes(): Promise<Route[]> {
 }
 
 /** The plan of a virtual host, with a certificate and with the tasks on loopback. */
-function planOf(routes: Route[]) {
+function planOf(routes: DomainRoute[]) {
   const mesh = readyMesh(1);
   const host = hostOf(mesh, 1);
   deploy(mesh, host, serviceSpec('web', 1, { Labels: { 'shoal.host': routes.map(routeText).join() } }));
   atRest(mesh, 10_000);
   const value = { allow: ['192.0.2.0/24'], users: [], ask: null, headers: [] };
   commandOk(mesh, host, { command: 'putObject', type: 'access-rule', name: 'staff', value });
-  for (const name of PRIVATE_NAMES) put(stateOf(host), domainRule, name, { rule: 'staff', except: [] });
+  for (const name of PRIVATE_NAMES) saveObject(stateOf(host), domainRuleType, name, { rule: 'staff', except: [] });
   runFor(mesh, 2_000);
   const folder = mkdtempSync(join(tmpdir(), 'routes-'));
   const { cert, key } = selfSigned(folder, 'DNS:tls.test');
   rmSync(folder, { recursive: true });
   const plan = proxyPlan(stateOf(host))!;
   for (const site of plan.sites) {
-    site.certificate = site.isPlain ? null : ({ chain: cert, key } as Certificate);
+    site.certificate = site.isPlain ? null : ({ chain: cert, key } as TlsCertificate);
     for (const { to } of site.routes)
       if ('endpoints' in to) to.endpoints = to.endpoints.map((one) => one.replace(/.*:/, '127.0.0.1:'));
   }
@@ -61,7 +61,7 @@ function planOf(routes: Route[]) {
 }
 
 /** Release 0.5 looked at a wildcard only for a name without routes. */
-function routeIn05(routes: Route[], host: string, path: string): Route | undefined {
+function routeIn05(routes: DomainRoute[], host: string, path: string): DomainRoute | undefined {
   const site = routes.some(({ name }) => name === host) ? host : host.replace(/^\w+/, '*');
   return routes
     .filter((route) => route.name === site && new RegExp(`^${route.path}(/|$)`, 'i').test(path))

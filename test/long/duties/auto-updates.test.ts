@@ -4,8 +4,8 @@ import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import {
   DEPENDS_ON_LABEL,
   SCHEDULE_LABEL,
-  UNHEALTHY_LABEL,
-  UPDATE_LABEL,
+  UNHEALTHY_POLICY_LABEL,
+  AUTO_UPDATE_LABEL,
 } from '../../../protocol/base/formats/labels.ts';
 import { listProblems } from '../../../protocol/views/problems/index.ts';
 import { listServices } from '../../../protocol/views/queries/services.ts';
@@ -39,7 +39,7 @@ describe('a release', () => {
       Image: 'nginx',
       labels: { [DEPENDS_ON_LABEL]: 'shop_app:service_healthy:restart' },
     });
-    const out = service('out', { labels: { [UPDATE_LABEL]: 'false' } });
+    const out = service('out', { labels: { [AUTO_UPDATE_LABEL]: 'false' } });
     const { mesh, registry, runs, info, until, settled, migrate } = shop([...stack(), front, out]);
     expect(info().services).toEqual(['shop_app', 'shop_migrate', 'shop_worker']);
     const fronts = () =>
@@ -78,7 +78,7 @@ describe('a release', () => {
   it.each<[string, ServiceSpec]>([
     [
       'writes volumes and has `unhealthy: restart`',
-      app('every=20s,with_volumes', { [UNHEALTHY_LABEL]: 'restart' }, { Mounts }),
+      app('every=20s,with_volumes', { [UNHEALTHY_POLICY_LABEL]: 'restart' }, { Mounts }),
     ],
     ['would pause', { ...app(), UpdateConfig: { FailureAction: 'pause', Order: 'stop-first' } }],
     ['would continue', { ...app(), UpdateConfig: { FailureAction: 'continue' } }],

@@ -1,7 +1,7 @@
 // A job that runs each minute while one host is away, in virtual time (rule J6). SHOAL_TEST_RUNS=43200 plays a month.
 import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { KEPT_CONTAINERS } from '../../../protocol/reconcile/containers/kept.ts';
+import { MAX_RETAINED_PER_SLOT } from '../../../protocol/reconcile/containers/kept.ts';
 import { boot, cutPower, startAgent } from '../../../sim/machine/host.ts';
 import { deploy, stateOf } from '../../../sim/mesh/mesh.ts';
 import { jobSpec } from '../../../sim/workload/schedule.ts';
@@ -27,7 +27,7 @@ test(`${RUNS} runs leave the state as large as it was after ${SETTLED}`, { timeo
     const size = sizeOn(h1);
     expect(size.rows).toBeLessThanOrEqual(before.rows + 2);
     expect(size.bytes).toBeLessThan(before.bytes + SPARE_BYTES);
-    expect(size.local).toBeLessThanOrEqual(KEPT_CONTAINERS);
+    expect(size.local).toBeLessThanOrEqual(MAX_RETAINED_PER_SLOT);
     await setImmediate();
   }
   console.log(

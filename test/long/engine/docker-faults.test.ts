@@ -2,9 +2,9 @@
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { delay } from '../../../agent/base/waiting.ts';
 import { connectDocker } from '../../../agent/drivers/engine/docker/connection.ts';
-import { expectOpen } from '../../../agent/drivers/engine/docker/leaving.ts';
+import { assertEngineAccepts } from '../../../agent/drivers/engine/docker/leaving.ts';
 import { type Engine, openEngine } from '../../../agent/drivers/engine/engine.ts';
-import { TIMING, type Timing } from '../../../agent/drivers/engine/timing.ts';
+import { ENGINE_TIMING, type EngineTiming } from '../../../agent/drivers/engine/timing.ts';
 import type { ContainerPlan } from '../../../protocol/base/engine.ts';
 import { HOST, MESH, plan, QUICK } from '../../engine/beds.ts';
 import {
@@ -56,7 +56,7 @@ describe.skipIf(without)(`docker engine in trouble${without ? ` (skipped: ${with
     await daemon.clear();
   });
 
-  async function connect(timing: Partial<Timing> = {}, mesh: () => string | null = () => MESH) {
+  async function connect(timing: Partial<EngineTiming> = {}, mesh: () => string | null = () => MESH) {
     engine = openEngine(proxy.url, { mesh, host: HOST }, { timing: { ...QUICK, ...timing } });
     seen = record(engine);
     return (await seen.until('inventory', isInventory)).containers;
@@ -307,7 +307,7 @@ describe.skipIf(without)(`docker engine in trouble${without ? ` (skipped: ${with
     for (let round = 0; round < 10; round += 1) {
       await connection.call('answer', 60_000, { path: '/_ping' });
       await daemon.freeze();
-      const asking = expectOpen(connection, TIMING).catch(({ message }) => faults.push(message));
+      const asking = assertEngineAccepts(connection, ENGINE_TIMING).catch(({ message }) => faults.push(message));
       await delay(1_500);
       daemon.thaw();
       await asking;

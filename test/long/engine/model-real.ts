@@ -1,5 +1,5 @@
 import { type Engine, openEngine } from '../../../agent/drivers/engine/engine.ts';
-import type { Timing } from '../../../agent/drivers/engine/timing.ts';
+import type { EngineTiming } from '../../../agent/drivers/engine/timing.ts';
 import type { EngineOp } from '../../../protocol/base/engine.ts';
 import type { Outage } from '../../../sim/engine/engine.ts';
 import type { LostAnswer } from '../../../sim/engine/trouble.ts';
@@ -12,7 +12,7 @@ import type { ForeignKind, Hands, Side } from './model-side.ts';
 import { tracer } from './model-trace.ts';
 
 /** Times until an outage is noticed or an answer given up, long enough for a slow machine. */
-const TIMING: Partial<Timing> = {
+const TIMING: Partial<EngineTiming> = {
   ...QUICK,
   pingEveryMs: 100,
   pingDeadlineMs: 10_000,

@@ -4,7 +4,7 @@ import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { createRandom, nextBelow, nextFraction } from '../../../protocol/base/random.ts';
+import { createRandom, randomBelow, randomFraction } from '../../../protocol/base/random.ts';
 import { type Bed, type Host, ok, until } from '../../hosts/bed.ts';
 import { containersOf } from '../../hosts/containers.ts';
 import { problemsAt } from '../../hosts/findings.ts';
@@ -56,7 +56,7 @@ describe.skipIf(!ready.ok)('an acknowledged command', () => {
 
   it(`outlives agents that are killed at any moment (seed ${SEED})`, async () => {
     const random = createRandom(SEED);
-    const pick = <T>(list: readonly T[]): T | undefined => list[nextBelow(random, list.length)];
+    const pick = <T>(list: readonly T[]): T | undefined => list[randomBelow(random, list.length)];
     /** commands by service, in the order of the answers */
     const told = new Map<string, Told[]>();
     const busy = new Set<string>();
@@ -69,8 +69,8 @@ describe.skipIf(!ready.ok)('an acknowledged command', () => {
     const command = async (): Promise<void> => {
       const each = pick(bed.hosts().filter(({ index }) => !down.has(index)))!;
       const idle = [...told.keys()].filter((name) => !busy.has(name));
-      const old = nextFraction(random) < 0.4 ? undefined : pick(idle);
-      const wanted: Wanted = old !== undefined && nextFraction(random) < 0.3 ? null : nextBelow(random, 2);
+      const old = randomFraction(random) < 0.4 ? undefined : pick(idle);
+      const wanted: Wanted = old !== undefined && randomFraction(random) < 0.3 ? null : randomBelow(random, 2);
       given += 1;
       const name = old ?? `s${given}`;
       busy.add(name);

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { type Identity, loadIdentity } from '../../../agent/base/keys/keys.ts';
 import { createPairKeys } from '../../../agent/drivers/heartbeat/keys.ts';
-import { idPrefix, sealPacket } from '../../../protocol/membership/heartbeat/packet.ts';
+import { hostIdPrefix, sealPacket } from '../../../protocol/membership/heartbeat/packet.ts';
 import { type Agent, type Bed, endAll, expectUnharmed, startBed, under } from '../../hostile/bed.ts';
 import { shoot } from '../../hostile/datagrams.ts';
 import { garbage, mutated } from '../../hostile/noise.ts';
@@ -28,7 +28,7 @@ function earlier(sender: Identity, receiver: Identity, counter: number): Uint8Ar
   const keys = createPairKeys({ mesh: sender.mesh, self: sender.host, ...life }, sender.sealing.seed);
   keys.know([{ host: receiver.host, dh: receiver.sealing.publicKey }]);
   const packet = {
-    ...{ type: 'feeler' as const, sender: idPrefix(sender.host), ...life, counter, incarnation: 1 },
+    ...{ type: 'feeler' as const, sender: hostIdPrefix(sender.host), ...life, counter, incarnation: 1 },
     ...{ digest: [1, 2] as [number, number], mainAgeMs: 0, wall: 0, echo: 0, echoDelayMs: undefined },
     ...{ load: { cpuMille: 0, memoryMille: 0, containers: 0 }, relayed: [] },
   };

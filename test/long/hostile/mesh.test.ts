@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Connection, Libp2p } from '@libp2p/interface';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { loadIdentity } from '../../../agent/base/keys/keys.ts';
-import { GREETING_PROTOCOL } from '../../../agent/drivers/mesh/greeting.ts';
+import { HANDSHAKE_PROTOCOL } from '../../../agent/drivers/mesh/handshake.ts';
 import { CALL_PROTOCOL } from '../../../agent/drivers/mesh/mesh.ts';
 import { FRAMES_PROTOCOL } from '../../../agent/drivers/mesh/outbox.ts';
 import { encode } from '../../../protocol/base/wire/codec.ts';
@@ -104,7 +104,7 @@ it('greetings without end or sense are refused', async () => {
   const watched = await under(bed, async () => {
     for (let i = 0; i < 10; i++) {
       await withStranger(async (connection) => {
-        const stream = await connection.newStream([GREETING_PROTOCOL], withTimeout());
+        const stream = await connection.newStream([HANDSHAKE_PROTOCOL], withTimeout());
         const note = mutated(encode({ chain: garbage(2_000), step: 'use' }));
         stream.send(Buffer.concat([Buffer.from([0, 0, note.length >> 8, note.length & 0xff]), note]));
         stream.send(Buffer.from('7fffffff', 'hex'));

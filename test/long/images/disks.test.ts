@@ -5,7 +5,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { ImageList } from '../../../protocol/base/contract/images.ts';
-import type { Brought } from '../../../protocol/reconcile/images/removal.ts';
+import type { ManagedImage } from '../../../protocol/reconcile/images/removal.ts';
 import { type Bed, ok, until } from '../../hosts/bed.ts';
 import { containersOf, running } from '../../hosts/containers.ts';
 import { BUSYBOX_IMAGE, WEB_IMAGE } from '../../hosts/images.ts';
@@ -154,7 +154,7 @@ describe.skipIf(!ready.ok)('the disks of hosts', () => {
     expect([partly.code, JSON.parse(partly.out).data.silent]).toMatchObject([1, [{ host: 'h2' }]]);
     // The notes of host 2 say that the grace is over, so it needs no command.
     const file = join(bed.host(2).dataDir, 'images.json');
-    const notes: Brought[] = JSON.parse(readFileSync(file, 'utf8'));
+    const notes: ManagedImage[] = JSON.parse(readFileSync(file, 'utf8'));
     writeFileSync(
       file,
       JSON.stringify(notes.map((note) => ({ ...note, unneededSince: note.unneededSince && 1 }))),

@@ -3,14 +3,14 @@
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { feed } from '../../../agent/drivers/engine/copy.ts';
+import { feedSession } from '../../../agent/drivers/engine/copy.ts';
 import { connectDocker } from '../../../agent/drivers/engine/docker/connection.ts';
 import { imageStore } from '../../../agent/drivers/engine/docker/image-store.ts';
 import { openEngine } from '../../../agent/drivers/engine/engine.ts';
-import { TIMING } from '../../../agent/drivers/engine/timing.ts';
-import { openUploads } from '../../../agent/features/images/uploads/open.ts';
-import { chainKeys, readContents } from '../../../protocol/base/formats/image-archive.ts';
-import { uploadOf } from '../../../protocol/base/formats/upload-name.ts';
+import { ENGINE_TIMING } from '../../../agent/drivers/engine/timing.ts';
+import { openImageUploads } from '../../../agent/features/images/uploads/open.ts';
+import { layerChainKeys, createArchiveIndex } from '../../../protocol/base/formats/image-archive.ts';
+import { parseUploadName } from '../../../protocol/base/formats/upload-name.ts';
 import { createRandom } from '../../../protocol/base/random.ts';
 import { carryImage } from '../../engine/carry-image.ts';
 import { type Bed, raiseBed } from '../../hosts/bed.ts';
@@ -38,10 +38,10 @@ function open(index: number) {
   const engine = openEngine(`unix://${dockerSocket}`, { mesh: () => 'test', host: 'test' });
   const connection = connectDocker(engine.docker!.target);
   onTestFinished(() => engine.close().then(() => connection.close()));
-  const store = imageStore(connection, TIMING);
-  const uploads = openUploads(store, dir, smallDisk);
+  const store = imageStore(connection, ENGINE_TIMING);
+  const uploads = openImageUploads(store, dir, smallDisk);
   const upload = ({ name, bytes }: { name: string; bytes: Buffer }) =>
-    feed(uploads.take(engine, name, 'ci'), Readable.from([bytes]));
+    feedSession(uploads.take(engine, name, 'ci'), Readable.from([bytes]));
   return { engine, store, uploads, upload };
 }
 
@@ -58,7 +58,7 @@ describe.skipIf(!ready.ok)("a deployer's archives", () => {
     const own = archiveOf(draftOf(OWN_LAYER));
     for (const archive of [foreign, own]) await upload(archive);
     await store.tag(foreign.name, FOREIGN_TAG);
-    expect(await uploads.chains(engine, own.name)).toEqual(chainKeys(own.layers));
+    expect(await uploads.chains(engine, own.name)).toEqual(layerChainKeys(own.layers));
     const namesWithout = async (name: string) => {
       const others = (await store.list()).filter(({ names }) => !names.includes(name));
       return new Map(others.map(({ id, names }) => [id, names.sort()]));
@@ -82,11 +82,11 @@ describe.skipIf(!ready.ok)("a deployer's archives", () => {
     const [builder, worker, target] = [open(from), open(via), open(to)];
     const archive = drawArchive(random, 'a repeated layer');
     const { name, layers } = archive;
-    const { id } = uploadOf(name)!;
+    const { id } = parseUploadName(name)!;
     await builder.upload(archive);
     const local = await builder.store.find(name);
     const bytes = await buffer(await builder.engine.saveImage(local!.id, new AbortController().signal));
-    const contents = readContents();
+    const contents = createArchiveIndex();
     contents.add(bytes);
     expect(contents.configDigest()).toBe(id);
     await worker.upload({ name, bytes });

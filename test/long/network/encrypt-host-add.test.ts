@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { NetworkInfo } from '../../../protocol/base/contract/api.ts';
+import type { NetworkCheckInfo } from '../../../protocol/base/contract/api.ts';
 import { REPO } from '../../hosts/agent.ts';
 import { type Bed, ok, raiseBed } from '../../hosts/bed.ts';
 import type { Laptop } from '../../hosts/laptop.ts';
@@ -25,7 +25,7 @@ describe.skipIf(!available().ok || withoutSshd !== undefined)('two bare hosts wi
   let laptop: Laptop;
   const shoal = (...args: string[]) =>
     run([join(REPO, 'cli/shoal'), ...args], { timeoutMs: PACK_MS, env: laptop.env });
-  const checkup = async (): Promise<NetworkInfo> => JSON.parse(ok(await shoal('doctor', '--json'))).data;
+  const checkup = async (): Promise<NetworkCheckInfo> => JSON.parse(ok(await shoal('doctor', '--json'))).data;
   const add = (host: number, ...flags: string[]) =>
     shoal('host', 'add', `ubuntu@${bed.host(host).address}`, '--advertise', publicOf(host), ...flags);
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { createVerifier, sha256 } from '../../../agent/base/keys/node-crypto.ts';
 import { createClient } from '../../../cli/connection/client/client.ts';
-import { parseInvite } from '../../../protocol/rows/trust/invite.ts';
+import { decodeAndVerifyInvite } from '../../../protocol/rows/trust/invite.ts';
 import {
   createHost,
   endAgent,
@@ -78,7 +78,7 @@ async function untilAt(hosts: Bare[], addresses: string[]): Promise<void> {
 }
 
 async function invited(host: Host): Promise<string[]> {
-  const parsed = parseInvite(await inviteOf(host), { verify: createVerifier(), hash: sha256 }, Date.now());
+  const parsed = decodeAndVerifyInvite(await inviteOf(host), { verify: createVerifier(), hash: sha256 }, Date.now());
   return parsed.ok ? parsed.invite.addresses : [];
 }
 

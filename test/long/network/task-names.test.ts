@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createRandom, nextBelow } from '../../../protocol/base/random.ts';
+import { createRandom, randomBelow } from '../../../protocol/base/random.ts';
 import { type Bed, BUSYBOX_IMAGE, ok, prepareImages, raiseBed, WEB_IMAGE } from '../../hosts/bed.ts';
 import { compose, composeAvailable } from '../../hosts/compose.ts';
 import { type Container, containersOf, running } from '../../hosts/containers.ts';
@@ -39,14 +39,14 @@ const linesOf = async ({ host, id }: Container, script: string): Promise<string[
 
 function randomProject(): string {
   const random = createRandom(SEED);
-  const network = () => NETWORKS[nextBelow(random, NETWORKS.length)];
+  const network = () => NETWORKS[randomBelow(random, NETWORKS.length)];
   const services = ['a', 'b', 'c', 'd', 'e'].map((name) => [
     name,
     {
       image: BUSYBOX_IMAGE,
       networks: [...new Set([network(), network()])],
-      hostname: [undefined, `host-${name}`, `host_${name}`][nextBelow(random, 3)],
-      deploy: { replicas: 1 + nextBelow(random, 2) },
+      hostname: [undefined, `host-${name}`, `host_${name}`][randomBelow(random, 3)],
+      deploy: { replicas: 1 + randomBelow(random, 2) },
     },
   ]);
   const networks = Object.fromEntries(NETWORKS.map((name) => [name, {}]));

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { text as textOf } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { createRandom, nextBelow } from '../../../protocol/base/random.ts';
+import { createRandom, randomBelow } from '../../../protocol/base/random.ts';
 import { NODE } from '../../hosts/agent.ts';
 import { type Bed, BUSYBOX_IMAGE, ok } from '../../hosts/bed.ts';
 import { inNetworkOf, startClient } from '../../hosts/clients.ts';
@@ -163,7 +163,7 @@ describe.skipIf(!ready.ok)('traffic', () => {
 
   it.each(SEEDS)('to groups is heard as with plain Docker, on the networks of seed %i', async (seed) => {
     const random = createRandom(seed);
-    const anyNetwork = (): string => NETWORKS[nextBelow(random, NETWORKS.length)]!;
+    const anyNetwork = (): string => NETWORKS[randomBelow(random, NETWORKS.length)]!;
     const members = [1, 1, 1, 2, 2].map((length) => [...new Set(Array.from({ length }, anyNetwork))]);
     const plain = await startHearers(`plain${seed}`, await startPlain(members));
     const ours = await startHearers(`ours${seed}`, await startTasks(`hear${seed}`, members));

@@ -2,7 +2,7 @@
 // device and a changing MTU. h1 has the old Docker, whose chains differ. Plain routing rules stand in for Tailscale.
 
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import { PORT_MARK, PORT_MARKS } from '../../../agent/base/system/link-names.ts';
+import { PORT_FWMARK, PORT_FWMARK_RANGE } from '../../../agent/base/system/link-names.ts';
 import { probeTcp } from '../../../agent/drivers/mesh/probe.ts';
 import { type Bed, ok, until, WEB_IMAGE } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
@@ -194,9 +194,9 @@ describe.skipIf(!ready)("a host's own rules and networks", () => {
     await sh(
       1,
       `iptables -I ${drop}
-      iptables -I DOCKER-USER -m connmark --mark ${PORT_MARKS} -m comment --comment shoal -j ACCEPT
-      ip rule add priority 7947 iif lo fwmark ${PORT_MARKS} lookup main
-      ip rule add priority 7948 fwmark ${PORT_MARK + 1} lookup ${PORT_MARK + 1}`,
+      iptables -I DOCKER-USER -m connmark --mark ${PORT_FWMARK_RANGE} -m comment --comment shoal -j ACCEPT
+      ip rule add priority 7947 iif lo fwmark ${PORT_FWMARK_RANGE} lookup main
+      ip rule add priority 7948 fwmark ${PORT_FWMARK + 1} lookup ${PORT_FWMARK + 1}`,
     );
     await bed.startAgent(1);
     await poll(() => sh(1, 'iptables -S DOCKER-USER')).not.toContain('shoal');

@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { NetworkInfo } from '../../../protocol/base/contract/api.ts';
+import type { NetworkCheckInfo } from '../../../protocol/base/contract/api.ts';
 import { REPO } from '../../hosts/agent.ts';
 import { type Bed, ok, raiseBed } from '../../hosts/bed.ts';
 import type { Laptop } from '../../hosts/laptop.ts';
@@ -37,7 +37,7 @@ describe.skipIf(!available().ok || withoutSshd !== undefined)('host add', { time
     expect(await addAtHome(3)).toMatchObject({ code: 1, stdout: expect.stringContaining('UDP 7949') });
     await sitesOf(bed).healLine();
     ok(await addAtHome(3));
-    const { pairs }: NetworkInfo = JSON.parse(ok(await shoal('doctor', '--network', '--json'))).data;
+    const { pairs }: NetworkCheckInfo = JSON.parse(ok(await shoal('doctor', '--network', '--json'))).data;
     expect(pairs).toMatchObject(Array(6).fill({ encryption: 'encrypted', fault: null }));
   });
 });

@@ -1,7 +1,7 @@
 // The network of a bed with two sites, on hosts without engines.
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { probeTcp } from '../../../agent/drivers/mesh/probe.ts';
-import { isPublic } from '../../../protocol/base/formats/public-address.ts';
+import { isPublicIpv4 } from '../../../protocol/base/formats/public-address.ts';
 import { attachBed, type Bed, createBed, ok, until } from '../../hosts/bed.ts';
 import { joinNetwork, raiseBridge } from '../../hosts/network.ts';
 import { findInits, powerOn, startInside } from '../../hosts/power.ts';
@@ -49,7 +49,7 @@ describe.skipIf(!available().ok)('a rented host, and two behind a home router', 
     const bed = await raiseBare({ decoy: true });
     const sites = sitesOf(bed);
     const rented = bed.host(1).address;
-    expect(bed.hosts().map(({ address }) => isPublic(address))).toEqual([true, false, false]);
+    expect(bed.hosts().map(({ address }) => isPublicIpv4(address))).toEqual([true, false, false]);
     expect(await call(bed, 2, rented)).toContain(`hello ${sites.homeAddress()} `);
     expect(await call(bed, 2, bed.host(3).address)).toContain(`hello ${bed.host(2).address} `);
     expect(await call(bed, 1, sites.homeAddress())).toContain('refused');

@@ -10,7 +10,7 @@ import { createVerifier, sha256 } from '../../../agent/base/keys/node-crypto.ts'
 import type { EventInfo } from '../../../protocol/base/contract/api.ts';
 import type { HostInfo } from '../../../protocol/base/contract/hosts.ts';
 import type { InviteInfo } from '../../../protocol/base/contract/invites.ts';
-import { formatInvite, parseInvite } from '../../../protocol/rows/trust/invite.ts';
+import { formatInvite, decodeAndVerifyInvite } from '../../../protocol/rows/trust/invite.ts';
 import { createHost, endAgent, endAll, type Host, on, startAgent, until } from '../../cli/hosts.ts';
 import { run } from '../../hosts/run.ts';
 
@@ -41,7 +41,7 @@ const sees = (host: Host, other: Host): Promise<void> =>
   );
 
 function opened(text: string) {
-  const parsed = parseInvite(text, { verify: createVerifier(), hash: sha256 }, Date.now());
+  const parsed = decodeAndVerifyInvite(text, { verify: createVerifier(), hash: sha256 }, Date.now());
   if (!parsed.ok) throw new Error(parsed.why);
   return parsed;
 }

@@ -1,7 +1,7 @@
 // A mesh of release 0.7 is upgraded host by host while the last release of its shop has failed, and customers order all
 // the time. Each test goes on where the last has ended.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { LEVEL } from '../../../protocol/membership/verdict/level.ts';
+import { RELEASE_LEVEL } from '../../../protocol/membership/verdict/level.ts';
 import { type Customers, failuresOf, startCustomers } from '../../hosts/apps/customers.ts';
 import { copyExample, type Example } from '../../hosts/apps/examples.ts';
 import { lostOrders, release, SHOP_APPS, untilAllReached, writeVersion } from '../../hosts/apps/shop.ts';
@@ -68,7 +68,7 @@ describe.skipIf(!ready.ok)('a shop whose update has failed under 0.7', () => {
 
   it('does the same when the failed files are deployed again', () =>
     expectUndisturbed(async () => {
-      expect((await api(bed.host(1)).call('GET /ping', {})).data.meshLevel).toBe(LEVEL);
+      expect((await api(bed.host(1)).call('GET /ping', {})).data.meshLevel).toBe(RELEASE_LEVEL);
       expect(await shop.run('shoal', 'deploy', '--timeout', '5m')).toMatchObject({ code: 1 });
     }));
 

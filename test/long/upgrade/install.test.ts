@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { type Client, createClient } from '../../../cli/connection/client/client.ts';
 import { buildOf } from '../../../cli/setup/bundle/build.ts';
-import type { Ping } from '../../../protocol/base/contract/api.ts';
+import type { PingInfo } from '../../../protocol/base/contract/api.ts';
 import { REPO } from '../../hosts/agent.ts';
 import { type Bed, type Host, ok, prepareImages, type Result, raiseBed, until } from '../../hosts/bed.ts';
 import { containersOf, happenings, running } from '../../hosts/containers.ts';
@@ -62,7 +62,7 @@ describe.skipIf(!ready.ok)('a package', () => {
     createClient(
       join('/proc', String(initPidOf(load(bed.name), index)), 'root', 'run', 'shoal', 'shoal.sock'),
     );
-  const agentAt = async (host: Host): Promise<Pick<Ping, 'version' | 'build' | 'id' | 'mesh'>> => {
+  const agentAt = async (host: Host): Promise<Pick<PingInfo, 'version' | 'build' | 'id' | 'mesh'>> => {
     const { version, build, id, mesh } = (await api(host).call('GET /ping', {})).data;
     return { version, build, id, mesh };
   };

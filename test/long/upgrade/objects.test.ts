@@ -7,7 +7,7 @@ import { Readable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createClient } from '../../../cli/connection/client/client.ts';
 import type { EventInfo } from '../../../protocol/base/contract/api.ts';
-import type { Restored } from '../../../protocol/base/contract/restore.ts';
+import type { RestoredItem } from '../../../protocol/base/contract/restore.ts';
 import { decode, encode } from '../../../protocol/base/wire/codec.ts';
 import { createHost, endAgent, endAll, type Host, inviteOf, on, startAgent } from '../../cli/hosts.ts';
 import { shoal as runCommand } from '../../cli/run.ts';
@@ -244,7 +244,7 @@ describe.skipIf(!ready.ok)('a mesh with a host of release 0.7', () => {
     const rowsWith = async (word: string) =>
       (await backupOf(released)).rows.filter((row) => Buffer.from(row, 'base64').includes(word));
     const restored = async (host: Host, ...args: string[]) => {
-      const items: Restored[] = await json(host, 'restore', ...args);
+      const items: RestoredItem[] = await json(host, 'restore', ...args);
       return items.find(({ name }) => name === 'webhook chat')?.action;
     };
 
@@ -274,7 +274,7 @@ describe.skipIf(!ready.ok)('a mesh with a host of release 0.7', () => {
     expect(await urlOnThird()).toBe('opensesame');
     expect(await restored(third, withoutKeys)).toBe('same');
     const { code, out } = await on(released, 'restore', backup, '--json');
-    const failed = JSON.parse(out).data.filter(({ error }: Restored) => error !== null);
+    const failed = JSON.parse(out).data.filter(({ error }: RestoredItem) => error !== null);
     expect([code, failed]).toMatchObject([1, [{ name: 'webhook chat' }]]);
   });
 });

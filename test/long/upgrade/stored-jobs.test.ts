@@ -8,9 +8,9 @@ import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { BackupService } from '../../../protocol/base/contract/backup.ts';
+import type { ServiceInBackup } from '../../../protocol/base/contract/backup.ts';
 import type { ServiceMode, ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { DEPENDS_ON_LABEL, RUNS_LABEL, SCHEDULE_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { DEPENDS_ON_LABEL, RUN_POLICY_LABEL, SCHEDULE_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { Command } from '../../../protocol/base/input.ts';
 import * as todaysHost from '../../../sim/machine/host.ts';
 import * as todaysMesh from '../../../sim/mesh/mesh.ts';
@@ -57,7 +57,7 @@ function* combinations(): Generator<ServiceSpec> {
           yield {
             Name: [mode, Condition, runs, schedule].join('-'),
             Mode,
-            Labels: runs === 'unset' ? {} : { [RUNS_LABEL]: runs },
+            Labels: runs === 'unset' ? {} : { [RUN_POLICY_LABEL]: runs },
             TaskTemplate: {
               ContainerSpec: {
                 Image: 'program:1',
@@ -71,7 +71,7 @@ function* combinations(): Generator<ServiceSpec> {
 /** The services of the stored backup that need no file or volume, for any host. */
 function backedUp(): ServiceSpec[] {
   const file = readFileSync(join(REPO, 'test/cli/stored/0.7.0/backup.json'), 'utf8');
-  const services: BackupService[] = JSON.parse(file).backup.services;
+  const services: ServiceInBackup[] = JSON.parse(file).backup.services;
   return services
     .filter(({ spec }) => !spec.TaskTemplate.ContainerSpec.Mounts && !spec.Labels?.['shoal.exposed'])
     .map(({ spec }) => ({ ...spec, TaskTemplate: { ...spec.TaskTemplate, Placement: {} } }));

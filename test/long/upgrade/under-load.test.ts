@@ -3,7 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { LEVEL } from '../../../protocol/membership/verdict/level.ts';
+import { RELEASE_LEVEL } from '../../../protocol/membership/verdict/level.ts';
 import { type Customers, failuresOf, startCustomers } from '../../hosts/apps/customers.ts';
 import { copyExample, type Example } from '../../hosts/apps/examples.ts';
 import { lostOrders, SHOP_APPS, untilAllReached } from '../../hosts/apps/shop.ts';
@@ -138,7 +138,7 @@ describe.skipIf(!ready.ok)('the shop on two hosts of 0.7', () => {
     const earlier = await backups();
     const since = Date.now();
     await replaceAgent(primary, 'today');
-    expect((await asked().call('GET /ping', {})).data.meshLevel).toBe(LEVEL);
+    expect((await asked().call('GET /ping', {})).data.meshLevel).toBe(RELEASE_LEVEL);
     await until('a new backup', BACKUP_MS, async () =>
       (await backups()).some(({ at }) => Date.parse(at) > since),
     );

@@ -3,7 +3,7 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync }
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeEach, expect, it } from 'vitest';
-import { differences } from '../../../agent/data/mesh-backup/difference.ts';
+import { planRestoreChanges } from '../../../agent/data/mesh-backup/difference.ts';
 import { readBackup, writeBackup } from '../../../cli/actions/backup/file.ts';
 import type { Backup } from '../../../protocol/base/contract/api.ts';
 
@@ -70,7 +70,7 @@ it('a missing backup is named', () => {
 });
 
 const actions = (held: Pick<Backup, 'services' | 'hosts'>, policy = {}): string[] =>
-  differences(BACKUP, held, [{ id: 'i1', name: 'h1' }], {
+  planRestoreChanges(BACKUP, held, [{ id: 'i1', name: 'h1' }], {
     isSameMesh: true,
     overwrite: false,
     ...policy,
@@ -96,7 +96,7 @@ it('a restore does not compare stamps of another mesh', () => {
 it('a restore leaves out services and hosts that have no place in the mesh', () => {
   const twin = { ...BACKUP, services: [{ ...BACKUP.services[0]!, name: 'web~2' }] };
   const policy = { isSameMesh: false, overwrite: false };
-  expect(differences(twin, { services: [], hosts: [] }, [], policy).map(({ action }) => action)).toEqual([
+  expect(planRestoreChanges(twin, { services: [], hosts: [] }, [], policy).map(({ action }) => action)).toEqual([
     'impossible',
     'impossible',
   ]);
@@ -111,7 +111,7 @@ it('a restore looks for the data before it creates a service, on the host with t
   };
   const held = { services: [], hosts: [], volumes: [] };
   const changes = (present: { id: string; name: string }[]) =>
-    differences(stored, held, present, { isSameMesh: false, overwrite: false });
+    planRestoreChanges(stored, held, present, { isSameMesh: false, overwrite: false });
   expect(changes([{ id: 'new', name: 'h2' }])).toMatchObject([
     { type: 'volume', name: 'data.2', action: 'create', host: 'new' },
     { type: 'service', name: 'db', action: 'create' },
@@ -129,7 +129,7 @@ it('a restore does not wait for a volume on a file server', () => {
     ...{ ...BACKUP, hosts: [], services: [{ name: 'db', spec: db, stamp: 5 }] },
     volumes: [{ name: 'data', host: 'i2', hostName: 'h2', isShared: true, stamp: 5 }],
   };
-  const changes = differences(stored, { services: [], hosts: [] }, [], {
+  const changes = planRestoreChanges(stored, { services: [], hosts: [] }, [], {
     isSameMesh: false,
     overwrite: false,
   });

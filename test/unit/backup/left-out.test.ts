@@ -1,8 +1,8 @@
 /** A restore names the data that it does not bring back (rules D20, D22). */
 import { expect, it } from 'vitest';
-import { differences } from '../../../agent/data/mesh-backup/difference.ts';
+import { planRestoreChanges } from '../../../agent/data/mesh-backup/difference.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { backupServices, backupVolumes } from '../../../protocol/views/queries/backup.ts';
+import { servicesForBackup, volumesForBackup } from '../../../protocol/views/queries/backup.ts';
 import { commandOk, deploy, type Mesh, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from '../mesh/scenario.ts';
 
@@ -26,11 +26,11 @@ function meshWith(spec: ServiceSpec): Mesh {
 function backupOf(mesh: Mesh) {
   const state = stateOf(hostOf(mesh, 1));
   const about = { mesh: 'm', host: 'h1', at: '', shoal: '', hosts: [], rows: [], keys: null };
-  return { ...about, services: backupServices(state), volumes: backupVolumes(state) };
+  return { ...about, services: servicesForBackup(state), volumes: volumesForBackup(state) };
 }
 
 const changesOf = (saved: Mesh, now: Mesh, isSameMesh = false): string[] =>
-  differences(backupOf(saved), backupOf(now), [], { isSameMesh, overwrite: true }).map(
+  planRestoreChanges(backupOf(saved), backupOf(now), [], { isSameMesh, overwrite: true }).map(
     ({ name, action, detail }) => `${name} ${action}: ${detail}`,
   );
 

@@ -1,11 +1,11 @@
 /** Secrets as people save them, `--keep`, and the exit code after a trial. */
 import { expect, it } from 'vitest';
 import { parseKeep } from '../../../cli/actions/backup/set.ts';
-import { watchTrials } from '../../../cli/actions/backup/trials.ts';
+import { watchBackupTests } from '../../../cli/actions/backup/trials.ts';
 import type { Context } from '../../../cli/connection/context.ts';
-import { type BackupTrial, KEEP_RULES } from '../../../protocol/base/contract/backups.ts';
-import { keepText } from '../../../protocol/base/formats/backups.ts';
-import { decodeSecret } from '../../../protocol/base/formats/secret-text.ts';
+import { type RepositoryTest, KEEP_RULES } from '../../../protocol/base/contract/backups.ts';
+import { describeRetention } from '../../../protocol/base/formats/backups.ts';
+import { decodeSecretText } from '../../../protocol/base/formats/secret-text.ts';
 import { hash32 } from '../../../protocol/base/random.ts';
 
 const LETTERS = [...'a% \r\nä€😀'];
@@ -18,8 +18,8 @@ it('reads any text in UTF-8 and in both kinds of UTF-16, but none that is cut', 
     ).join('');
     const little = Buffer.from(`\ufeff${text}`, 'utf16le');
     for (const bytes of [Buffer.from(text), little, Buffer.from(little).swap16()])
-      expect(decodeSecret(bytes)).toBe(text);
-    expect(decodeSecret(little.subarray(0, -1))).toBeNull();
+      expect(decodeSecretText(bytes)).toBe(text);
+    expect(decodeSecretText(little.subarray(0, -1))).toBeNull();
   }
 });
 
@@ -27,7 +27,7 @@ it('reads the rules of --keep as they are shown, and refuses others', () => {
   for (let seed = 1; seed < 64; seed++) {
     const rules = KEEP_RULES.filter((_, at) => seed & (1 << at));
     const keep = Object.fromEntries(rules.map((rule) => [rule, 1 + (hash32(rule + seed) % 500)]));
-    expect(parseKeep(keepText(keep))).toEqual(keep);
+    expect(parseKeep(describeRetention(keep))).toEqual(keep);
   }
   expect(['3', 'daily=7', 'all'].map(parseKeep)).toEqual([{ last: 3 }, { daily: 7 }, 'all']);
   for (const text of ['', '0', 'days=7', '7d', '1,2', 'daily='])
@@ -35,7 +35,7 @@ it('reads the rules of --keep as they are shown, and refuses others', () => {
 });
 
 it('fails a command only if the settings that it has changed do not work', async () => {
-  async function outcomeOf(...trials: [id: string, state: BackupTrial['state']][]): Promise<string> {
+  async function outcomeOf(...trials: [id: string, state: RepositoryTest['state']][]): Promise<string> {
     const told: string[] = [];
     async function call() {
       const [id, state] = trials.shift()!;
@@ -46,7 +46,7 @@ it('fails a command only if the settings that it has changed do not work', async
       };
     }
     const context = { call, tell: (line: string) => told.push(line) } as unknown as Context;
-    const untilTried = await watchTrials(context, 'shop');
+    const untilTried = await watchBackupTests(context, 'shop');
     return [await untilTried(), ...told].join(' ');
   }
   expect(await outcomeOf(['a', 'ok'], ['b', 'running'], ['b', 'failed'])).toMatch(

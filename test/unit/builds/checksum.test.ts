@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { checksumOf, UNKNOWN } from '../../../cli/actions/build/checksum.ts';
+import { checksumOf, UNKNOWN_CHECKSUM } from '../../../cli/actions/build/checksum.ts';
 import { loadCompose } from '../../../cli/compose/load.ts';
 import { mistakes } from '../compose/load-text.ts';
 
@@ -36,7 +36,7 @@ it.each([
   [COMMIT, true],
 ])('after `%s`, the sources have changed: %s', async (script, isChanged) => {
   const sums = [await checksumAfter(''), await checksumAfter(script)];
-  expect(sums).not.toContain(UNKNOWN);
+  expect(sums).not.toContain(UNKNOWN_CHECKSUM);
   expect(sums[0] !== sums[1]).toBe(isChanged);
 });
 
@@ -57,11 +57,11 @@ it.each([
   ['context: app, additional_contexts: ["a=docker-image://alpine"]', true],
 ])('with %s, the sources are known: %s', async (keys, isKnown) => {
   const sum = await checksumAfter(`echo 'services: {web: {build: {${keys}}}}' >../compose.yaml`);
-  expect(sum !== UNKNOWN).toBe(isKnown);
+  expect(sum !== UNKNOWN_CHECKSUM).toBe(isKnown);
 });
 
 it.each(['truncate -s 3G data', 'echo [ >.dockerignore'])('has no checksum after `%s`', async (script) => {
-  expect(await checksumAfter(script)).toBe(UNKNOWN);
+  expect(await checksumAfter(script)).toBe(UNKNOWN_CHECKSUM);
 });
 
 it.each([

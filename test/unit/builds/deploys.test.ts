@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import fc from 'fast-check';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { BUILT_ID_LABEL, SOURCES_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { BUILT_ID_LABEL, BUILD_SOURCES_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { type FakeAgent, service, startFakeAgent } from '../../cli/fake-agent.ts';
 import { shoal } from '../../cli/run.ts';
 import { type Builder, playBuilds, stories } from '../../laws/builds.ts';
@@ -29,7 +29,7 @@ function write(files: Record<string, string>): void {
 }
 
 function eraseChecksum(): void {
-  delete stored!.spec.Labels![SOURCES_LABEL];
+  delete stored!.spec.Labels![BUILD_SOURCES_LABEL];
 }
 
 beforeEach(async () => {

@@ -3,7 +3,7 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { RUN } from '../../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE } from '../../../protocol/rows/records/claim.ts';
 import { rowKey } from '../../../protocol/rows/records/row.ts';
 import { insertEntry } from '../../../protocol/rows/records/table.ts';
 import { writeRow } from '../../../protocol/rows/records/write.ts';
@@ -208,7 +208,7 @@ const ANYTIME: Record<string, Proof> = {
       const bid = { ...row, origin: hostOf(mesh, 3).id };
       insertEntry(stateOf(hostOf(mesh, 2)).table, rowKey(bid), {
         row: bid,
-        body: { ...body, run: RUN.bidding, ran: false },
+        body: { ...body, run: CLAIM_PHASE.bidding, ran: false },
       });
     },
   },
@@ -217,7 +217,7 @@ const ANYTIME: Record<string, Proof> = {
       const { row, body } = claimOf(mesh, 2);
       const bid = { ...row, origin: hostOf(mesh, 3).id };
       const { table } = stateOf(hostOf(mesh, 3));
-      insertEntry(table, rowKey(bid), { row: bid, body: { ...body, run: RUN.bidding, ran: false, term: 9 } });
+      insertEntry(table, rowKey(bid), { row: bid, body: { ...body, run: CLAIM_PHASE.bidding, ran: false, term: 9 } });
     },
   },
   'queues and maps are bounded': {

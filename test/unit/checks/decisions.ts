@@ -1,10 +1,10 @@
 /** Proves that checks of single decisions can fail, each with a decision that it must report. */
 
 import type { ContainerPlan } from '../../../protocol/base/engine.ts';
-import { revoke } from '../../../protocol/gossip/revoke.ts';
-import { OPEN } from '../../../protocol/membership/verdict/state.ts';
-import { type ClaimBody, RUN } from '../../../protocol/rows/records/claim.ts';
-import type { Entry } from '../../../protocol/rows/records/kind.ts';
+import { revokeHostKey } from '../../../protocol/gossip/revoke.ts';
+import { GRACE_OVER } from '../../../protocol/membership/verdict/state.ts';
+import { type ClaimBody, CLAIM_PHASE } from '../../../protocol/rows/records/claim.ts';
+import type { RowEntry } from '../../../protocol/rows/records/kind.ts';
 import { type Row, rowKey } from '../../../protocol/rows/records/row.ts';
 import { entriesOf, insertEntry } from '../../../protocol/rows/records/table.ts';
 import { writeRow } from '../../../protocol/rows/records/write.ts';
@@ -15,7 +15,7 @@ import { type Mesh, stateOf } from '../../../sim/mesh/mesh.ts';
 import { claimOf, containerOf, dropRow, hostOf, peerOf, rowsOf } from './edit.ts';
 import type { Proof } from './proof.ts';
 
-const wroteClaim = (host: Host, claim: Entry<ClaimBody>): Wrote => ({
+const wroteClaim = (host: Host, claim: RowEntry<ClaimBody>): Wrote => ({
   host,
   state: stateOf(host),
   rows: [claim.row],
@@ -32,9 +32,9 @@ const wroteRows = (host: Host, rows: Row[]): Wrote => ({
 });
 
 /** A bid of host `by` for the slot that host 2 serves. */
-function bidFor(mesh: Mesh, by: number): Entry<ClaimBody> {
+function bidFor(mesh: Mesh, by: number): RowEntry<ClaimBody> {
   const { row, body } = claimOf(mesh, 2);
-  const bid = { ran: false, reason: undefined, container: null, run: RUN.bidding };
+  const bid = { ran: false, reason: undefined, container: null, run: CLAIM_PHASE.bidding };
   return { row: { ...row, origin: hostOf(mesh, by).id }, body: { ...body, ...bid } };
 }
 
@@ -108,7 +108,7 @@ export const DECISIONS: Record<string, Proof> = {
   'a task is not stopped before its replacement serves': {
     wrote: (mesh) => {
       const own = claimOf(mesh, 2);
-      own.body.run = RUN.released;
+      own.body.run = CLAIM_PHASE.released;
       return wroteClaim(hostOf(mesh, 2), own);
     },
     says: /no other host serves it/,
@@ -121,7 +121,7 @@ export const DECISIONS: Record<string, Proof> = {
         row: rival,
         body: { ...own.body, term: 5 },
       });
-      Object.assign(own.body, { run: RUN.released, reason: { kind: 'yielded', to: rival.origin } });
+      Object.assign(own.body, { run: CLAIM_PHASE.released, reason: { kind: 'yielded', to: rival.origin } });
       return wroteClaim(hostOf(mesh, 2), own);
     },
     says: /of term 0 for a later replacement on h1/,
@@ -144,7 +144,7 @@ export const DECISIONS: Record<string, Proof> = {
         bidDelayMs: 0,
         reasons: { bids: [], refused: [], loads, decidedBy: undefined, movedFrom: undefined },
       });
-      return wroteClaim(hostOf(mesh, 1), { row, body: { ...body, run: RUN.started } });
+      return wroteClaim(hostOf(mesh, 1), { row, body: { ...body, run: CLAIM_PHASE.started } });
     },
     says: /0 ms after its bid/,
   },
@@ -194,7 +194,7 @@ export const DECISIONS: Record<string, Proof> = {
       const host = hostOf(mesh, 2);
       const own = claimOf(mesh, 2);
       const slots = [own.row.id, claimOf(mesh, 1).row.id];
-      own.body.run = RUN.started;
+      own.body.run = CLAIM_PHASE.started;
       const [service] = stateOf(host).services.values();
       const update = { generation: own.row.group, slots, floor: '' };
       writeRow(stateOf(host), 'rollout', service!.id, 'update', update);
@@ -258,7 +258,7 @@ export const HOLDINGS: Record<string, Proof> = {
   'slots of a failed host open after its grace': {
     doctor: (mesh) => {
       const { now } = stateOf(hostOf(mesh, 1));
-      Object.assign(peerOf(mesh, 1, 2), { state: 'failed', stateSince: now - 500, opensAt: OPEN });
+      Object.assign(peerOf(mesh, 1, 2), { state: 'failed', stateSince: now - 500, opensAt: GRACE_OVER });
     },
     says: /h1 opens the slots of h2 too soon/,
   },
@@ -281,7 +281,7 @@ export const HOLDINGS: Record<string, Proof> = {
     says: /h2 is still in the mesh/,
   },
   'a revoked key writes nothing new': {
-    before: (mesh) => revoke(stateOf(hostOf(mesh, 1)), hostOf(mesh, 2).id),
+    before: (mesh) => revokeHostKey(stateOf(hostOf(mesh, 1)), hostOf(mesh, 2).id),
     doctor: (mesh) => {
       const row = { ...claimOf(mesh, 2).row, kind: 'late', sig: new Uint8Array(64) };
       insertEntry(stateOf(hostOf(mesh, 1)).table, rowKey(row), { row, body: {} });

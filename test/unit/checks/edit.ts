@@ -4,8 +4,8 @@ import type { ObservedContainer } from '../../../protocol/base/engine.ts';
 import { claimsOfHost } from '../../../protocol/membership/verdict/endpoints.ts';
 import type { PeerState } from '../../../protocol/membership/verdict/state.ts';
 import type { ZoneTask } from '../../../protocol/network/dns/zone-view.ts';
-import { type ClaimBody, RUN } from '../../../protocol/rows/records/claim.ts';
-import type { Entry } from '../../../protocol/rows/records/kind.ts';
+import { type ClaimBody, CLAIM_PHASE } from '../../../protocol/rows/records/claim.ts';
+import type { RowEntry } from '../../../protocol/rows/records/kind.ts';
 import type { Row } from '../../../protocol/rows/records/row.ts';
 import { removeRow } from '../../../protocol/rows/records/table.ts';
 import { die, running } from '../../../sim/engine/engine.ts';
@@ -22,9 +22,9 @@ export const peerOf = (mesh: Mesh, of: number, about: number): PeerState =>
  * The first claim that a host serves, in its own table. The body is copied, since hosts share the rows that
  * they have read.
  */
-export const claimOf = (mesh: Mesh, number: number): Entry<ClaimBody> => {
+export const claimOf = (mesh: Mesh, number: number): RowEntry<ClaimBody> => {
   const host = hostOf(mesh, number);
-  const claim = claimsOfHost(stateOf(host), host.id).find(({ body }) => body.run === RUN.healthy)!;
+  const claim = claimsOfHost(stateOf(host), host.id).find(({ body }) => body.run === CLAIM_PHASE.healthy)!;
   claim.body = { ...claim.body };
   return claim;
 };

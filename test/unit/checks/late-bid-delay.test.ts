@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Work } from '../../../protocol/auction/claims/work.ts';
+import type { ClaimWork } from '../../../protocol/auction/claims/work.ts';
 import { watch } from '../../../sim/checks/index.ts';
 import { stallMain } from '../../../sim/machine/host.ts';
 import { command, createMesh, runFor, runUntilTrue, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
@@ -14,7 +14,7 @@ function stalledUntilLate(lateMs: number): { found: string[]; overMs: number } {
   const { violations } = watch(mesh);
   runFor(mesh, 4_000);
   const bidder = hostOf(mesh, 1);
-  const bid = (): Work | undefined => [...stateOf(bidder).local.work.values()][0];
+  const bid = (): ClaimWork | undefined => [...stateOf(bidder).local.work.values()][0];
   command(mesh, bidder, { command: 'deploy', stack: null, services: [serviceSpec('web', 3)] });
   for (let ms = 0; !bid() && ms < 1_000; ms++) runFor(mesh, 1);
   const dueInMs = bid()!.dueAt - stateOf(bidder).now;

@@ -1,6 +1,6 @@
 /** Lets a host misuse its load, by hand. */
 import { hostBody } from '../../../protocol/membership/verdict/view.ts';
-import { type ClaimBody, RUN } from '../../../protocol/rows/records/claim.ts';
+import { type ClaimBody, CLAIM_PHASE } from '../../../protocol/rows/records/claim.ts';
 import type { Wrote } from '../../../sim/checks/check.ts';
 import { type Mesh, stateOf } from '../../../sim/mesh/mesh.ts';
 import { claimOf, hostOf } from './edit.ts';
@@ -19,7 +19,7 @@ export const LOADS: Record<string, Proof> = {
       const state = stateOf(hostOf(mesh, 1));
       state.membership.sentLoad = { cpuMille: 0, memoryMille: 990, containers: 1 };
       state.openSlots.set(claimOf(mesh, 1).row.id, { since: state.now, expected: state.self });
-      return written(mesh, { run: RUN.bidding });
+      return written(mesh, { run: CLAIM_PHASE.bidding });
     },
     says: /h1 bids for web without memory/,
   },

@@ -1,5 +1,5 @@
 /** Breaks a mesh with a scheduled job or a target of alerts by hand. */
-import { ownerBody } from '../../../protocol/rows/records/table.ts';
+import { bodyByOrigin } from '../../../protocol/rows/records/table.ts';
 import { writeRow } from '../../../protocol/rows/records/write.ts';
 import { cutPower, type Host } from '../../../sim/machine/host.ts';
 import { commandOk, deploy, type Mesh, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
@@ -32,7 +32,7 @@ export const SCHEDULES: Record<string, Proof> = {
     doctor: (mesh) => {
       const state = stateOf(hostOf(mesh, 1));
       const { id } = [...state.services.values()].find(({ schedule }) => schedule)!;
-      const own = ownerBody(state.table, 'rollout', id, 'update', state.self)!;
+      const own = bodyByOrigin(state.table, 'rollout', id, 'update', state.self)!;
       writeRow(state, 'rollout', id, 'update', { ...own, runs: [] });
     },
     says: /has not run at/,

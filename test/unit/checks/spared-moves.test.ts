@@ -4,8 +4,8 @@
  */
 import { describe, expect, it } from 'vitest';
 import { slotService } from '../../../protocol/base/slot.ts';
-import { type ClaimBody, RUN } from '../../../protocol/rows/records/claim.ts';
-import type { Entry } from '../../../protocol/rows/records/kind.ts';
+import { type ClaimBody, CLAIM_PHASE } from '../../../protocol/rows/records/claim.ts';
+import type { RowEntry } from '../../../protocol/rows/records/kind.ts';
 import type { Row } from '../../../protocol/rows/records/row.ts';
 import { entryOf } from '../../../protocol/rows/records/table.ts';
 import { writeRow } from '../../../protocol/rows/records/write.ts';
@@ -19,7 +19,7 @@ import { checkNamed, smallMesh } from './proof.ts';
  * Lets host 2, as steward, allow both slots at once. Only the circumstances of a test make that right.
  * Returns what the check gets.
  */
-function letBothMove(mesh: Mesh, claims: readonly Entry<ClaimBody>[]) {
+function letBothMove(mesh: Mesh, claims: readonly RowEntry<ClaimBody>[]) {
   const host = hostOf(mesh, 2);
   const [{ id, group }] = claims.map(({ row }) => row) as [Row];
   const slots = claims.map(({ row }) => row.id);
@@ -36,7 +36,7 @@ describe('a check does not report', () => {
     (isBefore) => {
       const mesh = smallMesh();
       const own = claimOf(mesh, 2);
-      own.body.run = RUN.started;
+      own.body.run = CLAIM_PHASE.started;
       const wrote = letBothMove(mesh, [own, claimOf(mesh, 1)]);
       if (isBefore) wrote.state.meta.epoch += 1;
       expect(faultsOf(mesh, wrote)).toHaveLength(isBefore ? 0 : 1);
@@ -57,7 +57,7 @@ describe('a check does not report', () => {
     (isBack) => {
       const mesh = smallMesh();
       const own = claimOf(mesh, 2);
-      own.body.run = RUN.started;
+      own.body.run = CLAIM_PHASE.started;
       const wrote = letBothMove(mesh, [own, claimOf(mesh, 1)]);
       if (isBack) wrote.rows.push(...rowsOf(wrote.host, 'host'));
       expect(faultsOf(mesh, wrote)).toHaveLength(isBack ? 0 : 1);

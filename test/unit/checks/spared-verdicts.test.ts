@@ -5,7 +5,7 @@
 
 import { describe, expect, it } from 'vitest';
 import type { Message } from '../../../protocol/base/message.ts';
-import { OPEN } from '../../../protocol/membership/verdict/state.ts';
+import { GRACE_OVER } from '../../../protocol/membership/verdict/state.ts';
 import { hostBody } from '../../../protocol/membership/verdict/view.ts';
 import { type Row, rowKey } from '../../../protocol/rows/records/row.ts';
 import { insertEntry } from '../../../protocol/rows/records/table.ts';
@@ -75,7 +75,7 @@ describe('a check does not report', () => {
     const { now, config } = stateOf(hostOf(mesh, 1));
     const stateSince = now - config.tunables.graceMs - 500;
     for (const failed of [2, 3])
-      Object.assign(peerOf(mesh, 1, failed), { state: 'failed', stateSince, opensAt: OPEN });
+      Object.assign(peerOf(mesh, 1, failed), { state: 'failed', stateSince, opensAt: GRACE_OVER });
     Object.assign(peerOf(mesh, 1, 4), { state: 'left', stateSince: isBefore ? now - 100 : stateSince });
     const found = checkNamed('slots of a failed host open after its grace').look(mesh, createMemory());
     expect(found).toHaveLength(isBefore ? 0 : 2);

@@ -4,11 +4,11 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import type { Failed, Failure, Reason } from '../../../protocol/base/reasons/reason.ts';
+import type { FailureRecord, FailureReason, TaskReason } from '../../../protocol/base/reasons/reason.ts';
 import { claimId } from '../../../protocol/base/slot.ts';
 import { encode } from '../../../protocol/base/wire/codec.ts';
-import { type ClaimBody, RUN } from '../../../protocol/rows/records/claim.ts';
-import type { Entry } from '../../../protocol/rows/records/kind.ts';
+import { type ClaimBody, CLAIM_PHASE } from '../../../protocol/rows/records/claim.ts';
+import type { RowEntry } from '../../../protocol/rows/records/kind.ts';
 import { rowKey } from '../../../protocol/rows/records/row.ts';
 import { insertEntry } from '../../../protocol/rows/records/table.ts';
 import { writeRow } from '../../../protocol/rows/records/write.ts';
@@ -20,10 +20,10 @@ import { healCore } from '../../../sim/run/heal.ts';
 import { claimOf, containerOf, dropRow, endTooOften, hostOf, peerOf, rowsOf, taskOn } from './edit.ts';
 import { checkNamed, smallMesh } from './proof.ts';
 
-const release = ({ body }: Entry<ClaimBody>, reason: Reason): void =>
-  void Object.assign(body, { run: RUN.released, reason });
+const release = ({ body }: RowEntry<ClaimBody>, reason: TaskReason): void =>
+  void Object.assign(body, { run: CLAIM_PHASE.released, reason });
 
-const failed = (reason: Failure): Failed => ({ times: 1, reason });
+const failed = (reason: FailureReason): FailureRecord => ({ times: 1, reason });
 
 describe('a check does not report', () => {
   it.each([true, false])('tasks of a host that was drained for one turn (drained: %s)', (isDrained) => {
@@ -81,7 +81,7 @@ describe('a check does not report', () => {
       const [host, own] = [hostOf(mesh, 1), claimOf(mesh, 1)];
       const state = stateOf(host);
       const lastFailure = hasFailed ? failed({ kind: 'unhealthy' }) : undefined;
-      const body = { ...own.body, run: RUN.started, container: null, lastFailure };
+      const body = { ...own.body, run: CLAIM_PHASE.started, container: null, lastFailure };
       const row = { ...own.row, group: `${own.row.group}9`, body: encode(body) };
       const newer = { row, body };
       insertEntry(state.table, rowKey(row), newer);
@@ -99,7 +99,7 @@ describe('a check does not report', () => {
       const [host, own] = [hostOf(mesh, 1), claimOf(mesh, 1)];
       const state = stateOf(host);
       const newer = { ...own.row, group: `${own.row.group}9`, origin: hostOf(mesh, 2).id };
-      const restarted = { ...own.body, run: RUN.started };
+      const restarted = { ...own.body, run: CLAIM_PHASE.started };
       insertEntry(state.table, rowKey(newer), { row: newer, body: restarted });
       for (const service of state.services.values()) service.generation = newer.group;
       const heard = { ...newer, body: encode(hasServed ? own.body : restarted) };
@@ -131,7 +131,7 @@ describe('a check does not report', () => {
       if (how.endsWith('well again')) cure(host.engine, name);
     }
     restart(host.engine, 'newer', 'stopped');
-    Object.assign(own.body, { run: RUN.started, engineStart: 'older' });
+    Object.assign(own.body, { run: CLAIM_PHASE.started, engineStart: 'older' });
     own.body.reason = { kind: 'starts-again', pauseMs: 500 };
     own.body.lastFailure = failed(
       how === 'was removed' ? { kind: 'container-removed' } : { kind: 'exited', code: 1 },
@@ -150,7 +150,7 @@ describe('a check does not report', () => {
     (isSaid) => {
       const mesh = smallMesh();
       const [host, own] = [hostOf(mesh, 2), claimOf(mesh, 2)];
-      Object.assign(own.body, { run: RUN.started, engineStart: 'older' });
+      Object.assign(own.body, { run: CLAIM_PHASE.started, engineStart: 'older' });
       own.body.reason = { kind: 'starts-again', pauseMs: 500 };
       own.body.lastFailure = failed({ kind: 'exited', code: 1 });
       if (isSaid) host.disk.rows.set(rowKey(own.row), { ...own.row, body: encode(own.body) });

@@ -1,5 +1,5 @@
 /** Spoils the spread of a service by hand. */
-import { RUN } from '../../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE } from '../../../protocol/rows/records/claim.ts';
 import { stateOf } from '../../../sim/mesh/mesh.ts';
 import { claimOf, containerOf, hostOf } from './edit.ts';
 import type { Proof } from './proof.ts';
@@ -11,7 +11,7 @@ export const SPREAD: Record<string, Proof> = {
       const state = stateOf(host);
       const { row, body } = claimOf(mesh, 2);
       state.openSlots.set(row.id, { since: state.now, expected: host.id });
-      const bid = { row: { ...row, origin: host.id }, body: { ...body, run: RUN.bidding } };
+      const bid = { row: { ...row, origin: host.id }, body: { ...body, run: CLAIM_PHASE.bidding } };
       return { host, state, rows: [], gone: [], claims: [bid] };
     },
     says: /h1 bids for web, though h2 has fewer replicas/,

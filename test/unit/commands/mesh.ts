@@ -8,10 +8,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { vi } from 'vitest';
-import { BUILD, VERSION } from '../../../agent/base/system/version.ts';
-import { openAccount } from '../../../agent/features/users/account.ts';
+import { BUILD_COMMIT, VERSION } from '../../../agent/base/system/version.ts';
+import { openSshAccount } from '../../../agent/features/users/account.ts';
 import { startApi } from '../../../agent/serve/api/server.ts';
-import type { Ping } from '../../../protocol/base/contract/api.ts';
+import type { PingInfo } from '../../../protocol/base/contract/api.ts';
 import { slotIndex, splitClaimId } from '../../../protocol/base/slot.ts';
 import { meshLevel } from '../../../protocol/membership/verdict/level.ts';
 import { TRUE_WALL_MS } from '../../../sim/machine/clocks.ts';
@@ -45,13 +45,13 @@ async function serve({ host: simulated, member: parts }: Machine, root: string):
   const [, usersDir = null] = usersFlags(dir);
   const member = {
     ...parts,
-    account: openAccount(parts as never, usersDir),
+    account: openSshAccount(parts as never, usersDir),
     firewall: { known: () => [] },
     events: { since: () => agent!.process.events, onAdded: () => () => undefined },
   };
-  const ping = (): Ping => ({
+  const ping = (): PingInfo => ({
     version: VERSION,
-    build: BUILD,
+    build: BUILD_COMMIT,
     host: name,
     id: member.identity.host,
     mesh: member.identity.mesh,

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { planText } from '../../../cli/actions/deploy/dry-run.ts';
 import type { Style } from '../../../cli/base/output/output.ts';
-import type { Difference } from '../../../protocol/base/contract/api.ts';
-import { changesOf } from '../../../protocol/model/services/changes.ts';
-import { differencesOf } from '../../../protocol/model/services/differences.ts';
+import type { SpecDifference } from '../../../protocol/base/contract/api.ts';
+import { describeSpecChanges } from '../../../protocol/model/services/changes.ts';
+import { specDifferences } from '../../../protocol/model/services/differences.ts';
 import { shoal } from '../../cli/run.ts';
 import { socketOfKey } from '../../cli/user-socket.ts';
 import { madeUpKey } from '../made-up-key.ts';
@@ -15,7 +15,7 @@ import { endMesh, startMesh } from './mesh.ts';
 
 afterAll(endMesh);
 
-const printed = (differences: Difference[]): string =>
+const printed = (differences: SpecDifference[]): string =>
   planText(
     [{ service: 'web', id: 's', result: 'updated', changed: [], tasks: [], differences }],
     {} as Style,
@@ -24,9 +24,9 @@ const printed = (differences: Difference[]): string =>
 
 it('names each difference and leaks no value, also with an agent of 0.5', () => {
   for (const pair of specPairs(500)) {
-    const differences = differencesOf(...pair);
+    const differences = specDifferences(...pair);
     const older = differences.map(({ key, before, after }) => ({ key, before, after }));
-    expect([printed(differences), printed(older), ...changesOf(...pair)].join()).not.toContain(MARKER);
+    expect([printed(differences), printed(older), ...describeSpecChanges(...pair)].join()).not.toContain(MARKER);
     for (const { key } of differences) expect(printed(differences)).toContain(key);
   }
 });

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { createOptions } from '../../../agent/drivers/engine/docker/create.ts';
+import { containerCreateBody } from '../../../agent/drivers/engine/docker/create.ts';
 import { containerOptions } from '../../../protocol/model/services/options/index.ts';
 import { load, withKeys } from './load-text.ts';
 
@@ -21,7 +21,7 @@ const OF_CALLER = ['AttachStdin', 'StdinOnce'];
 const bodyOf = (text: string): object => {
   const options = containerOptions(load(text, { beside: { 'profile.json': PROFILE } }).services[0]!);
   const plan = { name: 'web.1', claim: 'web.1|1', image: 'busybox', env: [], labels: {}, ports: [] };
-  const body = createOptions({ ...plan, options, dns: [], dnsSearch: [] }, {});
+  const body = containerCreateBody({ ...plan, options, dns: [], dnsSearch: [] }, {});
   return { ...body, ...(options.platform && { platform: options.platform }) };
 };
 

@@ -6,7 +6,7 @@ import { numberText } from '../../../cli/compose/read/number.ts';
 import { timeText } from '../../../cli/compose/read/time.ts';
 import { splitWords } from '../../../cli/compose/read/words.ts';
 import { familiarImage } from '../../../protocol/base/formats/image-name.ts';
-import { nearest } from '../../../protocol/base/text/nearest.ts';
+import { nearestName } from '../../../protocol/base/text/nearest.ts';
 
 describe('a duration', () => {
   it.each([
@@ -130,5 +130,5 @@ describe('the name that is suggested for a typing mistake', () => {
     ['wbe', 'shop_web'],
     ['frobnicate', undefined],
     ['x', undefined],
-  ])('%s -> %s', (word, name) => expect(nearest(word, ['deploy', 'ps', 'shop_web', 'logs'])).toBe(name));
+  ])('%s -> %s', (word, name) => expect(nearestName(word, ['deploy', 'ps', 'shop_web', 'logs'])).toBe(name));
 });

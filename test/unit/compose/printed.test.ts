@@ -1,11 +1,11 @@
 /** The merged file of `shoal stack config`: what it holds, what it never holds, and that a deploy of it changes nothing. */
 import { expect, it } from 'vitest';
-import { contentOf } from '../../../agent/features/inputs/file-input.ts';
+import { decodeFileInput } from '../../../agent/features/inputs/file-input.ts';
 import type { Loaded } from '../../../cli/compose/load.ts';
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
-import { copyOf } from '../../../protocol/control/commands/copy-state.ts';
-import { carryOut } from '../../../protocol/control/commands/execute.ts';
-import { usesOf } from '../../../protocol/model/files/uses.ts';
+import { copyState } from '../../../protocol/control/commands/copy-state.ts';
+import { executeCommand } from '../../../protocol/control/commands/execute.ts';
+import { fileUses } from '../../../protocol/model/files/uses.ts';
 import { isFailure } from '../../../protocol/model/services/find.ts';
 import { readService } from '../../../protocol/model/services/read.ts';
 import { stateOf } from '../../../sim/mesh/mesh.ts';
@@ -99,19 +99,19 @@ const TAKEN = STRUCTURES.filter(
 );
 
 it.each(TAKEN)('%s: a deploy of it from an empty folder changes nothing', (name) => {
-  const state = copyOf(ready);
+  const state = copyState(ready);
   const deploy = ({ stack, services, files }: Loaded): DeployResult[] => {
-    const results = carryOut(state, { command: 'deploy', stack, services, files: files.map(contentOf) });
+    const results = executeCommand(state, { command: 'deploy', stack, services, files: files.map(decodeFileInput) });
     if (isFailure(results)) throw new Error(results.message);
     for (const { id } of results as DeployResult[]) state.services.set(id, readService(state.table, id)!);
     return results as DeployResult[];
   };
   const { text, ...options } = readStructure(name);
   const first = load(text, options);
-  for (const { kind, name: file } of first.services.flatMap(usesOf))
-    carryOut(state, {
+  for (const { kind, name: file } of first.services.flatMap(fileUses))
+    executeCommand(state, {
       command: 'setFile',
-      file: contentOf({ kind, name: file, content: 'YQ==' }),
+      file: decodeFileInput({ kind, name: file, content: 'YQ==' }),
       stack: null,
     });
   deploy(first);

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { joinsOf } from '../../../protocol/model/services/options/joins.ts';
+import { containerJoins } from '../../../protocol/model/services/options/joins.ts';
 import { load, mistakes, withKeys } from './load-text.ts';
 
 /** A file of 2016, with its one mistake. */
@@ -32,7 +32,7 @@ it('names the one mistake of an old file, and then takes it', () => {
   expect(mistakes(OLD)).toEqual(['a.yaml:20:5: services.db.volume: unknown key; did you mean volumes?']);
   const { services, notes } = load(OLD.replace('volume:\n', 'volumes:\n'), { env: { FOO: '1', BAR: '2' } });
   expect(notes).toEqual([]);
-  expect(services.map((spec) => [spec.Name, joinsOf(spec)])).toEqual([
+  expect(services.map((spec) => [spec.Name, containerJoins(spec)])).toEqual([
     ['st_web', [{ part: 'volumes', service: 'st_app', isReadOnly: false }]],
     ['st_fpm', [{ part: 'volumes', service: 'st_app', isReadOnly: false }]],
     ['st_app', []],

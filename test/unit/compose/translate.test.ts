@@ -2,7 +2,7 @@
 /** Names, variables, merge keys and several files: what concerns more than a single key of a compose file. */
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { stackFault } from '../../../protocol/base/formats/stack-name.ts';
+import { stackNameFault } from '../../../protocol/base/formats/stack-name.ts';
 import { fileNote } from '../mesh/findings.ts';
 import { load, type Options, withKeys } from './load-text.ts';
 
@@ -22,10 +22,10 @@ describe('the name of the stack', () => {
     expect(load(text).services[0]?.Name).toBe('st_web');
   });
   it.each(['tasks', 'hosts', '12', '_a', 'a.b', ''])('cannot be %j', (name) => {
-    expect(stackFault(name)).toBeTypeOf('string');
+    expect(stackNameFault(name)).toBeTypeOf('string');
   });
   it.each(['shop', 'Shop-2', 'a_b'])('can be %j', (name) => {
-    expect(stackFault(name)).toBeUndefined();
+    expect(stackNameFault(name)).toBeUndefined();
   });
 });
 

@@ -17,7 +17,7 @@ import type { Key } from '../../../cli/compose/keys/key.ts';
 import { LOGGING_KEYS } from '../../../cli/compose/keys/logging.ts';
 import {
   LONG_MOUNT_KEYS,
-  MEMORY_KEYS,
+  TMPFS_KEYS,
   MOUNTED_FOLDER_KEYS,
   MOUNTED_VOLUME_KEYS,
 } from '../../../cli/compose/keys/mounts.ts';
@@ -101,7 +101,7 @@ const LEVELS: Record<string, { keys: AnyKeys; file: (key: string) => string }> =
     file: (key) => withMount(`type: bind, source: /etc, target: /a, bind: {\n  ${key}: {}}`),
   },
   'mounted memory': {
-    keys: MEMORY_KEYS,
+    keys: TMPFS_KEYS,
     file: (key) => withMount(`type: tmpfs, target: /a, tmpfs: {\n  ${key}: {}}`),
   },
   volumes: {

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { logBuffer, MAX_LINES } from '../../../cli/console/page/screens/logs/buffer.ts';
 import { MAX_LINE_LENGTH, patternOf } from '../../../cli/console/page/screens/logs/plain.ts';
 import { axisOf, columnsOf, outagesOf } from '../../../cli/console/page/screens/timeline/layout.ts';
-import { eventStory, MAX_EVENTS } from '../../../cli/console/page/screens/timeline/story.ts';
+import { eventBuffer, MAX_EVENTS } from '../../../cli/console/page/screens/timeline/buffer.ts';
 import type { EventInfo, LogLine } from '../../../protocol/base/contract/api.ts';
 
 const iso = (ms: number): string => new Date(ms).toISOString();
@@ -103,7 +103,7 @@ describe('the events of the timeline', () => {
     }) as EventInfo;
 
   it('are not doubled when another host tells them under its own ids', () => {
-    const story = eventStory();
+    const story = eventBuffer();
     for (const each of [event('h1/1', 1_000, 'host.failed'), event('h2/1', 500, 'task.started')])
       story.add(each);
     story.reopen();
@@ -114,7 +114,7 @@ describe('the events of the timeline', () => {
   });
 
   it('name a silent host until it is back', () => {
-    const story = eventStory();
+    const story = eventBuffer();
     story.add({ kind: 'gap', silent: [{ host: 'h2', reason: 'it is failed' }], text: '' });
     expect(story.take().silent).toEqual(['h2']);
     story.add(event('a', 1, 'host.back'));
@@ -122,7 +122,7 @@ describe('the events of the timeline', () => {
   });
 
   it('are limited to the newest', () => {
-    const story = eventStory();
+    const story = eventBuffer();
     for (let at = 0; at <= MAX_EVENTS; at += 1) story.add(event(`e${at}`, at, 'task.started'));
     const { events, isCut } = story.take();
     expect([events.length, events[0]?.id, isCut]).toEqual([MAX_EVENTS, 'e1', true]);

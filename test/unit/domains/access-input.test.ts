@@ -1,7 +1,7 @@
 /** The label `shoal.access`, and the ranges of a rule. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { allowFault } from '../../../agent/features/domains/ranges.ts';
+import { allowedRangeFault } from '../../../agent/features/domains/ranges.ts';
 import { readAccessRule } from '../../../protocol/base/formats/access.ts';
 
 it.each(['staff, except /a /b/*', ' staff except /a, except /b/*\r\n', 'staff,except\t/a,/b/*,'])(
@@ -37,7 +37,7 @@ it.each([
   ['0.0.0.0/0', 'everybody'],
   ['office.example.com', 'write an address'],
 ])('the range %s is refused', (range, words) => {
-  expect(allowFault(range)).toContain(words);
+  expect(allowedRangeFault(range)).toContain(words);
 });
 
 it('whole ranges and addresses are taken', () => {
@@ -48,5 +48,5 @@ it('whole ranges and addresses are taken', () => {
     '2001:db8::5',
     '2001:db8:0:0:0:0:0:0/64',
   ];
-  expect(ranges.map(allowFault)).toEqual(ranges.map(() => null));
+  expect(ranges.map(allowedRangeFault)).toEqual(ranges.map(() => null));
 });

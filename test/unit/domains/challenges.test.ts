@@ -4,12 +4,12 @@ import { syncBuiltinESMExports } from 'node:module';
 import timers from 'node:timers/promises';
 import fc from 'fast-check';
 import { afterEach, expect, it, vi } from 'vitest';
-import { doWhatIsDue, type Orderer } from '../../../agent/features/domains/acme/orderer.ts';
+import { orderDueCertificates, type CertificateOrderer } from '../../../agent/features/domains/acme/orderer.ts';
 import type { ProxyStatus } from '../../../agent/features/domains/proxy/proxy.ts';
 import { liveHosts } from '../../../protocol/membership/verdict/view.ts';
-import { waitFaults } from '../../../protocol/network/domains/challenges.ts';
+import { challengeWaitFaults } from '../../../protocol/network/domains/challenges.ts';
 import { certificateOf } from '../../../protocol/network/domains/documents.ts';
-import { orderOf } from '../../../protocol/network/domains/orders.ts';
+import { acmeOrderOf } from '../../../protocol/network/domains/orders.ts';
 import { type ProxyPlan, proxyPlan } from '../../../protocol/network/domains/proxy.ts';
 import { cutPower, stallMain } from '../../../sim/machine/host.ts';
 import { deploy, runFor, serviceSpec, split, stateOf } from '../../../sim/mesh/mesh.ts';
@@ -18,7 +18,7 @@ import { hostOf, readyMesh } from '../mesh/scenario.ts';
 const ca = { placed: [] as string[], asked: [] as string[], visit(_token: string) {} };
 
 /** The first label of a name serves as the address of its order, and as its token. */
-const obtain: Orderer['obtain'] = async ({ name, order }, steps) => {
+const obtain: CertificateOrderer['obtain'] = async ({ name, order }, steps) => {
   const token = name.split('.')[0]!;
   if (order.url === null) {
     ca.placed.push(token);
@@ -88,7 +88,7 @@ function startOrders({ kind, from, seconds }: Delay) {
       if (!plan?.thumbprint || !hasToken) notFound.push(host.name);
     }
   };
-  const orderer: Orderer = {
+  const orderer: CertificateOrderer = {
     loop: { read: (query) => query(state), command: first.agent!.loop.command },
     proxies: async () => proxies(),
     obtain,
@@ -104,7 +104,7 @@ function startOrders({ kind, from, seconds }: Delay) {
       for (const host of serving)
         if (host !== late || !isDelayed()) loaded.set(host.id, proxyPlan(stateOf(host)));
       if (work === null)
-        work = doWhatIsDue(orderer).then(() => {
+        work = orderDueCertificates(orderer).then(() => {
           work = null;
         });
       await vi.advanceTimersByTimeAsync(STEP_MS);
@@ -131,8 +131,8 @@ it('orders wait side by side, name the late host, and go on after ten minutes', 
   const { state, proxies, isDone, runUntil } = startOrders({ kind: 'slow', from: 0, seconds: 9_999 });
   await runUntil(595);
   expect(ca).toMatchObject({ placed: ['a', 'b'], asked: [] });
-  expect(orderOf(state, 'a.test')).toMatchObject({ tries: 1, breaks: 0, fault: null });
-  expect(waitFaults(state, 'a.test', proxies())).toEqual([expect.stringContaining(' h2')]);
+  expect(acmeOrderOf(state, 'a.test')).toMatchObject({ tries: 1, breaks: 0, fault: null });
+  expect(challengeWaitFaults(state, 'a.test', proxies())).toEqual([expect.stringContaining(' h2')]);
   await runUntil(650);
   expect(isDone()).toBe(true);
 });

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createServer as createTlsServer } from 'node:tls';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { tryEntry } from '../../../agent/features/domains/checkup.ts';
+import { checkIngress } from '../../../agent/features/domains/checkup.ts';
 import { selfSigned } from '../../self-signed.ts';
 
 const HOST = { name: 'h1', address: '127.44.3.1', hasPorts: false, hasProxy: true };
@@ -20,7 +20,7 @@ async function listen(server: Server, port: number): Promise<void> {
 const silentServer = (): Server => createServer((socket) => socket.on('error', () => undefined).resume());
 
 const faultsFor = (serial: string): Promise<string[]> =>
-  tryEntry({ hosts: [HOST], names: [{ name: 'a.test', serial }], ports: [], backends: [] });
+  checkIngress({ hosts: [HOST], names: [{ name: 'a.test', serial }], ports: [], backends: [] });
 
 describe.skipIf(process.getuid?.() !== 0)('the check of a proxy', () => {
   it("accepts only the mesh's certificate", async () => {

@@ -1,7 +1,7 @@
 /** Each Caddy gets only the keys that it knows, whatever the tag of its image says. */
 import { expect, it } from 'vitest';
-import { appsOf } from '../../../agent/features/domains/proxy/config.ts';
-import { type Dialect, NEWEST_DIALECT, negotiate } from '../../../agent/features/domains/proxy/dialect.ts';
+import { caddyApps } from '../../../agent/features/domains/proxy/config.ts';
+import { type CaddyDialect, NEWEST_CADDY_DIALECT, negotiateDialect } from '../../../agent/features/domains/proxy/dialect.ts';
 import type { ProxyPlan } from '../../../protocol/network/domains/proxy.ts';
 
 const routes = [{ path: '', to: { endpoints: ['192.0.2.1:80'] } }];
@@ -24,10 +24,10 @@ const SINCE_2_11_5 = [
 ];
 const SINCE_2_8 = ['stream_close_delay', 'log_append'];
 
-const appsIn = (dialect: Dialect) => appsOf(PLAN, { mesh: 'm', dialect });
+const appsIn = (dialect: CaddyDialect) => caddyApps(PLAN, { mesh: 'm', dialect });
 
 /** Refuses a configuration as Caddy does, by naming one key that it does not know. */
-const caddyWithout = (unknown: string[]) => async (dialect: Dialect) => {
+const caddyWithout = (unknown: string[]) => async (dialect: CaddyDialect) => {
   const key = unknown.find((one) => JSON.stringify(appsIn(dialect)).includes(`"${one}"`));
   if (key) throw new Error(`Caddy refuses its configuration: json: unknown field "${key}"`);
 };
@@ -39,17 +39,17 @@ it.each([
   ['2.6', [...SINCE_2_11_5, ...SINCE_2_8]],
   ['2.6', [...SINCE_2_8, ...SINCE_2_11_5]],
 ])('the dialect is %s for a Caddy that does not know %j', async (dialect, unknown) => {
-  expect(await negotiate(NEWEST_DIALECT, caddyWithout(unknown))).toBe(dialect);
+  expect(await negotiateDialect(NEWEST_CADDY_DIALECT, caddyWithout(unknown))).toBe(dialect);
 });
 
 it('any other refusal is passed on, and no older dialect is tried', async () => {
-  const tried: Dialect[] = [];
-  const refuse = async (dialect: Dialect) => {
+  const tried: CaddyDialect[] = [];
+  const refuse = async (dialect: CaddyDialect) => {
     tried.push(dialect);
     throw new Error('listen tcp :80: address already in use');
   };
-  await expect(negotiate(NEWEST_DIALECT, refuse)).rejects.toThrow('already in use');
-  expect(tried).toEqual([NEWEST_DIALECT]);
+  await expect(negotiateDialect(NEWEST_CADDY_DIALECT, refuse)).rejects.toThrow('already in use');
+  expect(tried).toEqual([NEWEST_CADDY_DIALECT]);
 });
 
 it('a new Caddy takes large cookies, paused transfers and the kept headers, by HTTP and HTTPS', () => {

@@ -1,10 +1,10 @@
 /** The compose key `expose` gives domains their port. */
 
 import { describe, expect, it } from 'vitest';
-import { LISTENS_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { type Route, readRoutes } from '../../../protocol/base/formats/route.ts';
+import { LISTEN_PORTS_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { type DomainRoute, readRoutes } from '../../../protocol/base/formats/route.ts';
 import { routedPorts } from '../../../protocol/model/services/routes.ts';
-import { namedPorts } from '../../../protocol/reconcile/containers/listening.ts';
+import { declaredTcpPorts } from '../../../protocol/reconcile/containers/listening.ts';
 import { listDomains } from '../../../protocol/views/queries/domains.ts';
 import { commandOk, deploy, stateOf } from '../../../sim/mesh/mesh.ts';
 import { load, withKeys } from '../compose/load-text.ts';
@@ -71,7 +71,7 @@ describe('a domain without a port', () => {
       data: [{ changes: ['exposed port'], findings: [note] }],
     });
     expect(deploy(mesh, first, spec).result).toMatchObject({ data: [{ result: 'unchanged', notes: [] }] });
-    const routes = readRoutes('http://more.test, http://own.test:81') as Route[];
+    const routes = readRoutes('http://more.test, http://own.test:81') as DomainRoute[];
     commandOk(mesh, first, { command: 'expose', service: spec.Name, routes });
     atRest(mesh, 10_000);
     expect(ports()).toEqual([3000, 3000, 81]);
@@ -81,9 +81,9 @@ describe('a domain without a port', () => {
 
 it('an update learns of all TCP ports of `expose`, and of an empty list', () => {
   const labelOf = (...files: string[]) =>
-    load(files.map((line) => withKeys(line))).services[0]?.Labels?.[LISTENS_LABEL];
+    load(files.map((line) => withKeys(line))).services[0]?.Labels?.[LISTEN_PORTS_LABEL];
   expect(labelOf('expose: [80, 53/udp]', 'expose: [80, 8000-8010]')).toBe('80,8000-8010');
   expect(labelOf('expose: []', 'init: true')).toBe('none');
   expect(labelOf('init: true', 'init: false')).toBeUndefined();
-  expect(namedPorts(specOf('expose: [3000]'))).toEqual([{ first: 3000, last: 3000 }]);
+  expect(declaredTcpPorts(specOf('expose: [3000]'))).toEqual([{ first: 3000, last: 3000 }]);
 });

@@ -1,6 +1,6 @@
 /** The advice of `shoal domains` about an address in DNS that belongs to no host. */
 import { expect, it } from 'vitest';
-import { type Answers, judgeAnswers } from '../../../agent/features/domains/in-front.ts';
+import { type MeshIdAnswers, judgeForeignAddress } from '../../../agent/features/domains/in-front.ts';
 
 const [OTHER, CLOUDFLARE] = ['203.0.113.9', '104.16.0.1'];
 const answer = (status: number, headers = {}) => ({ status, headers, text: status === 200 ? 'mesh' : '' });
@@ -8,7 +8,7 @@ const [mesh, toHttps] = [answer(200), answer(301, { location: 'https://a.test/' 
 const via = (sender: string) => answer(200, { 'shoal-untrusted-proxy': sender });
 const SILENT = { http: 'ABORT_ERR', https: 'ABORT_ERR' };
 
-it.each<[string, string, Answers, string[], RegExp]>([
+it.each<[string, string, MeshIdAnswers, string[], RegExp]>([
   ['a CDN that redirects', CLOUDFLARE, { http: toHttps, https: mesh }, [], /^$/],
   ['a router before a proxy of 0.2', OTHER, { http: mesh, https: answer(404) }, [], /^$/],
   [
@@ -67,19 +67,19 @@ it.each<[string, string, Answers, string[], RegExp]>([
   ],
 ])('%s', (_, address, answers, trusted, advice) => {
   const domain = { name: 'a.test', isPlain: false, orderedBy: 'h1' };
-  const { faults, notes } = judgeAnswers(address, domain, answers, { mesh: 'mesh', trusted });
+  const { faults, notes } = judgeForeignAddress(address, domain, answers, { mesh: 'mesh', trusted });
   expect([...faults.map((line) => `fault ${line}`), ...notes.map((line) => `note ${line}`)].join()).toMatch(
     advice,
   );
 });
 
-it.each<[string, Answers, boolean]>([
+it.each<[string, MeshIdAnswers, boolean]>([
   ['a failed handshake', { http: mesh, https: 'EPROTO' }, true],
   ['a refused certificate', { http: toHttps, https: answer(526) }, true],
   ['the former server of the name', { http: toHttps, https: answer(404) }, false],
   ['silence', SILENT, false],
 ])('whether %s means that HTTPS fails', (_, answers, fails) => {
   const domain = { name: 'a.test', isPlain: false, orderedBy: 'h1' };
-  const { failsHttps = false } = judgeAnswers(CLOUDFLARE, domain, answers, { mesh: 'mesh', trusted: [] });
+  const { failsHttps = false } = judgeForeignAddress(CLOUDFLARE, domain, answers, { mesh: 'mesh', trusted: [] });
   expect(failsHttps).toBe(fails);
 });

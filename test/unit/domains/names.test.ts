@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { parseRange } from '../../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { type Route, readRoutes } from '../../../protocol/base/formats/route.ts';
+import { type DomainRoute, readRoutes } from '../../../protocol/base/formats/route.ts';
 import type { Command } from '../../../protocol/base/input.ts';
 import { proxyPlan } from '../../../protocol/network/domains/proxy.ts';
 import { listDomains } from '../../../protocol/views/queries/domains.ts';
@@ -27,9 +27,9 @@ const deploying = (...services: ServiceSpec[]): Command => ({ command: 'deploy',
 const exposing = (service: string, text: string): Command => ({
   command: 'expose',
   service,
-  routes: readRoutes(text) as Route[],
+  routes: readRoutes(text) as DomainRoute[],
 });
-const unexposing = (text: string): Command => ({ command: 'unexpose', routes: readRoutes(text) as Route[] });
+const unexposing = (text: string): Command => ({ command: 'unexpose', routes: readRoutes(text) as DomainRoute[] });
 
 const routesOn = (mesh: Mesh, index: number): string[] =>
   listDomains(stateOf(hostOf(mesh, index))).flatMap(({ name, routes }) =>

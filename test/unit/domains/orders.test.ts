@@ -1,21 +1,21 @@
 /** Which host orders a certificate and when, and which hosts can read its key. */
 import { describe, expect, it } from 'vitest';
-import { newKey } from '../../../agent/features/domains/acme/keys.ts';
-import { problemIn, RateLimit, Refusal } from '../../../agent/features/domains/acme/problem.ts';
-import { askedOrder } from '../../../agent/features/domains/acme/retry.ts';
+import { newAcmeKey } from '../../../agent/features/domains/acme/keys.ts';
+import { classifyAcmeError, AcmeRateLimit, AcmeRefusal } from '../../../agent/features/domains/acme/problem.ts';
+import { orderForRetry } from '../../../agent/features/domains/acme/retry.ts';
 import { obtainInThread } from '../../../agent/features/domains/acme/thread.ts';
-import { AUTHORITIES } from '../../../protocol/base/formats/domains.ts';
+import { ACME_DIRECTORIES } from '../../../protocol/base/formats/domains.ts';
 import type { Command } from '../../../protocol/base/input.ts';
-import { versionsOf } from '../../../protocol/model/objects/files/versions.ts';
+import { fileVersionsOf } from '../../../protocol/model/objects/files/versions.ts';
 import {
-  type Certificate,
-  ONLY,
-  type Order,
+  type TlsCertificate,
+  SINGLETON_NAME,
+  type AcmeOrder,
   readDocument,
-  storing,
+  documentCommand,
 } from '../../../protocol/network/domains/documents.ts';
-import { dueNames, spentDocuments } from '../../../protocol/network/domains/orders.ts';
-import { freshness } from '../../../protocol/views/queries/hosts.ts';
+import { dueCertificateNames, obsoleteAcmeDocuments } from '../../../protocol/network/domains/orders.ts';
+import { answerFreshness } from '../../../protocol/views/queries/hosts.ts';
 import {
   addHost,
   commandOk,
@@ -32,17 +32,17 @@ import { hostOf, readyMesh } from '../mesh/scenario.ts';
 
 const [MINUTE, DAY] = [60_000, 86_400_000];
 const NAME = 'a.test';
-const authority = AUTHORITIES.letsencrypt;
+const authority = ACME_DIRECTORIES.letsencrypt;
 
 type Stored = (now: number) => Command;
 
 /** A certificate for 90 days. */
 const aged =
-  (days: number, more: Partial<Certificate> = {}, name = NAME): Stored =>
+  (days: number, more: Partial<TlsCertificate> = {}, name = NAME): Stored =>
   (now) => {
     const at = now - days * DAY;
     const texts = { chain: 'chain', key: 'key', issuer: 'Test', serial: '1' };
-    return storing('certificate', name, {
+    return documentCommand('certificate', name, {
       ...texts,
       authority,
       at,
@@ -52,10 +52,10 @@ const aged =
     });
   };
 const tried =
-  (minutesAgo: number, more: Partial<Order>): Stored =>
+  (minutesAgo: number, more: Partial<AcmeOrder>): Stored =>
   (now) => {
     const counts = { tries: 1, refusals: 0, breaks: 0, limitedUntil: 0, at: now - minutesAgo * MINUTE };
-    return storing('order', NAME, {
+    return documentCommand('order', NAME, {
       authority,
       account: 'a',
       key: 'key',
@@ -73,8 +73,8 @@ const refused = (times: number, minutesAgo: number): Stored =>
     fault: { text: 'no', whole: undefined, isRefusal: true },
   });
 const staging: Stored = () =>
-  storing('settings', ONLY, {
-    authority: AUTHORITIES.staging,
+  documentCommand('settings', SINGLETON_NAME, {
+    authority: ACME_DIRECTORIES.staging,
     root: null,
     email: null,
     image: undefined,
@@ -96,7 +96,7 @@ function meshWith(stored: Stored[], hosts = 2, options: Partial<MeshOptions> = {
 }
 
 const ordering = ({ hosts }: Mesh): string[] =>
-  hosts.flatMap((host) => dueNames(stateOf(host)).map(() => host.name));
+  hosts.flatMap((host) => dueCertificateNames(stateOf(host)).map(() => host.name));
 
 describe('the number of hosts that order, in a whole mesh and in one that is cut in two (rule E7)', () => {
   it.each<[string, number, number, Stored[]]>([
@@ -106,7 +106,7 @@ describe('the number of hosts that order, in a whole mesh and in one that is cut
     ['a certificate with 9 days left', 1, 2, [aged(81)]],
     ['a renewal that has begun', 1, 2, [aged(61), tried(1, { url: 'order' })]],
     ["an operator's own that has expired", 0, 0, [aged(99, { authority: null })]],
-    ['a certificate of the staging server', 1, 2, [aged(1, { authority: AUTHORITIES.staging })]],
+    ['a certificate of the staging server', 1, 2, [aged(1, { authority: ACME_DIRECTORIES.staging })]],
     ['a good certificate after a change to the staging server', 0, 0, [aged(85), staging]],
     ['a refusal a minute ago', 0, 0, [refused(1, 1)]],
     ['a refusal three minutes ago', 1, 0, [refused(1, 3)]],
@@ -143,14 +143,14 @@ describe('every answer of every host', () => {
     ['a failure before the present certificate', null, [aged(2), failing(99)]],
   ])('after %s warns: %s', (_, words, stored) => {
     for (const host of meshWith(stored).hosts)
-      expect(freshness(stateOf(host)).warnings).toEqual(words ? [expect.stringContaining(words)] : []);
+      expect(answerFreshness(stateOf(host)).warnings).toEqual(words ? [expect.stringContaining(words)] : []);
   });
 });
 
 describe('an order', () => {
   it('on request does not replace a good certificate by one of the staging CA', () => {
     const state = stateOf(hostOf(meshWith([aged(1), staging], 1), 1));
-    expect(askedOrder(state, NAME)).toMatchObject({ message: expect.stringContaining('staging') });
+    expect(orderForRetry(state, NAME)).toMatchObject({ message: expect.stringContaining('staging') });
   });
 
   it('goes to the next host after a try that broke off', () => {
@@ -172,8 +172,8 @@ describe('an order', () => {
   it('ends with its certificate, and a certificate without a name ends when it expires', () => {
     const mesh = meshWith([refused(1, 1), aged(99), aged(1, {}, 'young.test'), aged(91, {}, 'old.test')], 1);
     const state = stateOf(hostOf(mesh, 1));
-    expect(versionsOf(state.table, 'order', NAME)).toEqual([]);
-    expect(spentDocuments(state).map(({ name }) => name)).toEqual(['old.test']);
+    expect(fileVersionsOf(state.table, 'order', NAME)).toEqual([]);
+    expect(obsoleteAcmeDocuments(state).map(({ name }) => name)).toEqual(['old.test']);
   });
 });
 
@@ -187,7 +187,7 @@ it('workers read the key of a certificate only if they run a proxy, and never th
     remove: [],
   });
   commandOk(mesh, first, aged(0)(0));
-  commandOk(mesh, first, storing('account', ONLY, { key: 'key', at: 0 }));
+  commandOk(mesh, first, documentCommand('account', SINGLETON_NAME, { key: 'key', at: 0 }));
   runFor(mesh, 3_000);
   const states = mesh.hosts.map(stateOf);
   expect(states.map((state) => readDocument(state, 'certificate', NAME) !== null)).toEqual([
@@ -200,7 +200,7 @@ it('workers read the key of a certificate only if they run a proxy, and never th
 
 describe('an error of the authority', () => {
   const problem = (status: number, kind: string, after?: string) =>
-    problemIn(
+    classifyAcmeError(
       { status, headers: { 'retry-after': after }, data: { type: `urn:ietf:params:acme:error:${kind}` } },
       0,
     );
@@ -210,11 +210,11 @@ describe('an error of the authority', () => {
     ['Fri, 02 Jan 1970 00:00:00 GMT', DAY],
     [undefined, 60 * MINUTE],
   ])('with Retry-After %s is a pause of %i ms', (after, until) => {
-    expect(problem(429, 'rateLimited', after)).toEqual(new RateLimit('status 429', until));
+    expect(problem(429, 'rateLimited', after)).toEqual(new AcmeRateLimit('status 429', until));
   });
 
   it('ends the order only if it is a refusal', () => {
-    expect(problem(400, 'rejectedIdentifier')).toBeInstanceOf(Refusal);
+    expect(problem(400, 'rejectedIdentifier')).toBeInstanceOf(AcmeRefusal);
     expect(problem(500, 'serverInternal')?.constructor).toBe(Error);
     expect(problem(400, 'badNonce')).toBe(null);
   });
@@ -232,8 +232,8 @@ it('an authority that cannot be reached fails with the words of the network', as
   const request = {
     name: NAME,
     settings,
-    accountKey: newKey(),
-    order: { key: newKey(), url: null },
+    accountKey: newAcmeKey(),
+    order: { key: newAcmeKey(), url: null },
     challenge: 'http-01',
     hasZone: false,
   } as const;

@@ -2,9 +2,9 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import { triedZone } from '../../../agent/features/domains/zones/add.ts';
+import { verifyNewZone } from '../../../agent/features/domains/zones/add.ts';
 import { propagationMs } from '../../../agent/features/domains/zones/proof.ts';
-import { find, openProvider } from '../../../agent/features/domains/zones/provider.ts';
+import { findZoneRecords, openDnsProvider } from '../../../agent/features/domains/zones/provider.ts';
 import { addressRecord } from '../../../protocol/network/domains/zones/records.ts';
 import { startCloudflare, TOKENS } from '../../hosts/public/cloudflare.ts';
 
@@ -21,7 +21,7 @@ async function atCloudflare() {
     key: TOKENS.edit,
     isPrivate: true,
   } as const;
-  const provider = await openProvider({ ...(await triedZone('z.test', given)), name: 'z.test' });
+  const provider = await openDnsProvider({ ...(await verifyNewZone('z.test', given)), name: 'z.test' });
   return { cloudflare, given, provider };
 }
 
@@ -32,7 +32,7 @@ it('a full zone at Cloudflare names its quota, and still lets an address be repl
     /z\.test uses 1 of the 2 records .* needs 2 more/,
   );
   await provider.change({ add: addresses('192.0.2.2'), remove: [] });
-  const { records } = await find(provider, NAME);
+  const { records } = await findZoneRecords(provider, NAME);
   await provider.change({ add: addresses('192.0.2.3'), remove: records.slice(0, 1) });
   expect(cloudflare.records.map(({ content }) => content)).toEqual(['192.0.2.2', '192.0.2.3']);
 });
@@ -46,8 +46,8 @@ it('a zone without a quota of its own takes records', async () => {
 
 it('a subdomain that Cloudflare does not have gets a hint about the free plan', async () => {
   const { given } = await atCloudflare();
-  await expect(triedZone('apps.z.test', given)).rejects.toThrow('the free plan has no zones for subdomains');
-  await expect(triedZone('other.test', given)).rejects.toThrow(/Edit" for that zone$/);
+  await expect(verifyNewZone('apps.z.test', given)).rejects.toThrow('the free plan has no zones for subdomains');
+  await expect(verifyNewZone('other.test', given)).rejects.toThrow(/Edit" for that zone$/);
 });
 
 /** Answers as Knot does when its ACL forbids an update: with the TSIG error BADKEY. */
@@ -64,7 +64,7 @@ async function atRefusingKnot() {
   );
   await once(server.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => void server.close());
-  return openProvider({
+  return openDnsProvider({
     name: 'z.test',
     provider: 'rfc2136',
     server: `127.0.0.1:${(server.address() as AddressInfo).port}`,
@@ -83,7 +83,7 @@ it("Knot's BADKEY for an update names the right that the key lacks", async () =>
     '(BADKEY): allow the key to change CNAME records too, or delete the CNAME of www.z.test yourself',
   );
   await expect(provider.change({ add, remove: [] })).rejects.toThrow('change the A records of www.z.test');
-  await expect(find(provider, NAME)).rejects.toThrow('it has no key with this name');
+  await expect(findZoneRecords(provider, NAME)).rejects.toThrow('it has no key with this name');
 });
 
 it('a DNS challenge waits longer after each refusal, up to two minutes', () => {

@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
-import { answerCounter } from '../../../agent/features/domains/answers.ts';
+import { createAnswerCounter } from '../../../agent/features/domains/answers.ts';
 import { countRequests } from '../../../agent/features/domains/requests.ts';
-import { readCheck } from '../../../protocol/base/formats/check.ts';
-import type { Event } from '../../../protocol/base/input.ts';
+import { readHttpCheck } from '../../../protocol/base/formats/check.ts';
+import type { CoreEvent } from '../../../protocol/base/input.ts';
 
 const line = (path: string, status: number, waited: number | null = 2, duration = 0.01): string =>
   `${JSON.stringify({ duration, status, waited, path, domain: 'a.test' })}\n`;
@@ -17,7 +17,7 @@ const line = (path: string, status: number, waited: number | null = 2, duration 
 async function counting() {
   const folder = mkdtempSync(join(tmpdir(), 'requests-'));
   const path = join(folder, 'requests.log');
-  const posted: Event[] = [];
+  const posted: CoreEvent[] = [];
   let looks = 0;
   appendFileSync(path, line('/orders/1', 200));
   const requests = countRequests(
@@ -70,7 +70,7 @@ it('counts a rejected GET against a release, but only where a page has worked', 
 });
 
 it('blames an application that rejects everything, but not one that rejects its former sessions', () => {
-  const counter = answerCounter();
+  const counter = createAnswerCounter();
   const answer = (status: number, now: number) => {
     counter.count(
       { domain: 'a.test', method: 'GET', path: '/socket.io/', status, waited: 1, hasHung: false },
@@ -84,7 +84,7 @@ it('blames an application that rejects everything, but not one that rejects its 
 });
 
 it('a check is a path, a port or both, and nothing that a request line could not hold', () => {
-  expect(['/up', ':81/up?a=1', '81', 'up', '0/up', '/a b', ''].map(readCheck)).toEqual([
+  expect(['/up', ':81/up?a=1', '81', 'up', '0/up', '/a b', ''].map(readHttpCheck)).toEqual([
     { port: null, path: '/up' },
     { port: 81, path: '/up?a=1' },
     { port: 81, path: '/' },
@@ -92,9 +92,9 @@ it('a check is a path, a port or both, and nothing that a request line could not
   ]);
   fc.assert(
     fc.property(fc.constantFrom('', '/', '80/'), fc.string({ unit: 'binary-ascii' }), (start, rest) => {
-      const check = readCheck(start + rest);
+      const check = readHttpCheck(start + rest);
       if (check)
-        expect([check.path, readCheck(`${check.port ?? ''}${check.path}`)]).toEqual([
+        expect([check.path, readHttpCheck(`${check.port ?? ''}${check.path}`)]).toEqual([
           expect.stringMatching(/^\/[!-~]*$/),
           check,
         ]);

@@ -1,7 +1,7 @@
 /** The text of routes, as labels and `shoal expose` take it. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { type Route, readRoutes, routeText } from '../../../protocol/base/formats/route.ts';
+import { type DomainRoute, readRoutes, routeText } from '../../../protocol/base/formats/route.ts';
 
 const SEEDED = { seed: 1, numRuns: 500 };
 const cleaned = (text: string): string => {
@@ -31,14 +31,14 @@ describe('routes', () => {
   ])('%s is refused', (text, why) => expect(readRoutes(text)).toEqual({ why: expect.stringContaining(why) }));
 
   it('are read as they were written', () => {
-    const route = fc.record<Route>({
+    const route = fc.record<DomainRoute>({
       name: fc.domain(),
       path: fc.stringMatching(/^(\/\w{1,5}){0,3}$/),
       port: fc.option(fc.integer({ min: 1, max: 65_535 })),
       isPlain: fc.boolean(),
       redirect: fc.constant(null),
     });
-    const holds = (routes: Route[]) =>
+    const holds = (routes: DomainRoute[]) =>
       void expect(readRoutes(routes.map(routeText).join(', '))).toEqual(routes);
     fc.assert(fc.property(fc.array(route), holds), SEEDED);
   });

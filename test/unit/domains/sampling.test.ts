@@ -2,16 +2,16 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
-  lineWeigher,
-  outageFinder,
-  SAMPLING,
-  timeKey,
+  createLogLineWeigher,
+  createOutageDetector,
+  LOG_SAMPLING,
+  logTimeKey,
 } from '../../../agent/features/domains/proxy/sampling.ts';
 import { hash32 } from '../../../protocol/base/random.ts';
 
 /** Plays these numbers of requests for half a second each. A tenth of them fail, and Caddy is reloaded now and then. */
 function play(loads: number[]) {
-  const weigh = lineWeigher();
+  const weigh = createLogLineWeigher();
   const counters = new Map<string, { end: number; count: number }>();
   const sums = { sent: 0, counted: 0, fair: 0, fairErrors: 0 };
   for (const [turn, load] of loads.entries())
@@ -19,12 +19,12 @@ function play(loads: number[]) {
       sums.sent += 1;
       const at = (turn + index / load) / 2;
       const status = hash32(`request ${sums.sent}`) % 10 === 0 ? 500 : 200;
-      const key = timeKey(String(Math.floor(turn / 7)));
+      const key = logTimeKey(String(Math.floor(turn / 7)));
       const known = counters.get(key + status);
       const counter = known && at < known.end ? known : { end: at + 1, count: 0 };
       counters.set(key + status, counter);
       counter.count += 1;
-      if (Math.max(0, counter.count - SAMPLING.first) % SAMPLING.thereafter !== 0) continue;
+      if (Math.max(0, counter.count - LOG_SAMPLING.first) % LOG_SAMPLING.thereafter !== 0) continue;
       const { weight, isFair } = weigh({ [key]: at, status });
       sums.counted += weight;
       sums.fair += Number(isFair);
@@ -49,15 +49,15 @@ it('is exact below 200 requests a second', () => {
 
 it("beside a busy domain, a quiet one's new errors count, and its usual ones stay a sample", () => {
   function counted(seed: number, percentBefore: number, percentAfter: number): number {
-    const findOutage = outageFinder();
-    const drawn = fc.sample(fc.tuple(fc.nat(99), fc.nat(SAMPLING.thereafter - 1)), {
+    const findOutage = createOutageDetector();
+    const drawn = fc.sample(fc.tuple(fc.nat(99), fc.nat(LOG_SAMPLING.thereafter - 1)), {
       seed,
       numRuns: 660,
       unbiased: true,
     });
     return drawn.filter(([chance, turn], at) => {
       if (chance < (at < 600 ? percentBefore : percentAfter)) return findOutage('a.test', 500, 1);
-      return turn === 0 && findOutage('a.test', 200, SAMPLING.thereafter);
+      return turn === 0 && findOutage('a.test', 200, LOG_SAMPLING.thereafter);
     }).length;
   }
   for (let seed = 1; seed <= 20; seed++) {

@@ -1,13 +1,13 @@
 /** The table of `shoal domains`, and the answer to a retry during a rate limit. */
 
 import { expect, it } from 'vitest';
-import { askedOrder } from '../../../agent/features/domains/acme/retry.ts';
+import { orderForRetry } from '../../../agent/features/domains/acme/retry.ts';
 import type { Style } from '../../../cli/base/output/output.ts';
 import { domainTable } from '../../../cli/follow/domains/table.ts';
 import type { DomainInfo } from '../../../protocol/base/contract/domains.ts';
 import type { AddressHealth } from '../../../protocol/base/contract/status.ts';
-import { AUTHORITIES, NO_PORT } from '../../../protocol/base/formats/domains.ts';
-import { storing } from '../../../protocol/network/domains/documents.ts';
+import { ACME_DIRECTORIES, NO_ROUTE_PORT } from '../../../protocol/base/formats/domains.ts';
+import { documentCommand } from '../../../protocol/network/domains/documents.ts';
 import { commandOk, deploy, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from '../mesh/scenario.ts';
 
@@ -37,7 +37,7 @@ const AT_RISK: AddressHealth = {
 it.each<[Partial<DomainInfo>, RegExp]>([
   [{}, /https:\/\/a\.test\/api +shop_api:80 \(1 task\) +ready +2 +from Test, until 2030-01-02 +public/],
   [{ certificate: { ...CERTIFICATE, isOwn: true } }, /your own, from Test/],
-  [{ routes: [{ ...ROUTE, port: NO_PORT }] }, /subdomains that users deploy +ready/],
+  [{ routes: [{ ...ROUTE, port: NO_ROUTE_PORT }] }, /subdomains that users deploy +ready/],
   [{ routes: [{ ...ROUTE, service: '', access: 'staff' }] }, /the console .* staff/],
   [{ health: [AT_RISK] }, /\(1 task\) +at risk +2 .*\na\.test\/api is at risk: shop_db is stopped$/],
   [{ health: [AT_RISK], state: 'failed' }, /\(1 task\) +failed +2 .*public$/],
@@ -50,8 +50,8 @@ it('a retry during a rate limit says why the order waits, and until when', () =>
   const mesh = readyMesh(1);
   const host = hostOf(mesh, 1);
   deploy(mesh, host, serviceSpec('web', 0, { Labels: { 'shoal.host': 'a.test' } }));
-  const order = storing('order', 'a.test', {
-    authority: AUTHORITIES.letsencrypt,
+  const order = documentCommand('order', 'a.test', {
+    authority: ACME_DIRECTORIES.letsencrypt,
     account: 'a',
     key: 'key',
     url: null,
@@ -66,7 +66,7 @@ it('a retry during a rate limit says why the order waits, and until when', () =>
     at: 0,
   });
   commandOk(mesh, host, order);
-  expect(askedOrder(stateOf(host), 'a.test')).toEqual({
+  expect(orderForRetry(stateOf(host), 'a.test')).toEqual({
     code: 'BUSY',
     message: expect.stringMatching(/^too many orders \(the order resumes automatically on 2100-01-02.03:04/),
   });

@@ -6,9 +6,9 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { isOnlySlow, MAX_SILENCES } from '../../../agent/features/domains/proxy/silence.ts';
+import { isCaddyOnlySlow, MAX_ADMIN_SILENCES } from '../../../agent/features/domains/proxy/silence.ts';
 
-const BROKEN = { hasSocket: true, serves: false, isOverloaded: false, silences: MAX_SILENCES };
+const BROKEN = { hasSocket: true, serves: false, isOverloaded: false, silences: MAX_ADMIN_SILENCES };
 
 it.each([
   ['answers nobody', false, {}],
@@ -27,5 +27,5 @@ it.each([
     rmSync(folder, { recursive: true });
   });
   const { port } = server.address() as AddressInfo;
-  expect(await isOnlySlow(folder, silences, isOverloaded, port)).toBe(isKept);
+  expect(await isCaddyOnlySlow(folder, silences, isOverloaded, port)).toBe(isKept);
 });

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import { actOnVisit, judgeVisit, trySignIn } from '../../../agent/features/domains/visit.ts';
+import { actOnVisit, judgeDomainVisit, trySignIn } from '../../../agent/features/domains/visit.ts';
 
 it('finds a login page that admits everybody, at a server that refuses a Host with _', async () => {
   const server = createServer(({ url, headers }, answer) => {
@@ -28,7 +28,7 @@ const [OWN, OTHER] = ['203.0.113.1', '203.0.113.2'];
 const MESH = { status: 200, headers: {}, text: 'mesh' };
 const silent = (address: string) => ({ address, http: 'ABORT_ERR', https: 'ABORT_ERR' });
 
-it.each<[string, Parameters<typeof judgeVisit>[1], string[], string[], RegExp]>([
+it.each<[string, Parameters<typeof judgeDomainVisit>[1], string[], string[], RegExp]>([
   ['a silent address', [silent(OTHER)], [OWN], [], /^none of its addresses/],
   ['its own silent address', [silent(OWN)], [OWN], [], /^null$/],
   ['what may be its router', [silent(OTHER)], [], [], /^null$/],
@@ -47,7 +47,7 @@ it.each<[string, Parameters<typeof judgeVisit>[1], string[], string[], RegExp]>(
   ['a closed port', [{ ...silent(OTHER), http: MESH }], [OWN], [], /allow TCP 443/],
 ])('a host judges %s', (_, tried, own, reached, verdict) => {
   const vantage = { mesh: 'mesh', own, others: [], former: [] };
-  expect(`${judgeVisit({ name: 'a.test', hasCertificate: true }, tried, vantage, new Set(reached))}`).toMatch(
+  expect(`${judgeDomainVisit({ name: 'a.test', hasCertificate: true }, tried, vantage, new Set(reached))}`).toMatch(
     verdict,
   );
 });

@@ -1,8 +1,8 @@
 /** Keys and addresses as people write them. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { readToken, readTsigKey } from '../../../agent/features/domains/zones/key.ts';
-import { addressesIn, plainAddress } from '../../../protocol/base/formats/public-address.ts';
+import { readCloudflareToken, readTsigKey } from '../../../agent/features/domains/zones/key.ts';
+import { readPublicAddresses, canonicalIpAddress } from '../../../protocol/base/formats/public-address.ts';
 
 const SECRET = '//abcDEF+123456789012w==';
 const TOKEN = 'abc-DEF_0123456789012345';
@@ -23,13 +23,13 @@ it.each([
   `export CF_API_TOKEN='${TOKEN}'`,
   `# ours\ndns_cloudflare_api_token = ${TOKEN}`,
 ])('a token is read from %j', (text) => {
-  expect(readToken(text)).toBe(TOKEN);
+  expect(readCloudflareToken(text)).toBe(TOKEN);
 });
 
 it('any other text is refused in one line that does not repeat it', () => {
   fc.assert(
     fc.property(fc.string(), (text) => {
-      for (const read of [readToken, readTsigKey])
+      for (const read of [readCloudflareToken, readTsigKey])
         expect(() => read(`${text} hush !`)).toThrow(/^the file (?!.*hush).*$/);
     }),
     { seed: 1 },
@@ -42,10 +42,10 @@ it('an IPv6 address is written as URLs write it', () => {
   fc.assert(
     fc.property(groups, (all) => {
       const plain = new URL(`http://[${all.join(':')}]`).hostname.slice(1, -1);
-      expect([plainAddress(all.join(':')), plainAddress(plain)]).toEqual([plain, plain]);
+      expect([canonicalIpAddress(all.join(':')), canonicalIpAddress(plain)]).toEqual([plain, plain]);
     }),
     { seed: 1, numRuns: 500 },
   );
-  expect(['1.2.3', '1.2.3.256', 'a.test', '1::2::3'].map(addressesIn)).toEqual([null, null, null, null]);
-  expect(addressesIn('192.0.2.1, 2001:DB8::1')).toEqual(['192.0.2.1', '2001:db8::1']);
+  expect(['1.2.3', '1.2.3.256', 'a.test', '1::2::3'].map(readPublicAddresses)).toEqual([null, null, null, null]);
+  expect(readPublicAddresses('192.0.2.1, 2001:DB8::1')).toEqual(['192.0.2.1', '2001:db8::1']);
 });

@@ -4,11 +4,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { anonymousIn, borrowsData, withAnonymous } from '../../../agent/drivers/engine/docker/anonymous.ts';
-import type { Connection } from '../../../agent/drivers/engine/docker/connection.ts';
+import { listAnonymousVolumes, borrowsKeptVolume, withAnonymousVolumes } from '../../../agent/drivers/engine/docker/anonymous.ts';
+import type { DockerApi } from '../../../agent/drivers/engine/docker/connection.ts';
 import { removeContainer } from '../../../agent/drivers/engine/docker/stop.ts';
 import { withAnonymousNotes } from '../../../agent/features/gather/anonymous-notes.ts';
-import type { Member } from '../../../agent/startup/parts.ts';
+import type { RunningMember } from '../../../agent/startup/parts.ts';
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import type { ContainerPlan } from '../../../protocol/base/engine.ts';
 import { answering } from '../../engine/requests.ts';
@@ -34,12 +34,12 @@ it.each([
     if (request.method === 'DELETE') removals.push(request.query);
     return lender;
   });
-  const connection = { call } as unknown as Connection;
-  const { labels } = await withAnonymous(
+  const connection = { call } as unknown as DockerApi;
+  const { labels } = await withAnonymousVolumes(
     { connection, owner: { mesh: () => 'm', host: 'h' }, callMs: 1 },
     plan,
   );
-  const borrows = borrowsData({ Image: 'web', Config: { Labels: labels }, HostConfig });
+  const borrows = borrowsKeptVolume({ Image: 'web', Config: { Labels: labels }, HostConfig });
   await removeContainer(connection, { id: 'id', name: plan.name, ...(borrows && { borrowsData: true }) }, 1);
   expect(removals).toEqual([{ force: '1', v }]);
 });
@@ -50,7 +50,7 @@ it('a deploy that makes new containers names the paths that the image fills, unl
   const notesOf = async (changed: string) => {
     const spec = { Name: 'db', TaskTemplate: { ContainerSpec: { Image: 'seeded:1' } } };
     const result: DeployResult = { service: 'db', id: 's', result: 'updated', changed: [changed], notes: [] };
-    return (await withAnonymousNotes(member as unknown as Member, [spec], [result]))[0]?.findings ?? [];
+    return (await withAnonymousNotes(member as unknown as RunningMember, [spec], [result]))[0]?.findings ?? [];
   };
   expect(await notesOf('TaskTemplate')).toEqual([finding('renewed-volume', '/var/lib/mysql')]);
   expect(await notesOf('Mode')).toEqual([]);
@@ -79,8 +79,8 @@ it.each([
   const Source = mkdtempSync(join(tmpdir(), 'shoal-unnamed-'));
   onTestFinished(() => rmSync(Source, { recursive: true }));
   writeFileSync(join(Source, file), 'x');
-  const lookup = { connection: {} as Connection, owner: { mesh: () => 'm', host: 'h' }, callMs: 1 };
-  const [volume] = await anonymousIn(lookup, {
+  const lookup = { connection: {} as DockerApi, owner: { mesh: () => 'm', host: 'h' }, callMs: 1 };
+  const [volume] = await listAnonymousVolumes(lookup, {
     Image: 'db',
     Mounts: [{ Type: 'volume', Name: 'a'.repeat(64), Source, Destination: '/data' }],
     Config: { Labels: { 'shoal.unnamed': '{"/data":true}' }, Cmd, Env, WorkingDir: '/data' },

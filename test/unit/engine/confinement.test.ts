@@ -1,9 +1,9 @@
 /** SELinux labels, from the compose file to Docker's create call. */
 import { tmpdir } from 'node:os';
 import { expect, it } from 'vitest';
-import { confinementIn, withLabels } from '../../../agent/drivers/engine/docker/confinement.ts';
+import { parseConfinement, withSelinuxLabels } from '../../../agent/drivers/engine/docker/confinement.ts';
 import type { ContainerPlan } from '../../../protocol/base/engine.ts';
-import { relabelsOf } from '../../../protocol/base/formats/selinux.ts';
+import { selinuxRelabelsOf } from '../../../protocol/base/formats/selinux.ts';
 import { load, withKeys } from '../compose/load-text.ts';
 import { fileNote } from '../mesh/findings.ts';
 
@@ -14,14 +14,14 @@ it.each([
   [{ DockerRootDir: '/var/snap/docker/common/var-lib-docker' }, { isSnap: true }],
   [{ DockerRootDir: '/mnt/docker', OperatingSystem: 'Ubuntu Core 22' }, { isSnap: true }],
 ])('an engine is recognised: %j', (info, found) => {
-  expect(confinementIn(info)).toEqual(found);
+  expect(parseConfinement(info)).toEqual(found);
 });
 
 it('z and Z leave the task template as it is, so that no container is replaced', () => {
   const specOf = (volumes: string) => load(withKeys(`volumes: [${volumes}]`)).services[0]!;
   const labelled = specOf("'/srv/a:/a:Z', {type: bind, source: /srv/b, target: /b, bind: {selinux: z}}");
   expect(labelled.TaskTemplate).toEqual(specOf("'/srv/a:/a', '/srv/b:/b'").TaskTemplate);
-  expect(Object.fromEntries(relabelsOf(labelled))).toEqual({ '/srv/a': 'Z', '/srv/b': 'z' });
+  expect(Object.fromEntries(selinuxRelabelsOf(labelled))).toEqual({ '/srv/a': 'Z', '/srv/b': 'z' });
 });
 
 it('a deploy says when Z would lock other containers out', () => {
@@ -43,8 +43,8 @@ it('only with SELinux do mounts move to Binds, and never a missing source, which
     relabels: { [tmpdir()]: 'z', '/no/such/folder': 'Z' },
     options: { HostConfig: { Mounts } },
   };
-  expect(withLabels(plan, {})).toBe(plan);
-  expect(withLabels(plan, { hasSelinux: true }).options.HostConfig).toEqual({
+  expect(withSelinuxLabels(plan, {})).toBe(plan);
+  expect(withSelinuxLabels(plan, { hasSelinux: true }).options.HostConfig).toEqual({
     Mounts: stays,
     Binds: [`${import.meta.filename}:/run/secrets/pw:ro,Z`, `${tmpdir()}:/b:rw,z,rslave`],
   });

@@ -1,10 +1,10 @@
 /** The health that is reported for a container while a fence pauses it, and afterwards (rule F8). */
 import { expect, test } from 'vitest';
-import type { Connection } from '../../../agent/drivers/engine/docker/connection.ts';
-import { volumeFreezes } from '../../../agent/drivers/engine/docker/freezes.ts';
+import type { DockerApi } from '../../../agent/drivers/engine/docker/connection.ts';
+import { createDockerFreezer } from '../../../agent/drivers/engine/docker/freezes.ts';
 import { dockerObserver } from '../../../agent/drivers/engine/docker/observe.ts';
-import { TIMING } from '../../../agent/drivers/engine/timing.ts';
-import { CONTAINER_LABEL, HOST_LABEL, MESH_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { ENGINE_TIMING } from '../../../agent/drivers/engine/timing.ts';
+import { CONTAINER_NAME_LABEL, HOST_ID_LABEL, MESH_ID_LABEL } from '../../../protocol/base/formats/labels.ts';
 
 const NAME = 'db.1';
 
@@ -13,7 +13,7 @@ const never = (): never => {
 };
 
 /** Answers as Docker does: a container is unhealthy from a pause until its next check. */
-function dockerWith(health: string, isPaused: boolean): Connection {
+function dockerWith(health: string, isPaused: boolean): DockerApi {
   const now = { health, isPaused };
   const inspected = () => ({
     Id: 'abc',
@@ -24,7 +24,7 @@ function dockerWith(health: string, isPaused: boolean): Connection {
       Paused: now.isPaused,
       Health: { Status: now.health },
     },
-    Config: { Labels: { [MESH_LABEL]: 'mesh', [HOST_LABEL]: 'host', [CONTAINER_LABEL]: NAME } },
+    Config: { Labels: { [MESH_ID_LABEL]: 'mesh', [HOST_ID_LABEL]: 'host', [CONTAINER_NAME_LABEL]: NAME } },
     HostConfig: { PortBindings: {} },
     NetworkSettings: { Networks: {}, Ports: {} },
   });
@@ -43,15 +43,15 @@ test.each([
 ])('%s keeps its health through a fence', async (_, health, isPaused, expected) => {
   const connection = dockerWith(health, isPaused);
   const owner = { mesh: () => 'mesh', host: 'host' };
-  const observer = dockerObserver(connection, owner, TIMING.callMs);
+  const observer = dockerObserver(connection, owner, ENGINE_TIMING.callMs);
   const closing = new AbortController().signal;
   const target = { url: 'unused' };
-  const freezes = volumeFreezes({
+  const freezes = createDockerFreezer({
     connection,
     target,
     observer,
     owner,
-    timing: TIMING,
+    timing: ENGINE_TIMING,
     file: undefined,
     closing,
   });

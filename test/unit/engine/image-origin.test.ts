@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Connection } from '../../../agent/drivers/engine/docker/connection.ts';
+import type { DockerApi } from '../../../agent/drivers/engine/docker/connection.ts';
 import { hostPlatforms, isFromRegistry } from '../../../agent/features/images/platforms.ts';
 import { type ClaimBody, hasRegistryDigest } from '../../../protocol/rows/records/claim.ts';
 
@@ -14,7 +14,7 @@ it.each([
   'backups and whatif rely on a registry only if the origin is sure: %s',
   async (_what, RepoDigests, expected) => {
     const shown = { Id: ID, Os: 'linux', Architecture: 'amd64', RepoDigests };
-    const connection = { call: async () => shown } as unknown as Connection;
+    const connection = { call: async () => shown } as unknown as DockerApi;
     const { copies } = await hostPlatforms(connection, ['app:1']);
     expect(copies.map(isFromRegistry)).toEqual([expected]);
     const digests = RepoDigests.map((name) => name.slice('app@'.length));

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { anonymousIn } from '../../../agent/drivers/engine/docker/anonymous.ts';
+import { listAnonymousVolumes } from '../../../agent/drivers/engine/docker/anonymous.ts';
 import { withAnonymousNotes } from '../../../agent/features/gather/anonymous-notes.ts';
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 
@@ -69,7 +69,7 @@ it.each([
   const Destination = '/var/lib/postgresql';
   const Mounts = [{ Type: 'volume', Name: 'a'.repeat(64), Source, Destination }];
   const Config = { Labels: { 'shoal.unnamed': JSON.stringify({ [Destination]: true }) } };
-  expect(await anonymousIn({} as never, { Image: 'db', Mounts, Config, HostConfig: {} })).toMatchObject([
+  expect(await listAnonymousVolumes({} as never, { Image: 'db', Mounts, Config, HostConfig: {} })).toMatchObject([
     { holds },
   ]);
 });

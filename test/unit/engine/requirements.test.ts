@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { requirementChecker } from '../../../agent/drivers/engine/requirements.ts';
-import { requirementsOf } from '../../../protocol/model/services/options/index.ts';
+import { hostRequirementsOf } from '../../../protocol/model/services/options/index.ts';
 import { load, withKeys } from '../compose/load-text.ts';
 
 it('a file server that hangs keeps no other path waiting', async () => {
@@ -39,7 +39,7 @@ it.each([
 ])(
   'a service with %s on %j, which has the files %j, lacks %s',
   async (line, traits, files: string[], lack) => {
-    const requirements = requirementsOf(load(withKeys(line)).services[0]!);
+    const requirements = hostRequirementsOf(load(withKeys(line)).services[0]!);
     const missing = await requirementChecker(async (path) => files.includes(path))(requirements, traits);
     expect(missing).toEqual(lack === undefined ? [] : [lack]);
   },

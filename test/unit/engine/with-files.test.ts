@@ -3,8 +3,8 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { openNone } from '../../../agent/drivers/engine/none.ts';
-import { withFiles } from '../../../agent/drivers/files/with-files.ts';
+import { openNullEngine } from '../../../agent/drivers/engine/none.ts';
+import { withConfigsAndSecrets } from '../../../agent/drivers/files/with-files.ts';
 import type { Confinement, EngineEvent } from '../../../protocol/base/engine.ts';
 
 function open(configs: string, secrets: string) {
@@ -12,7 +12,7 @@ function open(configs: string, secrets: string) {
   const start = (listener: typeof tell): void => {
     tell = listener;
   };
-  const engine = withFiles({ ...openNone(), start }, { configs, secrets: () => secrets, read: () => null });
+  const engine = withConfigsAndSecrets({ ...openNullEngine(), start }, { configs, secrets: () => secrets, read: () => null });
   engine.start(() => undefined);
   return { engine, tell };
 }

@@ -1,10 +1,10 @@
 /** Events name the caller of a command. */
 import { expect, it } from 'vitest';
-import { createStory } from '../../../agent/features/gather/event-story.ts';
+import { createEventMerger } from '../../../agent/features/gather/event-merger.ts';
 import { readEvent } from '../../../agent/loop/events.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import type { Command } from '../../../protocol/base/input.ts';
-import type { MeshEvent } from '../../../protocol/membership/verdict/happened.ts';
+import type { MeshEvent } from '../../../protocol/membership/verdict/mesh-event.ts';
 import { commandOk, runUntilTrue } from '../../../sim/mesh/mesh.ts';
 import { addCore, type Core, createCores, feed, hand, rowsOf } from '../../../sim/script/cores.ts';
 import { imagesOf, release, releaseMesh, shop } from '../mesh/releases.ts';
@@ -38,7 +38,7 @@ it('each command has its own caller, whichever host reports the event first', ()
     [a, b],
     [b, a],
   ]) {
-    const story = createStory();
+    const story = createEventMerger();
     for (const [at, host] of hosts.entries()) for (const event of told(host)) story.add(event, String(at));
     expect(story.take().map(({ caller, text }) => [caller, text])).toEqual([
       ['alice', 'service web was deployed, by an operator on a (alice)'],

@@ -1,9 +1,9 @@
 /** Events that the core derives from rows. */
 import { describe, expect, it } from 'vitest';
-import { createStory } from '../../../agent/features/gather/event-story.ts';
+import { createEventMerger } from '../../../agent/features/gather/event-merger.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import type { Command } from '../../../protocol/base/input.ts';
-import type { MeshEvent } from '../../../protocol/membership/verdict/happened.ts';
+import type { MeshEvent } from '../../../protocol/membership/verdict/mesh-event.ts';
 import {
   addCore,
   type Core,
@@ -171,7 +171,7 @@ describe('the event of a host that', () => {
       wait(cores, 1_000);
       mergeAll(cores, observers);
     }
-    const story = createStory();
+    const story = createEventMerger();
     for (const host of observers) for (const event of told(host)) story.add(event, host.name);
     const failed = story.take().filter(({ kind }) => kind === 'host.failed');
     expect(failed).toMatchObject([

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { createStory } from '../../../agent/features/gather/event-story.ts';
+import { createEventMerger } from '../../../agent/features/gather/event-merger.ts';
 import type { Command } from '../../../protocol/base/input.ts';
 import { addCore, createCores, feed, hand, rowsOf } from '../../../sim/script/cores.ts';
 
@@ -14,7 +14,7 @@ it('an event says that a demoted host keeps its rights, and how to take them awa
     remove: [],
   };
   feed(cores, a, { kind: 'command', request: 1, command });
-  const story = createStory();
+  const story = createEventMerger();
   for (const effect of a.effects) if (effect.kind === 'event') story.add(effect.event, 'a');
   const demotion = story.take().find(({ kind }) => kind === 'host.demoted');
   expect(demotion?.text).toMatch(/^b was demoted, but keeps the rights .*shoal host rm --force b/);

@@ -3,10 +3,10 @@ import { appendFileSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { createStory } from '../../../agent/features/gather/event-story.ts';
-import { eventFiles, openEventRing } from '../../../agent/loop/events.ts';
+import { createEventMerger } from '../../../agent/features/gather/event-merger.ts';
+import { eventsFolder, openEventRing } from '../../../agent/loop/events.ts';
 import { hlcFromWall } from '../../../protocol/base/time.ts';
-import type { MeshEvent } from '../../../protocol/membership/verdict/happened.ts';
+import type { MeshEvent } from '../../../protocol/membership/verdict/mesh-event.ts';
 
 const NOTHING = { topic: null, service: null, serviceId: null, task: null, from: null, by: null };
 
@@ -40,7 +40,7 @@ describe('the stored events of one host', () => {
     const ring = open();
     for (const wall of [3_000, 1_000, 2_000]) ring.add(event(wall));
     await ring.close();
-    appendFileSync(join(eventFiles(dir), 'events.jsonl'), '{"id": 7}\n{"id":"a/4","stam');
+    appendFileSync(join(eventsFolder(dir), 'events.jsonl'), '{"id": 7}\n{"id":"a/4","stam');
     const again = open();
     expect(texts(again)).toEqual(['x failed at 1000', 'x failed at 2000', 'x failed at 3000']);
     expect(again.since(2_000)).toHaveLength(2);
@@ -59,7 +59,7 @@ describe('the stored events of one host', () => {
     await ring.close();
     expect(texts(ring)).toHaveLength(100);
     expect(texts(ring)[0]).toBe('x failed at 401');
-    const sizes = readdirSync(eventFiles(dir)).map((file) => statSync(join(eventFiles(dir), file)).size);
+    const sizes = readdirSync(eventsFolder(dir)).map((file) => statSync(join(eventsFolder(dir), file)).size);
     expect(sizes).toHaveLength(2);
     expect(Math.max(...sizes)).toBeLessThan(4_000 + 10 * 300);
     expect(texts(open()).at(-1)).toBe('x failed at 500');
@@ -85,7 +85,7 @@ describe('the stored events of one host', () => {
 
 describe('merged events of several hosts', () => {
   it('count as one if two hosts report them within seconds, and as two if one host does', () => {
-    const story = createStory();
+    const story = createEventMerger();
     const topic = 'host.failed/x1';
     // Add the events of one host after the other, as they arrive.
     story.add(event(10_000, { id: 'a/1', topic }), 'a');
@@ -102,7 +102,7 @@ describe('merged events of several hosts', () => {
   });
 
   it('are in order of stamps, without repeats', () => {
-    const story = createStory();
+    const story = createEventMerger();
     for (const wall of [5, 3, 4]) story.add(event(wall), 'a');
     expect(story.take().map(({ text }) => text)).toEqual(['x failed at 3', 'x failed at 4', 'x failed at 5']);
     story.add(event(3), 'b');

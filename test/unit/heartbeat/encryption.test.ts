@@ -2,25 +2,25 @@
 import { generateKeySync } from 'node:crypto';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { decrypt, encrypt } from '../../../agent/drivers/heartbeat/encryption.ts';
-import { idPrefix } from '../../../protocol/membership/heartbeat/packet.ts';
+import { decryptHeartbeat, encryptHeartbeat } from '../../../agent/drivers/heartbeat/encryption.ts';
+import { hostIdPrefix } from '../../../protocol/membership/heartbeat/packet.ts';
 import { idOf } from './world.ts';
 
 const KEY = generateKeySync('hmac', { length: 256 });
 const OTHER = generateKeySync('hmac', { length: 256 });
-const keysOf = (prefix: string) => (prefix === idPrefix(idOf(1)) ? [OTHER, KEY] : []);
+const keysOf = (prefix: string) => (prefix === hostIdPrefix(idOf(1)) ? [OTHER, KEY] : []);
 
 it('a datagram is unreadable on the line, and opens only whole and with its key', () => {
   fc.assert(
     fc.property(fc.uint8Array({ minLength: 62, maxLength: 160 }), fc.nat(), (datagram, draw) => {
-      const sent = encrypt(datagram, idOf(1), KEY);
+      const sent = encryptHeartbeat(datagram, idOf(1), KEY);
       const place = draw % sent.length;
       const damaged = sent.map((byte, at) => (at === place ? byte ^ 1 : byte));
       expect(Buffer.from(sent).includes(Buffer.from(datagram.subarray(30, 50)))).toBe(false);
-      expect(decrypt(sent, keysOf)).toEqual(Buffer.from(datagram));
-      expect(decrypt(sent, () => [OTHER])).toBeUndefined();
-      expect(decrypt(damaged, keysOf)).toBeUndefined();
-      expect(decrypt(sent.subarray(0, place), keysOf)).toBeUndefined();
+      expect(decryptHeartbeat(sent, keysOf)).toEqual(Buffer.from(datagram));
+      expect(decryptHeartbeat(sent, () => [OTHER])).toBeUndefined();
+      expect(decryptHeartbeat(damaged, keysOf)).toBeUndefined();
+      expect(decryptHeartbeat(sent.subarray(0, place), keysOf)).toBeUndefined();
     }),
   );
 });

@@ -2,9 +2,9 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
   type HeartbeatPacket,
-  idPrefix,
+  hostIdPrefix,
   isAuthentic,
-  MAX_PACKET_BYTES,
+  MAX_HEARTBEAT_BYTES,
   openPacket,
   sealPacket,
 } from '../../../protocol/membership/heartbeat/packet.ts';
@@ -26,7 +26,7 @@ const load = fc.record(
 );
 const packets: fc.Arbitrary<HeartbeatPacket> = fc.record({
   type: fc.constantFrom('beat', 'feeler', 'answer'),
-  sender: fc.constant(idPrefix(idOf(1))),
+  sender: fc.constant(hostIdPrefix(idOf(1))),
   epoch: u32,
   starts: u32,
   counter: u32,
@@ -53,7 +53,7 @@ it('a packet can be written and read without a change, within 160 bytes', () => 
       const loads = [packet.load, ...packet.relayed.map((relayed) => relayed.load)];
       const disks = loads.some(({ disk }) => disk) ? loads.length : 0;
       expect(bytes.length).toBe(62 + 10 * packet.relayed.length + disks);
-      expect(bytes.length).toBeLessThanOrEqual(MAX_PACKET_BYTES);
+      expect(bytes.length).toBeLessThanOrEqual(MAX_HEARTBEAT_BYTES);
       const opened = openPacket(bytes)!;
       expect(opened.packet).toEqual(packet);
       expect(isAuthentic(opened, idOf(1), idOf(2), testMac(idOf(2)))).toBe(true);

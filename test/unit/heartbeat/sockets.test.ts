@@ -1,8 +1,8 @@
 import { generateKeyPairSync, type KeyObject } from 'node:crypto';
 import type { Worker } from 'node:worker_threads';
 import { afterEach, expect, it } from 'vitest';
-import { type Heartbeat, spawnWorker, startHeartbeat } from '../../../agent/drivers/heartbeat/index.ts';
-import type { Digest, HeartbeatPeer, HeartbeatReport } from '../../../protocol/membership/heartbeat/types.ts';
+import { type Heartbeat, spawnHeartbeatWorker, startHeartbeat } from '../../../agent/drivers/heartbeat/index.ts';
+import type { HeartbeatDigest, HeartbeatPeer, HeartbeatReport } from '../../../protocol/membership/heartbeat/types.ts';
 import { idOf } from './world.ts';
 
 interface Node {
@@ -33,7 +33,7 @@ async function startNode(i: number, port = 0): Promise<Node> {
     report: (report) => reports.push(report),
     warn: (line) => warnings.push(line),
     spawn: (start) => {
-      worker = spawnWorker(start);
+      worker = spawnHeartbeatWorker(start);
       return worker;
     },
   });
@@ -49,7 +49,7 @@ async function startNode(i: number, port = 0): Promise<Node> {
   };
 }
 
-function feed(to: Node, about: Node, i: number, digest: Digest = [1, 2]): void {
+function feed(to: Node, about: Node, i: number, digest: HeartbeatDigest = [1, 2]): void {
   const { port } = about.heartbeat;
   const peer: HeartbeatPeer = {
     host: idOf(i),

@@ -1,7 +1,7 @@
 /** Simulates heartbeat machines in virtual time, with lossy links, frozen and dead hosts, and stalled main loops. */
 
 import type { HostId } from '../../../protocol/base/identity.ts';
-import { createRandom, hash32, nextBelow, nextFraction, type Random } from '../../../protocol/base/random.ts';
+import { createRandom, hash32, randomBelow, randomFraction, type Random } from '../../../protocol/base/random.ts';
 import {
   createHeartbeat,
   type HeartbeatState,
@@ -88,8 +88,8 @@ export function createWorld(size: number, links: Links, { seed = 1, loss = 0 } =
   };
   world.hosts = Array.from({ length: size }, (_, i) => createHost(i, size, links));
   for (const host of world.hosts) {
-    later(world, nextBelow(world.random, 100), () => feed(world, host));
-    later(world, nextBelow(world.random, 100), () => tick(world, host));
+    later(world, randomBelow(world.random, 100), () => feed(world, host));
+    later(world, randomBelow(world.random, 100), () => tick(world, host));
   }
   return world;
 }
@@ -148,7 +148,7 @@ export const reportsOf = (world: World, kind: HeartbeatReport['report'], since =
 
 /** Ticks when the machine asks for it, up to 10 ms late. */
 function tick(world: World, host: TestHost): void {
-  later(world, 1 + nextBelow(world.random, 10), () => tick(world, host));
+  later(world, 1 + randomBelow(world.random, 10), () => tick(world, host));
   if (host.isFrozen || world.now < host.machine.tickAt) return;
   host.ticks++;
   step(world, host, { kind: 'tick', mainAgeMs: world.now - (host.mainTurnAt ?? world.now) });
@@ -174,9 +174,9 @@ function step(world: World, host: TestHost, happening: Happening): void {
 }
 
 function carry(world: World, from: TestHost, address: string, bytes: Uint8Array): void {
-  if (nextFraction(world.random) < world.loss) return;
+  if (randomFraction(world.random) < world.loss) return;
   const datagram = { bytes, address: from.address };
-  later(world, 1 + nextBelow(world.random, 5), () => {
+  later(world, 1 + randomBelow(world.random, 5), () => {
     const to = world.hosts.find((host) => host.address === address);
     if (to !== undefined) deliver(world, to, datagram);
   });

@@ -3,9 +3,9 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import type { Counters } from '../../../agent/drivers/engine/counters.ts';
+import type { ContainerCounters } from '../../../agent/drivers/engine/counters.ts';
 import { readCgroup } from '../../../agent/drivers/engine/docker/cgroup.ts';
-import { figuresOf } from '../../../agent/features/history/rates.ts';
+import { containerFigures } from '../../../agent/features/history/rates.ts';
 
 const ID = 'ab'.repeat(32);
 const MAIN = { pid: 42, startedMs: 1, hasOwnNetwork: true };
@@ -55,14 +55,14 @@ it("never reads another process's figures, nor the host's traffic", () => {
 });
 
 it('gives a rate only where the start of the counter is known', () => {
-  const at = (startedMs: number, count: number): Counters => ({
+  const at = (startedMs: number, count: number): ContainerCounters => ({
     startedMs,
     cpuMs: count,
     memoryBytes: 5,
     receivedBytes: count,
     sentBytes: null,
   });
-  const rates = (before: Counters | undefined, now: Counters) => figuresOf(before, now, 10_000, 100_000);
+  const rates = (before: ContainerCounters | undefined, now: ContainerCounters) => containerFigures(before, now, 10_000, 100_000);
   expect(rates(at(0, 1_000), at(0, 6_000))).toEqual([500, 5, 500, null]);
   expect(rates(undefined, at(95_000, 2_000))).toEqual([200, 5, 200, null]);
   expect(rates(at(0, 1_000), at(95_000, 2_000))).toEqual([200, 5, 200, null]);

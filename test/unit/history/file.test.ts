@@ -1,20 +1,20 @@
 /** The file of past usage in virtual time, compared with a plain list of all samples. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { type File, readRange, scratchBytes, writeTick } from '../../../agent/features/history/file.ts';
+import { type UsageFile, readUsageRange, scratchBytes, writeUsageTick } from '../../../agent/features/history/file.ts';
 import { MAX_SERIES } from '../../../agent/features/history/layout.ts';
 import {
-  joined,
-  type Point,
-  pointOf,
-  type Sample,
-  summed,
-  TICK_MS,
+  joinPoints,
+  type UsagePoint,
+  sampleToPoint,
+  type UsageSample,
+  sumPointsOfHosts,
+  USAGE_TICK_MS,
 } from '../../../agent/features/history/point.ts';
-import { rangeOf, timesOf } from '../../../agent/features/history/range.ts';
+import { chooseUsageRange, usageRangeTimes } from '../../../agent/features/history/range.ts';
 
 const [HOUR, DAY] = [240, 5_760];
-const START = Date.UTC(2027, 0, 1) / TICK_MS;
+const START = Date.UTC(2027, 0, 1) / USAGE_TICK_MS;
 const MOST_BYTES = 8_000_000;
 const scratch = scratchBytes();
 
@@ -36,17 +36,17 @@ function disk() {
   return file;
 }
 
-const sample = (value: number | null, restarts = 0): Sample => ({ figures: [value, 7, null, 0], restarts });
-const write = (file: File, tick: number, samples: Record<string, Sample>) =>
-  writeTick(file, scratch, tick, new Map(Object.entries(samples)));
+const sample = (value: number | null, restarts = 0): UsageSample => ({ figures: [value, 7, null, 0], restarts });
+const write = (file: UsageFile, tick: number, samples: Record<string, UsageSample>) =>
+  writeUsageTick(file, scratch, tick, new Map(Object.entries(samples)));
 
 /** Reads the last `ticks` ticks, shortly after the tick `now` was written. */
-async function read(file: File, now: number, ticks: number, points = 1_000) {
-  const nowMs = (now + 1.5) * TICK_MS;
-  const range = rangeOf(nowMs - ticks * TICK_MS, nowMs, points);
-  const { fromMs, stepMs } = timesOf(range);
-  const series = await readRange(file, range, () => true);
-  return { series, from: fromMs / TICK_MS, step: stepMs / TICK_MS, count: range.points };
+async function read(file: UsageFile, now: number, ticks: number, points = 1_000) {
+  const nowMs = (now + 1.5) * USAGE_TICK_MS;
+  const range = chooseUsageRange(nowMs - ticks * USAGE_TICK_MS, nowMs, points);
+  const { fromMs, stepMs } = usageRangeTimes(range);
+  const series = await readUsageRange(file, range, () => true);
+  return { series, from: fromMs / USAGE_TICK_MS, step: stepMs / USAGE_TICK_MS, count: range.points };
 }
 
 const pause = fc.oneof(fc.constant(1), fc.integer({ min: 1, max: 30 }), fc.integer({ min: 1, max: 3 * DAY }));
@@ -173,13 +173,13 @@ it('loses only the steps that a wrong clock wrote over', async () => {
 });
 
 it('adds up replicas, and counts a task that moved once', () => {
-  const ran = (from: number, to: number): Point =>
-    Array.from({ length: to - from }, (_, at) => pointOf(from + at, sample(100))).reduce(joined);
-  const cpu = (...points: Point[]) => summed(points).figures[0];
+  const ran = (from: number, to: number): UsagePoint =>
+    Array.from({ length: to - from }, (_, at) => sampleToPoint(from + at, sample(100))).reduce(joinPoints);
+  const cpu = (...points: UsagePoint[]) => sumPointsOfHosts(points).figures[0];
   expect(cpu(ran(0, 240), ran(0, 240))).toBe(200);
   expect(cpu(ran(0, 100), ran(110, 240))).toBe(100);
   expect(cpu(ran(0, 240), ran(120, 240))).toBe(150);
-  expect(cpu(joined(ran(0, 20), ran(200, 240)))).toBe(100);
-  expect(cpu(joined(ran(0, 20), ran(200, 240)), ran(20, 200))).toBe(100);
-  expect(cpu(ran(0, 1), pointOf(0, sample(null)))).toBeNull();
+  expect(cpu(joinPoints(ran(0, 20), ran(200, 240)))).toBe(100);
+  expect(cpu(joinPoints(ran(0, 20), ran(200, 240)), ran(20, 200))).toBe(100);
+  expect(cpu(ran(0, 1), sampleToPoint(0, sample(null)))).toBeNull();
 });

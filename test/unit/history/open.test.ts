@@ -4,16 +4,16 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { openHistory } from '../../../agent/features/history/open.ts';
-import { rangeOf } from '../../../agent/features/history/range.ts';
-import type { MeshEvent } from '../../../protocol/membership/verdict/happened.ts';
+import { openUsageHistory } from '../../../agent/features/history/open.ts';
+import { chooseUsageRange } from '../../../agent/features/history/range.ts';
+import type { MeshEvent } from '../../../protocol/membership/verdict/mesh-event.ts';
 
 it('warns once while its file cannot be written, then keeps figures and restarts again', async () => {
   const dataDir = mkdtempSync(join(tmpdir(), 'shoal-history-'));
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date', 'performance'] });
   const lines: string[] = [];
   let tell = (_event: MeshEvent): void => undefined;
-  const history = openHistory({
+  const history = openUsageHistory({
     dataDir,
     measure: async () => new Map([['host', [1, 2, 3, 4]]]),
     events: {
@@ -29,7 +29,7 @@ it('warns once while its file cannot be written, then keeps figures and restarts
     vi.useRealTimers();
     rmSync(dataDir, { recursive: true });
   });
-  const read = () => history.read(rangeOf(0, Date.now(), 1), null);
+  const read = () => history.read(chooseUsageRange(0, Date.now(), 1), null);
   const tickUntil = async (isSo: () => Promise<boolean> | boolean) => {
     do await Promise.all([vi.advanceTimersByTimeAsync(15_000), sleep(20)]);
     while (!(await isSo()));

@@ -1,8 +1,8 @@
 /** A task's memory leaves out what the kernel can reclaim, and nothing else (rule C66). */
 import { expect, it } from 'vitest';
-import { usageIn } from '../../../agent/drivers/engine/docker/usage.ts';
-import { needOf } from '../../../protocol/auction/candidates/memory.ts';
-import { createRandom, nextBelow } from '../../../protocol/base/random.ts';
+import { usageFromStats } from '../../../agent/drivers/engine/docker/usage.ts';
+import { expectedMemory } from '../../../protocol/auction/candidates/memory.ts';
+import { createRandom, randomBelow } from '../../../protocol/base/random.ts';
 import { claimsOfHost } from '../../../protocol/membership/verdict/endpoints.ts';
 import { cutPower } from '../../../sim/machine/host.ts';
 import { measureLoads } from '../../../sim/mesh/loads.ts';
@@ -12,7 +12,7 @@ const MIB = 2 ** 20;
 
 it.each([1, 2, 3, 4, 5])('counts private, shared and locked memory, but no cache: seed %i', (seed) => {
   const random = createRandom(seed);
-  const draw = (): number => nextBelow(random, 300) * MIB;
+  const draw = (): number => randomBelow(random, 300) * MIB;
   const [anon, shmem, locked, active, inactive] = [draw(), draw(), draw(), draw(), draw()];
   const file = shmem + locked + active + inactive;
   const v2 = { anon, file, shmem, unevictable: locked, active_file: active, inactive_file: inactive };
@@ -25,7 +25,7 @@ it.each([1, 2, 3, 4, 5])('counts private, shared and locked memory, but no cache
     total_inactive_file: inactive,
   };
   for (const stats of [v1, v2])
-    expect(usageIn({ memory_stats: { usage: anon + file, stats } }).memoryBytes).toBe(anon + shmem + locked);
+    expect(usageFromStats({ memory_stats: { usage: anon + file, stats } }).memoryBytes).toBe(anon + shmem + locked);
 });
 
 it.each([
@@ -45,7 +45,7 @@ it.each([
       mesh.hosts.flatMap(({ id }) => claimsOfHost(stateOf(host), id)),
     );
     if (release === '0.6') for (const { body } of claims) body.excludesCache = undefined;
-    const need = (): number => needOf(stateOf(first), { slot: claims[0]!.row.id, memoryBytes: 0 });
+    const need = (): number => expectedMemory(stateOf(first), { slot: claims[0]!.row.id, memoryBytes: 0 });
     expect(need()).toBe(243 * MIB);
     bytes = MIB;
     cutPower(mesh.hosts[2]!);

@@ -1,9 +1,9 @@
 /** A mesh whose service `web` follows a demand that the test sets. Everything is counted on the simulated machines. */
 
-import { DEFAULTS } from '../../../protocol/base/config.ts';
+import { DEFAULT_TUNABLES } from '../../../protocol/base/config.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { AUTOSCALE_LABEL } from '../../../protocol/base/formats/labels.ts';
-import type { Reading } from '../../../protocol/base/load.ts';
+import type { LoadReading } from '../../../protocol/base/load.ts';
 import { slotIndex, splitClaimId } from '../../../protocol/base/slot.ts';
 import { serving } from '../../../sim/checks/truth.ts';
 import type { Host } from '../../../sim/machine/host.ts';
@@ -27,14 +27,14 @@ export const replicasOn = (host: Host): number[] =>
     .map(({ claim }) => Number(slotIndex(splitClaimId(claim).slot)));
 
 export function visitedMesh(hosts: number, options: Partial<MeshOptions> = {}, startUpMs = 0) {
-  const { firstTaskMs, laterTaskMs } = DEFAULTS;
+  const { firstTaskMs, laterTaskMs } = DEFAULT_TUNABLES;
   const mesh = releaseMesh(hosts, {
     ...options,
     tunables: { firstTaskMs, laterTaskMs, ...options.tunables },
   });
   const visitors = { cores: (_host: Host): number => 0 };
   /** what other programs use of a host */
-  const others = new Map<Host, Partial<Reading>>();
+  const others = new Map<Host, Partial<LoadReading>>();
   measureLoads(mesh, {
     ofHost: (host) => others.get(host) ?? {},
     bytesOf: () => REPLICA_BYTES,

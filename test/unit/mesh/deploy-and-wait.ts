@@ -3,18 +3,18 @@
 import { endNotes } from '../../../cli/base/words/end-notes.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import type { State } from '../../../protocol/base/state.ts';
-import { wantedOf } from '../../../protocol/base/wait/standing.ts';
-import { createWait, type Look, type WaitLimits } from '../../../protocol/base/wait/waiting.ts';
+import { pairResults } from '../../../protocol/base/wait/standing.ts';
+import { createDeployWait, type WaitSnapshot, type WaitLimits } from '../../../protocol/base/wait/waiting.ts';
 import { listServices } from '../../../protocol/views/queries/services.ts';
-import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
-import { withOutcome } from '../../../protocol/views/release/outcome.ts';
+import { serviceTasks } from '../../../protocol/views/queries/tasks.ts';
+import { withReleaseOutcome } from '../../../protocol/views/release/outcome.ts';
 import { type Mesh, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { release } from './releases.ts';
 import { hostOf } from './scenario.ts';
 
-export const lookAt = (state: State): Look => ({
-  services: listServices(state).map((info) => withOutcome(state, info)),
-  tasks: [...state.services.values()].flatMap((one) => tasksOf(state, one)),
+export const lookAt = (state: State): WaitSnapshot => ({
+  services: listServices(state).map((info) => withReleaseOutcome(state, info)),
+  tasks: [...state.services.values()].flatMap((one) => serviceTasks(state, one)),
   ageOf: (time) => state.wall - Date.parse(time),
 });
 
@@ -27,8 +27,8 @@ export function deployAndWait(
 ) {
   const host = hostOf(mesh, 1);
   const from = mesh.world.now;
-  const wanted = wantedOf(specs, release(mesh, host, specs, limits.monitorMs));
-  const judgeNow = createWait(wanted, limits);
+  const wanted = pairResults(specs, release(mesh, host, specs, limits.monitorMs));
+  const judgeNow = createDeployWait(wanted, limits);
   for (let looks = 0; ; looks++) {
     const { standings, isOver } = judgeNow(mesh.world.now, lookAt(stateOf(host)));
     const seconds = (mesh.world.now - from) / 1000;

@@ -2,7 +2,7 @@
 import { expect } from 'vitest';
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { DEPENDS_ON_LABEL, UPDATE_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { DEPENDS_ON_LABEL, AUTO_UPDATE_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { Command } from '../../../protocol/base/input.ts';
 import { listAutoUpdates } from '../../../protocol/views/queries/auto-updates.ts';
 import { listServices } from '../../../protocol/views/queries/services.ts';
@@ -31,7 +31,7 @@ export const service = (name: string, { labels, ...container }: More = {}): Serv
 export const Healthcheck = { Test: ['CMD', 'true'] };
 const AFTER_MIGRATION = { [DEPENDS_ON_LABEL]: 'shop_migrate:service_completed_successfully' };
 export const app = (update = 'every=20s', labels = {}, more: More = {}): ServiceSpec =>
-  service('app', { Healthcheck, labels: { [UPDATE_LABEL]: update, ...labels }, ...more });
+  service('app', { Healthcheck, labels: { [AUTO_UPDATE_LABEL]: update, ...labels }, ...more });
 export const stack = (): ServiceSpec[] => [
   app(undefined, AFTER_MIGRATION),
   service('migrate'),

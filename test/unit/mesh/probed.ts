@@ -1,17 +1,17 @@
 /** A virtual mesh whose hosts probe their containers as agents do. A function stands for the applications. */
 
-import { type PageWatch, probeIfDue } from '../../../agent/features/checks/page-watch.ts';
+import { type FrontPageWatch, probePagesIfDue } from '../../../agent/features/checks/page-watch.ts';
 import { parseRange } from '../../../protocol/base/addresses/range.ts';
-import { NO_ANSWER, type PageAnswer } from '../../../protocol/base/formats/probed.ts';
+import { NO_HTTP_STATUS, type PageResponse } from '../../../protocol/base/formats/probed.ts';
 import { knownProbes, probePlanner } from '../../../protocol/views/queries/probed.ts';
 import { observe } from '../../../sim/engine/driver.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import { runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { usersMesh } from './users.ts';
 
-export function probedMesh(hosts: number, answerOf: (image: string) => Partial<PageAnswer>) {
+export function probedMesh(hosts: number, answerOf: (image: string) => Partial<PageResponse>) {
   const users = usersMesh(hosts, { range: parseRange('10.208.0.0/21')! });
-  const watches = new Map<string, PageWatch>();
+  const watches = new Map<string, FrontPageWatch>();
 
   async function probeAll(host: Host): Promise<void> {
     const state = stateOf(host);
@@ -19,12 +19,12 @@ export function probedMesh(hosts: number, answerOf: (image: string) => Partial<P
       if (seen.state !== 'running') continue;
       const watch = watches.get(seen.name) ?? { ...knownProbes(state, seen), dueAt: 0 };
       watches.set(seen.name, watch);
-      async function judge(endpoint: string): Promise<PageAnswer> {
+      async function judge(endpoint: string): Promise<PageResponse> {
         const port = Number(endpoint.split(':')[1]);
-        const silence = { status: NO_ANSWER, to: undefined, flaw: undefined };
+        const silence = { status: NO_HTTP_STATUS, to: undefined, flaw: undefined };
         return seen.listening?.includes(port) === false ? silence : { ...silence, ...answerOf(plan.image) };
       }
-      await probeIfDue(watch, probePlanner(state)(seen), state.now, judge);
+      await probePagesIfDue(watch, probePlanner(state)(seen), state.now, judge);
       seen.probed = watch.probed;
       observe(host.engine, seen.name);
     }

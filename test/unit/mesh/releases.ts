@@ -1,6 +1,6 @@
 /** A stack for scenarios of releases: a migration before an app before a proxy. The names of images say how they behave. */
 
-import { DEFAULTS } from '../../../protocol/base/config.ts';
+import { DEFAULT_TUNABLES } from '../../../protocol/base/config.ts';
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { DEPENDS_ON_LABEL } from '../../../protocol/base/formats/labels.ts';
@@ -26,7 +26,7 @@ function image(name: string): Partial<ImageModel> {
   return how ? { exitMs: ms, exitCode: how === 'ok' ? 0 : 1, lastLine: `${name} says why` } : {};
 }
 
-const { firstTaskMs, laterTaskMs } = DEFAULTS;
+const { firstTaskMs, laterTaskMs } = DEFAULT_TUNABLES;
 
 export const releaseMesh = (hosts = 3, more: Partial<MeshOptions> = {}): Mesh =>
   readyMesh(hosts, { image, tunables: { firstTaskMs, laterTaskMs }, ...more });

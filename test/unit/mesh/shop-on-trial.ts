@@ -1,16 +1,16 @@
 /** A stack of nginx, an app, a worker, a migration and a database, with a visitor who sends one request a second. */
 
-import { answerCounter } from '../../../agent/features/domains/answers.ts';
-import { publishedClaim } from '../../../protocol/auction/slots/slots.ts';
+import { createAnswerCounter } from '../../../agent/features/domains/answers.ts';
+import { servingClaim } from '../../../protocol/auction/slots/slots.ts';
 import { parseRange } from '../../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { DEPENDS_ON_LABEL, DOMAINS_LABEL, LISTENS_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { DEPENDS_ON_LABEL, DOMAINS_LABEL, LISTEN_PORTS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
-import { createRandom, nextBelow } from '../../../protocol/base/random.ts';
+import { createRandom, randomBelow } from '../../../protocol/base/random.ts';
 import type { State } from '../../../protocol/base/state.ts';
-import { wantedOf } from '../../../protocol/base/wait/standing.ts';
-import { createWait } from '../../../protocol/base/wait/waiting.ts';
-import { statusOf } from '../../../protocol/views/overview/status.ts';
+import { pairResults } from '../../../protocol/base/wait/standing.ts';
+import { createDeployWait } from '../../../protocol/base/wait/waiting.ts';
+import { overallStatus } from '../../../protocol/views/overview/status.ts';
 import type { ImageModel } from '../../../sim/engine/engine.ts';
 import { alive, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { lookAt } from './deploy-and-wait.ts';
@@ -65,7 +65,7 @@ function specsOf(number: number, { port = 8000, labels, db = 1 }: Release): Serv
   migration.TaskTemplate.RestartPolicy = { Condition: 'none' };
   return [
     spec('nginx', 1, { [DOMAINS_LABEL]: 'http://shop.test', [DEPENDS_ON_LABEL]: 'shop_app:service_started' }),
-    spec('app', number, { ...migrated, [LISTENS_LABEL]: String(port), ...labels }, 2),
+    spec('app', number, { ...migrated, [LISTEN_PORTS_LABEL]: String(port), ...labels }, 2),
     spec('worker', number, migrated),
     migration,
     database,
@@ -76,7 +76,7 @@ export class Shop {
   readonly #releases: Release[] = [];
   readonly #random = createRandom(1);
   readonly #worked = new Set<string>();
-  readonly #counter = answerCounter();
+  readonly #counter = createAnswerCounter();
   #second = 0;
   readonly mesh = releaseMesh(3, { range: parseRange('10.208.0.0/21')!, image: (name) => this.#image(name) });
   /** when the latest release first crashed, or failed a request that has worked */
@@ -92,7 +92,7 @@ export class Shop {
   }
 
   get status() {
-    return statusOf(this.state, 'shop');
+    return overallStatus(this.state, 'shop');
   }
 
   /** Returns true if the command would exit with 0. */
@@ -100,7 +100,7 @@ export class Shop {
     if (!this.#releases.includes(next)) this.#releases.push(next);
     const specs = specsOf(this.#releases.indexOf(next), next);
     const results = release(this.mesh, hostOf(this.mesh, 1), specs, undefined, 'shop');
-    const judge = createWait(wantedOf(specs, results), { domains: 'all' });
+    const judge = createDeployWait(pairResults(specs, results), { domains: 'all' });
     this.firstFailureAt = undefined;
     while (true) {
       const { standings, isOver } = judge(this.mesh.world.now, lookAt(this.state));
@@ -127,15 +127,15 @@ export class Shop {
 
   #serving(name: string) {
     const service = [...this.state.services.values()].find((one) => one.name === `shop_${name}`);
-    return service?.slots.flatMap((slot) => publishedClaim(this.state, slot)?.body ?? []) ?? [];
+    return service?.slots.flatMap((slot) => servingClaim(this.state, slot)?.body ?? []) ?? [];
   }
 
   #statusOf(request: string): number {
     const tasks = this.#serving('app');
-    const task = tasks[nextBelow(this.#random, Math.max(1, tasks.length))];
+    const task = tasks[randomBelow(this.#random, Math.max(1, tasks.length))];
     if (!task) return 502;
     if (this.#serving('db').length === 0 || request === 'GET /.env') return 500;
-    const facts = { chance: nextBelow(this.#random, 100), seconds: (this.state.wall - task.since) / 1_000 };
+    const facts = { chance: randomBelow(this.#random, 100), seconds: (this.state.wall - task.since) / 1_000 };
     return this.#releases[Number(task.image.split(':')[1])]?.answer?.(request, facts) ?? 200;
   }
 

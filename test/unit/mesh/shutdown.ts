@@ -1,11 +1,11 @@
 /** Plays systemd's part in the orderly shutdown of a simulated host. */
 import { shutdownOf } from '../../../protocol/membership/verdict/shutdown.ts';
-import { awaitedByShutdown } from '../../../protocol/reconcile/containers/shutdown.ts';
+import { describeShutdownWait } from '../../../protocol/reconcile/containers/shutdown.ts';
 import { cutPower, type Host, stopAgent } from '../../../sim/machine/host.ts';
 import { commandOk, type Mesh, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
 
 export const awaitedAt = (host: Host): string | null =>
-  awaitedByShutdown(stateOf(host), shutdownOf(stateOf(host), host.id)!);
+  describeShutdownWait(stateOf(host), shutdownOf(stateOf(host), host.id)!);
 
 export const beginShutdown = (mesh: Mesh, host: Host, isPowerOff = false): unknown =>
   commandOk(mesh, host, { command: 'shutDown', isPowerOff });

@@ -1,9 +1,9 @@
 /** Stands in for agents that are too old for the mesh (rule K6). */
 
-import { KEPT_GROUP } from '../../../protocol/model/services/kept-defaults.ts';
+import { KEPT_DEFAULTS_GROUP } from '../../../protocol/model/services/kept-defaults.ts';
 import { beginCommand, writeGroup } from '../../../protocol/model/services/write.ts';
-import { removalOf } from '../../../protocol/rows/records/node.ts';
-import { writeAt } from '../../../protocol/rows/records/write.ts';
+import { hostRemovalBody } from '../../../protocol/rows/records/node.ts';
+import { writeAtStamp } from '../../../protocol/rows/records/write.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import { addHost, type Mesh, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 
@@ -20,8 +20,8 @@ export function addTooOldHost(mesh: Mesh): Host {
 export function removeWithoutRevocation(by: Host, removed: Host): void {
   const state = stateOf(by);
   beginCommand(state);
-  writeAt(state, 'node', removed.id, 'removed', {
-    ...removalOf(state.table, removed.id),
+  writeAtStamp(state, 'node', removed.id, 'removed', {
+    ...hostRemovalBody(state.table, removed.id),
     value: removed.name,
   });
 }
@@ -30,5 +30,5 @@ export function removeWithoutRevocation(by: Host, removed: Host): void {
 export function eraseKeptDefaults(by: Host): void {
   const state = stateOf(by);
   beginCommand(state);
-  for (const { id } of state.services.values()) writeGroup(state, id, KEPT_GROUP, undefined);
+  for (const { id } of state.services.values()) writeGroup(state, id, KEPT_DEFAULTS_GROUP, undefined);
 }

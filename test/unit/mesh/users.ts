@@ -3,8 +3,8 @@
 import type { User } from '../../../protocol/base/contract/rights.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import type { Command } from '../../../protocol/base/input.ts';
-import { copyOf } from '../../../protocol/control/commands/copy-state.ts';
-import { carryOut } from '../../../protocol/control/commands/execute.ts';
+import { copyState } from '../../../protocol/control/commands/copy-state.ts';
+import { executeCommand } from '../../../protocol/control/commands/execute.ts';
 import { isFailure } from '../../../protocol/model/services/find.ts';
 import { volumesToFind } from '../../../protocol/model/volumes/search.ts';
 import { command, type MeshOptions, runFor, runUntilTrue, stateOf } from '../../../sim/mesh/mesh.ts';
@@ -60,7 +60,7 @@ export function usersMesh(hosts = 3, options: Partial<MeshOptions> = {}) {
     },
     /** The same on a copy of the state. */
     tried(what: Command, user = CI): string {
-      const result = carryOut(copyOf(state()), { ...searched(what), user } as never);
+      const result = executeCommand(copyState(state()), { ...searched(what), user } as never);
       return isFailure(result) ? result.message : '';
     },
   };

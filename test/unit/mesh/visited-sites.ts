@@ -1,12 +1,12 @@
 /** A stack with one domain for each seed, whose visitors pass through the agent's own count of its proxy's log. */
 
-import { answerCounter } from '../../../agent/features/domains/answers.ts';
-import { publishedClaim } from '../../../protocol/auction/slots/slots.ts';
+import { createAnswerCounter } from '../../../agent/features/domains/answers.ts';
+import { servingClaim } from '../../../protocol/auction/slots/slots.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { DOMAINS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
-import { createRandom, nextBelow, nextFraction } from '../../../protocol/base/random.ts';
-import { statusOf } from '../../../protocol/views/overview/status.ts';
+import { createRandom, randomBelow, randomFraction } from '../../../protocol/base/random.ts';
+import { overallStatus } from '../../../protocol/views/overview/status.ts';
 import { runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { release, releaseMesh, service } from './releases.ts';
 import { hostOf } from './scenario.ts';
@@ -32,9 +32,9 @@ const PATHS = ['/', '/', '/orders/17', '/static/app.css'];
 export function visitedSites(seed: number, sites: Site[], more: Partial<ServiceSpec> = {}) {
   const mesh = releaseMesh(2);
   const random = createRandom(seed);
-  const counter = answerCounter();
+  const counter = createAnswerCounter();
   const state = () => stateOf(hostOf(mesh, 1));
-  const status = () => statusOf(state());
+  const status = () => overallStatus(state());
   const inStack = { [STACK_LABEL]: 'shop' };
 
   function deploy(version: number, workerVersion = 1, behaviour = 'plain'): void {
@@ -46,15 +46,15 @@ export function visitedSites(seed: number, sites: Site[], more: Partial<ServiceS
 
   function visitOnce(): void {
     const web = [...state().services.values()].find(({ name }) => name === 'shop_web')!;
-    const tasks = web.slots.flatMap((slot) => publishedClaim(state(), slot)?.body ?? []);
+    const tasks = web.slots.flatMap((slot) => servingClaim(state(), slot)?.body ?? []);
     for (const { domain, perSecond, app } of sites)
-      for (let left = perSecond - nextFraction(random); left > 0; left--) {
-        const task = tasks[nextBelow(random, tasks.length)];
-        const path = PATHS[nextBelow(random, PATHS.length)]!;
+      for (let left = perSecond - randomFraction(random); left > 0; left--) {
+        const task = tasks[randomBelow(random, tasks.length)];
+        const path = PATHS[randomBelow(random, PATHS.length)]!;
         const version = Number(task?.image.split('_').at(-1));
         const age = (state().wall - (task?.since ?? 0)) / 1_000;
-        const answer = task ? app({ version, path, age, chance: nextFraction(random) }) : { status: 502 };
-        const waited = task ? (answer.ms ?? 300) * (0.5 + nextFraction(random)) : null;
+        const answer = task ? app({ version, path, age, chance: randomFraction(random) }) : { status: 502 };
+        const waited = task ? (answer.ms ?? 300) * (0.5 + randomFraction(random)) : null;
         const line = { domain, method: 'GET', path, size: 100, ...answer, waited };
         counter.count({ ...line, hasHung: false }, mesh.world.now);
       }

@@ -2,8 +2,8 @@
 import { decode, encode } from 'dns-packet';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { readFinding, tell } from '../../../protocol/network/dns/finding.ts';
-import { searchFor, tellAlias } from '../../../protocol/network/dns/search.ts';
+import { readUpstreamAnswer, upstreamReply } from '../../../protocol/network/dns/upstream-answer.ts';
+import { planSearch, cnameReply } from '../../../protocol/network/dns/search.ts';
 import { MAX_TCP_BYTES } from '../../../protocol/network/dns/wire.ts';
 import { DOMAIN, mesh, question, SHOP, send } from './mesh.ts';
 
@@ -48,9 +48,9 @@ test('a forwarded answer, new or from the cache', () => {
     fc.property(lists, lists, clients, limits, fc.nat(70), (answers, authorities, client, limit, age) => {
       const refusal = send(zone, question(NAME, 'A', client), client).bytes;
       const questionEnd = replyWith([]).length;
-      const finding = readFinding(replyWith(answers, authorities), questionEnd)!;
+      const finding = readUpstreamAnswer(replyWith(answers, authorities), questionEnd)!;
       const bytesOf = (at: number) => replyWith([[...answers, ...authorities][at]!]).length - questionEnd;
-      const told = (most: number) => tell(finding, refusal, age, most);
+      const told = (most: number) => upstreamReply(finding, refusal, age, most);
       expectLongestPrefix(told(limit), told(MAX_TCP_BYTES), limit, bytesOf);
     }),
   );
@@ -62,8 +62,8 @@ test('an answer that was found by a search domain', () => {
     fc.property(lists, clients, limits, (answers, client, limit) => {
       const packet = question('nas', 'A', client);
       const refusal = send(zone, packet, client).bytes;
-      const [completed] = searchFor(zone, packet, SHOP, refusal, ['example.com'])!.names;
-      const told = (most: number) => tellAlias(completed!, replyWith(answers), refusal, most)!;
+      const [completed] = planSearch(zone, packet, SHOP, refusal, ['example.com'])!.names;
+      const told = (most: number) => cnameReply(completed!, replyWith(answers), refusal, most)!;
       expect(decode(Buffer.from(told(MAX_TCP_BYTES))).answers).toHaveLength(1 + answers.length);
       expectLongestPrefix(told(limit), told(MAX_TCP_BYTES), limit);
     }),

@@ -1,8 +1,8 @@
 /** The law of rule N27: over all rotations, each healthy replica of the client's zone comes first equally often. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { blockWith } from '../../../protocol/base/addresses/range.ts';
-import { applyDelta, createZone, type Zone } from '../../../protocol/network/dns/zone.ts';
+import { ipBlockOf } from '../../../protocol/base/addresses/range.ts';
+import { applyDelta, createMeshZone, type MeshZone } from '../../../protocol/network/dns/zone.ts';
 import type { ZoneHost, ZoneService } from '../../../protocol/network/dns/zone-view.ts';
 import { ask, DOMAIN, service, task } from './mesh.ts';
 
@@ -32,7 +32,7 @@ const layouts = fc.record({
 });
 type Layout = typeof layouts extends fc.Arbitrary<infer T> ? T : never;
 
-function zoneOf({ zones, replicas, isHostBound, gives }: Layout): Zone {
+function zoneOf({ zones, replicas, isHostBound, gives }: Layout): MeshZone {
   const hosts = zones.map(
     (zone, i): ZoneHost => ({
       id: `h${i}`,
@@ -56,14 +56,14 @@ function zoneOf({ zones, replicas, isHostBound, gives }: Layout): Zone {
     ...service('1', 'api', 'shop', healthy),
     starting: tasks.filter((one) => !healthy.includes(one)),
     aliases: ['backend'],
-    addresses: { block: blockWith('241.0.0.0')!, gives, slots, isSharded: false },
+    addresses: { block: ipBlockOf('241.0.0.0')!, gives, slots, isSharded: false },
     ...(isHostBound && { isHostBound }),
   };
   const front = service('2', 'front', 'shop', [
     task('1', hosts[0]!, { containerAddress: CLIENT, flat: true }),
   ]);
-  const zone = createZone(DOMAIN, 'h0');
-  const flat = hosts.map((_, i) => blockWith(`10.208.${i}.0`)!);
+  const zone = createMeshZone(DOMAIN, 'h0');
+  const flat = hosts.map((_, i) => ipBlockOf(`10.208.${i}.0`)!);
   applyDelta(zone, { serial: 1, services: [api, front].map((one) => [one.id, one]), hosts, flat });
   return zone;
 }

@@ -2,7 +2,7 @@
 import { decode, encode } from 'dns-packet';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { readFinding, tell } from '../../../protocol/network/dns/finding.ts';
+import { readUpstreamAnswer, upstreamReply } from '../../../protocol/network/dns/upstream-answer.ts';
 import { mesh, question, send } from './mesh.ts';
 
 const RUNS = Number(process.env.FUZZ_RUNS ?? 20_000);
@@ -40,10 +40,10 @@ test('a damaged reply is dropped, or can be passed on safely', () => {
   let told = 0;
   fc.assert(
     fc.property(spoilt, fc.nat(100), fc.integer({ min: 100, max: 1232 }), (reply, ageSeconds, limit) => {
-      const finding = readFinding(reply, questionEnd);
+      const finding = readUpstreamAnswer(reply, questionEnd);
       if (finding === undefined) return;
       told++;
-      const said = tell(finding, refusal, ageSeconds, limit);
+      const said = upstreamReply(finding, refusal, ageSeconds, limit);
       expect(said.length).toBeLessThanOrEqual(limit);
       expect([...said.subarray(0, 2)]).toEqual([...refusal.subarray(0, 2)]);
       expect(finding.keepSeconds).toBeLessThanOrEqual(3_600);
@@ -55,9 +55,9 @@ test('a damaged reply is dropped, or can be passed on safely', () => {
 });
 
 test('a cached reply keeps all records, and its times to live shrink with age', () => {
-  const [one, two, none] = replies.map((reply) => readFinding(reply, questionEnd)!);
+  const [one, two, none] = replies.map((reply) => readUpstreamAnswer(reply, questionEnd)!);
   const ttls = (finding: typeof one, ageSeconds: number) =>
-    decode(Buffer.from(tell(finding!, refusal, ageSeconds, 1232))).answers.map(({ ttl }) => ttl);
+    decode(Buffer.from(upstreamReply(finding!, refusal, ageSeconds, 1232))).answers.map(({ ttl }) => ttl);
   expect([ttls(one, 0), ttls(one, 59), ttls(one, 80)]).toEqual([[60], [1], [1]]);
   expect(two).toMatchObject({ keepSeconds: 0, counts: [2, 0] });
   expect(none).toMatchObject({ keepSeconds: 60, counts: [0, 1], rcode: 3 });

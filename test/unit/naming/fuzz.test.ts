@@ -5,8 +5,8 @@
 import { decode } from 'dns-packet';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { answer } from '../../../protocol/network/dns/answer.ts';
-import { applyDelta, createZone, type Zone } from '../../../protocol/network/dns/zone.ts';
+import { answerDnsQuery } from '../../../protocol/network/dns/answer.ts';
+import { applyDelta, createMeshZone, type MeshZone } from '../../../protocol/network/dns/zone.ts';
 import type { ZoneDelta, ZoneService } from '../../../protocol/network/dns/zone-view.ts';
 import { DOMAIN, HERE, hosts, mesh, NEIGHBOUR, question, SHOP, STRANGER, service, task } from './mesh.ts';
 
@@ -59,7 +59,7 @@ test('damaged and random packets get a valid reply or none', () => {
       fc.integer({ min: 500, max: 2_000 }),
       (packet, transport, client, rotation, room) => {
         const out = new Uint8Array(room + 16).fill(GUARD);
-        const { verdict, length, limit } = answer(
+        const { verdict, length, limit } = answerDnsQuery(
           packet,
           transport,
           client,
@@ -108,7 +108,7 @@ const deltas = fc.array(
 );
 
 /** Content of the zone, without the order in which it came. */
-const shape = (zone: Zone) =>
+const shape = (zone: MeshZone) =>
   [...zone.nodes]
     .map(
       ([name, { owners, below }]) =>
@@ -123,7 +123,7 @@ const shape = (zone: Zone) =>
 test('single changes lead to the same zone as its last state loaded at once', () => {
   fc.assert(
     fc.property(deltas, (steps) => {
-      const grown = createZone(DOMAIN, 'h1');
+      const grown = createMeshZone(DOMAIN, 'h1');
       const last = new Map<string, ZoneService>();
       let lastHosts: ZoneDelta['hosts'];
       for (const step of steps) {
@@ -135,7 +135,7 @@ test('single changes lead to the same zone as its last state loaded at once', ()
         for (const [id, one] of services) one === null ? last.delete(id) : last.set(id, one);
         lastHosts = step.hosts ?? lastHosts;
       }
-      const loaded = createZone(DOMAIN, 'h1');
+      const loaded = createMeshZone(DOMAIN, 'h1');
       applyDelta(loaded, { serial: 1, services: [...last], ...(lastHosts && { hosts: lastHosts }) });
       expect(shape(grown)).toEqual(shape(loaded));
     }),

@@ -1,7 +1,7 @@
 /** A small mesh and a way to ask it, for the naming tests. Host `alpha` (id h1) answers. */
 import { type Decoded, decode, encode } from 'dns-packet';
-import { answer, type Transport } from '../../../protocol/network/dns/answer.ts';
-import { applyDelta, createZone, type Zone } from '../../../protocol/network/dns/zone.ts';
+import { answerDnsQuery, type Transport } from '../../../protocol/network/dns/answer.ts';
+import { applyDelta, createMeshZone, type MeshZone } from '../../../protocol/network/dns/zone.ts';
 import type { ZoneHost, ZoneService, ZoneTask } from '../../../protocol/network/dns/zone-view.ts';
 
 export const DOMAIN = 'shoal.internal';
@@ -73,8 +73,8 @@ export const services: ZoneService[] = [
   ),
 ];
 
-export function mesh(): Zone {
-  const zone = createZone(DOMAIN, 'h1', ['127.0.0.0/8', '172.17.0.0/16']);
+export function mesh(): MeshZone {
+  const zone = createMeshZone(DOMAIN, 'h1', ['127.0.0.0/8', '172.17.0.0/16']);
   zone.recursive = true;
   applyDelta(zone, { serial: 7, services: services.map((one) => [one.id, one]), hosts });
   return zone;
@@ -105,22 +105,22 @@ export function question(name: string, type: string, ask: Ask = {}): Buffer {
 }
 
 /** Sends packet bytes to `answer`. The package `dns-packet` decodes the reply, so that no code is its own judge. */
-export function send(zone: Zone, packet: Uint8Array, ask: Ask = {}) {
+export function send(zone: MeshZone, packet: Uint8Array, ask: Ask = {}) {
   const out = new Uint8Array(65_535);
   const { client = HERE, transport = 'udp', rotation = 0 } = ask;
-  const { verdict, length, limit } = answer(packet, transport, client, zone, rotation, out);
+  const { verdict, length, limit } = answerDnsQuery(packet, transport, client, zone, rotation, out);
   const bytes = Buffer.from(out.subarray(0, length));
   return { verdict, length, limit, bytes, reply: length === 0 ? undefined : decode(bytes) };
 }
 
-export function ask(zone: Zone, name: string, type: string, options: Ask = {}): Decoded {
+export function ask(zone: MeshZone, name: string, type: string, options: Ask = {}): Decoded {
   const { reply } = send(zone, question(name, type, options), options);
   if (reply === undefined) throw new Error(`no reply to ${name} ${type}`);
   return reply;
 }
 
 /** Result code and sorted data in one line: `NOERROR 10.0.0.1 10.0.0.2` or `NXDOMAIN SOA`. */
-export function brief(zone: Zone, name: string, type: string, options: Ask = {}): string {
+export function brief(zone: MeshZone, name: string, type: string, options: Ask = {}): string {
   const reply = ask(zone, name, type, options);
   const data = reply.answers.map((record) => dataText(record.data)).sort();
   return [reply.rcode, ...data, ...reply.authorities.map((record) => record.type)].join(' ');

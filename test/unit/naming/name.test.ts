@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { contains, parseIpv4, parseSubnet } from '../../../protocol/base/addresses/subnet.ts';
-import { encodeName, lowerCase, readName, relativeTo, skipName } from '../../../protocol/network/dns/name.ts';
+import { encodeName, lowerCase, readName, relativeName, skipName } from '../../../protocol/network/dns/name.ts';
 import { mesh, send } from './mesh.ts';
 
 const byte = fc.integer({ min: 1, max: 255 }).filter((code) => code !== 0x2e);
@@ -46,10 +46,10 @@ test('a dot inside a label does not make two labels', () => {
 });
 
 test('relativeTo removes only whole labels', () => {
-  expect(relativeTo('shoal.internal', 'web.shoal.internal')).toBe('web');
-  expect(relativeTo('shoal.internal', 'shoal.internal')).toBe('');
-  expect(relativeTo('shoal.internal', 'notshoal.internal')).toBeUndefined();
-  expect(relativeTo('shoal.internal', '.shoal.internal')).toBeUndefined();
+  expect(relativeName('shoal.internal', 'web.shoal.internal')).toBe('web');
+  expect(relativeName('shoal.internal', 'shoal.internal')).toBe('');
+  expect(relativeName('shoal.internal', 'notshoal.internal')).toBeUndefined();
+  expect(relativeName('shoal.internal', '.shoal.internal')).toBeUndefined();
 });
 
 test.each(['', '1.2.3', '1.2.3.4.5', '1.2.3.256', '1..2.3', 'a.b.c.d', '1.2.3.4 ', '::1', '-1.2.3.4'])(

@@ -1,9 +1,9 @@
 /** Names and their answers, one row each. */
 import { describe, expect, test } from 'vitest';
 import { localSubnets } from '../../../agent/drivers/dns/local.ts';
-import { blockWith } from '../../../protocol/base/addresses/range.ts';
-import { explain } from '../../../protocol/network/dns/explain.ts';
-import { applyDelta, createZone, setLocalSubnets } from '../../../protocol/network/dns/zone.ts';
+import { ipBlockOf } from '../../../protocol/base/addresses/range.ts';
+import { explainDns } from '../../../protocol/network/dns/explain.ts';
+import { applyDelta, createMeshZone, setLocalSubnets } from '../../../protocol/network/dns/zone.ts';
 import type { ZoneTask } from '../../../protocol/network/dns/zone-view.ts';
 import { BLOG, brief, DOMAIN, HERE, hosts, mesh, NEIGHBOUR, SHOP, STRANGER, service, task } from './mesh.ts';
 
@@ -142,7 +142,7 @@ describe('names without a domain, as containers ask for them', () => {
     expect(brief(zone, 'db', 'A', { client: '172.17.0.99' })).toBe('NOERROR');
   });
   test('are left to another agent while this one has no data yet', () => {
-    const empty = createZone(DOMAIN, 'h1', ['172.17.0.0/16']);
+    const empty = createMeshZone(DOMAIN, 'h1', ['172.17.0.0/16']);
     const said = ['web', 'web.shop', 'www.example.com'].map((name) =>
       brief(empty, name, 'A', { client: SHOP }),
     );
@@ -167,7 +167,7 @@ describe('names without a domain, as containers ask for them', () => {
 });
 
 describe('before the first data (rule N7)', () => {
-  const empty = createZone(DOMAIN, 'h1', ['127.0.0.0/8']);
+  const empty = createMeshZone(DOMAIN, 'h1', ['127.0.0.0/8']);
   test.each([`web.${DOMAIN}`, DOMAIN, '2.0.0.10.in-addr.arpa'])('%s gets SERVFAIL', (name) => {
     expect(brief(empty, name, 'A')).toBe('SERVFAIL');
   });
@@ -225,7 +225,7 @@ describe('stacks with a common network', () => {
     applyDelta(shared, {
       serial: 8,
       services: [[id, { ...service(id, name, stack, at(address)), networks }]],
-      flat: ['10.208.1.0', '10.208.2.0'].map((address) => blockWith(address)!),
+      flat: ['10.208.1.0', '10.208.2.0'].map((address) => ipBlockOf(address)!),
     });
   put('21', 'cache', 'one', ['one_default'], '10.208.1.1');
   put('22', 'cache', 'two', ['two_default', 'plaza'], '10.208.1.2');
@@ -257,7 +257,7 @@ describe('stacks with a common network', () => {
 
 describe('explain', () => {
   test('takes short and full names, and can answer for any client', () => {
-    const here = explain(zone, 'web', 'a', HERE);
+    const here = explainDns(zone, 'web', 'a', HERE);
     expect(here).toEqual({
       name: 'web.shoal.internal',
       type: 'A',
@@ -267,18 +267,18 @@ describe('explain', () => {
         { name: 'web.shoal.internal', type: 'A', ttl: 1, data: '10.0.0.2' },
       ],
     });
-    expect(explain(zone, 'Web.Shop.shoal.internal', 'A', STRANGER).answers.map(({ data }) => data)).toEqual([
+    expect(explainDns(zone, 'Web.Shop.shoal.internal', 'A', STRANGER).answers.map(({ data }) => data)).toEqual([
       '10.0.0.1',
       '10.0.0.2',
     ]);
-    expect(explain(zone, 'nope', 'A', HERE).status).toBe('NXDOMAIN');
-    expect(explain(createZone(DOMAIN, 'h1'), 'web', 'A', HERE).status).toBe('SERVFAIL');
-    expect(explain(zone, DOMAIN, 'ANY', HERE).answers.map(({ type }) => type)).toEqual(['NS', 'SOA']);
+    expect(explainDns(zone, 'nope', 'A', HERE).status).toBe('NXDOMAIN');
+    expect(explainDns(createMeshZone(DOMAIN, 'h1'), 'web', 'A', HERE).status).toBe('SERVFAIL');
+    expect(explainDns(zone, DOMAIN, 'ANY', HERE).answers.map(({ type }) => type)).toEqual(['NS', 'SOA']);
   });
 });
 
 test('a wrong domain is refused with a clear error', () => {
-  expect(() => createZone('a..b', 'h1')).toThrow(/"a\.\.b" is not a domain name/);
+  expect(() => createMeshZone('a..b', 'h1')).toThrow(/"a\.\.b" is not a domain name/);
 });
 
 describe('on the overlay network a name leads to the container itself, at its own port', () => {
@@ -288,7 +288,7 @@ describe('on the overlay network a name leads to the container itself, at its ow
   applyDelta(flat, {
     serial: 8,
     services: [['20', service('20', 'app', 'shop', [here, there])]],
-    flat: ['10.208.1.0', '10.208.2.0'].map((address) => blockWith(address)!),
+    flat: ['10.208.1.0', '10.208.2.0'].map((address) => ipBlockOf(address)!),
   });
   const CONTAINER = '10.208.2.9';
   const containers = 'NOERROR 10.208.1.2 10.208.2.2';

@@ -1,7 +1,7 @@
 /** The parts of a DNS answer besides its records: flags, sizes and result codes; and the packets that get no answer. */
 import { describe, expect, test } from 'vitest';
-import { createRandom, nextBelow, nextFraction } from '../../../protocol/base/random.ts';
-import { answer } from '../../../protocol/network/dns/answer.ts';
+import { createRandom, randomBelow, randomFraction } from '../../../protocol/base/random.ts';
+import { answerDnsQuery } from '../../../protocol/network/dns/answer.ts';
 import { applyDelta } from '../../../protocol/network/dns/zone.ts';
 import {
   ask,
@@ -173,7 +173,7 @@ describe('the size of an answer', () => {
     expect(crowded).toMatchObject({ flag_tc: true, additionals: [{ type: 'OPT' }] });
   });
   test('is never written into a buffer under 512 bytes', () => {
-    expect(answer(question(WEB, 'A'), 'udp', HERE, zone, 0, new Uint8Array(511))).toMatchObject({
+    expect(answerDnsQuery(question(WEB, 'A'), 'udp', HERE, zone, 0, new Uint8Array(511))).toMatchObject({
       verdict: 'drop',
       length: 0,
     });
@@ -198,7 +198,7 @@ describe('the order of addresses in an answer', () => {
     const firsts = new Map<unknown, number>();
     const rounds = 9_000;
     for (let i = 0; i < rounds; i++) {
-      const { answers } = ask(zone, BIG, 'A', { transport: 'tcp', rotation: nextBelow(random, 2 ** 32) });
+      const { answers } = ask(zone, BIG, 'A', { transport: 'tcp', rotation: randomBelow(random, 2 ** 32) });
       expect(answers).toHaveLength(90);
       firsts.set(answers[0]!.data, (firsts.get(answers[0]!.data) ?? 0) + 1);
     }
@@ -210,7 +210,7 @@ describe('the order of addresses in an answer', () => {
   });
   test('begins with containers that the client reaches directly, before published ports', () => {
     for (let i = 0; i < 20; i++)
-      expect(ask(zone, WEB, 'A', { rotation: Math.floor(nextFraction(random) * 1e9) }).answers[0]!.data).toBe(
+      expect(ask(zone, WEB, 'A', { rotation: Math.floor(randomFraction(random) * 1e9) }).answers[0]!.data).toBe(
         '172.17.0.2',
       );
   });

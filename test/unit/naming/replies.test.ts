@@ -1,9 +1,9 @@
 /** The agent keeps DNS replies in memory: a kept reply has the same bytes as a new one, for every client and rotation. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { answer } from '../../../protocol/network/dns/answer.ts';
-import { forgetClients } from '../../../protocol/network/dns/client.ts';
-import { applyDelta, setLocalSubnets, type Zone } from '../../../protocol/network/dns/zone.ts';
+import { answerDnsQuery } from '../../../protocol/network/dns/answer.ts';
+import { clearDnsClients } from '../../../protocol/network/dns/client.ts';
+import { applyDelta, setLocalSubnets, type MeshZone } from '../../../protocol/network/dns/zone.ts';
 import {
   BLOG,
   DOMAIN,
@@ -52,7 +52,7 @@ const asked = fc.record({
 });
 type Asked = typeof asked extends fc.Arbitrary<infer T> ? T : never;
 
-const news: readonly ((zone: Zone) => void)[] = [
+const news: readonly ((zone: MeshZone) => void)[] = [
   (zone) => applyDelta(zone, { serial: 8, services: [['01', null]] }),
   (zone) => applyDelta(zone, { serial: 9, services: services.map((one) => [one.id, one]) }),
   (zone) => applyDelta(zone, { serial: 10, services: [], hosts: hosts.slice(0, 1) }),
@@ -83,7 +83,7 @@ test('a reply from memory equals the reply that a new zone makes', () => {
           step(cold);
           continue;
         }
-        forgetClients(cold.clients);
+        clearDnsClients(cold.clients);
         const packet = packetOf(step);
         expect(send(warm, packet, step).bytes).toEqual(send(cold, packet, step).bytes);
       }
@@ -108,7 +108,7 @@ test('the memory for replies stays bounded with endless strangers and questions'
   const out = new Uint8Array(1232);
   for (let i = 0; i < 10_000; i++) {
     const address = `198.18.${i >> 8}.${i & 0xff}`;
-    answer(question(`n${i}.${DOMAIN}`, 'A'), 'udp', address, zone, i, out);
+    answerDnsQuery(question(`n${i}.${DOMAIN}`, 'A'), 'udp', address, zone, i, out);
   }
   expect(zone.clients.byAddress.size).toBeLessThan(5_000);
   expect(zone.clients.byStanding.size).toBe(1);
@@ -116,7 +116,7 @@ test('the memory for replies stays bounded with endless strangers and questions'
   for (let type = 0; type < 65_536; type++) {
     const packet = question(`big.${DOMAIN}`, 'A');
     packet.writeUInt16BE(type, packet.length - 4);
-    answer(packet, 'udp', HERE, zone, 0, out);
+    answerDnsQuery(packet, 'udp', HERE, zone, 0, out);
     expect(zone.clients.keptBytes).toBeLessThan(17 * 1024 * 1024);
   }
 });

@@ -1,6 +1,6 @@
 /** Which task or service a name that Docker would give stands for (rule N28). Plain Docker is the oracle in the long topic `network`. */
 import { expect, test } from 'vitest';
-import { blockWith } from '../../../protocol/base/addresses/range.ts';
+import { ipBlockOf } from '../../../protocol/base/addresses/range.ts';
 import { claimedHostname, dockerNames } from '../../../protocol/network/dns/task-names.ts';
 import { applyDelta } from '../../../protocol/network/dns/zone.ts';
 import type { ZoneService } from '../../../protocol/network/dns/zone-view.ts';
@@ -28,7 +28,7 @@ const SERVICES: ZoneService[] = [
 
 function namedZone() {
   const zone = mesh();
-  applyDelta(zone, { serial: 8, services: SERVICES.map((one) => [one.id, one]), flat: [blockWith(at(0))!] });
+  applyDelta(zone, { serial: 8, services: SERVICES.map((one) => [one.id, one]), flat: [ipBlockOf(at(0))!] });
   return zone;
 }
 

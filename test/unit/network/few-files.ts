@@ -1,22 +1,22 @@
 /** A process that has used up its file descriptors calls programs as the agent does, and prints how each call ended. */
 import { openSync } from 'node:fs';
-import { run } from '../../../agent/base/system/tools.ts';
+import { execTool } from '../../../agent/base/system/tools.ts';
 import { superviseHealth } from '../../../agent/drivers/engine/process/health.ts';
-import type { Stored } from '../../../agent/drivers/engine/process/state.ts';
-import { watchRuleChanges } from '../../../agent/drivers/network/rule-changes.ts';
-import { watchTouches } from '../../../agent/drivers/network/touched.ts';
+import type { ProcessRecord } from '../../../agent/drivers/engine/process/state.ts';
+import { monitorFirewall } from '../../../agent/drivers/network/rule-changes.ts';
+import { watchKernelChanges } from '../../../agent/drivers/network/touched.ts';
 
 const { stdout } = process;
 const { promise: isOver, resolve: end } = Promise.withResolvers<void>();
-const watch = watchTouches(watchRuleChanges(), { address: () => '192.168.0.1', mtu: () => 1_500 });
+const watch = watchKernelChanges(monitorFirewall(), { address: () => '192.168.0.1', mtu: () => 1_500 });
 try {
   for (;;) openSync('/dev/null', 'r');
 } catch {
   // EMFILE: no descriptor is left.
 }
-const said = await run('ip', ['-Version']).catch((error: Error) => error.message);
+const said = await execTool('ip', ['-Version']).catch((error: Error) => error.message);
 watch.since();
-const container: Stored = {
+const container: ProcessRecord = {
   instance: '1',
   name: 'web',
   labels: {},

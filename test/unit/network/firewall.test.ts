@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { oneLine } from '../../../agent/base/system/error-text.ts';
-import { chainsGone } from '../../../agent/drivers/engine/docker/chains-gone.ts';
-import { CallFailed, type Connection } from '../../../agent/drivers/engine/docker/connection.ts';
-import { lineToOpen, type Passage } from '../../../agent/drivers/network/blocked-by.ts';
-import { addressAfter } from '../../../agent/drivers/network/bridge-address.ts';
-import { missingChains } from '../../../agent/drivers/network/docker-chains.ts';
-import { authorOf } from '../../../agent/drivers/network/rule-changes.ts';
+import { explainLostChains } from '../../../agent/drivers/engine/docker/chains-gone.ts';
+import { CallFailed, type DockerApi } from '../../../agent/drivers/engine/docker/connection.ts';
+import { firewallFixCommand, type RequiredTraffic } from '../../../agent/drivers/network/blocked-by.ts';
+import { lastAddressOfSubnet } from '../../../agent/drivers/network/bridge-address.ts';
+import { findLostDockerChains } from '../../../agent/drivers/network/docker-chains.ts';
+import { nftTransactionAuthor } from '../../../agent/drivers/network/rule-changes.ts';
 
 /** Makes a program that always prints this text. */
 function programPrints(name: string, text: string): void {
@@ -24,7 +24,7 @@ function programPrints(name: string, text: string): void {
   });
 }
 
-const NAMES: Passage = {
+const NAMES: RequiredTraffic = {
   hook: 'input',
   nft: ['udp dport 53', 'tcp dport 53'],
   firewalld: ['--zone=docker --add-interface=shoal0'],
@@ -45,22 +45,22 @@ describe('the command that opens a firewall', () => {
       `table ip shoal {\n${chain('input', 'input', 'accept')}}`,
     ];
     programPrints('nft', tables.join('\n'));
-    expect(await lineToOpen(NAMES)).toBe('nft insert rule inet mine input tcp dport 53 accept');
-    expect(await lineToOpen({ ...NAMES, hook: 'forward' })).toBe(
+    expect(await firewallFixCommand(NAMES)).toBe('nft insert rule inet mine input tcp dport 53 accept');
+    expect(await firewallFixCommand({ ...NAMES, hook: 'forward' })).toBe(
       'nft insert rule inet other on udp dport 53 accept && nft insert rule inet other on tcp dport 53 accept',
     );
   });
 
   it('uses firewall-cmd if firewalld runs, which forgets other rules', async () => {
     programPrints('nft', `table inet firewalld {\n${chain('filter_INPUT', 'input', 'accept')}}`);
-    expect(await lineToOpen(NAMES)).toBe(
+    expect(await firewallFixCommand(NAMES)).toBe(
       'firewall-cmd --permanent --zone=docker --add-interface=shoal0 && firewall-cmd --reload',
     );
   });
 
   it('is empty if only iptables has rules, which the agent has opened', async () => {
     programPrints('nft', `table ip filter {\n${chain('INPUT', 'input', 'drop')}}`);
-    expect(await lineToOpen(NAMES)).toBe('');
+    expect(await firewallFixCommand(NAMES)).toBe('');
   });
 });
 
@@ -74,7 +74,7 @@ describe('a change of the firewall,', () => {
     ["the administrator's rule", 'others', 'insert rule ip filter DOCKER-USER iifname "eth0" drop'],
     ['a chain of the host', 'others', 'add chain inet filter input { type filter hook input priority 0; }'],
   ])('%s, counts as made by: %s', (_what, author, lines) => {
-    expect(authorOf(`${lines}\n`)).toBe(author);
+    expect(nftTransactionAuthor(`${lines}\n`)).toBe(author);
   });
 });
 
@@ -88,7 +88,7 @@ describe("Docker's chains", () => {
     ['flushed from the filter table', 'filter', [nat]],
   ])('are recognised as %s', async (_what, missing, lines) => {
     programPrints('iptables', ['-P INPUT ACCEPT', ...lines].join('\n'));
-    expect(await missingChains()).toBe(missing);
+    expect(await findLostDockerChains()).toBe(missing);
   });
 
   it.each([
@@ -99,20 +99,20 @@ describe("Docker's chains", () => {
     async (LiveRestoreEnabled, cost) => {
       const never = async (): Promise<never> => Promise.reject(new Error('not asked for'));
       const call = async <T>() => ({ LiveRestoreEnabled }) as T;
-      const connection: Connection = { call, open: never, hijack: never, close: () => undefined };
+      const connection: DockerApi = { call, open: never, hijack: never, close: () => undefined };
       const said = `driver failed programming external connectivity on endpoint ${'x'.repeat(300)}: iptables: No chain/target/match by that name. (exit status 1)`;
-      const reason = await chainsGone(connection, new CallFailed(oneLine(said), 500));
+      const reason = await explainLostChains(connection, new CallFailed(oneLine(said), 500));
       expect(String(reason)).toContain('systemctl restart docker');
       expect(String(reason)).toContain(cost);
       // The reason must fit into one line without being shortened.
       expect(oneLine(String(reason))).toBe(String(reason));
       const other = new CallFailed('no such image');
-      expect(await chainsGone(connection, other)).toBe(other);
+      expect(await explainLostChains(connection, other)).toBe(other);
     },
   );
 });
 
 it('the check of the firewall uses the last address of the bridge, which containers get last', () => {
-  expect(addressAfter({ device: 'shoal0', address: '10.208.1.1', bits: 24 })).toBe('10.208.1.254/24');
-  expect(addressAfter({ device: 'docker0', address: '172.17.0.1', bits: 16 })).toBe('172.17.255.254/16');
+  expect(lastAddressOfSubnet({ device: 'shoal0', address: '10.208.1.1', bits: 24 })).toBe('10.208.1.254/24');
+  expect(lastAddressOfSubnet({ device: 'docker0', address: '172.17.0.1', bits: 16 })).toBe('172.17.255.254/16');
 });

@@ -5,19 +5,19 @@ import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { outwardDevice, ownAddress } from '../../../agent/base/system/address.ts';
-import { bringOpenings, MARK, openingsOf } from '../../../agent/base/system/firewall-openings.ts';
+import { defaultRouteDevice, ownAddress } from '../../../agent/base/system/address.ts';
+import { syncAcceptRules, RULE_COMMENT, overlayAcceptRules } from '../../../agent/base/system/accept-rules.ts';
 import { checkTools } from '../../../agent/base/system/tools.ts';
 import type { EngineRequest } from '../../../agent/drivers/engine/docker/client.ts';
-import { CallFailed, type Connection } from '../../../agent/drivers/engine/docker/connection.ts';
+import { CallFailed, type DockerApi } from '../../../agent/drivers/engine/docker/connection.ts';
 import { ensureBridge } from '../../../agent/drivers/network/bridge.ts';
-import { openNetwork } from '../../../agent/drivers/network/network.ts';
-import { openFlatNetwork } from '../../../agent/drivers/network/open.ts';
-import { watchPaths } from '../../../agent/drivers/network/paths.ts';
-import { readMtu, routedSubnets } from '../../../agent/drivers/network/underlay.ts';
-import { nameOfMachine, readSettings } from '../../../agent/startup/settings.ts';
-import { blockWith } from '../../../protocol/base/addresses/range.ts';
-import { lease } from '../../../protocol/rows/records/lease.ts';
+import { openOverlayDriver } from '../../../agent/drivers/network/network.ts';
+import { openOverlayNetwork } from '../../../agent/drivers/network/open.ts';
+import { watchOverlayPaths } from '../../../agent/drivers/network/paths.ts';
+import { readMtu, parseRoutedSubnets } from '../../../agent/drivers/network/underlay.ts';
+import { defaultHostName, readAgentSettings } from '../../../agent/startup/settings.ts';
+import { ipBlockOf } from '../../../protocol/base/addresses/range.ts';
+import { leaseKind } from '../../../protocol/rows/records/lease.ts';
 import { answering } from '../../engine/requests.ts';
 import { peer, planWith } from './plan.ts';
 
@@ -28,7 +28,7 @@ vi.mock('node:fs/promises', async (original) => ({
 }));
 
 /** a block to which every kernel refuses to connect */
-const NOWHERE = blockWith('224.0.0.1')!;
+const NOWHERE = ipBlockOf('224.0.0.1')!;
 
 /** Replaces all programs in PATH by these scripts, and returns their folder. */
 function onlyTools(scripts: Record<string, string>): string {
@@ -65,8 +65,8 @@ const changes = { isTouched: () => true, onOthers: () => undefined, close: () =>
 async function opened(...flags: string[]) {
   const said: string[] = [];
   const log = (level: string, line: string): void => void said.push(`${level} ${line}`);
-  const settings = readSettings(flags, {})!;
-  const flat = await openFlatNetwork({
+  const settings = readAgentSettings(flags, {})!;
+  const flat = await openOverlayNetwork({
     settings,
     sealingSeed: new Uint8Array(32),
     changes,
@@ -108,7 +108,7 @@ describe('an agent', () => {
 
 describe('an engine', () => {
   /** Refuses networks whose options contain this word, as Docker 27 does. */
-  function engine(unknown: string): { connection: Connection; made: unknown[] } {
+  function engine(unknown: string): { connection: DockerApi; made: unknown[] } {
     const made: unknown[] = [];
     const ask = async (request: EngineRequest): Promise<unknown> => {
       if (request.method !== 'POST') return [];
@@ -123,7 +123,7 @@ describe('an engine', () => {
 
   it('that cannot open a network to other hosts does not close it either', async () => {
     const { connection, made } = engine('nat-unprotected');
-    const up = await ensureBridge(connection, blockWith('10.208.1.0')!, 1_450);
+    const up = await ensureBridge(connection, ipBlockOf('10.208.1.0')!, 1_450);
     expect(up.name).toBe('shoal');
     expect(made).toHaveLength(1);
   });
@@ -146,7 +146,7 @@ describe('an engine', () => {
       log: () => undefined,
       report,
     };
-    const network = openNetwork(options);
+    const network = openOverlayDriver(options);
     network.program(planWith([]));
     expect(await isUp).toMatchObject({ name: 'shoal' });
     docker.close();
@@ -172,7 +172,7 @@ describe("the host's own firewall", () => {
 
   it('is opened for the mesh in existing chains, once', async () => {
     const changes = iptables(`-P INPUT DROP\n${known}\n-A INPUT -i old ${end}`);
-    await bringOpenings(MARK, openingsOf('10.208.0.0/12', 7_946));
+    await syncAcceptRules(RULE_COMMENT, overlayAcceptRules('10.208.0.0/12', 7_946));
     expect(changes()).toEqual([
       ...['53', '7946', '7948:7957'].map(
         (port) =>
@@ -185,16 +185,16 @@ describe("the host's own firewall", () => {
 
   it("keeps its own rules when shoal's are removed", async () => {
     const changes = iptables(`-P INPUT DROP\n${known}\n-A INPUT -j ACCEPT`);
-    await bringOpenings(MARK, []);
+    await syncAcceptRules(RULE_COMMENT, []);
     expect(changes()).toEqual([`-w -t filter ${known.replace('-A', '-D')}`]);
   });
 });
 
 describe('the way to another host', () => {
   it('counts as lost if nothing gets through, but not if only a port is closed', async () => {
-    const [there, lost] = [peer({ block: blockWith('127.0.0.1')!, port: 1 }), peer({ block: NOWHERE })];
+    const [there, lost] = [peer({ block: ipBlockOf('127.0.0.1')!, port: 1 }), peer({ block: NOWHERE })];
     const { promise: news, resolve } = Promise.withResolvers<unknown>();
-    const paths = watchPaths((...changed) => resolve(changed));
+    const paths = watchOverlayPaths((...changed) => resolve(changed));
     onTestFinished(() => paths.close());
     paths.follow([there, lost], []);
     expect(await news).toEqual([lost, 'silent']);
@@ -215,7 +215,7 @@ describe('the MTU', () => {
   });
 
   it.each(['575', '65536', '1400b', '1e3'])('cannot be set to %s', (mtu) => {
-    expect(() => readSettings(['--mtu', mtu], {})).toThrow(`--mtu ${mtu}: use a number of bytes from 576`);
+    expect(() => readAgentSettings(['--mtu', mtu], {})).toThrow(`--mtu ${mtu}: use a number of bytes from 576`);
   });
 });
 
@@ -225,7 +225,7 @@ describe('routes of the host', () => {
       dst,
       dev: 'tun0',
     }));
-    expect(routedSubnets(JSON.stringify(routes))).toHaveLength(1);
+    expect(parseRoutedSubnets(JSON.stringify(routes))).toHaveLength(1);
   });
 
   it("count in any table, except the kernel's own to the host's addresses", () => {
@@ -233,7 +233,7 @@ describe('routes of the host', () => {
       { dst: '100.101.102.103', dev: 'tailscale0', table: '52' },
       { type: 'local', dst: '10.9.8.7', dev: 'eth0', table: 'local' },
     ];
-    expect(routedSubnets(JSON.stringify(routes))).toHaveLength(1);
+    expect(parseRoutedSubnets(JSON.stringify(routes))).toHaveLength(1);
   });
 });
 
@@ -243,7 +243,7 @@ describe('the name of a host', () => {
     ['my_host', 'my-host'],
     ['_.', 'host'],
   ])('%s becomes %s', (called, name) => {
-    expect(nameOfMachine(called)).toBe(name);
+    expect(defaultHostName(called)).toBe(name);
   });
 });
 
@@ -269,15 +269,15 @@ describe('the address of a host', () => {
       'wlan0\t00000000\t0100A8C0\t0003\t0\t0\t600\t00000000',
       'eth0\t00000000\t0100A8C0\t0003\t0\t0\t100\t00000000',
     ].join('\n');
-    expect(outwardDevice('')).toBe(undefined);
-    expect(ownAddress('0.0.0.0', devices, outwardDevice(routes))).toBe('192.168.0.7');
+    expect(defaultRouteDevice('')).toBe(undefined);
+    expect(ownAddress('0.0.0.0', devices, defaultRouteDevice(routes))).toBe('192.168.0.7');
   });
 });
 
 describe('a range from another host', () => {
   const body = (first: string, bits: number) => ({
-    block: blockWith(first),
-    range: { first: blockWith(first), bits },
+    block: ipBlockOf(first),
+    range: { first: ipBlockOf(first), bits },
     since: 0,
     settled: true,
     path: 'vxlan',
@@ -285,8 +285,8 @@ describe('a range from another host', () => {
   });
 
   it('is accepted only if it is private and a valid subnet', () => {
-    expect(lease.parse(body('10.208.0.0', 12), '').range.bits).toBe(12);
-    expect(() => lease.parse(body('8.8.8.0', 23), '')).toThrow('private range');
-    expect(() => lease.parse(body('10.208.5.0', 12), '')).toThrow('private range');
+    expect(leaseKind.parse(body('10.208.0.0', 12), '').range.bits).toBe(12);
+    expect(() => leaseKind.parse(body('8.8.8.0', 23), '')).toThrow('private range');
+    expect(() => leaseKind.parse(body('10.208.5.0', 12), '')).toThrow('private range');
   });
 });

@@ -1,9 +1,9 @@
 /** Routes and firewall rules for the kernel, derived from the core's plan. */
 import { describe, expect, it } from 'vitest';
-import { rulesOf } from '../../../agent/drivers/network/firewall.ts';
-import { directLinks, linksOf, routedElsewhere } from '../../../agent/drivers/network/links.ts';
-import { onlyAddsTasks } from '../../../agent/drivers/network/ports.ts';
-import { freeRange, parseRange, rangeText } from '../../../protocol/base/addresses/range.ts';
+import { firewallRules } from '../../../agent/drivers/network/firewall.ts';
+import { directRouteDevices, wantedTunnelEntries, blocksRoutedElsewhere } from '../../../agent/drivers/network/links.ts';
+import { onlyAddsPortTasks } from '../../../agent/drivers/network/ports.ts';
+import { findFreeRange, parseRange, rangeCidr } from '../../../protocol/base/addresses/range.ts';
 import { parseSubnet } from '../../../protocol/base/addresses/subnet.ts';
 import type { NetworkPeer } from '../../../protocol/network/overlay/plan.ts';
 import { blockAt, peer, planWith } from './plan.ts';
@@ -14,44 +14,44 @@ describe('routes', () => {
   it('lead directly to hosts on the same link, and through the tunnel to all others', () => {
     const near = peer({});
     const far = peer({ block: blockAt('10.208.3.0'), address: '192.168.7.3' });
-    expect(linksOf(planWith([near, far]), LAN).routes).toEqual([
+    expect(wantedTunnelEntries(planWith([near, far]), LAN).routes).toEqual([
       '10.208.2.0/24 via 192.168.0.2 dev eth0 src 10.208.1.1 mtu 1500',
       '10.208.3.0/24 via 10.208.3.0 dev shoalvx onlink src 10.208.1.1 mtu 1450',
     ]);
   });
 
   it('lead through the tunnel if one of the two hosts wants it', () => {
-    const [route] = linksOf(planWith([peer({ path: 'vxlan' })]), LAN).routes;
+    const [route] = wantedTunnelEntries(planWith([peer({ path: 'vxlan' })]), LAN).routes;
     expect(route).toContain('dev shoalvx');
   });
 
   it('lead into WireGuard once this host sends encrypted, while plain routes still bring packets in (rule X2)', () => {
     const changing = (sends: boolean) =>
       planWith([peer({ encryption: { key: null, sends, takesPlain: true } })]);
-    expect(linksOf(changing(false), LAN)).toEqual(linksOf(planWith([peer({})]), LAN));
-    expect(linksOf(changing(true), LAN)).toMatchObject({
+    expect(wantedTunnelEntries(changing(false), LAN)).toEqual(wantedTunnelEntries(planWith([peer({})]), LAN));
+    expect(wantedTunnelEntries(changing(true), LAN)).toMatchObject({
       forwarding: ['02:00:00:00:00:02 dst 10.208.2.0'],
       routes: [expect.stringContaining('dev shoalvx')],
     });
-    expect(directLinks(changing(true), LAN)).toEqual(['eth0']);
+    expect(directRouteDevices(changing(true), LAN)).toEqual(['eth0']);
   });
 
   it('avoid blocks to which the host already has a more specific route', () => {
     const peers = [peer({}), peer({ block: blockAt('10.208.3.0') })];
     const routes = ['10.0.0.0/8', '10.208.2.128/25', '192.168.0.0/24'].map((text) => parseSubnet(text)!);
-    expect(routedElsewhere(planWith(peers), routes)).toEqual([blockAt('10.208.2.0')]);
+    expect(blocksRoutedElsewhere(planWith(peers), routes)).toEqual([blockAt('10.208.2.0')]);
   });
 
   it("avoid the host's own networks", () => {
     const own = { device: 'eth1', subnet: parseSubnet('10.208.2.7/24')! };
-    const wanted = linksOf(planWith([peer({}), peer({ block: blockAt('10.208.3.0') })]), [...LAN, own]);
+    const wanted = wantedTunnelEntries(planWith([peer({}), peer({ block: blockAt('10.208.3.0') })]), [...LAN, own]);
     expect(wanted.routes).toEqual([expect.stringMatching(/^10\.208\.3\.0/)]);
   });
 });
 
 describe('firewall rules', () => {
   it('let a container reach only members of its own networks', () => {
-    const rules = rulesOf(
+    const rules = firewallRules(
       planWith([], {
         circles: [
           { members: ['10.208.1.2', '10.208.2.2'], targets: [] },
@@ -71,19 +71,19 @@ describe('firewall rules', () => {
       { address: '10.208.1.2', circles: [0], isEnclosed: true as const },
       { address: '10.208.1.3', circles: [0] },
     ];
-    const rules = rulesOf(planWith([], { circles: [{ members: [], targets: [] }], residents }));
+    const rules = firewallRules(planWith([], { circles: [{ members: [], targets: [] }], residents }));
     expect(rules).toContain('set enclosed { type ipv4_addr; size 1; elements = { 10.208.1.2 }; }');
     expect(rules).toContain('ip saddr @enclosed ip daddr & 255.255.255.0 != @blocks drop');
   });
 
   it('let only hosts of the mesh send packets into tunnels', () => {
-    const [, input = '', forward = ''] = rulesOf(planWith([peer({})]), []).split(/chain (?:input|forward)/);
+    const [, input = '', forward = ''] = firewallRules(planWith([peer({})]), []).split(/chain (?:input|forward)/);
     expect(input).toContain('udp dport 7948 ip saddr != @hosts drop');
     expect(forward).toContain('udp dport 7948 ip saddr != @hosts ip daddr @hosts drop');
   });
 
   it('check packets between containers with few look-ups', () => {
-    const [, forward = ''] = rulesOf(planWith([]), []).split('chain forward');
+    const [, forward = ''] = firewallRules(planWith([]), []).split('chain forward');
     const [bridges, tunnel] = ['{ "shoal0", "shoal1" }', '{ "shoalvx" }'];
     expect(forward).toContain(`iifname ${bridges} oifname ${tunnel} ip saddr vmap @residents`);
     const others = 'ip saddr != 10.208.1.0/24 ip saddr & 255.255.255.0 == @blocks accept';
@@ -93,11 +93,11 @@ describe('firewall rules', () => {
   it('accept packets without the tunnel only from links on which hosts send them so', () => {
     const ours = '"shoal0", "shoal1", "shoalvx", "shoalwg"';
     const wide = { device: 'eth1', subnet: parseSubnet('172.20.0.1/16')! };
-    const links = (path: NetworkPeer['path']) => directLinks(planWith([peer({ path })]), [wide, ...LAN]);
-    expect(rulesOf(planWith([]), links('vxlan'))).toContain(
+    const links = (path: NetworkPeer['path']) => directRouteDevices(planWith([peer({ path })]), [wide, ...LAN]);
+    expect(firewallRules(planWith([]), links('vxlan'))).toContain(
       `ip saddr & 255.255.255.0 == @blocks iifname != { ${ours} } drop`,
     );
-    expect(rulesOf(planWith([]), links('host-gw'))).toContain(`iifname != { ${ours}, "eth0" } drop`);
+    expect(firewallRules(planWith([]), links('host-gw'))).toContain(`iifname != { ${ours}, "eth0" } drop`);
   });
 });
 
@@ -112,7 +112,7 @@ describe('a change of ports', () => {
     ['a task that has ended', false, serving(['a']), { ...serving(['a']), living: ['a'] }],
     ['another port', false, serving(['a']), serving(['a'], 81)],
   ])('by %s may wait: %s', (_what, mayWait, before, now) => {
-    expect(onlyAddsTasks(before, now)).toBe(mayWait);
+    expect(onlyAddsPortTasks(before, now)).toBe(mayWait);
   });
 });
 
@@ -124,8 +124,8 @@ describe('the range of a new mesh', () => {
         address: first * 256,
         mask: (0xffffffff << (32 - bits)) >>> 0,
       }));
-    const range = freeRange(subnets);
-    return range && rangeText(range);
+    const range = findFreeRange(subnets);
+    return range && rangeCidr(range);
   };
 
   it.each([

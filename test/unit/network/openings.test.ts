@@ -1,6 +1,6 @@
 /** The place of shoal's iptables rules among those of Docker and of the administrator. */
 import { describe, expect, it } from 'vitest';
-import { changesFor, MARK, openingsOf } from '../../../agent/base/system/firewall-openings.ts';
+import { iptablesChanges, RULE_COMMENT, overlayAcceptRules } from '../../../agent/base/system/accept-rules.ts';
 
 const END = '-m comment --comment shoal -j ACCEPT';
 const WITHIN = `-s 10.208.0.0/12 -d 10.208.0.0/12 ${END}`;
@@ -11,13 +11,13 @@ type Chains = Record<'FORWARD' | 'DOCKER-USER', string[]>;
 
 /** Returns the chains after the agent's commands, and checks that a second run changes nothing. */
 function brought(chains: Chains, links: string[] = []): Chains {
-  const wanted = openingsOf('10.208.0.0/12', 7_946, false, links);
+  const wanted = overlayAcceptRules('10.208.0.0/12', 7_946, false, links);
   const changes = (): string[] => {
     const listed = Object.entries(chains).flatMap(([name, rules]) => [
       `-N ${name}`,
       ...rules.map((rule) => `-A ${name} ${rule}`),
     ]);
-    return changesFor(listed, MARK, wanted);
+    return iptablesChanges(listed, RULE_COMMENT, wanted);
   };
   for (const change of changes()) {
     const [, verb, chain, number = '1', rule = ''] = /^-(\w) (\S+) (?:(\d+) )?(.*)/.exec(change) ?? [];

@@ -2,9 +2,9 @@
 import { expect, it } from 'vitest';
 import type { Style } from '../../../cli/base/output/output.ts';
 import { encryptionLines } from '../../../cli/base/output/pairs.ts';
-import type { NetworkInfo } from '../../../protocol/base/contract/api.ts';
+import type { NetworkCheckInfo } from '../../../protocol/base/contract/api.ts';
 
-type Encryption = NetworkInfo['pairs'][number]['encryption'];
+type Encryption = NetworkCheckInfo['pairs'][number]['encryption'];
 
 const PLAIN = new Proxy({}, { get: () => (text: string) => text }) as Style;
 const WORKS = { underlayMs: 1, overlayMs: 1, fault: null };

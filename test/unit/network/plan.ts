@@ -1,9 +1,9 @@
 /** Builds plans of the overlay network by hand, as the core gives them to a host. */
 
-import { blockWith } from '../../../protocol/base/addresses/range.ts';
+import { ipBlockOf } from '../../../protocol/base/addresses/range.ts';
 import type { NetworkPeer, NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 
-export const blockAt = (address: string): number => blockWith(address)!;
+export const blockAt = (address: string): number => ipBlockOf(address)!;
 
 export const peer = (over: Partial<NetworkPeer>): NetworkPeer => ({
   block: blockAt('10.208.2.0'),

@@ -3,10 +3,10 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { chainsIn } from '../../../agent/drivers/network/ruleset.ts';
-import { shortcutOf } from '../../../agent/drivers/network/shortcut.ts';
-import { skippedChain } from '../../../agent/drivers/network/skipped.ts';
-import { openTables } from '../../../agent/drivers/network/tables.ts';
+import { parseNftChains } from '../../../agent/drivers/network/ruleset.ts';
+import { fastPathRules } from '../../../agent/drivers/network/fast-path.ts';
+import { chainSkippedByFastPath } from '../../../agent/drivers/network/skipped.ts';
+import { openNftTables } from '../../../agent/drivers/network/tables.ts';
 import { blockAt, peer, planWith } from './plan.ts';
 
 const WIRING = { bridge: 'shoal0', mac: '02:42:00:00:00:01', mtu: 1_450, indexes: [4, 5], links: ['veth1'] };
@@ -21,14 +21,14 @@ describe('the shortcut', () => {
     ];
     const members = [1, 2, 3, 4, 5].map((host) => `10.208.${host}.2`);
     const plan = planWith(peers, { circles: [{ members, targets: [] }], residents: RESIDENTS });
-    expect(shortcutOf(plan, WIRING)).toContain(
+    expect(fastPathRules(plan, WIRING)).toContain(
       'set circle0 { type ipv4_addr; size 1; elements = { 10.208.2.2 }; }',
     );
   });
 
   it('leaves out the ports behind published ones, in both directions', () => {
     const plan = planWith([], { circles: [{ members: [], targets: [80] }], residents: RESIDENTS });
-    const rules = shortcutOf(plan, WIRING);
+    const rules = fastPathRules(plan, WIRING);
     expect(rules).toContain('set targets0 { type inet_service; elements = { 80 }; }');
     expect(rules.match(/@circle0 .* fwd/g)).toEqual(
       Array(2).fill('@circle0 tcp sport != @targets0 tcp dport != @targets0 fwd'),
@@ -55,7 +55,7 @@ describe('rules of other programs', () => {
       chain('DOCKER-USER', ...rules),
       hooked('forward', 'drop', 'counter jump DOCKER-USER', `${WITHIN} counter accept`, 'drop'),
     );
-  const skipped = (listed: string) => skippedChain(chainsIn(listed), '10.208.0.0/12');
+  const skipped = (listed: string) => chainSkippedByFastPath(parseNftChains(listed), '10.208.0.0/12');
 
   it.each([
     ['behind our opening', docker('ct mark 0x5a000000 counter accept', `${WITHIN}  counter accept`, 'drop')],
@@ -104,7 +104,7 @@ it('a kernel that refuses the shortcut gets the firewall alone, and is not asked
     vi.unstubAllEnvs();
     rmSync(dir, { recursive: true });
   });
-  const tables = openTables(() => undefined);
+  const tables = openNftTables(() => undefined);
   const plan = planWith([], { circles: [{ members: [], targets: [] }], residents: RESIDENTS });
   await tables.rewire(plan.block);
   for (const next of [planWith([]), plan, { ...plan }]) await tables.program(next);

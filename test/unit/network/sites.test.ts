@@ -1,7 +1,7 @@
 // What the kernel is told about hosts of other sites.
 import { describe, expect, it } from 'vitest';
-import { rulesOf } from '../../../agent/drivers/network/firewall.ts';
-import { configOf, keyedPeers, outdatedPeers } from '../../../agent/drivers/network/wireguard-config.ts';
+import { firewallRules } from '../../../agent/drivers/network/firewall.ts';
+import { wireGuardConfig, wireGuardPeers, outdatedPeers } from '../../../agent/drivers/network/wireguard-config.ts';
 import type { NetworkPeer, NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 import { peer, planWith } from './plan.ts';
 
@@ -11,7 +11,7 @@ const WAITING: NetworkPeer = { ...RENTED, isWaiting: true };
 const AT_HOME: NetworkPeer = { ...NEAR, way: 'tunnel', address: '10.208.2.0' };
 
 const configFor = (one: NetworkPeer, over: Partial<NetworkPlan> = {}): string =>
-  configOf({ secret: '', key: '' }, keyedPeers(planWith([one], over)));
+  wireGuardConfig({ secret: '', key: '' }, wireGuardPeers(planWith([one], over)));
 
 describe("WireGuard's configuration", () => {
   it('has no endpoint for a host behind NAT (rule X6)', () => {
@@ -33,14 +33,14 @@ describe("WireGuard's configuration", () => {
     ['is behind NAT when the agent starts', false, [], AT_HOME],
     ['stays behind NAT', false, [AT_HOME], AT_HOME],
   ])('ends the session of a peer that %s: %s (rule X7)', (_, isEnded, before, now) => {
-    const outdated = outdatedPeers(keyedPeers(planWith(before)), keyedPeers(planWith([now])));
+    const outdated = outdatedPeers(wireGuardPeers(planWith(before)), wireGuardPeers(planWith([now])));
     expect(outdated).toHaveLength(isEnded ? 1 : 0);
   });
 });
 
 describe('the firewall', () => {
   const rulesFor = (one: NetworkPeer) =>
-    rulesOf(planWith([one], { listen: { address: '0.0.0.0', port: 7946 } }), []);
+    firewallRules(planWith([one], { listen: { address: '0.0.0.0', port: 7946 } }), []);
 
   it('lets no TCP out of WireGuard in a mesh without sites (rule X8)', () => {
     expect(rulesFor(NEAR)).not.toContain('@agents');

@@ -5,11 +5,11 @@ import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
-import { bringOpenings, MARK } from '../../../agent/base/system/firewall-openings.ts';
+import { syncAcceptRules, RULE_COMMENT } from '../../../agent/base/system/accept-rules.ts';
 import { TimedOut } from '../../../agent/base/system/tools.ts';
 import { ensureLinkLocal } from '../../../agent/drivers/dns/link-local.ts';
-import { openFlatNetwork } from '../../../agent/drivers/network/open.ts';
-import { readSettings } from '../../../agent/startup/settings.ts';
+import { openOverlayNetwork } from '../../../agent/drivers/network/open.ts';
+import { readAgentSettings } from '../../../agent/startup/settings.ts';
 import { planWith } from './plan.ts';
 
 /** what the tools print on a kernel without any tunnel */
@@ -46,8 +46,8 @@ async function faultsAtStart(): Promise<string[]> {
   const firstReport = Promise.withResolvers<string | null>();
   const flags = ['--engine', `unix://${socketPath}`, '--advertise', '192.168.0.1', '--run-dir', runDir];
   const dnsFault = await ensureLinkLocal();
-  const flat = await openFlatNetwork({
-    settings: readSettings(flags, {})!,
+  const flat = await openOverlayNetwork({
+    settings: readAgentSettings(flags, {})!,
     sealingSeed: new Uint8Array(32),
     changes: { isTouched: () => true, onOthers: () => undefined, close: () => undefined },
     log: () => undefined,
@@ -90,5 +90,5 @@ it('containers stop waiting, from whichever call on the tools hang', async () =>
 it('a firewall that does not answer is not taken for one that needs no openings', async () => {
   slow.from = 0;
   slow.ms = Infinity;
-  await expect(bringOpenings(MARK, [])).rejects.toThrow(TimedOut);
+  await expect(syncAcceptRules(RULE_COMMENT, [])).rejects.toThrow(TimedOut);
 });

@@ -2,8 +2,8 @@
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { hostState } from '../../../protocol/membership/verdict/view.ts';
-import { readContent } from '../../../protocol/model/objects/files/content.ts';
-import { versions } from '../../../protocol/model/objects/files/versions.ts';
+import { readFileContent } from '../../../protocol/model/objects/files/content.ts';
+import { allFileVersions } from '../../../protocol/model/objects/files/versions.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import {
   command,
@@ -32,8 +32,8 @@ function set(mesh: Mesh, host: Host, text: string): void {
 }
 
 const contentsOn = (host: Host): string[] =>
-  versions(stateOf(host).table).map(({ id }) =>
-    String.fromCharCode(...(readContent(stateOf(host), id)?.bytes ?? [])),
+  allFileVersions(stateOf(host).table).map(({ id }) =>
+    String.fromCharCode(...(readFileContent(stateOf(host), id)?.bytes ?? [])),
   );
 
 const user = (name: string, host: string, more: Partial<ServiceSpec> = {}): ServiceSpec =>

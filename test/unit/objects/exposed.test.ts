@@ -1,13 +1,13 @@
 /** Secrets, logins and certificates that a removed host could read (rule S2). */
 import { beforeEach, expect, it } from 'vitest';
-import { askedOrder } from '../../../agent/features/domains/acme/retry.ts';
+import { orderForRetry } from '../../../agent/features/domains/acme/retry.ts';
 import type { FileKind } from '../../../protocol/base/contract/files.ts';
-import { AUTHORITIES } from '../../../protocol/base/formats/domains.ts';
+import { ACME_DIRECTORIES } from '../../../protocol/base/formats/domains.ts';
 import { hostState } from '../../../protocol/membership/verdict/view.ts';
-import { ONLY, type Order, storing } from '../../../protocol/network/domains/documents.ts';
-import { dueNames, mayReplaceAccount } from '../../../protocol/network/domains/orders.ts';
-import { exposureLines } from '../../../protocol/views/queries/exposed.ts';
-import { listFiles } from '../../../protocol/views/queries/files.ts';
+import { SINGLETON_NAME, type AcmeOrder, documentCommand } from '../../../protocol/network/domains/documents.ts';
+import { dueCertificateNames, mayReplaceAcmeAccount } from '../../../protocol/network/domains/orders.ts';
+import { exposedSecretWarnings } from '../../../protocol/views/queries/exposed.ts';
+import { listStoredFiles } from '../../../protocol/views/queries/files.ts';
 import { cutPower, type Host } from '../../../sim/machine/host.ts';
 import {
   addHost,
@@ -47,7 +47,7 @@ function removeThird(): void {
 }
 
 const exposed = (host = h1): string[] =>
-  listFiles(stateOf(host), 'secret').flatMap(({ name, exposedTo }) =>
+  listStoredFiles(stateOf(host), 'secret').flatMap(({ name, exposedTo }) =>
     exposedTo ? `${name} ${exposedTo}` : [],
   );
 
@@ -56,13 +56,13 @@ it('are named, also on a later host, until they get another value', () => {
   set('secret', 'own', 'one', h3);
   set('login', 'ghcr.io', '{}');
   set('config', 'page', 'public');
-  expect(exposureLines(stateOf(h1))).toEqual([]);
+  expect(exposedSecretWarnings(stateOf(h1))).toEqual([]);
   removeThird();
   set('secret', 'later', 'one');
   const newcomer = addHost(mesh);
   atRest(mesh, 15_000);
   for (const host of [h1, h2, newcomer]) expect(exposed(host)).toEqual(['db h3', 'own h3']);
-  expect(exposureLines(stateOf(newcomer))).toEqual([
+  expect(exposedSecretWarnings(stateOf(newcomer))).toEqual([
     expect.stringContaining('`shoal secret set db`'),
     expect.stringContaining('`shoal secret set own`'),
     expect.stringContaining('`shoal login ghcr.io`'),
@@ -70,7 +70,7 @@ it('are named, also on a later host, until they get another value', () => {
   set('secret', 'db', 'one');
   set('secret', 'own', 'two');
   set('login', 'ghcr.io', '{"a":1}');
-  expect(exposureLines(stateOf(h1))).toEqual([
+  expect(exposedSecretWarnings(stateOf(h1))).toEqual([
     expect.stringContaining('the removed host h3 could read the secret db'),
   ]);
 });
@@ -99,34 +99,34 @@ it('include what a host has set before it heard of the removal', () => {
 });
 
 it('a certificate is ordered anew, with new keys for the account and the order', () => {
-  const authority = AUTHORITIES.letsencrypt;
+  const authority = ACME_DIRECTORIES.letsencrypt;
   const at = Math.floor(stateOf(h1).wall);
   const dates = { at, notBefore: at, notAfter: at + 90 * 86_400_000 };
   const issued = (key: string) => ({ chain: 'chain', key, issuer: 'Test', serial: key, authority, ...dates });
   deploy(mesh, h1, serviceSpec('web', 0, { Labels: { 'shoal.host': 'a.test, own.test' } }));
-  commandOk(mesh, h1, storing('account', ONLY, { key: 'old', at }));
-  commandOk(mesh, h1, storing('certificate', 'a.test', issued('old')));
-  commandOk(mesh, h1, storing('certificate', 'own.test', { ...issued('old'), authority: null }));
-  const order = { ...(askedOrder(stateOf(h1), 'a.test') as Order), url: 'begun', replaces: undefined };
-  commandOk(mesh, h1, storing('order', 'a.test', order));
+  commandOk(mesh, h1, documentCommand('account', SINGLETON_NAME, { key: 'old', at }));
+  commandOk(mesh, h1, documentCommand('certificate', 'a.test', issued('old')));
+  commandOk(mesh, h1, documentCommand('certificate', 'own.test', { ...issued('old'), authority: null }));
+  const order = { ...(orderForRetry(stateOf(h1), 'a.test') as AcmeOrder), url: 'begun', replaces: undefined };
+  commandOk(mesh, h1, documentCommand('order', 'a.test', order));
   const work = () =>
     [h1, h2]
       .map(stateOf)
-      .flatMap((state) => [...dueNames(state), ...(mayReplaceAccount(state) ? ['account'] : [])]);
+      .flatMap((state) => [...dueCertificateNames(state), ...(mayReplaceAcmeAccount(state) ? ['account'] : [])]);
   runFor(mesh, 3_000);
   expect(work()).toEqual([]);
 
   removeThird();
   expect(work()).toEqual(['a.test', 'account']);
-  expect(askedOrder(stateOf(h1), 'a.test')).toMatchObject({
+  expect(orderForRetry(stateOf(h1), 'a.test')).toMatchObject({
     url: null,
     key: expect.not.stringContaining(order.key),
   });
-  commandOk(mesh, h1, storing('account', ONLY, { key: 'new', at }));
-  commandOk(mesh, h1, storing('certificate', 'a.test', issued('new')));
+  commandOk(mesh, h1, documentCommand('account', SINGLETON_NAME, { key: 'new', at }));
+  commandOk(mesh, h1, documentCommand('certificate', 'a.test', issued('new')));
   runFor(mesh, 1_000);
   expect(work()).toEqual([]);
-  expect(exposureLines(stateOf(h2))).toEqual([
+  expect(exposedSecretWarnings(stateOf(h2))).toEqual([
     expect.stringContaining('`shoal domain cert own.test CHAIN KEY`'),
   ]);
 });

@@ -3,11 +3,11 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Command } from '../../../protocol/base/input.ts';
 import { object, text } from '../../../protocol/base/wire/shape.ts';
 import { hostState, labelsOf } from '../../../protocol/membership/verdict/view.ts';
-import { TYPES } from '../../../protocol/model/objects/index.ts';
-import { list, namesakesOf, read } from '../../../protocol/model/objects/store.ts';
-import { type ObjectType, PLAIN_NAMES } from '../../../protocol/model/objects/type.ts';
-import { storing } from '../../../protocol/network/domains/documents.ts';
-import { idsOf as storedIds } from '../../../protocol/rows/records/table.ts';
+import { OBJECT_TYPES } from '../../../protocol/model/objects/index.ts';
+import { loadObjects, objectsNamed, loadObject } from '../../../protocol/model/objects/store.ts';
+import { type ObjectType, PLAIN_NAME_RULE } from '../../../protocol/model/objects/type.ts';
+import { documentCommand } from '../../../protocol/network/domains/documents.ts';
+import { rowIds as storedIds } from '../../../protocol/rows/records/table.ts';
 import { cutPower, type Host } from '../../../sim/machine/host.ts';
 import {
   addHost,
@@ -28,7 +28,7 @@ type Type = ObjectType<{ url: string }>;
 const note: Type = {
   type: 'note',
   shape: object({ url: text(100_000) }),
-  names: PLAIN_NAMES,
+  names: PLAIN_NAME_RULE,
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'nothing',
@@ -39,8 +39,8 @@ const title: Type = { ...note, type: 'title', equalNames: 'older', wakes: 'servi
 const hook: Type = { ...note, type: 'hook', sealedFor: (state, host) => 'hooks' in labelsOf(state, host) };
 const ADDED = [note, title, hook];
 
-beforeAll(() => void TYPES.push(...ADDED));
-afterAll(() => void TYPES.splice(-ADDED.length));
+beforeAll(() => void OBJECT_TYPES.push(...ADDED));
+afterAll(() => void OBJECT_TYPES.splice(-ADDED.length));
 
 const putting = ({ type }: Type, name: string, url: unknown): Command => ({
   command: 'putObject',
@@ -50,7 +50,7 @@ const putting = ({ type }: Type, name: string, url: unknown): Command => ({
 });
 const removing = ({ type }: Type, name: string): Command => ({ command: 'removeObject', type, name });
 const urlOn = (host: Host, type: Type, name = 'a'): string | null =>
-  read(stateOf(host), type, name)?.url ?? null;
+  loadObject(stateOf(host), type, name)?.url ?? null;
 const untilAll = (mesh: Mesh, type: Type, url: string | null): unknown =>
   runUntilTrue(mesh, 60_000, () => mesh.hosts.every((host) => urlOn(host, type) === url));
 
@@ -62,9 +62,9 @@ describe.each([note, hook])('an object of the new type $type', (type) => {
     untilAll(mesh, type, 'one');
     commandOk(mesh, second, putting(type, 'a', 'two'));
     untilAll(mesh, type, 'two');
-    expect(namesakesOf(stateOf(first), type, 'a')).toHaveLength(1);
-    expect(list(stateOf(first), type)).toMatchObject([{ name: 'a', value: { url: 'two' } }]);
-    expect(list(stateOf(first), title)).toEqual([]);
+    expect(objectsNamed(stateOf(first), type, 'a')).toHaveLength(1);
+    expect(loadObjects(stateOf(first), type)).toMatchObject([{ name: 'a', value: { url: 'two' } }]);
+    expect(loadObjects(stateOf(first), title)).toEqual([]);
     expect(commandOk(mesh, first, putting(type, 'a', 'two')).result).toMatchObject({
       kept: { unchanged: true },
     });
@@ -85,7 +85,7 @@ it('lets each type choose between equal names after a partition, and a removal e
   untilAll(mesh, title, 'h1');
   for (const type of [note, hook]) untilAll(mesh, type, 'h2');
   for (const type of ADDED) {
-    expect(list(stateOf(first), type)).toHaveLength(1);
+    expect(loadObjects(stateOf(first), type)).toHaveLength(1);
     commandOk(mesh, first, removing(type, 'a'));
     untilAll(mesh, type, null);
   }
@@ -96,7 +96,7 @@ it('seals content for the hosts that the type names, newcomers included, and for
   const [first, second, worker] = [hostOf(mesh, 1), hostOf(mesh, 2), hostOf(mesh, 3)];
   commandOk(mesh, first, putting(hook, 'a', 'opensesame'));
   runFor(mesh, 10_000);
-  expect(list(stateOf(worker), hook)).toMatchObject([{ name: 'a', value: null }]);
+  expect(loadObjects(stateOf(worker), hook)).toMatchObject([{ name: 'a', value: null }]);
   for (const { body } of stateOf(worker).table.rows.values())
     expect(String.fromCharCode(...body)).not.toContain('opensesame');
   cutPower(first);
@@ -140,7 +140,7 @@ it('evaluates services again only for a type that wakes them, and not for the st
     replaces: undefined,
   };
   for (const tries of [1, 2, 3])
-    expect(wakes(storing('order', 'shop.test', { ...order, tries }))).toEqual([false, false]);
+    expect(wakes(documentCommand('order', 'shop.test', { ...order, tries }))).toEqual([false, false]);
   expect(wakes(putting(hook, 'a', 'one'))).toEqual([false, false]);
   expect(wakes(putting(title, 'a', 'one'))).toEqual([true, true]);
   expect(wakes(removing(title, 'a'))).toEqual([true, true]);

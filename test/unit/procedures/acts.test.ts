@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { basename, join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { askStep } from '../../../agent/data/clone/steps.ts';
+import { askCloneStep } from '../../../agent/data/clone/steps.ts';
 import { deleteExpired } from '../../../agent/data/expired.ts';
 import { writeFromBackup } from '../../../agent/data/restore/write.ts';
 import { ask, type Order } from './ask.ts';
@@ -203,7 +203,7 @@ describe('the cleanup of an expired stack or a drill', () => {
     const { first, third, give, runOn } = await sceneOf();
     await give('POST /stop', { body: { names: ['crm_db'] } });
     const step = { step: 'remove', volume: VOLUME } as const;
-    expect(await runOn(third, () => askStep(third.member as never, first.host.id, step))).toContain('uses');
+    expect(await runOn(third, () => askCloneStep(third.member as never, first.host.id, step))).toContain('uses');
     expect(hasVolume(first.docker, VOLUME)).toBe(true);
   });
 });

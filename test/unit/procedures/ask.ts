@@ -1,14 +1,14 @@
 /** A client of an agent's routes, without HTTP. */
 
 import { firstLineOf } from '../../../agent/base/system/error-text.ts';
-import { HANDLERS, OPERATED } from '../../../agent/serve/api/endpoints/index.ts';
+import { API_HANDLERS, OPERATION_HANDLERS } from '../../../agent/serve/api/endpoints/index.ts';
 import type { OperationLine } from '../../../protocol/base/contract/operations.ts';
 import type { User } from '../../../protocol/base/contract/rights.ts';
 import { enter } from './fakes/life.ts';
 import { type Bed, type Machine, play } from './mesh.ts';
 
 export interface Order {
-  route: keyof typeof HANDLERS | keyof typeof OPERATED;
+  route: keyof typeof API_HANDLERS | keyof typeof OPERATION_HANDLERS;
   params?: Record<string, string>;
   query?: Record<string, string>;
   body?: object;
@@ -49,8 +49,8 @@ export function ask(
     if ('error' in line || 'result' in line) end = 'error' in line ? 'failed' : 'done';
   }
   async function send(): Promise<void> {
-    if (route in HANDLERS) return hear({ result: await Reflect.get(HANDLERS, route)(request) });
-    const planned = Reflect.get(OPERATED, route)(request);
+    if (route in API_HANDLERS) return hear({ result: await Reflect.get(API_HANDLERS, route)(request) });
+    const planned = Reflect.get(OPERATION_HANDLERS, route)(request);
     const id = member.operations.begin(planned, null);
     if (planned.isCancellable) asked.cancel = () => enter(life, () => member.operations.cancel(id));
     await member.operations.follow(id)(hear, new AbortController().signal);

@@ -1,7 +1,7 @@
 /** The law of backups before releases, with real agents on a fake restic (rules G14, G15). `SHOAL_SEQUENCES` chooses the seeds. */
 import { expect, it } from 'vitest';
 import type { ServiceDetail } from '../../../protocol/base/contract/services.ts';
-import { createRandom, nextBelow } from '../../../protocol/base/random.ts';
+import { createRandom, randomBelow } from '../../../protocol/base/random.ts';
 import { boot, startAgent } from '../../../sim/machine/host.ts';
 import { heal, split } from '../../../sim/mesh/mesh.ts';
 import { carryOut, type Order } from './ask.ts';
@@ -86,7 +86,7 @@ it.each(seedsOr('1-5'))(
   'each accepted release has a way back, and a refused one changes nothing: seed %i',
   async (seed) => {
     const random = createRandom(seed);
-    const pick = <T>(all: readonly T[]): T => all[nextBelow(random, all.length)]!;
+    const pick = <T>(all: readonly T[]): T => all[randomBelow(random, all.length)]!;
     const mesh = await releasingMesh(3, seed);
     const { bed } = mesh;
     const own = pick([SETTINGS, undefined]);
@@ -118,7 +118,7 @@ it.each(seedsOr('1-5'))(
       const strike = () => fault(bed, pick([mesh.homeOf('crm_db'), pick([...bed.machines.values()])]));
       let repair = pick([true, false]) ? strike() : undefined;
       const begun = Array.from({ length: pick([1, 2]) }, begin);
-      await play(bed, nextBelow(random, 2_500));
+      await play(bed, randomBelow(random, 2_500));
       repair ??= strike();
       await play(bed, 300_000, () => begun.every(({ sent }) => sent.end));
       for (const { name, sent } of begun) {

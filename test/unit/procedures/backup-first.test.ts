@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { MANIFEST_PATH } from '../../../agent/data/backups/layout.ts';
 import type { BackupInfo } from '../../../protocol/base/contract/backups.ts';
 import type { VersionInfo } from '../../../protocol/base/contract/results.ts';
-import type { StackDeploy } from '../../../protocol/base/contract/stacks.ts';
+import type { StackDeployInfo } from '../../../protocol/base/contract/stacks.ts';
 import { DEPENDS_ON_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { fixText } from '../../../protocol/base/words/fixes.ts';
 import { listProblems } from '../../../protocol/views/problems/index.ts';
@@ -24,7 +24,7 @@ const skipping = (order: Order): Order => ({ ...order, query: { noBackup: 'true'
 async function deployed(own: object | undefined, first = deployOf('v1', own)) {
   const mesh = await releasingMesh(1);
   expect(await mesh.release(first)).toMatchObject({ end: 'done', backups: 0 });
-  const history = () => mesh.order<StackDeploy[]>('GET /stacks/:stack/history', undefined, { stack: 'crm' });
+  const history = () => mesh.order<StackDeployInfo[]>('GET /stacks/:stack/history', undefined, { stack: 'crm' });
   return { ...mesh, history };
 }
 

@@ -1,6 +1,6 @@
 /** Plays sequences on the copies of one volume, and checks the law of copies after each step. `SHOAL_SEQUENCES=100-199` plays other seeds. */
 import { expect, it } from 'vitest';
-import { createRandom, nextBelow } from '../../../protocol/base/random.ts';
+import { createRandom, randomBelow } from '../../../protocol/base/random.ts';
 import { isoText } from '../../../protocol/base/time.ts';
 import { newMesh } from './crm.ts';
 import { fakeFileTimes } from './fakes/file-times.ts';
@@ -33,7 +33,7 @@ async function begin(seed: number, data: Data): Promise<Scene> {
     volume,
     protection,
     ledger: openLedger(bed, volume),
-    pick: (choices) => choices[nextBelow(random, choices.length)]!,
+    pick: (choices) => choices[randomBelow(random, choices.length)]!,
     hasReader: false,
     hasBackup: false,
     cutOff: null,

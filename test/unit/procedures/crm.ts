@@ -7,7 +7,7 @@ import { onTestFinished } from 'vitest';
 import type { Backup } from '../../../protocol/base/contract/api.ts';
 import type { RestoredMesh } from '../../../protocol/base/contract/recover.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { MESH_BACKUP } from '../../../protocol/base/formats/backups.ts';
+import { MESH_BACKUP_NAME } from '../../../protocol/base/formats/backups.ts';
 import { DEPENDS_ON_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { type MeshOptions, stateOf } from '../../../sim/mesh/mesh.ts';
 import { carryOut, type Order } from './ask.ts';
@@ -105,7 +105,7 @@ export async function withCrm(hosts = 1, options: Partial<MeshOptions> = {}): Pr
   await mesh.order('POST /backups', { repository: from });
   await mesh.deploy('crm', crm('v1'));
   mesh.write('first');
-  await mesh.backUp(MESH_BACKUP);
+  await mesh.backUp(MESH_BACKUP_NAME);
   return mesh;
 }
 

@@ -1,7 +1,7 @@
 /** Which folders move, and which tasks go with them (rule M12). */
 import { rmSync, writeFileSync } from 'node:fs';
 import { expect, it, vi } from 'vitest';
-import { FolderBook } from '../../../agent/drivers/engine/folder-book.ts';
+import { BindMountLedger } from '../../../agent/drivers/engine/bind-mount-ledger.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { READS_FOLDERS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { newMesh, service } from './crm.ts';
@@ -51,7 +51,7 @@ it.each(['source', 'target'] as const)(
   'stops nothing if the agent of the %s cannot see the folder',
   async (side) => {
     const { move, ...hosts } = await withFolder();
-    const folders = { book: new FolderBook(undefined), find: vi.fn(), isOnHost: async () => false };
+    const folders = { book: new BindMountLedger(undefined), find: vi.fn(), isOnHost: async () => false };
     Object.assign(hosts[side].member.engine, { folders });
     const before = runningOn(hosts.source.docker);
     await expect(move()).rejects.toThrow('does not mount it');

@@ -1,7 +1,7 @@
 /** A restore never silently prefers files that it finds to the backup (rule G7). */
 import { describe, expect, it } from 'vitest';
-import { MESH_BACKUP } from '../../../protocol/base/formats/backups.ts';
-import { secondText } from '../../../protocol/base/words/volume-info.ts';
+import { MESH_BACKUP_NAME } from '../../../protocol/base/formats/backups.ts';
+import { formatUtc } from '../../../protocol/base/words/volume-info.ts';
 import { TRUE_WALL_MS } from '../../../sim/machine/clocks.ts';
 import { from, type Mesh, missingIn, newMesh, service, successorOf } from './crm.ts';
 import { folderOf, runningOn } from './fakes/engine.ts';
@@ -21,7 +21,7 @@ async function savedMesh(hosts: number, volumes: string[]): Promise<Mesh> {
   await mesh.order('POST /backups', { repository: from });
   await mesh.deploy('crm', [service('crm_db', 'v1', volumes)]);
   for (const volume of volumes) writeFiles(folderOf(mesh.homeOf(volume).docker, volume), SAVED);
-  await mesh.backUp(MESH_BACKUP);
+  await mesh.backUp(MESH_BACKUP_NAME);
   return mesh;
 }
 
@@ -58,7 +58,7 @@ describe.each(['crm_db', '/project/data'])('%s', (volume) => {
   ] as const)('the restore of a %s refuses unknown files, and way %i leads on', async (kind, way, files) => {
     const { fresh, changedAt } = await successorWith(FOUND, [volume]);
     const refusal = await refusalOf(RESTORES[kind](fresh));
-    expect(refusal).toContain(`last changed at ${secondText(changedAt)}`);
+    expect(refusal).toContain(`last changed at ${formatUtc(changedAt)}`);
     expect(refusal).toMatch(/the backup is from 2026-\S+ \S+ UTC/);
     expect(commandsIn(refusal)[1]).toContain('--at latest');
     expect(fresh.running()).toEqual([]);

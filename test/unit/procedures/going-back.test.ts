@@ -1,22 +1,22 @@
 /** A restore keeps the present protection, and `latest` follows the data in use (rules G11, G12). */
 
 import { describe, expect, it } from 'vitest';
-import { withoutDisplaced } from '../../../agent/data/backups/displaced.ts';
+import { sparingSuperseded } from '../../../agent/data/backups/displaced.ts';
 import { beginVolumeData } from '../../../agent/serve/api/endpoints/volume-data.ts';
 import { parseRange } from '../../../protocol/base/addresses/range.ts';
 import type { BackupInfo } from '../../../protocol/base/contract/backups.ts';
-import type { Drill } from '../../../protocol/base/contract/clones.ts';
-import { MESH_BACKUP } from '../../../protocol/base/formats/backups.ts';
+import type { DrillResult } from '../../../protocol/base/contract/clones.ts';
+import { MESH_BACKUP_NAME } from '../../../protocol/base/formats/backups.ts';
 import { BACKUP_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { standbyLabels } from '../../../protocol/base/formats/standby.ts';
-import { createRandom, nextBelow } from '../../../protocol/base/random.ts';
-import { usesOf } from '../../../protocol/model/files/uses.ts';
-import { readContent } from '../../../protocol/model/objects/files/content.ts';
-import type { DataReturn } from '../../../protocol/model/objects/types/data-returns.ts';
-import { withLabels } from '../../../protocol/model/services/write.ts';
-import { allAside } from '../../../protocol/model/volumes/aside.ts';
-import { isDiscarded } from '../../../protocol/model/volumes/returns.ts';
-import { membersOf } from '../../../protocol/views/queries/stacks.ts';
+import { createRandom, randomBelow } from '../../../protocol/base/random.ts';
+import { fileUses } from '../../../protocol/model/files/uses.ts';
+import { readFileContent } from '../../../protocol/model/objects/files/content.ts';
+import type { DataRewind } from '../../../protocol/model/objects/types/data-returns.ts';
+import { withSpecLabels } from '../../../protocol/model/services/write.ts';
+import { setAsideVolumes } from '../../../protocol/model/volumes/aside.ts';
+import { isDiscardedByRewind } from '../../../protocol/model/volumes/rewinds.ts';
+import { stackServices } from '../../../protocol/views/queries/stacks.ts';
 import { ask } from './ask.ts';
 import { CRM, crm, from, type Mesh, service, successorOf, withCrm } from './crm.ts';
 import { fakeMachine } from './fakes/machine.ts';
@@ -31,11 +31,11 @@ it('keeps automatic failover, also for a renamed service, and that failover repe
   const mesh = await withCrm(3);
   const [db, migrate] = crm('v2');
   const web = service('crm_web', 'v2', ['crm_uploads'], {}, fenced('crm_uploads'));
-  const services = [withLabels(db!, fenced('crm_db')), migrate, web];
+  const services = [withSpecLabels(db!, fenced('crm_db')), migrate, web];
   await mesh.order('POST /deploy', { stack: 'crm', services, prune: true });
   const { items } = await mesh.restore('crm', { overwrite: true });
   const labels = Object.fromEntries(
-    membersOf(mesh.state(), 'crm').map(({ name, spec }) => [name, spec.Labels]),
+    stackServices(mesh.state(), 'crm').map(({ name, spec }) => [name, spec.Labels]),
   );
   expect(labels).toMatchObject({ crm_db: fenced('crm_db'), crm_app: fenced('crm_uploads') });
   expect(items).toContainEqual({ type: 'service', name: 'crm_db', result: 'unchanged', detail: null });
@@ -104,8 +104,8 @@ it.each(['stack', 'mesh'])(
     for (const { TaskTemplate } of services)
       TaskTemplate.ContainerSpec['Secrets'] = [{ SecretName: 'pw', File: { Name: 'pw' } }];
     const secretsIn = ({ state }: Mesh): string[] =>
-      membersOf(state(), 'crm')
-        .map(({ spec }) => Buffer.from(readContent(state(), usesOf(spec)[0]!.id)!.bytes).toString())
+      stackServices(state(), 'crm')
+        .map(({ spec }) => Buffer.from(readFileContent(state(), fileUses(spec)[0]!.id)!.bytes).toString())
         .sort();
     for (const text of ['old', 'rejected']) {
       const files = [{ kind: 'secret', name: 'pw', content: btoa(text) }];
@@ -113,7 +113,7 @@ it.each(['stack', 'mesh'])(
     }
     await mesh.order('POST /stacks/:stack/rollback', {}, { stack: 'crm' });
     expect(secretsIn(mesh)).toEqual(['old', 'old', 'rejected']);
-    await mesh.backUp(MESH_BACKUP);
+    await mesh.backUp(MESH_BACKUP_NAME);
     const fresh = await successorOf(mesh, 1);
     await (what === 'mesh' ? fresh.restoreAll() : fresh.restore('crm', { from }));
     expect(secretsIn(fresh)).toEqual(['old', 'old', 'old']);
@@ -127,7 +127,7 @@ it('takes the mark back at a revert, and backs up the data that has returned', a
   await mesh.backUp('crm');
   mesh.write('third');
   await mesh.restore('crm', { overwrite: true, atMs });
-  await mesh.order('POST /volumes/:volume/revert', undefined, { volume: allAside(mesh.state())[0]!.name });
+  await mesh.order('POST /volumes/:volume/revert', undefined, { volume: setAsideVolumes(mesh.state())[0]!.name });
   const { backups } = await mesh.order<BackupInfo>('GET /backups/:name', undefined, { name: 'crm' });
   expect(backups.map(({ isSuperseded = false }) => isSuperseded)).toEqual([false, true, false, false]);
   await mesh.restore('crm', { overwrite: true });
@@ -144,7 +144,7 @@ it('marks a backup only for the volume that has gone back', async () => {
 });
 
 async function deleteCrm(mesh: Mesh): Promise<void> {
-  for (const { name } of membersOf(mesh.state(), 'crm'))
+  for (const { name } of stackServices(mesh.state(), 'crm'))
     await mesh.order('DELETE /services/:service', undefined, { service: name });
   for (const volume of CRM) await mesh.order('DELETE /volumes/:volume', undefined, { volume });
 }
@@ -170,7 +170,7 @@ describe.each(CRM)('after only %s went back', (volume) => {
 
   it('a drill and a restore of the mesh take the latest backup of each volume', async () => {
     const { mesh, atMs, secondAt } = await goneBack(false);
-    const { volumes } = await mesh.order<Drill>('POST /stacks/:stack/drill', {}, { stack: 'crm' });
+    const { volumes } = await mesh.order<DrillResult>('POST /stacks/:stack/drill', {}, { stack: 'crm' });
     const moments = volumes
       .toSorted((a, b) => a.name.localeCompare(b.name))
       .map(({ takenAt }) => Date.parse(takenAt));
@@ -202,7 +202,7 @@ it("leads to a volume's own newer backup, which the restore of its stack has sup
     name,
     content: btoa(text),
   }));
-  const services = [withLabels(crm('v1')[0]!, { [BACKUP_LABEL]: JSON.stringify([own]) })];
+  const services = [withSpecLabels(crm('v1')[0]!, { [BACKUP_LABEL]: JSON.stringify([own]) })];
   await mesh.order('POST /deploy', { stack: 'crm', services, files });
   await mesh.backUp('crm');
   mesh.write('second');
@@ -245,24 +245,24 @@ it('refuses a tar for a stalled host, whichever host is asked', async () => {
 
 it.each([1, 2, 3, 4, 5])('discards exactly the writes that the present data lacks: seed %i', (seed) => {
   const random = createRandom(seed);
-  const returns: DataReturn[] = [];
+  const returns: DataRewind[] = [];
   const backups = [[0]];
   let writes = [0];
   for (let at = 1; at < 60; at++) {
-    if (nextBelow(random, 3) === 0) {
-      writes = backups[nextBelow(random, backups.length)]!;
+    if (randomBelow(random, 3) === 0) {
+      writes = backups[randomBelow(random, backups.length)]!;
       returns.push({ since: writes.at(-1)!, at });
     } else {
       writes = [...writes, at];
       backups.push(writes);
     }
-    expect(backups.map((one) => one.at(-1)!).filter((one) => !isDiscarded(returns, one))).toEqual(writes);
+    expect(backups.map((one) => one.at(-1)!).filter((one) => !isDiscardedByRewind(returns, one))).toEqual(writes);
   }
 });
 
 it('keeps a superseded backup as long as the one that has taken its place', () => {
   const common = { name: 'crm', kind: 'stack' as const, mesh: 'm', paths: [], isManifest: true };
   const all = [...'abcde'].map((id, at) => ({ ...common, id, at, supersedes: 'cd'.includes(id) }));
-  expect([...withoutDisplaced(all, [...'abc'])]).toEqual(['a']);
-  expect([...withoutDisplaced(all, [...'abcd'])]).toEqual([...'abcd']);
+  expect([...sparingSuperseded(all, [...'abc'])]).toEqual(['a']);
+  expect([...sparingSuperseded(all, [...'abcd'])]).toEqual([...'abcd']);
 });

@@ -1,6 +1,6 @@
 /** What an agent finds out by asking other hosts. */
 import { expect, it } from 'vitest';
-import { readSeveral } from '../../../agent/features/gather/follow-several.ts';
+import { readSelectedLogs } from '../../../agent/features/gather/follow-several.ts';
 import type { LogLine, VolumeInfo } from '../../../protocol/base/contract/api.ts';
 import { standbyLabels } from '../../../protocol/base/formats/standby.ts';
 import { carryOut } from './ask.ts';
@@ -41,7 +41,7 @@ it.each([1, 2])(
     const query = { follow: false, untilEnd: false, previous: false, tail: undefined, sinceMs: undefined };
     const lines: LogLine[] = [];
     enter(asker!.life, () =>
-      readSeveral(
+      readSelectedLogs(
         member as never,
         () => chosen,
         query,

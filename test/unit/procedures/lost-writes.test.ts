@@ -1,7 +1,7 @@
 /** An alert names the writes of a host that was only cut off when an operator gave up its copy (rule D5). */
 
 import { describe, expect, it } from 'vitest';
-import { secondText } from '../../../protocol/base/words/volume-info.ts';
+import { formatUtc } from '../../../protocol/base/words/volume-info.ts';
 import { listProblems } from '../../../protocol/views/problems/index.ts';
 import { TRUE_WALL_MS } from '../../../sim/machine/clocks.ts';
 import { boot } from '../../../sim/machine/host.ts';
@@ -62,7 +62,7 @@ describe.each(['crm_db', '/project/data'])('%s', (volume) => {
     expect(runningOn(old.docker)).toEqual([]);
     expect(problems()).toMatchObject([{ kind: 'lost-writes' }]);
     const [problem] = problems();
-    expect(problem?.text).toContain(`to ${secondText(wroteAt + 999)}`);
+    expect(problem?.text).toContain(`to ${formatUtc(wroteAt + 999)}`);
     expect(fixesText(problem)).toContain(`\`shoal volume backup ${volume} --host ${old.host.name} > FILE\``);
     await order('POST /volumes/:volume/accept');
     expect(problems()).toEqual([]);

@@ -1,14 +1,14 @@
 /** Simulated hosts whose agents have their real routes, calls, duties and procedures, on the fakes. */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { openOperations } from '../../../agent/between/operations/registry.ts';
-import { openData, resumeData } from '../../../agent/data/open.ts';
+import { openOperationRegistry } from '../../../agent/between/operations/registry.ts';
+import { openDataState, resumeDataWork } from '../../../agent/data/open.ts';
 import { withArrivals } from '../../../agent/data/volumes/arrivals.ts';
-import { noteArrival } from '../../../agent/data/volumes/decide.ts';
+import { recordVolumeArrival } from '../../../agent/data/volumes/decide.ts';
 import type { CallStream } from '../../../agent/drivers/mesh/mesh.ts';
 import type { Loop } from '../../../agent/loop/loop.ts';
 import { serveCall } from '../../../agent/serve/api/calls.ts';
-import { actFor } from '../../../agent/serve/duties.ts';
+import { createDutyDriver } from '../../../agent/serve/duties.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { MESH } from '../../../sim/machine/crypto.ts';
 import { cutPower, type Host, killAgent, type Shell } from '../../../sim/machine/host.ts';
@@ -77,7 +77,7 @@ function partsOf(bed: Bed, host: Host, life: Life, docker: Docker, dataDir: stri
       enter(life, () => done(result));
     });
   const loop = { ...real, command };
-  const note = (volume: string): Promise<void> => noteArrival(loop, volume);
+  const note = (volume: string): Promise<void> => recordVolumeArrival(loop, volume);
   const engine = withArrivals(
     fakeEngine(life, docker, host.engine.info),
     join(dataDir, 'arrivals.json'),
@@ -92,9 +92,9 @@ function partsOf(bed: Bed, host: Host, life: Life, docker: Docker, dataDir: stri
     closing: new AbortController().signal,
   };
   return {
-    ...{ ...shared, ...openData(shared, dataDir), images: IMAGES },
+    ...{ ...shared, ...openDataState(shared, dataDir), images: IMAGES },
     docker: fakeDocker(life, docker),
-    operations: openOperations(log),
+    operations: openOperationRegistry(log),
     mesh: { call: (to: HostId, signal: AbortSignal) => call(bed, life, host.id, to, signal) },
   };
 }
@@ -115,7 +115,7 @@ function shellOf(bed: Bed, root: string, host: Host): Shell {
     onStart: (container) => bed.onStart(bed.machines.get(name)!, container),
   };
   const machine = { host, docker, dataDir, life } as Machine;
-  const act = actFor(() => machine.member as never);
+  const act = createDutyDriver(() => machine.member as never);
   mkdirSync(dataDir, { recursive: true });
   return {
     engine: (op) => enter(life, () => machine.member.engine.perform(op)),
@@ -125,7 +125,7 @@ function shellOf(bed: Bed, root: string, host: Host): Shell {
         machine.member = partsOf(bed, host, life, docker, dataDir);
         bed.machines.set(name, machine);
         machine.member.engine.start(report);
-        resumeData(machine.member as never);
+        resumeDataWork(machine.member as never);
       }),
   };
 }

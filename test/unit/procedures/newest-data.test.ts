@@ -1,7 +1,7 @@
 /** Single cases of rule D20 that its law does not draw: what holds data back, and what the commands say besides their first offer. */
 
 import { expect, it } from 'vitest';
-import type { WhyInfo } from '../../../protocol/base/contract/why.ts';
+import type { PlacementInfo } from '../../../protocol/base/contract/why.ts';
 import { fixText } from '../../../protocol/base/words/fixes.ts';
 import { recoveriesOf } from '../../../protocol/model/volumes/recoveries.ts';
 import { listProblems } from '../../../protocol/views/problems/index.ts';
@@ -48,7 +48,7 @@ it('status, why and the volume name the same data: waiting, the newest, and the 
   );
   const { recoveries = [] } = volumeInfo(mesh.state(), volume);
   expect(recoveries).toMatchObject([{ kind: 'copy', host: old.host.id }, { kind: 'backup' }]);
-  const [why] = await mesh.order<WhyInfo[]>('GET /why/:target', undefined, { target: 'crm_db' });
+  const [why] = await mesh.order<PlacementInfo[]>('GET /why/:target', undefined, { target: 'crm_db' });
   for (const text of [done, why!.fixes!.map(fixText).join()])
     expect(commandsIn(text)).toEqual(recoveries.map(({ command }) => command));
 });

@@ -3,9 +3,9 @@ import { expect } from 'vitest';
 import type { Style } from '../../../cli/base/output/output.ts';
 import { drawStatus } from '../../../cli/commands/status.ts';
 import type { Fix, Problem, ProblemKind } from '../../../protocol/base/contract/problems.ts';
-import type { WhyInfo } from '../../../protocol/base/contract/why.ts';
+import type { PlacementInfo } from '../../../protocol/base/contract/why.ts';
 import { groupProblems, problemsToFix } from '../../../protocol/base/formats/problem-groups.ts';
-import { statusOf } from '../../../protocol/views/overview/status.ts';
+import { overallStatus } from '../../../protocol/views/overview/status.ts';
 import { stateOf } from '../../../sim/mesh/mesh.ts';
 import { carryOut } from './ask.ts';
 import { type Bed, type Machine, play } from './mesh.ts';
@@ -17,7 +17,7 @@ export const kindsRun = new Set<ProblemKind>();
 
 /** Sits at one host, and knows only what `shoal status` prints there. */
 export function operatorAt(bed: Bed, machine: Machine, story: string[]) {
-  const status = () => statusOf(stateOf(machine.host));
+  const status = () => overallStatus(stateOf(machine.host));
   const screen = (): string => drawStatus(status(), false, PLAIN);
   const told = (): string => [...story, screen()].join('\n');
   const pasted: string[] = [];
@@ -57,7 +57,7 @@ export function operatorAt(bed: Bed, machine: Machine, story: string[]) {
   }
 
   async function expectWhyAgrees(target: string): Promise<void> {
-    const [why] = await carryOut<WhyInfo[]>(bed, machine, { route: 'GET /why/:target', params: { target } });
+    const [why] = await carryOut<PlacementInfo[]>(bed, machine, { route: 'GET /why/:target', params: { target } });
     expect(why?.fixes?.find(({ command }) => command)?.command, told()).toBe(firstCommand()?.command);
     expect(why?.message ?? '').not.toContain('`shoal ');
   }

@@ -1,9 +1,9 @@
 /** A move replaces a copy only if the data in use descends from it (rule D20). Each write is a file, so the disks are the oracle. */
 import { expect, it } from 'vitest';
-import { createRandom, nextBelow } from '../../../protocol/base/random.ts';
-import { copyText } from '../../../protocol/base/words/volume-info.ts';
-import { bestHostFor } from '../../../protocol/control/commands/volumes/move.ts';
-import { forgetVolume } from '../../../protocol/control/commands/volumes/volumes.ts';
+import { createRandom, randomBelow } from '../../../protocol/base/random.ts';
+import { describeVolumeCopy } from '../../../protocol/base/words/volume-info.ts';
+import { bestMoveTarget } from '../../../protocol/control/commands/volumes/move.ts';
+import { forgetVolumeCopy } from '../../../protocol/control/commands/volumes/volumes.ts';
 import { copiesOf } from '../../../protocol/model/volumes/home.ts';
 import { homeRows } from '../../../protocol/model/volumes/home-row.ts';
 import { volumeInfo } from '../../../protocol/views/queries/volumes.ts';
@@ -28,7 +28,7 @@ async function sceneOf(seed: number) {
   const mesh = await newMesh(3, { seed });
   const { bed } = mesh;
   const random = createRandom(seed);
-  const pick = <T>(all: readonly T[]): T => all[nextBelow(random, all.length)]!;
+  const pick = <T>(all: readonly T[]): T => all[randomBelow(random, all.length)]!;
   const all = () => [...bed.machines.values()];
   const home = () => all().find(({ docker }) => runningOn(docker).length > 0)!;
   const others = () => all().filter((one) => one !== home());
@@ -94,13 +94,13 @@ function expectWarnings({ home, others, passed }: Scene): void {
     const { id, name } = other.host;
     const hasOwn = writesOn(other).some((write) => !writesOn(home()).includes(write));
     if (!hasOwn && !passed.has(name)) continue;
-    const listed = copyText(info, info.copies.find(({ hostId }) => hostId === id)!);
+    const listed = describeVolumeCopy(info, info.copies.find(({ hostId }) => hostId === id)!);
     expect.soft(listed.includes('may have writes'), listed).toBe(hasOwn);
-    const advice = forgetVolume(state, { command: 'forgetVolume', volume, host: name })!.message;
+    const advice = forgetVolumeCopy(state, { command: 'forgetVolume', volume, host: name })!.message;
     expect.soft(advice.includes(`shoal volume backup ${volume} --host ${name}`), advice).toBe(hasOwn);
-    if (hasOwn) expect.soft(bestHostFor(state, volume)).not.toBe(id);
+    if (hasOwn) expect.soft(bestMoveTarget(state, volume)).not.toBe(id);
   }
-  if (hasFreeHost) expect(bestHostFor(state, volume)).toBeTypeOf('string');
+  if (hasFreeHost) expect(bestMoveTarget(state, volume)).toBeTypeOf('string');
 }
 
 async function take(scene: Scene, step: (scene: Scene) => Promise<void>): Promise<void> {

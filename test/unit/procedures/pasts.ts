@@ -1,7 +1,7 @@
 /** A database with a generated past of moves, backups, failovers and restores. Each write is a numbered file, so the disks are the oracle. */
 import { existsSync, readdirSync } from 'node:fs';
 import { standbyLabels } from '../../../protocol/base/formats/standby.ts';
-import { createRandom, nextBelow } from '../../../protocol/base/random.ts';
+import { createRandom, randomBelow } from '../../../protocol/base/random.ts';
 import { boot } from '../../../sim/machine/host.ts';
 import type { Order } from './ask.ts';
 import { from, newMesh, service } from './crm.ts';
@@ -29,7 +29,7 @@ export const writesIn = (volume: string, files: readonly string[]): number[] =>
 
 export async function sceneOf(seed: number) {
   const random = createRandom(seed);
-  const pick = <T>(all: readonly T[]): T => all[nextBelow(random, all.length)]!;
+  const pick = <T>(all: readonly T[]): T => all[randomBelow(random, all.length)]!;
   const mesh = await newMesh(pick([2, 3, 4, 4]), { seed });
   const { bed } = mesh;
   const volumes = pick(MOUNTS);

@@ -4,12 +4,12 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { standbyOf } from '../../../protocol/auction/standby/info.ts';
 import { parseRange } from '../../../protocol/base/addresses/range.ts';
-import { MESH_BACKUP } from '../../../protocol/base/formats/backups.ts';
+import { MESH_BACKUP_NAME } from '../../../protocol/base/formats/backups.ts';
 import { BACKUP_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { isSetAside, standbyLabels } from '../../../protocol/base/formats/standby.ts';
+import { isSetAsideName, standbyLabels } from '../../../protocol/base/formats/standby.ts';
 import { liveHosts } from '../../../protocol/membership/verdict/view.ts';
-import { meshBackupOf, whyHeld } from '../../../protocol/model/objects/mesh-backup.ts';
-import { isAtStop } from '../../../protocol/model/services/read.ts';
+import { meshBackupOf, whyBackupsPaused } from '../../../protocol/model/objects/mesh-backup.ts';
+import { isStopped } from '../../../protocol/model/services/read.ts';
 import { copiesOf } from '../../../protocol/model/volumes/home.ts';
 import { boot } from '../../../sim/machine/host.ts';
 import type { MeshOptions } from '../../../sim/mesh/mesh.ts';
@@ -128,7 +128,7 @@ const failover: Procedure = {
     const former = shop.orders;
     const { id } = on(bed, primary).host;
     assert(await play(bed, 60_000, () => !liveHosts(stateOf(on(bed, standbyHost).host)).includes(id)));
-    const asides = () => readdirSync(on(bed, primary).docker.root).filter(isSetAside);
+    const asides = () => readdirSync(on(bed, primary).docker.root).filter(isSetAsideName);
     return {
       asker: standbyHost,
       home: primary,
@@ -237,7 +237,7 @@ const overwrite: Procedure = {
     function result(): Result {
       const [service] = stateOf(on(bed, home).host).services.values();
       const orders = [DB, UPLOADS].map((volume) => ordersOn(on(bed, home), volume));
-      if (isAtStop(service!) && shop.writers(DB).length === 0) return 'halfway';
+      if (isStopped(service!) && shop.writers(DB).length === 0) return 'halfway';
       if (!service!.spec.Labels?.['release']) return expectSaved(shop, saved, unsaved);
       assert.deepEqual(orders, [shop.orders, shop.orders], 'the new release has the new data');
       homeOf(shop);
@@ -267,7 +267,7 @@ const restoreMesh: Procedure = {
       credentials: 'AWS_ACCESS_KEY_ID=a\nAWS_SECRET_ACCESS_KEY=b',
     };
     await order({ route: 'POST /backups', body: { repository: from } });
-    await order({ route: 'POST /backups/:name/run', params: { name: MESH_BACKUP } });
+    await order({ route: 'POST /backups/:name/run', params: { name: MESH_BACKUP_NAME } });
     const saved = shop.orders;
     shop.sell();
     const unsaved = shop.orders;
@@ -279,7 +279,7 @@ const restoreMesh: Procedure = {
     function result(): Result {
       const state = stateOf(on(bed, home).host);
       if (state.services.size > 0) expectSaved(shop, saved, unsaved);
-      if (whyHeld(state, from.to) !== null) return 'halfway';
+      if (whyBackupsPaused(state, from.to) !== null) return 'halfway';
       assert.equal(meshBackupOf(state) !== null, state.services.size > 0, 'backups resume last');
       return state.services.size > 0 ? 'new' : 'old';
     }

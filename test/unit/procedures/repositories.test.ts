@@ -5,15 +5,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type MeshManifest, readMeshManifest } from '../../../agent/data/backups/mesh-manifest.ts';
-import { holdBackups, resumeBackups } from '../../../agent/data/backups/mesh-settings.ts';
-import { HANDLERS } from '../../../agent/serve/api/endpoints/index.ts';
+import { addBackupHold, resumeBackups } from '../../../agent/data/backups/mesh-settings.ts';
+import { API_HANDLERS } from '../../../agent/serve/api/endpoints/index.ts';
 import { parseRange } from '../../../protocol/base/addresses/range.ts';
-import { ROUTE_TABLE } from '../../../protocol/base/contract/routes.ts';
+import { API_ROUTES } from '../../../protocol/base/contract/routes.ts';
 import { BACKUP_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { standbyLabels } from '../../../protocol/base/formats/standby.ts';
-import { read } from '../../../protocol/model/objects/store.ts';
-import { meshBackupKey, OF_MESH } from '../../../protocol/model/objects/types/mesh-backup.ts';
-import { giveUpCopy, noteGone, writeCopy } from '../../../protocol/model/volumes/home.ts';
+import { loadObject } from '../../../protocol/model/objects/store.ts';
+import { meshBackupKeyType, MESH_OBJECT_NAME } from '../../../protocol/model/objects/types/mesh-backup.ts';
+import { giveUpCopy, recordCopyGone, writeCopy } from '../../../protocol/model/volumes/home.ts';
 import { writeFailover } from '../../../protocol/model/volumes/volume-failover.ts';
 import { backupInfo } from '../../../protocol/views/backups/info.ts';
 import { backupPlans } from '../../../protocol/views/backups/plans.ts';
@@ -136,7 +136,7 @@ describe('new backup settings', () => {
     writeFailover(state, 'shop_data', state.self);
     writeCopy(state, 'shop_data');
     expect(risk()).toBeUndefined();
-    noteGone(state, 'shop_data');
+    recordCopyGone(state, 'shop_data');
     giveUpCopy(state, 'shop_data', state.self);
     writeCopy(state, 'shop_data');
     expect(risk()).toMatchObject({ subjects: ['shop_data'] });
@@ -217,7 +217,7 @@ describe("the mesh's repository", () => {
     const { bed, deploy, set, run, inside, manifests, troubles } = await hosts();
     await set({ schedule: '*/20 * * * * *', keep: null });
     await inside((member) =>
-      holdBackups(member, { addresses: [REPOSITORY.to, 's3:store.test/own'], answersAt: null, moments: [] }),
+      addBackupHold(member, { addresses: [REPOSITORY.to, 's3:store.test/own'], answersAt: null, moments: [] }),
     );
     await deploy('blog', { backup: { schedule: '*/20 * * * * *' } });
     await play(bed, 100_000);
@@ -264,12 +264,12 @@ it("no call to a worker, and no answer to a deployer or reader, contains the mes
     caller: { name: 'ci', right: 'deploy' },
     query: new URLSearchParams('keys=true'),
   };
-  const routes = Object.entries(ROUTE_TABLE).filter(
-    ([route, { needs }]) => needs !== 'admin' && route.startsWith('GET') && route in HANDLERS,
+  const routes = Object.entries(API_ROUTES).filter(
+    ([route, { needs }]) => needs !== 'admin' && route.startsWith('GET') && route in API_HANDLERS,
   );
   let answers = '';
   for (const [route] of routes)
-    answers += await inside(async () => JSON.stringify(await Reflect.get(HANDLERS, route)(request))).catch(
+    answers += await inside(async () => JSON.stringify(await Reflect.get(API_HANDLERS, route)(request))).catch(
       String,
     );
 
@@ -278,5 +278,5 @@ it("no call to a worker, and no answer to a deployer or reader, contains the mes
   expect(sent.toWorker).not.toMatch(secrets);
   expect(answers).toContain(REPOSITORY.to);
   expect(answers).not.toMatch(secrets);
-  expect(read(stateOf(worker.host), meshBackupKey, OF_MESH)).toBeNull();
+  expect(loadObject(stateOf(worker.host), meshBackupKeyType, MESH_OBJECT_NAME)).toBeNull();
 });

@@ -7,11 +7,11 @@ import https from 'node:https';
 import { Readable } from 'node:stream';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { hasStandby } from '../../../protocol/auction/standby/fail-over.ts';
-import { MESH_BACKUP } from '../../../protocol/base/formats/backups.ts';
+import { MESH_BACKUP_NAME } from '../../../protocol/base/formats/backups.ts';
 import { DOMAINS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { standbyLabels } from '../../../protocol/base/formats/standby.ts';
-import { whyHeld } from '../../../protocol/model/objects/mesh-backup.ts';
-import { savedVolumes } from '../../../protocol/views/backups/contents.ts';
+import { whyBackupsPaused } from '../../../protocol/model/objects/mesh-backup.ts';
+import { backedUpVolumeNames } from '../../../protocol/views/backups/contents.ts';
 import { backupPlans } from '../../../protocol/views/backups/plans.ts';
 import { commandOk } from '../../../sim/mesh/mesh.ts';
 import { FENCED } from '../standby/story.ts';
@@ -41,7 +41,7 @@ describe('a rehearsal', () => {
     const old = await withCrm();
     old.write('second');
     const { length } = old.bed.repository.snapshots!;
-    await old.backUp(MESH_BACKUP);
+    await old.backUp(MESH_BACKUP_NAME);
     const fresh = await successorOf(old, 1);
     const later = fresh.bed.repository.snapshots!.splice(length);
     await fresh.restoreAll(REHEARSE);
@@ -50,15 +50,15 @@ describe('a rehearsal', () => {
     await expect(fresh.restoreAll({ force: true })).rejects.toThrow('`shoal restore crm --overwrite`');
     await fresh.restore('crm', { overwrite: true });
     expect(missingIn(await fresh.restoreAll({ force: true }))).toEqual([]);
-    expect([fresh.read(), whyHeld(fresh.state(), from.to)]).toEqual([['second', 'second'], null]);
+    expect([fresh.read(), whyBackupsPaused(fresh.state(), from.to)]).toEqual([['second', 'second'], null]);
   });
 
   it('keeps its backups paused through a restore from another repository', async () => {
     const fresh = await successorOf(await withCrm(), 1);
     await fresh.restoreAll(REHEARSE);
     await fresh.restoreAll({ from: { ...from, to: 's3:s3.test/other' } });
-    expect(whyHeld(fresh.state(), from.to)).toContain(from.to);
-    expect(whyHeld(fresh.state(), 's3:s3.test/other')).toBeNull();
+    expect(whyBackupsPaused(fresh.state(), from.to)).toContain(from.to);
+    expect(whyBackupsPaused(fresh.state(), 's3:s3.test/other')).toBeNull();
   });
 
   it('starts no stack that writes to a file server', async () => {
@@ -69,7 +69,7 @@ describe('a rehearsal', () => {
       { Type: 'volume', Source: 'wiki_files', Target: '/files', VolumeOptions: { DriverConfig } },
     ];
     await old.deploy('wiki', [spec]);
-    await old.backUp(MESH_BACKUP);
+    await old.backUp(MESH_BACKUP_NAME);
     const fresh = await successorOf(old, 1);
     expect(missingIn(await fresh.restoreAll(REHEARSE))).toEqual([]);
     await fresh.restore('wiki', { overwrite: true });
@@ -81,7 +81,7 @@ describe('a rehearsal', () => {
   it('is one if a successor of the saved mesh answers', async () => {
     const old = await withCrm();
     await old.deploy('site', [service('site_web', 'v1', [], {}, { [DOMAINS_LABEL]: 'http://crm.test' })]);
-    await old.backUp(MESH_BACKUP);
+    await old.backUp(MESH_BACKUP_NAME);
     const fresh = await successorOf(old, 1);
     const snapshots = fresh.bed.repository.snapshots!;
     const atMs = 4e12;
@@ -99,7 +99,7 @@ describe('the restore of a mesh', () => {
       await play(fresh.bed, 60_000);
       if (what === 'no stacks') await fresh.order('POST /backups', { repository: from });
       else await fresh.restoreAll();
-      await fresh.backUp(what === 'no stacks' ? MESH_BACKUP : 'crm');
+      await fresh.backUp(what === 'no stacks' ? MESH_BACKUP_NAME : 'crm');
       const refusal = String(await fresh.restoreAll().catch(String));
       expect(refusal).toContain(what);
       const atMs = Date.parse(/--at (\S+)/.exec(refusal)![1]!);
@@ -159,7 +159,7 @@ it('a minority gives a fenced volume no older data, until its primary is removed
 it('a new volume is not yet protected, a restored one names its migration, and a removed stack comes back', async () => {
   const mesh = await withCrm();
   await mesh.deploy('crm', [...crm('v2'), service('crm_new', 'v2', ['crm_new'])]);
-  expect(backupPlans(mesh.state()).flatMap((plan) => savedVolumes(mesh.state(), plan))).toEqual(CRM);
+  expect(backupPlans(mesh.state()).flatMap((plan) => backedUpVolumeNames(mesh.state(), plan))).toEqual(CRM);
   const { notes } = await mesh.order(
     'POST /volumes/:volume/restore',
     { overwrite: true },

@@ -5,12 +5,12 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { ServiceInfo } from '../../../protocol/base/contract/api.ts';
 import type { RestoredStack } from '../../../protocol/base/contract/recover.ts';
-import { MESH_BACKUP } from '../../../protocol/base/formats/backups.ts';
+import { MESH_BACKUP_NAME } from '../../../protocol/base/formats/backups.ts';
 import { PUBLIC_ADDRESS_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { whyHeld } from '../../../protocol/model/objects/mesh-backup.ts';
-import { allAside } from '../../../protocol/model/volumes/aside.ts';
+import { whyBackupsPaused } from '../../../protocol/model/objects/mesh-backup.ts';
+import { setAsideVolumes } from '../../../protocol/model/volumes/aside.ts';
 import { listProblems } from '../../../protocol/views/problems/index.ts';
-import { backupHosts } from '../../../protocol/views/queries/backup.ts';
+import { hostsForBackup } from '../../../protocol/views/queries/backup.ts';
 import {
   CRM,
   crm,
@@ -109,7 +109,7 @@ describe('a stack in its own mesh', () => {
     const mesh = await withCrm();
     await mesh.restore('crm', { overwrite: true });
     await mesh.restore('crm', { overwrite: true });
-    const volume = allAside(mesh.state())[0]!.name;
+    const volume = setAsideVolumes(mesh.state())[0]!.name;
     expect(await mesh.order('POST /volumes/:volume/revert', undefined, { volume })).toMatchObject({
       volumes: CRM,
     });
@@ -133,7 +133,7 @@ describe('a stack in its own mesh', () => {
     await mesh.backUp('crm');
     const { notes } = await mesh.restore('crm', { overwrite: true });
     expect(notes.join()).toContain(`move the restored ${Source} away`);
-    const volume = allAside(mesh.state())[0]!.name;
+    const volume = setAsideVolumes(mesh.state())[0]!.name;
     expect(await mesh.order('POST /volumes/:volume/revert', undefined, { volume })).toMatchObject({
       notes: expect.arrayContaining([expect.stringContaining(`${Source} does not go back`)]),
     });
@@ -155,7 +155,7 @@ describe('a new mesh', () => {
   async function withReader(): Promise<Mesh> {
     const old = await withCrm();
     await old.deploy('a', [service('a_report', 'v1', ['crm_uploads:ro'])]);
-    await old.backUp(MESH_BACKUP);
+    await old.backUp(MESH_BACKUP_NAME);
     old.write('second');
     await old.backUp('crm');
     return successorOf(old);
@@ -183,7 +183,7 @@ describe('a new mesh', () => {
     broken.files = files;
     expect(missingIn(await fresh.restoreAll())).toEqual([]);
     expect(fresh.running()).toContain('a_report v1');
-    expect(whyHeld(fresh.state(), from.to)).toBeNull();
+    expect(whyBackupsPaused(fresh.state(), from.to)).toBeNull();
   });
 
   it('gets the release of the data, also after an older file', async () => {
@@ -217,10 +217,10 @@ describe('a new mesh', () => {
     );
     await old.deploy('crm', crm('v1', { Placement: { Constraints: ['node.labels.disk==ssd'] } }));
     await old.order('POST /hosts/:host/availability', { availability: 'drain' }, host);
-    await old.backUp(MESH_BACKUP);
+    await old.backUp(MESH_BACKUP_NAME);
     const file = await fileOf(old);
     const settingsIn = (mesh: Mesh) =>
-      backupHosts(mesh.state()).map(({ labels, availability }) => [labels, availability]);
+      hostsForBackup(mesh.state()).map(({ labels, availability }) => [labels, availability]);
     const byFile = await newMesh(1);
     await byFile.order('POST /restore', file);
     expect(settingsIn(byFile)).toEqual([[{ disk: 'ssd' }, null]]);
@@ -229,7 +229,7 @@ describe('a new mesh', () => {
     await expect(fresh.restoreAll({ hosts: ['old1='] })).rejects.toThrow(
       /disk==ssd.*--host OLD=NEW; nothing was changed/,
     );
-    expect([fresh.state().services.size, whyHeld(fresh.state(), from.to), settingsIn(fresh)]).toEqual([
+    expect([fresh.state().services.size, whyBackupsPaused(fresh.state(), from.to), settingsIn(fresh)]).toEqual([
       0,
       null,
       [],

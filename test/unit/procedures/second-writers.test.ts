@@ -1,6 +1,6 @@
 /** Neither a one-off command nor a project under a new name starts a second server on live files (rule D16). */
 import { describe, expect, it } from 'vitest';
-import type { RunSettings } from '../../../protocol/base/contract/run.ts';
+import type { RunOverrides } from '../../../protocol/base/contract/run.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { BUILT_ID_LABEL, OTHER_WRITERS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { runFor } from '../../../sim/mesh/mesh.ts';
@@ -46,7 +46,7 @@ describe('a one-off command', () => {
     Object.assign(member, {
       images: { ...member.images, platforms: async () => ({ copies, emulated: [] }) },
     });
-    return async (service: string, settings: RunSettings = {}) => {
+    return async (service: string, settings: RunOverrides = {}) => {
       const before = mesh.started.length;
       const body = { service, ...settings };
       const asked = ask(mesh.bed.machines.get('h1')!, { route: 'POST /run', body });
@@ -61,8 +61,8 @@ describe('a one-off command', () => {
   it('is refused at once if it would be a second database', async () => {
     const run = await startShop();
     const commands = [[], ['-c', 'fsync=off'], ['start-db', '--fast', '-v'], ['postgres', '--single']];
-    const cases: [string, RunSettings][] = [
-      ...commands.map((command): [string, RunSettings] => ['shop_db', { command }]),
+    const cases: [string, RunOverrides][] = [
+      ...commands.map((command): [string, RunOverrides] => ['shop_db', { command }]),
       ['shop_db', { entrypoint: ['postgres'] }],
       ['shop_twin', {}],
     ];
@@ -75,13 +75,13 @@ describe('a one-off command', () => {
 
   it('still runs clients, helpers, migrations, and a database that has no task', async () => {
     const run = await startShop();
-    const cases: [string, RunSettings][] = [
+    const cases: [string, RunOverrides][] = [
       ['shop_db', { command: ['psql', '-h', 'db'] }],
       ['shop_db', { command: ['start-db', '--help'] }],
       ['shop_db', { entrypoint: ['sh'] }],
       ['shop_db', { entrypoint: ['psql'], command: ['-h', 'db'] }],
       ['shop_app', { command: ['python', 'manage.py', 'migrate'] }],
-      ...['dump', 'tool', 'reader', 'resting', 'allowed'].map((name): [string, RunSettings] => [
+      ...['dump', 'tool', 'reader', 'resting', 'allowed'].map((name): [string, RunOverrides] => [
         `shop_${name}`,
         {},
       ]),

@@ -1,14 +1,14 @@
 /** The law of rule C13 on slow hosts: no kernel leads new connections to a container that gets its stop signal. */
 import { expect, it } from 'vitest';
-import { watchInService } from '../../../agent/drivers/network/in-service.ts';
-import { servingIn } from '../../../agent/drivers/network/tcp-flows.ts';
-import { withWithdrawal } from '../../../agent/features/withdrawal.ts';
+import { trackServingContainers } from '../../../agent/drivers/network/in-service.ts';
+import { servingAddresses } from '../../../agent/drivers/network/tcp-flows.ts';
+import { withTrafficWithdrawal } from '../../../agent/features/withdrawal.ts';
 import { serveCall } from '../../../agent/serve/api/calls.ts';
 import { parseRange } from '../../../protocol/base/addresses/range.ts';
-import { DEFAULTS } from '../../../protocol/base/config.ts';
+import { DEFAULT_TUNABLES } from '../../../protocol/base/config.ts';
 import type { EngineOp } from '../../../protocol/base/engine.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
-import { createRandom, nextBelow } from '../../../protocol/base/random.ts';
+import { createRandom, randomBelow } from '../../../protocol/base/random.ts';
 import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 import { attach, perform } from '../../../sim/engine/engine.ts';
 import { boot, cutPower, type Host } from '../../../sim/machine/host.ts';
@@ -24,7 +24,7 @@ fakeMachine();
 
 /** A kernel that loads each plan `lagMs` late. */
 function openKernel(life: Life) {
-  const inService = watchInService();
+  const inService = trackServingContainers();
   const kernel = {
     life,
     lagMs: 0,
@@ -32,7 +32,7 @@ function openKernel(life: Life) {
     network: { inService: inService.within },
     load: (plan: NetworkPlan): void =>
       later(life, kernel.lagMs, () => {
-        kernel.leadsTo = servingIn(plan);
+        kernel.leadsTo = servingAddresses(plan);
         inService.follow(plan);
       }),
   };
@@ -66,7 +66,7 @@ function shellOf({ kernels, stops }: Story, host: Host) {
     perform(host.engine, op);
   };
   const parts = { identity: { host: host.id }, mesh: { call }, network: kernel.network };
-  const engine = withWithdrawal({ perform: observed }, () => ({ ...parts, loop: host.agent!.loop }));
+  const engine = withTrafficWithdrawal({ perform: observed }, () => ({ ...parts, loop: host.agent!.loop }));
   return {
     start: attach.bind(null, host.engine),
     duty: () => undefined,
@@ -111,7 +111,7 @@ async function stopOfMove(seed: number, slowness: () => { diskMs: number; kernel
 
 it.each([1, 2, 3, 4, 5, 6])('no slow host leads to a replica that is stopped (seed %i)', async (seed) => {
   const random = createRandom(seed);
-  const slowness = () => ({ diskMs: nextBelow(random, 3_000), kernelMs: nextBelow(random, 4_000) });
+  const slowness = () => ({ diskMs: randomBelow(random, 3_000), kernelMs: randomBelow(random, 4_000) });
   expect((await stopOfMove(seed, slowness)).leading).toBe(0);
 });
 
@@ -124,5 +124,5 @@ it('quick hosts delay a stop by one question only', async () => {
 it('a kernel that never follows does not prevent the stop', async () => {
   const { leading, heldMs } = await stopOfMove(1, () => ({ diskMs: 0, kernelMs: 600_000 }));
   expect(leading).toBe(2);
-  expect(heldMs).toBeCloseTo(DEFAULTS.slowHostMs);
+  expect(heldMs).toBeCloseTo(DEFAULT_TUNABLES.slowHostMs);
 });

@@ -1,12 +1,12 @@
 /** Kinds decide, whatever the words are. Only a row or an answer of 0.5, which has no kind, is read by its words. */
 import { expect, it } from 'vitest';
 import { ApiError } from '../../../agent/base/api-error.ts';
-import { awaitAnswer, kindOfError } from '../../../agent/between/calls/opening.ts';
-import { order } from '../../../agent/between/calls/order.ts';
+import { awaitAccepted, kindOfError } from '../../../agent/between/calls/opening.ts';
+import { commandCall } from '../../../agent/between/calls/order.ts';
 import { FAILURE_KINDS } from '../../../protocol/base/contract/errors.ts';
-import { plain } from '../../../protocol/base/wire/shape.ts';
-import { causeOfReturn } from '../../../protocol/base/words/older.ts';
-import { rollout } from '../../../protocol/rows/records/rollout.ts';
+import { plainObject } from '../../../protocol/base/wire/shape.ts';
+import { rollbackCause } from '../../../protocol/base/words/older.ts';
+import { rolloutKind } from '../../../protocol/rows/records/rollout.ts';
 
 async function kindAtCaller(error: ApiError): Promise<unknown> {
   const sent: Uint8Array[] = [];
@@ -15,8 +15,8 @@ async function kindAtCaller(error: ApiError): Promise<unknown> {
     read: () => sent.shift(),
     end: () => undefined,
   } as never;
-  await order('try', plain, () => Promise.reject(error)).serve(null, {}, stream);
-  return awaitAnswer(stream, 'try', { name: 'h2', version: '' }).catch(kindOfError);
+  await commandCall('try', plainObject, () => Promise.reject(error)).serve(null, {}, stream);
+  return awaitAccepted(stream, 'try', { name: 'h2', version: '' }).catch(kindOfError);
 }
 
 it.each(FAILURE_KINDS)('a refusal reaches another host as %s', async (kind) => {
@@ -40,6 +40,6 @@ it.each([
   [{ why: 'other words' }, false],
 ])('a stored rollback with %o is one for requests: %s', (cause, expected) => {
   const back = { from: 'b', to: 'a', times: 1, at: 1, ...cause };
-  const row = rollout.parse({ generation: 'b', slots: [], floor: '', back }, '');
-  expect(causeOfReturn(row.back!).isOfRequests).toBe(expected);
+  const row = rolloutKind.parse({ generation: 'b', slots: [], floor: '', back }, '');
+  expect(rollbackCause(row.back!).isOfRequests).toBe(expected);
 });

@@ -4,11 +4,11 @@ import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { publishHost } from '../../../protocol/membership/verdict/self.ts';
 import { historyOf } from '../../../protocol/model/services/history.ts';
-import { withNeeds, withoutNeeds } from '../../../protocol/model/services/needs.ts';
-import { GROUPS } from '../../../protocol/model/services/read.ts';
-import { latest } from '../../../protocol/rows/records/table.ts';
+import { withFeatureNeeds, withoutFeatureNeeds } from '../../../protocol/model/services/needs.ts';
+import { SERVICE_GROUPS } from '../../../protocol/model/services/read.ts';
+import { latestEntry } from '../../../protocol/rows/records/table.ts';
 import { serviceDetail } from '../../../protocol/views/queries/services.ts';
-import { whyService } from '../../../protocol/views/queries/why.ts';
+import { placementInfo } from '../../../protocol/views/queries/why.ts';
 import { commandOk, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, idsOf, readyMesh, runningOn } from '../mesh/scenario.ts';
 
@@ -24,7 +24,7 @@ const limited = (Pids: number, Placement?: ServiceSpec['TaskTemplate']['Placemen
 const webOn = (mesh: Mesh, host: number) => [...stateOf(hostOf(mesh, host)).services.values()][0]!;
 const storedConstraints = (mesh: Mesh): unknown => {
   const { table } = stateOf(hostOf(mesh, 1));
-  const task = latest(table, 'service', webOn(mesh, 1).id, GROUPS.task)?.body.value;
+  const task = latestEntry(table, 'service', webOn(mesh, 1).id, SERVICE_GROUPS.task)?.body.value;
   return Object(task).Placement?.Constraints;
 };
 
@@ -40,7 +40,7 @@ it('a service with a new option runs only on hosts that know it: a stored constr
   expect(mesh.hosts.map((host) => runningOn(host).length)).toEqual([0, 3, 0]);
   expect(storedConstraints(mesh)).toEqual(['node.labels.shoal.needs==pids']);
   const state = stateOf(hostOf(mesh, 2));
-  const [why] = whyService(state, webOn(mesh, 2), null);
+  const [why] = placementInfo(state, webOn(mesh, 2), null);
   expect(why?.refused.map(({ reason }) => reason)).toContain('without a version of shoal with pids');
 });
 
@@ -100,7 +100,7 @@ it('the constraint that keeps older hosts away comes and goes with the option, a
 it('leaves alone what only a later version knows, so that no older host takes the service', () => {
   const ContainerSpec = { Image: 'web:1', ReadOnly: true };
   const Constraints = ['node.labels.shoal.needs==later', 'node.labels.shoal.needs==read_only'];
-  const shown = withoutNeeds({ ContainerSpec, Placement: { Constraints } });
+  const shown = withoutFeatureNeeds({ ContainerSpec, Placement: { Constraints } });
   expect(shown.Placement).toEqual({ Constraints: ['node.labels.shoal.needs==later'] });
-  expect(withNeeds(shown).Placement).toEqual({ Constraints });
+  expect(withFeatureNeeds(shown).Placement).toEqual({ Constraints });
 });

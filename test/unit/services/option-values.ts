@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { CREATE_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { namesIn } from '../../../protocol/base/formats/spec.ts';
+import { CREATE_OPTIONS_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { splitKeyPath } from '../../../protocol/base/formats/spec.ts';
 
 /** For each container option an example value, and the part of Docker's create call that it leads to. */
 export const MADE: Record<string, [value: unknown, made: object]> = {
@@ -245,7 +245,7 @@ export const MADE: Record<string, [value: unknown, made: object]> = {
 export function specWith(values: Record<string, unknown>): ServiceSpec {
   const spec: ServiceSpec = { Name: 'web', TaskTemplate: { ContainerSpec: { Image: 'web:1' } } };
   for (const [key, value] of Object.entries(values)) {
-    const names = namesIn(key);
+    const names = splitKeyPath(key);
     const last = names.pop()!;
     const parent = names.reduce<Record<string, unknown>>((at, name) => {
       at[name] ??= {};
@@ -254,6 +254,6 @@ export function specWith(values: Record<string, unknown>): ServiceSpec {
     parent[last] = value;
   }
   const labels = spec.TaskTemplate.ContainerSpec.Labels ?? {};
-  if (typeof labels[CREATE_LABEL] === 'object') labels[CREATE_LABEL] = JSON.stringify(labels[CREATE_LABEL]);
+  if (typeof labels[CREATE_OPTIONS_LABEL] === 'object') labels[CREATE_OPTIONS_LABEL] = JSON.stringify(labels[CREATE_OPTIONS_LABEL]);
   return spec;
 }

@@ -1,17 +1,17 @@
 /** Each container option in `services/options/` is checked, and reaches Docker. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { createOptions } from '../../../agent/drivers/engine/docker/create.ts';
+import { containerCreateBody } from '../../../agent/drivers/engine/docker/create.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { CREATE_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { changesOf } from '../../../protocol/model/services/changes.ts';
+import { CREATE_OPTIONS_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { describeSpecChanges } from '../../../protocol/model/services/changes.ts';
 import { checkSpec } from '../../../protocol/model/services/check.ts';
-import { containerOptions, OPTIONS } from '../../../protocol/model/services/options/index.ts';
-import { isAbsent } from '../../../protocol/model/services/unapplied.ts';
+import { containerOptions, SPEC_OPTIONS } from '../../../protocol/model/services/options/index.ts';
+import { isEmptyOrDefault } from '../../../protocol/model/services/unapplied.ts';
 import { MADE, specWith } from './option-values.ts';
 
 const created = (spec: ServiceSpec) =>
-  createOptions(
+  containerCreateBody(
     {
       ...{ name: 'web.1', claim: 'web.1|1', image: 'web:1', env: [], labels: {} },
       ports: [{ protocol: 'tcp', target: 80, published: 0 }],
@@ -22,7 +22,7 @@ const created = (spec: ServiceSpec) =>
 
 describe('each container option', () => {
   it('has an example in `option-values.ts`', () => {
-    expect(Object.keys(MADE).sort()).toEqual(OPTIONS.map(({ key }) => key).sort());
+    expect(Object.keys(MADE).sort()).toEqual(SPEC_OPTIONS.map(({ key }) => key).sort());
   });
 
   it.each(Object.entries(MADE))("%s is part of Docker's create call", (key, [value, made]) => {
@@ -48,8 +48,8 @@ it('all container options work together, and none replaces what shoal sets itsel
 
 it('the label for parts of the create call holds only JSON with known options', () => {
   const labelled = (text: string): ServiceSpec =>
-    specWith({ 'TaskTemplate.ContainerSpec.Labels': { [CREATE_LABEL]: text } });
-  const path = `TaskTemplate.ContainerSpec.Labels.${CREATE_LABEL}`;
+    specWith({ 'TaskTemplate.ContainerSpec.Labels': { [CREATE_OPTIONS_LABEL]: text } });
+  const path = `TaskTemplate.ContainerSpec.Labels.${CREATE_OPTIONS_LABEL}`;
   expect(checkSpec(labelled('{"HostConfig":{"CpuShares":512}}'))).toHaveProperty('spec');
   for (const text of ['', '[]', '{'])
     expect(checkSpec(labelled(text))).toEqual({
@@ -76,19 +76,19 @@ it('a change of an option is named like the option', () => {
   const parts = 'TaskTemplate.ContainerSpec.Labels.shoal.create';
   const after = { [`${parts}.HostConfig.CpuShares`]: 512, [`${parts}.Domainname`]: 'x' };
   const privileged = { 'TaskTemplate.ContainerSpec.Labels.shoal.privileged': 'true' };
-  const changes = (values: object): string[] => changesOf(specWith({}), specWith({ ...values }));
+  const changes = (values: object): string[] => describeSpecChanges(specWith({}), specWith({ ...values }));
   expect(changes(after)).toEqual(['cpu shares', 'domainname']);
   expect(changes(privileged)).toEqual(['privileged']);
   expect(changes({ 'TaskTemplate.ContainerSpec.Labels': { a: 'x', b: 'y' } })).toEqual(['labels']);
 });
 
 it('an option that another host stored in an unreadable form is left out', () => {
-  const spoilt = Object.fromEntries(OPTIONS.map(({ key }) => [key, [{ x: [1] }]]));
+  const spoilt = Object.fromEntries(SPEC_OPTIONS.map(({ key }) => [key, [{ x: [1] }]]));
   expect(containerOptions(specWith(spoilt))).toEqual({});
 });
 
 const anything = fc.dictionary(
-  fc.constantFrom(...OPTIONS.map(({ key }) => key)),
+  fc.constantFrom(...SPEC_OPTIONS.map(({ key }) => key)),
   fc.oneof(fc.jsonValue({ maxDepth: 3 }), fc.constantFrom(...Object.values(MADE).map(([value]) => value))),
 );
 
@@ -103,7 +103,7 @@ it('whatever is asked for is either refused in one line or in what Docker is ask
     }
     const asked = Object.entries(values).filter(
       ([key, value]) =>
-        !isAbsent(value, key) && !/(Configs|Secrets|\.joins|\.built|\.mesh-socket)$/.test(key),
+        !isEmptyOrDefault(value, key) && !/(Configs|Secrets|\.joins|\.built|\.mesh-socket)$/.test(key),
     );
     expect(Object.keys({ ...made, ...made.HostConfig }).length).toBeGreaterThanOrEqual(asked.length);
   };
@@ -113,5 +113,5 @@ it('whatever is asked for is either refused in one line or in what Docker is ask
 it('an image that replaces a built one is not called built', () => {
   const image = 'TaskTemplate.ContainerSpec.Image';
   const built = specWith({ [image]: 'app:v1-0481', 'TaskTemplate.ContainerSpec.Labels.shoal.built': '0481' });
-  expect(changesOf(built, specWith({ [image]: 'app:v2' }))).toEqual(['image app:v1-0481 -> app:v2']);
+  expect(describeSpecChanges(built, specWith({ [image]: 'app:v2' }))).toEqual(['image app:v1-0481 -> app:v2']);
 });

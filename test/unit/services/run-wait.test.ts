@@ -1,15 +1,15 @@
 /** A one-off command waits without a limit only for a dependency that is on its way. */
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import type { OwnRoutes } from '../../../agent/between/operations/own-routes.ts';
-import { awaitEnd } from '../../../agent/features/run/wait.ts';
+import type { LocalApi } from '../../../agent/between/operations/own-routes.ts';
+import { awaitOneOffExit } from '../../../agent/features/run/wait.ts';
 import type { TaskInfo } from '../../../protocol/base/contract/api.ts';
-import type { Condition } from '../../../protocol/base/contract/services.ts';
+import type { DependsOnCondition } from '../../../protocol/base/contract/services.ts';
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['performance'] }));
 afterEach(() => void vi.useRealTimers());
 
 /** The command is pending for a minute, and then ends with 0. Each look at it takes 10 s. */
-function waitBeside(condition: Condition, dependency: Partial<TaskInfo>): Promise<number> {
+function waitBeside(condition: DependsOnCondition, dependency: Partial<TaskInfo>): Promise<number> {
   const end = performance.now() + 60_000;
   const own = () =>
     performance.now() < end ? { state: 'pending', message: 'waiting for db' } : { exitCode: 0 };
@@ -19,7 +19,7 @@ function waitBeside(condition: Condition, dependency: Partial<TaskInfo>): Promis
     if (input) vi.advanceTimersByTime(10_000);
     return { data: [input ? own() : { service: 'db', ...dependency }] };
   };
-  return awaitEnd({ call } as OwnRoutes, 'run', () => undefined, new AbortController().signal);
+  return awaitOneOffExit({ call } as LocalApi, 'run', () => undefined, new AbortController().signal);
 }
 
 it('waits for a long job and a slow start', async () => {
@@ -27,7 +27,7 @@ it('waits for a long job and a slow start', async () => {
   expect(await waitBeside('service_healthy', { state: 'starting' })).toBe(0);
 });
 
-it.each<[Condition, Partial<TaskInfo>]>([
+it.each<[DependsOnCondition, Partial<TaskInfo>]>([
   ['service_completed_successfully', { state: 'failed' }],
   ['service_healthy', { state: 'unhealthy' }],
   ['service_healthy', { state: 'starting', restarts: 3 }],

@@ -1,13 +1,13 @@
 /** Names, ports and domains stay at their site (rules N25, N26, E25). h1 is rented, and h2 is at home. */
 
 import { beforeAll, expect, it } from 'vitest';
-import { onlyAddsTasks } from '../../../agent/drivers/network/translations.ts';
+import { onlyAddsServiceIpTasks } from '../../../agent/drivers/network/translations.ts';
 import { addressIn } from '../../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { DOMAINS_LABEL, NETWORK_LABEL, OPTIONS_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { DOMAINS_LABEL, NETWORK_MODE_LABEL, PROXY_OPTIONS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { serviceNamed } from '../../../protocol/model/services/find.ts';
-import { explain } from '../../../protocol/network/dns/explain.ts';
-import { applyDelta, createZone } from '../../../protocol/network/dns/zone.ts';
+import { explainDns } from '../../../protocol/network/dns/explain.ts';
+import { applyDelta, createMeshZone } from '../../../protocol/network/dns/zone.ts';
 import { listProblems } from '../../../protocol/views/problems/index.ts';
 import { listHosts } from '../../../protocol/views/queries/hosts.ts';
 import { cutPower } from '../../../sim/machine/host.ts';
@@ -21,7 +21,7 @@ let mesh: Mesh;
 
 const published = (spec: ServiceSpec, port: number): ServiceSpec => ({
   ...spec,
-  Labels: { [DOMAINS_LABEL]: `http://port${port}.test:80`, [OPTIONS_LABEL]: 'sticky' },
+  Labels: { [DOMAINS_LABEL]: `http://port${port}.test:80`, [PROXY_OPTIONS_LABEL]: 'sticky' },
   EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort: port }] },
 });
 
@@ -31,7 +31,7 @@ beforeAll(() => {
     ...pinned(app('hub'), 'h2'),
     Labels: { [DOMAINS_LABEL]: 'http://hub.test:8123' },
   };
-  hub.TaskTemplate.ContainerSpec.Labels = { [NETWORK_LABEL]: 'host' };
+  hub.TaskTemplate.ContainerSpec.Labels = { [NETWORK_MODE_LABEL]: 'host' };
   const onBoth = [
     app('client', 2),
     published(app('web', 2), 8080),
@@ -47,10 +47,10 @@ const containerOf = (index: number, name: string): string =>
 
 function resolve(index: number, name: string, client = containerOf(index, 'client')): string[] {
   const { id, agent } = hostOf(mesh, index);
-  const zone = createZone('shoal.internal', id);
+  const zone = createMeshZone('shoal.internal', id);
   const { services, hosts, flat } = agent!.process.zone;
   applyDelta(zone, { serial: 1, services: [...services], hosts, flat });
-  return explain(zone, name, 'A', client).answers.map(({ data }) => data);
+  return explainDns(zone, name, 'A', client).answers.map(({ data }) => data);
 }
 
 function kernelOf(index: number, name: string) {
@@ -91,7 +91,7 @@ it('keeps all replicas for their own addresses, sticky sessions, shards and each
 it('tells the kernel at once that a replica of the other site is gone', () => {
   const { address } = kernelOf(1, 'web');
   const slots = address.slots.filter(([, container]) => address.to.includes(container));
-  expect(onlyAddsTasks([address], [{ ...address, slots }])).toBe(false);
+  expect(onlyAddsServiceIpTasks([address], [{ ...address, slots }])).toBe(false);
 });
 
 it('never gives the private address of a host at another site', () => {

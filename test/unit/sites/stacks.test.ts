@@ -1,15 +1,15 @@
 /** A stack runs at its site, and stays with its data (rules C61 to C63, F11). */
 
 import { describe, expect, it } from 'vitest';
-import { keepsCopy } from '../../../protocol/auction/images/copies.ts';
-import { hostForLost } from '../../../protocol/auction/placement/lost-data.ts';
+import { keepsSpareImage } from '../../../protocol/auction/images/copies.ts';
+import { chooseRestoreHost } from '../../../protocol/auction/placement/lost-data.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { REBALANCE_LABEL, SITE_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { bestHostFor } from '../../../protocol/control/commands/volumes/move.ts';
+import { bestMoveTarget } from '../../../protocol/control/commands/volumes/move.ts';
 import { serviceNamed } from '../../../protocol/model/services/find.ts';
-import { homeOf } from '../../../protocol/model/volumes/home.ts';
-import { planOf, standbysOf } from '../../../protocol/model/volumes/standbys.ts';
-import { whyService } from '../../../protocol/views/queries/why.ts';
+import { volumeHome } from '../../../protocol/model/volumes/home.ts';
+import { standbyPlan, standbysOf } from '../../../protocol/model/volumes/standbys.ts';
+import { placementInfo } from '../../../protocol/views/queries/why.ts';
 import { listRisks } from '../../../protocol/views/risks/index.ts';
 import { boot, cutPower } from '../../../sim/machine/host.ts';
 import { commandOk, heal, type Mesh, runFor, runUntilTrue, split, stateOf } from '../../../sim/mesh/mesh.ts';
@@ -22,7 +22,7 @@ import { app, at, deployShop, hostsOf, pinned, placed, RETURN_MS, stored, twoSit
 
 const first = (mesh: Mesh) => stateOf(hostOf(mesh, 1));
 const why = (mesh: Mesh, name: string) =>
-  whyService(first(mesh), serviceNamed(first(mesh), `shop_${name}`)!, '1')[0]!;
+  placementInfo(first(mesh), serviceNamed(first(mesh), `shop_${name}`)!, '1')[0]!;
 const fixes = (mesh: Mesh) =>
   listRisks(first(mesh)).flatMap(({ kind, fix }) => (kind === 'split-stack' ? fix : []));
 const standbyHostsOf = ({ hosts }: Mesh) =>
@@ -117,7 +117,7 @@ describe('a stack without data', () => {
 
   it('has its built images on the rented side too', () => {
     const rented = first(twoSites(1, 3));
-    expect([...'abcdefgh'].filter((image) => !keepsCopy(rented, image))).toEqual([]);
+    expect([...'abcdefgh'].filter((image) => !keepsSpareImage(rented, image))).toEqual([]);
   });
 
   it('is refused with a site that no host has', () => {
@@ -218,7 +218,7 @@ describe('new data', () => {
       volumes,
     });
     expect(told(result)).toMatch(ofKind('other-site', 'data', 'site home'));
-    expect([homeOf(first(mesh), Source), homeOf(first(mesh), 'db')]).toEqual([id, id]);
+    expect([volumeHome(first(mesh), Source), volumeHome(first(mesh), 'db')]).toEqual([id, id]);
   });
 });
 
@@ -251,14 +251,14 @@ describe('a stack with data', () => {
     const mesh = twoSites(1, 2);
     deployShop(mesh, at('home', app('web', 4), stored('db')));
     const [primary, other] = hostsOf(mesh, 'db') === 'h2' ? [2, 3] : [3, 2];
-    expect(bestHostFor(stateOf(hostOf(mesh, primary)), 'db')).toBe(hostOf(mesh, other).id);
+    expect(bestMoveTarget(stateOf(hostOf(mesh, primary)), 'db')).toBe(hostOf(mesh, other).id);
   });
 
   it('gets a lost volume back at its own site', () => {
     const mesh = twoSites(1, 1);
     commandOk(mesh, hostOf(mesh, 1), { command: 'loseVolume', volume: 'db', hostName: 'former' });
     deployShop(mesh, at('home', stored('cache'), stored('db')));
-    expect(hostForLost(first(mesh), 'db')).toBe(hostOf(mesh, 2).id);
+    expect(chooseRestoreHost(first(mesh), 'db')).toBe(hostOf(mesh, 2).id);
   });
 
   it('has its standby at another site whenever a host is there', () => {
@@ -273,7 +273,7 @@ describe('a stack with data', () => {
     for (let ms = 0; ms < 30_000; ms += 100) {
       runFor(mesh, 100);
       const current = standbysOf(primary, 'db').flatMap(({ host, isCurrent }) => (isCurrent ? host : []));
-      expect(planOf(primary, 'db')?.keepers.some((host) => current.includes(host))).toBe(true);
+      expect(standbyPlan(primary, 'db')?.keepers.some((host) => current.includes(host))).toBe(true);
     }
     expect(standbyHostsOf(mesh)).toEqual(['h1']);
   });

@@ -1,7 +1,7 @@
 /** A standby host tells the age of its copy by the primary's clock (rule F3). */
 
 import { expect, it } from 'vitest';
-import { ageOf } from '../../../protocol/auction/standby/standby-host.ts';
+import { standbyAgeMs } from '../../../protocol/auction/standby/standby-host.ts';
 import { wall } from '../../../sim/machine/clocks.ts';
 import { runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from '../mesh/scenario.ts';
@@ -17,5 +17,5 @@ it.each([
   const state = stateOf(hostOf(mesh, 2));
   state.membership.near.delete(primary.id);
   primary.clockOffsetMs = offsetMs;
-  expect(ageOf(state, { from: primary.id, takenAt: wall(primary) })).toBeLessThan(2_000);
+  expect(standbyAgeMs(state, { from: primary.id, takenAt: wall(primary) })).toBeLessThan(2_000);
 });

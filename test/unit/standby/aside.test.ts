@@ -3,10 +3,10 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, w
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { setAside } from '../../../agent/data/standby/aside.ts';
-import { install } from '../../../agent/data/standby/install.ts';
-import { emptiness } from '../../../agent/drivers/engine/folders.ts';
-import { mendFolder } from '../../../agent/drivers/engine/replace-folder.ts';
+import { setVolumeAside } from '../../../agent/data/standby/aside.ts';
+import { installStandby } from '../../../agent/data/standby/install.ts';
+import { emptyFolderFlag } from '../../../agent/drivers/engine/folders.ts';
+import { recoverFolderSwap } from '../../../agent/drivers/engine/replace-folder.ts';
 
 let root = '';
 const folderOf = (name: string): string => join(root, name, '_data');
@@ -20,14 +20,14 @@ function fill(name: string, rows: string): void {
 const nothing = async (): Promise<void> => undefined;
 
 /** Keeps volumes as Docker does: a volume exists even if its folder `_data` is gone. */
-const engine: Parameters<typeof setAside>[0] = {
+const engine: Parameters<typeof setVolumeAside>[0] = {
   volumes: async (names) =>
     names
       .filter((name) => existsSync(join(root, name)))
-      .map((name) => ({ name, bytes: null, ...emptiness(folderOf(name)) })),
+      .map((name) => ({ name, bytes: null, ...emptyFolderFlag(folderOf(name)) })),
   async volumeFolder(name) {
     if (!existsSync(join(root, name))) mkdirSync(folderOf(name), { recursive: true });
-    mendFolder(folderOf(name));
+    recoverFolderSwap(folderOf(name));
     return folderOf(name);
   },
   freezeVolume: async () => ({ check: nothing, commit: nothing, release: nothing }),
@@ -43,28 +43,28 @@ const STEPS = [
   () => mkdirSync(folderOf('aside'), { recursive: true }),
   () => mkdirSync(join(root, 'data', '._data.shoal-old')),
   () => renameSync(folderOf('data'), folderOf('aside')),
-  () => mendFolder(folderOf('data')),
+  () => recoverFolderSwap(folderOf('data')),
   () => rmSync(join(root, 'data'), { recursive: true }),
 ];
 
 it.each([0, 1, 2, 3, 4, 5])('goes on after a crash behind step %d', async (done) => {
   fill('data', 'last orders');
   for (const step of STEPS.slice(0, done)) step();
-  expect(await setAside(engine, 'data', 'aside')).toBe(true);
+  expect(await setVolumeAside(engine, 'data', 'aside')).toBe(true);
   expect(rowsOf('aside')).toBe('last orders');
   expect(existsSync(join(root, 'data'))).toBe(false);
 });
 
 it('makes no volume out of none', async () => {
-  expect(await setAside(engine, 'data', 'aside')).toBe(false);
+  expect(await setVolumeAside(engine, 'data', 'aside')).toBe(false);
   expect(await engine.volumes(['data', 'aside'], false)).toEqual([]);
 });
 
 it('takes no empty volume for the standby that an earlier try has installed', async () => {
   const failoversFile = join(root, 'takeovers.json');
   writeFileSync(failoversFile, JSON.stringify([['data', { id: 7, isKept: false }]]));
-  const member = { engine, standby: { takeoversFile: failoversFile } } as Parameters<typeof install>[0];
-  const again = () => install(member, { do: 'install', id: 7, volume: 'data', aside: 'aside' });
+  const member = { engine, standby: { takeoversFile: failoversFile } } as Parameters<typeof installStandby>[0];
+  const again = () => installStandby(member, { do: 'install', id: 7, volume: 'data', aside: 'aside' });
   await engine.volumeFolder('data');
   await expect(again()).rejects.toThrow('the standby copy of data is missing');
   fill('data', 'installed');
@@ -74,6 +74,6 @@ it('takes no empty volume for the standby that an earlier try has installed', as
 it('leaves both volumes alone if the new name has files', async () => {
   fill('data', 'new');
   fill('aside', 'old');
-  await expect(setAside(engine, 'data', 'aside')).rejects.toThrow('already contains files');
+  await expect(setVolumeAside(engine, 'data', 'aside')).rejects.toThrow('already contains files');
   expect([rowsOf('data'), rowsOf('aside')]).toEqual(['new', 'old']);
 });

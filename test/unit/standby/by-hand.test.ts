@@ -1,13 +1,13 @@
 /** A failover by hand honours the fence, and a stack's failover is one incident that is kept or undone (rules D27 to D31). */
 
 import { describe, expect, it } from 'vitest';
-import type { GivenStandby } from '../../../protocol/base/contract/standby.ts';
+import type { StandbyInput } from '../../../protocol/base/contract/standby.ts';
 import type { Command } from '../../../protocol/base/input.ts';
-import { copyText } from '../../../protocol/base/words/volume-info.ts';
-import { planKeep, planUndo } from '../../../protocol/control/commands/volumes/after-failover.ts';
+import { describeVolumeCopy } from '../../../protocol/base/words/volume-info.ts';
+import { planKeepFailover, planUndoFailover } from '../../../protocol/control/commands/volumes/after-failover.ts';
 import { planFailover } from '../../../protocol/control/commands/volumes/failover.ts';
 import { isFailure } from '../../../protocol/model/services/find.ts';
-import { statusOf } from '../../../protocol/views/overview/status.ts';
+import { overallStatus } from '../../../protocol/views/overview/status.ts';
 import { failoverProgress } from '../../../protocol/views/queries/failover.ts';
 import { volumeInfo } from '../../../protocol/views/queries/volumes.ts';
 import { running, sicken } from '../../../sim/engine/engine.ts';
@@ -50,7 +50,7 @@ describe('a failover by hand', () => {
     const { mesh, primary, standbyHost, other } = story(3, FENCED);
     split(mesh, [standbyHost], [primary, other]);
     runFor(mesh, 40_000);
-    const told = JSON.stringify(statusOf(stateOf(standbyHost)).troubles);
+    const told = JSON.stringify(overallStatus(stateOf(standbyHost)).troubles);
     expect(told).toContain(`${primary.name} may still be writing`);
     expect(told).not.toMatch(/shoal (failover|volume use)/);
     expect(refusalOf(mesh, standbyHost, failOver(standbyHost))).toMatch(`${standbyHost.name} wins`);
@@ -161,7 +161,7 @@ it.each(SIZES.flatMap(partitionsOf))(
 
 describe('the failover of a stack', () => {
   /** Fails two services with three volumes over. Their settings differ, so each has a failover of its own. */
-  function failedOver(given: GivenStandby, lose: (mesh: Mesh, primary: Host) => void) {
+  function failedOver(given: StandbyInput, lose: (mesh: Mesh, primary: Host) => void) {
     const mesh = readyMesh(3);
     const [primary, standbyHost, other] = mesh.hosts as [Host, Host, Host];
     const value = { kind: 'webhook', url: 'https://ops.test' };
@@ -193,11 +193,11 @@ describe('the failover of a stack', () => {
 
   it('is one incident with one alert, which the return of the primary updates', () => {
     const { mesh, primary, other, alerts } = failedOver(PATIENT, powerCut);
-    const before = statusOf(stateOf(other), 'shop').troubles.filter(({ failover }) => failover);
+    const before = overallStatus(stateOf(other), 'shop').troubles.filter(({ failover }) => failover);
     expect(before).toMatchObject([{ kind: 'taken-over', failover: { stack: 'shop', actions: ['keep'] } }]);
     expect(alerts()).toHaveLength(1);
     const info = volumeInfo(stateOf(other), 'data');
-    expect(copyText(info, info.copies.find(({ isUsed }) => !isUsed)!)).toContain(
+    expect(describeVolumeCopy(info, info.copies.find(({ isUsed }) => !isUsed)!)).toContain(
       'with the writes that the failover lost',
     );
     expect(refusalOf(mesh, other, undo('shop'))).toContain('an undo needs the data on h1');
@@ -218,7 +218,7 @@ describe('the failover of a stack', () => {
     boot(primary);
     runFor(mesh, 30_000);
     expect([incidentsAt(other), asideOn(primary).length]).toEqual([[], 3]);
-    expect(planKeep(stateOf(other), 'shop')).toMatchObject({ setAside: asideOn(primary) });
+    expect(planKeepFailover(stateOf(other), 'shop')).toMatchObject({ setAside: asideOn(primary) });
   });
 
   it('opens again if the primary has written on', () => {
@@ -239,7 +239,7 @@ describe('the failover of a stack', () => {
     runFor(mesh, 30_000);
     split(mesh, [primary], [standbyHost, other]);
     runFor(mesh, 10_000);
-    expect(planUndo(stateOf(primary), 'shop')).toMatchObject({
+    expect(planUndoFailover(stateOf(primary), 'shop')).toMatchObject({
       plan: { danger: expect.stringContaining('h1 wins') },
     });
     expect(refusalOf(mesh, primary, undo('shop'))).toContain('h2 may still be writing');

@@ -1,11 +1,11 @@
 /** Every failover is told with the writes that it gave up, and a person accepts that or goes back (rules F9, F10). */
 
 import { describe, expect, it } from 'vitest';
-import { momentNotes } from '../../../protocol/auction/standby/together.ts';
+import { splitSyncWarnings } from '../../../protocol/auction/standby/together.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { copyText } from '../../../protocol/base/words/volume-info.ts';
-import { planDeploy } from '../../../protocol/control/commands/dry-run.ts';
-import { noteAside } from '../../../protocol/model/volumes/aside.ts';
+import { describeVolumeCopy } from '../../../protocol/base/words/volume-info.ts';
+import { dryRunDeploy } from '../../../protocol/control/commands/dry-run.ts';
+import { recordSetAside } from '../../../protocol/model/volumes/aside.ts';
 import { ownCopy } from '../../../protocol/model/volumes/home.ts';
 import { volumeInfo } from '../../../protocol/views/queries/volumes.ts';
 import { running } from '../../../sim/engine/engine.ts';
@@ -47,7 +47,7 @@ it.each([
   expect(Math.abs(copiedAt - since)).toBeLessThan(3_000);
   expect([until - cutAt > least, until - cutAt < most]).toEqual([true, true]);
   const info = volumeInfo(stateOf(other), aside);
-  expect(copyText(info, info.copies[0]!)).toMatch(
+  expect(describeVolumeCopy(info, info.copies[0]!)).toMatch(
     /^set aside: data as it was on its previous primary, as of \d/,
   );
 });
@@ -58,7 +58,7 @@ it('an alert tells of writes that the former primary finds only after it has nam
   commandOk(mesh, other, { command: 'putObject', type: 'target', name: 'ops', value });
   runFor(mesh, 15_000);
   const first = ownCopy(stateOf(primary), aside)!.aside!;
-  noteAside(stateOf(primary), aside, { ...first, at: first.at + 5_000 });
+  recordSetAside(stateOf(primary), aside, { ...first, at: first.at + 5_000 });
   runFor(mesh, 15_000);
   const items = mesh.world.outside.received.flatMap(({ message }) => message.items);
   const ends = items
@@ -138,7 +138,7 @@ describe('the volumes of a stack', () => {
       mesh,
       primary,
       copies,
-      notes: () => momentNotes(stateOf(primary), 'shop').map(({ text }) => text),
+      notes: () => splitSyncWarnings(stateOf(primary), 'shop').map(({ text }) => text),
     };
   }
 
@@ -193,7 +193,7 @@ describe('the volumes of a stack', () => {
   });
 
   it('get the move that would join them from the deploy', () => {
-    const planned = planDeploy(
+    const planned = dryRunDeploy(
       stateOf(readyMesh(2).hosts[0]!),
       deployOf(service('db', ON_H1), service('uploads', ['node.hostname==h2'])),
     );

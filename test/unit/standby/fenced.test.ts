@@ -1,10 +1,10 @@
 /** `failover: fenced` never has two writers, and freezes nothing without need (rule F8). */
 import { describe, expect, it } from 'vitest';
-import { choiceWarning } from '../../../protocol/auction/standby/fence.ts';
-import { setOf } from '../../../protocol/auction/standby/sets.ts';
+import { unfencedPrimaryWarning } from '../../../protocol/auction/standby/fence.ts';
+import { volumeSetOf } from '../../../protocol/auction/standby/sets.ts';
 import { FENCED_LABEL, STANDBY_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { createRandom, nextBelow } from '../../../protocol/base/random.ts';
-import { planDeploy } from '../../../protocol/control/commands/dry-run.ts';
+import { createRandom, randomBelow } from '../../../protocol/base/random.ts';
+import { dryRunDeploy } from '../../../protocol/control/commands/dry-run.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { boot, cutPower, type Host, killAgent, startAgent } from '../../../sim/machine/host.ts';
 import {
@@ -123,7 +123,7 @@ it('a lone survivor stays frozen until it is chosen, and is fenced again once th
   const { mesh, primary, standbyHost, other } = story(3, FENCED);
   for (const host of [standbyHost, other]) cutPower(host);
   expect(watch(mesh, 90_000)).toEqual([primary.name, 'nobody']);
-  expect(choiceWarning(stateOf(primary), 'data', primary.id)).toEqual([
+  expect(unfencedPrimaryWarning(stateOf(primary), 'data', primary.id)).toEqual([
     expect.stringContaining('both hosts accept writes'),
   ]);
   commandOk(mesh, primary, { command: 'useVolume', volume: 'data', host: primary.name, isThere: true });
@@ -155,7 +155,7 @@ it('nothing is frozen by restarts of agents, a further volume or a lost standby 
 
 describe('a deploy', () => {
   const plan = (mesh: Mesh, ...services: ReturnType<typeof database>[]) =>
-    planDeploy(stateOf(mesh.hosts[0]!), { command: 'deploy', stack: null, services });
+    dryRunDeploy(stateOf(mesh.hosts[0]!), { command: 'deploy', stack: null, services });
 
   it('says that two hosts freeze nothing, and they do not', () => {
     const { mesh, primary, standbyHost } = story(2, FENCED);
@@ -175,7 +175,7 @@ describe('a deploy', () => {
     const { mesh, primary } = story(3, FENCED);
     deploy(mesh, primary, withStandbys('reader', ['logs'], { ...AUTO, afterMs: 60_000 }));
     runFor(mesh, 2_000);
-    expect(setOf(stateOf(primary), 'logs').settings).toMatchObject({ isFenced: true, afterMs: 10_000 });
+    expect(volumeSetOf(stateOf(primary), 'logs').settings).toMatchObject({ isFenced: true, afterMs: 10_000 });
   });
 });
 
@@ -194,7 +194,7 @@ it.each(Array.from({ length: SEEDS }, (_, at) => at + 1))(
       const one = writers(mesh)[0] ?? pick(random, mesh.hosts);
       const others = mesh.hosts.filter((host) => host !== one);
       const any = pick(random, others);
-      if (nextBelow(random, 3) > 0) heal(mesh);
+      if (randomBelow(random, 3) > 0) heal(mesh);
       pick(random, [
         () => split(mesh, [one], others),
         () =>
@@ -208,12 +208,12 @@ it.each(Array.from({ length: SEEDS }, (_, at) => at + 1))(
         () => others.map((host) => host !== any && cutBothWays(mesh.net.paths, one.id, host.id)),
         () =>
           mesh.hosts.map(
-            (host) => nextBelow(random, 2) && cutOneWay(mesh.net.paths, host.id, pick(random, mesh.hosts).id),
+            (host) => randomBelow(random, 2) && cutOneWay(mesh.net.paths, host.id, pick(random, mesh.hosts).id),
           ),
         () => restart(any),
         () => [cutPower, boot].map((act) => act(one)),
       ])();
-      watch(mesh, 2_000 + nextBelow(random, 35_000), seen);
+      watch(mesh, 2_000 + randomBelow(random, 35_000), seen);
     }
     heal(mesh);
     watch(mesh, 40_000, seen);

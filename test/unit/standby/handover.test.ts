@@ -3,11 +3,11 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { Command } from '../../../protocol/base/input.ts';
-import { planUndo } from '../../../protocol/control/commands/volumes/after-failover.ts';
+import { planUndoFailover } from '../../../protocol/control/commands/volumes/after-failover.ts';
 import { planFailover } from '../../../protocol/control/commands/volumes/failover.ts';
-import { hostState, noteChanged } from '../../../protocol/membership/verdict/view.ts';
-import type { Taken } from '../../../protocol/model/volumes/aside.ts';
-import { lostWritesText } from '../../../protocol/model/volumes/failovers.ts';
+import { hostState, noteHostChanged } from '../../../protocol/membership/verdict/view.ts';
+import type { FailoverWithAside } from '../../../protocol/model/volumes/aside.ts';
+import { describeLostWrites } from '../../../protocol/model/volumes/failovers.ts';
 import { refuseHandover } from '../../../protocol/model/volumes/handover.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { boot, cutPower, type Host } from '../../../sim/machine/host.ts';
@@ -64,7 +64,7 @@ it('the cost of a failover has the age that the standby host has answered', () =
   const { primary, standbyHost } = story(2, { copies: 1, everyMs: 2_000 });
   const state = stateOf(standbyHost);
   state.membership.peers.get(primary.id)!.state = 'stalled';
-  noteChanged(state, primary.id);
+  noteHostChanged(state, primary.id);
   const times = new Map([
     [standbyHost.id, new Map(['data', 'logs'].map((one) => [one, state.wall - 3_500]))],
   ]);
@@ -85,7 +85,7 @@ it.each([3, 4])('the removal of the dead primary among %i hosts advises a failov
   commandOk(mesh, standbyHost, failOver(standbyHost));
   expect(watch(mesh, 10_000).at(-1)).toBe(standbyHost.name);
   expect(alertsAt(other).map(({ done }) => done ?? '')).toEqual([expect.not.stringContaining('is back')]);
-  expect(planUndo(stateOf(other), 'db')).toMatchObject({ code: 'NOT_FOUND' });
+  expect(planUndoFailover(stateOf(other), 'db')).toMatchObject({ code: 'NOT_FOUND' });
 });
 
 const restoreOn = ({ name }: Host): Command[] =>
@@ -104,7 +104,7 @@ it.each(['restore', 'move'])('a %s ends the alert of an earlier failover', (how)
   const move: Command = { command: 'moveVolumes', moved: ['data', 'logs'], host: primary.id };
   for (const step of how === 'move' ? [move] : restoreOn(standbyHost)) commandOk(mesh, standbyHost, step);
   expect(alertsAt(standbyHost)).toEqual([]);
-  expect(planUndo(stateOf(standbyHost), 'db')).toHaveProperty('plan');
+  expect(planUndoFailover(stateOf(standbyHost), 'db')).toHaveProperty('plan');
 });
 
 it('writes that turn up after a restore are told, without the offer of an undo', () => {
@@ -120,7 +120,7 @@ it('writes that turn up after a restore are told, without the offer of an undo',
 it('the announced spans cover each lost second once, and no other', () => {
   const gap = fc.tuple(fc.nat(50), fc.nat(10)).map(([at, length]) => [at * 1_000, (at + length) * 1_000]);
   const law = fc.property(fc.array(gap, { minLength: 1 }), (gaps) => {
-    const text = lostWritesText(gaps.map(([since, until]) => ({ since, until }) as Taken));
+    const text = describeLostWrites(gaps.map(([since, until]) => ({ since, until }) as FailoverWithAside));
     const told = [...text.matchAll(/from (.+?UTC) to (.+?UTC)/g)].map((one) => one.slice(1).map(Date.parse));
     for (let at = 500; at < 60_000; at += 1_000) {
       const covers = ([since, until]: number[]) => since! < at && at < until!;

@@ -2,9 +2,9 @@
 
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { planUndo } from '../../../protocol/control/commands/volumes/after-failover.ts';
-import { lostHomeAdvice, lostHomeNotes } from '../../../protocol/model/volumes/advice.ts';
-import { allAside } from '../../../protocol/model/volumes/aside.ts';
+import { planUndoFailover } from '../../../protocol/control/commands/volumes/after-failover.ts';
+import { lostHomeAdvice, removedHostDataNotes } from '../../../protocol/model/volumes/advice.ts';
+import { setAsideVolumes } from '../../../protocol/model/volumes/aside.ts';
 import { volumeInfo } from '../../../protocol/views/queries/volumes.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { boot, cutPower, type Host } from '../../../sim/machine/host.ts';
@@ -74,7 +74,7 @@ it('advises nothing for a volume of a removed host that no service has', () => {
   deployed(mesh, [WEB, db('db', [volume('data')])]);
   deployed(mesh, [WEB], true);
   const state = stateOf(mesh.hosts[0]!);
-  expect(lostHomeNotes(state, state.self)).toEqual(['the data of data stays on h1: no service uses it']);
+  expect(removedHostDataNotes(state, state.self)).toEqual(['the data of data stays on h1: no service uses it']);
 });
 
 it('leaves an anonymous database for a named volume at its path on another host', () => {
@@ -100,13 +100,13 @@ function failedOverAlone() {
   commandOk(mesh, standbyHost, { command: 'deploy', stack: 'desk', services });
   boot(primary);
   runFor(mesh, 30_000);
-  return { mesh, primary, standbyHost, aside: allAside(stateOf(primary))[0]!.name };
+  return { mesh, primary, standbyHost, aside: setAsideVolumes(stateOf(primary))[0]!.name };
 }
 
 it('asks before an undo or a revert with the volumes that do not go back', () => {
   const { primary, aside } = failedOverAlone();
   const warning = expect.stringContaining('the data in uploads does not go back');
-  expect(planUndo(stateOf(primary), 'desk')).toMatchObject({ plan: { cost: warning } });
+  expect(planUndoFailover(stateOf(primary), 'desk')).toMatchObject({ plan: { cost: warning } });
   expect(volumeInfo(stateOf(primary), aside)).toMatchObject({ revert: { warnings: [warning] } });
 });
 

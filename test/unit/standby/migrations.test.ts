@@ -2,11 +2,11 @@
 
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { planKeep, planUndo } from '../../../protocol/control/commands/volumes/after-failover.ts';
+import { planKeepFailover, planUndoFailover } from '../../../protocol/control/commands/volumes/after-failover.ts';
 import { recordedFailovers } from '../../../protocol/model/volumes/aside.ts';
 import { failoverProgress } from '../../../protocol/views/queries/failover.ts';
-import { jobsAfterLoss } from '../../../protocol/views/queries/lost-jobs.ts';
-import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
+import { jobsAfterDataLoss } from '../../../protocol/views/queries/lost-jobs.ts';
+import { serviceTasks } from '../../../protocol/views/queries/tasks.ts';
 import { volumeInfo } from '../../../protocol/views/queries/volumes.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { boot, cutPower, type Host } from '../../../sim/machine/host.ts';
@@ -77,13 +77,13 @@ function migrated({ everyMs = 300_000, seed = 1 } = {}) {
 
 function told(host: Host) {
   const [last] = recordedFailovers(stateOf(host)).toSorted((a, b) => b.stamp - a.stamp);
-  const jobs = jobsAfterLoss(stateOf(host), { volumes: ['data'], since: last!.since, stamp: last!.stamp });
+  const jobs = jobsAfterDataLoss(stateOf(host), { volumes: ['data'], since: last!.since, stamp: last!.stamp });
   return { ...jobs, named: jobs.named.map(({ job }) => job) };
 }
 
 function tasksAt(host: Host, name: string) {
   const found = [...stateOf(host).services.values()].find((one) => one.name === name);
-  return tasksOf(stateOf(host), found!);
+  return serviceTasks(stateOf(host), found!);
 }
 
 it('syncs as soon as an awaited job has ended', () => {
@@ -179,7 +179,7 @@ describe('an undo that loses a migration', () => {
     runFor(mesh, 30_000);
     release(mesh, standbyHost, stack(3, 300_000), undefined, 'm');
     runFor(mesh, 20_000);
-    expect(planUndo(stateOf(standbyHost), 'm')).toMatchObject({ plan: { cost: COMMAND } });
+    expect(planUndoFailover(stateOf(standbyHost), 'm')).toMatchObject({ plan: { cost: COMMAND } });
     expect(volumeInfo(stateOf(standbyHost), asideOn(primary)[0]!).revert?.warnings).toContainEqual(COMMAND);
     starts.length = 0;
     commandOk(mesh, standbyHost, { command: 'undoFailover', stack: 'm', isForced: false });
@@ -210,7 +210,7 @@ describe('an undo that loses a migration', () => {
     runFor(mesh, 20_000);
     expect([jobStarts(), reported(standbyHost)]).toEqual([[], LOST]);
     const period = expect.stringMatching(/^the writes from .* UTC to .* UTC$/);
-    expect(planKeep(stateOf(standbyHost), 'm')).toMatchObject({
+    expect(planKeepFailover(stateOf(standbyHost), 'm')).toMatchObject({
       setAsideWrites: [period],
       notes: expect.arrayContaining([expect.stringContaining('shoal volume rm')]),
     });
@@ -270,7 +270,7 @@ it('repeats nothing after a restore, though a failover has just asked for it', (
   runFor(mesh, 30_000);
   expect(jobStarts()).toEqual([]);
   expect(tasksAt(standbyHost, 'm_migrate')).toMatchObject([{ state: 'finished' }]);
-  expect(jobsAfterLoss(stateOf(standbyHost), { volumes: ['data'], since: 0 }).named).toHaveLength(4);
+  expect(jobsAfterDataLoss(stateOf(standbyHost), { volumes: ['data'], since: 0 }).named).toHaveLength(4);
 });
 
 it('does not repeat the migrations of a release that was rolled back', () => {

@@ -3,7 +3,7 @@
 import { expect, it, vi } from 'vitest';
 import { findPlatforms } from '../../../agent/features/gather/platforms.ts';
 import { platformsCall } from '../../../agent/features/images/call-platforms.ts';
-import { allCopiedWith, momentNotes } from '../../../protocol/auction/standby/together.ts';
+import { jointlySyncedSet, splitSyncWarnings } from '../../../protocol/auction/standby/together.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { BACKUP_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { State } from '../../../protocol/base/state.ts';
@@ -87,7 +87,7 @@ it.each(['h1', 'h2', 'h3'])('follows a later service whose image is only on %s',
 
 it.each([1, 2])('advises no move to or from a lost host: %i', (index) => {
   const mesh = deployed([pinned(copied('db'), 'h2'), pinned(copied('uploads'), 'h3')]);
-  const notes = () => momentNotes(stateOf(mesh.hosts[0]!), 'shop');
+  const notes = () => splitSyncWarnings(stateOf(mesh.hosts[0]!), 'shop');
   expect(notes()).toHaveLength(1);
   cutPower(mesh.hosts[index]!);
   runFor(mesh, 15_000);
@@ -128,7 +128,7 @@ it('keeps the joint pause when another stack reads a volume', () => {
     { Type: 'volume', Source: 'uploads', Target: '/uploads', ReadOnly: true },
   ];
   deployed([report], mesh, 'rep');
-  expect(allCopiedWith(stateOf(mesh.hosts[0]!), 'db').volumes).toEqual(['cache', 'db', 'out', 'uploads']);
+  expect(jointlySyncedSet(stateOf(mesh.hosts[0]!), 'db').volumes).toEqual(['cache', 'db', 'out', 'uploads']);
 });
 
 it.each(NAMES)('a deploy advises the same moves as `status`, if %s cannot move', (fixed) => {

@@ -5,20 +5,20 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import {
-  isOtherFolder,
-  noteOf,
-  type Origin,
-  originIn,
-  sourceAt,
+  isSourceReplaced,
+  encodeOrigin,
+  type StandbyOrigin,
+  decodeOrigin,
+  identifyFolder,
 } from '../../../agent/data/standby/origin.ts';
-import { freshFolder, replaceFolder } from '../../../agent/drivers/engine/replace-folder.ts';
+import { stagingFolder, swapInStagingFolder } from '../../../agent/drivers/engine/replace-folder.ts';
 
 let [root, folder] = ['', ''];
-let standby: Origin;
+let standby: StandbyOrigin;
 
-const originNow = (from = 'owner'): Origin =>
-  originIn(noteOf({ from, line: 1, sources: new Map([['data', sourceAt(folder)]]) }))!;
-const isOther = (from?: string): boolean => isOtherFolder(standby, originNow(from), 'data');
+const originNow = (from = 'owner'): StandbyOrigin =>
+  decodeOrigin(encodeOrigin({ from, line: 1, sources: new Map([['data', identifyFolder(folder)]]) }))!;
+const isOther = (from?: string): boolean => isSourceReplaced(standby, originNow(from), 'data');
 
 function fill(path: string): void {
   mkdirSync(path);
@@ -31,8 +31,8 @@ function beginAnew(): void {
 }
 
 function restore(): Promise<void> {
-  fill(freshFolder(folder));
-  return replaceFolder(folder);
+  fill(stagingFolder(folder));
+  return swapInStagingFolder(folder);
 }
 
 beforeEach(() => {
@@ -85,7 +85,7 @@ it('follows a note with births in whole seconds, but not one of another second',
   const original = join(root, 'unmounted');
   const note = join(root, '._data.shoal-was');
   const { ino, birthtimeNs } = statSync(folder, { bigint: true });
-  standby = originIn(`owner 1 data,${ino}:${birthtimeNs},,0`)!;
+  standby = decodeOrigin(`owner 1 data,${ino}:${birthtimeNs},,0`)!;
   beginAnew();
   writeFileSync(note, inSeconds(folder) + inSeconds(original));
   expect(isOther()).toBe(false);

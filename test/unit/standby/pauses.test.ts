@@ -2,9 +2,9 @@
 
 import { tmpdir } from 'node:os';
 import { expect, it } from 'vitest';
-import { hasReflinks, pauseAdvice } from '../../../agent/data/mirror/advice.ts';
+import { hasReflinks, shorterPauseAdvice } from '../../../agent/data/mirror/advice.ts';
 import { PauseTooLong, whileFrozen } from '../../../agent/data/mirror/pause.ts';
-import { restAfter } from '../../../agent/data/standby/send.ts';
+import { longPauseBackoffMs } from '../../../agent/data/standby/send.ts';
 import { lastPauseOf } from '../../../agent/data/volumes/last-pause.ts';
 import type { Engine } from '../../../agent/drivers/engine/engine.ts';
 import { readStandbyLabels } from '../../../protocol/base/formats/standby.ts';
@@ -40,16 +40,16 @@ it.skipIf(hasReflinks(tmpdir()))('advises by the cause', () => {
     lookMs: 10,
     isStandby: true,
   };
-  expect(pauseAdvice(paused, 1_500)).toContain('`shoal host volumes h1 20G`, or raise `max_pause`');
-  expect(pauseAdvice({ ...paused, volumes: ['/srv/data'] }, 1_500)).toMatch(
+  expect(shorterPauseAdvice(paused, 1_500)).toContain('`shoal host volumes h1 20G`, or raise `max_pause`');
+  expect(shorterPauseAdvice({ ...paused, volumes: ['/srv/data'] }, 1_500)).toMatch(
     /^on \w+ .*put \/srv\/data on xfs or btrfs$/,
   );
-  expect(pauseAdvice({ ...paused, lookMs: 1_200 }, 1_500)).toContain('reduce the number of files');
+  expect(shorterPauseAdvice({ ...paused, lookMs: 1_200 }, 1_500)).toContain('reduce the number of files');
 });
 
 it('doubles the wait after each pause that was given up, up to an hour', () => {
   const minutes = [1, 2, 3, 7, 2_000].map(
-    (count) => restAfter(count, { everyMs: 60_000, maxPauseMs: undefined }) / 60_000,
+    (count) => longPauseBackoffMs(count, { everyMs: 60_000, maxPauseMs: undefined }) / 60_000,
   );
   expect(minutes).toEqual([1, 2, 4, 60, 60]);
 });

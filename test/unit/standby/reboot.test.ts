@@ -1,14 +1,14 @@
 /** An orderly shutdown loses no write and sends no alert, and one that is broken off tells its loss (rules V24 to V27, D40 to D43). */
 
 import { describe, expect, it } from 'vitest';
-import { publishedClaim } from '../../../protocol/auction/slots/slots.ts';
-import { onActionEnded } from '../../../protocol/auction/standby/actions.ts';
-import { ownMark } from '../../../protocol/auction/standby/final.ts';
-import type { GivenStandby } from '../../../protocol/base/contract/standby.ts';
+import { servingClaim } from '../../../protocol/auction/slots/slots.ts';
+import { onStandbyOutcome } from '../../../protocol/auction/standby/actions.ts';
+import { ownFinalMark } from '../../../protocol/auction/standby/final.ts';
+import type { StandbyInput } from '../../../protocol/base/contract/standby.ts';
 import { SCHEDULE_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { shutdownOf } from '../../../protocol/membership/verdict/shutdown.ts';
-import { planOf, standbysOf } from '../../../protocol/model/volumes/standbys.ts';
-import { statusOf } from '../../../protocol/views/overview/status.ts';
+import { standbyPlan, standbysOf } from '../../../protocol/model/volumes/standbys.ts';
+import { overallStatus } from '../../../protocol/views/overview/status.ts';
 import { hostInfo } from '../../../protocol/views/queries/hosts.ts';
 import { running } from '../../../sim/engine/engine.ts';
 import { hasAll, writesIn } from '../../../sim/engine/writes.ts';
@@ -32,7 +32,7 @@ import { AUTO, asideOn, database, FENCED, problemsAt, story } from './story.ts';
 const MINUTE = 60_000;
 const RARELY = { everyMs: MINUTE, afterMs: MINUTE };
 
-function shop(given: GivenStandby = { ...FENCED, ...RARELY }) {
+function shop(given: StandbyInput = { ...FENCED, ...RARELY }) {
   const made = story(3, given);
   const { mesh, other } = made;
   deploy(mesh, other, serviceSpec('web', 3));
@@ -60,13 +60,13 @@ describe('a reboot of the primary', () => {
     const web = [...stateOf(other).services.values()].find(({ name }) => name === 'web')!;
     beginShutdown(mesh, primary);
     runUntilTrue(mesh, MINUTE, () => {
-      expect(web.slots.filter((slot) => !publishedClaim(stateOf(other), slot))).toEqual([]);
+      expect(web.slots.filter((slot) => !servingClaim(stateOf(other), slot))).toEqual([]);
       return awaitedAt(primary) === null;
     });
     expect(servicesOn(primary)).toEqual([]);
     shutDown(mesh, primary);
     runFor(mesh, 40_000);
-    const { isWell, troubles } = statusOf(stateOf(other));
+    const { isWell, troubles } = overallStatus(stateOf(other));
     expect(isWell).toBe(false);
     expect(troubles[0]?.text).toMatch(
       /^h\d began to reboot \d+ s ago: db waits for it, and the standby of data.* has every write$/,
@@ -78,7 +78,7 @@ describe('a reboot of the primary', () => {
     boot(primary);
     runFor(mesh, 5 * MINUTE);
     expect(servicesOn(primary)).toEqual(['db', 'web']);
-    expect([alerts(), statusOf(stateOf(other)).troubles, isFinal(other)]).toEqual([[], [], false]);
+    expect([alerts(), overallStatus(stateOf(other)).troubles, isFinal(other)]).toEqual([[], [], false]);
   });
 
   it.each(['reboot', 'drain'])('that outlasts `after` fails over without a loss, after a %s', (how) => {
@@ -124,7 +124,7 @@ describe('a reboot of the primary', () => {
     const action = () => [...stateOf(primary).standbys.actions].find(([, one]) => one.do === 'set-aside');
     for (let ms = 0; ms < MINUTE && !action(); ms++) runFor(mesh, 1);
     const outcome = { ok: true, result: { isKept: true, writtenAt } } as const;
-    onActionEnded(stateOf(primary), { kind: 'duty', token: action()![0], outcome });
+    onStandbyOutcome(stateOf(primary), { kind: 'duty', token: action()![0], outcome });
     runFor(mesh, 20_000);
     expect(losses(other)).toMatchObject([{ kind: 'set-aside' }]);
   });
@@ -144,7 +144,7 @@ const STEPS: Record<string, (primary: Host) => boolean> = {
   'the move': (primary) => !servicesOn(primary).includes('web'),
   'the order to stop': (primary) => shutdownOf(stateOf(primary), primary.id)?.isStopping === true,
   'the stop': (primary) => servicesOn(primary).length === 0,
-  'the mark': (primary) => ownMark(stateOf(primary), 'data') !== undefined,
+  'the mark': (primary) => ownFinalMark(stateOf(primary), 'data') !== undefined,
   'the final sync': isFinal,
 };
 
@@ -171,7 +171,7 @@ describe.each(Object.entries(STEPS))('a shutdown that is broken off after %s', (
     killAgent(primary);
     startAgent(primary);
     runFor(mesh, 30_000);
-    expect([writerNames(mesh), statusOf(stateOf(other)).troubles, isFinal(other)]).toEqual([
+    expect([writerNames(mesh), overallStatus(stateOf(other)).troubles, isFinal(other)]).toEqual([
       [primary.name],
       [],
       false,
@@ -190,10 +190,10 @@ it('a standby host stays one for ten minutes, and then one alert says that it ha
   const { mesh, primary, standbyHost, other, alerts } = shop({ ...FENCED, everyMs: 10_000 });
   shutDown(mesh, standbyHost);
   runFor(mesh, 9 * MINUTE);
-  expect([alerts(), planOf(stateOf(primary), 'data')?.keepers]).toEqual([[], [standbyHost.id]]);
+  expect([alerts(), standbyPlan(stateOf(primary), 'data')?.keepers]).toEqual([[], [standbyHost.id]]);
   runFor(mesh, 4 * MINUTE);
   expect(alerts()).toEqual([`${standbyHost.name} has not come back from its reboot`]);
-  expect(planOf(stateOf(primary), 'data')?.keepers).toEqual([other.id]);
+  expect(standbyPlan(stateOf(primary), 'data')?.keepers).toEqual([other.id]);
 });
 
 it('a standby host that shuts down with the primary waits for the final sync', () => {

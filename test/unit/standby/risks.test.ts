@@ -1,6 +1,6 @@
 /** Operators learn when a failover would not come, would allow two writers, or when a fence would pause their tasks. */
 import { expect, it } from 'vitest';
-import { verdictOf } from '../../../cli/base/words/whatif-words.ts';
+import { caseSummary } from '../../../cli/base/words/whatif-words.ts';
 import { listRisks } from '../../../protocol/views/risks/index.ts';
 import { cutPower, type Host } from '../../../sim/machine/host.ts';
 import { commandOk, deploy, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
@@ -51,7 +51,7 @@ it('predicts that the loss of a second host pauses the database', () => {
   runFor(mesh, 30_000);
   const answer = ask(primary, change);
   expect(answer.today).toEqual({ tasks: [], dark: [] });
-  expect(verdictOf(answer.cases[0]!, answer)).toBe('1 task would be paused');
+  expect(caseSummary(answer.cases[0]!, answer)).toBe('1 task would be paused');
   expect(answer.cases[0]?.dark).toMatchObject([{ name: 'db', isBrief: false }]);
   expect(writerNames(mesh)).toEqual([primary.name]);
   cutPower(standbyHost);

@@ -1,7 +1,7 @@
 /** A failover never takes a standby that is being set aside, nor one of the data that an undo has given up (rule F6). */
 import { expect, it } from 'vitest';
 import type { Command } from '../../../protocol/base/input.ts';
-import { allAside } from '../../../protocol/model/volumes/aside.ts';
+import { setAsideVolumes } from '../../../protocol/model/volumes/aside.ts';
 import { bestStandby } from '../../../protocol/model/volumes/standbys.ts';
 import { writesIn } from '../../../sim/engine/writes.ts';
 import { cutPower, type Host } from '../../../sim/machine/host.ts';
@@ -54,7 +54,7 @@ it('is refused if one volume of the set has just been reverted', () => {
     commandOk(mesh, primary, failOver(name));
     runFor(mesh, 20_000);
   }
-  const logs = allAside(stateOf(primary)).find(({ of, host }) => of === 'logs' && host === third.id);
+  const logs = setAsideVolumes(stateOf(primary)).find(({ of, host }) => of === 'logs' && host === third.id);
   commandOk(mesh, primary, { command: 'revertVolume', volume: logs!.name });
   expect(() => commandOk(mesh, primary, failOver(second.name))).toThrow('the present data of logs');
 });

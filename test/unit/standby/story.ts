@@ -2,10 +2,10 @@
 
 import type { Problem } from '../../../protocol/base/contract/problems.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import type { GivenStandby } from '../../../protocol/base/contract/standby.ts';
-import { isSetAside } from '../../../protocol/base/formats/standby.ts';
+import type { StandbyInput } from '../../../protocol/base/contract/standby.ts';
+import { isSetAsideName } from '../../../protocol/base/formats/standby.ts';
 import { listProblems } from '../../../protocol/views/problems/index.ts';
-import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
+import { serviceTasks } from '../../../protocol/views/queries/tasks.ts';
 import { writingPlans } from '../../../sim/engine/writers.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import { deploy, type Mesh, type MeshOptions, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
@@ -15,13 +15,13 @@ import { readyMesh } from '../mesh/scenario.ts';
 export const AUTO = { copies: 1, everyMs: 2_000, isAuto: true, afterMs: 10_000 };
 export const FENCED = { ...AUTO, isFenced: true };
 
-export function database(given: GivenStandby, volumes = ['data', 'logs']): ServiceSpec {
+export function database(given: StandbyInput, volumes = ['data', 'logs']): ServiceSpec {
   const spec = withStandbys('db', volumes, given);
   spec.TaskTemplate.ContainerSpec.Healthcheck = { Test: ['CMD', 'true'] };
   return spec;
 }
 
-export function story(hosts: number, given: GivenStandby, options: Partial<MeshOptions> = {}) {
+export function story(hosts: number, given: StandbyInput, options: Partial<MeshOptions> = {}) {
   const mesh = readyMesh(hosts, options);
   deploy(mesh, mesh.hosts[0]!, database(given));
   runFor(mesh, 25_000);
@@ -34,9 +34,9 @@ export function story(hosts: number, given: GivenStandby, options: Partial<MeshO
 export const writers = (mesh: Mesh): Host[] =>
   mesh.hosts.filter(({ engine }) => writingPlans(engine).length > 0);
 export const writerNames = (mesh: Mesh): string[] => writers(mesh).map(({ name }) => name);
-export const asideOn = ({ engine }: Host): string[] => [...engine.volumes.keys()].filter(isSetAside).sort();
+export const asideOn = ({ engine }: Host): string[] => [...engine.volumes.keys()].filter(isSetAsideName).sort();
 
-export const taskAt = (host: Host) => tasksOf(stateOf(host), [...stateOf(host).services.values()][0]!)[0];
+export const taskAt = (host: Host) => serviceTasks(stateOf(host), [...stateOf(host).services.values()][0]!)[0];
 
 export const problemsAt = (host: Host, ...kinds: Problem['kind'][]): Problem[] =>
   listProblems(stateOf(host)).filter(({ kind }) => kinds.includes(kind));

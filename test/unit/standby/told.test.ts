@@ -1,10 +1,10 @@
 /** Operators learn the age of a standby from `whatif` and the list of volumes, and a late one is a problem. */
 
 import { expect, it } from 'vitest';
-import type { GivenStandby } from '../../../protocol/base/contract/standby.ts';
+import type { StandbyInput } from '../../../protocol/base/contract/standby.ts';
 import { standbyLines } from '../../../protocol/base/words/volume-info.ts';
 import { whatIf } from '../../../protocol/control/whatif/answer.ts';
-import { failoverAdvice, type StandbyTimes } from '../../../protocol/model/volumes/standbys.ts';
+import { failoverAdvice, type StandbySyncTimes } from '../../../protocol/model/volumes/standbys.ts';
 import { listProblems } from '../../../protocol/views/problems/index.ts';
 import { volumeInfo } from '../../../protocol/views/queries/volumes.ts';
 import { listRisks } from '../../../protocol/views/risks/index.ts';
@@ -14,7 +14,7 @@ import { withStandbys } from '../../../sim/workload/standbys.ts';
 import { fixesText } from '../mesh/advice.ts';
 import { readyMesh } from '../mesh/scenario.ts';
 
-function story(hosts: number, given: Partial<GivenStandby> = {}) {
+function story(hosts: number, given: Partial<StandbyInput> = {}) {
   const mesh = readyMesh(hosts);
   deploy(mesh, mesh.hosts[0]!, withStandbys('db', ['data'], { copies: 1, everyMs: 2_000, ...given }));
   runFor(mesh, 10_000);
@@ -26,7 +26,7 @@ const problems = (host: Host) => listProblems(stateOf(host)).filter(({ kind }) =
 const lines = (host: Host): string[] =>
   standbyLines(volumeInfo(stateOf(host), 'data'), () => 'N').map(({ text }) => text);
 
-function caseOf(host: Host, lose: Host[], times?: StandbyTimes) {
+function caseOf(host: Host, lose: Host[], times?: StandbySyncTimes) {
   const steps = whatIf(stateOf(host), [{ lose: lose.map(({ id }) => id), drain: [] }], new Map(), times);
   for (;;) {
     const step = steps.next();

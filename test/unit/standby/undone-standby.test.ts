@@ -1,7 +1,7 @@
 /** An automatic failover never takes a standby whose data an undo has given up, but a person may (rule F7). */
 
 import { expect, it } from 'vitest';
-import { allAside } from '../../../protocol/model/volumes/aside.ts';
+import { setAsideVolumes } from '../../../protocol/model/volumes/aside.ts';
 import { boot, cutPower } from '../../../sim/machine/host.ts';
 import { commandOk, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { AUTO, problemsAt, story, writerNames } from './story.ts';
@@ -13,7 +13,7 @@ function afterUndo() {
   runFor(mesh, 60_000);
   boot(primary);
   runFor(mesh, 30_000);
-  const [aside] = allAside(stateOf(primary));
+  const [aside] = setAsideVolumes(stateOf(primary));
   commandOk(mesh, standbyHost, { command: 'revertVolume', volume: aside!.name });
   return { mesh, primary, second: standbyHost };
 }

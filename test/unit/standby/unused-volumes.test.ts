@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest';
 import { planFailover } from '../../../protocol/control/commands/volumes/failover.ts';
-import { unfitHostFault } from '../../../protocol/control/commands/volumes/volumes.ts';
+import { volumeHostFault } from '../../../protocol/control/commands/volumes/volumes.ts';
 import { volumeInfo } from '../../../protocol/views/queries/volumes.ts';
 import { cutPower, type Host } from '../../../sim/machine/host.ts';
 import { commandOk, deploy, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
@@ -59,6 +59,6 @@ it('the choice of a copy has a fault if the constraints rule its host out', () =
   const db = withStandbys('db', ['data'], null);
   db.TaskTemplate.Placement = { Constraints: ['node.hostname==h1'] };
   deploy(mesh, hostOf(mesh, 1), db);
-  const notes = mesh.hosts.map(({ id }) => unfitHostFault(stateOf(hostOf(mesh, 1)), 'data', id));
+  const notes = mesh.hosts.map(({ id }) => volumeHostFault(stateOf(hostOf(mesh, 1)), 'data', id));
   expect(notes).toEqual([null, expect.stringContaining('cannot start on h2')]);
 });

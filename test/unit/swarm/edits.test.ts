@@ -4,30 +4,30 @@ import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import type { Command } from '../../../protocol/base/input.ts';
 import type { State } from '../../../protocol/base/state.ts';
-import { refuseStranger } from '../../../protocol/control/invites/judge.ts';
+import { whyNotAdmitted } from '../../../protocol/control/invites/judge.ts';
 import { labelsOf } from '../../../protocol/membership/verdict/view.ts';
-import { readContent } from '../../../protocol/model/objects/files/content.ts';
-import { newestOf } from '../../../protocol/model/objects/files/versions.ts';
-import { describeHost } from '../../../protocol/model/services/constraints/describe.ts';
+import { readFileContent } from '../../../protocol/model/objects/files/content.ts';
+import { newestVersion } from '../../../protocol/model/objects/files/versions.ts';
+import { hostAttributes } from '../../../protocol/model/services/constraints/describe.ts';
 import { isFailure } from '../../../protocol/model/services/find.ts';
-import { isOverwritten } from '../../../protocol/rows/records/overwritten.ts';
-import { type Certificate, decodeChain, type Role } from '../../../protocol/rows/trust/certificate.ts';
+import { isOwnEditOverwritten } from '../../../protocol/rows/records/overwritten.ts';
+import { type MeshCertificate, decodeChain, type HostRole } from '../../../protocol/rows/trust/certificate.ts';
 import {
   type ClusterSpec,
-  clusterLabels,
-  idleSettings,
+  clusterSpecToLabels,
+  noOpSwarmSettings,
   swarmCluster,
 } from '../../../protocol/views/swarm/cluster.ts';
 import { swarmFiles } from '../../../protocol/views/swarm/files.ts';
-import { editedSpec, givenSpec } from '../../../protocol/views/swarm/given-spec.ts';
+import { mergeClientSpec, parseClientSpec } from '../../../protocol/views/swarm/given-spec.ts';
 import { fromGoJson } from '../../../protocol/views/swarm/go-json.ts';
-import { isFileOverwritten, isNetworkOutdone } from '../../../protocol/views/swarm/lost-edits.ts';
+import { isFileOverwritten, isNetworkOverwritten } from '../../../protocol/views/swarm/lost-edits.ts';
 import { swarmNetworks } from '../../../protocol/views/swarm/networks.ts';
 import { type NodeSpec, swarmNodes } from '../../../protocol/views/swarm/nodes.ts';
-import { inviteSerial, rotationOf } from '../../../protocol/views/swarm/rotation.ts';
+import { inviteSerial, lastInviteRotation } from '../../../protocol/views/swarm/rotation.ts';
 import { swarmService } from '../../../protocol/views/swarm/services.ts';
 import { withDefaults } from '../../../protocol/views/swarm/shown-spec.ts';
-import { formerTask, swarmTasks } from '../../../protocol/views/swarm/tasks.ts';
+import { findFormerTask, swarmTasks } from '../../../protocol/views/swarm/tasks.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import {
   command,
@@ -53,10 +53,10 @@ function serviceEdit(host: Host, change: (spec: ServiceSpec) => unknown, api = 5
   const [state, held] = [stateOf(host), serviceOn(host)];
   const body = JSON.parse(JSON.stringify(withDefaults(state, swarmService(state, held).Spec)));
   change(body);
-  const given = givenSpec(state, Object(fromGoJson(body)));
+  const given = parseClientSpec(state, Object(fromGoJson(body)));
   if (isFailure(given)) throw new Error(given.message);
   const edit = { id: held.id, version: held.version, isRollback: false };
-  return { command: 'deploy', stack: null, services: [editedSpec(state, held.spec, given, api)], edit };
+  return { command: 'deploy', stack: null, services: [mergeClientSpec(state, held.spec, given, api)], edit };
 }
 
 const withEnv = (entry: string) => (spec: ServiceSpec) =>
@@ -114,7 +114,7 @@ it.each([1, 2, 3, 4, 5])(
     const kept: string[] = [];
     for (const host of mesh.hosts)
       command(mesh, host, serviceEdit(host, withEnv(host.name)), ({ ok }) => {
-        if (ok && !isOverwritten(stateOf(host), 'service', serviceOn(host).id, ['TaskTemplate']))
+        if (ok && !isOwnEditOverwritten(stateOf(host), 'service', serviceOn(host).id, ['TaskTemplate']))
           kept.push(host.name);
       });
     atRest(mesh, 20_000);
@@ -167,7 +167,7 @@ it('a task is found by the id that it had while it waited, and after it was repl
   spec.TaskTemplate.Placement = { Constraints: ['node.labels.zone==a'] };
   deploy(mesh, one, spec);
   const listed = () => swarmTasks(stateOf(one), serviceOn(one))[0]!.task;
-  const found = (id: string) => formerTask(stateOf(one), serviceOn(one), id)?.task;
+  const found = (id: string) => findFormerTask(stateOf(one), serviceOn(one), id)?.task;
   const waiting = listed();
   commandOk(mesh, one, nodeEdit(one, one, { Labels: { zone: 'a' } }));
   atRest(mesh, 20_000);
@@ -202,7 +202,7 @@ it('a new label of a host that joined as a worker changes no roles', () => {
   const mesh = readyMesh(2, { workers: ['h2'] });
   const [one, worker] = [hostOf(mesh, 1), hostOf(mesh, 2)];
   commandOk(mesh, one, nodeEdit(one, worker, { Labels: { disk: 'ssd' } }));
-  expect(describeHost(stateOf(one), one.id).hasRole('worker')).toBe(true);
+  expect(hostAttributes(stateOf(one), one.id).hasRole('worker')).toBe(true);
 });
 
 const fileEdit = (host: Host, change: { labels?: Record<string, string>; bytes?: Uint8Array }) =>
@@ -234,12 +234,12 @@ it.each([1, 2, 3])(
     };
     const ofNode = race(
       (host) => nodeEdit(host, one, { Labels: { by: host.name } }),
-      (state) => isOverwritten(state, 'node', one.id, ['label.by']),
+      (state) => isOwnEditOverwritten(state, 'node', one.id, ['label.by']),
     );
     expect(ofNode).toEqual([labelsOf(stateOf(one), one.id)['by']]);
     const content = (): string =>
       new TextDecoder().decode(
-        readContent(stateOf(one), newestOf(stateOf(one).table, 'secret', 'token')!.id)?.bytes,
+        readFileContent(stateOf(one), newestVersion(stateOf(one).table, 'secret', 'token')!.id)?.bytes,
       );
     for (const round of ['', ' again']) {
       const kept = race(
@@ -256,7 +256,7 @@ it.each([1, 2, 3])(
         command: 'createNetwork',
         network: { name: 'front', labels: { by: name }, isInternal: false, isAttachable: false },
       }),
-      (state, { network }) => isNetworkOutdone(state, network),
+      (state, { network }) => isNetworkOverwritten(state, network),
     );
     expect(ofNetwork).toEqual([swarmNetworks(stateOf(one))[0]?.Labels['by']]);
     // Two deploys of one stack bring the same content.
@@ -266,11 +266,11 @@ it.each([1, 2, 3])(
 
 it('settings of the swarm from both sides of a partition are all kept, and a rotation reaches the other side', () => {
   const { mesh, one, two } = twoHosts();
-  const edit = (host: Host, change: ClusterSpec, rotated: Role[] = []): Command => {
+  const edit = (host: Host, change: ClusterSpec, rotated: HostRole[] = []): Command => {
     const { Spec, Version } = swarmCluster(stateOf(host));
     return {
       command: 'editCluster',
-      labels: clusterLabels({ ...Spec, ...change }),
+      labels: clusterSpecToLabels({ ...Spec, ...change }),
       rotated,
       version: Version.Index,
     };
@@ -292,16 +292,16 @@ it('settings of the swarm from both sides of a partition are all kept, and a rot
     Raft: { SnapshotInterval: 7, ElectionTick: 10 },
   });
   expect(swarmCluster(state).Spec.Labels).toEqual({ team: 'a' });
-  expect(idleSettings(state)).toEqual(['SnapshotInterval']);
+  expect(noOpSwarmSettings(state)).toEqual(['SnapshotInterval']);
   expect(swarmNodes(state)).toHaveLength(2);
 
-  const [member, first] = decodeChain(state.identity.chain) as [Certificate, Certificate];
+  const [member, first] = decodeChain(state.identity.chain) as [MeshCertificate, MeshCertificate];
   const stranger = { ...member, subject: new Uint8Array(32) };
-  const invite = (role: Role, serial: string): Certificate => ({ ...member, kind: 'invite', role, serial });
+  const invite = (role: HostRole, serial: string): MeshCertificate => ({ ...member, kind: 'invite', role, serial });
   const ended = invite('worker', inviteSerial(0, 'a'));
-  const fresh = invite('worker', inviteSerial(rotationOf(state, 'worker'), 'b'));
-  const isRefused = (...chain: Certificate[]): boolean =>
-    refuseStranger(state, [...chain, first], state.wall) !== null;
+  const fresh = invite('worker', inviteSerial(lastInviteRotation(state, 'worker'), 'b'));
+  const isRefused = (...chain: MeshCertificate[]): boolean =>
+    whyNotAdmitted(state, [...chain, first], state.wall) !== null;
   expect(isRefused(stranger, ended)).toBe(true);
   expect(isRefused(stranger, invite('worker', '123456789012345678901234'))).toBe(true);
   expect(isRefused(stranger, fresh, stranger, ended)).toBe(true);

@@ -1,8 +1,8 @@
 /** Bodies are read as Docker reads them, and compared by their meaning. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { givenSpec } from '../../../protocol/views/swarm/given-spec.ts';
-import { fromGoJson, meaningOf } from '../../../protocol/views/swarm/go-json.ts';
+import { parseClientSpec } from '../../../protocol/views/swarm/given-spec.ts';
+import { fromGoJson, canonicalText } from '../../../protocol/views/swarm/go-json.ts';
 import { stateOf } from '../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from '../mesh/scenario.ts';
 
@@ -29,7 +29,7 @@ it.each([
   [{ Args: [''] }, { Args: [] }],
   [{ Args: ['a', 'b'] }, { Args: ['b', 'a'] }],
 ])('%j differs from %j', (one, other) => {
-  expect(meaningOf(one)).not.toBe(meaningOf(other));
+  expect(canonicalText(one)).not.toBe(canonicalText(other));
 });
 
 it('any value at any place of a specification is taken, or refused in one line', () => {
@@ -46,7 +46,7 @@ it('any value at any place of a specification is taken, or refused in one line',
       TaskTemplate: { ContainerSpec: { Image: 'web', ...container }, ...task },
       ...service,
     };
-    const result = givenSpec(state, Object(fromGoJson(body)));
+    const result = parseClientSpec(state, Object(fromGoJson(body)));
     if ('TaskTemplate' in result)
       expect(result.TaskTemplate.ForceUpdate ?? 0).toSatisfy(Number.isSafeInteger);
     else expect(result.message).toMatch(/^.+$/);

@@ -1,8 +1,8 @@
 /** Plain containers on attachable networks, and services with a read-only socket (rules A3, A4). */
 import { expect, it } from 'vitest';
 import { parseRange } from '../../../protocol/base/addresses/range.ts';
-import type { GuestChange } from '../../../protocol/control/commands/services/guests.ts';
-import { namesAround } from '../../../protocol/network/dns/guests.ts';
+import type { GuestContainerChange } from '../../../protocol/control/commands/services/guests.ts';
+import { namesVisibleToGuest } from '../../../protocol/network/dns/guests.ts';
 import { guestAt } from '../../../protocol/network/overlay/guests.ts';
 import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 import type { Host } from '../../../sim/machine/host.ts';
@@ -23,7 +23,7 @@ it("a worker's guest is known on its network alone, on all hosts, until it is go
     serviceSpec(name, 1, { Mode: { Global: {} }, Networks: [{ Target }] });
   deploy(mesh, one, everywhere('web', 'edge'), everywhere('db', 'back'));
   atRest(mesh, 30_000);
-  const change = (wanted: GuestChange): string => {
+  const change = (wanted: GuestContainerChange): string => {
     const { result } = commandOk(mesh, two, { command: 'setGuest', ...wanted });
     runFor(mesh, 30_000);
     return Object(result).data.address;
@@ -33,7 +33,7 @@ it("a worker's guest is known on its network alone, on all hosts, until it is go
     guest: { networks: ['edge'], names: ['tool'], resolvers: [], isEnclosed: false },
   });
   for (const host of [one, two]) expect(circlesWith(host, address).map(({ length }) => length)).toEqual([3]);
-  const names = namesAround(stateOf(one), guestAt(stateOf(one), address)!);
+  const names = namesVisibleToGuest(stateOf(one), guestAt(stateOf(one), address)!);
   const ids = [one, two]
     .flatMap(({ engine }) => [...engine.containers.values()])
     .filter(({ seen }) => seen.name.startsWith('web.'))

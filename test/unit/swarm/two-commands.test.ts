@@ -6,9 +6,9 @@ import type { DeployResult } from '../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import type { Command } from '../../../protocol/base/input.ts';
 import { isFailure } from '../../../protocol/model/services/find.ts';
-import { OPTIONS } from '../../../protocol/model/services/options/index.ts';
-import { SERVICE_KEYS, withApiKeys } from '../../../protocol/views/swarm/api-keys.ts';
-import { editedSpec, givenSpec } from '../../../protocol/views/swarm/given-spec.ts';
+import { SPEC_OPTIONS } from '../../../protocol/model/services/options/index.ts';
+import { SERVICE_BODY_KEYS, dropUnknownKeys } from '../../../protocol/views/swarm/api-keys.ts';
+import { mergeClientSpec, parseClientSpec } from '../../../protocol/views/swarm/given-spec.ts';
 import { fromGoJson } from '../../../protocol/views/swarm/go-json.ts';
 import { swarmNetworks } from '../../../protocol/views/swarm/networks.ts';
 import { swarmService } from '../../../protocol/views/swarm/services.ts';
@@ -39,10 +39,10 @@ function oneHost() {
       if (!swarmNetworks(stateOf(host)).some(({ Name }) => Name === name))
         commandOk(mesh, host, { command: 'createNetwork', network });
     }
-    const given = givenSpec(stateOf(host), Object(withApiKeys(fromGoJson(posted), SERVICE_KEYS, [])));
+    const given = parseClientSpec(stateOf(host), Object(dropUnknownKeys(fromGoJson(posted), SERVICE_BODY_KEYS, [])));
     if (isFailure(given)) throw new Error(given.message);
     const held = services().find(({ name }) => name === posted.Name);
-    const spec = held ? editedSpec(stateOf(host), held.spec, given, 50) : given;
+    const spec = held ? mergeClientSpec(stateOf(host), held.spec, given, 50) : given;
     const edit = held ? { id: held.id, version: held.version, isRollback: false } : 'new';
     return run({
       command: 'deploy',
@@ -143,13 +143,13 @@ it("keys outside Docker's API are dropped and named, and no option is among them
     EndpointSpec: { ExposedPorts: [1], Ports: [{ targetPORT: 80, Port: 1 }] },
     Labels: { a: 'b' },
   };
-  expect(withApiKeys(body, SERVICE_KEYS, ignored)).toEqual({
+  expect(dropUnknownKeys(body, SERVICE_BODY_KEYS, ignored)).toEqual({
     EndpointSpec: { Ports: [{ TargetPort: 80 }] },
     Labels: { a: 'b' },
   });
   expect(ignored).toEqual(['Version', 'EndpointSpec.ExposedPorts', 'EndpointSpec.Ports[0].Port']);
-  for (const { key } of OPTIONS) {
+  for (const { key } of SPEC_OPTIONS) {
     const spec = key.split('.').reduceRight<unknown>((inner, name) => ({ [name]: inner }), 1);
-    expect(withApiKeys(spec, SERVICE_KEYS, [])).toEqual(spec);
+    expect(dropUnknownKeys(spec, SERVICE_BODY_KEYS, [])).toEqual(spec);
   }
 });

@@ -3,10 +3,10 @@ import { describe, expect, test } from 'vitest';
 import { generateKeys, sha256 } from '../../../agent/base/keys/node-crypto.ts';
 import {
   type CertificateBody,
-  CLOCK_SLACK_MS,
+  CERTIFICATE_SKEW_MS,
   decodeChain,
   encodeChain,
-  MAX_CHAIN,
+  MAX_CHAIN_LENGTH,
   verifyChain,
 } from '../../../protocol/rows/trust/certificate.ts';
 import { keyId } from '../../../protocol/rows/trust/crypto.ts';
@@ -62,7 +62,7 @@ describe('a chain of certificates is refused', () => {
     ],
     [
       'before its leaf begins',
-      () => why(joined, WALL + HOUR_MS / 2 - CLOCK_SLACK_MS - 1),
+      () => why(joined, WALL + HOUR_MS / 2 - CERTIFICATE_SKEW_MS - 1),
       /not valid for another/,
     ],
     [
@@ -115,7 +115,7 @@ describe('a chain of certificates is refused', () => {
 
   test('if it is too long', () => {
     let party: Party = rootParty;
-    for (let depth = 0; depth < MAX_CHAIN; depth++) party = issue(mesh, depth % 2 ? 'invite' : 'host', party);
+    for (let depth = 0; depth < MAX_CHAIN_LENGTH; depth++) party = issue(mesh, depth % 2 ? 'invite' : 'host', party);
     expect(why(party)).toBe('ok');
     expect(why(issue(mesh, 'host', party))).toMatch(/at most 16/);
   });

@@ -7,7 +7,7 @@ import {
   signerOf,
 } from '../../../agent/base/keys/node-crypto.ts';
 import {
-  type Certificate,
+  type MeshCertificate,
   type CertificateBody,
   signCertificate,
 } from '../../../protocol/rows/trust/certificate.ts';
@@ -22,7 +22,7 @@ export const crypto = { verify: createVerifier(), hash: sha256 };
 export interface Party {
   keys: RawKeyPair;
   /** own certificate first */
-  chain: Certificate[];
+  chain: MeshCertificate[];
 }
 
 export function makeRoot(): { keys: RawKeyPair; mesh: string } {

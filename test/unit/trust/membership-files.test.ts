@@ -5,8 +5,8 @@ import { afterEach, expect, test } from 'vitest';
 import { hasIdentity, identityPath, loadIdentity, saveIdentity } from '../../../agent/base/keys/keys.ts';
 import { initMesh, joinMesh, makeInvite } from '../../../agent/base/keys/membership-files.ts';
 import { createNodeCrypto } from '../../../agent/base/keys/node-crypto.ts';
-import { type Role, verifyChain } from '../../../protocol/rows/trust/certificate.ts';
-import { parseInvite } from '../../../protocol/rows/trust/invite.ts';
+import { type HostRole, verifyChain } from '../../../protocol/rows/trust/certificate.ts';
+import { decodeAndVerifyInvite } from '../../../protocol/rows/trust/invite.ts';
 import { crypto, HOUR_MS, WALL } from './chains.ts';
 
 const folders: string[] = [];
@@ -19,7 +19,7 @@ afterEach(() => {
   for (const path of folders.splice(0)) rmSync(path, { recursive: true, force: true });
 });
 
-function meshWithInvite(role: Role = 'operator') {
+function meshWithInvite(role: HostRole = 'operator') {
   const dataDir = folder();
   const identity = initMesh(dataDir, WALL);
   const node = createNodeCrypto(identity.signing.seed);
@@ -94,7 +94,7 @@ test('a chain of too many invites is refused in one line', () => {
 test('a wrong invite is refused with the reason: expired, cut short, mistyped or of another version', () => {
   const { text } = meshWithInvite();
   const read = (pasted: string, wall = WALL): string => {
-    const parsed = parseInvite(pasted, crypto, wall);
+    const parsed = decodeAndVerifyInvite(pasted, crypto, wall);
     return parsed.ok ? 'ok' : parsed.why;
   };
   expect(read(`  ${text.slice(0, 80)}\n${text.slice(80)} \n`)).toBe('ok');

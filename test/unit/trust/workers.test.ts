@@ -1,17 +1,17 @@
 /** A worker gets no secret by its own word (rule S3), and rolls back only as the service asks (rule T12). */
 import { describe, expect, it } from 'vitest';
-import { formerInSlot } from '../../../protocol/auction/slots/rollout-rows.ts';
+import { rolledBackGeneration } from '../../../protocol/auction/slots/rollout-rows.ts';
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { encode } from '../../../protocol/base/wire/codec.ts';
-import { confirmedOf, unconfirmedLabels } from '../../../protocol/membership/verdict/confirmed.ts';
+import { confirmedAttributes, unconfirmedLabels } from '../../../protocol/membership/verdict/confirmed.ts';
 import { demotionTexts } from '../../../protocol/membership/verdict/demoted.ts';
 import { hasProxy } from '../../../protocol/membership/verdict/proxies.ts';
-import { readContent } from '../../../protocol/model/objects/files/content.ts';
-import { newestOf } from '../../../protocol/model/objects/files/versions.ts';
-import { describeHost } from '../../../protocol/model/services/constraints/describe.ts';
+import { readFileContent } from '../../../protocol/model/objects/files/content.ts';
+import { newestVersion } from '../../../protocol/model/objects/files/versions.ts';
+import { hostAttributes } from '../../../protocol/model/services/constraints/describe.ts';
 import { stewardOf } from '../../../protocol/reconcile/containers/rollout.ts';
-import { RUN } from '../../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE } from '../../../protocol/rows/records/claim.ts';
 import { signRow } from '../../../protocol/rows/records/sign.ts';
 import { entriesOf } from '../../../protocol/rows/records/table.ts';
 import { serviceReport } from '../../../protocol/views/queries/services.ts';
@@ -50,7 +50,7 @@ describe('a secret', () => {
       },
     });
   const canRead = (host: Host): boolean =>
-    readContent(stateOf(host), newestOf(stateOf(host).table, 'secret', 'pw')!.id) !== null;
+    readFileContent(stateOf(host), newestVersion(stateOf(host).table, 'secret', 'pw')!.id) !== null;
   const restartWith = (host: Host, labels: Record<string, string>): void => {
     killAgent(host);
     host.labels = labels;
@@ -122,7 +122,7 @@ describe('a secret', () => {
     deploy(mesh, vault('node.labels.vault==yes', 'node.hostname!=h1'));
     runUntilTrue(mesh, 15_000, () => runningOn(worker).length === 1);
     expect(canRead(later)).toBe(false);
-    expect(confirmedOf(stateOf(operator), worker.id)).not.toHaveProperty(['node.labels.bank']);
+    expect(confirmedAttributes(stateOf(operator), worker.id)).not.toHaveProperty(['node.labels.bank']);
   });
 
   it('stays on the operator host when a worker calls itself a manager', () => {
@@ -136,11 +136,11 @@ describe('a secret', () => {
     runFor(mesh, 15_000);
     expect(unconfirmedLabels(stateOf(operator), worker.id)).toEqual(['role']);
     expect([canRead(worker), idsOf(mesh)]).toEqual([false, before]);
-    expect(describeHost(stateOf(operator), operator.id).hasRole('manager')).toBe(true);
+    expect(hostAttributes(stateOf(operator), operator.id).hasRole('manager')).toBe(true);
     commandOk(mesh, operator, { command: 'setHostLabels', host: 'h2', set: { role: 'manager' }, remove: [] });
     expect(unconfirmedLabels(stateOf(operator), worker.id)).toEqual([]);
     runUntilTrue(mesh, 15_000, () => canRead(worker));
-    expect(describeHost(stateOf(operator), operator.id).hasRole('manager')).toBe(false);
+    expect(hostAttributes(stateOf(operator), operator.id).hasRole('manager')).toBe(false);
   });
 
   it('of a certificate does not reach a worker that drops the label which kept it out at the upgrade', () => {
@@ -160,7 +160,7 @@ describe('a secret', () => {
     const mesh = readyMesh(2, { workers: ['h2'], tooOld: ['h2'], labels: () => ({ vault: 'yes' }) });
     renew(hostOf(mesh, 2));
     runFor(mesh, 5_000);
-    expect(confirmedOf(stateOf(hostOf(mesh, 1)), hostOf(mesh, 2).id)).toEqual({});
+    expect(confirmedAttributes(stateOf(hostOf(mesh, 1)), hostOf(mesh, 2).id)).toEqual({});
   });
 });
 
@@ -296,14 +296,14 @@ describe('a rollback', () => {
     const id = serviceOn(first).slots[0]!;
     const held = entriesOf(stateOf(first).table, 'claim', id).find(({ row }) => row.group === group)!;
     const before = runningOn(first);
-    const body = { ...held.body, run: RUN.released, reason: { kind: 'put-back', to }, note: '' };
+    const body = { ...held.body, run: CLAIM_PHASE.released, reason: { kind: 'put-back', to }, note: '' };
     // The worker's agent would take the row for one of a lost store, and void it.
     killAgent(worker);
     tell(mesh, worker, { kind: 'claim', id, group }, body);
     expect(entriesOf(stateOf(first).table, 'claim', id).map(({ body }) => body.reason?.kind)).toContain(
       'put-back',
     );
-    expect(formerInSlot(stateOf(first), serviceOn(first), id)).toBeNull();
+    expect(rolledBackGeneration(stateOf(first), serviceOn(first), id)).toBeNull();
     expect(runningOn(first)).toEqual(before);
   });
 });

@@ -1,13 +1,13 @@
 /** Asks `whatif` in a simulated mesh, then loses or drains the hosts, and describes both results in the same words. */
 
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import type { WhatIf } from '../../../protocol/base/contract/whatif.ts';
-import { DEPENDS_ON_LABEL, JOINS_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { createRandom, nextBelow } from '../../../protocol/base/random.ts';
-import { questionsOf, whatIf } from '../../../protocol/control/whatif/answer.ts';
+import type { WhatIfReport } from '../../../protocol/base/contract/whatif.ts';
+import { DEPENDS_ON_LABEL, JOINED_SERVICES_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { createRandom, randomBelow } from '../../../protocol/base/random.ts';
+import { whatIfScenarios, whatIf } from '../../../protocol/control/whatif/answer.ts';
 import type { ImageCopies } from '../../../protocol/control/whatif/images.ts';
 import { isFailure } from '../../../protocol/model/services/find.ts';
-import { tasksOf } from '../../../protocol/views/queries/tasks.ts';
+import { serviceTasks } from '../../../protocol/views/queries/tasks.ts';
 import { cutPower, type Host } from '../../../sim/machine/host.ts';
 import {
   alive,
@@ -28,8 +28,8 @@ export interface Change {
   drain?: string[];
 }
 
-export function ask(host: Host, { lose = [], drain = [] }: Change, copies: ImageCopies = new Map()): WhatIf {
-  const questions = questionsOf(stateOf(host), lose, drain);
+export function ask(host: Host, { lose = [], drain = [] }: Change, copies: ImageCopies = new Map()): WhatIfReport {
+  const questions = whatIfScenarios(stateOf(host), lose, drain);
   if (isFailure(questions)) throw new Error(questions.message);
   const steps = whatIf(stateOf(host), questions, copies);
   for (;;) {
@@ -41,7 +41,7 @@ export function ask(host: Host, { lose = [], drain = [] }: Change, copies: Image
 /** Returns the host of each running task, by the task's name. */
 export function placesIn(mesh: Mesh): Record<string, string> {
   const state = stateOf(alive(mesh)[0]!);
-  const tasks = [...state.services.values()].flatMap((service) => tasksOf(state, service));
+  const tasks = [...state.services.values()].flatMap((service) => serviceTasks(state, service));
   return Object.fromEntries(
     tasks.flatMap(({ name, host, state: is }) => (is === 'running' && host ? [[name, host]] : [])),
   );
@@ -72,7 +72,7 @@ export function carryOut(mesh: Mesh, { lose = [], drain = [] }: Change): void {
 }
 
 export interface Comparison {
-  answer: WhatIf;
+  answer: WhatIfReport;
   foreseen: Record<string, string>;
   happened: Record<string, string>;
 }
@@ -147,7 +147,7 @@ const KINDS: ((name: string, draw: Draw) => ServiceSpec[])[] = [
     service(`${name}-app`, 1 + draw(2), {}, { Labels: { [DEPENDS_ON_LABEL]: `${name}:service_started` } }),
   ],
   (name, draw) => {
-    const follower = { ...reserving(draw(2)), ContainerSpec: { Labels: { [JOINS_LABEL]: `pid=${name}` } } };
+    const follower = { ...reserving(draw(2)), ContainerSpec: { Labels: { [JOINED_SERVICES_LABEL]: `pid=${name}` } } };
     const both = [service(name, 1, reserving(draw(3))), service(`${name}-side`, 1, follower)];
     return draw(2) === 0 ? both : both.reverse();
   },
@@ -159,7 +159,7 @@ const KINDS: ((name: string, draw: Draw) => ServiceSpec[])[] = [
  */
 export function randomCase(seed: number, isCrowded = false): { mesh: Mesh; asked: Host; change: Change } {
   const random = createRandom(seed);
-  const draw: Draw = (below) => nextBelow(random, below);
+  const draw: Draw = (below) => randomBelow(random, below);
   const mesh = readyMesh(3 + draw(4), {
     seed,
     memoryBytes: 8 * GIB,

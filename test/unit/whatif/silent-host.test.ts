@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { askWhatIf, type Supposing } from '../../../agent/data/standby/whatif.ts';
+import { askWhatIf, type WhatIfContext } from '../../../agent/data/standby/whatif.ts';
 import { platformsCall } from '../../../agent/features/images/call-platforms.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { runFor, stateOf } from '../../../sim/mesh/mesh.ts';
@@ -10,7 +10,7 @@ it('a host that does not list its images lacks them for the command, with a note
   release(mesh, mesh.hosts[0]!, [service('app:1', 2)]);
   runFor(mesh, 10_000);
   const state = stateOf(mesh.hosts[0]!);
-  const member = { loop: { read: <T>(ask: (state: State) => T) => ask(state) } } as unknown as Supposing;
+  const member = { loop: { read: <T>(ask: (state: State) => T) => ask(state) } } as unknown as WhatIfContext;
   const spy = vi.spyOn(platformsCall, 'ask').mockResolvedValue([
     {
       host: state.self,

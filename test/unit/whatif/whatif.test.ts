@@ -1,17 +1,17 @@
 /** `whatif` in virtual time. Where the simulator can carry a change out, the answer is compared with what then happens. */
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import type { WhatIf } from '../../../protocol/base/contract/whatif.ts';
+import type { WhatIfReport } from '../../../protocol/base/contract/whatif.ts';
 import {
   BUILT_ID_LABEL,
   DEPENDS_ON_LABEL,
   DOMAINS_LABEL,
   INGRESS_LABEL,
-  JOINS_LABEL,
+  JOINED_SERVICES_LABEL,
   ONE_OFF_LABEL,
   PULL_POLICY_LABEL,
 } from '../../../protocol/base/formats/labels.ts';
-import { imagesToFind } from '../../../protocol/control/whatif/images.ts';
+import { possiblyLocalImages } from '../../../protocol/control/whatif/images.ts';
 import { commandOk, deploy, type Mesh, type MeshOptions, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from '../mesh/scenario.ts';
 import {
@@ -43,13 +43,13 @@ function meshWith(first: ServiceSpec[], later: ServiceSpec[] = [], options: Part
   return mesh;
 }
 
-const outcomes = ({ cases }: WhatIf): string[] =>
+const outcomes = ({ cases }: WhatIfReport): string[] =>
   cases[0]!.tasks.map(({ task, outcome }) => `${task} ${outcome}`);
-const darkIn = ({ cases }: WhatIf): string[] =>
+const darkIn = ({ cases }: WhatIfReport): string[] =>
   cases[0]!.dark.map(({ name, isBrief }) => `${name}${isBrief ? ' briefly' : ''}`);
 
 /** Asks h1, and expects the foreseen tasks to run after the change. */
-function foresee(mesh: Mesh, change: Change): WhatIf {
+function foresee(mesh: Mesh, change: Change): WhatIfReport {
   const { answer, foreseen, happened } = compare(mesh, hostOf(mesh, 1), change);
   expect(servicesIn(happened)).toEqual(servicesIn(foreseen));
   return answer;
@@ -94,7 +94,7 @@ it.each(BOTH)('lists data apart, and tells what would be dark: %j', (change) => 
   const published = { EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort: 5432 }] } };
   const mesh = meshWith([
     service('db', 1, mounting('data'), { ...published, Labels: { [DOMAINS_LABEL]: 'example.com/admin' } }),
-    service('side', 1, { ContainerSpec: { Labels: { [JOINS_LABEL]: 'pid=db' } } }),
+    service('side', 1, { ContainerSpec: { Labels: { [JOINED_SERVICES_LABEL]: 'pid=db' } } }),
     service('web', 1, {}, { Labels: { [DEPENDS_ON_LABEL]: 'db:service_started' } }),
     service('probe', 1, {}, { Mode: { Global: {} } }),
   ]);
@@ -112,7 +112,7 @@ it.each(BOTH)('lists data apart, and tells what would be dark: %j', (change) => 
 });
 
 it('a drained host hands over a volume on a file server, and co-located tasks follow their leader', () => {
-  const side = service('side', 1, { ContainerSpec: { Labels: { [JOINS_LABEL]: 'pid=db' } } });
+  const side = service('side', 1, { ContainerSpec: { Labels: { [JOINED_SERVICES_LABEL]: 'pid=db' } } });
   const mesh = meshWith([service('db', 1, mounting('data', NFS)), side]);
   expect(outcomes(ask(hostOf(mesh, 1), { lose: ['h1'] }))).toEqual(['db.1 data', 'side.1 data']);
   expect(outcomes(foresee(mesh, { drain: ['h1'] }))).toEqual(['db.1 moves', 'side.1 moves']);
@@ -197,7 +197,7 @@ it('a task needs a host that has its image, unless a registry or another host ca
     ),
     service('pulled', 1, { ContainerSpec: { Image: 'pulled:1' } }),
   ]);
-  const images = imagesToFind(stateOf(hostOf(mesh, 1)));
+  const images = possiblyLocalImages(stateOf(hostOf(mesh, 1)));
   const targets = (change: Change, ...holders: number[]): unknown[] => {
     const copiesOf = (image: string) =>
       holders.map((index) => ({ host: hostOf(mesh, index).id, hasDigest: image === 'pulled:1' }));

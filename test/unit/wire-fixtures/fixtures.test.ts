@@ -13,11 +13,11 @@ import { defaultConfig } from '../../../protocol/base/config.ts';
 import { decode, encode } from '../../../protocol/base/wire/codec.ts';
 import { decodeMessage, decodeRow, encodeMessage, encodeRow } from '../../../protocol/gossip/validate.ts';
 import { openPacket } from '../../../protocol/membership/heartbeat/packet.ts';
-import { KINDS } from '../../../protocol/rows/records/index.ts';
+import { RECORD_KINDS } from '../../../protocol/rows/records/index.ts';
 import type { Row } from '../../../protocol/rows/records/row.ts';
 import { signRow, verifyRow } from '../../../protocol/rows/records/sign.ts';
 import { decodeChain, encodeChain, verifyChain } from '../../../protocol/rows/trust/certificate.ts';
-import { parseInvite } from '../../../protocol/rows/trust/invite.ts';
+import { decodeAndVerifyInvite } from '../../../protocol/rows/trust/invite.ts';
 import { createCrypto, MESH as SIM_MESH } from '../../../sim/machine/crypto.ts';
 import { commandOk, deploy, runFor, serviceSpec, stateOf } from '../../../sim/mesh/mesh.ts';
 import { withStandbys } from '../../../sim/workload/standbys.ts';
@@ -72,7 +72,7 @@ describe.each(versions)("today's code reads what $version wrote", ({ fixtures })
     expect(`${row.kind}/${row.group}`).toBe(key);
     expect(hex(encodeRow(row))).toBe(bytes);
     expect(verifyRow(crypto, specimens.MESH, crypto.publicKey, row)).toBe(true);
-    const kind = Object.entries(KINDS).find(([name]) => name === row.kind)?.[1];
+    const kind = Object.entries(RECORD_KINDS).find(([name]) => name === row.kind)?.[1];
     expect(kind?.mayWrite(row.id, row.group, row.origin)).toBe(true);
     expect(kind?.parse(decode(row.body), '')).toMatchObject(decode(row.body) as object);
   });
@@ -85,7 +85,7 @@ describe.each(versions)("today's code reads what $version wrote", ({ fixtures })
   });
 
   it('an invite', () => {
-    const parsed = parseInvite(fixtures.invite, crypto, specimens.WALL);
+    const parsed = decodeAndVerifyInvite(fixtures.invite, crypto, specimens.WALL);
     expect(parsed).toMatchObject({
       ok: true,
       invite: { mesh: specimens.MESH, addresses: ['10.0.0.1:7946'] },
@@ -139,7 +139,7 @@ describe("0.1.0 understands what today's code writes", () => {
       readsBody(row);
     }
     expect(new Set(rows.map(({ kind }) => kind))).toEqual(
-      new Set([...Object.keys(frozen.bodies), ...Object.keys(KINDS)]),
+      new Set([...Object.keys(frozen.bodies), ...Object.keys(RECORD_KINDS)]),
     );
   });
 

@@ -2,12 +2,12 @@
 import { publicKeyOf, type RawKeyPair, sha256, signerOf } from '../../../agent/base/keys/node-crypto.ts';
 import type { Message } from '../../../protocol/base/message.ts';
 import { encode } from '../../../protocol/base/wire/codec.ts';
-import { idPrefix, sealPacket } from '../../../protocol/membership/heartbeat/packet.ts';
-import type { Bodies, Kind } from '../../../protocol/rows/records/index.ts';
+import { hostIdPrefix, sealPacket } from '../../../protocol/membership/heartbeat/packet.ts';
+import type { RecordBodies, KindName } from '../../../protocol/rows/records/index.ts';
 import type { Row } from '../../../protocol/rows/records/row.ts';
 import { signRow } from '../../../protocol/rows/records/sign.ts';
 import {
-  type Certificate,
+  type MeshCertificate,
   type CertificateBody,
   encodeChain,
   signCertificate,
@@ -37,7 +37,7 @@ const certify = (
   subject: RawKeyPair,
   serial: string,
   over: Pick<CertificateBody, 'kind' | 'role'> & Partial<CertificateBody>,
-): Certificate =>
+): MeshCertificate =>
   signCertificate(
     {
       version: 1,
@@ -62,7 +62,7 @@ const SERVICE = `0k8qz2m1c00${OTHER.slice(0, 14)}`;
 const GENERATION = `${SERVICE}-${'0'.repeat(25)}`;
 
 /** These are the records of 0.1.0. A new kind or field goes into the examples of the version that adds it. */
-const BODIES: [kind: Kind, id: string, group: string, body: Bodies[Kind]][] = [
+const BODIES: [kind: KindName, id: string, group: string, body: RecordBodies[KindName]][] = [
   ['alert', OTHER, 'verdict', { incarnation: 3, says: 'agent-down', silentMs: 2_500 }],
   ['claim', `${SERVICE}.2`, GENERATION, claim({})],
   [
@@ -101,7 +101,7 @@ const BODIES: [kind: Kind, id: string, group: string, body: Bodies[Kind]][] = [
   ['service', SERVICE, 'removed', { writes: 3, value: true }],
 ];
 
-function claim(over: Partial<Bodies['claim']>): Bodies['claim'] {
+function claim(over: Partial<RecordBodies['claim']>): RecordBodies['claim'] {
   return {
     run: 2,
     ran: true,
@@ -131,7 +131,7 @@ function claim(over: Partial<Bodies['claim']>): Bodies['claim'] {
   };
 }
 
-function host(): Bodies['host'] {
+function host(): RecordBodies['host'] {
   return {
     name: 'h2',
     address: '10.0.0.2',
@@ -230,7 +230,7 @@ export const heartbeat = (): Uint8Array =>
   sealPacket(
     {
       type: 'beat',
-      sender: idPrefix(HOST),
+      sender: hostIdPrefix(HOST),
       epoch: 0,
       starts: 1_772_323,
       counter: 9,

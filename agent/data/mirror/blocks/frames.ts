@@ -7,12 +7,12 @@ import {
   integer,
   list,
   nullable,
-  type OneKind,
-  oneKind,
+  type TaggedUnion,
+  taggedUnion,
   text,
 } from '../../../../protocol/base/wire/shape.ts';
-import { STRIPE } from './sums.ts';
-import { entryShape, pathText } from './tree.ts';
+import { STRIPE_BYTES } from './sums.ts';
+import { indexEntryShape, indexPathShape } from './tree.ts';
 
 const MESSAGES = {
   /** The sender begins with the bytes that each volume takes on its disk. */
@@ -21,37 +21,37 @@ const MESSAGES = {
   index: { key: text(32), isKept: flag },
   /** The following changes belong to this volume. */
   volume: { at: integer() },
-  remove: { path: pathText },
-  put: { path: pathText, entry: entryShape },
+  remove: { path: indexPathShape },
+  put: { path: indexPathShape, entry: indexEntryShape },
   /** The frame's data has the blocks whose checksums have changed, except holes. */
-  stripe: { path: pathText, stripe: integer(0, 2 ** 32), sums: text() },
+  stripe: { path: indexPathShape, stripe: integer(0, 2 ** 32), sums: text() },
   /** Ends a sync. A time means that the sync has made a complete copy. The receiver answers with `done` once all is on its disk. */
   end: { takenAtMs: nullable(integer()) },
   done: {},
   failed: { why: text(10_000) },
 };
-export type Message = OneKind<typeof MESSAGES>;
-const messageShape = oneKind(MESSAGES);
+export type MirrorMessage = TaggedUnion<typeof MESSAGES>;
+const messageShape = taggedUnion(MESSAGES);
 
-export interface Frame {
-  message: Message;
+export interface MirrorFrame {
+  message: MirrorMessage;
   /** valid until the next frame is read */
   data: Buffer;
 }
 
 const HEAD = 8;
-const MAX_BYTES = 4 * STRIPE;
+const MAX_BYTES = 4 * STRIPE_BYTES;
 /** Frames are gathered up to this size, since small writes cost more than their bytes. */
 const BATCH_BYTES = 262_144;
 
 export const OUT_OF_ORDER = 'the other host sent a message out of order';
 
-export class Batch {
+export class FrameBatch {
   private buffer = Buffer.alloc(0);
   private length = 0;
 
   /** Copies the data. Returns true if the batch is worth a write. */
-  add(message: Message, data: readonly Buffer[] = []): boolean {
+  add(message: MirrorMessage, data: readonly Buffer[] = []): boolean {
     const json = JSON.stringify(message);
     const [jsonBytes, dataBytes] = [Buffer.byteLength(json), data.reduce((sum, one) => sum + one.length, 0)];
     const needed = this.length + HEAD + jsonBytes + dataBytes;
@@ -76,7 +76,7 @@ export class Batch {
 }
 
 /** Returns a function that takes bytes in pieces of any size, and yields the frames that they complete. */
-function splitter(): (piece: Buffer) => Generator<Frame> {
+function splitter(): (piece: Buffer) => Generator<MirrorFrame> {
   const head = Buffer.alloc(HEAD);
   const body = Buffer.allocUnsafe(MAX_BYTES);
   let target = head;
@@ -100,7 +100,7 @@ function splitter(): (piece: Buffer) => Generator<Frame> {
 }
 
 /** Throws when the link ends. Each side knows which message is the last, so it never reads to the end. */
-export async function* framesFrom(link: Readable): AsyncGenerator<Frame, never> {
+export async function* framesFrom(link: Readable): AsyncGenerator<MirrorFrame, never> {
   const split = splitter();
   // The stream's own iterator would copy all pieces that wait into one.
   const pieces = link.readable ? on(link, 'data', { close: ['end', 'close'], highWaterMark: 64 }) : [];
@@ -109,7 +109,7 @@ export async function* framesFrom(link: Readable): AsyncGenerator<Frame, never> 
 }
 
 /** Resolves when `bytes` may be reused. Also resolves if the link broke, which the link's reader reports. */
-export const writeTo = (link: Writable, bytes: Buffer): Promise<void> =>
+export const writeToLink = (link: Writable, bytes: Buffer): Promise<void> =>
   new Promise((resolve) => {
     const done = (): void => {
       link.off('close', done);
@@ -118,16 +118,16 @@ export const writeTo = (link: Writable, bytes: Buffer): Promise<void> =>
     link.on('close', done).write(bytes, done);
   });
 
-export function* framesIn(fd: number): Generator<Frame> {
+export function* framesIn(fd: number): Generator<MirrorFrame> {
   const split = splitter();
-  for (const piece of piecesOf(fd)) yield* split(piece);
+  for (const piece of readChunks(fd)) yield* split(piece);
 }
 
 /** Each piece is valid until the next one is read. */
-export function* piecesOf(fd: number): Generator<Buffer> {
-  const piece = Buffer.allocUnsafe(STRIPE);
+export function* readChunks(fd: number): Generator<Buffer> {
+  const piece = Buffer.allocUnsafe(STRIPE_BYTES);
   for (let at = 0; ; ) {
-    const length = readSync(fd, piece, 0, STRIPE, at);
+    const length = readSync(fd, piece, 0, STRIPE_BYTES, at);
     if (length === 0) return;
     at += length;
     yield piece.subarray(0, length);

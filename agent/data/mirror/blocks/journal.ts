@@ -1,39 +1,39 @@
 /** The journal of a standby: new blocks wait here until their copy is complete (rule M2). A record is a block's checksum, its length, and its data. */
 import { closeSync, constants, fstatSync, fsyncSync, openSync, rmSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
-import { dataIn, journalIn } from '../home.ts';
+import { mirrorDataPath, mirrorJournalFile } from '../paths.ts';
 import { readAll, writeAll } from './frames.ts';
 import { readIndex } from './index-file.ts';
-import { lock } from './lock.ts';
-import { blocksWithData, IS_ROOT, Patcher, removeAll } from './patch.ts';
-import { placeOf } from './scan.ts';
-import { type Block, changedBlocks, HOLE, SUM_CHARS } from './sums.ts';
-import type { Change, Shape, Tree } from './tree.ts';
+import { lockMirror } from './lock.ts';
+import { blocksWithData, IS_ROOT, MirrorPatcher, removeRecursively } from './patch.ts';
+import { pathOnDisk } from './scan.ts';
+import { type ChangedBlock, changedBlocks, HOLE_CHECKSUM, CHECKSUM_CHARS } from './sums.ts';
+import type { IndexChange, EntryType, MirrorIndex } from './tree.ts';
 
-const HEAD = SUM_CHARS + 4;
+const HEAD = CHECKSUM_CHARS + 4;
 const NO_DATA = Buffer.alloc(0);
 const MAX_PATH_BYTES = 4_096;
 
-const isDevice = ({ kind, target }: Shape): boolean =>
+const isDevice = ({ kind, target }: EntryType): boolean =>
   kind === 'node' && !target.startsWith(`${constants.S_IFIFO}:`);
 
-export class Journal {
+export class MirrorJournal {
   /** the room that the copy will need when this journal is applied, at most */
   growth = 0;
   private readonly home: string;
-  private readonly tree: Tree;
+  private readonly tree: MirrorIndex;
   private readonly fd: number;
 
-  constructor(home: string, number: number, tree: Tree) {
+  constructor(home: string, number: number, tree: MirrorIndex) {
     this.home = home;
     this.tree = tree;
-    rmSync(journalIn(home, number), { force: true });
-    this.fd = openSync(journalIn(home, number), 'wx', 0o600);
+    rmSync(mirrorJournalFile(home, number), { force: true });
+    this.fd = openSync(mirrorJournalFile(home, number), 'wx', 0o600);
   }
 
-  apply(change: Change, data: Buffer): void {
+  apply(change: IndexChange, data: Buffer): void {
     // A change that cannot be made must fail now, while the former copy is still whole.
-    if (placeOf(dataIn(this.home), change.path).length >= MAX_PATH_BYTES)
+    if (pathOnDisk(mirrorDataPath(this.home), change.path).length >= MAX_PATH_BYTES)
       throw new Error(`a path in ${change.path.slice(1, 60)}… is too long to copy: shorten it`);
     if (!IS_ROOT && change.kind === 'put' && isDevice(change.entry))
       throw new Error(
@@ -43,7 +43,7 @@ export class Journal {
     for (const { sum, length, wasHole } of blocksWithData(this.tree.apply(change), data)) {
       const head = Buffer.alloc(HEAD);
       head.write(sum, 'latin1');
-      head.writeUInt32LE(length, SUM_CHARS);
+      head.writeUInt32LE(length, CHECKSUM_CHARS);
       writeAll(this.fd, head);
       writeAll(this.fd, data.subarray(at, at + length));
       at += length;
@@ -62,9 +62,9 @@ export class Journal {
 
 /** Updates the folder from copy `number - 1` to copy `number`. Can be repeated after an interruption at any point. */
 export async function applyJournal(home: string, number: number): Promise<void> {
-  const unlock = await lock(home, 'patch');
+  const unlock = await lockMirror(home, 'patch');
   try {
-    for (const _ of patchSteps(home, number));
+    for (const _ of applyJournalInSteps(home, number));
   } finally {
     unlock();
   }
@@ -74,18 +74,18 @@ export async function applyJournal(home: string, number: number): Promise<void> 
  * Yields after each change. The changes come from comparing the two indexes, not from the order of arrival: a repeated
  * write could otherwise go through a link that a later change has made.
  */
-export function* patchSteps(home: string, number: number): Generator<void> {
+export function* applyJournalInSteps(home: string, number: number): Generator<void> {
   const [tree, wanted] = [readIndex(home, number - 1), readIndex(home, number)];
-  const fd = openSync(journalIn(home, number), 'r');
-  const patcher = new Patcher(dataIn(home), tree);
+  const fd = openSync(mirrorJournalFile(home, number), 'r');
+  const patcher = new MirrorPatcher(mirrorDataPath(home), tree);
   try {
-    const dataOf = blockReader(fd, journalIn(home, number));
+    const dataOf = blockReader(fd, mirrorJournalFile(home, number));
     for (const change of tree.removals((path) => wanted.get(path)?.entry))
       yield patcher.apply(change, NO_DATA);
     for (const [path, { entry, sums }] of wanted.walk()) {
       const former = tree.get(path)?.entry;
       // An earlier try may have made the entry.
-      if (!former) removeAll(placeOf(dataIn(home), path));
+      if (!former) removeRecursively(pathOnDisk(mirrorDataPath(home), path));
       if (!isDeepStrictEqual(former, entry)) yield patcher.apply({ kind: 'put', path, entry }, NO_DATA);
       const known = tree.get(path)?.sums;
       if (!sums || !known) continue;
@@ -103,15 +103,15 @@ export function* patchSteps(home: string, number: number): Generator<void> {
 }
 
 /** Returns a function that reads the data of blocks by their sums. */
-function blockReader(fd: number, file: string): (blocks: readonly Block[]) => Buffer {
+function blockReader(fd: number, file: string): (blocks: readonly ChangedBlock[]) => Buffer {
   const places = new Map<string, number>();
   const head = Buffer.alloc(HEAD);
   const { size } = fstatSync(fd);
-  for (let at = 0; at < size && readAll(fd, head, at); at += HEAD + head.readUInt32LE(SUM_CHARS))
-    places.set(head.toString('latin1', 0, SUM_CHARS), at + HEAD);
+  for (let at = 0; at < size && readAll(fd, head, at); at += HEAD + head.readUInt32LE(CHECKSUM_CHARS))
+    places.set(head.toString('latin1', 0, CHECKSUM_CHARS), at + HEAD);
   return (blocks) => {
     const parts = blocks.flatMap(({ sum, length }) => {
-      if (sum === HOLE) return [];
+      if (sum === HOLE_CHECKSUM) return [];
       const [at, part] = [places.get(sum), Buffer.allocUnsafe(length)];
       if (at === undefined || !readAll(fd, part, at)) throw new Error(`${file} is damaged`);
       return part;

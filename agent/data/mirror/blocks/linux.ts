@@ -97,7 +97,7 @@ const fields = new Uint32Array(stats.buffer, stats.byteOffset, 64);
 const wide = (at: number): number => fields[at]! + fields[at + 1]! * 2 ** 32;
 
 /** Returns the stamp of a regular file without hard links, or null. This takes half the time of `lstatSync`, which builds 18 values. */
-export function plainStamp(folder: number, name: string): string | null {
+export function fastFileStamp(folder: number, name: string): string | null {
   scratch[scratch.write(name, 'latin1')] = 0;
   if (c.statx(SYS_STATX, folder, scratch, AT_SYMLINK_NOFOLLOW, STAMP_FIELDS, stats) !== 0) return null;
   const isPlain = (fields[7]! & constants.S_IFMT) === constants.S_IFREG && fields[4] === 1;
@@ -106,7 +106,7 @@ export function plainStamp(folder: number, name: string): string | null {
 }
 
 /** Opens a file without a name on the folder's file system. The kernel deletes the file when this process ends. */
-export const openNameless = (folder: string): number => openSync(folder, O_TMPFILE | constants.O_RDWR, 0o600);
+export const openTempFile = (folder: string): number => openSync(folder, O_TMPFILE | constants.O_RDWR, 0o600);
 
 /** Makes `to` share the blocks of `from`. Throws if the file system has no reflinks. */
 export const makeReflink = (from: number, to: number): void =>
@@ -124,13 +124,13 @@ export const punchHole = (fd: number, at: number, length: number): boolean =>
   c.fallocate(fd, PUNCH_HOLE_KEEP_SIZE, at, length) === 0;
 
 /** Writes a file's dirty pages. The next write through a memory map then faults, which moves the file's ctime. */
-export const cleanPages = (fd: number): void => void checked(c.syncRange(fd, 0, 0, WRITE_AND_WAIT), 'sync');
+export const flushDirtyPages = (fd: number): void => void checked(c.syncRange(fd, 0, 0, WRITE_AND_WAIT), 'sync');
 
 /** Lets the disk begin, so that the flush at the end of a sync has little left to do. */
-export const startWriting = (fd: number): void => void c.syncRange(fd, 0, 0, START_WRITING);
+export const startWriteback = (fd: number): void => void c.syncRange(fd, 0, 0, START_WRITING);
 
 /** Lets the disk read a range in the background. */
-export const startReading = (fd: number, at: number, length: number): void =>
+export const startReadahead = (fd: number, at: number, length: number): void =>
   void c.fadvise(fd, at, length, WILL_NEED);
 
 export const syncFileSystem = (fd: number): void => void checked(c.syncfs(fd), 'syncfs');

@@ -9,7 +9,7 @@ const LOOK_MS = 50;
  * Waits until no other process does this work on a mirror, and returns the function that unlocks. The child of a
  * killed agent may still be writing when the next agent starts.
  */
-export async function lock(home: string, work: 'receive' | 'patch'): Promise<() => void> {
+export async function lockMirror(home: string, work: 'receive' | 'patch'): Promise<() => void> {
   const fd = openSync(join(home, `${work}.lock`), 'a', 0o600);
   while (!tryLock(fd)) await sleep(LOOK_MS);
   return () => closeSync(fd);

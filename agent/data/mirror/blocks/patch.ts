@@ -19,19 +19,19 @@ import {
 } from 'node:fs';
 import { writeAll } from './frames.ts';
 import * as linux from './linux.ts';
-import { placeOf } from './scan.ts';
-import { type Block, HOLE, STRIPE, ZEROS } from './sums.ts';
-import { type Change, type Entry, parentOf, type Tree } from './tree.ts';
+import { pathOnDisk } from './scan.ts';
+import { type ChangedBlock, HOLE_CHECKSUM, STRIPE_BYTES, ZERO_BLOCK } from './sums.ts';
+import { type IndexChange, type IndexEntry, parentOf, type MirrorIndex } from './tree.ts';
 
 /** Like tar, an agent without root keeps modes but not owners. It must also make an entry writable before it changes it. */
 export const IS_ROOT = process.getuid?.() === 0;
 /** Beyond this many entries, syncing the whole file system is faster, although that also writes the data of other programs. */
 const MAX_SINGLE_SYNCS = 100;
-const WRITE_BEHIND_BYTES = 8 * STRIPE;
+const WRITE_BEHIND_BYTES = 8 * STRIPE_BYTES;
 
-export class Patcher {
+export class MirrorPatcher {
   private readonly folder: string;
-  private readonly tree: Tree;
+  private readonly tree: MirrorIndex;
   /** open from the start, since a flush reports only the write errors that came after the opening */
   private readonly top: number;
   /** folders whose attributes are set at the end, since each new entry changes their time */
@@ -40,21 +40,21 @@ export class Patcher {
   private unsynced: Set<string> | null = new Set();
   private file: { path: string; fd: number; unwritten: number } | undefined;
 
-  constructor(folder: string, tree: Tree) {
+  constructor(folder: string, tree: MirrorIndex) {
     this.folder = folder;
     this.tree = tree;
     this.top = openSync(folder, 'r');
   }
 
   /** `data` has the changed blocks of a stripe, one after the other. */
-  apply(change: Change, data: Buffer): void {
+  apply(change: IndexChange, data: Buffer): void {
     const { path } = change;
     if (this.file?.path !== path || change.kind === 'remove') this.closeFile();
     const isNew = !this.tree.get(path);
     const blocks = this.tree.apply(change);
     if (change.kind === 'stripe') return this.write(path, blocks, data);
     if (isNew || change.kind === 'remove') this.touch(parentOf(path));
-    if (change.kind === 'remove') return removeAll(this.place(path));
+    if (change.kind === 'remove') return removeRecursively(this.place(path));
     const { entry } = change;
     if (isNew) this.create(path, entry);
     if (entry.kind !== 'folder' && entry.kind !== 'file') this.unsynced = null;
@@ -86,7 +86,7 @@ export class Patcher {
   }
 
   private place(path: string): Buffer {
-    return placeOf(this.folder, path);
+    return pathOnDisk(this.folder, path);
   }
 
   private syncOne(path: string): void {
@@ -104,7 +104,7 @@ export class Patcher {
     this.touched.add(path);
   }
 
-  private create(path: string, { kind, target }: Entry): void {
+  private create(path: string, { kind, target }: IndexEntry): void {
     const place = this.place(path);
     if (kind === 'folder') mkdirSync(place, 0o700);
     else if (kind === 'file') this.file = { path, fd: openSync(place, 'wx', 0o600), unwritten: 0 };
@@ -116,7 +116,7 @@ export class Patcher {
     }
   }
 
-  private open(path: string): NonNullable<Patcher['file']> {
+  private open(path: string): NonNullable<MirrorPatcher['file']> {
     if (this.file) return this.file;
     if (!IS_ROOT) chmodSync(this.place(path), 0o600);
     const fd = openSync(this.place(path), constants.O_WRONLY | constants.O_NOFOLLOW);
@@ -124,16 +124,16 @@ export class Patcher {
     return this.file;
   }
 
-  private write(path: string, blocks: readonly Block[], data: Buffer): void {
+  private write(path: string, blocks: readonly ChangedBlock[], data: Buffer): void {
     const file = this.open(path);
     for (const { at, bytes } of runsOf(blocks, data)) writeAll(file.fd, bytes, at);
     for (const { sum, at, length } of blocks)
-      if (sum === HOLE && !linux.punchHole(file.fd, at, length))
-        writeAll(file.fd, ZEROS.subarray(0, length), at);
+      if (sum === HOLE_CHECKSUM && !linux.punchHole(file.fd, at, length))
+        writeAll(file.fd, ZERO_BLOCK.subarray(0, length), at);
     file.unwritten += data.length;
     if (file.unwritten < WRITE_BEHIND_BYTES) return;
     file.unwritten = 0;
-    linux.startWriting(file.fd);
+    linux.startWriteback(file.fd);
   }
 
   /** Sets the attributes last, since a write changes the time and clears setuid and capabilities. */
@@ -142,21 +142,21 @@ export class Patcher {
     const { path, fd } = this.file;
     this.file = undefined;
     if (this.unsynced && this.unsynced.add(path).size > MAX_SINGLE_SYNCS) this.unsynced = null;
-    if (this.unsynced) linux.startWriting(fd);
+    if (this.unsynced) linux.startWriteback(fd);
     closeSync(fd);
     setAttributes(this.place(path), this.tree.get(path)!.entry);
   }
 }
 
 /** Returns the blocks that have data. Throws unless the data has exactly their length. */
-export function blocksWithData(blocks: readonly Block[], data: Buffer): Block[] {
-  const filled = blocks.filter(({ sum }) => sum !== HOLE);
+export function blocksWithData(blocks: readonly ChangedBlock[], data: Buffer): ChangedBlock[] {
+  const filled = blocks.filter(({ sum }) => sum !== HOLE_CHECKSUM);
   if (filled.reduce((sum, { length }) => sum + length, 0) === data.length) return filled;
   throw new Error('the received data does not match the copy on this host');
 }
 
 /** Joins neighbouring blocks, so that each run takes one write. */
-function* runsOf(blocks: readonly Block[], data: Buffer): Generator<{ at: number; bytes: Buffer }> {
+function* runsOf(blocks: readonly ChangedBlock[], data: Buffer): Generator<{ at: number; bytes: Buffer }> {
   const filled = blocksWithData(blocks, data);
   let [from, to] = [0, 0];
   for (const [index, { at, length }] of filled.entries()) {
@@ -167,7 +167,7 @@ function* runsOf(blocks: readonly Block[], data: Buffer): Generator<{ at: number
   }
 }
 
-function setAttributes(place: Buffer, { kind, uid, gid, mode, mtime, xattrs }: Entry): void {
+function setAttributes(place: Buffer, { kind, uid, gid, mode, mtime, xattrs }: IndexEntry): void {
   if (IS_ROOT) lchownSync(place, uid, gid);
   // A new entry inherits the default ACL of its folder.
   for (const name of linux.xattrNames(place))
@@ -190,11 +190,11 @@ function ifPossible(place: Buffer, change: () => void): void {
 }
 
 /** Removes an entry if it exists, and never follows a symbolic link. */
-export function removeAll(place: Buffer): void {
+export function removeRecursively(place: Buffer): void {
   const stats = lstatSync(place, { throwIfNoEntry: false });
   if (!stats) return;
   if (!stats.isDirectory()) return unlinkSync(place);
   if (!IS_ROOT) chmodSync(place, 0o700);
-  for (const name of readdirSync(place, 'buffer')) removeAll(Buffer.concat([place, Buffer.from('/'), name]));
+  for (const name of readdirSync(place, 'buffer')) removeRecursively(Buffer.concat([place, Buffer.from('/'), name]));
   rmdirSync(place);
 }

@@ -2,17 +2,17 @@
 import { statfsSync, statSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
 import { firstLineOf } from '../../../base/system/error-text.ts';
-import { dataIn } from '../home.ts';
-import { Batch, type Frame, framesFrom, type Message, OUT_OF_ORDER, writeTo } from './frames.ts';
-import { indexBytes, readIndex, rebuildIndex, writeIndex } from './index-file.ts';
-import { Journal } from './journal.ts';
+import { mirrorDataPath } from '../paths.ts';
+import { FrameBatch, type MirrorFrame, framesFrom, type MirrorMessage, OUT_OF_ORDER, writeToLink } from './frames.ts';
+import { encodeIndex, readIndex, rebuildIndex, writeIndex } from './index-file.ts';
+import { MirrorJournal } from './journal.ts';
 import { codeOf } from './linux.ts';
-import { lock } from './lock.ts';
-import { Patcher } from './patch.ts';
-import { bytesOf, scan } from './scan.ts';
-import type { Tree } from './tree.ts';
+import { lockMirror } from './lock.ts';
+import { MirrorPatcher } from './patch.ts';
+import { scannedBytes, scanFolder } from './scan.ts';
+import type { MirrorIndex } from './tree.ts';
 
-export interface Target {
+export interface MirrorTarget {
   /** the volume's name, for messages */
   volume: string;
   home: string;
@@ -23,7 +23,7 @@ export interface Target {
 }
 
 export interface ReceiverOptions {
-  targets: Target[];
+  targets: MirrorTarget[];
   /** If true, a complete copy stays intact until the next one is complete (rule M2). Otherwise it is patched in place. */
   hasJournal: boolean;
   /** The disk must have room for the copy so many times. Default: 1. */
@@ -32,29 +32,29 @@ export interface ReceiverOptions {
   host: string;
 }
 
-export interface Catalog {
+export interface CatalogWriter {
   /** Comes before the first change of a sync. Throws to refuse the sync. */
   begin(): Promise<void>;
   /** Marks the next copies of all targets as complete, in one step (rule M3). Their numbers are one higher, or 1. */
   commit(takenAtMs: number): Promise<void>;
 }
 
-interface Copy extends Target {
-  tree: Tree;
+interface Copy extends MirrorTarget {
+  tree: MirrorIndex;
   /** false: the files may come from a sync that was cut off, or from the seed */
   isSynced: boolean;
   /** takes the changes until the next copy is complete */
-  writer?: Patcher | Journal;
+  writer?: MirrorPatcher | MirrorJournal;
 }
 
 /** Serves a sender until the link ends. The sender hears of each failure. */
-export async function receive(link: Duplex, options: ReceiverOptions, catalog: Catalog): Promise<void> {
+export async function receiveSyncs(link: Duplex, options: ReceiverOptions, catalog: CatalogWriter): Promise<void> {
   const frames = framesFrom(link);
-  const next = async (): Promise<Frame> => (await frames.next()).value;
-  const tell = (message: Message): Promise<void> => {
-    const batch = new Batch();
+  const next = async (): Promise<MirrorFrame> => (await frames.next()).value;
+  const tell = (message: MirrorMessage): Promise<void> => {
+    const batch = new FrameBatch();
     batch.add(message);
-    return writeTo(link, batch.take());
+    return writeToLink(link, batch.take());
   };
   const copies: Copy[] = [];
   const unlocks: (() => void)[] = [];
@@ -62,13 +62,13 @@ export async function receive(link: Duplex, options: ReceiverOptions, catalog: C
     const { message } = await next();
     if (message.kind !== 'sizes' || message.bytes.length !== options.targets.length)
       throw new Error(OUT_OF_ORDER);
-    for (const { home } of options.targets) unlocks.push(await lock(home, 'receive'));
+    for (const { home } of options.targets) unlocks.push(await lockMirror(home, 'receive'));
     const { targets, roomFactor = 1 } = options;
     checkRoom(targets.map((target, at) => [target, roomFactor * lacking(target, message.bytes[at]!)]));
     for (const target of options.targets)
       copies.push({ ...target, tree: await indexOf(target, options), isSynced: target.number !== null });
     for (const { tree } of copies)
-      for (const bytes of indexBytes(tree, options.hasJournal)) await writeTo(link, bytes);
+      for (const bytes of encodeIndex(tree, options.hasJournal)) await writeToLink(link, bytes);
     for (;;) {
       await takeSync(next, copies, options, catalog);
       await tell({ kind: 'done' });
@@ -88,7 +88,7 @@ export async function receive(link: Duplex, options: ReceiverOptions, catalog: C
   link.resume();
 }
 
-async function indexOf({ home, number }: Target, { hasJournal }: ReceiverOptions): Promise<Tree> {
+async function indexOf({ home, number }: MirrorTarget, { hasJournal }: ReceiverOptions): Promise<MirrorIndex> {
   try {
     if (number !== null) return readIndex(home, number);
   } catch (error) {
@@ -99,10 +99,10 @@ async function indexOf({ home, number }: Target, { hasJournal }: ReceiverOptions
 }
 
 async function takeSync(
-  next: () => Promise<Frame>,
+  next: () => Promise<MirrorFrame>,
   copies: Copy[],
   { hasJournal }: ReceiverOptions,
-  catalog: Catalog,
+  catalog: CatalogWriter,
 ): Promise<void> {
   let { message, data } = await next();
   await catalog.begin();
@@ -110,7 +110,7 @@ async function takeSync(
     const { home, number, tree } = copy;
     if (!hasJournal) copy.number = null;
     copy.writer ??=
-      hasJournal && number !== null ? new Journal(home, number + 1, tree) : new Patcher(dataIn(home), tree);
+      hasJournal && number !== null ? new MirrorJournal(home, number + 1, tree) : new MirrorPatcher(mirrorDataPath(home), tree);
   }
   for (let writer: Copy['writer']; message.kind !== 'end'; { message, data } = await next()) {
     if (message.kind === 'volume') writer = copies[message.at]?.writer;
@@ -121,13 +121,13 @@ async function takeSync(
   const { takenAtMs } = message;
   // A journal is of no use before it is complete, and its flush would only delay the freeze.
   for (const copy of copies) {
-    if (copy.writer instanceof Patcher) copy.writer.sync(copy.isSynced);
+    if (copy.writer instanceof MirrorPatcher) copy.writer.sync(copy.isSynced);
     else if (takenAtMs !== null) copy.writer?.sync();
     copy.isSynced = true;
   }
   if (takenAtMs === null) return;
   for (const { home, number, tree } of copies) await writeIndex(home, (number ?? 0) + 1, tree);
-  checkRoom(copies.map((copy) => [copy, copy.writer instanceof Journal ? copy.writer.growth : 0]));
+  checkRoom(copies.map((copy) => [copy, copy.writer instanceof MirrorJournal ? copy.writer.growth : 0]));
   await catalog.commit(takenAtMs);
   for (const copy of copies) {
     copy.writer?.close();
@@ -137,14 +137,14 @@ async function takeSync(
 }
 
 /** Returns the bytes by which a copy must grow. */
-const lacking = ({ home, needsAllRoom }: Target, bytes: number): number =>
-  needsAllRoom ? bytes : Math.max(0, bytes - bytesOf(scan(dataIn(home), () => undefined).values()));
+const lacking = ({ home, needsAllRoom }: MirrorTarget, bytes: number): number =>
+  needsAllRoom ? bytes : Math.max(0, bytes - scannedBytes(scanFolder(mirrorDataPath(home), () => undefined).values()));
 
 /** File systems need room of their own, and other programs write too. */
 const MARGIN = 1.05;
 
 /** Throws unless each disk has room for all that is to come to it. */
-function checkRoom(needs: [Target, number][]): void {
+function checkRoom(needs: [MirrorTarget, number][]): void {
   for (const group of Map.groupBy(needs, ([{ home }]) => statSync(home).dev).values()) {
     const needed = Math.ceil(group.reduce((sum, [, bytes]) => sum + bytes, 0) * MARGIN);
     const { bavail, bsize } = statfsSync(group[0]![0].home);

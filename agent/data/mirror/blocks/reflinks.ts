@@ -3,15 +3,15 @@
  * and two reflinks show by their extents which blocks were written in between.
  */
 import { closeSync, fstatSync } from 'node:fs';
-import { codeOf, type Extent, extentsOf, makeReflink, openNameless } from './linux.ts';
-import { BLOCK } from './sums.ts';
+import { codeOf, type Extent, extentsOf, makeReflink, openTempFile } from './linux.ts';
+import { BLOCK_BYTES } from './sums.ts';
 
 /** A smaller file is read faster than it is reflinked. */
 const MIN_BYTES = 524_288;
 /** Each kept reflink is an open file. */
 const MAX_KEPT = 1_000;
 
-export class Reflinks {
+export class ReflinkCache {
   private readonly folder: string;
   /** by path: the reflink whose data the index describes */
   private readonly kept = new Map<string, { fd: number; size: number }>();
@@ -26,7 +26,7 @@ export class Reflinks {
     if (!this.isPossible || size < MIN_BYTES) return null;
     let reflink: number | undefined;
     try {
-      reflink = openNameless(this.folder);
+      reflink = openTempFile(this.folder);
       makeReflink(file, reflink);
       return reflink;
     } catch (error) {
@@ -42,7 +42,7 @@ export class Reflinks {
     if (!former || fstatSync(reflink).size !== size) return null;
     const written = differing(extentsOf(former.fd), extentsOf(reflink));
     // A last block has another length now, even if nothing was written to it.
-    if (size !== former.size) for (const end of [size, former.size]) written.add(Math.floor(end / BLOCK));
+    if (size !== former.size) for (const end of [size, former.size]) written.add(Math.floor(end / BLOCK_BYTES));
     return written;
   }
 
@@ -76,7 +76,7 @@ function differing(one: readonly Extent[], other: readonly Extent[]): Set<number
     const [isInA, isInB] = [a !== undefined && a.from <= at, b !== undefined && b.from <= at];
     const end = Math.min((isInA ? a?.to : a?.from) ?? Infinity, (isInB ? b?.to : b?.from) ?? Infinity);
     const isSame = isInA === isInB && (!isInA || (a?.shift !== null && a?.shift === b?.shift));
-    if (!isSame) for (let block = Math.floor(at / BLOCK); block * BLOCK < end; block += 1) blocks.add(block);
+    if (!isSame) for (let block = Math.floor(at / BLOCK_BYTES); block * BLOCK_BYTES < end; block += 1) blocks.add(block);
     at = end;
     if (a && a.to <= at) i += 1;
     if (b && b.to <= at) j += 1;

@@ -8,27 +8,27 @@ import {
   readdirSync,
   readlinkSync,
 } from 'node:fs';
-import { codeOf, getXattr, plainStamp, xattrNames } from './linux.ts';
-import type { Entry, Node, Shape, Tree } from './tree.ts';
+import { codeOf, getXattr, fastFileStamp, xattrNames } from './linux.ts';
+import type { IndexEntry, IndexNode, EntryType, MirrorIndex } from './tree.ts';
 
-export interface Found extends Shape {
+export interface ScannedEntry extends EntryType {
   stamp: string;
   /** the room that a file's data takes */
   bytes: number;
 }
 
 /** Joins a folder of this host and a path of the index. */
-export const placeOf = (folder: string, path: string): Buffer =>
+export const pathOnDisk = (folder: string, path: string): Buffer =>
   Buffer.concat([Buffer.from(folder), Buffer.from(path, 'latin1')]);
 
-export const stampOf = ({ ino, size, ctimeNs }: BigIntStats): string => `${ino}:${size}:${ctimeNs}`;
+export const fileStamp = ({ ino, size, ctimeNs }: BigIntStats): string => `${ino}:${size}:${ctimeNs}`;
 
 /** True for the errors of an entry that a running task has removed or replaced since it was listed. */
-export const isGone = (error: unknown): boolean =>
+export const isGoneError = (error: unknown): boolean =>
   ['ENOENT', 'ENOTDIR', 'ELOOP', 'EINVAL', 'ENXIO', 'ENODATA', 'ESTALE'].includes(codeOf(error));
 
 /** Null for a socket. */
-export function shapeOf(place: Buffer, stats: BigIntStats): Shape | null {
+export function entryTypeOf(place: Buffer, stats: BigIntStats): EntryType | null {
   const type = Number(stats.mode) & constants.S_IFMT;
   if (type === constants.S_IFREG) return { kind: 'file', target: '' };
   if (type === constants.S_IFDIR) return { kind: 'folder', target: '' };
@@ -37,7 +37,7 @@ export function shapeOf(place: Buffer, stats: BigIntStats): Shape | null {
 }
 
 /** Lists the names in a folder, except files whose stamp matches the index. Sets `isUnchanged` on the folder's nodes in the index. */
-function changedNames(place: Buffer, known: Node['children'], onEntry?: () => void): string[] {
+function changedNames(place: Buffer, known: IndexNode['children'], onEntry?: () => void): string[] {
   const names = readdirSync(place, 'latin1');
   if (!known) return names;
   const fd = openSync(place, constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW);
@@ -45,7 +45,7 @@ function changedNames(place: Buffer, known: Node['children'], onEntry?: () => vo
     let count = 0;
     for (const [name, node] of known) {
       if (++count % 100 === 0) onEntry?.();
-      node.isUnchanged = node.entry.kind === 'file' && plainStamp(fd, name) === node.entry.stamp;
+      node.isUnchanged = node.entry.kind === 'file' && fastFileStamp(fd, name) === node.entry.stamp;
     }
   } finally {
     closeSync(fd);
@@ -57,19 +57,19 @@ function changedNames(place: Buffer, known: Node['children'], onEntry?: () => vo
  * Lists each folder before its entries, and leaves out the unchanged files of `index`. `onGone` hears of entries that vanish meanwhile;
  * `onEntry` may throw to end the scan.
  */
-export function scan(
+export function scanFolder(
   folder: string,
   onGone: (path: string) => void,
   onEntry?: () => void,
-  index?: Tree,
-): Map<string, Found> {
-  const found = new Map<string, Found>();
+  index?: MirrorIndex,
+): Map<string, ScannedEntry> {
+  const found = new Map<string, ScannedEntry>();
   const firstNames = new Map<string, string>();
   const waiting = [''];
   const look = (path: string): void => {
-    const place = placeOf(folder, path);
+    const place = pathOnDisk(folder, path);
     const stats = lstatSync(place, { bigint: true });
-    const shape = shapeOf(place, stats);
+    const shape = entryTypeOf(place, stats);
     if (shape?.kind === 'folder') {
       const names = changedNames(place, index?.get(path)?.children, onEntry);
       for (const name of names.sort().reverse()) waiting.push(`${path}/${name}`);
@@ -81,14 +81,14 @@ export function scan(
       firstNames.set(inode, path);
     }
     const bytes = shape?.kind === 'file' ? Math.min(Number(stats.size), Number(stats.blocks) * 512) : 0;
-    if (shape) found.set(path, { kind: shape.kind, target: shape.target, stamp: stampOf(stats), bytes });
+    if (shape) found.set(path, { kind: shape.kind, target: shape.target, stamp: fileStamp(stats), bytes });
   };
   for (let path = waiting.pop(); path !== undefined; path = waiting.pop()) {
     onEntry?.();
     try {
       look(path);
     } catch (error) {
-      if (!isGone(error)) throw error;
+      if (!isGoneError(error)) throw error;
       if (path === '') throw new Error(`${folder} is missing: is its disk mounted?`);
       onGone(path);
     }
@@ -96,13 +96,13 @@ export function scan(
   return found;
 }
 
-export function bytesOf(found: Iterable<Found>): number {
+export function scannedBytes(found: Iterable<ScannedEntry>): number {
   let bytes = 0;
   for (const one of found) bytes += one.bytes;
   return bytes;
 }
 
-export const describe = (place: Buffer, stats: BigIntStats, { kind, target }: Shape): Entry => ({
+export const readIndexEntry = (place: Buffer, stats: BigIntStats, { kind, target }: EntryType): IndexEntry => ({
   kind,
   target,
   size: kind === 'file' ? Number(stats.size) : 0,

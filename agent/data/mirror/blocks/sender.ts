@@ -2,13 +2,13 @@
 import { closeSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
-import { Batch, framesFrom, type Message, OUT_OF_ORDER, piecesOf, writeAll, writeTo } from './frames.ts';
-import { openNameless } from './linux.ts';
-import { bytesOf, type Found, scan } from './scan.ts';
-import { isChanged, refuseEmpty, type Source, type Step, sourceOf, stepsOf } from './source.ts';
-import { Tree } from './tree.ts';
+import { FrameBatch, framesFrom, type MirrorMessage, OUT_OF_ORDER, readChunks, writeAll, writeToLink } from './frames.ts';
+import { openTempFile } from './linux.ts';
+import { scannedBytes, type ScannedEntry, scanFolder } from './scan.ts';
+import { isEntryChanged, refuseEmptySource, type SyncSource, type SyncStep, openSyncSource, syncSteps } from './source.ts';
+import { MirrorIndex } from './tree.ts';
 
-export interface Progress {
+export interface SyncProgress {
   /** sent since the mirror was opened */
   bytes: number;
   /** progress through the files that this sync has to read */
@@ -34,25 +34,25 @@ function refuseGone(path: string): never {
 
 class TooLate extends Error {}
 
-export class Sender {
+export class MirrorSender {
   private readonly link: Duplex;
   private readonly options: SenderOptions;
-  private readonly onProgress: (progress: Progress) => void;
+  private readonly onProgress: (progress: SyncProgress) => void;
   private readonly frames: ReturnType<typeof framesFrom>;
-  private readonly batch = new Batch();
-  private readonly progress: Progress = { bytes: 0, doneBytes: 0, totalBytes: 0 };
+  private readonly batch = new FrameBatch();
+  private readonly progress: SyncProgress = { bytes: 0, doneBytes: 0, totalBytes: 0 };
   /** `isKept`: the copy is a standby, which may be the only data left */
-  private readonly sources: (Source & { isKept: boolean })[] = [];
+  private readonly sources: (SyncSource & { isKept: boolean })[] = [];
   /** the receiver's next message, which comes early if the receiver fails */
-  private answer: Promise<Message> | undefined;
+  private answer: Promise<MirrorMessage> | undefined;
   private failure: unknown;
   private spool: number | undefined;
-  private reflinked: { at: number; steps: Iterable<Step> }[] = [];
+  private reflinked: { at: number; steps: Iterable<SyncStep> }[] = [];
   private toldAt = 0;
   /** when the bandwidth limit allows the next write */
   private freeAt = 0;
 
-  constructor(link: Duplex, options: SenderOptions, onProgress: (progress: Progress) => void) {
+  constructor(link: Duplex, options: SenderOptions, onProgress: (progress: SyncProgress) => void) {
     this.link = link;
     this.options = options;
     this.onProgress = onProgress;
@@ -61,18 +61,18 @@ export class Sender {
 
   /** Gets the indexes of the copies, and returns the size of the volumes. Throws if the receiver has no room. */
   async open(): Promise<number> {
-    const bytes = this.options.folders.map((folder) => bytesOf(scan(folder, ignore).values()));
+    const bytes = this.options.folders.map((folder) => scannedBytes(scanFolder(folder, ignore).values()));
     this.batch.add({ kind: 'sizes', bytes });
     await this.write(this.batch.take());
     for (const folder of this.options.folders) {
       const first = await this.read();
       if (first.kind !== 'index') throw new Error(OUT_OF_ORDER);
-      const tree = new Tree(first.key);
+      const tree = new MirrorIndex(first.key);
       for (let next = await this.read(); next.kind !== 'done'; next = await this.read()) {
         if (next.kind !== 'put' && next.kind !== 'stripe') throw new Error(OUT_OF_ORDER);
         tree.apply(next);
       }
-      this.sources.push({ ...sourceOf(folder, tree), isKept: first.isKept });
+      this.sources.push({ ...openSyncSource(folder, tree), isKept: first.isKept });
     }
     this.listen();
     return bytes.reduce((sum, one) => sum + one, 0);
@@ -85,7 +85,7 @@ export class Sender {
     const all = this.scanAll(onGone);
     const lookMs = performance.now() - began;
     for (const [at, found] of all.entries())
-      await this.sendSteps(at, stepsOf(this.sources[at]!, found, onGone));
+      await this.sendSteps(at, syncSteps(this.sources[at]!, found, onGone));
     return lookMs;
   }
 
@@ -97,11 +97,11 @@ export class Sender {
     };
     const spool = openSpool(this.sources[0]!.folder);
     this.spool = spool;
-    const batch = new Batch();
+    const batch = new FrameBatch();
     try {
       for (const [at, found] of this.scanAll(refuseGone, checkTime).entries()) {
         batch.add({ kind: 'volume', at });
-        for (const { change, data, doneBytes = 0, later } of stepsOf(this.sources[at]!, found, refuseGone)) {
+        for (const { change, data, doneBytes = 0, later } of syncSteps(this.sources[at]!, found, refuseGone)) {
           if (later) this.reflinked.push({ at, steps: later });
           if (change && batch.add(change, data)) writeAll(spool, batch.take());
           this.progress.doneBytes += doneBytes;
@@ -120,7 +120,7 @@ export class Sender {
   /** Sends what was captured, and waits until the receiver has it on its disk. Returns all bytes sent so far. */
   async end(takenAtMs: number | null): Promise<number> {
     await this.write(this.batch.take());
-    if (this.spool !== undefined) for (const piece of piecesOf(this.spool)) await this.write(piece);
+    if (this.spool !== undefined) for (const piece of readChunks(this.spool)) await this.write(piece);
     this.closeSpool();
     for (const { at, steps } of this.reflinked.splice(0)) await this.sendSteps(at, steps);
     this.batch.add({ kind: 'end', takenAtMs });
@@ -136,18 +136,18 @@ export class Sender {
     this.spool = undefined;
   }
 
-  private scanAll(onGone: (path: string) => void, onEntry?: () => void): Map<string, Found>[] {
+  private scanAll(onGone: (path: string) => void, onEntry?: () => void): Map<string, ScannedEntry>[] {
     Object.assign(this.progress, { doneBytes: 0, totalBytes: 0 });
     return this.sources.map((source) => {
-      const found = scan(source.folder, onGone, onEntry, source.tree);
-      if (source.isKept) refuseEmpty(source);
+      const found = scanFolder(source.folder, onGone, onEntry, source.tree);
+      if (source.isKept) refuseEmptySource(source);
       for (const [path, one] of found)
-        if (isChanged(source, path, one)) this.progress.totalBytes += one.bytes;
+        if (isEntryChanged(source, path, one)) this.progress.totalBytes += one.bytes;
       return found;
     });
   }
 
-  private async sendSteps(at: number, steps: Iterable<Step>): Promise<void> {
+  private async sendSteps(at: number, steps: Iterable<SyncStep>): Promise<void> {
     this.batch.add({ kind: 'volume', at });
     for (const { change, data, doneBytes = 0, later } of steps) {
       if (later) await this.sendSteps(at, later);
@@ -175,13 +175,13 @@ export class Sender {
         this.freeAt = Math.max(this.freeAt, performance.now() - 100) + (piece.length / rate) * 1_000;
         if (this.freeAt > performance.now()) await sleep(this.freeAt - performance.now());
       }
-      await writeTo(this.link, piece);
+      await writeToLink(this.link, piece);
       this.progress.bytes += piece.length;
       if (this.failure || performance.now() - this.toldAt >= PROGRESS_MS) await this.tell();
     }
   }
 
-  private async read(): Promise<Message> {
+  private async read(): Promise<MirrorMessage> {
     const { message } = (await this.frames.next()).value;
     if (message.kind === 'failed') throw new Error(message.why);
     return message;
@@ -198,8 +198,8 @@ export class Sender {
 /** The spool lies on the volume's disk if it can, since the folder for temporary files may be in memory. */
 function openSpool(folder: string): number {
   try {
-    return openNameless(folder);
+    return openTempFile(folder);
   } catch {
-    return openNameless('/var/tmp');
+    return openTempFile('/var/tmp');
   }
 }

@@ -12,30 +12,30 @@ import {
 } from 'node:fs';
 import { isEmptyFolder } from '../../../../protocol/base/formats/empty-folder.ts';
 import { readAll } from './frames.ts';
-import { cleanPages, nextData, startReading } from './linux.ts';
-import { Reflinks } from './reflinks.ts';
-import { describe, type Found, isGone, placeOf, shapeOf, stampOf } from './scan.ts';
-import { BLOCK, blocksIn, HOLE, STRIPE, STRIPE_BLOCKS, sumAt, sumOf, ZEROS } from './sums.ts';
-import { BLANK, type Change, type Entry, isAlike, parentOf, type Tree } from './tree.ts';
+import { flushDirtyPages, nextData, startReadahead } from './linux.ts';
+import { ReflinkCache } from './reflinks.ts';
+import { readIndexEntry, type ScannedEntry, isGoneError, pathOnDisk, entryTypeOf, fileStamp } from './scan.ts';
+import { BLOCK_BYTES, blocksInStripe, HOLE_CHECKSUM, STRIPE_BYTES, STRIPE_BLOCKS, checksumAt, blockChecksum, ZERO_BLOCK } from './sums.ts';
+import { BLANK_ENTRY, type IndexChange, type IndexEntry, isSameType, parentOf, type MirrorIndex } from './tree.ts';
 
-export interface Source {
+export interface SyncSource {
   /** without symbolic links */
   folder: string;
-  tree: Tree;
+  tree: MirrorIndex;
   /** null: files are never reflinked */
-  reflinks: Reflinks | null;
+  reflinks: ReflinkCache | null;
   /** false: the stamps prove nothing, so each sync reads all files */
   hasStamps: boolean;
 }
 
 /** A piece of work. The data is valid until the next step. */
-export interface Step {
-  change?: Change;
+export interface SyncStep {
+  change?: IndexChange;
   data?: Buffer[];
   /** bytes of files that the step has dealt with */
   doneBytes?: number;
   /** the steps of a reflinked file, which may run after the tasks have resumed */
-  later?: Iterable<Step>;
+  later?: Iterable<SyncStep>;
 }
 
 /** ext4, xfs, btrfs and f2fs move a file's ctime at the first write to a clean page of a memory map. tmpfs does not. */
@@ -46,12 +46,12 @@ const SETTLED_MS = 2_000;
 const MAX_READ_AHEAD = 4_096;
 const READ_ALONE = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK | constants.O_NOCTTY;
 
-const buffer = Buffer.allocUnsafe(STRIPE);
+const buffer = Buffer.allocUnsafe(STRIPE_BYTES);
 
-export const sourceOf = (folder: string, tree: Tree): Source => ({
+export const openSyncSource = (folder: string, tree: MirrorIndex): SyncSource => ({
   folder,
   tree,
-  reflinks: new Reflinks(folder),
+  reflinks: new ReflinkCache(folder),
   hasStamps: WITH_STAMPS.includes(statfsSync(folder).type),
 });
 
@@ -59,7 +59,7 @@ export const sourceOf = (folder: string, tree: Tree): Source => ({
 const identityOf = ({ ino, birthtimeNs }: BigIntStats): string => `${ino}:${birthtimeNs}`;
 
 /** Refuses an empty folder that has taken the place of the one with the data, as when a disk is not mounted (rule M7). */
-export function refuseEmpty({ folder, tree }: Source): void {
+export function refuseEmptySource({ folder, tree }: SyncSource): void {
   const { origin } = tree.top.entry;
   if (origin === '' || origin === identityOf(lstatSync(folder, { bigint: true }))) return;
   if (isEmptyFolder(folder, opendirSync))
@@ -68,23 +68,23 @@ export function refuseEmpty({ folder, tree }: Source): void {
     );
 }
 
-export function isChanged({ tree }: Source, path: string, found: Found): boolean {
+export function isEntryChanged({ tree }: SyncSource, path: string, found: ScannedEntry): boolean {
   const known = tree.get(path)?.entry;
-  return !known || !isAlike(known, found) || known.stamp !== found.stamp;
+  return !known || !isSameType(known, found) || known.stamp !== found.stamp;
 }
 
 /** `onGone` is called for entries that have vanished or changed type since the scan. The copy keeps its old version of them. */
-export function* stepsOf(
-  source: Source,
-  found: ReadonlyMap<string, Found>,
+export function* syncSteps(
+  source: SyncSource,
+  found: ReadonlyMap<string, ScannedEntry>,
   onGone: (path: string) => void,
-): Generator<Step> {
+): Generator<SyncStep> {
   const { tree, reflinks } = source;
   for (const change of tree.removals((path) => found.get(path))) yield applied(tree, change);
   reflinks?.dropUnless((path) => tree.get(path) !== undefined);
   for (const [path, one] of found) {
     // The top folder's origin may change without its stamp.
-    if (path !== '' && !isChanged(source, path, one)) continue;
+    if (path !== '' && !isEntryChanged(source, path, one)) continue;
     if (!tree.get(parentOf(path)) || (one.kind === 'link' && !tree.mayLinkTo(one.target))) onGone(path);
     else if (one.kind === 'file') yield* fileSteps(source, path, one, onGone);
     else {
@@ -95,7 +95,7 @@ export function* stepsOf(
   }
 }
 
-function applied(tree: Tree, change: Change): Step {
+function applied(tree: MirrorIndex, change: IndexChange): SyncStep {
   tree.apply(change);
   return { change };
 }
@@ -104,42 +104,42 @@ function unlessGone<T>(look: () => T): T | null {
   try {
     return look();
   } catch (error) {
-    if (isGone(error)) return null;
+    if (isGoneError(error)) return null;
     throw error;
   }
 }
 
-const isSettled = ({ hasStamps }: Source, stats: BigIntStats): boolean =>
+const isSettled = ({ hasStamps }: SyncSource, stats: BigIntStats): boolean =>
   hasStamps && Date.now() - Number(stats.ctimeMs) >= SETTLED_MS;
 
-function entryOf(source: Source, path: string, found: Found): Entry | null {
-  if (found.kind === 'link') return { ...BLANK, kind: 'link', target: found.target };
-  const place = placeOf(source.folder, path);
+function entryOf(source: SyncSource, path: string, found: ScannedEntry): IndexEntry | null {
+  if (found.kind === 'link') return { ...BLANK_ENTRY, kind: 'link', target: found.target };
+  const place = pathOnDisk(source.folder, path);
   const stats = lstatSync(place, { bigint: true });
-  if (!isAlike(found, shapeOf(place, stats) ?? undefined)) return null;
-  const stamp = isSettled(source, stats) ? stampOf(stats) : '';
+  if (!isSameType(found, entryTypeOf(place, stats) ?? undefined)) return null;
+  const stamp = isSettled(source, stats) ? fileStamp(stats) : '';
   const hasData = path === '' && !isEmptyFolder(source.folder, opendirSync);
-  return { ...describe(place, stats, found), stamp, origin: hasData ? identityOf(stats) : '' };
+  return { ...readIndexEntry(place, stats, found), stamp, origin: hasData ? identityOf(stats) : '' };
 }
 
 function* fileSteps(
-  source: Source,
+  source: SyncSource,
   path: string,
-  found: Found,
+  found: ScannedEntry,
   onGone: (path: string) => void,
-): Generator<Step> {
+): Generator<SyncStep> {
   const { tree, reflinks } = source;
-  const place = placeOf(source.folder, path);
+  const place = pathOnDisk(source.folder, path);
   const fd = unlessGone(() => openSync(place, READ_ALONE));
   if (fd === null) return onGone(path);
   try {
     const stats = fstatSync(fd, { bigint: true });
     // A task may have replaced a folder by a symbolic link that leads out of the volume (rule M8).
     const isInside = stats.isFile() && readlinkSync(`/proc/self/fd/${fd}`, 'buffer').equals(place);
-    const stamp = isSettled(source, stats) ? stampOf(stats) : '';
-    const entry = isInside ? unlessGone(() => describe(place, stats, found)) : null;
+    const stamp = isSettled(source, stats) ? fileStamp(stats) : '';
+    const entry = isInside ? unlessGone(() => readIndexEntry(place, stats, found)) : null;
     if (!entry) return onGone(path);
-    if (stamp !== '') cleanPages(fd);
+    if (stamp !== '') flushDirtyPages(fd);
     const file = { path, size: entry.size, isSparse: stats.blocks * 512n < stats.size, bytes: found.bytes };
     const reflink = reflinks?.take(fd, entry.size) ?? null;
     yield applied(tree, { kind: 'put', path, entry: { ...entry, stamp } });
@@ -160,17 +160,17 @@ interface File {
   bytes: number;
 }
 
-function* reflinkSteps(tree: Tree, reflinks: Reflinks, file: File, reflink: number): Generator<Step> {
+function* reflinkSteps(tree: MirrorIndex, reflinks: ReflinkCache, file: File, reflink: number): Generator<SyncStep> {
   const written = reflinks.writtenSince(file.path, reflink, file.size);
   // A reflink shares no page cache with its file, and a disk serves many scattered reads at once far faster than one by one.
   for (const block of [...(written ?? [])].slice(0, MAX_READ_AHEAD))
-    startReading(reflink, block * BLOCK, BLOCK);
+    startReadahead(reflink, block * BLOCK_BYTES, BLOCK_BYTES);
   yield* stripeSteps(tree, file, reflink, written);
   reflinks.keep(file.path, reflink, file.size);
 }
 
 /** `written`: the only blocks that may have changed; null: any may. */
-function* stripeSteps(tree: Tree, file: File, fd: number, written: Set<number> | null): Generator<Step> {
+function* stripeSteps(tree: MirrorIndex, file: File, fd: number, written: Set<number> | null): Generator<SyncStep> {
   const { path, size } = file;
   const known = tree.get(path)!.sums!;
   const key = Buffer.from(tree.key, 'hex');
@@ -179,18 +179,18 @@ function* stripeSteps(tree: Tree, file: File, fd: number, written: Set<number> |
     : new Set([...stripesWithData(fd, file), ...known.keys()]);
   let left = file.bytes;
   for (const stripe of stripes) {
-    const start = stripe * STRIPE;
-    const bytes = buffer.subarray(0, Math.max(0, Math.min(STRIPE, size - start)));
+    const start = stripe * STRIPE_BYTES;
+    const bytes = buffer.subarray(0, Math.max(0, Math.min(STRIPE_BYTES, size - start)));
     if (!written) readAll(fd, bytes, start);
     const data: Buffer[] = [];
     let isSame = true;
-    const sums = Array.from({ length: blocksIn(size, stripe) }, (_, at) => {
-      const former = sumAt(known.get(stripe), at);
+    const sums = Array.from({ length: blocksInStripe(size, stripe) }, (_, at) => {
+      const former = checksumAt(known.get(stripe), at);
       if (written && !written.has(stripe * STRIPE_BLOCKS + at)) return former;
-      const block = bytes.subarray(at * BLOCK, (at + 1) * BLOCK);
-      if (written) readAll(fd, block, start + at * BLOCK);
-      const sum = file.isSparse && block.equals(ZEROS.subarray(0, block.length)) ? HOLE : sumOf(key, block);
-      if (sum !== former && sum !== HOLE) data.push(block);
+      const block = bytes.subarray(at * BLOCK_BYTES, (at + 1) * BLOCK_BYTES);
+      if (written) readAll(fd, block, start + at * BLOCK_BYTES);
+      const sum = file.isSparse && block.equals(ZERO_BLOCK.subarray(0, block.length)) ? HOLE_CHECKSUM : blockChecksum(key, block);
+      if (sum !== former && sum !== HOLE_CHECKSUM) data.push(block);
       isSame &&= sum === former;
       return sum;
     }).join('');
@@ -205,8 +205,8 @@ function* stripeSteps(tree: Tree, file: File, fd: number, written: Set<number> |
 
 function* stripesWithData(fd: number, { size, isSparse }: File): Generator<number> {
   for (let stripe = 0; ; stripe += 1) {
-    if (isSparse) stripe = Math.floor(nextData(fd, stripe * STRIPE) / STRIPE);
-    if (stripe * STRIPE >= size) return;
+    if (isSparse) stripe = Math.floor(nextData(fd, stripe * STRIPE_BYTES) / STRIPE_BYTES);
+    if (stripe * STRIPE_BYTES >= size) return;
     yield stripe;
   }
 }

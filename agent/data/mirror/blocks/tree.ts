@@ -3,15 +3,15 @@
  * A path is '' for the top folder and else like '/a/b', with one character for each byte.
  */
 import { integer, list, object, oneOf, pair, text } from '../../../../protocol/base/wire/shape.ts';
-import { type Block, blocksIn, changedBlocks, STRIPE, SUM_CHARS } from './sums.ts';
+import { type ChangedBlock, blocksInStripe, changedBlocks, STRIPE_BYTES, CHECKSUM_CHARS } from './sums.ts';
 
-export const pathText = text(4_095);
+export const indexPathShape = text(4_095);
 
-export const entryShape = object({
+export const indexEntryShape = object({
   /** `link`: a hard link; `node`: a device or a named pipe */
   kind: oneOf('folder', 'file', 'symlink', 'link', 'node'),
   /** the target of a symbolic link, the first path of a hard link, or type and device number of a node */
-  target: pathText,
+  target: indexPathShape,
   size: integer(),
   mode: integer(0, 0o7777),
   uid: integer(0, 2 ** 32 - 1),
@@ -25,20 +25,20 @@ export const entryShape = object({
   /** identifies the source's top folder, if that has data (rule M7) */
   origin: text(100),
 });
-export type Entry = ReturnType<typeof entryShape>;
+export type IndexEntry = ReturnType<typeof indexEntryShape>;
 
 /** An entry whose type or target changes is removed and created again. */
-export type Shape = Pick<Entry, 'kind' | 'target'>;
+export type EntryType = Pick<IndexEntry, 'kind' | 'target'>;
 
-export type Change =
+export type IndexChange =
   | { kind: 'remove'; path: string }
-  | { kind: 'put'; path: string; entry: Entry }
+  | { kind: 'put'; path: string; entry: IndexEntry }
   | { kind: 'stripe'; path: string; stripe: number; sums: string };
 
-export interface Node {
-  entry: Entry;
+export interface IndexNode {
+  entry: IndexEntry;
   /** the entries of a folder, by name */
-  children?: Map<string, Node>;
+  children?: Map<string, IndexNode>;
   /** the sums of a file, by stripe */
   sums?: Map<number, string>;
   /** only in a sender's index: the last scan found this file with the same stamp */
@@ -51,10 +51,10 @@ const nameOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 /** A character beyond one byte would lose its upper half, and could become a slash. */
 const isName = (name: string): boolean => !/^\.{0,2}$|[\u0100-\uffff]/.test(name) && !name.includes('\0');
 
-export const isAlike = (one: Shape, other: Shape | undefined): boolean =>
+export const isSameType = (one: EntryType, other: EntryType | undefined): boolean =>
   one.kind === other?.kind && one.target === other.target;
 
-export const BLANK: Entry = {
+export const BLANK_ENTRY: IndexEntry = {
   kind: 'folder',
   target: '',
   size: 0,
@@ -70,16 +70,16 @@ export const BLANK: Entry = {
 const unfit = (path: string): Error =>
   new Error(`the change to ${JSON.stringify(path)} does not match the copy`);
 
-export class Tree {
+export class MirrorIndex {
   /** the key of the sums, in hex */
   readonly key: string;
-  readonly top: Node = { entry: BLANK, children: new Map() };
+  readonly top: IndexNode = { entry: BLANK_ENTRY, children: new Map() };
 
   constructor(key: string) {
     this.key = key;
   }
 
-  get(path: string): Node | undefined {
+  get(path: string): IndexNode | undefined {
     const [first, ...names] = path.split('/');
     let node = first === '' ? this.top : undefined;
     for (const name of names) node = node?.children?.get(name);
@@ -90,12 +90,12 @@ export class Tree {
    * Returns the blocks that the change alters. Throws unless its path leads through folders of the index alone, so
    * that no sender can write outside the copy (rule M8).
    */
-  apply(change: Change): Block[] {
+  apply(change: IndexChange): ChangedBlock[] {
     const { path } = change;
     const node = this.get(path);
     if (change.kind === 'stripe') {
       const { stripe, sums } = change;
-      if (!node?.sums || sums.length > blocksIn(node.entry.size, stripe) * SUM_CHARS) throw unfit(path);
+      if (!node?.sums || sums.length > blocksInStripe(node.entry.size, stripe) * CHECKSUM_CHARS) throw unfit(path);
       const blocks = changedBlocks(node.entry.size, stripe, node.sums.get(stripe), sums);
       node.sums.set(stripe, sums);
       return blocks;
@@ -108,12 +108,12 @@ export class Tree {
     return [];
   }
 
-  private add(path: string, entry: Entry): void {
+  private add(path: string, entry: IndexEntry): void {
     const siblings = this.get(parentOf(path))?.children;
     const name = nameOf(path);
     if (!siblings || !path.startsWith('/') || !isName(name)) throw unfit(path);
     if (entry.kind === 'link' && !this.mayLinkTo(entry.target)) throw unfit(path);
-    const node: Node = { entry, isUnchanged: false };
+    const node: IndexNode = { entry, isUnchanged: false };
     if (entry.kind === 'folder') node.children = new Map();
     if (entry.kind === 'file') node.sums = new Map();
     siblings.set(name, node);
@@ -124,9 +124,9 @@ export class Tree {
   }
 
   /** Yields each folder before its entries, and links last: the order in which they can be made. */
-  *walk(isWanted: (node: Node) => boolean = () => true): Generator<[string, Node]> {
-    const links: [string, Node][] = [];
-    const waiting: [string, Node][] = [['', this.top]];
+  *walk(isWanted: (node: IndexNode) => boolean = () => true): Generator<[string, IndexNode]> {
+    const links: [string, IndexNode][] = [];
+    const waiting: [string, IndexNode][] = [['', this.top]];
     for (let next = waiting.pop(); next; next = waiting.pop()) {
       const [path, node] = next;
       if (node.entry.kind === 'link') links.push(next);
@@ -138,7 +138,7 @@ export class Tree {
   }
 
   /** Yields the changes that build this index from nothing. */
-  *changes(): Generator<Change> {
+  *changes(): Generator<IndexChange> {
     for (const [path, node] of this.walk()) {
       yield { kind: 'put', path, entry: node.entry };
       for (const [stripe, sums] of node.sums ?? []) yield { kind: 'stripe', path, stripe, sums };
@@ -146,20 +146,20 @@ export class Tree {
   }
 
   /** Yields the removal of each entry that `wanted` lacks or has with another type. The caller applies each removal before it takes the next. */
-  *removals(wanted: (path: string) => Shape | undefined): Generator<Change> {
+  *removals(wanted: (path: string) => EntryType | undefined): Generator<IndexChange> {
     for (const [path, { entry }] of this.walk(({ isUnchanged }) => !isUnchanged)) {
-      const isStale = !isAlike(entry, wanted(path)) || (entry.kind === 'link' && !this.get(entry.target));
+      const isStale = !isSameType(entry, wanted(path)) || (entry.kind === 'link' && !this.get(entry.target));
       if (isStale && this.get(path)) yield { kind: 'remove', path };
     }
   }
 }
 
-function update(node: Node, entry: Entry, path: string): void {
-  if (!isAlike(node.entry, entry)) throw unfit(path);
+function update(node: IndexNode, entry: IndexEntry, path: string): void {
+  if (!isSameType(node.entry, entry)) throw unfit(path);
   if (node.sums && entry.size < node.entry.size)
     for (const [stripe, sums] of node.sums) {
-      if (stripe * STRIPE >= entry.size) node.sums.delete(stripe);
-      else node.sums.set(stripe, sums.slice(0, blocksIn(entry.size, stripe) * SUM_CHARS));
+      if (stripe * STRIPE_BYTES >= entry.size) node.sums.delete(stripe);
+      else node.sums.set(stripe, sums.slice(0, blocksInStripe(entry.size, stripe) * CHECKSUM_CHARS));
     }
   node.entry = entry;
 }

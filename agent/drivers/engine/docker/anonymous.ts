@@ -3,25 +3,25 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { posix } from 'node:path';
 import type {
-  AnonymousPlan,
+  AnonymousVolumePlan,
   AnonymousVolume,
   ContainerOptions,
   ContainerPlan,
 } from '../../../../protocol/base/engine.ts';
 import { tryOr } from '../../../../protocol/base/failures/try-or.ts';
-import { ANONYMOUS_LABEL, BORROWS_LABEL, CLAIM_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import { isAnonymous, type Mount } from '../../../../protocol/model/services/options/mounts.ts';
+import { ANONYMOUS_VOLUMES_LABEL, BORROWS_DATA_LABEL, CLAIM_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { isAnonymousMount, type SpecMount } from '../../../../protocol/model/services/options/mounts.ts';
 import { isDatabasePath } from '../../../../protocol/model/volumes/anonymous.ts';
-import { DIR_OPTION, ONLY_ARGUMENTS, REDIS_SERVER } from '../../../../protocol/model/volumes/persistence.ts';
+import { REDIS_DIR_PATTERN, REDIS_ARGS_PATTERN, REDIS_SERVER_PATTERN } from '../../../../protocol/model/volumes/persistence.ts';
 import { StartBlocked } from '../contract.ts';
-import { emptiness } from '../folders.ts';
-import type { Labels, Owner } from '../owner.ts';
-import { type Connection, nullIfMissing } from './connection.ts';
-import { isImageReference, PULLED_MS, showImage } from './image.ts';
-import { isKeptPath } from './image-files.ts';
+import { emptyFolderFlag } from '../folders.ts';
+import type { Labels, ContainerOwner } from '../owner.ts';
+import { type DockerApi, nullIfMissing } from './connection.ts';
+import { isImageReference, PULLED_IMAGE_CACHE_MS, inspectImage } from './image.ts';
+import { isPersistentPath } from './image-files.ts';
 
 /** The fields that are read from Docker's description of a container. */
-export interface WithMounts {
+export interface InspectedMounts {
   /** id of the image */
   Image: string;
   Mounts?: MountPoint[] | null;
@@ -43,14 +43,14 @@ interface MountPoint {
 }
 
 interface MountOptions {
-  Mounts?: Mount[] | null;
+  Mounts?: SpecMount[] | null;
   Tmpfs?: Record<string, string> | null;
   VolumesFrom?: string[] | null;
 }
 
 interface Lookup {
-  connection: Connection;
-  owner: Owner;
+  connection: DockerApi;
+  owner: ContainerOwner;
   callMs: number;
 }
 
@@ -58,7 +58,7 @@ interface Lookup {
 const clean = (path: string): string => posix.resolve('/', path);
 
 /** Lists the anonymous volumes among the mounts. Docker names them by 64 hex digits. */
-const generated = (mounts: WithMounts['Mounts']): { path: string; volume: string }[] =>
+const generated = (mounts: InspectedMounts['Mounts']): { path: string; volume: string }[] =>
   (mounts ?? []).flatMap(({ Type, Name = '', Destination }) =>
     Type === 'volume' && /^[0-9a-f]{64}$/.test(Name) ? { path: clean(Destination), volume: Name } : [],
   );
@@ -66,29 +66,29 @@ const generated = (mounts: WithMounts['Mounts']): { path: string; volume: string
 const show = <T>({ connection, callMs }: Lookup, path: string): Promise<T | null> =>
   connection.call<T>(`show ${path}`, callMs, { path }).catch(nullIfMissing);
 
-async function lendersOf(lookup: Lookup, { VolumesFrom }: MountOptions): Promise<WithMounts[]> {
+async function lendersOf(lookup: Lookup, { VolumesFrom }: MountOptions): Promise<InspectedMounts[]> {
   const found = await Promise.all(
-    (VolumesFrom ?? []).map((from) => show<WithMounts>(lookup, `/containers/${from.split(':')[0]}/json`)),
+    (VolumesFrom ?? []).map((from) => show<InspectedMounts>(lookup, `/containers/${from.split(':')[0]}/json`)),
   );
   return found.filter((one) => one !== null);
 }
 
 /** True if `docker rm -v` of this container could delete a kept volume of another one. Containers of older agents have no label. */
-export const borrowsData = ({ Config, HostConfig }: WithMounts): boolean =>
-  (HostConfig.VolumesFrom ?? []).length > 0 && Config.Labels?.[BORROWS_LABEL] !== 'false';
+export const borrowsKeptVolume = ({ Config, HostConfig }: InspectedMounts): boolean =>
+  (HostConfig.VolumesFrom ?? []).length > 0 && Config.Labels?.[BORROWS_DATA_LABEL] !== 'false';
 
 async function borrowsLabel(lookup: Lookup, options: MountOptions): Promise<Labels> {
   const lenders = await lendersOf(lookup, options);
-  const volumes = await Promise.all(lenders.map((one) => anonymousIn(lookup, one)));
-  const hasData = lenders.some(borrowsData) || volumes.flat().some(({ isKept }) => isKept);
-  return lenders.length > 0 ? { [BORROWS_LABEL]: String(hasData) } : {};
+  const volumes = await Promise.all(lenders.map((one) => listAnonymousVolumes(lookup, one)));
+  const hasData = lenders.some(borrowsKeptVolume) || volumes.flat().some(({ isKept }) => isKept);
+  return lenders.length > 0 ? { [BORROWS_DATA_LABEL]: String(hasData) } : {};
 }
 
 /** Lists the paths at which a container has a named volume, a bind mount, a tmpfs or a volume of another container. */
 async function takenPaths(lookup: Lookup, options: MountOptions): Promise<string[]> {
   const { Mounts, Tmpfs } = options;
   const others = await lendersOf(lookup, options);
-  const anonymous = (Mounts ?? []).filter(isAnonymous).map(({ Target }) => clean(Target));
+  const anonymous = (Mounts ?? []).filter(isAnonymousMount).map(({ Target }) => clean(Target));
   return [
     ...(Mounts ?? []).map(({ Target }) => Target),
     ...Object.keys(Tmpfs ?? {}),
@@ -98,7 +98,7 @@ async function takenPaths(lookup: Lookup, options: MountOptions): Promise<string
     .filter((path) => !anonymous.includes(path));
 }
 
-const folderOf = ({ Mounts }: WithMounts, volume: string): string | undefined =>
+const folderOf = ({ Mounts }: InspectedMounts, volume: string): string | undefined =>
   Mounts?.find(({ Name }) => Name === volume)?.Source;
 
 /** Matches an environment variable of the official Redis and Valkey images. These start the server if the command begins with an option or a config file. */
@@ -107,13 +107,13 @@ const OF_REDIS_IMAGE = /^(?:REDIS|VALKEY)_(?:VERSION|DOWNLOAD_URL)=/;
 const NO_SNAPSHOTS = /--sentinel\b|--save(?!\s+['"]?\d)/;
 
 /** By default, Redis writes its first snapshot only after an hour, or when it stops. So a drain must not wait to see the file. */
-function rdbOf(found: WithMounts, path: string, volume: string): Pick<AnonymousVolume, 'hasRdb'> {
+function rdbOf(found: InspectedMounts, path: string, volume: string): Pick<AnonymousVolume, 'hasRdb'> {
   const { Entrypoint, Cmd, Env, WorkingDir = '' } = found.Config;
   const command = [...(Entrypoint ?? []), ...(Cmd ?? [])].join(' ');
   const isServer =
-    REDIS_SERVER.test(command) ||
-    (ONLY_ARGUMENTS.test(Cmd?.[0] ?? '') && Env?.some((one) => OF_REDIS_IMAGE.test(one)));
-  const dir = posix.resolve('/', WorkingDir, DIR_OPTION.exec(command)?.[1] ?? '.');
+    REDIS_SERVER_PATTERN.test(command) ||
+    (REDIS_ARGS_PATTERN.test(Cmd?.[0] ?? '') && Env?.some((one) => OF_REDIS_IMAGE.test(one)));
+  const dir = posix.resolve('/', WorkingDir, REDIS_DIR_PATTERN.exec(command)?.[1] ?? '.');
   const willSave = dir === path && isServer && !NO_SNAPSHOTS.test(command);
   const folder = folderOf(found, volume);
   return willSave || (folder && existsSync(`${folder}/dump.rdb`)) ? { hasRdb: true } : {};
@@ -125,21 +125,21 @@ const HISTORY_FILE = /^\.\w+_history$/;
 function hasOnlyHistory(folder: string): boolean {
   const entries = readdirSync(folder, { withFileTypes: true });
   return entries.every((entry) =>
-    entry.isDirectory() ? emptiness(`${folder}/${entry.name}`).isEmpty : HISTORY_FILE.test(entry.name),
+    entry.isDirectory() ? emptyFolderFlag(`${folder}/${entry.name}`).isEmpty : HISTORY_FILE.test(entry.name),
   );
 }
 
-function holdsOf(found: WithMounts, path: string, volume: string): Pick<AnonymousVolume, 'holds'> {
+function holdsOf(found: InspectedMounts, path: string, volume: string): Pick<AnonymousVolume, 'holds'> {
   const folder = folderOf(found, volume);
   if (!folder || !existsSync(folder)) return {};
   if (['appendonlydir', 'appendonly.aof'].some((name) => existsSync(`${folder}/${name}`)))
     return { holds: 'aof' };
   if (isDatabasePath(path) && tryOr(false, () => hasOnlyHistory(folder))) return { holds: 'nothing' };
-  return { holds: emptiness(folder).isEmpty ? 'nothing' : 'files' };
+  return { holds: emptyFolderFlag(folder).isEmpty ? 'nothing' : 'files' };
 }
 
 /** Lists the anonymous volumes of one of our containers. Containers of older agents have no label, so their image is asked. */
-export async function anonymousIn(lookup: Lookup, found: WithMounts): Promise<AnonymousVolume[]> {
+export async function listAnonymousVolumes(lookup: Lookup, found: InspectedMounts): Promise<AnonymousVolume[]> {
   const volumes = generated(found.Mounts)
     .map((one) => ({
       ...one,
@@ -148,14 +148,14 @@ export async function anonymousIn(lookup: Lookup, found: WithMounts): Promise<An
     }))
     .sort((a, b) => (a.path < b.path ? -1 : 1));
   if (volumes.length === 0) return [];
-  const labelled = pathsIn(found.Config.Labels?.[ANONYMOUS_LABEL]);
+  const labelled = pathsIn(found.Config.Labels?.[ANONYMOUS_VOLUMES_LABEL]);
   if (labelled)
     return volumes.flatMap((one) => (one.path in labelled ? { ...one, isKept: !!labelled[one.path] } : []));
   const taken = await takenPaths(lookup, found.HostConfig);
   return Promise.all(
     volumes
       .filter(({ path }) => !taken.includes(path))
-      .map(async (one) => ({ ...one, isKept: await isKeptPath(lookup, found.Image, one.path) })),
+      .map(async (one) => ({ ...one, isKept: await isPersistentPath(lookup, found.Image, one.path) })),
   );
 }
 
@@ -169,18 +169,18 @@ async function anonymousPaths(
   options: MountOptions,
   maxAgeMs = 0,
 ): Promise<Map<string, boolean> | null> {
-  const found = await showImage(lookup.connection, image, lookup.callMs, maxAgeMs);
+  const found = await inspectImage(lookup.connection, image, lookup.callMs, maxAgeMs);
   if (!found) return null;
-  const anonymous = (options.Mounts ?? []).filter(isAnonymous).map(({ Target }) => Target);
+  const anonymous = (options.Mounts ?? []).filter(isAnonymousMount).map(({ Target }) => Target);
   const paths = [...Object.keys(found.Config?.Volumes ?? {}), ...anonymous].map(clean);
   const taken = paths.length > 0 ? await takenPaths(lookup, options) : [];
   const kept = new Map<string, boolean>();
   for (const path of paths)
-    if (!taken.includes(path)) kept.set(path, await isKeptPath(lookup, found.Id, path));
+    if (!taken.includes(path)) kept.set(path, await isPersistentPath(lookup, found.Id, path));
   return kept;
 }
 
-export async function pathsOfImage(
+export async function anonymousVolumePaths(
   lookup: Lookup,
   image: string,
   options: ContainerOptions,
@@ -192,13 +192,13 @@ export async function pathsOfImage(
 }
 
 /** Returns the plan with mounts of the volumes that the container takes over. Docker creates the others. */
-export async function withAnonymous(lookup: Lookup, plan: ContainerPlan): Promise<ContainerPlan> {
+export async function withAnonymousVolumes(lookup: Lookup, plan: ContainerPlan): Promise<ContainerPlan> {
   const { unnamed, options } = plan;
   const given: MountOptions = options.HostConfig ?? {};
   if (!unnamed) return plan;
   // A tag may have moved since the pull, so the image is asked again whenever volumes are involved.
   const mayHaveNone = unnamed.inherited.length === 0 && !given.VolumesFrom;
-  if (mayHaveNone && (await anonymousPaths(lookup, plan.image, given, PULLED_MS))?.size === 0) return plan;
+  if (mayHaveNone && (await anonymousPaths(lookup, plan.image, given, PULLED_IMAGE_CACHE_MS))?.size === 0) return plan;
   const paths = await anonymousPaths(lookup, plan.image, given);
   if (!paths || (paths.size === 0 && !given.VolumesFrom)) return plan;
   const sources = new Map<string, string>();
@@ -219,7 +219,7 @@ export async function withAnonymous(lookup: Lookup, plan: ContainerPlan): Promis
     labels: {
       ...plan.labels,
       ...(await borrowsLabel(lookup, given)),
-      [ANONYMOUS_LABEL]: JSON.stringify(label),
+      [ANONYMOUS_VOLUMES_LABEL]: JSON.stringify(label),
     },
     options: { ...options, HostConfig: { ...options.HostConfig, Mounts } },
   };
@@ -228,7 +228,7 @@ export async function withAnonymous(lookup: Lookup, plan: ContainerPlan): Promis
 /** Lists the volumes of the Compose container that the task replaces. Throws StartBlocked while that container writes them. */
 async function ofCompose(
   { connection, callMs }: Lookup,
-  { compose }: AnonymousPlan,
+  { compose }: AnonymousVolumePlan,
   paths: ReadonlyMap<string, boolean>,
 ): Promise<AnonymousVolume[]> {
   if (!compose || ![...paths.values()].includes(true)) return [];

@@ -3,28 +3,28 @@ import type { Duplex } from 'node:stream';
 import { json } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import type { ContainerPlan } from '../../../../protocol/base/engine.ts';
-import { within } from '../../../base/waiting.ts';
-import type { Caller } from '../callers.ts';
+import { withTimeout } from '../../../base/waiting.ts';
+import type { AttachedClient } from '../callers.ts';
 import type { ExecSession, TerminalSize } from '../exec.ts';
-import { guardInput } from '../input-guard.ts';
-import type { Timing } from '../timing.ts';
-import { type Connection, type DockerTarget, field } from './connection.ts';
-import { plain } from './exec.ts';
-import { BROKEN_OFF, framesOf } from './frames.ts';
-import { readAhead } from './read-ahead.ts';
+import { killOnBrokenStdin } from '../input-guard.ts';
+import type { EngineTiming } from '../timing.ts';
+import { type DockerApi, type DockerTarget, getField } from './connection.ts';
+import { asStdout } from './exec.ts';
+import { INTERRUPTED_ERROR, demuxStream } from './frames.ts';
+import { bufferContainerOutput } from './read-ahead.ts';
 
 const KILL = fileURLToPath(new URL('./kill.ts', import.meta.url));
 /** Docker's default begins with Ctrl-P, which consoles use for their history. */
 const DETACH_KEYS = 'ctrl-@,ctrl-^,ctrl-_,ctrl-@';
 
 interface Parts {
-  connection: Connection;
+  connection: DockerApi;
   target: DockerTarget;
-  timing: Timing;
+  timing: EngineTiming;
 }
 
 /** Adds to the body of Docker's create call. Engines before 23.0 ignore `ConsoleSize`, and get the size after the start. */
-export const forCaller = (body: Record<string, unknown>, { size }: Caller): Record<string, unknown> => ({
+export const withAttachOptions = (body: Record<string, unknown>, { size }: AttachedClient): Record<string, unknown> => ({
   ...body,
   StdinOnce: true,
   HostConfig: { ...Object(body['HostConfig']), ConsoleSize: size && [size.rows, size.columns] },
@@ -33,7 +33,7 @@ export const forCaller = (body: Record<string, unknown>, { size }: Caller): Reco
 /** Attaches to a created container, and then runs `start`. */
 export async function startAttached(
   { connection, target, timing }: Parts,
-  { id, plan, caller }: { id: string; plan: ContainerPlan; caller: Caller },
+  { id, plan, caller }: { id: string; plan: ContainerPlan; caller: AttachedClient },
   start: () => Promise<void>,
 ): Promise<ExecSession> {
   const { Tty, OpenStdin } = plan.options;
@@ -52,7 +52,7 @@ export async function startAttached(
     const shown = await connection.call('show the command', timing.callMs, {
       path: `/containers/${id}/json`,
     });
-    return field(field(shown, 'State'), 'Running') === true;
+    return getField(getField(shown, 'State'), 'Running') === true;
   }
 
   /** If this fails, the command goes on with the wrong size. */
@@ -62,10 +62,10 @@ export async function startAttached(
   }
 
   try {
-    const output = readAhead(await attach({ stdout: '1', stderr: '1' }), isRunning);
+    const output = bufferContainerOutput(await attach({ stdout: '1', stderr: '1' }), isRunning);
     // Input has its own connection. Otherwise a write to a command that has ended would cut off the rest of its output.
     const kill = [process.execPath, KILL, JSON.stringify(target), id];
-    const input = OpenStdin ? await guardInput(await attach({ stdin: '1' }), kill) : null;
+    const input = OpenStdin ? await killOnBrokenStdin(await attach({ stdin: '1' }), kill) : null;
     over.signal.addEventListener('abort', () => {
       input?.close();
       output.destroy();
@@ -76,10 +76,10 @@ export async function startAttached(
     await start();
     if (caller.size) resize(caller.size);
     return {
-      output: Tty ? plain(output) : framesOf(output),
+      output: Tty ? asStdout(output) : demuxStream(output),
       // If the container still runs after its output has ended, the stream was interrupted.
       exitCode: async () =>
-        Number(field(await within(exit, timing.busyMs, () => new Error(BROKEN_OFF)), 'StatusCode')),
+        Number(getField(await withTimeout(exit, timing.busyMs, () => new Error(INTERRUPTED_ERROR)), 'StatusCode')),
       write: async (bytes) => input?.write(bytes),
       endInput: () => input?.end(),
       resize,

@@ -7,9 +7,9 @@ import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { tryOr } from '../../../../protocol/base/failures/try-or.ts';
 import { readKernelFile } from '../counters.ts';
-import { groupsOf } from './cgroup.ts';
+import { parseCgroupPaths } from './cgroup.ts';
 
-export interface FrozenGroups {
+export interface FrozenCgroups {
   /** Unix ms */
   sinceMs: number;
   /** Returns true if all groups were still frozen. */
@@ -27,8 +27,8 @@ thaw() { for file; do case $file in *.state) echo THAWED;; *) echo 0;; esac >"$f
 const isV1 = (file: string): boolean => file.endsWith('.state');
 
 /** Returns the file that freezes a container; null if this process cannot write it. */
-export function freezerOf(id: string, pid: number): string | null {
-  const groups = groupsOf(id, readKernelFile(`/proc/${pid}/cgroup`));
+export function findFreezerFile(id: string, pid: number): string | null {
+  const groups = parseCgroupPaths(id, readKernelFile(`/proc/${pid}/cgroup`));
   const [v1, v2] = [groups.get('freezer'), groups.get('')];
   if (v1 === undefined && v2 === undefined) return null;
   const file =
@@ -42,8 +42,8 @@ export function freezerOf(id: string, pid: number): string | null {
 }
 
 /** Sends SIGKILL to each process of a container, if this process can reach its group. */
-export function killGroup(id: string, pid: number): void {
-  const file = freezerOf(id, pid);
+export function killCgroup(id: string, pid: number): void {
+  const file = findFreezerFile(id, pid);
   for (const one of file ? (readKernelFile(`${dirname(file)}/cgroup.procs`).match(/^[1-9]\d*$/gm) ?? []) : [])
     tryOr(false, () => process.kill(Number(one), 'SIGKILL'));
 }
@@ -65,7 +65,7 @@ function set(file: string, isToFreeze: boolean): boolean {
 }
 
 /** Resolves when all cgroups are frozen, or after `limitMs`: a process that waits for a slow disk cannot be frozen. */
-export async function freezeGroups(files: readonly string[], limitMs: number): Promise<FrozenGroups> {
+export async function freezeCgroups(files: readonly string[], limitMs: number): Promise<FrozenCgroups> {
   if (files.length === 0) return { sinceMs: Date.now(), thaw: () => true };
   const seconds = String(Math.ceil(limitMs / 1_000) + 1);
   const guard = spawn('sh', ['-c', GUARD, 'shoal-thaw', seconds, ...files], {

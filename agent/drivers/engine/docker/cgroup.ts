@@ -1,5 +1,5 @@
 /** Reads the counters of a container from its cgroup and /proc, with cgroup v1 or v2 and either cgroup driver. */
-import { type Counters, readKernelFile, readTraffic, totalOf } from '../counters.ts';
+import { type ContainerCounters, readKernelFile, readTraffic, sumTraffic } from '../counters.ts';
 import type { MainProcess } from './main-process.ts';
 
 const numberIn = (text: string, pattern = /^(\d+)/): number | null => {
@@ -11,8 +11,8 @@ const numberIn = (text: string, pattern = /^(\d+)/): number | null => {
  * Null if the process is not in the container's cgroup, or if that cannot be read. The container has then ended, or the agent sees
  * another machine or namespace than the engine. `root` is the folder with `proc` and `sys`.
  */
-export function readCgroup(id: string, main: MainProcess, root = ''): Counters | null {
-  const groups = groupsOf(id, readKernelFile(`${root}/proc/${main.pid}/cgroup`));
+export function readCgroup(id: string, main: MainProcess, root = ''): ContainerCounters | null {
+  const groups = parseCgroupPaths(id, readKernelFile(`${root}/proc/${main.pid}/cgroup`));
   const read = (controller: string, file: string): string => {
     const group = groups.get(controller);
     return group === undefined ? '' : readKernelFile(`${root}/sys/fs/cgroup/${controller}${group}/${file}`);
@@ -29,7 +29,7 @@ export function readCgroup(id: string, main: MainProcess, root = ''): Counters |
     startedMs: main.startedMs,
     cpuMs: cpu / (isV1 ? 1e6 : 1e3),
     memoryBytes: used === null || stat === '' ? null : Math.max(0, used - cache),
-    ...totalOf(main.hasOwnNetwork ? [...readTraffic(`${root}/proc/${main.pid}/net/dev`).values()] : []),
+    ...sumTraffic(main.hasOwnNetwork ? [...readTraffic(`${root}/proc/${main.pid}/net/dev`).values()] : []),
   };
 }
 
@@ -43,7 +43,7 @@ export function reclaimableCache(stat: (key: string) => number | null): number {
 }
 
 /** The container's group for each controller; that of v2 is ''. The drivers name it `ID` or `docker-ID.scope`. */
-export function groupsOf(id: string, lines: string): Map<string, string> {
+export function parseCgroupPaths(id: string, lines: string): Map<string, string> {
   const groups = new Map<string, string>();
   for (const [, controllers = '', path = ''] of lines.matchAll(/^\d+:([^:]*):(.*)$/gm)) {
     const at = path.indexOf(id);

@@ -30,11 +30,11 @@ export interface EngineRequest {
 export type EngineCall = Method | EngineRequest;
 
 /** Options for a method that creates something. dockerode would otherwise repeat the whole body, passwords included, in the URL. */
-export const withBody = <Body extends object>(body: Body, query: EngineRequest['query'] = {}): Body =>
+export const dockerodeOptions = <Body extends object>(body: Body, query: EngineRequest['query'] = {}): Body =>
   ({ _body: body, _query: defined(query) }) as Body;
 
 /** `socketPath`, or `host` and `port` */
-export interface Endpoint {
+export interface DockerAddress {
   socketPath?: string;
   host?: string;
   port?: number;
@@ -43,7 +43,7 @@ export interface Endpoint {
 }
 
 /** The engine refused a request. */
-export class Refused extends Error {
+export class EngineRefused extends Error {
   readonly status: number;
 
   constructor(message: string, status: number) {
@@ -52,7 +52,7 @@ export class Refused extends Error {
   }
 }
 
-export interface Client {
+export interface DockerClient {
   /** Returns the result of a dockerode method, or the body of a plain request: parsed JSON, text, or null if it is empty. */
   ask(call: EngineCall, signal: AbortSignal): Promise<unknown>;
   /** The answer as a stream. */
@@ -64,22 +64,22 @@ export interface Client {
 }
 
 type Modem = Docker['modem'];
-export type Dialled = Parameters<Modem['dial']>[0];
+export type ModemRequest = Parameters<Modem['dial']>[0];
 
-export function openClient(endpoint: Endpoint): Client {
+export function openDockerClient(endpoint: DockerAddress): DockerClient {
   const Agent = endpoint.certificates === undefined ? PlainAgent : TlsAgent;
   const agents = [new Agent({ keepAlive: true, keepAliveMsecs: 15_000 }), new Agent()] as const;
   const [kept, single] = [modemOf(endpoint, agents[0]), modemOf(endpoint, agents[1])];
   /** version of the API for our calls; read again after each failed call, since the engine may have been replaced */
   let version: string | undefined;
 
-  async function dial(modem: Modem, dialled: Dialled, signal: AbortSignal): Promise<IncomingMessage> {
+  async function dial(modem: Modem, dialled: ModemRequest, signal: AbortSignal): Promise<IncomingMessage> {
     if (dialled.path === PING) return send(modem, dialled, signal);
     try {
       version ??= await askVersion(signal);
       return await send(modem, { ...dialled, path: version + dialled.path }, signal);
     } catch (error) {
-      if (!(error instanceof Refused) || error.status === 400) version = undefined;
+      if (!(error instanceof EngineRefused) || error.status === 400) version = undefined;
       throw error;
     }
   }
@@ -97,8 +97,8 @@ export function openClient(endpoint: Endpoint): Client {
     hijack = false,
   ) {
     const modem = typeof call !== 'function' && call.isFresh ? single : kept;
-    const answer = (dialled: Dialled) => dial(modem, { ...dialled, hijack }, signal).then(read);
-    return (typeof call === 'function' ? call(dockerOver(answer)) : answer(dialledOf(call))) as Promise<
+    const answer = (dialled: ModemRequest) => dial(modem, { ...dialled, hijack }, signal).then(read);
+    return (typeof call === 'function' ? call(createDockerode(answer)) : answer(dialledOf(call))) as Promise<
       Awaited<T>
     >;
   }
@@ -114,14 +114,14 @@ export function openClient(endpoint: Endpoint): Client {
 }
 
 /** Returns a dockerode whose requests go to `answer`. */
-export function dockerOver(answer: (dialled: Dialled) => Promise<unknown>): Docker {
-  const dial = (dialled: Dialled, done: (error: unknown, data?: unknown) => void): void =>
+export function createDockerode(answer: (dialled: ModemRequest) => Promise<unknown>): Docker {
+  const dial = (dialled: ModemRequest, done: (error: unknown, data?: unknown) => void): void =>
     void answer(dialled).then((data) => done(null, data), done);
   return new Docker({ modem: { dial } } as Docker.DockerOptions);
 }
 
 /** Sets every option explicitly, so that variables such as DOCKER_HOST cannot redirect the agent to another engine. */
-function modemOf({ socketPath, host, port, certificates }: Endpoint, agent: PlainAgent): Modem {
+function modemOf({ socketPath, host, port, certificates }: DockerAddress, agent: PlainAgent): Modem {
   const protocol = certificates === undefined ? 'http' : 'https';
   const { ca, cert, key } = certificates === undefined ? {} : readCertificates(certificates);
   const at = host && `${protocol}://${isIPv6(host) ? `[${host}]` : host}`;
@@ -147,12 +147,12 @@ function modemOf({ socketPath, host, port, certificates }: Endpoint, agent: Plai
   });
 }
 
-const dialledOf = ({ method = 'GET', path, query, body, tar, login }: EngineRequest): Dialled => ({
+const dialledOf = ({ method = 'GET', path, query, body, tar, login }: EngineRequest): ModemRequest => ({
   method,
   path: query ? `${path}?` : path,
-  options: withBody(body ?? {}, query),
+  options: dockerodeOptions(body ?? {}, query),
   file: tar,
-  authconfig: (login ?? undefined) as Dialled['authconfig'],
+  authconfig: (login ?? undefined) as ModemRequest['authconfig'],
 });
 
 const defined = (query: object): object =>
@@ -160,7 +160,7 @@ const defined = (query: object): object =>
 
 const SUCCESS = { 200: true, 201: true, 202: true, 204: true } as const;
 
-const send = (modem: Modem, dialled: Dialled, abortSignal: AbortSignal): Promise<IncomingMessage> =>
+const send = (modem: Modem, dialled: ModemRequest, abortSignal: AbortSignal): Promise<IncomingMessage> =>
   new Promise((resolve, reject) => {
     const options = dialled.options && defined(dialled.options);
     // An empty login would still be sent.
@@ -172,16 +172,16 @@ const send = (modem: Modem, dialled: Dialled, abortSignal: AbortSignal): Promise
       abortSignal,
       isStream: true,
       statusCodes: SUCCESS,
-    } as Dialled;
+    } as ModemRequest;
     modem.dial(whole, (error, answer) =>
       error ? reject(refusalIn(error)) : resolve(answer as IncomingMessage),
     );
   });
 
-/** Converts the modem's error to `Refused`, without the status that the modem puts before the engine's message. */
+/** Converts the modem's error to `EngineRefused`, without the status that the modem puts before the engine's message. */
 function refusalIn(error: Error & { statusCode?: number }): Error {
   const words = error.message.replace(/^\(HTTP code \d+\) unexpected - /, '').trim();
-  return error.statusCode === undefined ? error : new Refused(words, error.statusCode);
+  return error.statusCode === undefined ? error : new EngineRefused(words, error.statusCode);
 }
 
 function upgraded(answer: IncomingMessage | Duplex): Duplex {
@@ -220,7 +220,7 @@ function spokenVersion(told: string | string[] | undefined): string {
 }
 
 function onlyIfRefused(error: unknown): null {
-  if (error instanceof Refused) return null;
+  if (error instanceof EngineRefused) return null;
   throw error;
 }
 

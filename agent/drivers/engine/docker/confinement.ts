@@ -1,20 +1,20 @@
 /** Adapts mounts to engines that confine their containers or themselves: SELinux, `userns-remap` and snap. */
 import { chownSync } from 'node:fs';
 import type { Confinement, ContainerPlan } from '../../../../protocol/base/engine.ts';
-import { isFolder } from '../../../../protocol/base/formats/folder.ts';
-import { type Mount, plannedMounts } from '../../../../protocol/model/services/options/mounts.ts';
-import { isMissing } from '../folders.ts';
-import { CallFailed, type Connection, field, text } from './connection.ts';
+import { isBindPath } from '../../../../protocol/base/formats/folder.ts';
+import { type SpecMount, mountsOfPlan } from '../../../../protocol/model/services/options/mounts.ts';
+import { isPathMissing } from '../folders.ts';
+import { CallFailed, type DockerApi, getField, stringField } from './connection.ts';
 
-type Bind = Extract<Mount, { Type: 'bind' }>;
+type Bind = Extract<SpecMount, { Type: 'bind' }>;
 
 /** Reads Docker's `/info`. With `userns-remap` the engine's folder is named by the ids of its root, as `100000.100000`. */
-export function confinementIn(info: unknown): Confinement {
-  const options = [field(info, 'SecurityOptions')].flat().map((one) => String(one).split(',', 1)[0]);
-  const root = text(info, 'DockerRootDir') ?? '';
+export function parseConfinement(info: unknown): Confinement {
+  const options = [getField(info, 'SecurityOptions')].flat().map((one) => String(one).split(',', 1)[0]);
+  const root = stringField(info, 'DockerRootDir') ?? '';
   const ids = options.includes('name=userns') ? /\/(\d+)\.(\d+)$/.exec(root) : null;
   // A snap reports its base system, whatever the host runs.
-  const isSnap = root.startsWith('/var/snap/') || text(info, 'OperatingSystem')?.startsWith('Ubuntu Core');
+  const isSnap = root.startsWith('/var/snap/') || stringField(info, 'OperatingSystem')?.startsWith('Ubuntu Core');
   return {
     ...(options.includes('name=selinux') && { hasSelinux: true }),
     ...(ids && { remap: { uid: Number(ids[1]), gid: Number(ids[2]) } }),
@@ -23,28 +23,28 @@ export function confinementIn(info: unknown): Confinement {
 }
 
 /** Returns the uid and gid that the container's root has on the host, if they are remapped. */
-export const rootOf = ({ options }: ContainerPlan, { remap }: Confinement): Confinement['remap'] =>
+export const remappedRootIds = ({ options }: ContainerPlan, { remap }: Confinement): Confinement['remap'] =>
   options.HostConfig?.['UsernsMode'] === 'host' ? undefined : remap;
 
 /** Runs `create`, and gives the folders that it makes to the container's root, as Docker does. */
-export async function forRoot<T>(
+export async function createAsRemappedRoot<T>(
   plan: ContainerPlan,
   confinement: Confinement,
   create: () => Promise<T>,
 ): Promise<T> {
-  const root = rootOf(plan, confinement);
+  const root = remappedRootIds(plan, confinement);
   const fresh = (plan.volumes ?? []).filter(
-    ({ name, mayCreate }) => root && mayCreate && isFolder(name) && isMissing(name),
+    ({ name, mayCreate }) => root && mayCreate && isBindPath(name) && isPathMissing(name),
   );
   try {
     return await create();
   } finally {
-    for (const { name } of fresh) if (root && !isMissing(name)) chownSync(name, root.uid, root.gid);
+    for (const { name } of fresh) if (root && !isPathMissing(name)) chownSync(name, root.uid, root.gid);
   }
 }
 
 export const bindSources = (plan: ContainerPlan): string[] =>
-  plannedMounts(plan).flatMap((mount) => (mount.Type === 'bind' ? mount.Source : []));
+  mountsOfPlan(plan).flatMap((mount) => (mount.Type === 'bind' ? mount.Source : []));
 
 function bindText({ Source, Target, ReadOnly, BindOptions }: Bind, label: string): string {
   const wrong = [Source, Target].find((path) => path.includes(':'));
@@ -55,24 +55,24 @@ function bindText({ Source, Target, ReadOnly, BindOptions }: Bind, label: string
 }
 
 /** Moves configs, secrets and the bind mounts with `z` or `Z` to `Binds`, since Docker sets SELinux labels only there. A missing source stays in `Mounts`: there Docker refuses it, while `Binds` would create an empty folder. */
-export function withLabels(plan: ContainerPlan, { hasSelinux }: Confinement): ContainerPlan {
+export function withSelinuxLabels(plan: ContainerPlan, { hasSelinux }: Confinement): ContainerPlan {
   if (!hasSelinux) return plan;
   const files = new Set(plan.files?.map(({ target }) => target));
-  const [Mounts, Binds]: [Mount[], string[]] = [[], []];
-  for (const mount of plannedMounts(plan)) {
+  const [Mounts, Binds]: [SpecMount[], string[]] = [[], []];
+  for (const mount of mountsOfPlan(plan)) {
     const label = mount.Type === 'bind' && (files.has(mount.Target) ? 'Z' : plan.relabels?.[mount.Source]);
-    if (label && !isMissing(mount.Source)) Binds.push(bindText(mount, label));
+    if (label && !isPathMissing(mount.Source)) Binds.push(bindText(mount, label));
     else Mounts.push(mount);
   }
   return { ...plan, options: { ...plan.options, HostConfig: { ...plan.options.HostConfig, Mounts, Binds } } };
 }
 
-export const snapText = (path: string): string =>
+export const snapMountError = (path: string): string =>
   `Docker from snap cannot mount ${path}, since a snap sees only parts of the host: install Docker from packages instead (apt-get install docker.io). \`snap remove docker\` deletes the snap's volumes, so save them first`;
 
 /** Explains the error of a start if it names one of these paths and the engine is a snap. Other errors are returned unchanged. */
-export async function explainSnap(
-  connection: Connection,
+export async function explainSnapError(
+  connection: DockerApi,
   error: unknown,
   paths: readonly string[],
   ms: number,
@@ -80,9 +80,9 @@ export async function explainSnap(
   const message = error instanceof CallFailed ? error.message : '';
   const isOfMount = /source path does not exist|creating mount source path/.test(message);
   const path = paths.filter((one) => message.includes(one)).sort((a, b) => b.length - a.length)[0];
-  if (!isOfMount || path === undefined || isMissing(path)) return error;
+  if (!isOfMount || path === undefined || isPathMissing(path)) return error;
   const info = await connection
     .call('return its system info', ms, (docker) => docker.info())
     .catch(() => null);
-  return confinementIn(info).isSnap ? new CallFailed(snapText(path)) : error;
+  return parseConfinement(info).isSnap ? new CallFailed(snapMountError(path)) : error;
 }

@@ -2,10 +2,10 @@ import type { IncomingMessage } from 'node:http';
 import { addAbortSignal, type Duplex } from 'node:stream';
 import { oneLine } from '../../../base/system/error-text.ts';
 import { MAX_TIMER_MS } from '../../../base/waiting.ts';
-import { type Endpoint, type EngineCall, openClient, Refused } from './client.ts';
+import { type DockerAddress, type EngineCall, openDockerClient, EngineRefused } from './client.ts';
 
 /** Address of the engine; `url` is what the operator wrote. */
-export interface DockerTarget extends Endpoint {
+export interface DockerTarget extends DockerAddress {
   url: string;
 }
 
@@ -20,7 +20,7 @@ export class CallFailed extends Error {
   }
 }
 
-export interface Connection {
+export interface DockerApi {
   /**
    * Returns one parsed answer, or throws CallFailed after `ms`. `what` completes the message "the engine did not ... in 10 s".
    */
@@ -33,8 +33,8 @@ export interface Connection {
   close(): void;
 }
 
-export function connectDocker(target: DockerTarget): Connection {
-  const client = openClient(target);
+export function connectDocker(target: DockerTarget): DockerApi {
+  const client = openDockerClient(target);
   let closed = false;
 
   /** Runs a call of the client until it times out or `signal` aborts. */
@@ -90,12 +90,12 @@ const timeOut = (what: string, ms: number): CallFailed =>
 
 export function toCallFailed(err: unknown, target: DockerTarget): CallFailed {
   if (err instanceof CallFailed) return err;
-  if (err instanceof Refused) return new CallFailed(oneLine(err.message), err.status);
+  if (err instanceof EngineRefused) return new CallFailed(oneLine(err.message), err.status);
   return new CallFailed(reasonOf(err, target));
 }
 
 function reasonOf(err: unknown, target: DockerTarget): string {
-  const code = text(err, 'code');
+  const code = stringField(err, 'code');
   if (code === 'ENOENT')
     return `no container engine at ${target.url}: there is no such socket (is Docker running?)`;
   if (code === 'ECONNREFUSED')
@@ -103,15 +103,15 @@ function reasonOf(err: unknown, target: DockerTarget): string {
   if (code === 'EACCES' || code === 'EPERM') {
     return `not allowed to use the container engine at ${target.url}: run the agent as root or in the socket's group`;
   }
-  return oneLine(text(err, 'message') ?? String(err));
+  return oneLine(stringField(err, 'message') ?? String(err));
 }
 
-export function field(of: unknown, key: string): unknown {
+export function getField(of: unknown, key: string): unknown {
   return typeof of === 'object' && of !== null ? Reflect.get(of, key) : undefined;
 }
 
-export function text(of: unknown, key: string): string | undefined {
-  const value = field(of, key);
+export function stringField(of: unknown, key: string): string | undefined {
+  const value = getField(of, key);
   return typeof value === 'string' ? value : undefined;
 }
 

@@ -3,32 +3,32 @@ import { PassThrough } from 'node:stream';
 import type { FileInfo } from '../../../../protocol/base/contract/api.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
 import { MAX_TIMER_MS } from '../../../base/waiting.ts';
-import { type CopyOptions, foundFile, OUTPUT_ALONE } from '../copy.ts';
+import { type CopyOptions, fileInfoSession, OUTPUT_ONLY_SESSION } from '../copy.ts';
 import type { ExecSession } from '../exec.ts';
-import { roomIn } from '../writing.ts';
-import { type Connection, field, nullIfMissing } from './connection.ts';
-import { plain } from './exec.ts';
-import type { Observer } from './observe.ts';
+import { waitForDrain } from '../writing.ts';
+import { type DockerApi, getField, nullIfMissing } from './connection.ts';
+import { asStdout } from './exec.ts';
+import type { DockerObserver } from './observe.ts';
 
 /** Copies files by Docker's archive calls, which need no program in the container. */
 export async function dockerCopy(
-  connection: Connection,
+  connection: DockerApi,
   id: string,
   { action, path }: CopyOptions,
   callMs: number,
 ): Promise<ExecSession> {
   const archive = archiveOf(id);
-  if (action === 'look') return foundFile(await look(connection, archive, path, callMs));
+  if (action === 'look') return fileInfoSession(await look(connection, archive, path, callMs));
   if (action === 'write') return writing(connection, archive, path);
   const over = new AbortController();
   const tar = await connection.open(`read ${path}`, callMs, over.signal, { path: archive, query: { path } });
-  return { ...OUTPUT_ALONE, output: plain(tar), close: () => over.abort() };
+  return { ...OUTPUT_ONLY_SESSION, output: asStdout(tar), close: () => over.abort() };
 }
 
 /** Returns the id of one of our containers. Rejects with one line if there is none, or if it lacks the path to read. */
-export async function containerFor(
-  connection: Connection,
-  observer: Observer,
+export async function findContainerForCopy(
+  connection: DockerApi,
+  observer: DockerObserver,
   name: string,
   { action, path }: CopyOptions,
   callMs: number,
@@ -49,7 +49,7 @@ const LINK_BIT = 2 ** 27;
 const SPECIAL_BITS = [2 ** 26, 2 ** 25, 2 ** 24, 2 ** 19];
 
 async function look(
-  connection: Connection,
+  connection: DockerApi,
   archive: string,
   path: string,
   callMs: number,
@@ -60,18 +60,18 @@ async function look(
   if (!answer) return null;
   answer.resume();
   const stat: unknown = JSON.parse(Buffer.from(String(answer.headers[STAT_HEADER]), 'base64').toString());
-  const mode = Number(field(stat, 'mode'));
+  const mode = Number(getField(stat, 'mode'));
   const has = (bit: number): boolean => Math.floor(mode / bit) % 2 === 1;
   return {
     name: basename(path),
     isFolder: has(FOLDER_BIT),
     isSpecial: SPECIAL_BITS.some(has),
-    linkTarget: has(LINK_BIT) ? String(field(stat, 'linkTarget')) : null,
+    linkTarget: has(LINK_BIT) ? String(getField(stat, 'linkTarget')) : null,
   };
 }
 
 /** Sends the archive. The engine answers after it has unpacked everything, or earlier if it refuses; then it reads no further. */
-function writing(connection: Connection, archive: string, path: string): ExecSession {
+function writing(connection: DockerApi, archive: string, path: string): ExecSession {
   const tar = new PassThrough();
   const over = new AbortController();
   const answer = connection
@@ -87,14 +87,14 @@ function writing(connection: Connection, archive: string, path: string): ExecSes
     )
     .finally(() => tar.destroy());
   return {
-    ...OUTPUT_ALONE,
+    ...OUTPUT_ONLY_SESSION,
     output: (async function* () {
       const problem = await answer;
       if (problem) yield { stream: 'stderr', bytes: Buffer.from(problem) } as const;
     })(),
     exitCode: async () => ((await answer) ? 1 : 0),
     write: async (bytes) => {
-      if (tar.writable && !tar.write(bytes)) await roomIn(tar);
+      if (tar.writable && !tar.write(bytes)) await waitForDrain(tar);
     },
     endInput: () => void tar.end(),
     close: () => over.abort(),

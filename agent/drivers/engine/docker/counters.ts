@@ -1,27 +1,27 @@
 /** Reads the counters of running containers from their cgroups. Docker's stats cost far more CPU time, and are only the fallback. */
 import type { Engine } from '../contract.ts';
-import type { Counters } from '../counters.ts';
+import type { ContainerCounters } from '../counters.ts';
 import { readCgroup } from './cgroup.ts';
-import type { Connection } from './connection.ts';
-import { inspectMain, type MainProcess } from './main-process.ts';
-import { countersIn } from './usage.ts';
+import type { DockerApi } from './connection.ts';
+import { inspectProcess, type MainProcess } from './main-process.ts';
+import { countersFromStats } from './usage.ts';
 
 /** Timeout for each call. A container without an answer is left out. */
 const CALL_MS = 3_000;
 
 export function dockerCounters(
-  connection: Connection,
+  connection: DockerApi,
   log: (line: string) => void,
 ): NonNullable<Engine['counters']> {
   /** by container id; `byStats`: the cgroup could not be read although the container ran */
   let known = new Map<string, MainProcess & { byStats?: true }>();
   let hasTold = false;
 
-  async function byStats(id: string, main: MainProcess): Promise<Counters | null> {
+  async function byStats(id: string, main: MainProcess): Promise<ContainerCounters | null> {
     const stats = await connection.call(`measure container ${id}`, CALL_MS, (docker) =>
       docker.getContainer(id).stats({ stream: false, 'one-shot': true }),
     );
-    const counters = countersIn(stats, main);
+    const counters = countersFromStats(stats, main);
     if (!counters) return null;
     known.set(id, { ...main, byStats: true });
     if (!hasTold) log("the containers' cgroups cannot be read here, so past usage comes from Docker's stats");
@@ -29,12 +29,12 @@ export function dockerCounters(
     return counters;
   }
 
-  async function read(id: string): Promise<Counters | null> {
+  async function read(id: string): Promise<ContainerCounters | null> {
     const last = known.get(id);
     const counters = last && (readCgroup(id, last) ?? (last.byStats && (await byStats(id, last))));
     if (counters) return counters;
     // The container is new, or has another main process since `docker restart`.
-    const main = await inspectMain(connection, id, CALL_MS);
+    const main = await inspectProcess(connection, id, CALL_MS);
     known.set(id, main);
     return main.pid === 0 ? null : (readCgroup(id, main) ?? byStats(id, main));
   }
@@ -42,7 +42,7 @@ export function dockerCounters(
   return async (containers) => {
     const ids = new Set(containers.map(({ id }) => id));
     known = new Map([...known].filter(([id]) => ids.has(id)));
-    const found = new Map<string, Counters>();
+    const found = new Map<string, ContainerCounters>();
     const add = async (id: string): Promise<void> => {
       const counters = await read(id).catch(() => null);
       if (counters) found.set(id, counters);

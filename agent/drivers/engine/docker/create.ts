@@ -9,13 +9,13 @@ import type { Labels } from '../owner.ts';
 const MESH_FIRST = 'ndots:2';
 
 /** No container has this name. A link to it makes Docker's resolver pass the linked name on to the mesh's DNS. */
-export const NOBODY = 'shoal.nobody';
+export const DUMMY_LINK_TARGET = 'shoal.nobody';
 
 /**
  * The plan as the body of Docker's create call. Values that the plan leaves out come from the image and the engine. shoal's own
  * values are written last, so that no option of a service can replace them.
  */
-export function createOptions(plan: ContainerPlan, labels: Labels): Record<string, unknown> {
+export function containerCreateBody(plan: ContainerPlan, labels: Labels): Record<string, unknown> {
   const keys = plan.ports.map(({ target, protocol }) => `${target}/${protocol}`);
   const { HostConfig, platform, ...options } = plan.options;
   const given = HostConfig?.['DnsOptions'];
@@ -50,7 +50,7 @@ function attachment({ attach }: ContainerPlan): Record<string, unknown> | undefi
   const endpoint = {
     ...(address !== undefined && { IPAMConfig: { IPv4Address: address } }),
     ...(mac !== undefined && { MacAddress: mac }),
-    Links: leftNames.map((name) => `${NOBODY}:${name}`),
+    Links: leftNames.map((name) => `${DUMMY_LINK_TARGET}:${name}`),
   };
   return { EndpointsConfig: { [network]: endpoint } };
 }

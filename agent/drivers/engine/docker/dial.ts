@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { addAbortSignal, type Duplex } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
-import { type Connection, connectDocker, type DockerTarget, field, toCallFailed } from './connection.ts';
+import { type DockerApi, connectDocker, type DockerTarget, getField, toCallFailed } from './connection.ts';
 import { readCertificates } from './tls.ts';
 
-export interface EngineLine {
+export interface EngineSocket {
   socket: Duplex;
   /** newest minor version of the engine's API: 41 for 1.41 */
   version: number;
@@ -15,7 +15,7 @@ export interface EngineLine {
 }
 
 /** Rejects with one line. `signal` ends the connection at any time. */
-export type Dial = (signal: AbortSignal) => Promise<EngineLine>;
+export type DialEngine = (signal: AbortSignal) => Promise<EngineSocket>;
 
 const PING_MS = 10_000;
 /** Versions of the API of Docker 29.0, the first engine that refuses old clients. */
@@ -23,14 +23,14 @@ const DOCKER_29 = { newest: 52, oldest: 44 };
 
 const minorOf = (version: unknown): number => Number(/^1\.(\d+)$/.exec(String(version))?.[1]);
 
-async function oldestOf(connection: Connection): Promise<number> {
+async function oldestOf(connection: DockerApi): Promise<number> {
   const said = await connection.call('report its version', PING_MS, (docker) => docker.version());
-  return minorOf(field(said, 'MinAPIVersion')) || DOCKER_29.oldest;
+  return minorOf(getField(said, 'MinAPIVersion')) || DOCKER_29.oldest;
 }
 
 /** Asks for the version with each connection, since the engine may have been replaced. */
 export const dialDocker =
-  (target: DockerTarget): Dial =>
+  (target: DockerTarget): DialEngine =>
   async (signal) => {
     const { socketPath: path, host, port = 0, certificates } = target;
     const at = { ...(path === undefined ? { host, port } : { path }), allowHalfOpen: true };
@@ -55,7 +55,7 @@ export const dialDocker =
 /** The agent was started with an engine that is not Docker. */
 export class NoDocker extends Error {}
 
-export const dialNothing: Dial = () =>
+export const dialWithoutDocker: DialEngine = () =>
   Promise.reject(
     new NoDocker('this host has no Docker: start its agent with --engine unix:///var/run/docker.sock'),
   );

@@ -1,13 +1,13 @@
 /** Finds the address at which this host reaches a container (rule A13). */
 import type { ContainerInspectInfo } from 'dockerode';
 import type { Engine } from '../contract.ts';
-import type { Connection, DockerTarget } from './connection.ts';
-import type { Observer } from './observe.ts';
+import type { DockerApi, DockerTarget } from './connection.ts';
+import type { DockerObserver } from './observe.ts';
 
 export function dockerEndpoint(
   target: DockerTarget,
-  connection: Connection,
-  observer: Observer,
+  connection: DockerApi,
+  observer: DockerObserver,
   callMs: number,
 ): Engine['endpoint'] {
   const inspect = (id: string) =>

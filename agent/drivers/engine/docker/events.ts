@@ -1,6 +1,6 @@
-import { HOST_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import type { Owner } from '../owner.ts';
-import type { Connection } from './connection.ts';
+import { HOST_ID_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import type { ContainerOwner } from '../owner.ts';
+import type { DockerApi } from './connection.ts';
 
 /** An event about a container that has our host label. */
 export interface DockerEvent {
@@ -18,13 +18,13 @@ const ACTIONS = ['start', 'kill', 'die', 'destroy', 'health_status', 'oom', 'pau
  * Opens the engine's event stream. After the stream ends, events may be missing. Events that arrived since the last
  * read are yielded as one batch; unreadable lines are skipped.
  */
-export async function openEvents(
-  connection: Connection,
-  owner: Owner,
+export async function openDockerEvents(
+  connection: DockerApi,
+  owner: ContainerOwner,
   callMs: number,
   signal: AbortSignal,
 ): Promise<AsyncIterable<DockerEvent[]>> {
-  const filters = { type: ['container'], label: [`${HOST_LABEL}=${owner.host}`], event: ACTIONS };
+  const filters = { type: ['container'], label: [`${HOST_ID_LABEL}=${owner.host}`], event: ACTIONS };
   return parsed(
     await connection.open('open its event stream', callMs, signal, (docker) =>
       docker.getEvents({ filters: JSON.stringify(filters) }),
@@ -37,7 +37,7 @@ async function* parsed(stream: AsyncIterable<unknown>): AsyncIterable<DockerEven
   for await (const chunk of untilItBreaks(stream)) {
     const lines = (rest + String(chunk)).split('\n');
     rest = lines.pop() ?? '';
-    yield lines.map(parseEvent).filter((event) => event !== null);
+    yield lines.map(parseDockerEvent).filter((event) => event !== null);
   }
 }
 
@@ -51,7 +51,7 @@ async function* untilItBreaks(stream: AsyncIterable<unknown>): AsyncIterable<unk
 }
 
 /** Parses a line: the action is "die" or "health_status: healthy", and the name is one of the actor's attributes. */
-export function parseEvent(line: string): DockerEvent | null {
+export function parseDockerEvent(line: string): DockerEvent | null {
   try {
     const event: {
       Action?: unknown;

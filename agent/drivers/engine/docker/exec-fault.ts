@@ -10,7 +10,7 @@ const RUNTIME_WORDS = /^OCI runtime exec failed: (?:exec failed: )?(?:unable to 
  * If a command cannot start, its only output is the runtime's error text. This function replaces that text by a
  * plain sentence, and passes the matching exit code to `found`.
  */
-export async function* explained(
+export async function* explainExecFailure(
   output: AsyncIterable<ExecOutput>,
   isTerminal: boolean,
   found: (code: number) => void,

@@ -1,13 +1,13 @@
 import type { Duplex } from 'node:stream';
 import { delay } from '../../../base/waiting.ts';
 import type { ExecOptions, ExecOutput, ExecSession, TerminalSize } from '../exec.ts';
-import type { Timing } from '../timing.ts';
-import { roomIn } from '../writing.ts';
-import { CallFailed, type Connection } from './connection.ts';
-import { explained } from './exec-fault.ts';
-import { framesOf } from './frames.ts';
-import type { Freezes } from './freezes.ts';
-import type { Observer } from './observe.ts';
+import type { EngineTiming } from '../timing.ts';
+import { waitForDrain } from '../writing.ts';
+import { CallFailed, type DockerApi } from './connection.ts';
+import { explainExecFailure } from './exec-fault.ts';
+import { demuxStream } from './frames.ts';
+import type { DockerFreezer } from './freezes.ts';
+import type { DockerObserver } from './observe.ts';
 
 /** Docker knows the exit code only a moment after the output has ended, so poll up to this many times. */
 const CODE_LOOKS = 40;
@@ -17,10 +17,10 @@ const SIZE_TRIES = 10;
 const SIZE_PAUSE_MS = 20;
 
 interface Parts {
-  connection: Connection;
-  observer: Observer;
-  timing: Timing;
-  freezes: Pick<Freezes, 'beforeExec'>;
+  connection: DockerApi;
+  observer: DockerObserver;
+  timing: EngineTiming;
+  freezes: Pick<DockerFreezer, 'beforeExec'>;
 }
 
 /** Runs a command in one of our containers. Rejects with one line if it cannot start. */
@@ -57,25 +57,25 @@ const optionsOf = (options: ExecOptions): Record<string, unknown> => ({
 });
 
 function sessionOf(
-  connection: Connection,
+  connection: DockerApi,
   execId: string,
   socket: Duplex,
   options: ExecOptions,
-  timing: Timing,
+  timing: EngineTiming,
 ): ExecSession {
   let resized = Promise.resolve();
   // A broken connection already fails the output below. A later error, when nothing reads the output, must not end
   // the agent.
   socket.on('error', () => undefined);
   let code: number | null = null;
-  const output = explained(options.tty ? plain(socket) : framesOf(socket), options.tty, (found) => {
+  const output = explainExecFailure(options.tty ? asStdout(socket) : demuxStream(socket), options.tty, (found) => {
     code = found;
   });
   return {
     output,
     exitCode: async () => code ?? exitCode(connection, execId, timing.callMs),
     write: async (bytes) => {
-      if (socket.writable && !socket.write(bytes)) await roomIn(socket);
+      if (socket.writable && !socket.write(bytes)) await waitForDrain(socket);
     },
     endInput: () => void socket.end(),
     resize: (size) => {
@@ -86,7 +86,7 @@ function sessionOf(
   };
 }
 
-export async function* plain(socket: AsyncIterable<Buffer>): AsyncIterable<ExecOutput> {
+export async function* asStdout(socket: AsyncIterable<Buffer>): AsyncIterable<ExecOutput> {
   for await (const bytes of socket) yield { stream: 'stdout', bytes };
 }
 
@@ -95,7 +95,7 @@ interface Ended {
   ExitCode: number | null;
 }
 
-async function exitCode(connection: Connection, execId: string, callMs: number): Promise<number> {
+async function exitCode(connection: DockerApi, execId: string, callMs: number): Promise<number> {
   for (let look = 0; look < CODE_LOOKS; look += 1) {
     if (look > 0) await delay(CODE_PAUSE_MS);
     const { Running, ExitCode } = await connection.call<Ended>('report the exit code', callMs, (docker) =>
@@ -110,7 +110,7 @@ async function exitCode(connection: Connection, execId: string, callMs: number):
 
 /** Sets the size of the terminal. If that fails, the command goes on with the wrong size. */
 async function resize(
-  connection: Connection,
+  connection: DockerApi,
   execId: string,
   { columns, rows }: TerminalSize,
   callMs: number,

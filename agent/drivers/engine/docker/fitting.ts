@@ -1,12 +1,12 @@
 /** Compares a stopped container with those parts of its plan that can change within one version of its service (rule C70). */
 import { posix } from 'node:path';
 import type { ContainerPlan } from '../../../../protocol/base/engine.ts';
-import { JOINED_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import type { WithMounts } from './anonymous.ts';
-import { CallFailed, type Connection } from './connection.ts';
-import { showImage } from './image.ts';
+import { JOINED_CONTAINERS_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import type { InspectedMounts } from './anonymous.ts';
+import { CallFailed, type DockerApi } from './connection.ts';
+import { inspectImage } from './image.ts';
 
-interface Inspected extends WithMounts {
+interface Inspected extends InspectedMounts {
   NetworkSettings: { Networks: Record<string, { IPAMConfig?: { IPv4Address?: string } | null }> };
 }
 
@@ -19,8 +19,8 @@ const hasMount = ({ Mounts }: Inspected, source: string, target: string): boolea
   );
 
 /** Throws a one-line error if the container no longer matches its plan, so that the task needs a new one. */
-export async function expectFitting(
-  connection: Connection,
+export async function assertMatchesPlan(
+  connection: DockerApi,
   id: string,
   plan: ContainerPlan,
   ms: number,
@@ -31,9 +31,9 @@ export async function expectFitting(
   );
   if (attach && found.NetworkSettings.Networks[attach.network]?.IPAMConfig?.IPv4Address !== attach.address)
     throw new CallFailed('its address is no longer available');
-  if (found.Config.Labels?.[JOINED_LABEL] !== labels[JOINED_LABEL])
+  if (found.Config.Labels?.[JOINED_CONTAINERS_LABEL] !== labels[JOINED_CONTAINERS_LABEL])
     throw new CallFailed('the container whose network, processes or volumes it shares was replaced');
-  const image = await showImage(connection, plan.image, ms);
+  const image = await inspectImage(connection, plan.image, ms);
   if (image && image.Id !== found.Image) throw new CallFailed(`${plan.image} is another image by now`);
   const mounts = options.HostConfig?.['Mounts'];
   for (const { Source, Target } of Array.isArray(mounts) ? mounts : [])

@@ -1,15 +1,15 @@
 /** Labels a container with the files and folders that it gets, and finds those that were replaced since (rule D25). */
 
 import { statSync } from 'node:fs';
-import type { FolderFindings, FolderPlan, StaleFolder } from '../../../../protocol/base/engine.ts';
+import type { BindMountFindings, BindMountPlan, StaleBindMount } from '../../../../protocol/base/engine.ts';
 import { tryOr } from '../../../../protocol/base/failures/try-or.ts';
-import { FOLDERS_LABEL, SERVICE_ID_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import { answers } from '../../../base/system/mounts.ts';
+import { MOUNTED_FOLDERS_LABEL, SERVICE_ID_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { isResponsive } from '../../../base/system/mounts.ts';
 import type { Engine } from '../contract.ts';
-import { type FolderBook, lookAt, type Mounted, stampOf } from '../folder-book.ts';
-import { claimOf, isOurs, type Labels } from '../owner.ts';
-import { ownContainer } from './apart.ts';
-import type { Starter } from './start.ts';
+import { type BindMountLedger, identifyPath, type BindSource, fileChangeStamp } from '../bind-mount-ledger.ts';
+import { claimOf, isOurContainer, type Labels } from '../owner.ts';
+import { findAgentContainer } from './detached.ts';
+import type { StartContext } from './start.ts';
 
 interface Inspected {
   /** used instead of the start time, since a program may write before the time that Docker records as its start */
@@ -19,28 +19,28 @@ interface Inspected {
 }
 
 /** Identifies the files and folders that a container would mount now. `mountpoints` has the folders of the volumes that bind a path. While another container uses such a volume, Docker mounts the folder that the path referred to when that container started. */
-export function mountedNow(
-  book: FolderBook,
-  folders: readonly FolderPlan[],
+export function identifyBindSources(
+  book: BindMountLedger,
+  folders: readonly BindMountPlan[],
   mountpoints: ReadonlyMap<string, string>,
-): Mounted[] {
+): BindSource[] {
   return folders.flatMap(({ path, isWritten }) => {
-    const held = mountpoints.has(path) ? lookAt(mountpoints.get(path)!) : null;
-    const found = held && held.point === mountpoints.get(path) ? held : lookAt(path);
+    const held = mountpoints.has(path) ? identifyPath(mountpoints.get(path)!) : null;
+    const found = held && held.point === mountpoints.get(path) ? held : identifyPath(path);
     return found
       ? { path, id: found.id, isWritten, stamp: isWritten ? book.firstStamp(path) : undefined }
       : [];
   });
 }
 
-export const foldersLabel = (mounted: readonly Mounted[]): Labels =>
-  mounted.length > 0 ? { [FOLDERS_LABEL]: JSON.stringify(mounted) } : {};
+export const bindMountsLabel = (mounted: readonly BindSource[]): Labels =>
+  mounted.length > 0 ? { [MOUNTED_FOLDERS_LABEL]: JSON.stringify(mounted) } : {};
 
 /** True if the container has a file that nobody has written since it was first mounted, so that no data is lost with it. */
 async function hasUnwrittenFile(
-  { connection, timing }: Starter,
+  { connection, timing }: StartContext,
   container: string,
-  { path, stamp }: Mounted,
+  { path, stamp }: BindSource,
 ): Promise<boolean> {
   const found = await connection
     .call<Inspected>('inspect a container', timing.callMs, (docker) =>
@@ -51,47 +51,47 @@ async function hasUnwrittenFile(
   if (!found || !mount) return false;
   const stats = tryOr(null, () => statSync(`/proc/${found.State.Pid}/root${mount.Destination}`));
   if (!stats?.isFile()) return false;
-  return stamp ? stamp === stampOf(stats) : stats.mtimeMs < Date.parse(found.Created);
+  return stamp ? stamp === fileChangeStamp(stats) : stats.mtimeMs < Date.parse(found.Created);
 }
 
 /** Finds the mounts of these paths, and the containers whose bind sources have changed. Containers of older agents have no label, and are skipped. */
 async function findFolders(
-  starter: Starter,
+  starter: StartContext,
   paths: readonly string[],
   services: readonly string[],
-): Promise<FolderFindings> {
+): Promise<BindMountFindings> {
   const { connection, owner, timing, book } = starter;
   const listed = await connection.call<{ Id: string; Labels: Labels | null }[]>(
     'list containers',
     timing.callMs,
-    (docker) => docker.listContainers({ filters: JSON.stringify({ label: [FOLDERS_LABEL] }) }),
+    (docker) => docker.listContainers({ filters: JSON.stringify({ label: [MOUNTED_FOLDERS_LABEL] }) }),
   );
-  const stale: StaleFolder[] = [];
+  const stale: StaleBindMount[] = [];
   for (const { Id, Labels } of listed) {
     const service = Labels?.[SERVICE_ID_LABEL] ?? '';
-    if (!Labels || !isOurs(owner, Labels) || !services.includes(service)) continue;
-    for (const labelled of tryOr<Mounted[]>([], () => [...JSON.parse(Labels[FOLDERS_LABEL] ?? '')])) {
+    if (!Labels || !isOurContainer(owner, Labels) || !services.includes(service)) continue;
+    for (const labelled of tryOr<BindSource[]>([], () => [...JSON.parse(Labels[MOUNTED_FOLDERS_LABEL] ?? '')])) {
       const mounted = book.mountedBy(Id, labelled);
       const { path, id, isWritten } = mounted;
-      const change = (await answers(path)) && book.changeOf(path, id);
+      const change = (await isResponsive(path)) && book.changeOf(path, id);
       if (!change) continue;
       const isHarmless = change === 'replaced' && (await hasUnwrittenFile(starter, Id, mounted));
       stale.push({ claim: claimOf(Labels), path, isWritten, change: isHarmless ? 'accepted' : change });
     }
   }
-  const mounts: FolderFindings['mounts'] = [];
+  const mounts: BindMountFindings['mounts'] = [];
   for (const path of paths) {
-    const found = (await answers(path)) && lookAt(path);
+    const found = (await isResponsive(path)) && identifyPath(path);
     if (found) mounts.push({ path, point: found.point, type: found.type });
   }
   return { mounts, stale };
 }
 
-export function dockerFolders(starter: Starter): NonNullable<Engine['folders']> {
+export function dockerBindMounts(starter: StartContext): NonNullable<Engine['folders']> {
   const { book, connection, timing } = starter;
   return {
     book,
     find: (paths, services) => findFolders(starter, paths, services),
-    isOnHost: async (path) => lookAt(path)?.point !== '/' || !(await ownContainer(connection, timing.callMs)),
+    isOnHost: async (path) => identifyPath(path)?.point !== '/' || !(await findAgentContainer(connection, timing.callMs)),
   };
 }

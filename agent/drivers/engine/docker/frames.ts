@@ -16,7 +16,7 @@ type Frame = Pick<ExecOutput, 'stream'> & { bytes: Buffer };
  * Rejects with one line if the engine reports an error of its own, or if the answer ends within a frame. The log of
  * a container with a terminal has no frames: there each line counts as a frame.
  */
-export async function* framesOf(stream: AsyncIterable<Buffer>): AsyncIterable<Frame> {
+export async function* demuxStream(stream: AsyncIterable<Buffer>): AsyncIterable<Frame> {
   let data: Buffer = Buffer.alloc(0);
   let isFramed = true;
   for await (const chunk of stream) {
@@ -28,7 +28,7 @@ export async function* framesOf(stream: AsyncIterable<Buffer>): AsyncIterable<Fr
     }
   }
   if (data.length === 0) return;
-  if (isFramed) throw new CallFailed(BROKEN_OFF);
+  if (isFramed) throw new CallFailed(INTERRUPTED_ERROR);
   yield { stream: 'stdout', bytes: data };
 }
 
@@ -68,4 +68,4 @@ function frameIn(frame: Buffer): Frame {
   return { stream: frame[0] === STDERR ? 'stderr' : 'stdout', bytes };
 }
 
-export const BROKEN_OFF = "the engine's response was interrupted";
+export const INTERRUPTED_ERROR = "the engine's response was interrupted";

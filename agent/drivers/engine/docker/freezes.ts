@@ -7,18 +7,18 @@ import { delay, until } from '../../../base/waiting.ts';
 import {
   type BriefFreeze,
   DEFAULT_GRACE_MS,
-  type FreezeMeans,
+  type FreezeMethod,
   StartBlocked,
   type VolumeFreeze,
   VolumeFrozen,
 } from '../contract.ts';
-import { isOurs, type Labels, type Owner } from '../owner.ts';
-import type { Timing } from '../timing.ts';
-import { launchApart, ownContainer } from './apart.ts';
-import { freezeGroups, freezerOf } from './cgroup-freezer.ts';
-import { CallFailed, type Connection, type DockerTarget, isStatus } from './connection.ts';
-import { type HeldList, heldList, readHeld } from './held.ts';
-import type { Observer } from './observe.ts';
+import { isOurContainer, type Labels, type ContainerOwner } from '../owner.ts';
+import type { EngineTiming } from '../timing.ts';
+import { launchDetached, findAgentContainer } from './detached.ts';
+import { freezeCgroups, findFreezerFile } from './cgroup-freezer.ts';
+import { CallFailed, type DockerApi, type DockerTarget, isStatus } from './connection.ts';
+import { type FrozenList, openFrozenList, readFrozenList } from './frozen-list.ts';
+import type { DockerObserver } from './observe.ts';
 
 /** The fields that are read from Docker's list of running containers. */
 interface Listed {
@@ -29,8 +29,8 @@ interface Listed {
   Mounts: { Type: string; Name?: string; Source: string; RW: boolean }[];
 }
 
-export interface Freezes {
-  freeze(volume: string, means?: FreezeMeans): Promise<VolumeFreeze>;
+export interface DockerFreezer {
+  freeze(volume: string, means?: FreezeMethod): Promise<VolumeFreeze>;
   freezeWriters(volumes: readonly string[], limitMs: number): Promise<BriefFreeze | null>;
   /** Pauses a container because this host has no lease for its volume, or unpauses it. Neither the end of a copy nor the watchdog ends that pause (rule F8). */
   fence(name: string, isFrozen: boolean): Promise<void>;
@@ -49,18 +49,18 @@ export interface Freezes {
 }
 
 interface Parts {
-  connection: Connection;
+  connection: DockerApi;
   target: DockerTarget;
-  observer: Observer;
-  owner: Owner;
-  timing: Timing;
+  observer: DockerObserver;
+  owner: ContainerOwner;
+  timing: EngineTiming;
   /** file that lists the paused and stopped containers; undefined: no list is stored */
   file: string | undefined;
   closing: AbortSignal;
 }
 
 interface Freezer extends Parts {
-  list: HeldList;
+  list: FrozenList;
   /** volumes that are being copied, each with the function that releases it */
   frozen: Map<string, () => Promise<void>>;
   /** starts under way, with the names of their volumes */
@@ -81,11 +81,11 @@ const RETRY_MS = 500;
 const EXEC_MS = 1_000;
 const WATCHDOG = fileURLToPath(new URL('./watchdog.ts', import.meta.url));
 
-export function volumeFreezes(parts: Parts): Freezes {
+export function createDockerFreezer(parts: Parts): DockerFreezer {
   const { connection, target, timing } = parts;
   const launch = (file: string): Promise<void> =>
-    launchApart(connection, 'shoal-watchdog', [WATCHDOG, file, JSON.stringify(target)], timing.createMs);
-  const list = heldList(parts.file, launch, parts.closing);
+    launchDetached(connection, 'shoal-watchdog', [WATCHDOG, file, JSON.stringify(target)], timing.createMs);
+  const list = openFrozenList(parts.file, launch, parts.closing);
   const freezer: Freezer = {
     ...parts,
     list,
@@ -129,7 +129,7 @@ export function volumeFreezes(parts: Parts): Freezes {
 async function resume(freezer: Freezer): Promise<void> {
   const { frozen, file, observer, halted, list } = freezer;
   if (frozen.size > 0) return;
-  const takeOver = async ([id, means]: [string, FreezeMeans]): Promise<void> => {
+  const takeOver = async ([id, means]: [string, FreezeMethod]): Promise<void> => {
     if (means === 'stop') {
       halted.set(id, Date.now());
       return list.remove([id]);
@@ -137,7 +137,7 @@ async function resume(freezer: Freezer): Promise<void> {
     observer.pauses.begin(id, 'healthy');
     await unpause(freezer, id);
   };
-  await Promise.allSettled([...readHeld(file)].map(takeOver));
+  await Promise.allSettled([...readFrozenList(file)].map(takeOver));
 }
 
 async function fence(freezer: Freezer, name: string, isFrozen: boolean): Promise<void> {
@@ -159,7 +159,7 @@ async function fence(freezer: Freezer, name: string, isFrozen: boolean): Promise
   );
 }
 
-async function freeze(freezer: Freezer, volume: string, means: FreezeMeans): Promise<VolumeFreeze> {
+async function freeze(freezer: Freezer, volume: string, means: FreezeMethod): Promise<VolumeFreeze> {
   const { frozen, list, observer } = freezer;
   // Wait for a brief freeze: a move must not fail because a standby is being synced just now.
   if (frozen.has(volume)) await freezer.brief;
@@ -228,7 +228,7 @@ async function freezeWriters(
 ): Promise<BriefFreeze | null> {
   const { connection, timing, frozen, observer } = freezer;
   // Nothing would thaw the groups if the agent's own container were killed.
-  if (await ownContainer(connection, timing.callMs)) return null;
+  if (await findAgentContainer(connection, timing.callMs)) return null;
   const busy = volumes.find((volume) => frozen.has(volume));
   if (busy !== undefined) throw new VolumeFrozen(busy);
   const over = Promise.withResolvers<void>();
@@ -255,7 +255,7 @@ async function freezeWriters(
       observer.pauses.begin(id, health);
       undo.push(() => observer.pauses.end(id));
     }
-    const groups = await freezeGroups(files, limitMs);
+    const groups = await freezeCgroups(files, limitMs);
     let wasStill = false;
     undo.push(() => {
       wasStill = groups.thaw();
@@ -265,7 +265,7 @@ async function freezeWriters(
       // New containers of shoal are harmless: their starts have waited for the thaw.
       const isKnown = ({ Id, State, Labels }: Listed): boolean =>
         users.find((user) => user.Id === Id)?.State === State ||
-        (isOurs(freezer.owner, Labels) && !users.some((user) => user.Id === Id));
+        (isOurContainer(freezer.owner, Labels) && !users.some((user) => user.Id === Id));
       if (!wasStill || !after.every(isKnown))
         throw new CallFailed(`a task that uses ${volumes.join(', ')} was changed in the meantime: try again`);
     };
@@ -283,11 +283,11 @@ async function groupOf({ connection, timing, observer }: Freezer, user: Listed) 
     timing.callMs,
     (docker) => docker.getContainer(user.Id).inspect(),
   );
-  return { id: user.Id, health, file: freezerOf(user.Id, State.Pid) };
+  return { id: user.Id, health, file: findFreezerFile(user.Id, State.Pid) };
 }
 
 /** Returns those of the volumes that the container uses. For a pause only written volumes count, for a stop all mounted ones. */
-const usedBy = ({ Mounts }: Listed, volumes: readonly string[], means: FreezeMeans): string[] =>
+const usedBy = ({ Mounts }: Listed, volumes: readonly string[], means: FreezeMethod): string[] =>
   volumes.filter((volume) =>
     Mounts.some(
       ({ Type, Name, Source, RW }) =>
@@ -298,7 +298,7 @@ const usedBy = ({ Mounts }: Listed, volumes: readonly string[], means: FreezeMea
 async function listUsers(
   { connection, timing }: Freezer,
   volumes: readonly string[],
-  means: FreezeMeans,
+  means: FreezeMethod,
 ): Promise<Listed[]> {
   const listed = await connection.call<Listed[]>('list containers', timing.callMs, (docker) =>
     docker.listContainers(),
@@ -307,9 +307,9 @@ async function listUsers(
 }
 
 /** Lists the containers that a freeze concerns. Throws if shoal did not start one of them. */
-async function usersOf(freezer: Freezer, volumes: readonly string[], means: FreezeMeans): Promise<Listed[]> {
+async function usersOf(freezer: Freezer, volumes: readonly string[], means: FreezeMethod): Promise<Listed[]> {
   const users = await listUsers(freezer, volumes, means);
-  const foreign = users.find(({ Labels }) => !isOurs(freezer.owner, Labels));
+  const foreign = users.find(({ Labels }) => !isOurContainer(freezer.owner, Labels));
   if (!foreign) return users;
   throw new CallFailed(
     `container ${nameOf(foreign)}, which shoal did not start, uses ${usedBy(foreign, volumes, means)[0]}: stop it first`,
@@ -319,7 +319,7 @@ async function usersOf(freezer: Freezer, volumes: readonly string[], means: Free
 const nameOf = ({ Names, Id }: Listed): string => (Names[0] ?? Id).replace(/^\//, '');
 
 /** Pauses a container, or stops it as `docker stop` does: by its stop signal, and by KILL after its grace period. */
-async function hold(freezer: Freezer, user: Listed, means: FreezeMeans): Promise<void> {
+async function hold(freezer: Freezer, user: Listed, means: FreezeMethod): Promise<void> {
   const { observer, list, halted } = freezer;
   const { health, stopGraceMs = DEFAULT_GRACE_MS } = await observer.ours(nameOf(user));
   // Failed health checks of a program that shuts down must not end its task either.

@@ -1,17 +1,17 @@
 /** Saves and loads images as archives, like `docker save` and `docker load`. */
 import type { Readable } from 'node:stream';
 import { tryOr } from '../../../../protocol/base/failures/try-or.ts';
-import { chainKeys, MAX_CHAINS, readContents } from '../../../../protocol/base/formats/image-archive.ts';
+import { layerChainKeys, MAX_LAYER_CHAINS, createArchiveIndex } from '../../../../protocol/base/formats/image-archive.ts';
 import { oneLine } from '../../../base/system/error-text.ts';
 import { MAX_TIMER_MS } from '../../../base/waiting.ts';
 import type { Engine } from '../contract.ts';
-import type { Timing } from '../timing.ts';
-import { CallFailed, type Connection, field, text } from './connection.ts';
-import { isImageReference, showImage } from './image.ts';
+import type { EngineTiming } from '../timing.ts';
+import { CallFailed, type DockerApi, getField, stringField } from './connection.ts';
+import { isImageReference, inspectImage } from './image.ts';
 
-export const imageData = (
-  connection: Connection,
-  { callMs, measureMs }: Timing,
+export const dockerImageMethods = (
+  connection: DockerApi,
+  { callMs, measureMs }: EngineTiming,
 ): Pick<Engine, 'hasImage' | 'saveImage' | 'loadImage' | 'imageLayers' | 'layerChains'> => ({
   hasImage: (image) => hasImage(connection, image, callMs),
   saveImage: (image, signal) => saveImage(connection, image, signal),
@@ -20,23 +20,23 @@ export const imageData = (
   layerChains: () => layerChains(connection, callMs).catch(() => []),
 });
 
-export async function hasImage(connection: Connection, image: string, ms: number): Promise<boolean> {
+export async function hasImage(connection: DockerApi, image: string, ms: number): Promise<boolean> {
   if (!isImageReference(image)) throw new CallFailed(`"${image}" is not a valid image reference`);
-  return (await showImage(connection, image, ms)) !== null;
+  return (await inspectImage(connection, image, ms)) !== null;
 }
 
-async function imageLayers(connection: Connection, image: string, ms: number): Promise<string[]> {
+async function imageLayers(connection: DockerApi, image: string, ms: number): Promise<string[]> {
   const found = await connection.call(`show image ${image}`, ms, (docker) =>
     docker.getImage(image).inspect(),
   );
-  const layers = field(field(found, 'RootFS'), 'Layers');
+  const layers = getField(getField(found, 'RootFS'), 'Layers');
   return Array.isArray(layers) ? layers : [];
 }
 
 /** Most images whose layers are listed. The newest come first, since the next build most likely shares their layers. */
 const MAX_IMAGES = 200;
 
-async function layerChains(connection: Connection, ms: number): Promise<string[]> {
+async function layerChains(connection: DockerApi, ms: number): Promise<string[]> {
   const listed = await connection.call<{ Id: string; Created: number }[]>('list images', ms, (docker) =>
     docker.listImages(),
   );
@@ -45,23 +45,23 @@ async function layerChains(connection: Connection, ms: number): Promise<string[]
   for (const { Id } of listed.sort((a, b) => b.Created - a.Created).slice(0, MAX_IMAGES)) {
     if (performance.now() > until) break;
     // The image may have been removed meanwhile.
-    for (const key of chainKeys(await imageLayers(connection, Id, ms).catch(() => []))) chains.add(key);
+    for (const key of layerChainKeys(await imageLayers(connection, Id, ms).catch(() => []))) chains.add(key);
   }
-  return [...chains].slice(0, MAX_CHAINS);
+  return [...chains].slice(0, MAX_LAYER_CHAINS);
 }
 
 const saveImage = (
-  connection: Connection,
+  connection: DockerApi,
   image: string,
   signal: AbortSignal,
 ): Promise<AsyncIterable<Uint8Array>> =>
   connection.open(`save image ${image}`, MAX_TIMER_MS, signal, (docker) => docker.getImage(image).get());
 
 /** The containerd image store accepts an archive that lacks layers. Such an image is removed again, since it cannot run or be passed on. */
-async function loadImage(connection: Connection, image: string, data: Readable, ms: number): Promise<void> {
+async function loadImage(connection: DockerApi, image: string, data: Readable, ms: number): Promise<void> {
   const info = await connection.call('return its system info', ms, (docker) => docker.info());
   const said = await loadArchive(connection, data);
-  if (!String(field(info, 'DriverStatus')).includes('io.containerd.snapshotter')) return;
+  if (!String(getField(info, 'DriverStatus')).includes('io.containerd.snapshotter')) return;
   if (!(await hasImage(connection, image, ms))) return;
   try {
     const unpacking = /Error unpacking image.*?(?=\\n|$)/m.exec(said)?.[0];
@@ -74,8 +74,8 @@ async function loadImage(connection: Connection, image: string, data: Readable, 
 }
 
 /** Reads the whole archive, because `docker image inspect` lists no layers of an incomplete image. */
-async function expectAllLayers(connection: Connection, image: string): Promise<void> {
-  const contents = readContents();
+async function expectAllLayers(connection: DockerApi, image: string): Promise<void> {
+  const contents = createArchiveIndex();
   for await (const bytes of await saveImage(connection, image, new AbortController().signal))
     contents.add(bytes);
   if (!contents.has('manifest.json') || !contents.layerFiles().every(contents.has))
@@ -86,7 +86,7 @@ async function expectAllLayers(connection: Connection, image: string): Promise<v
  * Loads an archive and returns the engine's output, one JSON text a line. The engine answers with status 200 and
  * reports errors only in that output.
  */
-async function loadArchive(connection: Connection, data: Readable): Promise<string> {
+async function loadArchive(connection: DockerApi, data: Readable): Promise<string> {
   const over = new AbortController();
   if (data.errored) throw data.errored;
   data.once('error', () => over.abort());
@@ -102,5 +102,5 @@ async function loadArchive(connection: Connection, data: Readable): Promise<stri
 
 function errorIn(line: string): string | undefined {
   const said: unknown = tryOr(null, () => JSON.parse(line));
-  return text(field(said, 'errorDetail'), 'message') ?? text(said, 'error');
+  return stringField(getField(said, 'errorDetail'), 'message') ?? stringField(said, 'error');
 }

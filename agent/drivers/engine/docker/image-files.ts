@@ -2,9 +2,9 @@
 
 import { tarSplitter } from '../../../../protocol/base/formats/tar.ts';
 import { isScratchPath } from '../../../../protocol/model/volumes/anonymous.ts';
-import type { Owner } from '../owner.ts';
-import { withBody } from './client.ts';
-import { type Connection, isStatus } from './connection.ts';
+import type { ContainerOwner } from '../owner.ts';
+import { dockerodeOptions } from './client.ts';
+import { type DockerApi, isStatus } from './connection.ts';
 import { removeContainer } from './stop.ts';
 
 /** Timeout of each call. Creating a container is slow on a busy engine. */
@@ -12,11 +12,11 @@ const CALL_MS = 60_000;
 const MAX_ANSWERS = 1_000;
 
 /** The answers of each engine by image and path, and its latest probe. */
-const probes = new WeakMap<Connection, { answers: Map<string, Promise<boolean>>; last: Promise<unknown> }>();
+const probes = new WeakMap<DockerApi, { answers: Map<string, Promise<boolean>>; last: Promise<unknown> }>();
 
 /** Tells whether a volume at this path of an image outlives updates (rule D18). `image`: its id. */
-export async function isKeptPath(
-  { connection, owner }: { connection: Connection; owner: Owner },
+export async function isPersistentPath(
+  { connection, owner }: { connection: DockerApi; owner: ContainerOwner },
   image: string,
   path: string,
 ): Promise<boolean> {
@@ -40,14 +40,14 @@ export async function isKeptPath(
 }
 
 /** Reads the path in a container that never starts. The tmpfs keeps Docker from copying the files into a volume, and is not mounted yet. */
-async function hasFiles(connection: Connection, name: string, image: string, path: string): Promise<boolean> {
+async function hasFiles(connection: DockerApi, name: string, image: string, path: string): Promise<boolean> {
   const remove = () => removeContainer(connection, { id: name, name }, CALL_MS);
   const over = new AbortController();
   await remove();
   try {
     await connection.call(`create container ${name}`, CALL_MS, (docker) =>
       docker.createContainer(
-        withBody(
+        dockerodeOptions(
           {
             Image: image,
             Entrypoint: ['none'],

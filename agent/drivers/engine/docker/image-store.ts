@@ -2,8 +2,8 @@
 
 import { isImageId } from '../../../../protocol/base/formats/image-name.ts';
 import type { StoredImage } from '../../../../protocol/reconcile/images/removal.ts';
-import type { Timing } from '../timing.ts';
-import { CallFailed, type Connection, nullIfMissing } from './connection.ts';
+import type { EngineTiming } from '../timing.ts';
+import { CallFailed, type DockerApi, nullIfMissing } from './connection.ts';
 import { isImageReference, repositoryAndTag } from './image.ts';
 
 export type NamedImage = Pick<StoredImage, 'id' | 'names'>;
@@ -33,7 +33,7 @@ const named = ({ Id, RepoTags, RepoDigests }: Shown): NamedImage => ({
   ),
 });
 
-export function imageStore(connection: Connection, { callMs, removeMs }: Timing): ImageStore {
+export function imageStore(connection: DockerApi, { callMs, removeMs }: EngineTiming): ImageStore {
   const pathOf = (image: string): string => {
     if (!isImageReference(image)) throw new CallFailed(`"${image}" is not a valid image reference`);
     return `/images/${image}`;

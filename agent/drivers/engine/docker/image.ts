@@ -1,8 +1,8 @@
 import type { Healthcheck } from '../../../../protocol/base/contract/spec.ts';
 import type { PullPolicy } from '../../../../protocol/base/engine.ts';
 import { isImageId } from '../../../../protocol/base/formats/image-name.ts';
-import { isFor } from '../../../../protocol/base/formats/platform.ts';
-import { CallFailed, type Connection, nullIfMissing, text } from './connection.ts';
+import { matchesPlatform } from '../../../../protocol/base/formats/platform.ts';
+import { CallFailed, type DockerApi, nullIfMissing, stringField } from './connection.ts';
 
 /** Whether the text is an image reference. References become parts of request paths, so only Docker's alphabet is allowed. */
 export const isImageReference = (image: string): boolean =>
@@ -21,17 +21,17 @@ interface Image {
 }
 
 /** How long an image's description is reused after a pull, so that containers that start together share it. */
-export const PULLED_MS = 5_000;
-export const MAX_IMAGE_AGE_MS = 30_000;
+export const PULLED_IMAGE_CACHE_MS = 5_000;
+export const IMAGE_INFO_CACHE_MS = 30_000;
 /** The latest answers of each engine, by the reference and the id of the image. */
-const answers = new WeakMap<Connection, Map<string, { at: number; image: Promise<Image | null> }>>();
+const answers = new WeakMap<DockerApi, Map<string, { at: number; image: Promise<Image | null> }>>();
 
 /**
  * Describes an image, or returns null if it is missing. The containerd image store needs twenty times as long for that as for
  * a container, so a caller may accept an answer that is up to `maxAgeMs` old.
  */
-export function showImage(
-  connection: Connection,
+export function inspectImage(
+  connection: DockerApi,
   name: string,
   ms: number,
   maxAgeMs = 0,
@@ -39,7 +39,7 @@ export function showImage(
   const known = answers.get(connection) ?? new Map();
   answers.set(connection, known);
   const at = performance.now();
-  for (const [key, answer] of known) if (at - answer.at > MAX_IMAGE_AGE_MS) known.delete(key);
+  for (const [key, answer] of known) if (at - answer.at > IMAGE_INFO_CACHE_MS) known.delete(key);
   const last = known.get(name);
   if (last && at - last.at < maxAgeMs) return last.image;
   const image = connection
@@ -57,8 +57,8 @@ export function showImage(
  * Makes an image present. It pulls only if the image is missing, unless the policy says otherwise. Throws the engine's reason in
  * one line.
  */
-export async function makePresent(
-  connection: Connection,
+export async function ensureImage(
+  connection: DockerApi,
   image: string,
   callMs: number,
   pull: (image: string, platform?: string) => Promise<void>,
@@ -85,15 +85,15 @@ export async function makePresent(
 
 /** An image for another platform counts as missing. */
 async function isPresent(
-  connection: Connection,
+  connection: DockerApi,
   image: string,
   callMs: number,
   platform?: string,
 ): Promise<boolean> {
-  const found = await showImage(connection, image, callMs);
+  const found = await inspectImage(connection, image, callMs);
   if (!found) return false;
-  const traits = { os: text(found, 'Os') ?? '', arch: text(found, 'Architecture') ?? '' };
-  return platform === undefined || isFor(platform, traits);
+  const traits = { os: stringField(found, 'Os') ?? '', arch: stringField(found, 'Architecture') ?? '' };
+  return platform === undefined || matchesPlatform(platform, traits);
 }
 
 /** Splits an image reference. The tag defaults to `latest`, since Docker would otherwise pull all tags. */

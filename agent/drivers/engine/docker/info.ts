@@ -1,33 +1,33 @@
 import { readFile } from 'node:fs/promises';
 import type { EngineInfo } from '../../../../protocol/base/engine.ts';
-import type { Traits } from '../requirements.ts';
+import type { EngineTraits } from '../requirements.ts';
 import type { EngineCall } from './client.ts';
-import { confinementIn } from './confinement.ts';
-import { type Connection, field, nullIfMissing, text } from './connection.ts';
+import { parseConfinement } from './confinement.ts';
+import { type DockerApi, getField, nullIfMissing, stringField } from './connection.ts';
 
 /** Reads the engine's version and resources. Rejects with CallFailed if it does not answer. */
-export async function readInfo(connection: Connection, callMs: number): Promise<EngineInfo> {
+export async function readEngineInfo(connection: DockerApi, callMs: number): Promise<EngineInfo> {
   const ask = (what: string, call: EngineCall) => connection.call(what, callMs, call);
   const [info, version, startId] = await Promise.all([
     ask('return its system info', (docker) => docker.info()),
     ask('report its version', (docker) => docker.version()),
-    readStartId(connection, callMs),
+    readEngineStartId(connection, callMs),
   ]);
-  const labels = labelsIn(field(info, 'Labels'));
+  const labels = labelsIn(getField(info, 'Labels'));
   return {
     kind: 'docker',
-    version: text(version, 'Version') ?? '',
+    version: stringField(version, 'Version') ?? '',
     startId,
-    os: text(info, 'OSType') ?? '',
-    arch: text(info, 'Architecture') ?? '',
-    memoryBytes: Number(field(info, 'MemTotal') ?? 0),
-    nanoCpus: Number(field(info, 'NCPU') ?? 0) * 1e9,
-    root: text(info, 'DockerRootDir') ?? '',
+    os: stringField(info, 'OSType') ?? '',
+    arch: stringField(info, 'Architecture') ?? '',
+    memoryBytes: Number(getField(info, 'MemTotal') ?? 0),
+    nanoCpus: Number(getField(info, 'NCPU') ?? 0) * 1e9,
+    root: stringField(info, 'DockerRootDir') ?? '',
     // containerd keeps its store there, whatever Docker's `data-root` says.
-    ...(String(field(info, 'DriverStatus')).includes('io.containerd.snapshotter') && {
+    ...(String(getField(info, 'DriverStatus')).includes('io.containerd.snapshotter') && {
       imagesRoot: '/var/lib/containerd',
     }),
-    ...confinementIn(info),
+    ...parseConfinement(info),
     ...(labels.length > 0 && { labels: Object.fromEntries(labels) }),
   };
 }
@@ -42,12 +42,12 @@ const labelsIn = (given: unknown): [name: string, value: string][] =>
   });
 
 /** Reads the engine's runtimes, OS and architecture, which decide which services it can run. */
-export async function readTraits(connection: Connection, callMs: number): Promise<Traits> {
+export async function readEngineTraits(connection: DockerApi, callMs: number): Promise<EngineTraits> {
   const info = await connection.call('return its system info', callMs, (docker) => docker.info());
   return {
-    runtimes: Object.keys(Object(field(info, 'Runtimes'))),
-    os: text(info, 'OSType') ?? '',
-    arch: text(info, 'Architecture') ?? '',
+    runtimes: Object.keys(Object(getField(info, 'Runtimes'))),
+    os: stringField(info, 'OSType') ?? '',
+    arch: stringField(info, 'Architecture') ?? '',
   };
 }
 
@@ -55,14 +55,14 @@ export async function readTraits(connection: Connection, callMs: number): Promis
  * Returns an id that changes with every start of the engine: the id of the default bridge network, which each start
  * recreates. Without that network the id changes with each boot of the machine.
  */
-export async function readStartId(connection: Connection, callMs: number): Promise<string> {
+export async function readEngineStartId(connection: DockerApi, callMs: number): Promise<string> {
   const ask = (what: string, call: EngineCall) => connection.call(what, callMs, call);
   const bridge = await ask('show its default network', (docker) =>
     docker.getNetwork('bridge').inspect(),
   ).catch(nullIfMissing);
   return (
-    text(bridge, 'Id') ??
-    `${text(await ask('return its system info', (docker) => docker.info()), 'ID')}@${await bootId()}`
+    stringField(bridge, 'Id') ??
+    `${stringField(await ask('return its system info', (docker) => docker.info()), 'ID')}@${await bootId()}`
   );
 }
 

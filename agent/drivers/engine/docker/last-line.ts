@@ -1,10 +1,10 @@
 import type { ObservedContainer } from '../../../../protocol/base/engine.ts';
-import { LAST_LINES, lastLineOf } from '../last-words.ts';
-import type { Connection } from './connection.ts';
-import { logsOf } from './logs.ts';
+import { LOG_TAIL_LINES, lastLineOf } from '../last-words.ts';
+import type { DockerApi } from './connection.ts';
+import { readContainerLogs } from './logs.ts';
 
 /** Adds the last line of output to ended containers. */
-export interface LastLineReader {
+export interface LastLogLineReader {
   add(container: ObservedContainer): Promise<ObservedContainer>;
   forget(id: string): void;
 }
@@ -12,13 +12,13 @@ export interface LastLineReader {
 /** A slow log delays the report of an end by at most this long. */
 const READ_MS = 1_000;
 
-export function lastLineReader(connection: Connection): LastLineReader {
+export function lastLogLineReader(connection: DockerApi): LastLogLineReader {
   /** cached by container id and exit time, because a user may start an exited container again by hand */
   const known = new Map<string, { endedAt: number | undefined; line: string | undefined }>();
 
   async function read(container: ObservedContainer): Promise<string | undefined> {
-    const options = { follow: false, tail: LAST_LINES, signal: AbortSignal.timeout(READ_MS) };
-    return lastLineOf(logsOf(connection, container, options, READ_MS)).catch(() => undefined);
+    const options = { follow: false, tail: LOG_TAIL_LINES, signal: AbortSignal.timeout(READ_MS) };
+    return lastLineOf(readContainerLogs(connection, container, options, READ_MS)).catch(() => undefined);
   }
 
   return {

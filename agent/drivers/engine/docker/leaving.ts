@@ -4,9 +4,9 @@
  * no new connections, or systemd queues them for the next engine.
  */
 import { settledWithin } from '../../../base/waiting.ts';
-import type { Timing } from '../timing.ts';
-import { CallFailed, type Connection } from './connection.ts';
-import { readStartId } from './info.ts';
+import type { EngineTiming } from '../timing.ts';
+import { CallFailed, type DockerApi } from './connection.ts';
+import { readEngineStartId } from './info.ts';
 
 /** A ping that takes longer is late. */
 const LATE_MS = 250;
@@ -17,7 +17,7 @@ const LATE_MS = 250;
 const PROOFS = 8;
 
 /** Rejects if the engine does not answer a ping on a new connection. */
-export async function expectOpen(connection: Connection, { pingDeadlineMs }: Timing): Promise<void> {
+export async function assertEngineAccepts(connection: DockerApi, { pingDeadlineMs }: EngineTiming): Promise<void> {
   const ping = (isFresh: boolean) =>
     connection.call('answer a ping', pingDeadlineMs, { path: '/_ping', isFresh });
   const fresh = ping(true);
@@ -33,9 +33,9 @@ export async function expectOpen(connection: Connection, { pingDeadlineMs }: Tim
   await fresh;
 }
 
-/** Like `expectOpen`, but also rejects if the engine has restarted since `startId`. */
-export async function expectStaying(connection: Connection, startId: string, timing: Timing): Promise<void> {
-  await expectOpen(connection, timing);
-  if ((await readStartId(connection, timing.busyMs)) !== startId)
+/** Like `assertEngineAccepts`, but also rejects if the engine has restarted since `startId`. */
+export async function assertSameEngineRun(connection: DockerApi, startId: string, timing: EngineTiming): Promise<void> {
+  await assertEngineAccepts(connection, timing);
+  if ((await readEngineStartId(connection, timing.busyMs)) !== startId)
     throw new CallFailed('the engine was restarted');
 }

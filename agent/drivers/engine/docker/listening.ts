@@ -4,10 +4,10 @@ import { open } from 'node:fs/promises';
 import { tryOr } from '../../../../protocol/base/failures/try-or.ts';
 import type { Engine } from '../contract.ts';
 import { readKernelFile } from '../counters.ts';
-import { groupsOf } from './cgroup.ts';
-import type { Connection } from './connection.ts';
-import { inspectMain } from './main-process.ts';
-import type { Observer } from './observe.ts';
+import { parseCgroupPaths } from './cgroup.ts';
+import type { DockerApi } from './connection.ts';
+import { inspectProcess } from './main-process.ts';
+import type { DockerObserver } from './observe.ts';
 
 const CALL_MS = 10_000;
 /** A read of fewer bytes is the last one, since the kernel fills a page with whole lines for each read. */
@@ -29,7 +29,7 @@ const MAX_FILES = 100;
 const LOOPBACK = /^((0{16}FFFF0000)?.{6}7F|0{24}01000000)$/;
 
 /** Returns the ports in tables like /proc/net/tcp that other machines can connect to, in rising order. */
-export function listeningIn(tables: string): number[] {
+export function parseListeningPorts(tables: string): number[] {
   const ports = [...tables.matchAll(LISTENER)]
     .filter(([, address = '']) => !LOOPBACK.test(address))
     .map(([, , port = '']) => Number.parseInt(port, 16));
@@ -66,7 +66,7 @@ function holdsAll(folder: string, table: string, count: number): boolean {
 }
 
 /** Returns a reader of a process's TCP sockets. It uses the last table again while they are unchanged. */
-export function tableReader(folder: string, suffix: '' | '6'): () => Promise<string> {
+export function tcpTableReader(folder: string, suffix: '' | '6'): () => Promise<string> {
   let last = { count: 0, table: '', at: performance.now() };
   return async () => {
     const counters = readKernelFile(`${folder}/net/sockstat${suffix}`);
@@ -81,19 +81,19 @@ export function tableReader(folder: string, suffix: '' | '6'): () => Promise<str
   };
 }
 
-export const dockerListening =
-  (connection: Connection, { mains }: Observer): NonNullable<Engine['listening']> =>
+export const listeningPortsReader =
+  (connection: DockerApi, { mains }: DockerObserver): NonNullable<Engine['listening']> =>
   async (id, isRetry) => {
-    const main = (!isRetry && mains.get(id)) || (await inspectMain(connection, id, CALL_MS));
+    const main = (!isRetry && mains.get(id)) || (await inspectProcess(connection, id, CALL_MS));
     if (main.pid === 0) throw new Error(`container ${id} is not running`);
     const folder = `/proc/${main.pid}`;
-    const isVisible = groupsOf(id, readKernelFile(`${folder}/cgroup`)).size > 0;
+    const isVisible = parseCgroupPaths(id, readKernelFile(`${folder}/cgroup`)).size > 0;
     if (!main.hasOwnNetwork || main.hasOwnKernel || !isVisible) return null;
-    const readIpv4 = tableReader(folder, '');
-    const readIpv6 = tableReader(folder, '6');
+    const readIpv4 = tcpTableReader(folder, '');
+    const readIpv6 = tcpTableReader(folder, '6');
     return async () => {
       // A kernel without IPv6 has no second table.
       const tables = await Promise.all([readIpv4(), readIpv6().catch(() => '')]);
-      return listeningIn(tables.join('\n'));
+      return parseListeningPorts(tables.join('\n'));
     };
   };

@@ -1,6 +1,6 @@
 /** Limits the logs of containers if neither their service nor the engine does (rule N21). */
-import { withBody } from './client.ts';
-import { type Connection, field, isStatus } from './connection.ts';
+import { dockerodeOptions } from './client.ts';
+import { type DockerApi, getField, isStatus } from './connection.ts';
 import { removeContainer } from './stop.ts';
 
 interface LogConfig {
@@ -11,7 +11,7 @@ interface LogConfig {
 /** The body of Docker's create call. */
 type Body = Record<string, unknown>;
 
-export interface LogLimiter {
+export interface LogSizeLimiter {
   /** Returns the body with a limit for the container's log, if it needs one. */
   limit(body: Body): Promise<Body>;
   /** Reads the engine's settings ahead of their use. Each restart of the engine may change them. Never rejects. */
@@ -29,11 +29,11 @@ function limited(body: Body, defaults: LogConfig): Body {
   return { ...body, HostConfig: { ...HostConfig, LogConfig: { Type, Config } } };
 }
 
-const create = (connection: Connection, name: string, body: Body, ms: number): Promise<{ id: string }> =>
-  connection.call(`create ${name}`, ms, (docker) => docker.createContainer(withBody(body, { name })));
+const create = (connection: DockerApi, name: string, body: Body, ms: number): Promise<{ id: string }> =>
+  connection.call(`create ${name}`, ms, (docker) => docker.createContainer(dockerodeOptions(body, { name })));
 
 /** The engine shows its default log options only in a container. So one with this `name` is created, and never started. */
-export function logLimiter(connection: Connection, name: string, ms: number): LogLimiter {
+export function logSizeLimiter(connection: DockerApi, name: string, ms: number): LogSizeLimiter {
   let defaults: Promise<LogConfig> | undefined;
   const remove = () => removeContainer(connection, { id: name, name }, ms).catch(() => undefined);
 
@@ -50,7 +50,7 @@ export function logLimiter(connection: Connection, name: string, ms: number): Lo
       const shown = await connection.call(`show ${name}`, ms, (docker) =>
         docker.getContainer(name).inspect(),
       );
-      return Object(field(field(shown, 'HostConfig'), 'LogConfig'));
+      return Object(getField(getField(shown, 'HostConfig'), 'LogConfig'));
     } finally {
       await remove();
     }
@@ -70,12 +70,12 @@ export function logLimiter(connection: Connection, name: string, ms: number): Lo
 }
 
 /** Creates one of shoal's own containers, which is no task, and returns its id. */
-export async function createOwn(
-  connection: Connection,
+export async function createHelperContainer(
+  connection: DockerApi,
   name: string,
   body: Body,
   ms: number,
 ): Promise<string> {
-  const whole = await logLimiter(connection, `${name}-log-probe`, ms).limit(body);
+  const whole = await logSizeLimiter(connection, `${name}-log-probe`, ms).limit(body);
   return (await create(connection, name, whole, ms)).id;
 }

@@ -1,46 +1,46 @@
-import type { LogLine, LogOptions } from '../contract.ts';
+import type { EngineLogLine, LogOptions } from '../contract.ts';
 import { lineSplitter } from '../lines.ts';
-import { CallFailed, type Connection, isStatus, text } from './connection.ts';
-import { BROKEN_OFF, framesOf } from './frames.ts';
-import type { Observer } from './observe.ts';
+import { CallFailed, type DockerApi, isStatus, stringField } from './connection.ts';
+import { INTERRUPTED_ERROR, demuxStream } from './frames.ts';
+import type { DockerObserver } from './observe.ts';
 
 /** Output of one of our containers. It ends when the container ends or the signal aborts. */
 export async function* dockerLogs(
-  connection: Connection,
-  observer: Observer,
+  connection: DockerApi,
+  observer: DockerObserver,
   name: string,
   options: LogOptions,
   callMs: number,
-): AsyncIterable<LogLine> {
+): AsyncIterable<EngineLogLine> {
   const { id } = await observer.ours(name);
   if (options.signal.aborted) return;
   try {
-    yield* logsOf(connection, { id, name }, options, callMs);
+    yield* readContainerLogs(connection, { id, name }, options, callMs);
   } catch (err) {
     if (!options.signal.aborted) throw err;
   }
 }
 
 /** Rejects with one line if the engine cannot read the log or breaks off. */
-export async function* logsOf(
-  connection: Connection,
+export async function* readContainerLogs(
+  connection: DockerApi,
   container: { id: string; name: string },
   options: LogOptions,
   callMs: number,
-): AsyncIterable<LogLine> {
+): AsyncIterable<EngineLogLine> {
   const stream = await openLogs(connection, container, options, callMs).catch(async (err) => {
     throw isStatus(err, NOT_READABLE) ? await unreadable(connection, container.id, callMs) : err;
   });
   try {
-    yield* linesOf(stream);
+    yield* parseLogLines(stream);
   } catch (err) {
     // Node's own message about a connection that closed too early does not explain what happened.
-    throw err instanceof CallFailed ? err : new CallFailed(BROKEN_OFF);
+    throw err instanceof CallFailed ? err : new CallFailed(INTERRUPTED_ERROR);
   }
 }
 
 function openLogs(
-  connection: Connection,
+  connection: DockerApi,
   { id, name }: { id: string; name: string },
   options: LogOptions,
   callMs: number,
@@ -64,10 +64,10 @@ interface Logged {
   HostConfig: { LogConfig?: unknown };
 }
 
-async function unreadable(connection: Connection, id: string, callMs: number): Promise<CallFailed> {
+async function unreadable(connection: DockerApi, id: string, callMs: number): Promise<CallFailed> {
   const path = `/containers/${id}/json`;
   const shown = await connection.call<Logged>('show the container', callMs, { path }).catch(() => null);
-  const driver = text(shown?.HostConfig.LogConfig, 'Type') ?? 'unknown';
+  const driver = stringField(shown?.HostConfig.LogConfig, 'Type') ?? 'unknown';
   return new CallFailed(
     `Docker's log driver "${driver}" keeps no logs that shoal can read. If the service sets this driver under \`logging\`, use json-file ` +
       'instead; otherwise set "log-driver" to "local" or "json-file" in /etc/docker/daemon.json of that host, restart Docker, and ' +
@@ -84,12 +84,12 @@ const STAMP = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(\.\d{1,9})?(Z|[+-]\d\d:\d\d) /;
 const STAMP_BYTES = 36;
 
 /** Reads lines from frames. Each frame has its own time, also if several of them make one long line. */
-export async function* linesOf(stream: AsyncIterable<Buffer>): AsyncIterable<LogLine> {
+export async function* parseLogLines(stream: AsyncIterable<Buffer>): AsyncIterable<EngineLogLine> {
   const readers = {
     stdout: { splitter: lineSplitter(), at: '' },
     stderr: { splitter: lineSplitter(), at: '' },
   };
-  for await (const { stream: name, bytes } of framesOf(stream)) {
+  for await (const { stream: name, bytes } of demuxStream(stream)) {
     const reader = readers[name];
     const stamp = bytes.toString('latin1', 0, STAMP_BYTES).match(STAMP);
     if (stamp) reader.at = inUtc(stamp);

@@ -1,8 +1,8 @@
 /** Finds the main process of a container, through which /proc shows its counters and sockets. */
-import type { Connection } from './connection.ts';
+import type { DockerApi } from './connection.ts';
 
 /** The fields that are read from Docker's description of a container. */
-export interface WithProcess {
+export interface InspectedProcess {
   State: { Pid?: number; StartedAt?: string };
   HostConfig: { NetworkMode?: string; Runtime?: string };
 }
@@ -16,12 +16,12 @@ export interface MainProcess {
   hasOwnKernel?: boolean;
 }
 
-export const mainOf = ({ State, HostConfig }: WithProcess): MainProcess => ({
+export const mainProcessOf = ({ State, HostConfig }: InspectedProcess): MainProcess => ({
   pid: State.Pid ?? 0,
   startedMs: Date.parse(State.StartedAt ?? '') || 0,
   hasOwnNetwork: !/^(host$|container:)/.test(HostConfig.NetworkMode ?? ''),
   hasOwnKernel: /runsc|gvisor|kata/.test(HostConfig.Runtime ?? ''),
 });
 
-export const inspectMain = async (connection: Connection, id: string, ms: number): Promise<MainProcess> =>
-  mainOf(await connection.call(`show container ${id}`, ms, (docker) => docker.getContainer(id).inspect()));
+export const inspectProcess = async (connection: DockerApi, id: string, ms: number): Promise<MainProcess> =>
+  mainProcessOf(await connection.call(`show container ${id}`, ms, (docker) => docker.getContainer(id).inspect()));

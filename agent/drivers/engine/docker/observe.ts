@@ -1,16 +1,16 @@
 import type { Healthcheck } from '../../../../protocol/base/contract/spec.ts';
 import type { ObservedContainer, ObservedPort } from '../../../../protocol/base/engine.ts';
-import { CONTAINER_LABEL, GIVEN_PERIOD_LABEL, HOST_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { CONTAINER_NAME_LABEL, START_PERIOD_LABEL, HOST_ID_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { semaphore } from '../../../base/semaphore.ts';
-import { probeText } from '../last-words.ts';
-import { areInherited, claimOf, factsOf, isOurs, type Labels, type Owner } from '../owner.ts';
+import { failedCheckText } from '../last-words.ts';
+import { areLabelsInherited, claimOf, factsFromLabels, isOurContainer, type Labels, type ContainerOwner } from '../owner.ts';
 import { signalNumber } from '../process/group.ts';
-import { anonymousIn, borrowsData, type WithMounts } from './anonymous.ts';
-import { CallFailed, type Connection, isStatus } from './connection.ts';
-import { MAX_IMAGE_AGE_MS, showImage } from './image.ts';
-import { lastLineReader } from './last-line.ts';
-import { type MainProcess, mainOf, type WithProcess } from './main-process.ts';
-import { type Pauses, pauseBook } from './pauses.ts';
+import { listAnonymousVolumes, borrowsKeptVolume, type InspectedMounts } from './anonymous.ts';
+import { CallFailed, type DockerApi, isStatus } from './connection.ts';
+import { IMAGE_INFO_CACHE_MS, inspectImage } from './image.ts';
+import { lastLogLineReader } from './last-line.ts';
+import { type MainProcess, mainProcessOf, type InspectedProcess } from './main-process.ts';
+import { type PauseTracker, createPauseTracker } from './pauses.ts';
 
 type Networks = Record<string, { IPAddress: string }>;
 type Bindings = Record<string, { HostIp?: string; HostPort?: string }[] | null> | null | undefined;
@@ -30,8 +30,8 @@ interface Inspected {
     StopSignal?: string;
     StopTimeout?: number | null;
   };
-  HostConfig: { PortBindings: Bindings; Dns?: string[] | null } & WithMounts['HostConfig'];
-  Mounts?: WithMounts['Mounts'];
+  HostConfig: { PortBindings: Bindings; Dns?: string[] | null } & InspectedMounts['HostConfig'];
+  Mounts?: InspectedMounts['Mounts'];
   NetworkSettings: { Networks: Networks; Ports: Bindings };
 }
 
@@ -54,11 +54,11 @@ interface Listed {
 }
 
 /** The holder of a container name: nobody, a container that is not ours, or one of ours. */
-export type Holder =
+export type ContainerLookup =
   { kind: 'absent' } | { kind: 'foreign' } | { kind: 'ours'; container: ObservedContainer };
 
-export interface Observer {
-  find(name: string): Promise<Holder>;
+export interface DockerObserver {
+  find(name: string): Promise<ContainerLookup>;
   /** one of our containers; rejects with one line if it does not exist */
   ours(name: string): Promise<ObservedContainer>;
   /** all our containers, whatever their state */
@@ -68,7 +68,7 @@ export interface Observer {
   sawSignal(id: string, signal: number): void;
   forget(id: string): void;
   /** containers that shoal itself has paused */
-  pauses: Pauses;
+  pauses: PauseTracker;
   /** the main processes by container id, as they were last seen */
   mains: ReadonlyMap<string, MainProcess>;
 }
@@ -76,21 +76,21 @@ export interface Observer {
 const LOOKS_AT_ONCE = 16;
 
 export function dockerObserver(
-  connection: Connection,
-  owner: Owner,
+  connection: DockerApi,
+  owner: ContainerOwner,
   callMs: number,
   listMs = callMs,
-): Observer {
+): DockerObserver {
   const oomKilled = new Set<string>();
   const signals = new Map<string, Set<number>>();
   const mains = new Map<string, MainProcess>();
-  const lastLines = lastLineReader(connection);
-  const pauses = pauseBook();
+  const lastLines = lastLogLineReader(connection);
+  const pauses = createPauseTracker();
   const looks = semaphore(LOOKS_AT_ONCE, callMs);
 
-  async function find(name: string): Promise<Holder> {
+  async function find(name: string): Promise<ContainerLookup> {
     try {
-      const found = await connection.call<Inspected & WithProcess>(
+      const found = await connection.call<Inspected & InspectedProcess>(
         `show container ${name}`,
         callMs,
         (docker) => docker.getContainer(name).inspect(),
@@ -98,10 +98,10 @@ export function dockerObserver(
       // The engine also accepts an id prefix as a name.
       if (found.Name !== `/${name}`) return { kind: 'absent' };
       const labels = found.Config.Labels ?? {};
-      if (!isOurs(owner, labels)) return { kind: 'foreign' };
-      if (labels[CONTAINER_LABEL] !== name && areInherited(labels, await labelsOf(found.Image)))
+      if (!isOurContainer(owner, labels)) return { kind: 'foreign' };
+      if (labels[CONTAINER_NAME_LABEL] !== name && areLabelsInherited(labels, await labelsOf(found.Image)))
         return { kind: 'foreign' };
-      mains.set(found.Id, mainOf(found));
+      mains.set(found.Id, mainProcessOf(found));
       const container = await lastLines.add(fromInspected(found, oomKilled.has(found.Id)));
       const checkedAt = Date.parse(found.State.Health?.Log?.at(-1)?.Start ?? '') || 0;
       container.health = pauses.healthOf(found.Id, container.health, checkedAt);
@@ -110,9 +110,9 @@ export function dockerObserver(
         container.isInterrupted = true;
       if (found.Config.Hostname) container.hostname = found.Config.Hostname;
       container.image = { id: found.Image, digests: await digestsOf(found.Image) };
-      const anonymous = await anonymousIn({ connection, owner, callMs }, found);
+      const anonymous = await listAnonymousVolumes({ connection, owner, callMs }, found);
       if (anonymous.length > 0) container.unnamed = anonymous;
-      if (borrowsData(found)) container.borrowsData = true;
+      if (borrowsKeptVolume(found)) container.borrowsData = true;
       return { kind: 'ours', container };
     } catch (err) {
       if (isStatus(err, 404)) return { kind: 'absent' };
@@ -122,11 +122,11 @@ export function dockerObserver(
 
   /** Returns the labels of an image, or none if it was removed while its containers still exist. */
   const labelsOf = async (image: string): Promise<Labels> =>
-    (await showImage(connection, image, callMs))?.Config?.Labels ?? {};
+    (await inspectImage(connection, image, callMs))?.Config?.Labels ?? {};
 
   /** Returns the digests of an image. They are cached only briefly, since a push or a pull may add some. */
   async function digestsOf(image: string): Promise<string[]> {
-    const found = await showImage(connection, image, callMs, MAX_IMAGE_AGE_MS);
+    const found = await inspectImage(connection, image, callMs, IMAGE_INFO_CACHE_MS);
     return [...new Set(found?.RepoDigests?.map((name) => name.split('@')[1] ?? ''))];
   }
 
@@ -137,11 +137,11 @@ export function dockerObserver(
   }
 
   async function list(): Promise<ObservedContainer[]> {
-    const filters = JSON.stringify({ label: [`${HOST_LABEL}=${owner.host}`] });
+    const filters = JSON.stringify({ label: [`${HOST_ID_LABEL}=${owner.host}`] });
     const listed = await connection.call<Listed[]>('list containers', listMs, (docker) =>
       docker.listContainers({ all: true, filters }),
     );
-    const ours = listed.filter((container) => isOurs(owner, container.Labels));
+    const ours = listed.filter((container) => isOurContainer(owner, container.Labels));
     const found = await Promise.all(ours.map((container) => looks.run(() => inspectListed(container))));
     return found.filter((container) => container !== null);
   }
@@ -189,14 +189,14 @@ export function fromInspected(found: Inspected, oomSeen: boolean): ObservedConta
     id: found.Id,
     name: found.Name.slice(1),
     claim: claimOf(Config.Labels ?? {}),
-    ...factsOf(Config.Labels ?? {}),
+    ...factsFromLabels(Config.Labels ?? {}),
     state,
     health: healthOf(State.Health?.Status),
     ports: publishedPorts(found),
   };
   const probe = probeOf(State.Health, state === 'exited');
   if (probe) container.probe = probe;
-  if (Config.Healthcheck) container.healthcheck = givenCheck(Config.Healthcheck, Config.Labels);
+  if (Config.Healthcheck) container.healthcheck = originalHealthcheck(Config.Healthcheck, Config.Labels);
   if (Config.Shell?.length) container.shell = Config.Shell;
   if (typeof Config.StopTimeout === 'number') container.stopGraceMs = Config.StopTimeout * 1000;
   if (found.HostConfig.Dns?.length) container.resolvers = found.HostConfig.Dns;
@@ -214,8 +214,8 @@ export function fromInspected(found: Inspected, oomSeen: boolean): ObservedConta
 }
 
 /** Returns the health check without the start period and interval that shoal 0.7 added to the containers of an update. */
-export function givenCheck(check: Healthcheck, labels: Labels | null): Healthcheck {
-  const period = Number(labels?.[GIVEN_PERIOD_LABEL]);
+export function originalHealthcheck(check: Healthcheck, labels: Labels | null): Healthcheck {
+  const period = Number(labels?.[START_PERIOD_LABEL]);
   if (!Number.isInteger(period)) return check;
   const { StartPeriod, StartInterval, ...others } = check;
   return period > 0 ? { ...others, StartPeriod: period } : others;
@@ -227,7 +227,7 @@ function fromListed(listed: Listed): ObservedContainer {
     id: listed.Id,
     name: nameOf(listed),
     claim: claimOf(listed.Labels),
-    ...factsOf(listed.Labels),
+    ...factsFromLabels(listed.Labels),
     state: stateOf(listed.State),
     health: healthOf(listed.Status.match(/\((?:health: )?(starting|healthy|unhealthy)\)/)?.[1]),
     ports: listedPorts(listed),
@@ -264,7 +264,7 @@ function probeOf(health: Health | undefined, hasEnded: boolean): string | undefi
   const isCutShort = hasEnded && (ExitCode < 0 || ExitCode >= CANNOT_RUN);
   const last = health?.Log?.at(isCutShort ? -2 : -1);
   return health?.Status === 'unhealthy' && last && last.ExitCode !== 0
-    ? probeText(last.Output, last.ExitCode)
+    ? failedCheckText(last.Output, last.ExitCode)
     : undefined;
 }
 

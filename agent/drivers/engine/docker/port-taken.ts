@@ -1,6 +1,6 @@
 import type { ContainerPlan, PortPlan } from '../../../../protocol/base/engine.ts';
-import { holderText } from '../../../base/system/port-holder.ts';
-import { CallFailed, type Connection } from './connection.ts';
+import { portHolderText } from '../../../base/system/port-holder.ts';
+import { CallFailed, type DockerApi } from './connection.ts';
 
 interface Listed {
   Names: string[];
@@ -14,14 +14,14 @@ const ASK_MS = 2_000;
  * Explains a start that failed because a port is in use. Docker hides the port number in a long line; this message
  * names the port first, then the container or program that uses it.
  */
-export async function portTaken(connection: Connection, err: unknown, plan: ContainerPlan): Promise<unknown> {
+export async function explainPortTaken(connection: DockerApi, err: unknown, plan: ContainerPlan): Promise<unknown> {
   if (!(err instanceof CallFailed)) return err;
   if (!/port is already allocated|address already in use/i.test(err.message)) return err;
   const number = err.message.match(/:(\d+)(?::? (?:failed|bind)|\b)/)?.[1];
   const wanted = plan.ports.find(({ published }) => String(published) === number);
   if (!wanted) return new CallFailed(`a published port is taken on this host (${err.message})`, err.status);
   const { published, protocol } = wanted;
-  const holder = (await containerWith(connection, wanted)) ?? (await holderText(protocol, published));
+  const holder = (await findPortPublisher(connection, wanted)) ?? (await portHolderText(protocol, published));
   return new CallFailed(`port ${published}/${protocol} is taken by ${holder}`, err.status);
 }
 
@@ -29,8 +29,8 @@ export async function portTaken(connection: Connection, err: unknown, plan: Cont
  * Name of the container that publishes the port. Containers on the host's own network are not found: they count as programs of
  * this machine.
  */
-export async function containerWith(
-  connection: Connection,
+export async function findPortPublisher(
+  connection: DockerApi,
   { published, protocol }: Pick<PortPlan, 'published' | 'protocol'>,
 ): Promise<string | null> {
   const filters = JSON.stringify({ publish: [`${published}/${protocol}`], status: ['running'] });

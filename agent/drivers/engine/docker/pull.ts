@@ -1,13 +1,13 @@
 import { tryOr } from '../../../../protocol/base/failures/try-or.ts';
 import { oneLine, oneLineOf } from '../../../base/system/error-text.ts';
-import type { Timing } from '../timing.ts';
-import { CallFailed, type Connection, field, text } from './connection.ts';
+import type { EngineTiming } from '../timing.ts';
+import { CallFailed, type DockerApi, getField, stringField } from './connection.ts';
 import { repositoryAndTag } from './image.ts';
 import { askRegistry } from './registry.ts';
-import { isDenied, loginFor, orWithoutLogin, type Search, type StoredLogins } from './registry-login.ts';
+import { isAccessDenied, findLogin, retryWithoutLogin, type LoginLookup, type StoredLogins } from './registry-login.ts';
 
 /** The progress of an image's transfer to this host. */
-export interface Transfer {
+export interface ImageProgress {
   bytes: number;
   /** absent until the sizes of all layers are known */
   totalBytes?: number | undefined;
@@ -17,24 +17,24 @@ export interface Transfer {
 }
 
 /** Called whenever more bytes of an image have arrived. */
-export type Count = (transfer: Transfer) => void;
+export type OnImageProgress = (transfer: ImageProgress) => void;
 
 /** Runs `bring`, which makes an image present, and notes whether the image is new on this host. */
-export type WatchArrival = (
+export type TrackImageArrival = (
   image: string,
   origin: 'pulled' | 'built',
-  bring: (count?: Count) => Promise<void>,
+  bring: (count?: OnImageProgress) => Promise<void>,
 ) => Promise<void>;
 
 /**
  * Returns a function that lets the engine pull an image. It throws the engine's reason in one line. A pull may take days while
  * data arrives.
  */
-export function puller(
-  connection: Connection,
-  timing: Timing,
+export function createPuller(
+  connection: DockerApi,
+  timing: EngineTiming,
   logins?: StoredLogins,
-  watchArrival?: WatchArrival,
+  watchArrival?: TrackImageArrival,
 ): (image: string, platform?: string) => Promise<void> {
   /**
    * counts the progress of all pulls together: the engine downloads only a few layers at once, so a pull may wait
@@ -43,10 +43,10 @@ export function puller(
   let moves = 0;
 
   const pullWith = async (
-    { login, note }: Search,
+    { login, note }: LoginLookup,
     image: string,
     platform?: string,
-    count?: Count,
+    count?: OnImageProgress,
   ): Promise<void> => {
     const abort = new AbortController();
     const progress = progressReader(count);
@@ -69,13 +69,13 @@ export function puller(
     } catch (err) {
       if (abort.signal.aborted) throw new CallFailed(await watch.gaveUp);
       if (!(err instanceof CallFailed)) throw new CallFailed(`${CUT_OFF}: ${oneLineOf(err)}`);
-      throw isDenied(err) ? new CallFailed(`${note}: ${err.message}`, err.status) : err;
+      throw isAccessDenied(err) ? new CallFailed(`${note}: ${err.message}`, err.status) : err;
     } finally {
       watch.end();
     }
   };
-  const pull = async (image: string, platform?: string, count?: Count): Promise<void> =>
-    orWithoutLogin(await loginFor(image, logins), (search) => pullWith(search, image, platform, count));
+  const pull = async (image: string, platform?: string, count?: OnImageProgress): Promise<void> =>
+    retryWithoutLogin(await findLogin(image, logins), (search) => pullWith(search, image, platform, count));
   if (!watchArrival) return pull;
   return (image, platform) => watchArrival(image, 'pulled', (count) => pull(image, platform, count));
 }
@@ -96,7 +96,7 @@ function watchSilence(
   image: string,
   moves: () => number,
   ask: () => Promise<unknown>,
-  timing: Timing,
+  timing: EngineTiming,
 ): Watch {
   const { promise: gaveUp, resolve } = Promise.withResolvers<string>();
   let seen = moves();
@@ -133,10 +133,10 @@ interface Progress {
 }
 
 /** Returns a function that takes the engine's reports on the layers of a pull, and sums them up. */
-function byteCounter(count: Count): (layer: string, status: string, detail: unknown) => void {
+function byteCounter(count: OnImageProgress): (layer: string, status: string, detail: unknown) => void {
   const layers = new Map<string, { bytes: number; total: number | undefined }>();
   const numberAt = (detail: unknown, key: string): number | undefined =>
-    Number(field(detail, key)) || undefined;
+    Number(getField(detail, key)) || undefined;
   return (layer, status, detail) => {
     const current = numberAt(detail, 'current');
     const { bytes = 0, total } = layers.get(layer) ?? {};
@@ -157,7 +157,7 @@ function byteCounter(count: Count): (layer: string, status: string, detail: unkn
   };
 }
 
-function progressReader(count: Count = () => undefined): Progress {
+function progressReader(count: OnImageProgress = () => undefined): Progress {
   const addUp = byteCounter(count);
   /** the last report for each layer; engines repeat it while nothing arrives */
   const layers = new Map<string, string>();
@@ -165,13 +165,13 @@ function progressReader(count: Count = () => undefined): Progress {
 
   function isNews(line: string): boolean {
     const said = parsed(line);
-    const error = text(field(said, 'errorDetail'), 'message') ?? text(said, 'error');
+    const error = stringField(getField(said, 'errorDetail'), 'message') ?? stringField(said, 'error');
     if (error) throw new CallFailed(oneLine(error));
-    const layer = text(said, 'id') ?? '';
-    const state = `${text(said, 'status')} ${field(field(said, 'progressDetail'), 'current')}`;
+    const layer = stringField(said, 'id') ?? '';
+    const state = `${stringField(said, 'status')} ${getField(getField(said, 'progressDetail'), 'current')}`;
     if (layers.get(layer) === state) return false;
     layers.set(layer, state);
-    addUp(layer, text(said, 'status') ?? '', field(said, 'progressDetail'));
+    addUp(layer, stringField(said, 'status') ?? '', getField(said, 'progressDetail'));
     return true;
   }
 

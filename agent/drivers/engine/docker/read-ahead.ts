@@ -9,7 +9,7 @@ const REST_BYTES = 4 * 1024 * 1024;
 const MAX_BYTES = 4 * REST_BYTES;
 
 /** `isRunning` asks the engine, which does not answer while it handles the container's end. */
-export function readAhead(socket: Duplex, isRunning: () => Promise<boolean>): Readable {
+export function bufferContainerOutput(socket: Duplex, isRunning: () => Promise<boolean>): Readable {
   const output = new PassThrough();
   let allowed = 0;
   /** false if the container ended while the limit kept its output unread */

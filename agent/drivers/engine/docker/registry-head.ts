@@ -5,17 +5,17 @@
 import { request as httpRequest, type IncomingHttpHeaders } from 'node:http';
 import { request as httpsRequest, type RequestOptions } from 'node:https';
 import { text as readText } from 'node:stream/consumers';
-import { familiarImage, registryIn } from '../../../../protocol/base/formats/image-name.ts';
-import type { Address } from '../../../base/system/addresses-of.ts';
-import { CallFailed, text } from './connection.ts';
+import { familiarImage, imageRegistry } from '../../../../protocol/base/formats/image-name.ts';
+import type { ResolvedAddress } from '../../../base/system/resolve-hostname.ts';
+import { CallFailed, stringField } from './connection.ts';
 import { repositoryAndTag } from './image.ts';
-import type { Login } from './registry-login.ts';
+import type { DockerAuthConfig } from './registry-login.ts';
 
-export interface Visit {
-  login: Login | null;
+export interface RegistryOptions {
+  login: DockerAuthConfig | null;
   /** the engine talks to this registry without checking its certificate, or by plain HTTP */
   isInsecure: boolean;
-  resolve(host: string): Promise<Address[]>;
+  resolve(host: string): Promise<ResolvedAddress[]>;
   signal: AbortSignal;
   onConnect(): void;
   onAnswer(): void;
@@ -36,19 +36,19 @@ const MANIFESTS = [
 ].join(', ');
 
 /** Returns the host and port that serve an image. */
-export const serverOf = (image: string): string => registryIn(familiarImage(image)) ?? 'registry-1.docker.io';
+export const registryServerOf = (image: string): string => imageRegistry(familiarImage(image)) ?? 'registry-1.docker.io';
 
 /** Returns the digest. Throws CallFailed with the registry's status if it refuses, and another error if it is not reached. */
-export async function headDigest(image: string, visit: Visit): Promise<string> {
+export async function fetchTagDigest(image: string, visit: RegistryOptions): Promise<string> {
   const { fromImage, tag } = repositoryAndTag(familiarImage(image));
-  const registry = registryIn(fromImage);
+  const registry = imageRegistry(fromImage);
   const hubPath = fromImage.includes('/') ? fromImage : `library/${fromImage}`;
   const path = registry === null ? hubPath : fromImage.slice(registry.length + 1);
-  const url = new URL(`https://${serverOf(image)}/v2/${path}/manifests/${tag}`);
+  const url = new URL(`https://${registryServerOf(image)}/v2/${path}/manifests/${tag}`);
   const head = (more = {}) => send(url, visit, { method: 'HEAD', headers: { accept: MANIFESTS, ...more } });
   let answer = await head().catch((error) => {
     if (!visit.isInsecure || visit.signal.aborted) throw error;
-    url.href = `http://${serverOf(image)}${url.pathname}`;
+    url.href = `http://${registryServerOf(image)}${url.pathname}`;
     return head();
   });
   visit.onAnswer();
@@ -70,7 +70,7 @@ const refusal = ({ status }: Answer): CallFailed =>
   new CallFailed(REFUSALS[status] ?? `its registry answered ${status}`, status);
 
 /** Answers a registry's challenge with the value of an Authorization header; null if there is none to give. */
-async function authorize(challenge: string, path: string, visit: Visit): Promise<string | null> {
+async function authorize(challenge: string, path: string, visit: RegistryOptions): Promise<string | null> {
   const { login } = visit;
   const pair = Buffer.from(`${login?.username}:${login?.password}`).toString('base64');
   const basic = login?.password ? `Basic ${pair}` : null;
@@ -83,10 +83,10 @@ async function authorize(challenge: string, path: string, visit: Visit): Promise
   const answer = await askToken(url, asked, basic, visit);
   if (answer.status !== 200) throw refusal(answer);
   const found: unknown = JSON.parse(answer.body);
-  return `Bearer ${text(found, 'token') || text(found, 'access_token')}`;
+  return `Bearer ${stringField(found, 'token') || stringField(found, 'access_token')}`;
 }
 
-function askToken(url: URL, asked: Record<string, string>, basic: string | null, visit: Visit) {
+function askToken(url: URL, asked: Record<string, string>, basic: string | null, visit: RegistryOptions) {
   const token = visit.login?.identitytoken;
   if (token) {
     const form = { ...asked, grant_type: 'refresh_token', refresh_token: token, client_id: 'shoal' };
@@ -97,7 +97,7 @@ function askToken(url: URL, asked: Record<string, string>, basic: string | null,
   return send(url, visit, { headers: basic ? { authorization: basic } : {} });
 }
 
-function send(url: URL, visit: Visit, options: RequestOptions, body?: string): Promise<Answer> {
+function send(url: URL, visit: RegistryOptions, options: RequestOptions, body?: string): Promise<Answer> {
   const lookup: RequestOptions['lookup'] = (host, _, done) =>
     void visit.resolve(host).then(
       (addresses) => done(null, addresses),

@@ -6,12 +6,12 @@ import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { registryIn } from '../../../../protocol/base/formats/image-name.ts';
-import { oneLineOf, textOf } from '../../../base/system/error-text.ts';
-import { field, text } from './connection.ts';
+import { imageRegistry } from '../../../../protocol/base/formats/image-name.ts';
+import { oneLineOf, errorText } from '../../../base/system/error-text.ts';
+import { getField, stringField } from './connection.ts';
 
 /** Login in the form that the engine expects. */
-export interface Login {
+export interface DockerAuthConfig {
   serveraddress: string;
   username?: string;
   password?: string;
@@ -19,8 +19,8 @@ export interface Login {
   registrytoken?: string;
 }
 
-export interface Search {
-  login: Login | null;
+export interface LoginLookup {
+  login: DockerAuthConfig | null;
   /** source of the login, or why there is none; shown if the registry denies access */
   note: string;
 }
@@ -32,7 +32,7 @@ export interface Search {
 const DENIED =
   /denied|unauthorized|forbidden|authentication required|authorization failed|no basic auth|incorrect username or password|token (has |is )?expired/i;
 
-export const isDenied = (err: unknown): boolean => DENIED.test(textOf(err));
+export const isAccessDenied = (err: unknown): boolean => DENIED.test(errorText(err));
 
 /** The name of Docker's default registry in the file of logins. */
 const HUB = 'https://index.docker.io/v1/';
@@ -44,36 +44,36 @@ const HELPER_MS = 10_000;
 export type StoredLogins = (registry: string) => string | null;
 
 /** Finds the login for an image. This host's `docker login` takes precedence over the mesh's `shoal login`. */
-export async function loginFor(image: string, stored: StoredLogins = () => null): Promise<Search> {
+export async function findLogin(image: string, stored: StoredLogins = () => null): Promise<LoginLookup> {
   const own = await ownLogin(image);
   if (own.login) return own;
   const registry = registryOf(image);
-  const name = loginNameOf(image);
+  const name = registryLoginKey(image);
   const text = stored(name);
   if (text === null) return { ...own, note: `${own.note}, and none from \`shoal login ${name}\`` };
-  const login = { ...(JSON.parse(text) as Omit<Login, 'serveraddress'>), serveraddress: registry };
+  const login = { ...(JSON.parse(text) as Omit<DockerAuthConfig, 'serveraddress'>), serveraddress: registry };
   return { login, note: `with the login from \`shoal login ${name}\`, which may have expired` };
 }
 
 /** Tries a refused request once more without the login: with an expired login, registries refuse even public images. */
-export async function orWithoutLogin<T>(search: Search, ask: (search: Search) => Promise<T>): Promise<T> {
+export async function retryWithoutLogin<T>(search: LoginLookup, ask: (search: LoginLookup) => Promise<T>): Promise<T> {
   try {
     return await ask(search);
   } catch (refusal) {
-    if (!search.login || !isDenied(refusal)) throw refusal;
+    if (!search.login || !isAccessDenied(refusal)) throw refusal;
     return ask({ ...search, login: null }).catch(() => Promise.reject(refusal));
   }
 }
 
-async function ownLogin(image: string): Promise<Search> {
+async function ownLogin(image: string): Promise<LoginLookup> {
   const registry = registryOf(image);
   const file = join(process.env.DOCKER_CONFIG || join(homedir(), '.docker'), 'config.json');
   let place = file;
   try {
     const config: unknown = JSON.parse(await readFile(file, 'utf8'));
-    const helper = text(field(config, 'credHelpers'), registry) ?? text(config, 'credsStore');
+    const helper = stringField(getField(config, 'credHelpers'), registry) ?? stringField(config, 'credsStore');
     if (helper) place = `docker-credential-${helper} (named in ${file})`;
-    const login = helper ? await askHelper(helper, registry) : inFile(field(config, 'auths'), registry);
+    const login = helper ? await askHelper(helper, registry) : inFile(getField(config, 'auths'), registry);
     if (login) return { login, note: `with the login for ${registry} from ${place}` };
     return { login: null, note: `no login for ${registry} in ${place}` };
   } catch (err) {
@@ -84,33 +84,33 @@ async function ownLogin(image: string): Promise<Search> {
 }
 
 export function registryOf(image: string): string {
-  const registry = registryIn(image);
+  const registry = imageRegistry(image);
   return registry === null || registry === 'docker.io' || registry === 'index.docker.io' ? HUB : registry;
 }
 
 /** Returns the name under which `shoal login` stores the login for an image. */
-export const loginNameOf = (image: string): string =>
+export const registryLoginKey = (image: string): string =>
   registryOf(image) === HUB ? HUB_NAME : registryOf(image);
 
 /** Returns the registry's host. Older files have its URL instead. */
 const hostOf = (address: string): string | undefined => address.replace(/^https?:\/\//, '').split('/')[0];
 
-function inFile(auths: unknown, registry: string): Login | null {
+function inFile(auths: unknown, registry: string): DockerAuthConfig | null {
   const names = Object.keys(auths ?? {});
   const name = names.find((one) => one === registry) ?? names.find((one) => hostOf(one) === hostOf(registry));
-  const entry = name === undefined ? undefined : field(auths, name);
-  const pair = Buffer.from(text(entry, 'auth') ?? '', 'base64').toString();
+  const entry = name === undefined ? undefined : getField(auths, name);
+  const pair = Buffer.from(stringField(entry, 'auth') ?? '', 'base64').toString();
   const colon = pair.indexOf(':');
-  const username = colon > 0 ? pair.slice(0, colon) : text(entry, 'username');
-  const password = colon > 0 ? pair.slice(colon + 1) : text(entry, 'password');
-  const identitytoken = text(entry, 'identitytoken');
-  const registrytoken = text(entry, 'registrytoken');
+  const username = colon > 0 ? pair.slice(0, colon) : stringField(entry, 'username');
+  const password = colon > 0 ? pair.slice(colon + 1) : stringField(entry, 'password');
+  const identitytoken = stringField(entry, 'identitytoken');
+  const registrytoken = stringField(entry, 'registrytoken');
   if (!(username && password) && !identitytoken && !registrytoken) return null;
   return { serveraddress: registry, username, password, identitytoken, registrytoken };
 }
 
 /** Asks a credential helper of Docker: it reads the registry from its input and writes the login to its output. */
-async function askHelper(helper: string, registry: string): Promise<Login | null> {
+async function askHelper(helper: string, registry: string): Promise<DockerAuthConfig | null> {
   const { promise, resolve, reject } = Promise.withResolvers<string>();
   // Helpers have their own files in the home folder, and services may start without HOME.
   const options = { timeout: HELPER_MS, env: { HOME: homedir(), ...process.env } };
@@ -121,7 +121,7 @@ async function askHelper(helper: string, registry: string): Promise<Login | null
   // A helper that ends without reading its input has printed the reason.
   child.stdin?.on('error', () => undefined).end(registry);
   const found: unknown = JSON.parse(await promise);
-  const [username, secret] = [text(found, 'Username'), text(found, 'Secret')];
+  const [username, secret] = [stringField(found, 'Username'), stringField(found, 'Secret')];
   if (!secret) return null;
   if (username === '<token>') return { serveraddress: registry, identitytoken: secret };
   return { serveraddress: registry, username, password: secret };

@@ -1,16 +1,16 @@
 /** Finds out how the engine reaches a registry, so that the agent's own requests keep to the engine's settings. */
 import { BlockList, isIP } from 'node:net';
-import { familiarImage, registryIn } from '../../../../protocol/base/formats/image-name.ts';
-import { type Address, addressesOf } from '../../../base/system/addresses-of.ts';
-import { type Connection, field, text } from './connection.ts';
+import { familiarImage, imageRegistry } from '../../../../protocol/base/formats/image-name.ts';
+import { type ResolvedAddress, resolveHostname } from '../../../base/system/resolve-hostname.ts';
+import { type DockerApi, getField, stringField } from './connection.ts';
 
 /** `indirect`: by a proxy or a mirror, which only the engine can use. */
-export type Route = 'secure' | 'insecure' | 'indirect';
+export type RegistryRoute = 'secure' | 'insecure' | 'indirect';
 
-export interface Router {
+export interface RegistryRouter {
   /** Throws if the engine does not answer, or if the server's name has no address. */
-  routeTo(image: string, server: string): Promise<Route>;
-  resolve(host: string): Promise<Address[]>;
+  routeTo(image: string, server: string): Promise<RegistryRoute>;
+  resolve(host: string): Promise<ResolvedAddress[]>;
 }
 
 /** The lookups of one deploy share answers for this long. */
@@ -27,20 +27,20 @@ function shared<T>(find: (key: string) => Promise<T>): (key: string) => Promise<
   };
 }
 
-export function router(connection: Connection, ms: number): Router {
+export function createRegistryRouter(connection: DockerApi, ms: number): RegistryRouter {
   const ask = shared(() => connection.call('return its system info', ms, (docker) => docker.info()));
-  const resolve = shared((host) => addressesOf(host, ms));
+  const resolve = shared((host) => resolveHostname(host, ms));
   return {
     resolve,
     async routeTo(image, server) {
       const info = await ask('info');
-      const config = field(info, 'RegistryConfig');
+      const config = getField(info, 'RegistryConfig');
       const host = server.replace(/:\d+$/, '').replace(/^\[|\]$/g, '');
-      const hasProxy = text(info, 'HttpsProxy') || text(info, 'HttpProxy');
-      if (hasProxy && !isExempt(host, server, text(info, 'NoProxy') ?? '')) return 'indirect';
-      const registry = registryIn(familiarImage(image));
+      const hasProxy = stringField(info, 'HttpsProxy') || stringField(info, 'HttpProxy');
+      if (hasProxy && !isExempt(host, server, stringField(info, 'NoProxy') ?? '')) return 'indirect';
+      const registry = imageRegistry(familiarImage(image));
       if (registry === null) return listIn(config, 'Mirrors').length > 0 ? 'indirect' : 'secure';
-      const isSecure = field(field(field(config, 'IndexConfigs'), registry), 'Secure');
+      const isSecure = getField(getField(getField(config, 'IndexConfigs'), registry), 'Secure');
       if (typeof isSecure === 'boolean') return isSecure ? 'secure' : 'insecure';
       return isAmong(await resolve(host), listIn(config, 'InsecureRegistryCIDRs')) ? 'insecure' : 'secure';
     },
@@ -57,11 +57,11 @@ function isExempt(host: string, server: string, noProxy: string): boolean {
 }
 
 function listIn(config: unknown, key: string): string[] {
-  const list = field(config, key);
+  const list = getField(config, key);
   return Array.isArray(list) ? list.map(String) : [];
 }
 
-function isAmong(addresses: readonly Address[], subnets: readonly string[]): boolean {
+function isAmong(addresses: readonly ResolvedAddress[], subnets: readonly string[]): boolean {
   const kindOf = (address: string) => (isIP(address) === 6 ? 'ipv6' : 'ipv4');
   const list = new BlockList();
   for (const [address = '', bits] of subnets.map((subnet) => subnet.split('/')))

@@ -2,10 +2,10 @@
 
 import { familiarImage } from '../../../../protocol/base/formats/image-name.ts';
 import { oneLineOf } from '../../../base/system/error-text.ts';
-import { CallFailed, type Connection, field, text } from './connection.ts';
-import { isDenied, type Search } from './registry-login.ts';
+import { CallFailed, type DockerApi, getField, stringField } from './connection.ts';
+import { isAccessDenied, type LoginLookup } from './registry-login.ts';
 
-export interface Described {
+export interface RegistryImage {
   digest: string;
   platforms?: string[];
   /** the engine's whole answer, for clients of Docker's API */
@@ -14,19 +14,19 @@ export interface Described {
 
 /** Returns what the registry has for the image; Docker Hub counts that as a pull. Throws one line if there is no answer. */
 export async function askRegistry(
-  connection: Connection,
+  connection: DockerApi,
   image: string,
   ms: number,
-  { login, note }: Search,
-): Promise<Described> {
+  { login, note }: LoginLookup,
+): Promise<RegistryImage> {
   const path = `/distribution/${familiarImage(image)}/json`;
   try {
     const description = await connection.call(`reach the registry of ${image}`, ms, { path, login });
-    const digest = text(field(description, 'Descriptor'), 'digest');
-    const platforms = platformsIn(field(description, 'Platforms'));
+    const digest = stringField(getField(description, 'Descriptor'), 'digest');
+    const platforms = platformsIn(getField(description, 'Platforms'));
     if (digest) return { digest, description, ...(platforms.length > 0 && { platforms }) };
   } catch (err) {
-    throw isDenied(err) ? new CallFailed(`${note}: ${oneLineOf(err)}`, 403) : err;
+    throw isAccessDenied(err) ? new CallFailed(`${note}: ${oneLineOf(err)}`, 403) : err;
   }
   throw new CallFailed(`the registry returned no digest for ${image}`, 404);
 }
@@ -34,7 +34,7 @@ export async function askRegistry(
 /** An index lists its attestations under the platform `unknown/unknown`. */
 function platformsIn(listed: unknown): string[] {
   const names = (Array.isArray(listed) ? listed : [])
-    .map((platform) => ['os', 'architecture', 'variant'].map((key) => text(platform, key)))
+    .map((platform) => ['os', 'architecture', 'variant'].map((key) => stringField(platform, key)))
     .filter(([os, arch]) => os && arch && arch !== 'unknown')
     .map((parts) => parts.filter(Boolean).join('/'));
   return [...new Set(names)];

@@ -1,49 +1,49 @@
 import type { Confinement, ContainerPlan, ObservedContainer } from '../../../../protocol/base/engine.ts';
-import { NODE_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { HOST_NAME_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { delay } from '../../../base/waiting.ts';
-import type { Caller, Callers } from '../callers.ts';
-import type { FolderBook } from '../folder-book.ts';
+import type { AttachedClient, AttachWaiters } from '../callers.ts';
+import type { BindMountLedger } from '../bind-mount-ledger.ts';
 import {
-  BAD_NAME,
-  FOREIGN_NAME,
+  invalidNameError,
+  foreignNameError,
   isContainerName,
   type Labels,
-  NO_MESH,
-  OTHER_CLAIM,
-  type Owner,
-  ownLabels,
+  NO_MESH_ERROR,
+  otherClaimError,
+  type ContainerOwner,
+  containerLabels,
 } from '../owner.ts';
-import type { Timing } from '../timing.ts';
-import { withAnonymous } from './anonymous.ts';
-import { forCaller, startAttached } from './attach.ts';
-import { chainsGone } from './chains-gone.ts';
-import { withBody } from './client.ts';
-import { bindSources, explainSnap, forRoot, withLabels } from './confinement.ts';
-import { CallFailed, type Connection, type DockerTarget, isStatus } from './connection.ts';
-import { createOptions } from './create.ts';
-import { expectFitting } from './fitting.ts';
-import { foldersLabel, mountedNow } from './folders.ts';
-import type { Freezes } from './freezes.ts';
-import { type LeaveToMesh, leaveLaterNames } from './host-names.ts';
+import type { EngineTiming } from '../timing.ts';
+import { withAnonymousVolumes } from './anonymous.ts';
+import { withAttachOptions, startAttached } from './attach.ts';
+import { explainLostChains } from './chains-gone.ts';
+import { dockerodeOptions } from './client.ts';
+import { bindSources, explainSnapError, createAsRemappedRoot, withSelinuxLabels } from './confinement.ts';
+import { CallFailed, type DockerApi, type DockerTarget, isStatus } from './connection.ts';
+import { containerCreateBody } from './create.ts';
+import { assertMatchesPlan } from './fitting.ts';
+import { bindMountsLabel, identifyBindSources } from './folders.ts';
+import type { DockerFreezer } from './freezes.ts';
+import { type RedirectHostname, redirectNewerHostnames } from './host-names.ts';
 import { isImageReference } from './image.ts';
-import type { LogLimiter } from './log-limit.ts';
-import type { Holder, Observer } from './observe.ts';
-import { portTaken } from './port-taken.ts';
+import type { LogSizeLimiter } from './log-limit.ts';
+import type { ContainerLookup, DockerObserver } from './observe.ts';
+import { explainPortTaken } from './port-taken.ts';
 import { removeContainer } from './stop.ts';
-import { refuseNewer } from './too-old.ts';
-import { ensureVolumes, explainMissing } from './volumes.ts';
+import { assertOptionsSupported } from './too-old.ts';
+import { ensureVolumes, explainMissingSource } from './volumes.ts';
 
-export interface Starter {
-  connection: Connection;
+export interface StartContext {
+  connection: DockerApi;
   target: DockerTarget;
-  callers: Callers;
-  observer: Observer;
-  owner: Owner;
-  timing: Timing;
-  freezes: Freezes;
-  book: FolderBook;
-  leaveToMesh: LeaveToMesh;
-  logLimit: LogLimiter;
+  callers: AttachWaiters;
+  observer: DockerObserver;
+  owner: ContainerOwner;
+  timing: EngineTiming;
+  freezes: DockerFreezer;
+  book: BindMountLedger;
+  leaveToMesh: RedirectHostname;
+  logLimit: LogSizeLimiter;
   confinement(): Confinement;
 }
 
@@ -55,8 +55,8 @@ const LOOK_PAUSE_MS = 1_000;
  * Creates and starts a container, or adopts a running container with the same name and claim. On failure it throws
  * one line and leaves nothing behind. Between the steps it asks `unwanted` whether to stop.
  */
-export async function startContainer(
-  starter: Starter,
+export async function startDockerContainer(
+  starter: StartContext,
   plan: ContainerPlan,
   unwanted: () => boolean,
 ): Promise<ObservedContainer> {
@@ -71,23 +71,23 @@ export async function startContainer(
 }
 
 /** Checks and provides what the container mounts. Returns the plan with its anonymous volumes, and the sources of its bind mounts. */
-async function prepare(starter: Starter, plan: ContainerPlan, labels: Labels) {
+async function prepare(starter: StartContext, plan: ContainerPlan, labels: Labels) {
   starter.freezes.refuse(plan.volumes ?? []);
-  await refuseNewer(starter.connection, plan, starter.timing.callMs);
+  await assertOptionsSupported(starter.connection, plan, starter.timing.callMs);
   const { folders = [] } = plan;
-  await starter.book.expectMeant(folders, plan.labels[NODE_LABEL] ?? starter.owner.host);
-  const mountpoints = await forRoot(plan, starter.confinement(), () =>
+  await starter.book.expectMeant(folders, plan.labels[HOST_NAME_LABEL] ?? starter.owner.host);
+  const mountpoints = await createAsRemappedRoot(plan, starter.confinement(), () =>
     ensureVolumes(starter.connection, plan.volumes ?? [], labels, starter.timing.createMs),
   );
   starter.book.note(folders);
-  const mounted = mountedNow(starter.book, folders, mountpoints);
-  const whole = await withAnonymous({ ...starter, callMs: starter.timing.callMs }, plan);
+  const mounted = identifyBindSources(starter.book, folders, mountpoints);
+  const whole = await withAnonymousVolumes({ ...starter, callMs: starter.timing.callMs }, plan);
   return { whole, mounted };
 }
 
 /** Starts a stopped container again. Docker resolves volumes and paths at each start, so the container gets data that was restored or replaced meanwhile. */
 async function startKept(
-  starter: Starter,
+  starter: StartContext,
   plan: ContainerPlan,
   labels: Labels,
   unwanted: () => boolean,
@@ -96,28 +96,28 @@ async function startKept(
   const { id, claim } = await observer.ours(plan.name);
   if (claim !== plan.claim) throw new CallFailed(`it belongs to another task (${claim})`);
   const { whole, mounted } = await prepare(starter, plan, labels);
-  await expectFitting(connection, id, whole, timing.callMs);
+  await assertMatchesPlan(connection, id, whole, timing.callMs);
   refuse(unwanted);
   starter.book.noteRestart(id, mounted);
   observer.forget(id);
   await starter.leaveToMesh(plan);
   await startCreated(starter, plan, id);
-  await leaveLaterNames(connection, plan, id);
+  await redirectNewerHostnames(connection, plan, id);
   return expectOurs(observer, plan.name, id);
 }
 
 async function startNew(
-  starter: Starter,
+  starter: StartContext,
   plan: ContainerPlan,
-  { labels, caller, unwanted }: { labels: Labels; caller: Caller | null; unwanted: () => boolean },
+  { labels, caller, unwanted }: { labels: Labels; caller: AttachedClient | null; unwanted: () => boolean },
 ): Promise<ObservedContainer> {
   const { whole, mounted } = await prepare(starter, plan, labels);
-  const options = createOptions(withLabels(whole, starter.confinement()), {
+  const options = containerCreateBody(withSelinuxLabels(whole, starter.confinement()), {
     ...whole.labels,
     ...labels,
-    ...foldersLabel(mounted),
+    ...bindMountsLabel(mounted),
   });
-  const asked = caller ? forCaller(options, caller) : options;
+  const asked = caller ? withAttachOptions(options, caller) : options;
   const id = await create(starter, whole, await starter.logLimit.limit(asked));
   try {
     refuse(unwanted);
@@ -131,7 +131,7 @@ async function startNew(
     await removeContainer(starter.connection, { name: plan.name, id }, starter.timing.removeMs).catch(
       () => undefined,
     );
-    throw await portTaken(starter.connection, await chainsGone(starter.connection, err), plan);
+    throw await explainPortTaken(starter.connection, await explainLostChains(starter.connection, err), plan);
   }
 }
 
@@ -139,22 +139,22 @@ function refuse(unwanted: () => boolean): void {
   if (unwanted()) throw new CallFailed('the task was stopped before it had started');
 }
 
-function checkedLabels(owner: Owner, plan: ContainerPlan): Labels {
+function checkedLabels(owner: ContainerOwner, plan: ContainerPlan): Labels {
   const mesh = owner.mesh();
-  if (mesh === null) throw new CallFailed(NO_MESH);
-  if (!isContainerName(plan.name)) throw new CallFailed(BAD_NAME(plan.name));
+  if (mesh === null) throw new CallFailed(NO_MESH_ERROR);
+  if (!isContainerName(plan.name)) throw new CallFailed(invalidNameError(plan.name));
   if (!isImageReference(plan.image)) throw new CallFailed(`"${plan.image}" is not a valid image reference`);
-  return ownLabels(owner, mesh, plan);
+  return containerLabels(owner, mesh, plan);
 }
 
 /** Frees the name by removing an ended container. Returns a running container that can be adopted. */
-async function clearName(starter: Starter, plan: ContainerPlan): Promise<ObservedContainer | null> {
+async function clearName(starter: StartContext, plan: ContainerPlan): Promise<ObservedContainer | null> {
   const holder = await starter.observer.find(plan.name);
   if (holder.kind === 'absent') return null;
-  if (holder.kind === 'foreign') throw new CallFailed(FOREIGN_NAME(plan.name));
+  if (holder.kind === 'foreign') throw new CallFailed(foreignNameError(plan.name));
   const { container } = holder;
   if (container.state === 'running') {
-    if (container.claim !== plan.claim) throw new CallFailed(OTHER_CLAIM(plan.name, container.claim));
+    if (container.claim !== plan.claim) throw new CallFailed(otherClaimError(plan.name, container.claim));
     return container;
   }
   await removeContainer(starter.connection, container, starter.timing.removeMs);
@@ -162,27 +162,27 @@ async function clearName(starter: Starter, plan: ContainerPlan): Promise<Observe
 }
 
 /** Returns the id of the new container. Its name alone could mean another container a moment later. */
-async function create(starter: Starter, plan: ContainerPlan, body: object): Promise<string> {
+async function create(starter: StartContext, plan: ContainerPlan, body: object): Promise<string> {
   const { connection, timing } = starter;
   try {
     const { id } = await connection.call<{ id: string }>(
       `create container ${plan.name}`,
       timing.createMs,
       (docker) =>
-        docker.createContainer(withBody(body, { name: plan.name, platform: plan.options.platform })),
+        docker.createContainer(dockerodeOptions(body, { name: plan.name, platform: plan.options.platform })),
     );
     return id;
   } catch (err) {
     if (!isStatus(err, 409) && !isUnanswered(err))
-      throw explainMissing(await explainSnap(connection, err, bindSources(plan), timing.callMs));
+      throw explainMissingSource(await explainSnapError(connection, err, bindSources(plan), timing.callMs));
     const holder = await appears(starter.observer, plan.name);
-    if (holder?.kind === 'foreign') throw new CallFailed(FOREIGN_NAME(plan.name), 409);
+    if (holder?.kind === 'foreign') throw new CallFailed(foreignNameError(plan.name), 409);
     if (holder?.container.claim === plan.claim) return holder.container.id;
     throw err;
   }
 }
 
-async function startCreated(starter: Starter, plan: ContainerPlan, id: string): Promise<void> {
+async function startCreated(starter: StartContext, plan: ContainerPlan, id: string): Promise<void> {
   const { connection, observer, timing } = starter;
   try {
     await connection.call(`start container ${plan.name}`, timing.startMs, (docker) =>
@@ -204,9 +204,9 @@ const isUnanswered = (err: unknown): boolean => err instanceof CallFailed && err
  * earlier agent, the name is taken but the engine shows no container.
  */
 async function appears(
-  observer: Observer,
+  observer: DockerObserver,
   name: string,
-): Promise<Exclude<Holder, { kind: 'absent' }> | null> {
+): Promise<Exclude<ContainerLookup, { kind: 'absent' }> | null> {
   for (let look = 0; look < LOOKS; look += 1) {
     if (look > 0) await delay(LOOK_PAUSE_MS);
     const found = await observer.find(name).catch(() => null);
@@ -215,7 +215,7 @@ async function appears(
   return null;
 }
 
-async function expectOurs(observer: Observer, name: string, id: string): Promise<ObservedContainer> {
+async function expectOurs(observer: DockerObserver, name: string, id: string): Promise<ObservedContainer> {
   const found = await observer.find(name);
   if (found.kind === 'ours' && found.container.id === id) return found.container;
   throw new CallFailed(`container ${name} was removed by someone else while it was starting`);

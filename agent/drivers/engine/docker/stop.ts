@@ -1,19 +1,19 @@
 import type { ObservedContainer } from '../../../../protocol/base/engine.ts';
 import type { StopOp } from '../operations.ts';
-import type { Timing } from '../timing.ts';
-import { killGroup } from './cgroup-freezer.ts';
-import { CallFailed, type Connection, nullIfMissing } from './connection.ts';
-import type { Observer } from './observe.ts';
+import type { EngineTiming } from '../timing.ts';
+import { killCgroup } from './cgroup-freezer.ts';
+import { CallFailed, type DockerApi, nullIfMissing } from './connection.ts';
+import type { DockerObserver } from './observe.ts';
 
 /**
  * Tries once to stop and remove a container, or only to stop it if it is to stay. Returns if no container with this name and
  * claim is left. Throws one line if the caller must try again. Containers that are not ours are left alone.
  */
-export async function stopContainer(
-  connection: Connection,
-  observer: Observer,
+export async function stopDockerContainer(
+  connection: DockerApi,
+  observer: DockerObserver,
   { name, claim, graceMs, keep, kill }: StopOp,
-  timing: Timing,
+  timing: EngineTiming,
 ): Promise<void> {
   const holder = await observer.find(name);
   if (holder.kind !== 'ours' || holder.container.claim !== claim) return;
@@ -40,16 +40,16 @@ interface Target {
 }
 
 /** False if the container still runs or never started. Then there is no output to keep. */
-async function hasEnded(observer: Observer, { id, name }: Target): Promise<boolean> {
+async function hasEnded(observer: DockerObserver, { id, name }: Target): Promise<boolean> {
   const now = await observer.find(name);
   return now.kind === 'ours' && now.container.id === id && now.container.state === 'exited';
 }
 
 async function signalStop(
-  connection: Connection,
+  connection: DockerApi,
   { id, name }: Target,
   graceMs: number,
-  timing: Timing,
+  timing: EngineTiming,
 ): Promise<void> {
   const seconds = Math.ceil(Math.max(0, graceMs) / 1000);
   const deadlineMs = seconds * 1000 + timing.removeMs;
@@ -59,13 +59,13 @@ async function signalStop(
 }
 
 /** Kills all processes of a frozen container. Docker alone kills only the first process and then thaws the container, so the others could still acknowledge a write. */
-async function killFrozen(connection: Connection, { id, name }: Target, timing: Timing): Promise<void> {
+async function killFrozen(connection: DockerApi, { id, name }: Target, timing: EngineTiming): Promise<void> {
   const { State } = await connection.call<{ State: { Pid: number } }>(
     `show container ${name}`,
     timing.callMs,
     (docker) => docker.getContainer(id).inspect(),
   );
-  killGroup(id, State.Pid);
+  killCgroup(id, State.Pid);
   await connection.call(`kill container ${name}`, timing.removeMs, (docker) =>
     docker.getContainer(id).kill(),
   );
@@ -73,7 +73,7 @@ async function killFrozen(connection: Connection, { id, name }: Target, timing: 
 
 /** Kills and removes a container with its anonymous volumes, except those that are kept (rule D18). It may be gone already. Docker deletes an anonymous volume with the last container that has it, so a container that has one by `volumes_from` is removed without its volumes. */
 export async function removeContainer(
-  connection: Connection,
+  connection: DockerApi,
   { id, name, unnamed = [], borrowsData }: Target & Pick<ObservedContainer, 'unnamed' | 'borrowsData'>,
   ms: number,
 ): Promise<void> {

@@ -3,31 +3,31 @@
  * about a new digest, for its platforms, and whenever the HEAD request gives no digest.
  */
 
-import { digestOf, repositoryOf } from '../../../../protocol/base/formats/image-name.ts';
+import { digestOf, imageRepository } from '../../../../protocol/base/formats/image-name.ts';
 import type { TagQuery } from '../../../../protocol/views/queries/tags.ts';
 import { oneLineOf } from '../../../base/system/error-text.ts';
 import { settledWithin } from '../../../base/waiting.ts';
 import type { TagAnswer } from '../contract.ts';
-import type { Timing } from '../timing.ts';
-import { CallFailed, type Connection, field, isStatus, text } from './connection.ts';
-import { askRegistry, type Described } from './registry.ts';
-import { headDigest, serverOf } from './registry-head.ts';
-import { loginFor, orWithoutLogin, registryOf, type Search, type StoredLogins } from './registry-login.ts';
-import { type Router, router } from './registry-route.ts';
+import type { EngineTiming } from '../timing.ts';
+import { CallFailed, type DockerApi, getField, isStatus, stringField } from './connection.ts';
+import { askRegistry, type RegistryImage } from './registry.ts';
+import { fetchTagDigest, registryServerOf } from './registry-head.ts';
+import { findLogin, retryWithoutLogin, registryOf, type LoginLookup, type StoredLogins } from './registry-login.ts';
+import { type RegistryRouter, createRegistryRouter } from './registry-route.ts';
 
 /** Where this host's image of a tag came from. `untold`: unknown, as the containerd image store does not distinguish `pulled` from `local`. */
 type Origin = 'absent' | 'pulled' | 'local' | 'untold';
 
 interface Reader {
-  connection: Connection;
-  timing: Timing;
-  routes: Router;
+  connection: DockerApi;
+  timing: EngineTiming;
+  routes: RegistryRouter;
   /** by server: the pending lookup of the engine at a registry that the agent has not reached */
   ahead: Map<string, Promise<unknown>>;
   /** by server: the time until which a silent registry is asked only for commands that need it */
   restsUntil: Map<string, number>;
   /** the engine's answers, by digest */
-  described: Map<string, Described>;
+  described: Map<string, RegistryImage>;
 }
 
 /** One lookup, and what it has learned so far. */
@@ -55,11 +55,11 @@ const isUnknown = (error: unknown): boolean => isStatus(error, 404) || isStatus(
 
 /** Returns a function that never throws. Its `login` is that of a client, and wins over the stored ones. */
 export function tagReader(
-  connection: Connection,
-  timing: Timing,
+  connection: DockerApi,
+  timing: EngineTiming,
   logins?: StoredLogins,
 ): (query: TagQuery, login?: object) => Promise<TagAnswer> {
-  const routes = router(connection, timing.tagMs);
+  const routes = createRegistryRouter(connection, timing.tagMs);
   const memory = { ahead: new Map(), restsUntil: new Map(), described: new Map() };
   const reader: Reader = { connection, timing, routes, ...memory };
 
@@ -68,15 +68,15 @@ export function tagReader(
     const origin = await originOf(connection, image, timing.tagMs);
     const isNeeded = need === 'always' || (need === 'unlessLocal' && !mayBeLocal(origin));
     const over = new AbortController();
-    const server = serverOf(image);
+    const server = registryServerOf(image);
     const lookup: Lookup = { ...query, server, origin, isNeeded, signal: over.signal, contact: 'none' };
-    const search = async (): Promise<Search> =>
+    const search = async (): Promise<LoginLookup> =>
       login
         ? { login: { ...login, serveraddress: registryOf(image) }, note: "with the client's login" }
-        : loginFor(image, logins);
+        : findLogin(image, logins);
     try {
       if (!isNeeded && mayBeLocal(origin) && isResting(reader, server)) throw new CallFailed(RESTING);
-      const asked = search().then((found) => orWithoutLogin(found, (one) => ask(reader, lookup, one)));
+      const asked = search().then((found) => retryWithoutLogin(found, (one) => ask(reader, lookup, one)));
       const found = await inTime(reader, lookup, asked);
       return found.digest === known ? { digest: known } : found;
     } catch (error) {
@@ -104,7 +104,7 @@ function isPromising({ isNeeded, origin, contact }: Lookup): boolean {
   return origin === 'untold' ? contact === 'answered' : contact !== 'none';
 }
 
-async function inTime(reader: Reader, lookup: Lookup, asked: Promise<Described>): Promise<Described> {
+async function inTime(reader: Reader, lookup: Lookup, asked: Promise<RegistryImage>): Promise<RegistryImage> {
   const { tagMs, tagAgainMs, tagLongMs } = reader.timing;
   const shortMs = isResting(reader, lookup.server) ? tagAgainMs : tagMs;
   if (await settledWithin(asked, shortMs)) return asked;
@@ -117,7 +117,7 @@ async function inTime(reader: Reader, lookup: Lookup, asked: Promise<Described>)
   throw lookup.refusal ?? new CallFailed(`its registry did not answer in ${ms / 1000} s`);
 }
 
-async function ask(reader: Reader, lookup: Lookup, search: Search): Promise<Described> {
+async function ask(reader: Reader, lookup: Lookup, search: LoginLookup): Promise<RegistryImage> {
   if (digestOf(lookup.image) === null) await tryHead(reader, lookup, search);
   const { digest, known, refusal, isNeeded, origin } = lookup;
   if (digest && digest === known) return { digest };
@@ -133,7 +133,7 @@ async function ask(reader: Reader, lookup: Lookup, search: Search): Promise<Desc
 }
 
 /** Notes the result of a HEAD request in `lookup`. It gives up early without a connection, since the engine may have one. */
-async function tryHead(reader: Reader, lookup: Lookup, { login }: Search): Promise<void> {
+async function tryHead(reader: Reader, lookup: Lookup, { login }: LoginLookup): Promise<void> {
   const { routes, timing, restsUntil } = reader;
   const { image, server } = lookup;
   const given = new AbortController();
@@ -141,7 +141,7 @@ async function tryHead(reader: Reader, lookup: Lookup, { login }: Search): Promi
     const route = await routes.routeTo(image, server);
     if (route === 'indirect') lookup.contact = route;
     else
-      lookup.digest = await headDigest(image, {
+      lookup.digest = await fetchTagDigest(image, {
         login,
         isInsecure: route === 'insecure',
         resolve: routes.resolve,
@@ -165,7 +165,7 @@ async function tryHead(reader: Reader, lookup: Lookup, { login }: Search): Promi
 }
 
 /** Asks the engine about an image. Without DNS each lookup blocks Docker 20.10 for 10 s or more, and the agent would consider the engine down. So a registry that the agent has not reached gets one lookup at a time until it answers, and after a slow failure only lookups that are needed. */
-async function askEngine(reader: Reader, lookup: Lookup, search: Search): Promise<Described> {
+async function askEngine(reader: Reader, lookup: Lookup, search: LoginLookup): Promise<RegistryImage> {
   const { connection, timing, ahead, restsUntil } = reader;
   const { image, server, isNeeded, signal } = lookup;
   let isReached = lookup.contact === 'connected' || lookup.contact === 'answered';
@@ -188,15 +188,15 @@ async function askEngine(reader: Reader, lookup: Lookup, search: Search): Promis
 /** Whether the registry itself answered. All other errors mean that the engine did not reach it. */
 const hasAnswered = (error: unknown): boolean => isUnknown(error) || isStatus(error, 403);
 
-async function originOf(connection: Connection, image: string, ms: number): Promise<Origin> {
+async function originOf(connection: DockerApi, image: string, ms: number): Promise<Origin> {
   const held = await connection
     .call(`look for image ${image}`, ms, (docker) => docker.getImage(image).inspect())
     .catch(() => null);
   if (!held) return 'absent';
-  const listed = field(held, 'RepoDigests');
+  const listed = getField(held, 'RepoDigests');
   const names = (Array.isArray(listed) ? listed.map(String) : []).filter(
-    (name) => repositoryOf(name) === repositoryOf(image),
+    (name) => imageRepository(name) === imageRepository(image),
   );
   if (names.length === 0) return 'local';
-  return names.every((name) => digestOf(name) === text(held, 'Id')) ? 'untold' : 'pulled';
+  return names.every((name) => digestOf(name) === stringField(held, 'Id')) ? 'untold' : 'pulled';
 }

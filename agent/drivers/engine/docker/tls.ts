@@ -4,7 +4,7 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 
 /** Undefined: no TLS. */
-export const certificatesFolder = ({
+export const dockerCertFolder = ({
   DOCKER_TLS_VERIFY,
   DOCKER_CERT_PATH,
 }: NodeJS.ProcessEnv): string | undefined =>

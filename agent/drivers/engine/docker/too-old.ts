@@ -1,6 +1,6 @@
 import type { ContainerPlan } from '../../../../protocol/base/engine.ts';
-import type { Mount } from '../../../../protocol/model/services/options/mounts.ts';
-import { CallFailed, type Connection, field } from './connection.ts';
+import type { SpecMount } from '../../../../protocol/model/services/options/mounts.ts';
+import { CallFailed, type DockerApi, getField } from './connection.ts';
 
 type HostConfig = Record<string, unknown>;
 
@@ -8,7 +8,7 @@ type HostConfig = Record<string, unknown>;
 const NEWER: { isIn(config: HostConfig): boolean; since: number; why: string }[] = [
   {
     isIn: ({ Mounts = [] }) =>
-      (Mounts as Mount[]).some((mount) => mount.Type === 'volume' && mount.VolumeOptions?.Subpath),
+      (Mounts as SpecMount[]).some((mount) => mount.Type === 'volume' && mount.VolumeOptions?.Subpath),
     since: 45,
     why: 'a subpath of a volume needs Docker 26 or newer',
   },
@@ -20,20 +20,20 @@ const NEWER: { isIn(config: HostConfig): boolean; since: number; why: string }[]
 ];
 
 /** Refuses a container with an option that this engine would leave out. */
-export async function refuseNewer(
-  connection: Connection,
+export async function assertOptionsSupported(
+  connection: DockerApi,
   { options }: ContainerPlan,
   ms: number,
 ): Promise<void> {
   const used = NEWER.filter(({ isIn }) => isIn(options.HostConfig ?? {}));
   if (used.length === 0) return;
-  const minor = await apiMinorOf(connection, ms);
+  const minor = await readApiMinorVersion(connection, ms);
   const missing = used.find(({ since }) => minor < since);
   if (missing) throw new CallFailed(missing.why);
 }
 
 /** Returns 44 for API 1.44, and NaN if the engine reports no version. */
-export async function apiMinorOf(connection: Connection, ms: number): Promise<number> {
+export async function readApiMinorVersion(connection: DockerApi, ms: number): Promise<number> {
   const answer = await connection.call('report its version', ms, (docker) => docker.version());
-  return Number(String(field(answer, 'ApiVersion')).split('.')[1]);
+  return Number(String(getField(answer, 'ApiVersion')).split('.')[1]);
 }

@@ -1,15 +1,15 @@
 /** Measures the load of our running containers over about one second. */
 import type { ContainerUsage } from '../contract.ts';
-import { type Counters, totalOf } from '../counters.ts';
+import { type ContainerCounters, sumTraffic } from '../counters.ts';
 import { reclaimableCache } from './cgroup.ts';
-import { type Connection, field } from './connection.ts';
+import { type DockerApi, getField } from './connection.ts';
 import type { MainProcess } from './main-process.ts';
-import type { Observer } from './observe.ts';
+import type { DockerObserver } from './observe.ts';
 
 /** Timeout for one container's stats. A container that is exiting has no stats, and is left out. */
 const STATS_MS = 3_000;
 
-export async function dockerUsage(connection: Connection, observer: Observer): Promise<ContainerUsage[]> {
+export async function dockerUsage(connection: DockerApi, observer: DockerObserver): Promise<ContainerUsage[]> {
   const running = (await observer.list()).filter(({ state }) => state === 'running');
   const read = running.map(async ({ id, name }): Promise<ContainerUsage[]> => {
     const stats = await connection
@@ -17,18 +17,18 @@ export async function dockerUsage(connection: Connection, observer: Observer): P
         docker.getContainer(id).stats({ stream: false }),
       )
       .catch(() => null);
-    return stats === null ? [] : [{ container: name, ...usageIn(stats) }];
+    return stats === null ? [] : [{ container: name, ...usageFromStats(stats) }];
   });
   return (await Promise.all(read)).flat();
 }
 
 const amount = (of: unknown, ...path: string[]): number => {
-  const value = path.reduce(field, of);
+  const value = path.reduce(getField, of);
   return typeof value === 'number' && Number.isFinite(value) ? value : 0;
 };
 
 /** Calculates CPU time like `docker stats`. Memory is lower than there, since Docker counts the active page cache. */
-export function usageIn(stats: unknown): Omit<ContainerUsage, 'container'> {
+export function usageFromStats(stats: unknown): Omit<ContainerUsage, 'container'> {
   const busy =
     amount(stats, 'cpu_stats', 'cpu_usage', 'total_usage') -
     amount(stats, 'precpu_stats', 'cpu_usage', 'total_usage');
@@ -44,13 +44,13 @@ export function usageIn(stats: unknown): Omit<ContainerUsage, 'container'> {
 }
 
 /** Reads the totals in Docker's stats. Null if the container has ended, since its stats are all 0. */
-export function countersIn(stats: unknown, { startedMs, hasOwnNetwork }: MainProcess): Counters | null {
+export function countersFromStats(stats: unknown, { startedMs, hasOwnNetwork }: MainProcess): ContainerCounters | null {
   const cpuNs = amount(stats, 'cpu_stats', 'cpu_usage', 'total_usage');
   if (cpuNs === 0) return null;
-  const devices = Object.values(Object(hasOwnNetwork && field(stats, 'networks'))).map((device) => ({
+  const devices = Object.values(Object(hasOwnNetwork && getField(stats, 'networks'))).map((device) => ({
     receivedBytes: amount(device, 'rx_bytes'),
     sentBytes: amount(device, 'tx_bytes'),
   }));
-  const memoryBytes = amount(stats, 'memory_stats', 'usage') > 0 ? usageIn(stats).memoryBytes : null;
-  return { startedMs, cpuMs: cpuNs / 1e6, memoryBytes, ...totalOf(devices) };
+  const memoryBytes = amount(stats, 'memory_stats', 'usage') > 0 ? usageFromStats(stats).memoryBytes : null;
+  return { startedMs, cpuMs: cpuNs / 1e6, memoryBytes, ...sumTraffic(devices) };
 }

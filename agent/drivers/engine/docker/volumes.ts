@@ -2,24 +2,24 @@
 
 import { existsSync } from 'node:fs';
 import type { VolumePlan } from '../../../../protocol/base/engine.ts';
-import { cleanPath, isFolder } from '../../../../protocol/base/formats/folder.ts';
-import { HOST_LABEL, MESH_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import { isSetAside } from '../../../../protocol/base/formats/standby.ts';
-import { deviceOf } from '../../../../protocol/model/services/options/mounts.ts';
+import { cleanPath, isBindPath } from '../../../../protocol/base/formats/folder.ts';
+import { HOST_ID_LABEL, MESH_ID_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { isSetAsideName } from '../../../../protocol/base/formats/standby.ts';
+import { bindDeviceOf } from '../../../../protocol/model/services/options/mounts.ts';
 import { isVolumeName } from '../../../../protocol/rows/records/volume.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
 import { folderBytes } from '../../../base/system/folder-size.ts';
-import { answers } from '../../../base/system/mounts.ts';
+import { isResponsive } from '../../../base/system/mounts.ts';
 import { type StoredVolume, VolumeInUse } from '../contract.ts';
-import type { FolderBook } from '../folder-book.ts';
-import { emptiness, ensureFolder, isMissing, listFolders } from '../folders.ts';
-import { missingPath, missingVolume } from '../missing-volume.ts';
-import { isOurs, type Labels, type Owner } from '../owner.ts';
-import { mendFolder, useFolder } from '../replace-folder.ts';
-import type { Timing } from '../timing.ts';
-import { anonymousIn, borrowsData, type WithMounts } from './anonymous.ts';
-import { withBody } from './client.ts';
-import { CallFailed, type Connection, field, isStatus, nullIfMissing } from './connection.ts';
+import type { BindMountLedger } from '../bind-mount-ledger.ts';
+import { emptyFolderFlag, ensureFolder, isPathMissing, listFolderVolumes } from '../folders.ts';
+import { missingPathError, missingVolumeError } from '../missing-volume.ts';
+import { isOurContainer, type Labels, type ContainerOwner } from '../owner.ts';
+import { recoverFolderSwap, prepareTaskFolder } from '../replace-folder.ts';
+import type { EngineTiming } from '../timing.ts';
+import { listAnonymousVolumes, borrowsKeptVolume, type InspectedMounts } from './anonymous.ts';
+import { dockerodeOptions } from './client.ts';
+import { CallFailed, type DockerApi, getField, isStatus, nullIfMissing } from './connection.ts';
 import { removeContainer } from './stop.ts';
 
 /**
@@ -27,26 +27,26 @@ import { removeContainer } from './stop.ts';
  * would start empty, as when the disk with its data is not mounted (rule D2). Returns the folders of the volumes that bind a path, by that path.
  */
 export async function ensureVolumes(
-  connection: Connection,
+  connection: DockerApi,
   volumes: readonly VolumePlan[],
   labels: Record<string, string>,
   ms: number,
 ): Promise<Map<string, string>> {
   const mountpoints = new Map<string, string>();
-  const owned = { [MESH_LABEL]: labels[MESH_LABEL], [HOST_LABEL]: labels[HOST_LABEL] };
+  const owned = { [MESH_ID_LABEL]: labels[MESH_ID_LABEL], [HOST_ID_LABEL]: labels[HOST_ID_LABEL] };
   for (const { name, mayCreate, labels: given, made } of volumes) {
-    if (isFolder(name)) {
+    if (isBindPath(name)) {
       ensureFolder(name, mayCreate);
-      useFolder(name);
+      prepareTaskFolder(name);
       continue;
     }
-    const device = deviceOf(made);
-    if (device !== undefined && isMissing(device)) throw new CallFailed(missingPath(device));
+    const device = bindDeviceOf(made);
+    if (device !== undefined && isPathMissing(device)) throw new CallFailed(missingPathError(device));
     const found = await inspect(connection, name, ms);
     if (found && device !== undefined) mountpoints.set(device, found.Mountpoint);
-    if (found) useFolder(found.Mountpoint);
+    if (found) prepareTaskFolder(found.Mountpoint);
     else if (mayCreate) await create(connection, { name, made, labels: { ...given, ...owned } }, ms);
-    else throw new CallFailed(missingVolume(name));
+    else throw new CallFailed(missingVolumeError(name));
   }
   return mountpoints;
 }
@@ -58,7 +58,7 @@ interface Inspected {
   Options?: Record<string, string> | null;
 }
 
-const inspect = (connection: Connection, name: string, ms: number): Promise<Inspected | null> =>
+const inspect = (connection: DockerApi, name: string, ms: number): Promise<Inspected | null> =>
   connection
     .call<Inspected>(`inspect volume ${name}`, ms, (docker) => docker.getVolume(name).inspect())
     .catch(nullIfMissing);
@@ -67,23 +67,23 @@ interface NewVolume extends Pick<VolumePlan, 'name' | 'made'> {
   labels: Record<string, string | undefined>;
 }
 
-function create(connection: Connection, { name, labels, made }: NewVolume, ms: number): Promise<Inspected> {
+function create(connection: DockerApi, { name, labels, made }: NewVolume, ms: number): Promise<Inspected> {
   const body = { Name: name, Labels: labels, ...(made && { Driver: made.driver, DriverOpts: made.options }) };
   return connection.call(`create volume ${name}`, ms, async (docker) => {
     // dockerode returns a handle here, not Docker's answer.
-    await docker.createVolume(withBody<object>(body));
+    await docker.createVolume(dockerodeOptions<object>(body));
     return docker.getVolume(name).inspect();
   });
 }
 
 /** Returns options that protect a set-aside volume from `docker volume prune`, which skips volumes with options. They bind-mount the volume's own folder, which changes nothing else (rule F5). */
 async function againstPrune(
-  connection: Connection,
+  connection: DockerApi,
   name: string,
   ms: number,
 ): Promise<Pick<VolumePlan, 'made'>> {
-  if (!isSetAside(name)) return {};
-  const root = field(await connection.call('return its system info', ms, { path: '/info' }), 'DockerRootDir');
+  if (!isSetAsideName(name)) return {};
+  const root = getField(await connection.call('return its system info', ms, { path: '/info' }), 'DockerRootDir');
   return {
     made: { driver: 'local', options: { type: 'none', o: 'bind', device: `${root}/volumes/${name}/_data` } },
   };
@@ -97,18 +97,18 @@ const isPlain = ({ Driver, Options, Mountpoint }: Inspected): boolean =>
  * Returns the folder of a volume, and creates the volume if needed. Throws for a volume with its own driver or
  * options, whose files are elsewhere.
  */
-export async function volumeFolder(
-  connection: Connection,
+export async function dockerVolumeFolder(
+  connection: DockerApi,
   name: string,
-  { mesh, host }: Owner,
+  { mesh, host }: ContainerOwner,
   ms: number,
   given: Record<string, string> = {},
 ): Promise<string> {
-  if (isFolder(name)) {
+  if (isBindPath(name)) {
     ensureFolder(name, true);
     return name;
   }
-  const labels = { ...given, [MESH_LABEL]: mesh() ?? undefined, [HOST_LABEL]: host };
+  const labels = { ...given, [MESH_ID_LABEL]: mesh() ?? undefined, [HOST_ID_LABEL]: host };
   const found =
     (await inspect(connection, name, ms)) ??
     (await create(connection, { name, labels, ...(await againstPrune(connection, name, ms)) }, ms));
@@ -116,15 +116,15 @@ export async function volumeFolder(
     throw new CallFailed(
       `volume ${name} has a driver or options of its own: copy its files directly from where they are stored`,
     );
-  mendFolder(found.Mountpoint);
+  recoverFolderSwap(found.Mountpoint);
   if (existsSync(found.Mountpoint)) return found.Mountpoint;
   throw new CallFailed(`the agent cannot see ${found.Mountpoint}, which has the files of ${name}`);
 }
 
 /** Turns Docker's error about a missing bind mount source into a short message that names the path. */
-export function explainMissing(err: unknown): unknown {
+export function explainMissingSource(err: unknown): unknown {
   const path = err instanceof CallFailed && /bind source path does not exist: (\S.*)$/.exec(err.message)?.[1];
-  return path ? new CallFailed(missingPath(path), err.status) : err;
+  return path ? new CallFailed(missingPathError(path), err.status) : err;
 }
 
 /** The fields that are read from Docker's lists of volumes. */
@@ -135,27 +135,27 @@ interface Listed extends Inspected {
 }
 
 interface Parts {
-  connection: Connection;
-  owner: Owner;
-  timing: Timing;
-  book: FolderBook;
+  connection: DockerApi;
+  owner: ContainerOwner;
+  timing: EngineTiming;
+  book: BindMountLedger;
 }
 
 /** Lists the named volumes that exist, even if shoal did not create them. A path whose file system is not mounted counts as missing. */
-export async function listVolumes(
+export async function listDockerVolumes(
   { connection, timing, book }: Parts,
   names: readonly string[],
   isMeasured: boolean,
   keys: readonly string[] = [],
 ): Promise<StoredVolume[]> {
-  const paths = names.filter(isFolder);
+  const paths = names.filter(isBindPath);
   const folders: StoredVolume[] = [];
   for (const name of paths)
-    if (!(await answers(name))) folders.push({ name, bytes: null });
-    else if (!book.isBare(name)) folders.push(...listFolders([name]));
+    if (!(await isResponsive(name))) folders.push({ name, bytes: null });
+    else if (!book.isBare(name)) folders.push(...listFolderVolumes([name]));
   if (paths.length === names.length) return folders;
   const list = async (ms: number, request: { path: string; query?: { type: string } }): Promise<Listed[]> =>
-    (field(await connection.call('list volumes', ms, request), 'Volumes') as Listed[] | null) ?? [];
+    (getField(await connection.call('list volumes', ms, request), 'Volumes') as Listed[] | null) ?? [];
   const measured = isMeasured
     ? await list(timing.measureMs, { path: '/system/df', query: { type: 'volume' } })
     : [];
@@ -181,7 +181,7 @@ const COMPOSE_KEY = 'com.docker.compose.volume';
 /** Docker mounts a volume with a driver or options only for a container, so its folder tells nothing. */
 function contentOf(volume: Inspected): Pick<StoredVolume, 'isEmpty' | 'device'> {
   const { Options, Mountpoint } = volume;
-  if (isPlain(volume)) return emptiness(Mountpoint);
+  if (isPlain(volume)) return emptyFolderFlag(Mountpoint);
   const device = Options?.['device'];
   return device === undefined || Options?.['type'] === 'tmpfs' ? {} : { device };
 }
@@ -190,8 +190,8 @@ function contentOf(volume: Inspected): Pick<StoredVolume, 'isEmpty' | 'device'> 
 const sizeIn = (usage: Listed['UsageData']): number | null => (usage && usage.Size >= 0 ? usage.Size : null);
 
 /** Removes a volume. The folder of a bind mount stays, as shoal cannot know what else it contains. */
-export async function removeVolume({ connection, owner, timing, book }: Parts, name: string): Promise<void> {
-  if (isFolder(name)) return book.forget(name);
+export async function removeDockerVolume({ connection, owner, timing, book }: Parts, name: string): Promise<void> {
+  if (isBindPath(name)) return book.forget(name);
   const ms = timing.removeMs;
   const device = (await inspect(connection, name, ms))?.Options?.['device'];
   await removeEnded(connection, owner, name, ms).catch((error) => {
@@ -219,13 +219,13 @@ interface User {
  * Removes the ended containers that shoal keeps for their logs, since Docker deletes no volume that a container mounts. Removes none
  * if another container keeps the volume anyway.
  */
-async function removeEnded(connection: Connection, owner: Owner, volume: string, ms: number): Promise<void> {
+async function removeEnded(connection: DockerApi, owner: ContainerOwner, volume: string, ms: number): Promise<void> {
   const query = { all: true, filters: JSON.stringify({ volume: [volume] }) };
   const users = await connection.call<User[]>('list containers', ms, (docker) =>
     docker.listContainers(query),
   );
   const nameOf = ({ Id, Names }: User): string => Names[0]?.slice(1) ?? Id;
-  const foreign = users.find(({ Labels }) => !isOurs(owner, Labels ?? {}));
+  const foreign = users.find(({ Labels }) => !isOurContainer(owner, Labels ?? {}));
   if (foreign)
     throw new CallFailed(
       `container ${nameOf(foreign)}, which shoal did not start, mounts ${volume}: remove it with \`docker rm\` first`,
@@ -235,18 +235,18 @@ async function removeEnded(connection: Connection, owner: Owner, volume: string,
   for (const user of users) {
     // The container's other anonymous volumes must outlive it.
     const found = await connection
-      .call<WithMounts>('show a container', ms, (docker) => docker.getContainer(user.Id).inspect())
+      .call<InspectedMounts>('show a container', ms, (docker) => docker.getContainer(user.Id).inspect())
       .catch(nullIfMissing);
     // The agent removes the containers of a removed service at the same time.
     if (!found) continue;
-    const anonymous = await anonymousIn({ connection, owner, callMs: ms }, found);
+    const anonymous = await listAnonymousVolumes({ connection, owner, callMs: ms }, found);
     await removeContainer(
       connection,
       {
         id: user.Id,
         name: nameOf(user),
         unnamed: anonymous,
-        ...(borrowsData(found) && { borrowsData: true }),
+        ...(borrowsKeptVolume(found) && { borrowsData: true }),
       },
       ms,
     );

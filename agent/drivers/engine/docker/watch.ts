@@ -1,16 +1,16 @@
 import type { EngineInfo } from '../../../../protocol/base/engine.ts';
-import { untilRoundMs } from '../../../../protocol/base/time.ts';
+import { msUntilAlignedTick } from '../../../../protocol/base/time.ts';
 import { oneLineOf } from '../../../base/system/error-text.ts';
 import { backOff, delay } from '../../../base/waiting.ts';
-import type { Owner } from '../owner.ts';
-import type { Timing } from '../timing.ts';
-import type { Connection } from './connection.ts';
-import { type DockerEvent, openEvents } from './events.ts';
-import { readInfo } from './info.ts';
-import { expectOpen } from './leaving.ts';
+import type { ContainerOwner } from '../owner.ts';
+import type { EngineTiming } from '../timing.ts';
+import type { DockerApi } from './connection.ts';
+import { type DockerEvent, openDockerEvents } from './events.ts';
+import { readEngineInfo } from './info.ts';
+import { assertEngineAccepts } from './leaving.ts';
 
 /** Called in this order: `up`, `inventory`, events, `down`. `down` is repeated for each new reason. */
-export interface WatchHooks {
+export interface DockerWatchHooks {
   up(info: EngineInfo): void;
   down(reason: string): void;
   /** reports all containers again; rejects if the engine does not answer */
@@ -22,10 +22,10 @@ export interface WatchHooks {
 
 /** Keeps a connection to the engine until `closing` aborts. */
 export async function watchDocker(
-  connection: Connection,
-  owner: Owner,
-  hooks: WatchHooks,
-  timing: Timing,
+  connection: DockerApi,
+  owner: ContainerOwner,
+  hooks: DockerWatchHooks,
+  timing: EngineTiming,
   closing: AbortSignal,
 ): Promise<void> {
   const pause = backOff(timing.reconnectFirstMs, timing.reconnectCeilingMs);
@@ -48,16 +48,16 @@ export async function watchDocker(
 
 /** Runs from `up` to the outage, and returns its reason. The end of an event stream alone is no outage. */
 async function session(
-  connection: Connection,
-  owner: Owner,
-  hooks: WatchHooks,
-  timing: Timing,
+  connection: DockerApi,
+  owner: ContainerOwner,
+  hooks: DockerWatchHooks,
+  timing: EngineTiming,
   closing: AbortSignal,
 ): Promise<string> {
   const pause = backOff(timing.reconnectFirstMs, timing.reconnectCeilingMs);
   const meet = async (): Promise<EngineInfo> => {
-    await expectOpen(connection, timing);
-    return readInfo(connection, timing.callMs);
+    await assertEngineAccepts(connection, timing);
+    return readEngineInfo(connection, timing.callMs);
   };
   try {
     const info = await meet();
@@ -81,10 +81,10 @@ async function session(
  * list.
  */
 async function follow(
-  connection: Connection,
-  owner: Owner,
-  hooks: WatchHooks,
-  timing: Timing,
+  connection: DockerApi,
+  owner: ContainerOwner,
+  hooks: DockerWatchHooks,
+  timing: EngineTiming,
   closing: AbortSignal,
 ): Promise<void> {
   const over = new AbortController();
@@ -92,7 +92,7 @@ async function follow(
   closing.addEventListener('abort', end, { once: true });
   try {
     // Open the stream before asking for the list, so that no event falls between them.
-    const events = await openEvents(connection, owner, timing.callMs, over.signal);
+    const events = await openDockerEvents(connection, owner, timing.callMs, over.signal);
     const reading = readEvents(events, hooks);
     const failing = Promise.all([
       keepAsking(connection, timing, over.signal),
@@ -109,22 +109,22 @@ async function follow(
  * Passes events on. A container may have exited or turned unhealthy only because the engine is shutting down. In
  * that case the event is dropped, and the next engine's inventory reports the container.
  */
-async function readEvents(events: AsyncIterable<DockerEvent[]>, hooks: WatchHooks): Promise<void> {
+async function readEvents(events: AsyncIterable<DockerEvent[]>, hooks: DockerWatchHooks): Promise<void> {
   for await (const together of events) {
     if (together.some(({ action }) => action !== 'start' && action !== 'kill')) await hooks.expectStaying();
     for (const event of together) hooks.event(event);
   }
 }
 
-async function keepAsking(connection: Connection, timing: Timing, over: AbortSignal): Promise<void> {
+async function keepAsking(connection: DockerApi, timing: EngineTiming, over: AbortSignal): Promise<void> {
   while (!over.aborted) {
-    await delay(untilRoundMs(Date.now(), timing.pingEveryMs), over);
+    await delay(msUntilAlignedTick(Date.now(), timing.pingEveryMs), over);
     if (over.aborted) return;
-    await expectOpen(connection, timing);
+    await assertEngineAccepts(connection, timing);
   }
 }
 
-async function audit(hooks: WatchHooks, timing: Timing, over: AbortSignal): Promise<void> {
+async function audit(hooks: DockerWatchHooks, timing: EngineTiming, over: AbortSignal): Promise<void> {
   while (!over.aborted) {
     await hooks.inventory();
     await delay(timing.auditMs, over);

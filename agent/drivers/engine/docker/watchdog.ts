@@ -4,7 +4,7 @@ import { statSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Container } from 'dockerode';
 import { connectDocker } from './connection.ts';
-import { readHeld, SILENCE_TICKS, TICK_MS } from './held.ts';
+import { readFrozenList, WATCHDOG_SILENT_TICKS, WATCHDOG_TICK_MS } from './frozen-list.ts';
 
 /** Longer than any grace period that is worth waiting for. */
 const CALL_MS = 3_600_000;
@@ -15,8 +15,8 @@ const touchedAt = (): number | undefined => statSync(file, { throwIfNoEntry: fal
 /** Returns the list's last change once the agent has stopped touching it; undefined if the list is gone. */
 async function untilSilent(): Promise<number | undefined> {
   let last = touchedAt();
-  for (let ticks = 0; last !== undefined && ticks < SILENCE_TICKS; ) {
-    await sleep(TICK_MS);
+  for (let ticks = 0; last !== undefined && ticks < WATCHDOG_SILENT_TICKS; ) {
+    await sleep(WATCHDOG_TICK_MS);
     const now = touchedAt();
     ticks = now === last ? ticks + 1 : 0;
     last = now;
@@ -39,7 +39,7 @@ async function watch(): Promise<void> {
     await act(id, 'stop');
     return touchedAt() === last && act(id, 'start');
   };
-  await Promise.all([...readHeld(file)].map(letGo));
+  await Promise.all([...readFrozenList(file)].map(letGo));
   connection.close();
 }
 

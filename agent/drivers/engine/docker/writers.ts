@@ -1,13 +1,13 @@
 /** Lists the running containers of an engine that write volumes, whoever has started them (rule D16). */
 
-import type { ContainerPlan, Writer } from '../../../../protocol/base/engine.ts';
+import type { ContainerPlan, VolumeWriter } from '../../../../protocol/base/engine.ts';
 import { isImageId } from '../../../../protocol/base/formats/image-name.ts';
 import { CLAIM_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import { whyBlocked, writerOf } from '../../../../protocol/model/volumes/writers.ts';
-import { writtenBy } from '../../../../protocol/model/volumes/written.ts';
+import { whyBlockedByWriter, volumeWriterFromLabels } from '../../../../protocol/model/volumes/writers.ts';
+import { volumesWrittenByPlan } from '../../../../protocol/model/volumes/written.ts';
 import { StartBlocked } from '../contract.ts';
 import type { Labels } from '../owner.ts';
-import type { Connection } from './connection.ts';
+import type { DockerApi } from './connection.ts';
 
 /** The fields that are read from Docker's list of running containers. */
 interface Listed {
@@ -18,11 +18,11 @@ interface Listed {
   Mounts: { Type: string; Name?: string; Source: string; RW: boolean }[] | null;
 }
 
-export async function listWriters(
-  connection: Connection,
+export async function listVolumeWriters(
+  connection: DockerApi,
   volumes: readonly string[],
   ms: number,
-): Promise<Writer[]> {
+): Promise<VolumeWriter[]> {
   const listed = await connection.call<Listed[]>('list containers', ms, (docker) => docker.listContainers());
   const writers = listed.flatMap((container) => {
     const written = (container.Mounts ?? [])
@@ -34,11 +34,11 @@ export async function listWriters(
 }
 
 async function describe(
-  connection: Connection,
+  connection: DockerApi,
   { Id, Names, Image, Labels }: Listed,
   volumes: string[],
   ms: number,
-): Promise<Writer> {
+): Promise<VolumeWriter> {
   // A container has one more name for each link to it, such as `/web/db`.
   const name = Names.find((one) => one.lastIndexOf('/') === 0)?.slice(1) ?? Id;
   // The list shows an image's id instead of its name if the tag now refers to another image.
@@ -47,23 +47,23 @@ async function describe(
       docker.getContainer(Id).inspect(),
     );
   const given = isImageId(Image) ? await inspect().catch(() => null) : null;
-  return writerOf(name, given?.Config.Image ?? Image, Labels ?? {}, volumes);
+  return volumeWriterFromLabels(name, given?.Config.Image ?? Image, Labels ?? {}, volumes);
 }
 
 /** Runs a start, unless another writer blocks it. Starts that are under way count as writers, since the engine does not list them yet. */
-export function guardStarts(connection: Connection, ms: number) {
-  const underWay = new Set<Writer>();
+export function createSoleWriterGuard(connection: DockerApi, ms: number) {
+  const underWay = new Set<VolumeWriter>();
   return async <T>(plan: ContainerPlan, start: () => Promise<T>): Promise<T> => {
     const { name, image, claim, labels, soleWriter } = plan;
     const earlier = [...underWay];
-    const volumes = [...writtenBy(plan), ...(soleWriter?.volumes ?? [])];
-    const own = writerOf(name, image, { ...labels, [CLAIM_LABEL]: claim }, volumes);
+    const volumes = [...volumesWrittenByPlan(plan), ...(soleWriter?.volumes ?? [])];
+    const own = volumeWriterFromLabels(name, image, { ...labels, [CLAIM_LABEL]: claim }, volumes);
     underWay.add(own);
     try {
       if (!soleWriter) return await start();
-      const writers = [...earlier, ...(await listWriters(connection, soleWriter.volumes, ms))];
+      const writers = [...earlier, ...(await listVolumeWriters(connection, soleWriter.volumes, ms))];
       const others = writers.filter(({ container }) => container !== name);
-      const why = whyBlocked(soleWriter, others);
+      const why = whyBlockedByWriter(soleWriter, others);
       if (why !== null) throw new StartBlocked(why);
       return await start();
     } finally {

@@ -3,15 +3,15 @@ import { type ChildProcess, type ChildProcessByStdio, spawn } from 'node:child_p
 import { once } from 'node:events';
 import type { Readable, Writable } from 'node:stream';
 import type { ExecOutput, ExecSession } from '../exec.ts';
-import { guardInput } from '../input-guard.ts';
-import { bothOf } from './exec.ts';
-import { filesOf } from './state.ts';
-import type { Supervised } from './supervise.ts';
+import { killOnBrokenStdin } from '../input-guard.ts';
+import { mergeStdoutStderr } from './exec.ts';
+import { processFilePaths } from './state.ts';
+import type { SupervisedProcess } from './supervise.ts';
 
 /** Copies to the log and to the agent. Once the agent is gone it copies only to the log, so that the command can go on. */
 const RELAY = 'tee -a "$0" || exec cat >>"$0"';
 
-export interface Pipes {
+export interface StdioPipes {
   /** the three standard streams of the process */
   stdio: ['pipe' | 'ignore', Writable, Writable];
   output: AsyncIterable<ExecOutput>;
@@ -25,12 +25,12 @@ async function relayTo(file: string): Promise<ChildProcessByStdio<Writable, Read
   return relay;
 }
 
-export async function openPipes(folder: string, hasInput: boolean): Promise<Pipes> {
-  const files = filesOf(folder);
+export async function openStdioPipes(folder: string, hasInput: boolean): Promise<StdioPipes> {
+  const files = processFilePaths(folder);
   const [out, err] = await Promise.all([relayTo(files.stdout), relayTo(files.stderr)]);
   return {
     stdio: [hasInput ? 'pipe' : 'ignore', out.stdin, err.stdin],
-    output: bothOf({ stdout: out.stdout, stderr: err.stdout }),
+    output: mergeStdoutStderr({ stdout: out.stdout, stderr: err.stdout }),
     close() {
       out.stdout.destroy();
       err.stdout.destroy();
@@ -38,13 +38,13 @@ export async function openPipes(folder: string, hasInput: boolean): Promise<Pipe
   };
 }
 
-export async function sessionOf(
-  container: Supervised,
+export async function attachToProcess(
+  container: SupervisedProcess,
   child: ChildProcess,
-  pipes: Pipes,
+  pipes: StdioPipes,
 ): Promise<ExecSession> {
   const kill = ['kill', '-s', 'KILL', '--', `-${child.pid}`];
-  const input = child.stdin && (await guardInput(child.stdin, kill));
+  const input = child.stdin && (await killOnBrokenStdin(child.stdin, kill));
   const ended = container.ended.then(input?.release);
   return {
     output: pipes.output,

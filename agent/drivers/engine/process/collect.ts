@@ -1,8 +1,8 @@
 import { type FSWatcher, fstatSync, ftruncateSync, readFileSync, watch } from 'node:fs';
 import { type FileHandle, open, rename, stat, writeFile } from 'node:fs/promises';
 import { basename } from 'node:path';
-import { type LineSplitter, lineSplitter, type Piece } from '../lines.ts';
-import { filesOf } from './state.ts';
+import { type LineSplitter, lineSplitter, type LinePiece } from '../lines.ts';
+import { processFilePaths } from './state.ts';
 
 type StreamName = 'stdout' | 'stderr';
 const STREAMS: StreamName[] = ['stdout', 'stderr'];
@@ -25,7 +25,7 @@ const UNWATCHED_MS = 1_000;
  * Processes write to files, so that a dead or slow agent never blocks them.
  * A line's timestamp is the file's modification time.
  */
-export interface Collector {
+export interface OutputCollector {
   /** adds to the log what was written so far */
   collect(): Promise<void>;
   /** like `collect`, but includes an unfinished last line; call it only after the process has ended */
@@ -49,8 +49,8 @@ interface Source {
 }
 
 /** `ended` is called when the wrapper shell writes to the status file, as it does when the process exits. */
-export function collectOutput(folder: string, collectMs: number, ended: () => void): Collector {
-  const files = filesOf(folder);
+export function collectOutput(folder: string, collectMs: number, ended: () => void): OutputCollector {
+  const files = processFilePaths(folder);
   const offsets = readOffsets(files.offsets);
   const sources = STREAMS.map(
     (name): Source => ({ name, file: files[name], read: offsets[name], splitter: lineSplitter() }),
@@ -182,10 +182,10 @@ async function readChunk(raw: FileHandle, position: number): Promise<Buffer> {
   return buffer.subarray(0, bytesRead);
 }
 
-async function append(log: string, { name }: Source, lines: Piece[], atMs: number): Promise<boolean> {
+async function append(log: string, { name }: Source, lines: LinePiece[], atMs: number): Promise<boolean> {
   if (lines.length === 0) return false;
   const letter = name === 'stdout' ? 'o' : 'e';
-  const textOf = ({ line, isPartial }: Piece): string =>
+  const textOf = ({ line, isPartial }: LinePiece): string =>
     `${Math.floor(atMs)} ${isPartial ? letter.toUpperCase() : letter} ${line}\n`;
   await writeFile(log, lines.map(textOf).join(''), { flag: 'a', mode: 0o600 });
   return true;

@@ -1,17 +1,17 @@
 import { lstat, readlink } from 'node:fs/promises';
 import { basename, dirname, resolve } from 'node:path';
 import type { FileInfo } from '../../../../protocol/base/contract/api.ts';
-import { type CopyOptions, foundFile } from '../copy.ts';
+import { type CopyOptions, fileInfoSession } from '../copy.ts';
 import type { ExecSession } from '../exec.ts';
 import { processExec } from './exec.ts';
-import type { Supervised } from './supervise.ts';
+import type { SupervisedProcess } from './supervise.ts';
 
 /** Copies files with `tar`, with the rights of the container's user. Processes share the files of the host. */
 export async function processCopy(
-  container: Supervised,
+  container: SupervisedProcess,
   { action, path }: CopyOptions,
 ): Promise<ExecSession> {
-  if (action === 'look') return foundFile(await look(path));
+  if (action === 'look') return fileInfoSession(await look(path));
   const command =
     action === 'read'
       ? ['tar', '-C', dirname(path), '-cf', '-', `./${basename(path)}`]

@@ -1,8 +1,8 @@
-import type { Stored } from './state.ts';
+import type { ProcessRecord } from './state.ts';
 
 /** Returns the address of a process's port. Processes share the host's network, so only its declared ports are accepted (rule A13). */
 export function processEndpoint(
-  { name, ports, exitCode }: Stored,
+  { name, ports, exitCode }: ProcessRecord,
   port: number,
 ): { host: string; port: number } {
   if (exitCode !== undefined) throw new Error(`container ${name} is not running`);

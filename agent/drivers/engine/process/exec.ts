@@ -1,27 +1,27 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import type { Readable } from 'node:stream';
-import { UNSPARE } from '../../../base/system/oom.ts';
+import { RESET_OOM_SCORE_SH } from '../../../base/system/oom.ts';
 import type { ExecOptions, ExecOutput, ExecSession } from '../exec.ts';
-import { roomIn } from '../writing.ts';
+import { waitForDrain } from '../writing.ts';
 import { signalExitCode, signalGroup } from './group.ts';
-import { identityOf } from './spawn.ts';
-import type { Supervised } from './supervise.ts';
+import { parseUidGid } from './spawn.ts';
+import type { SupervisedProcess } from './supervise.ts';
 
-export const NO_TERMINALS =
+export const NO_TTY_ERROR =
   'the process engine has no terminals: omit -t (containers of a Docker engine have them)';
 
 /** Looks the command up in its own PATH. Like a shell it ends with 127 if there is none, and with 126 if it is no program. */
-const BEGIN = ['-c', `${UNSPARE}; exec "$@"`, 'sh'];
+const BEGIN = ['-c', `${RESET_OOM_SCORE_SH}; exec "$@"`, 'sh'];
 
 /**
  * Runs a command with the environment, folder and user of a container's process. The command and its children are killed when
  * that process ends or the caller closes the session. Throws one line if it cannot start.
  */
-export async function processExec(container: Supervised, options: ExecOptions): Promise<ExecSession> {
+export async function processExec(container: SupervisedProcess, options: ExecOptions): Promise<ExecSession> {
   const { stored, ended, observed } = container;
-  if (options.tty) throw new Error(NO_TERMINALS);
+  if (options.tty) throw new Error(NO_TTY_ERROR);
   if (observed().state !== 'running') throw new Error(`${stored.name} is not running`);
-  const { uid = stored.uid, gid = stored.gid } = identityOf(options.user);
+  const { uid = stored.uid, gid = stored.gid } = parseUidGid(options.user);
   const child = spawn('/bin/sh', [...BEGIN, ...options.command], {
     cwd: options.workingDir ?? stored.workingDir,
     env: { ...stored.env, ...environment(options.env) },
@@ -68,10 +68,10 @@ function sessionOf(
   child.stdin.on('error', () => undefined);
   if (!options.input) child.stdin.end();
   return {
-    output: bothOf(child),
+    output: mergeStdoutStderr(child),
     exitCode: () => exited,
     write: async (bytes) => {
-      if (child.stdin.writable && !child.stdin.write(bytes)) await roomIn(child.stdin);
+      if (child.stdin.writable && !child.stdin.write(bytes)) await waitForDrain(child.stdin);
     },
     endInput: () => void child.stdin.end(),
     resize: () => undefined,
@@ -87,7 +87,7 @@ function sessionOf(
  * Merges stdout and stderr. Reading begins at once, since Node drops the unread output of a process that has
  * exited. Each stream is read again only after its last chunk was consumed.
  */
-export function bothOf({
+export function mergeStdoutStderr({
   stdout,
   stderr,
 }: Record<ExecOutput['stream'], Readable>): AsyncIterable<ExecOutput> {

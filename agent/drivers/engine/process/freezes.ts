@@ -3,19 +3,19 @@ import { spawn } from 'node:child_process';
 import type { ContainerPlan, ObservedContainer } from '../../../../protocol/base/engine.ts';
 import {
   DEFAULT_GRACE_MS,
-  type FreezeMeans,
+  type FreezeMethod,
   StartBlocked,
   type VolumeFreeze,
   VolumeFrozen,
   VolumeInUse,
 } from '../contract.ts';
 import { signalGroup } from './group.ts';
-import { endProcess, type ProcessHost } from './host.ts';
-import type { Supervised } from './supervise.ts';
-import { folderOf, mountVariables, volumeFolder } from './volumes.ts';
+import { endProcess, type ProcessTable } from './host.ts';
+import type { SupervisedProcess } from './supervise.ts';
+import { processVolumePath, mountEnvVariables, ensureVolumeFolder } from './volumes.ts';
 
-export interface Freezes {
-  freeze(volume: string, means?: FreezeMeans): Promise<VolumeFreeze>;
+export interface ProcessFreezer {
+  freeze(volume: string, means?: FreezeMethod): Promise<VolumeFreeze>;
   /** marks a process that was stopped for a copy */
   mark(container: ObservedContainer): ObservedContainer;
   /** throws VolumeInUse if a process uses the volume */
@@ -29,19 +29,19 @@ export interface Freezes {
 /** True if the path is in the folder. A process may use only a subpath of the volume. */
 const isIn = (path: string, folder: string): boolean => `${path}/`.startsWith(`${folder}/`);
 
-export function processFreezes(host: ProcessHost): Freezes {
+export function createProcessFreezer(host: ProcessTable): ProcessFreezer {
   const held = new Map<string, () => void>();
   const halted = new Set<string>();
 
-  const usersOf = (folder: string): Supervised[] =>
+  const usersOf = (folder: string): SupervisedProcess[] =>
     [...host.containers.values()].filter(
       ({ stored, observed }) =>
         observed().state === 'running' &&
         Object.entries(stored.env).some(([name, value]) => name.startsWith('MOUNT_') && isIn(value, folder)),
     );
 
-  async function freeze(volume: string, means: FreezeMeans = 'pause'): Promise<VolumeFreeze> {
-    const folder = volumeFolder(host.root, volume);
+  async function freeze(volume: string, means: FreezeMethod = 'pause'): Promise<VolumeFreeze> {
+    const folder = ensureVolumeFolder(host.root, volume);
     if (held.has(folder)) throw new VolumeFrozen(volume);
     const users = usersOf(folder);
     const paused = means === 'pause' ? users : [];
@@ -65,7 +65,7 @@ export function processFreezes(host: ProcessHost): Freezes {
     return { check, commit: check, release: async () => release() };
   }
 
-  function stop(user: Supervised): Promise<void> {
+  function stop(user: SupervisedProcess): Promise<void> {
     halted.add(user.stored.instance);
     return endProcess(user, user.stored.stopGraceMs ?? DEFAULT_GRACE_MS);
   }
@@ -75,11 +75,11 @@ export function processFreezes(host: ProcessHost): Freezes {
     mark: (container) =>
       container.state === 'exited' && halted.has(container.id) ? { ...container, isHalted: true } : container,
     refuseUsed(volume) {
-      const [user] = usersOf(folderOf(host.root, volume));
+      const [user] = usersOf(processVolumePath(host.root, volume));
       if (user) throw new VolumeInUse(`volume ${volume} is in use by ${user.stored.name}`);
     },
     refuse(plan) {
-      const folders = mountVariables(host.root, plan).map((text) => text.slice(text.indexOf('=') + 1));
+      const folders = mountEnvVariables(host.root, plan).map((text) => text.slice(text.indexOf('=') + 1));
       const found = folders.find((folder) => [...held.keys()].some((copied) => isIn(folder, copied)));
       if (found !== undefined) throw new StartBlocked(`waiting until the volume in ${found} is copied`);
     },
@@ -90,11 +90,11 @@ export function processFreezes(host: ProcessHost): Freezes {
 }
 
 /** Pauses a process, and returns the function that resumes it. A shell resumes the process if its pipe closes, as when the agent dies. */
-function pause(user: Supervised): () => void {
+function pause(user: SupervisedProcess): () => void {
   const script = `read -r line || kill -s CONT -- -${user.stored.pid}`;
   const watchdog = spawn('sh', ['-c', script], { detached: true, stdio: ['pipe', 'ignore', 'ignore'] });
   for (const source of [watchdog, watchdog.stdin]) source.on('error', () => undefined);
-  signalAll(user, 'SIGSTOP');
+  signalContainer(user, 'SIGSTOP');
   return () => {
     resumeProcess(user);
     watchdog.stdin.end('\n');
@@ -102,8 +102,8 @@ function pause(user: Supervised): () => void {
 }
 
 /** Resumes a process that this or an earlier agent had paused for a copy. SIGCONT does not affect a running process. */
-export const resumeProcess = (container: Supervised): void => signalAll(container, 'SIGCONT');
+export const resumeProcess = (container: SupervisedProcess): void => signalContainer(container, 'SIGCONT');
 
-export function signalAll({ stored, observed }: Supervised, signal: NodeJS.Signals): void {
+export function signalContainer({ stored, observed }: SupervisedProcess, signal: NodeJS.Signals): void {
   if (stored.pid !== undefined && observed().state === 'running') signalGroup(stored.pid, signal);
 }

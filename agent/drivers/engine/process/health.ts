@@ -2,13 +2,13 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Healthcheck } from '../../../../protocol/base/contract/spec.ts';
 import { oneLineOf } from '../../../base/system/error-text.ts';
-import { unspared } from '../../../base/system/oom.ts';
+import { resetOomScore } from '../../../base/system/oom.ts';
 import { delay, MAX_TIMER_MS, settledWithin } from '../../../base/waiting.ts';
-import { probeText } from '../last-words.ts';
+import { failedCheckText } from '../last-words.ts';
 import { signalGroup } from './group.ts';
-import type { Stored } from './state.ts';
+import type { ProcessRecord } from './state.ts';
 
-type Health = Stored['health'];
+type Health = ProcessRecord['health'];
 
 /** Docker's defaults. */
 const DEFAULTS = { intervalMs: 30_000, timeoutMs: 30_000, startPeriodMs: 0, retries: 3 };
@@ -16,7 +16,7 @@ const NANOS_PER_MS = 1e6;
 const KILLED = 137;
 
 /** The command of a health check, or null if there is none. */
-export function probeCommand(check: Healthcheck | undefined): string[] | null {
+export function healthcheckCommand(check: Healthcheck | undefined): string[] | null {
   const [kind, ...rest] = check?.Test ?? [];
   if (kind === 'CMD' && rest.length > 0) return rest;
   if (kind === 'CMD-SHELL' && rest[0]) return ['/bin/sh', '-c', rest[0]];
@@ -29,12 +29,12 @@ export function probeCommand(check: Healthcheck | undefined): string[] | null {
  * `over`.
  */
 export async function superviseHealth(
-  stored: Stored,
+  stored: ProcessRecord,
   firstAfterMs: number | undefined,
   changed: (health: Health, probe?: string) => void,
   over: AbortSignal,
 ): Promise<void> {
-  const command = probeCommand(stored.healthcheck);
+  const command = healthcheckCommand(stored.healthcheck);
   if (!command) return;
   const { intervalMs, timeoutMs, startPeriodMs, retries } = settingsOf(stored.healthcheck);
   let health: Health = stored.health;
@@ -70,7 +70,7 @@ const OUTPUT_MS = 200;
 
 /** Null if the command ended with 0 in time, else its output. A command that takes too long is killed with its children. */
 function probe(
-  stored: Stored,
+  stored: ProcessRecord,
   command: string[],
   timeoutMs: number,
   over: AbortSignal,
@@ -87,7 +87,7 @@ function probe(
       ...(uid === undefined ? {} : { uid }),
       ...(gid === undefined ? {} : { gid }),
     });
-    unspared(child);
+    resetOomScore(child);
     let output = '';
     let isLate = false;
     for (const stream of [child.stdout, child.stderr])
@@ -114,7 +114,7 @@ function probe(
     child.once('exit', async (code) => {
       if (code === 0) return done(null);
       await settledWithin(once(child, 'close'), OUTPUT_MS);
-      done(isLate ? `it took longer than ${timeoutMs / 1000} s` : probeText(output, code ?? KILLED));
+      done(isLate ? `it took longer than ${timeoutMs / 1000} s` : failedCheckText(output, code ?? KILLED));
     });
   });
 }

@@ -1,41 +1,41 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ContainerPlan, ObservedContainer } from '../../../../protocol/base/engine.ts';
-import { HOST_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { HOST_ID_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { settledWithin } from '../../../base/waiting.ts';
-import type { Caller, Callers } from '../callers.ts';
+import type { AttachedClient, AttachWaiters } from '../callers.ts';
 import type { StopOp } from '../operations.ts';
 import {
-  BAD_NAME,
+  invalidNameError,
   claimOf,
-  FOREIGN_NAME,
+  foreignNameError,
   isContainerName,
-  isOurs,
+  isOurContainer,
   type Labels,
-  NO_MESH,
-  OTHER_CLAIM,
-  type Owner,
-  ownLabels,
+  NO_MESH_ERROR,
+  otherClaimError,
+  type ContainerOwner,
+  containerLabels,
 } from '../owner.ts';
-import type { Timing } from '../timing.ts';
-import { sessionOf } from './attach.ts';
-import { NO_TERMINALS } from './exec.ts';
-import { isAlive, killRest, signalGroup, signalNumber } from './group.ts';
-import { launch } from './launch.ts';
-import type { PortBook } from './ports.ts';
-import { listFolders, readStatus, readStored, type Stored } from './state.ts';
-import { type Supervised, supervise } from './supervise.ts';
-import { makeVolumes, mountVariables } from './volumes.ts';
+import type { EngineTiming } from '../timing.ts';
+import { attachToProcess } from './attach.ts';
+import { NO_TTY_ERROR } from './exec.ts';
+import { isProcessAlive, killOrphanedGroup, signalGroup, signalNumber } from './group.ts';
+import { launchProcess } from './launch.ts';
+import type { PortAllocator } from './ports.ts';
+import { listProcessFolders, readProcessStatus, readProcessRecord, type ProcessRecord } from './state.ts';
+import { type SupervisedProcess, superviseProcess } from './supervise.ts';
+import { ensureProcessVolumes, mountEnvVariables } from './volumes.ts';
 
 /** The containers of this agent, by name. */
-export interface ProcessHost {
+export interface ProcessTable {
   /** folder that contains the folders of all containers */
   root: string;
-  owner: Owner;
-  timing: Timing;
-  containers: Map<string, Supervised>;
-  ports: PortBook;
-  callers: Callers;
+  owner: ContainerOwner;
+  timing: EngineTiming;
+  containers: Map<string, SupervisedProcess>;
+  ports: PortAllocator;
+  callers: AttachWaiters;
   /** called when the state or health of a container has changed */
   changed(name: string): void;
 }
@@ -44,24 +44,24 @@ export interface ProcessHost {
 const KILL_MS = 5_000;
 
 /** Adopts the containers that earlier agents of this host started, running or ended. */
-export function adoptAll(host: ProcessHost): void {
-  for (const folder of listFolders(host.root)) {
-    const stored = readStored(folder);
-    if (stored?.labels[HOST_LABEL] !== host.owner.host || host.containers.has(stored.name)) continue;
+export function adoptProcesses(host: ProcessTable): void {
+  for (const folder of listProcessFolders(host.root)) {
+    const stored = readProcessRecord(folder);
+    if (stored?.labels[HOST_ID_LABEL] !== host.owner.host || host.containers.has(stored.name)) continue;
     // An agent that died right after the start could not store the pid.
-    const pid = stored.pid ?? readStatus(folder).pid;
+    const pid = stored.pid ?? readProcessStatus(folder).pid;
     if (pid !== undefined) stored.pid = pid;
     if (stored.exitCode === undefined) host.ports.reserve(stored.ports);
     host.containers.set(stored.name, watch(host, folder, stored, null));
   }
 }
 
-function watch(host: ProcessHost, folder: string, stored: Stored, child: Parameters<typeof supervise>[2]) {
+function watch(host: ProcessTable, folder: string, stored: ProcessRecord, child: Parameters<typeof superviseProcess>[2]) {
   const changed = () => {
     if (stored.exitCode !== undefined) host.ports.release(stored.ports);
     host.changed(stored.name);
   };
-  return supervise(folder, stored, child, changed, host.timing);
+  return superviseProcess(folder, stored, child, changed, host.timing);
 }
 
 /**
@@ -69,40 +69,40 @@ function watch(host: ProcessHost, folder: string, stored: Stored, child: Paramet
  * leaves nothing behind.
  */
 export async function startProcess(
-  host: ProcessHost,
+  host: ProcessTable,
   plan: ContainerPlan,
   unwanted: () => boolean,
 ): Promise<ObservedContainer> {
   const { owner } = host;
   const mesh = owner.mesh();
-  if (mesh === null) throw new Error(NO_MESH);
-  if (!isContainerName(plan.name)) throw new Error(BAD_NAME(plan.name));
+  if (mesh === null) throw new Error(NO_MESH_ERROR);
+  if (!isContainerName(plan.name)) throw new Error(invalidNameError(plan.name));
   if (unwanted()) throw new Error('the task was stopped before it had started');
   const running = await clearName(host, plan);
   if (running) return running;
-  const labels = ownLabels(owner, mesh, plan);
+  const labels = containerLabels(owner, mesh, plan);
   return host.callers.meet(plan, unwanted, (caller) => startNew(host, plan, labels, caller));
 }
 
 async function startNew(
-  host: ProcessHost,
+  host: ProcessTable,
   plan: ContainerPlan,
   labels: Labels,
-  caller: Caller | null,
+  caller: AttachedClient | null,
 ): Promise<ObservedContainer> {
-  if (caller && plan.options.Tty) throw new Error(NO_TERMINALS);
+  if (caller && plan.options.Tty) throw new Error(NO_TTY_ERROR);
   const { root } = host;
-  makeVolumes(root, plan);
+  ensureProcessVolumes(root, plan);
   const folder = join(root, plan.name);
   // Variables of the service with the same names win.
-  const mounted = { ...plan, env: [...mountVariables(root, plan), ...plan.env] };
+  const mounted = { ...plan, env: [...mountEnvVariables(root, plan), ...plan.env] };
   const ports = await host.ports.take(plan.ports);
   try {
-    const { stored, child, pipes } = await launch(folder, mounted, labels, ports, caller !== null);
+    const { stored, child, pipes } = await launchProcess(folder, mounted, labels, ports, caller !== null);
     const container = watch(host, folder, stored, child);
     host.containers.set(plan.name, container);
     // The command has begun, so its start must not fail any more.
-    if (caller && pipes) await sessionOf(container, child, pipes).then(caller.resolve, caller.reject);
+    if (caller && pipes) await attachToProcess(container, child, pipes).then(caller.resolve, caller.reject);
     return container.observed();
   } catch (err) {
     host.ports.release(ports);
@@ -111,14 +111,14 @@ async function startNew(
 }
 
 /** Frees the name by removing an ended container. Returns a running container that can be adopted. */
-async function clearName(host: ProcessHost, plan: ContainerPlan): Promise<ObservedContainer | null> {
+async function clearName(host: ProcessTable, plan: ContainerPlan): Promise<ObservedContainer | null> {
   const folder = join(host.root, plan.name);
   const current = host.containers.get(plan.name);
-  const stored = current?.stored ?? readStored(folder);
-  if (stored && !isOurs(host.owner, stored.labels)) throw new Error(FOREIGN_NAME(plan.name));
+  const stored = current?.stored ?? readProcessRecord(folder);
+  if (stored && !isOurContainer(host.owner, stored.labels)) throw new Error(foreignNameError(plan.name));
   const observed = current?.observed();
   if (observed?.state === 'running') {
-    if (observed.claim !== plan.claim) throw new Error(OTHER_CLAIM(plan.name, observed.claim));
+    if (observed.claim !== plan.claim) throw new Error(otherClaimError(plan.name, observed.claim));
     return observed;
   }
   if (!plan.isKept) await discard(host, plan.name, folder);
@@ -130,7 +130,7 @@ async function clearName(host: ProcessHost, plan: ContainerPlan): Promise<Observ
   return null;
 }
 
-async function discard(host: ProcessHost, name: string, folder: string): Promise<void> {
+async function discard(host: ProcessTable, name: string, folder: string): Promise<void> {
   const container = host.containers.get(name);
   // Add the last lines for clients that follow the log.
   await container?.output.finish().catch(() => undefined);
@@ -140,8 +140,8 @@ async function discard(host: ProcessHost, name: string, folder: string): Promise
 }
 
 /** Tries once to stop a container, and to remove it unless it is to stay. */
-export async function stopProcess(host: ProcessHost, { name, claim, graceMs, keep }: StopOp): Promise<void> {
-  const container = findOurs(host, name);
+export async function stopProcess(host: ProcessTable, { name, claim, graceMs, keep }: StopOp): Promise<void> {
+  const container = findOwnProcess(host, name);
   if (!container || claimOf(container.stored.labels) !== claim) return;
   if (container.observed().state === 'running') await endProcess(container, graceMs);
   if (keep && container.observed().state === 'exited') return;
@@ -152,7 +152,7 @@ export async function stopProcess(host: ProcessHost, { name, claim, graceMs, kee
  * Sends the stop signal to the whole process group, and SIGKILL after the grace period. Throws if the process still
  * lives.
  */
-export async function endProcess({ stored, ended, check }: Supervised, graceMs: number): Promise<void> {
+export async function endProcess({ stored, ended, check }: SupervisedProcess, graceMs: number): Promise<void> {
   const { pid, name } = stored;
   if (pid === undefined) return;
   signalGroup(pid, signalNumber(stored.stopSignal));
@@ -160,18 +160,18 @@ export async function endProcess({ stored, ended, check }: Supervised, graceMs: 
   signalGroup(pid, 'SIGKILL');
   if (await settledWithin(ended, KILL_MS)) return;
   check();
-  if (isAlive(pid, stored.instance)) {
+  if (isProcessAlive(pid, stored.instance)) {
     throw new Error(`process ${pid} of ${name} does not exit, even after SIGKILL`);
   }
-  killRest(pid);
+  killOrphanedGroup(pid);
 }
 
-export function findOurs(host: ProcessHost, name: string): Supervised | null {
+export function findOwnProcess(host: ProcessTable, name: string): SupervisedProcess | null {
   const container = host.containers.get(name);
-  return container && isOurs(host.owner, container.stored.labels) ? container : null;
+  return container && isOurContainer(host.owner, container.stored.labels) ? container : null;
 }
 
-export async function listOurs(host: ProcessHost): Promise<ObservedContainer[]> {
-  const all = [...host.containers.keys()].map((name) => findOurs(host, name)?.described() ?? null);
+export async function listOwnProcesses(host: ProcessTable): Promise<ObservedContainer[]> {
+  const all = [...host.containers.keys()].map((name) => findOwnProcess(host, name)?.described() ?? null);
   return (await Promise.all(all)).filter((container) => container !== null);
 }

@@ -1,26 +1,26 @@
 import { type FileHandle, open } from 'node:fs/promises';
-import { within } from '../../../base/waiting.ts';
-import type { LogLine, LogOptions } from '../contract.ts';
+import { withTimeout } from '../../../base/waiting.ts';
+import type { EngineLogLine, LogOptions } from '../contract.ts';
 import { lineSplitter, MAX_LINE_BYTES } from '../lines.ts';
-import type { Collector } from './collect.ts';
-import { filesOf } from './state.ts';
+import type { OutputCollector } from './collect.ts';
+import { processFilePaths } from './state.ts';
 
 const CHUNK_BYTES = 256 * 1024;
 /** Longest line of the log file. It includes a timestamp, and each invalid UTF-8 byte takes three bytes there. */
 const FRAME_BYTES = 4 * MAX_LINE_BYTES;
 
-interface StampedLine extends Omit<LogLine, 'at'> {
+interface StampedLine extends Omit<EngineLogLine, 'at'> {
   atMs: number;
 }
 
 /** Output of a container from its log. With `follow` it continues until the container has ended or the signal aborts. */
 export async function* processLogs(
   folder: string,
-  collector: Collector,
+  collector: OutputCollector,
   options: LogOptions,
-): AsyncIterable<LogLine> {
+): AsyncIterable<EngineLogLine> {
   const { signal, follow, sinceMs = 0, tail } = options;
-  const files = filesOf(folder);
+  const files = processFilePaths(folder);
   await collector.collect();
   const start = await collector.exclusive(async () => ({
     older: await openOrNull(files.olderLog),
@@ -49,7 +49,7 @@ export async function* processLogs(
         }
       }
       if (ended) return;
-      await within(appended, signal).catch(() => undefined);
+      await withTimeout(appended, signal).catch(() => undefined);
     }
   } finally {
     await start.older?.close();
@@ -57,7 +57,7 @@ export async function* processLogs(
   }
 }
 
-const told = ({ atMs, ...line }: StampedLine): LogLine => ({
+const told = ({ atMs, ...line }: StampedLine): EngineLogLine => ({
   ...line,
   at: new Date(atMs).toISOString(),
 });

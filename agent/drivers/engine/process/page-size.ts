@@ -8,12 +8,12 @@ const PAGE_SIZE_KEY = 6n;
 
 let known: number | undefined;
 
-export async function pageBytes(): Promise<number> {
-  known ??= pageBytesIn(await readFile('/proc/self/auxv').catch(() => Buffer.alloc(0)));
+export async function readPageSize(): Promise<number> {
+  known ??= parsePageSize(await readFile('/proc/self/auxv').catch(() => Buffer.alloc(0)));
   return known;
 }
 
-export function pageBytesIn(notes: Buffer): number {
+export function parsePageSize(notes: Buffer): number {
   for (let at = 0; at + PAIR_BYTES <= notes.length; at += PAIR_BYTES)
     if (notes.readBigUInt64LE(at) === PAGE_SIZE_KEY) return Number(notes.readBigUInt64LE(at + 8));
   return USUAL;

@@ -1,12 +1,12 @@
 import { createSocket } from 'node:dgram';
 import { createServer } from 'node:net';
 import type { PortPlan } from '../../../../protocol/base/engine.ts';
-import { holderText } from '../../../base/system/port-holder.ts';
+import { portHolderText } from '../../../base/system/port-holder.ts';
 
 type Protocol = PortPlan['protocol'];
 
 /** Published ports of this engine's containers. They are listed here because a process may take a while until it listens. */
-export interface PortBook {
+export interface PortAllocator {
   /** replaces each 0 by a free number; throws one line if a number is taken */
   take(ports: PortPlan[]): Promise<PortPlan[]>;
   reserve(ports: PortPlan[]): void;
@@ -16,7 +16,7 @@ export interface PortBook {
 /** Attempts to get a free port: a port that the kernel offers may already be reserved here. */
 const TRIES = 20;
 
-export function portBook(): PortBook {
+export function createPortAllocator(): PortAllocator {
   const taken = new Set<string>();
   const key = ({ protocol, published }: PortPlan) => `${published}/${protocol}`;
 
@@ -32,7 +32,7 @@ export function portBook(): PortBook {
     }
     if (port.published === 0) throw new Error(`no free ${port.protocol} port is left on this host`);
     const isInBook = taken.has(key(port));
-    const holder = isInBook ? 'another container' : await holderText(port.protocol, port.published);
+    const holder = isInBook ? 'another container' : await portHolderText(port.protocol, port.published);
     throw new Error(`port ${key(port)} is taken by ${holder}`);
   }
 

@@ -2,9 +2,9 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { accessSync, closeSync, constants, openSync, statSync } from 'node:fs';
 import { delimiter, isAbsolute, resolve } from 'node:path';
 import type { ContainerPlan, PortPlan } from '../../../../protocol/base/engine.ts';
-import { UNSPARE } from '../../../base/system/oom.ts';
-import type { Pipes } from './attach.ts';
-import { filesOf, type Stored } from './state.ts';
+import { RESET_OOM_SCORE_SH } from '../../../base/system/oom.ts';
+import type { StdioPipes } from './attach.ts';
+import { processFilePaths, type ProcessRecord } from './state.ts';
 
 /**
  * Wrapper script around the command. The shell writes its pid and then the exit code to a file, so that both
@@ -13,7 +13,7 @@ import { filesOf, type Stored } from './state.ts';
  * ("Terminated") are kept out of the container's output.
  */
 const WRAPPER = [
-  UNSPARE,
+  RESET_OOM_SCORE_SH,
   'trap : HUP INT QUIT USR1 USR2 PIPE ALRM TERM',
   'echo "$$" >&3',
   'exec 4>&2 2>/dev/null',
@@ -23,7 +23,7 @@ const WRAPPER = [
 ].join('\n');
 
 /** Environment of the container: a few variables of the agent, those of the plan, and the ports to listen on. */
-export function environmentOf(plan: ContainerPlan, ports: PortPlan[]): Record<string, string> {
+export function processEnvironment(plan: ContainerPlan, ports: PortPlan[]): Record<string, string> {
   const env: Record<string, string> = {};
   for (const name of ['PATH', 'HOME', 'USER', 'LANG', 'TZ']) {
     const value = process.env[name];
@@ -42,7 +42,7 @@ export function environmentOf(plan: ContainerPlan, ports: PortPlan[]): Record<st
 }
 
 /** The command and its arguments, with the full path of the program. Throws one line if there is no command. */
-export function commandOf(plan: ContainerPlan, env: Record<string, string>, workingDir: string): string[] {
+export function resolveCommand(plan: ContainerPlan, env: Record<string, string>, workingDir: string): string[] {
   const [program, ...rest] = [...(plan.command ?? []), ...(plan.args ?? [])];
   if (program === undefined) {
     throw new Error(
@@ -65,7 +65,7 @@ function isExecutable(path: string): boolean {
 }
 
 /** Reads a user: "1000" or "1000:1000". */
-export function identityOf(user: string | undefined): { uid?: number; gid?: number } {
+export function parseUidGid(user: string | undefined): { uid?: number; gid?: number } {
   if (!user) return {};
   const [, uid, gid] = user.match(/^(\d+)(?::(\d+))?$/) ?? [];
   if (!uid) throw new Error(`user ${user}: the process engine accepts numbers only, as in 1000 or 1000:1000`);
@@ -75,11 +75,11 @@ export function identityOf(user: string | undefined): { uid?: number; gid?: numb
 /** Starts the process in its own session, so that it survives the agent. Rejects if it cannot start. */
 export function spawnContainer(
   folder: string,
-  stored: Stored,
+  stored: ProcessRecord,
   command: string[],
-  pipes?: Pipes['stdio'],
+  pipes?: StdioPipes['stdio'],
 ): Promise<ChildProcess> {
-  const files = filesOf(folder);
+  const files = processFilePaths(folder);
   const outputs = [files.stdout, files.stderr, files.status].map((file) => openSync(file, 'a', 0o600));
   const { uid, gid, env, workingDir: cwd, instance } = stored;
   try {

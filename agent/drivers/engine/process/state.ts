@@ -7,7 +7,7 @@ import { writeStateFile } from '../../../base/state-file.ts';
 import type { Labels } from '../owner.ts';
 
 /** The data of a container that the next agent needs. It is stored in `state.json` in the container's folder. */
-export interface Stored {
+export interface ProcessRecord {
   name: string;
   /** random text in the process's command line, to recognise the process even if its pid is reused */
   instance: string;
@@ -31,7 +31,7 @@ export interface Stored {
 }
 
 /** Files of one container. The process itself writes the files below `raw`: its output and its exit code. */
-export const filesOf = (folder: string) => ({
+export const processFilePaths = (folder: string) => ({
   state: join(folder, 'state.json'),
   work: join(folder, 'work'),
   raw: join(folder, 'raw'),
@@ -44,25 +44,25 @@ export const filesOf = (folder: string) => ({
 });
 
 /** Writes synchronously, so that the small file is never older than what was reported. */
-export function writeStored(folder: string, stored: Stored): void {
+export function writeProcessRecord(folder: string, stored: ProcessRecord): void {
   // Only its owner may read the file, since the environment may contain passwords.
-  writeStateFile(filesOf(folder).state, JSON.stringify(stored), { mode: 0o600 });
+  writeStateFile(processFilePaths(folder).state, JSON.stringify(stored), { mode: 0o600 });
 }
 
-export function makeFolder(folder: string): void {
-  mkdirSync(filesOf(folder).raw, { recursive: true, mode: 0o700 });
-  mkdirSync(filesOf(folder).work, { recursive: true });
+export function createProcessFolder(folder: string): void {
+  mkdirSync(processFilePaths(folder).raw, { recursive: true, mode: 0o700 });
+  mkdirSync(processFilePaths(folder).work, { recursive: true });
 }
 
 /** Null if the file is missing or unreadable. Such a folder belongs to nobody and may be replaced. */
-export function readStored(folder: string): Stored | null {
-  const stored: unknown = tryOr(null, () => JSON.parse(readFileSync(filesOf(folder).state, 'utf8')));
+export function readProcessRecord(folder: string): ProcessRecord | null {
+  const stored: unknown = tryOr(null, () => JSON.parse(readFileSync(processFilePaths(folder).state, 'utf8')));
   return isStored(stored) ? stored : null;
 }
 
-function isStored(value: unknown): value is Stored {
+function isStored(value: unknown): value is ProcessRecord {
   if (typeof value !== 'object' || value === null) return false;
-  const { name, instance, labels, ports } = value as Partial<Stored>;
+  const { name, instance, labels, ports } = value as Partial<ProcessRecord>;
   return (
     typeof name === 'string' &&
     typeof instance === 'string' &&
@@ -72,9 +72,9 @@ function isStored(value: unknown): value is Stored {
 }
 
 /** The process group id and the exit code, as the wrapper shell wrote them. */
-export function readStatus(folder: string): { pid?: number; exitCode?: number } {
+export function readProcessStatus(folder: string): { pid?: number; exitCode?: number } {
   try {
-    const [pid, exitCode] = readFileSync(filesOf(folder).status, 'utf8').split('\n').filter(Boolean);
+    const [pid, exitCode] = readFileSync(processFilePaths(folder).status, 'utf8').split('\n').filter(Boolean);
     return {
       ...(pid === undefined ? {} : { pid: Number(pid) }),
       ...(exitCode === undefined ? {} : { exitCode: Number(exitCode) }),
@@ -85,7 +85,7 @@ export function readStatus(folder: string): { pid?: number; exitCode?: number } 
 }
 
 /** Folders of all containers, also of other agents. */
-export function listFolders(dir: string): string[] {
+export function listProcessFolders(dir: string): string[] {
   return readdirSync(dir, { withFileTypes: true })
     .filter((entry) => entry.isDirectory() && !entry.name.startsWith('.'))
     .map((entry) => join(dir, entry.name));

@@ -1,13 +1,13 @@
 import type { ChildProcess } from 'node:child_process';
 import type { ObservedContainer } from '../../../../protocol/base/engine.ts';
-import { LAST_LINES, lastLineOf } from '../last-words.ts';
-import { claimOf, factsOf } from '../owner.ts';
-import type { Timing } from '../timing.ts';
-import { type Collector, collectOutput } from './collect.ts';
-import { isAlive, killRest, signalExitCode } from './group.ts';
+import { LOG_TAIL_LINES, lastLineOf } from '../last-words.ts';
+import { claimOf, factsFromLabels } from '../owner.ts';
+import type { EngineTiming } from '../timing.ts';
+import { type OutputCollector, collectOutput } from './collect.ts';
+import { isProcessAlive, killOrphanedGroup, signalExitCode } from './group.ts';
 import { superviseHealth } from './health.ts';
 import { processLogs } from './logs.ts';
-import { readStatus, type Stored, writeStored } from './state.ts';
+import { readProcessStatus, type ProcessRecord, writeProcessRecord } from './state.ts';
 
 /**
  * Exit code for a process that recorded no exit code. Only SIGKILL or a crash or shutdown of the machine can cause
@@ -16,10 +16,10 @@ import { readStatus, type Stored, writeStored } from './state.ts';
 const KILLED = 137;
 
 /** A container that this agent started or adopted. */
-export interface Supervised {
+export interface SupervisedProcess {
   folder: string;
-  stored: Stored;
-  output: Collector;
+  stored: ProcessRecord;
+  output: OutputCollector;
   observed(): ObservedContainer;
   /** the container as it is reported, with its last line if it has ended */
   described(): Promise<ObservedContainer>;
@@ -32,13 +32,13 @@ export interface Supervised {
 }
 
 /** `child` is null for a process that an earlier agent started. `changed` is called whenever the state or health changes. */
-export function supervise(
+export function superviseProcess(
   folder: string,
-  stored: Stored,
+  stored: ProcessRecord,
   child: ChildProcess | null,
   changed: () => void,
-  timing: Timing,
-): Supervised {
+  timing: EngineTiming,
+): SupervisedProcess {
   const over = new AbortController();
   const { promise: ended, resolve } = Promise.withResolvers<void>();
   let lastLine: Promise<string | undefined> | null = null;
@@ -47,7 +47,7 @@ export function supervise(
   function end(exitCode: number): void {
     if (over.signal.aborted) return;
     over.abort();
-    if (stored.pid !== undefined) killRest(stored.pid);
+    if (stored.pid !== undefined) killOrphanedGroup(stored.pid);
     stored.exitCode = exitCode;
     stored.endedMs ??= Date.now();
     save();
@@ -59,7 +59,7 @@ export function supervise(
   /** Saves the state. If that fails, for example because the disk is full, the next agent learns it from the process itself. */
   function save(): void {
     try {
-      writeStored(folder, stored);
+      writeProcessRecord(folder, stored);
     } catch {
       return;
     }
@@ -67,15 +67,15 @@ export function supervise(
 
   function check(): boolean {
     if (child || stored.pid === undefined || over.signal.aborted) return false;
-    const { exitCode } = readStatus(folder);
-    if (exitCode === undefined && isAlive(stored.pid, stored.instance)) return true;
+    const { exitCode } = readProcessStatus(folder);
+    if (exitCode === undefined && isProcessAlive(stored.pid, stored.instance)) return true;
     end(exitCode ?? KILLED);
     return false;
   }
 
   function watchHealth(): void {
     const firstAfterMs = child ? undefined : 0;
-    const tell = (health: Stored['health'], probe?: string) => {
+    const tell = (health: ProcessRecord['health'], probe?: string) => {
       stored.health = health;
       if (probe === undefined || health !== 'unhealthy') delete stored.probe;
       else stored.probe = probe;
@@ -94,7 +94,7 @@ export function supervise(
   }
 
   async function readLastLine(): Promise<string | undefined> {
-    const options = { follow: false, tail: LAST_LINES, signal: new AbortController().signal };
+    const options = { follow: false, tail: LOG_TAIL_LINES, signal: new AbortController().signal };
     try {
       await output.finish();
       return await lastLineOf(processLogs(folder, output, options));
@@ -104,7 +104,7 @@ export function supervise(
   }
 
   child?.once('exit', (code, signal) => {
-    end(readStatus(folder).exitCode ?? (signal ? signalExitCode(signal) : (code ?? KILLED)));
+    end(readProcessStatus(folder).exitCode ?? (signal ? signalExitCode(signal) : (code ?? KILLED)));
   });
   if (stored.exitCode !== undefined) end(stored.exitCode);
   check();
@@ -125,11 +125,11 @@ export function supervise(
   };
 }
 
-function observed(stored: Stored): ObservedContainer {
+function observed(stored: ProcessRecord): ObservedContainer {
   const { instance, name, labels, health, probe, ports, stopGraceMs, pid, exitCode, endedMs = 0 } = stored;
   const grace = stopGraceMs === undefined ? {} : { stopGraceMs };
   const said = probe === undefined ? {} : { probe };
-  const own = { claim: claimOf(labels), ...factsOf(labels) };
+  const own = { claim: claimOf(labels), ...factsFromLabels(labels) };
   const container = { id: instance, name, ...own, health, ports, ...grace, ...said };
   if (exitCode !== undefined)
     return { ...container, state: 'exited', exitCode, oomKilled: false, endedAt: endedMs };

@@ -2,9 +2,9 @@
 import { readdir } from 'node:fs/promises';
 import { delay } from '../../../base/waiting.ts';
 import type { ContainerUsage } from '../contract.ts';
-import { type Counters, readKernelFile } from '../counters.ts';
-import type { ProcessHost } from './host.ts';
-import { pageBytes } from './page-size.ts';
+import { type ContainerCounters, readKernelFile } from '../counters.ts';
+import type { ProcessTable } from './host.ts';
+import { readPageSize } from './page-size.ts';
 
 const WINDOW_MS = 500;
 /** One tick of /proc/PID/stat, on every Linux that Node runs on. */
@@ -18,7 +18,7 @@ interface GroupUse {
 }
 
 /** Empty if there is no /proc. */
-export async function processUsage(host: ProcessHost): Promise<ContainerUsage[]> {
+export async function processUsage(host: ProcessTable): Promise<ContainerUsage[]> {
   const running = [...host.containers.values()].filter(({ stored }) => stored.exitCode === undefined);
   if (running.length === 0) return [];
   const before = await groups();
@@ -26,7 +26,7 @@ export async function processUsage(host: ProcessHost): Promise<ContainerUsage[]>
   await delay(WINDOW_MS);
   const after = await groups();
   const tookMs = performance.now() - from;
-  const bytesOfPage = await pageBytes();
+  const bytesOfPage = await readPageSize();
   return running.flatMap(({ stored: { name, pid = 0 } }) => {
     const now = after.get(pid);
     if (!now) return [];
@@ -43,12 +43,12 @@ export async function processUsage(host: ProcessHost): Promise<ContainerUsage[]>
 
 /** The processes share the host's network, so their traffic is unknown. */
 export async function processCounters(
-  host: ProcessHost,
+  host: ProcessTable,
   containers: readonly { id: string; name: string }[],
-): Promise<Map<string, Counters>> {
-  const found = new Map<string, Counters>();
+): Promise<Map<string, ContainerCounters>> {
+  const found = new Map<string, ContainerCounters>();
   if (containers.length === 0) return found;
-  const [all, bytesOfPage] = [await groups(), await pageBytes()];
+  const [all, bytesOfPage] = [await groups(), await readPageSize()];
   for (const { id, name } of containers) {
     const stored = host.containers.get(name)?.stored;
     const use = all.get(stored?.pid ?? 0);

@@ -3,8 +3,8 @@ import { Agent } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
 import acme from 'acme-client';
 import type { DomainSettings } from '../../../../protocol/base/contract/domains.ts';
-import type { Order } from '../../../../protocol/network/domains/documents.ts';
-import { problemIn, Refusal } from './problem.ts';
+import type { AcmeOrder } from '../../../../protocol/network/domains/documents.ts';
+import { classifyAcmeError, AcmeRefusal } from './problem.ts';
 
 const ANSWER_MS = 30_000;
 const POLL_MS = 1_000;
@@ -15,22 +15,22 @@ const MAX_POLLS = 90;
 acme.axios.interceptors.response.clear();
 // The library reports every response as an error.
 acme.axios.interceptors.response.use(null, (error) => {
-  const problem = error.response ? problemIn(error.response) : new Error(error.message || error.code);
+  const problem = error.response ? classifyAcmeError(error.response) : new Error(error.message || error.code);
   if (problem) throw problem;
   return error.response;
 });
 
-export interface OrderRequest {
+export interface AcmeOrderRequest {
   name: string;
   settings: DomainSettings;
   accountKey: string;
   /** `hasZone`: an earlier try may have left a TXT record */
   challenge: 'http-01' | 'dns-01';
   hasZone: boolean;
-  order: Pick<Order, 'key' | 'url'>;
+  order: Pick<AcmeOrder, 'key' | 'url'>;
 }
 
-export interface Steps {
+export interface AcmeHooks {
   /** stores the address of a new order */
   onOrdered(url: string): Promise<void>;
   /** gives the value of a DNS challenge to the zone, or an HTTP token to the proxies, and waits until it is served */
@@ -42,7 +42,7 @@ export interface Steps {
 }
 
 /** Returns the chain of the new certificate. Throws an `AcmeRefusal`, an `AcmeRateLimit`, or the error that interrupted the attempt. */
-export async function obtain(orderRequest: OrderRequest, steps: Steps): Promise<string> {
+export async function obtainCertificate(orderRequest: AcmeOrderRequest, steps: AcmeHooks): Promise<string> {
   const client = await logIn(orderRequest);
   const url = orderRequest.order.url ?? (await placeOrder(client, orderRequest.name, steps));
   let mayHaveRecord =
@@ -55,7 +55,7 @@ export async function obtain(orderRequest: OrderRequest, steps: Steps): Promise<
       await withdrawChallenges(client, order, steps).catch(() => undefined);
     }
     if (order.status === 'valid') return client.getCertificate(order);
-    if (order.status === 'invalid') throw new Refusal(await reasonOf(client, order));
+    if (order.status === 'invalid') throw new AcmeRefusal(await reasonOf(client, order));
     if (order.status === 'pending') await answerChallenges(client, order, orderRequest.challenge, steps);
     if (order.status === 'ready') {
       const [, request] = await acme.crypto.createCsr(
@@ -73,7 +73,7 @@ export async function obtain(orderRequest: OrderRequest, steps: Steps): Promise<
 async function logIn({
   settings: { authority, root, email },
   accountKey,
-}: OrderRequest): Promise<acme.Client> {
+}: AcmeOrderRequest): Promise<acme.Client> {
   const httpsAgent = new Agent(root === null ? {} : { ca: root });
   Object.assign(acme.axios.defaults, {
     httpsAgent,
@@ -88,7 +88,7 @@ async function logIn({
   return client;
 }
 
-async function placeOrder(client: acme.Client, name: string, { check, onOrdered }: Steps): Promise<string> {
+async function placeOrder(client: acme.Client, name: string, { check, onOrdered }: AcmeHooks): Promise<string> {
   await check();
   const { url } = await client.createOrder({ identifiers: [{ type: 'dns', value: name }] });
   await onOrdered(url);
@@ -99,7 +99,7 @@ async function placeOrder(client: acme.Client, name: string, { check, onOrdered 
 async function withdrawChallenges(
   client: acme.Client,
   order: acme.Order,
-  { withdraw }: Steps,
+  { withdraw }: AcmeHooks,
 ): Promise<void> {
   for (const challenge of (await client.getAuthorizations(order)).flatMap((one) => one.challenges))
     if (challenge.type === 'dns-01') await withdraw(await client.getChallengeKeyAuthorization(challenge));
@@ -108,20 +108,20 @@ async function withdrawChallenges(
 async function answerChallenges(
   client: acme.Client,
   order: acme.Order,
-  wanted: OrderRequest['challenge'],
-  { publish }: Steps,
+  wanted: AcmeOrderRequest['challenge'],
+  { publish }: AcmeHooks,
 ): Promise<void> {
   for (const { status, challenges } of await client.getAuthorizations(order)) {
     if (status !== 'pending') continue;
     const challenge = challenges.find(({ type }) => type === wanted);
-    if (!challenge) throw new Refusal(`the CA offers no ${wanted.toUpperCase()} challenge`);
+    if (!challenge) throw new AcmeRefusal(`the CA offers no ${wanted.toUpperCase()} challenge`);
     if (challenges.some((one) => one.status !== 'pending')) continue;
     await publish(
       wanted === 'dns-01' ? await client.getChallengeKeyAuthorization(challenge) : challenge.token,
     );
     // The CA may have finished the challenge since. The order's next status tells the outcome.
     await client.completeChallenge(challenge).catch((error) => {
-      if (!(error instanceof Refusal)) throw error;
+      if (!(error instanceof AcmeRefusal)) throw error;
     });
   }
 }

@@ -1,6 +1,6 @@
 import { createPublicKey, generateKeyPairSync, hash } from 'node:crypto';
 
-export const newKey = (): string =>
+export const newAcmeKey = (): string =>
   String(
     generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({ type: 'pkcs8', format: 'pem' }),
   );

@@ -1,49 +1,49 @@
 /** Orders the certificates that the core finds due on this host, one at a time. Each step is stored first, so any host can go on (rule E6). */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { CommandResult, Kept } from '../../../../protocol/base/effect.ts';
+import type { CommandResult, WriteAcks } from '../../../../protocol/base/effect.ts';
 import { DEFAULT_PROXY_IMAGE } from '../../../../protocol/base/formats/domains.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import type { State } from '../../../../protocol/base/state.ts';
-import { isExposed } from '../../../../protocol/model/objects/exposed.ts';
-import { MAX_FAULT } from '../../../../protocol/model/objects/types/order.ts';
+import { isExposedToRemoved } from '../../../../protocol/model/objects/exposed.ts';
+import { MAX_ACME_FAULT_LENGTH } from '../../../../protocol/model/objects/types/order.ts';
 import {
-  hasSite,
+  servesDomain,
   isBase64Url,
-  mayAskAuthority,
+  mayValidateChallenge,
   openChallenge,
 } from '../../../../protocol/network/domains/challenges.ts';
 import {
-  changingSettings,
-  ONLY,
-  type Order,
+  domainSettingsCommand,
+  SINGLETON_NAME,
+  type AcmeOrder,
   readDocument,
-  settingsOf,
-  storing,
+  domainSettings,
+  documentCommand,
 } from '../../../../protocol/network/domains/documents.ts';
 import {
-  dueAt,
-  dueNames,
-  mayPinImage,
-  mayReplaceAccount,
-  ordererOf,
-  orderOf,
-  spentDocuments,
+  nextAcmeRequestAt,
+  dueCertificateNames,
+  mayPinProxyImage,
+  mayReplaceAcmeAccount,
+  acmeHostFor,
+  acmeOrderOf,
+  obsoleteAcmeDocuments,
 } from '../../../../protocol/network/domains/orders.ts';
 import { wildcardOver } from '../../../../protocol/network/domains/zones/records.ts';
-import { openZoneOf } from '../../../../protocol/network/domains/zones/zone.ts';
-import { faultText } from '../../../../protocol/views/queries/domains.ts';
-import { oneLine, oneLineOf, textOf } from '../../../base/system/error-text.ts';
+import { unsealedZoneOf } from '../../../../protocol/network/domains/zones/zone.ts';
+import { describeOrderFault } from '../../../../protocol/views/queries/domains.ts';
+import { oneLine, oneLineOf, errorText } from '../../../base/system/error-text.ts';
 import type { Log } from '../../../base/system/log.ts';
 import { everySeconds } from '../../../base/system/periodic.ts';
-import { type Asked, answersOf } from '../../../between/calls/ask-hosts.ts';
+import { type HostAnswer, answeredOnly } from '../../../between/calls/ask-hosts.ts';
 import type { Loop } from '../../../loop/loop.ts';
 import { readCertificate } from '../certificate.ts';
 import type { ProxyStatus } from '../proxy/proxy.ts';
-import { challengeOf, propagationMs, publishText, removeText, wayOf } from '../zones/proof.ts';
-import type { Steps } from './authority.ts';
-import { newKey, thumbprintOf } from './keys.ts';
-import { RateLimit, Refusal } from './problem.ts';
+import { challengeRecord, propagationMs, publishTxtRecord, removeTxtRecord, chooseChallenge } from '../zones/proof.ts';
+import type { AcmeHooks } from './authority.ts';
+import { newAcmeKey, thumbprintOf } from './keys.ts';
+import { AcmeRateLimit, AcmeRefusal } from './problem.ts';
 import type { obtainInThread } from './thread.ts';
 
 const LOOK_MS = 500;
@@ -57,10 +57,10 @@ const MAX_WRITES = 10;
 /** Pause between attempts to pin the proxy image, while some proxies run another image than the tested one. */
 const PIN_MS = 10_000;
 
-export interface Orderer {
+export interface CertificateOrderer {
   loop: Pick<Loop, 'read' | 'command'>;
   /** asks the proxies of all live hosts */
-  proxies(): Promise<Asked<ProxyStatus>[]>;
+  proxies(): Promise<HostAnswer<ProxyStatus>[]>;
   obtain: typeof obtainInThread;
   /** the agent's setting `--challenge-delay` */
   challengeDelayMs: number;
@@ -75,7 +75,7 @@ class Superseded extends Error {}
 class Postponed extends Error {}
 
 /** Looks for work each second, until the signal aborts. */
-export function keepOrdering(orderer: Orderer): void {
+export function startOrderer(orderer: CertificateOrderer): void {
   const { log, signal } = orderer;
   let isBusy = false;
   let pinAt = 0;
@@ -83,11 +83,11 @@ export function keepOrdering(orderer: Orderer): void {
     if (isBusy) return;
     isBusy = true;
     try {
-      if (performance.now() >= pinAt && orderer.loop.read(mayPinImage)) {
+      if (performance.now() >= pinAt && orderer.loop.read(mayPinProxyImage)) {
         pinAt = performance.now() + PIN_MS;
         await pinImage(orderer);
       }
-      await doWhatIsDue(orderer);
+      await orderDueCertificates(orderer);
     } catch (error) {
       if (!signal.aborted) log('warn', `certificates cannot be ordered: ${oneLineOf(error)}`);
       await sleep(PROBLEM_MS, undefined, { signal }).catch(() => undefined);
@@ -97,41 +97,41 @@ export function keepOrdering(orderer: Orderer): void {
   signal.addEventListener('abort', stopLooking);
 }
 
-export async function doWhatIsDue(orderer: Orderer): Promise<void> {
-  const [spent] = orderer.loop.read(spentDocuments);
+export async function orderDueCertificates(orderer: CertificateOrderer): Promise<void> {
+  const [spent] = orderer.loop.read(obsoleteAcmeDocuments);
   if (spent) await carryOut(orderer, { command: 'removeFile', kind: spent.kind, name: spent.name });
   // The CA remembers what an account has proved, so its key alone would get certificates for all domains.
-  if (orderer.loop.read(mayReplaceAccount)) await accountKeyOf(orderer);
+  if (orderer.loop.read(mayReplaceAcmeAccount)) await accountKeyOf(orderer);
   const { read } = orderer.loop;
-  const due = read(dueNames);
+  const due = read(dueCertificateNames);
   const postponed = read((state) => due.filter((name) => openChallenge(state, name)?.isPostponed));
   const reports = postponed.length > 0 ? await orderer.proxies() : [];
   for (const name of due) {
-    if (postponed.includes(name) && !read((state) => mayAskAuthority(state, name, reports))) continue;
-    if (!orderer.signal.aborted && read(dueNames).includes(name)) await orderFor(orderer, name);
+    if (postponed.includes(name) && !read((state) => mayValidateChallenge(state, name, reports))) continue;
+    if (!orderer.signal.aborted && read(dueCertificateNames).includes(name)) await orderFor(orderer, name);
   }
 }
 
 /** Stores the tested image as the mesh's image, unless that would replace a proxy (rule E9). */
-async function pinImage(orderer: Orderer): Promise<void> {
+async function pinImage(orderer: CertificateOrderer): Promise<void> {
   const { read } = orderer.loop;
   const images = (await orderer.proxies()).map((one) => ('answer' in one ? one.answer.image : undefined));
   const isSame = images.length > 0 && images.every((image) => image === DEFAULT_PROXY_IMAGE);
-  if (isSame && read(mayPinImage))
+  if (isSame && read(mayPinProxyImage))
     await carryOut(
       orderer,
-      read((state) => changingSettings(state, { image: DEFAULT_PROXY_IMAGE })),
+      read((state) => domainSettingsCommand(state, { image: DEFAULT_PROXY_IMAGE })),
     );
 }
 
-async function carryOut({ loop }: Orderer, command: Command): Promise<Kept> {
+async function carryOut({ loop }: CertificateOrderer, command: Command): Promise<WriteAcks> {
   const result = await new Promise<CommandResult>((resolve) => loop.command(command, resolve));
   if (!result.ok) throw new Error(result.failure.message);
   return result.kept;
 }
 
 /** Writes a document until a neighbour confirms it, if this host has neighbours. */
-async function storeSafely(orderer: Orderer, write: (at: number) => Command): Promise<void> {
+async function storeSafely(orderer: CertificateOrderer, write: (at: number) => Command): Promise<void> {
   for (let writes = 0; writes < MAX_WRITES; writes++) {
     const { others, of } = await carryOut(orderer, write(Date.now()));
     if (others > 0 || of === 0) return;
@@ -140,21 +140,21 @@ async function storeSafely(orderer: Orderer, write: (at: number) => Command): Pr
 }
 
 /** Returns the key of the mesh's account, which is made with the first order, and again if a removed host has it. */
-async function accountKeyOf(orderer: Orderer): Promise<string> {
+async function accountKeyOf(orderer: CertificateOrderer): Promise<string> {
   const { read } = orderer.loop;
-  const held = read((state) => (isExposed(state, 'account', ONLY) ? null : readDocument(state, 'account')));
-  const key = held?.key ?? newKey();
-  if (!held) await storeSafely(orderer, (at) => storing('account', ONLY, { key, at }));
+  const held = read((state) => (isExposedToRemoved(state, 'account', SINGLETON_NAME) ? null : readDocument(state, 'account')));
+  const key = held?.key ?? newAcmeKey();
+  if (!held) await storeSafely(orderer, (at) => documentCommand('account', SINGLETON_NAME, { key, at }));
   const thumbprint = thumbprintOf(key);
   if (read((state) => readDocument(state, 'challenge'))?.thumbprint !== thumbprint)
-    await carryOut(orderer, storing('challenge', ONLY, { thumbprint }));
+    await carryOut(orderer, documentCommand('challenge', SINGLETON_NAME, { thumbprint }));
   return key;
 }
 
 /** Returns false if the reports of the proxies do not meet the condition in time. */
 async function waitForProxies(
-  { proxies, signal }: Orderer,
-  isMet: (reports: Asked<ProxyStatus>[]) => boolean,
+  { proxies, signal }: CertificateOrderer,
+  isMet: (reports: HostAnswer<ProxyStatus>[]) => boolean,
 ): Promise<boolean> {
   const end = performance.now() + PROXIES_MS;
   while (!isMet(await proxies())) {
@@ -164,10 +164,10 @@ async function waitForProxies(
   return true;
 }
 
-const newOrder = (authority: string): Order => ({
+const newOrder = (authority: string): AcmeOrder => ({
   authority,
   account: '',
-  key: newKey(),
+  key: newAcmeKey(),
   url: null,
   challenge: undefined,
   tries: 0,
@@ -181,14 +181,14 @@ const newOrder = (authority: string): Order => ({
 });
 
 /** Returns the open order, or a new one. If a removed host knows the order's key, the order gets a new key but keeps its pauses. */
-export function nextOrder(state: State, name: string): Order {
-  const held = orderOf(state, name);
-  if (!held) return newOrder(settingsOf(state).authority);
-  return isExposed(state, 'order', name) ? { ...held, key: newKey(), url: null } : held;
+export function nextCertificateOrder(state: State, name: string): AcmeOrder {
+  const held = acmeOrderOf(state, name);
+  if (!held) return newOrder(domainSettings(state).authority);
+  return isExposedToRemoved(state, 'order', name) ? { ...held, key: newAcmeKey(), url: null } : held;
 }
 
 /** Returns the order with one more try, unless a postponed try goes on. Only the account that made an order can continue it. */
-function begun(order: Order, account: string): Order {
+function begun(order: AcmeOrder, account: string): AcmeOrder {
   const url = order.account === account ? order.url : null;
   const tries = order.challenge?.isPostponed ? order.tries : order.tries + 1;
   const challenge = url && order.challenge ? { ...order.challenge, isPostponed: false } : undefined;
@@ -196,33 +196,33 @@ function begun(order: Order, account: string): Order {
 }
 
 /** Keeps the CA's whole message, which may have the only link that unblocks an account. */
-function failed(before: Order, error: unknown): Order {
+function failed(before: AcmeOrder, error: unknown): AcmeOrder {
   const order = { ...before, failingSince: before.failingSince ?? Date.now() };
-  const faultOf = (what: string): Order['fault'] => {
-    const whole = `${what}: ${textOf(error)}`.replace(/\s+/g, ' ').trim().slice(0, MAX_FAULT);
-    return { text: oneLine(whole), whole, isRefusal: error instanceof Refusal };
+  const faultOf = (what: string): AcmeOrder['fault'] => {
+    const whole = `${what}: ${errorText(error)}`.replace(/\s+/g, ' ').trim().slice(0, MAX_ACME_FAULT_LENGTH);
+    return { text: oneLine(whole), whole, isRefusal: error instanceof AcmeRefusal };
   };
-  if (error instanceof Refusal)
+  if (error instanceof AcmeRefusal)
     return { ...order, url: null, refusals: order.refusals + 1, fault: faultOf('the CA refused') };
-  if (error instanceof RateLimit)
+  if (error instanceof AcmeRateLimit)
     return { ...order, limitedUntil: error.until, fault: faultOf('the CA asks to retry later') };
   const fault = faultOf(`the order at ${new URL(order.authority).host} was interrupted`);
   return { ...order, breaks: order.breaks + 1, fault };
 }
 
 function zoneSteps(
-  { challengeDelayMs, log, signal }: Orderer,
-  zone: ReturnType<typeof openZoneOf>,
+  { challengeDelayMs, log, signal }: CertificateOrderer,
+  zone: ReturnType<typeof unsealedZoneOf>,
   name: string,
   refusals: number,
-): Pick<Steps, 'publish' | 'withdraw'> {
+): Pick<AcmeHooks, 'publish' | 'withdraw'> {
   return {
     async publish(value) {
-      await publishText(zone!, challengeOf(name, value), PUBLISHED_MS, signal);
+      await publishTxtRecord(zone!, challengeRecord(name, value), PUBLISHED_MS, signal);
       await sleep(propagationMs(challengeDelayMs, refusals), undefined, { signal });
     },
     withdraw: (value) =>
-      removeText(zone!, challengeOf(name, value)).catch((error) =>
+      removeTxtRecord(zone!, challengeRecord(name, value)).catch((error) =>
         log(
           'warn',
           `the challenge record of ${name} could not be removed from its zone: ${oneLineOf(error)}`,
@@ -231,42 +231,42 @@ function zoneSteps(
   };
 }
 
-async function orderFor(orderer: Orderer, name: string): Promise<void> {
+async function orderFor(orderer: CertificateOrderer, name: string): Promise<void> {
   const { loop, log, signal } = orderer;
   const accountKey = await accountKeyOf(orderer);
   const account = thumbprintOf(accountKey);
-  const zone = loop.read((state) => openZoneOf(state, name));
-  const hasFailed = loop.read((state) => (orderOf(state, name)?.refusals ?? 0) > 0);
-  const best = zone ? await wayOf(zone, name, hasFailed).catch((error: Error) => error) : 'http';
+  const zone = loop.read((state) => unsealedZoneOf(state, name));
+  const hasFailed = loop.read((state) => (acmeOrderOf(state, name)?.refusals ?? 0) > 0);
+  const best = zone ? await chooseChallenge(zone, name, hasFailed).catch((error: Error) => error) : 'http';
   const wildcard = wildcardOver(name);
-  if (best === 'wildcard' && loop.read((state) => dueAt(state, wildcard) <= state.wall))
+  if (best === 'wildcard' && loop.read((state) => nextAcmeRequestAt(state, wildcard) <= state.wall))
     return orderFor(orderer, wildcard);
   // While the wildcard's order pauses after a failure, HTTP may still work.
   const way = best === 'wildcard' ? 'http' : best;
-  const isServed = (reports: Asked<ProxyStatus>[]) =>
-    answersOf(reports).some(({ answer }) => hasSite(answer, name));
-  if (way === 'http' && !((await waitForProxies(orderer, isServed)) && loop.read(dueNames).includes(name)))
+  const isServed = (reports: HostAnswer<ProxyStatus>[]) =>
+    answeredOnly(reports).some(({ answer }) => servesDomain(answer, name));
+  if (way === 'http' && !((await waitForProxies(orderer, isServed)) && loop.read(dueCertificateNames).includes(name)))
     return;
-  const settings = loop.read(settingsOf);
-  const held = (): Order | null =>
-    loop.read((state) => (isExposed(state, 'order', name) ? null : orderOf(state, name)));
-  let order = loop.read((state) => begun(nextOrder(state, name), account));
-  const store = (next: Order): Promise<void> => {
+  const settings = loop.read(domainSettings);
+  const held = (): AcmeOrder | null =>
+    loop.read((state) => (isExposedToRemoved(state, 'order', name) ? null : acmeOrderOf(state, name)));
+  let order = loop.read((state) => begun(nextCertificateOrder(state, name), account));
+  const store = (next: AcmeOrder): Promise<void> => {
     order = next;
-    return storeSafely(orderer, (at) => storing('order', name, { ...next, at }));
+    return storeSafely(orderer, (at) => documentCommand('order', name, { ...next, at }));
   };
   const isCurrent = (): boolean => held()?.tries === order.tries && held()?.key === order.key;
   const check = (): void => {
-    if (!isCurrent() || loop.read((state) => ordererOf(state, name) !== state.self)) throw new Superseded();
+    if (!isCurrent() || loop.read((state) => acmeHostFor(state, name) !== state.self)) throw new Superseded();
   };
   const publishToken = async (token: string): Promise<void> => {
-    if (!isBase64Url(token)) throw new Refusal('the token of its challenge is not in base64url');
+    if (!isBase64Url(token)) throw new AcmeRefusal('the token of its challenge is not in base64url');
     check();
     const challenge =
       order.challenge?.token === token ? order.challenge : { token, since: Date.now(), isPostponed: false };
     if (challenge !== order.challenge) await store({ ...order, challenge });
     const mayAsk = await waitForProxies(orderer, (reports) =>
-      loop.read((state) => mayAskAuthority(state, name, reports)),
+      loop.read((state) => mayValidateChallenge(state, name, reports)),
     );
     check();
     if (mayAsk) return;
@@ -289,11 +289,11 @@ async function orderFor(orderer: Orderer, name: string): Promise<void> {
     const chain = await orderer.obtain(request, steps, signal);
     check();
     const certificate = readCertificate(name, { chain, key: order.key }, settings.authority);
-    await carryOut(orderer, storing('certificate', name, certificate));
+    await carryOut(orderer, documentCommand('certificate', name, certificate));
     log('info', `${name} has a new certificate from ${certificate.issuer}`);
   } catch (error) {
     if (signal.aborted || error instanceof Superseded || error instanceof Postponed || !isCurrent()) return;
     await store(failed(order, error));
-    log('warn', `no new certificate for ${name}: ${faultText(order)}`);
+    log('warn', `no new certificate for ${name}: ${describeOrderFault(order)}`);
   }
 }

@@ -1,10 +1,10 @@
 /** Classifies the errors of a CA: a refusal, a rate limit, or a temporary error. */
 
 /** The CA has refused. The next attempt needs a new order. */
-export class Refusal extends Error {}
+export class AcmeRefusal extends Error {}
 
 /** The CA accepts no request before `until` (Unix ms). */
-export class RateLimit extends Error {
+export class AcmeRateLimit extends Error {
   readonly until: number;
 
   constructor(message: string, until: number) {
@@ -24,14 +24,14 @@ interface Answer {
 }
 
 /** Returns null for a success, and for `badNonce`, which the library retries with a new nonce. */
-export function problemIn({ status, headers, data }: Answer, now = Date.now()): Error | null {
+export function classifyAcmeError({ status, headers, data }: Answer, now = Date.now()): Error | null {
   const { type, detail = `status ${status}` } = Object(data);
   const is = (kind: string): boolean => type === `urn:ietf:params:acme:error:${kind}`;
   if (status < 400 || is('badNonce')) return null;
   const after = headers['retry-after'];
   if (status === 429 || is('rateLimited') || (status === 503 && after !== undefined))
-    return new RateLimit(detail, now + pauseIn(String(after), now));
-  return status >= 500 || is('orderNotReady') ? new Error(detail) : new Refusal(detail);
+    return new AcmeRateLimit(detail, now + pauseIn(String(after), now));
+  return status >= 500 || is('orderNotReady') ? new Error(detail) : new AcmeRefusal(detail);
 }
 
 /** `Retry-After` contains seconds or a date. */

@@ -1,15 +1,15 @@
 /** Translates an access rule into Caddy's handlers, so that it holds while the agent is away (rule E19). */
 
-import { type AccessRule, patternOfOnly, SEGMENT } from '../../../../protocol/base/formats/access.ts';
-import type { AppliedRule } from '../../../../protocol/network/domains/access/sites.ts';
+import { type AccessRule, ruleScopePattern, PATH_SEGMENT } from '../../../../protocol/base/formats/access.ts';
+import type { AppliedAccessRule } from '../../../../protocol/network/domains/access/sites.ts';
 import type { ProxyRule } from '../../../../protocol/network/domains/proxy.ts';
-import { askedHost } from '../../../../protocol/network/domains/visits.ts';
-import { answer } from './answers.ts';
-import { type Context, proxyTo, SECOND } from './upstream.ts';
+import { authHostHeader } from '../../../../protocol/network/domains/visits.ts';
+import { staticResponse } from './answers.ts';
+import { type CaddyContext, proxyTo, SET_SECOND_HANDLER } from './upstream.ts';
 
-const CLOSED = { handle: [answer(503, 'This host cannot apply the access rule for this domain.\n')] };
+const CLOSED = { handle: [staticResponse(503, 'This host cannot apply the access rule for this domain.\n')] };
 
-export function accessRuleRoutes(applied: AppliedRule, setting: Context): object[] {
+export function accessRuleRoutes(applied: AppliedAccessRule, setting: CaddyContext): object[] {
   const rule = setting.rules.get(applied.rule);
   const isBehindProxy = setting.trusted.length > 0;
   if (!rule || (rule.allow.length > 0 && isBehindProxy && !setting.isRecent)) return [CLOSED];
@@ -19,7 +19,7 @@ export function accessRuleRoutes(applied: AppliedRule, setting: Context): object
       ? [
           {
             match: [stranger],
-            handle: [answer(403, 'Access to this domain is not allowed from your address.\n')],
+            handle: [staticResponse(403, 'Access to this domain is not allowed from your address.\n')],
           },
         ]
       : []),
@@ -61,14 +61,14 @@ const HAS_BRACE = { vars_regexp: { '{http.request.uri}': { pattern: '(?i)^[^?]*%
 function privatePaths({ only, except }: AccessRule): object[] {
   const unlessOpen = except.length > 0 ? { not: [openPaths(except)] } : {};
   if (!only) return [unlessOpen];
-  const pattern = `(?i)${[patternOfOnly(only), ...AMBIGUOUS].join('|')}`;
+  const pattern = `(?i)${[ruleScopePattern(only), ...AMBIGUOUS].join('|')}`;
   return [HAS_BRACE, { ...unlessOpen, vars_regexp: { '{http.request.uri.path}': { pattern } } }];
 }
 
 /** Compares the path as it was sent. Caddy's own matchers decode and shorten it first. */
 function openPaths(paths: string[]): object {
   const patterns = paths.map((path) =>
-    path.replace(/[.+]/g, '\\$&').replace('/*', () => `(?:${SEGMENT})*/?`),
+    path.replace(/[.+]/g, '\\$&').replace('/*', () => `(?:${PATH_SEGMENT})*/?`),
   );
   return { vars_regexp: { '{http.request.uri}': { pattern: `^(?:${patterns.join('|')})(?:\\?|$)` } } };
 }
@@ -85,7 +85,7 @@ function passwords({ users }: ProxyRule): object[] {
       ];
 }
 
-function asking({ ask, asked, headers: names }: ProxyRule, setting: Context): object[] {
+function asking({ ask, asked, headers: names }: ProxyRule, setting: CaddyContext): object[] {
   if (!ask || !asked) return [];
   // Caddy 2.6 would set a header that the answer lacks to the placeholder's own text, while a variable stays empty.
   const copies = names.flatMap((name) => {
@@ -100,7 +100,7 @@ function asking({ ask, asked, headers: names }: ProxyRule, setting: Context): ob
     'X-Forwarded-Method': ['{http.request.method}'],
     'X-Forwarded-Uri': ['{http.request.uri}'],
     // oauth2-proxy reads these only if `X-Forwarded-Host` is another name.
-    Host: [askedHost(ask)],
+    Host: [authHostHeader(ask)],
     Upgrade: [''],
   };
   // After a 2xx these routes write no answer, so the request goes on.
@@ -108,7 +108,7 @@ function asking({ ask, asked, headers: names }: ProxyRule, setting: Context): ob
     { match: { status_code: [2] }, routes: [{ handle: [{ handler: 'vars' }] }, ...copies] },
   ];
   return [
-    SECOND,
+    SET_SECOND_HANDLER,
     {
       ...proxyTo(asked, setting, { headers }),
       rewrite: { method: 'GET', uri: `${ask.path || '/'}?` },

@@ -2,11 +2,11 @@
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { askHttp } from '../request.ts';
-import { SAMPLING, timeKey } from './sampling.ts';
+import { LOG_SAMPLING, logTimeKey } from './sampling.ts';
 
 /** Where the folder with the admin socket is mounted in Caddy's container. */
-export const FOLDER_INSIDE = '/shoal';
-export const FIRST_CONFIG = 'start.json';
+export const CADDY_MOUNT = '/shoal';
+export const INITIAL_CONFIG_FILE = 'start.json';
 const SOCKET = 'admin.sock';
 export const CONSOLE_SOCKET = 'page.sock';
 const ANSWER_MS = 30_000;
@@ -30,17 +30,17 @@ const IDS_AND_SECRETS = [
 /** One short line for each request: no client, no header of the request, and of the path only its first three parts (rule E11). */
 const requestLog = (id: string): object => ({
   include: [ACCESS],
-  sampling: SAMPLING,
+  sampling: LOG_SAMPLING,
   writer: {
     output: 'file',
-    filename: `${FOLDER_INSIDE}/${REQUESTS_FILE}`,
+    filename: `${CADDY_MOUNT}/${REQUESTS_FILE}`,
     roll_size_mb: 8,
     roll_keep: 1,
     roll_gzip: false,
   },
   encoder: {
     format: 'filter',
-    wrap: { format: 'json', time_key: timeKey(id), level_key: '', name_key: '', message_key: '' },
+    wrap: { format: 'json', time_key: logTimeKey(id), level_key: '', name_key: '', message_key: '' },
     fields: {
       ...Object.fromEntries(
         ['request', 'resp_headers', 'user_id', 'bytes_read'].map((key) => [key, { filter: 'delete' }]),
@@ -59,10 +59,10 @@ const WITHOUT_REQUEST = {
 };
 
 /** `id` names the configuration, so that a later agent recognises it. */
-export const configOf = (id: string, apps: object): string =>
+export const caddyConfigJson = (id: string, apps: object): string =>
   JSON.stringify({
     admin: {
-      listen: `unix/${FOLDER_INSIDE}/${SOCKET}`,
+      listen: `unix/${CADDY_MOUNT}/${SOCKET}`,
       origins: ['proxy'],
       config: { '@id': id, persist: false },
     },
@@ -78,13 +78,13 @@ export const configOf = (id: string, apps: object): string =>
   });
 
 /** Prepares the folder for a new Caddy, which starts with nothing but its admin API. */
-export function prepareFolder(folder: string): void {
+export function prepareCaddyFolder(folder: string): void {
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder, { recursive: true, mode: 0o700 });
-  writeFileSync(join(folder, FIRST_CONFIG), configOf('first', {}));
+  writeFileSync(join(folder, INITIAL_CONFIG_FILE), caddyConfigJson('first', {}));
 }
 
-export const hasSocket = (folder: string): boolean => existsSync(join(folder, SOCKET));
+export const hasAdminSocket = (folder: string): boolean => existsSync(join(folder, SOCKET));
 
 const ask = (folder: string, path: string, body?: string) => {
   const headers = { host: 'proxy', 'content-type': 'application/json' };
@@ -93,7 +93,7 @@ const ask = (folder: string, path: string, body?: string) => {
 };
 
 /** The id of the configuration that Caddy has. Null: Caddy does not answer. */
-export async function loadedId(folder: string): Promise<string | null> {
+export async function caddyConfigId(folder: string): Promise<string | null> {
   try {
     return String(JSON.parse((await ask(folder, '/config/admin/config')).text)['@id']);
   } catch {
@@ -102,7 +102,7 @@ export async function loadedId(folder: string): Promise<string | null> {
 }
 
 /** Throws Caddy's message if Caddy refuses the configuration. Caddy then keeps its previous configuration. */
-export async function load(folder: string, id: string, apps: object): Promise<void> {
-  const { status, text } = await ask(folder, '/load', configOf(id, apps));
+export async function loadCaddyConfig(folder: string, id: string, apps: object): Promise<void> {
+  const { status, text } = await ask(folder, '/load', caddyConfigJson(id, apps));
   if (status !== 200) throw new Error(`Caddy rejected its configuration: ${text}`);
 }

@@ -1,13 +1,13 @@
 /** Caddy's own answers, and what it does with a request that no task has answered (rule E21). */
 
-export const answer = (status_code: number | string, body: string, headers: object = {}): object => ({
+export const staticResponse = (status_code: number | string, body: string, headers: object = {}): object => ({
   handler: 'static_response',
   status_code,
   headers: { 'Content-Type': ['text/plain; charset=utf-8'], 'Cache-Control': ['no-store'], ...headers },
   body,
 });
 
-export const UNAVAILABLE = answer(
+export const UNAVAILABLE = staticResponse(
   503,
   'This service is unavailable at the moment. Please try again later.\n',
 );
@@ -17,18 +17,18 @@ const MESSAGE = '{http.error.message}';
 
 export const subroute = (routes: object[]): object => ({ handler: 'subroute', routes });
 
-export const matching = (placeholder: string, pattern: string): object => ({
+export const regexpMatcher = (placeholder: string, pattern: string): object => ({
   vars_regexp: { [placeholder]: { pattern } },
 });
 
-const REACHED_NO_TASK = matching(MESSAGE, '^dial |no upstreams available');
+const REACHED_NO_TASK = regexpMatcher(MESSAGE, '^dial |no upstreams available');
 
 /** The error routes of a server. Without them, visitors get an empty page. */
 export const ERROR_PAGES = [
-  { match: [REACHED_NO_TASK, matching(STATUS, '503')], handle: [UNAVAILABLE] },
+  { match: [REACHED_NO_TASK, regexpMatcher(STATUS, '503')], handle: [UNAVAILABLE] },
   {
-    match: [matching(STATUS, '50[24]')],
-    handle: [answer(STATUS, 'The service did not answer this request.\n')],
+    match: [regexpMatcher(STATUS, '50[24]')],
+    handle: [staticResponse(STATUS, 'The service did not answer this request.\n')],
   },
   { handle: [{ handler: 'static_response', status_code: STATUS }] },
 ];
@@ -38,17 +38,17 @@ export const ERROR_PAGES = [
  * closes its connection in the ordinary way, or resets it at once.
  */
 const LOST_WITH_HOST = {
-  ...matching(MESSAGE, 'connection reset|connection timed out|no route to host'),
+  ...regexpMatcher(MESSAGE, 'connection reset|connection timed out|no route to host'),
   method: ['GET'],
-  not: [REACHED_NO_TASK, matching('{http.reverse_proxy.duration_ms}', '^\\d{1,3}(\\.|$)')],
+  not: [REACHED_NO_TASK, regexpMatcher('{http.reverse_proxy.duration_ms}', '^\\d{1,3}(\\.|$)')],
 };
 
 const failing = (status_code: number | string): object => ({ handler: 'error', status_code, error: MESSAGE });
 
-export const SAME_ERROR = failing(STATUS);
+export const RETHROW_HANDLER = failing(STATUS);
 
 /** Wraps a `reverse_proxy`, so that a GET whose host was lost gets one more try. The route `first` may take a request instead. */
-export const survivingLostHost = (first: object, proxy: object): object => ({
+export const withLostHostRetry = (first: object, proxy: object): object => ({
   handler: 'subroute',
   routes: [first, { handle: [proxy] }],
   errors: {
@@ -56,7 +56,7 @@ export const survivingLostHost = (first: object, proxy: object): object => ({
       { match: [LOST_WITH_HOST], handle: [proxy] },
       // Caddy 2.6 passes on only the status, and not the message.
       { match: [REACHED_NO_TASK], handle: [failing(503)] },
-      { handle: [SAME_ERROR] },
+      { handle: [RETHROW_HANDLER] },
     ],
   },
 });

@@ -7,8 +7,8 @@ import { existsSync, rmSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import { join } from 'node:path';
 import type { ProxyPlan } from '../../../../protocol/network/domains/proxy.ts';
-import { FOLDER_INSIDE } from './admin.ts';
-import { answer, SAME_ERROR } from './answers.ts';
+import { CADDY_MOUNT } from './admin.ts';
+import { staticResponse, RETHROW_HANDLER } from './answers.ts';
 
 const SOCKET = 'acme.sock';
 const TOKEN = '{http.regexp.acme.1}';
@@ -19,18 +19,18 @@ const FOREIGN = 404;
 export function challengeRoutes({ sites, thumbprint }: ProxyPlan): object[] {
   const host = sites.filter(({ isOrdered }) => isOrdered).map(({ name }) => name);
   if (thumbprint === null || host.length === 0) return [];
-  const proof = { handle: [answer(200, `${TOKEN}.${thumbprint}`)] };
+  const proof = { handle: [staticResponse(200, `${TOKEN}.${thumbprint}`)] };
   const goOn = { handle: [{ handler: 'vars', token: 'foreign' }] };
   const askAgent = {
     handler: 'reverse_proxy',
-    upstreams: [{ dial: `unix/${FOLDER_INSIDE}/${SOCKET}` }],
+    upstreams: [{ dial: `unix/${CADDY_MOUNT}/${SOCKET}` }],
     rewrite: { method: 'GET', uri: `/${TOKEN}?` },
     // Let's Encrypt waits ten seconds for its answer.
     transport: { protocol: 'http', response_header_timeout: '3s', keep_alive: { enabled: false } },
     handle_response: [{ match: { status_code: [FOREIGN] }, routes: [goOn] }, { routes: [proof] }],
   };
   // A subroute also catches the errors of the routes after it.
-  const errors = { routes: [{ match: [{ vars: { token: ['foreign'] } }], handle: [SAME_ERROR] }, proof] };
+  const errors = { routes: [{ match: [{ vars: { token: ['foreign'] } }], handle: [RETHROW_HANDLER] }, proof] };
   return [
     {
       match: [{ host, path_regexp: { name: 'acme', pattern: '^/\\.well-known/acme-challenge/([\\w-]+)$' } }],
@@ -42,7 +42,7 @@ export function challengeRoutes({ sites, thumbprint }: ProxyPlan): object[] {
 type Challenges = Pick<ProxyPlan, 'thumbprint' | 'tokens' | 'answersAllTokens'>;
 
 /** Returns the function that gives the agent's socket its tokens. A plan without an account closes the socket. */
-export function challengeSocket(folder: string): (plan: Challenges) => void {
+export function createChallengeServer(folder: string): (plan: Challenges) => void {
   const path = join(folder, SOCKET);
   let server: Server | undefined;
   let latest: Challenges;

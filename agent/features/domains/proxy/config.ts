@@ -2,22 +2,22 @@
 
 import { isWildcard } from '../../../../protocol/base/formats/route.ts';
 import { accessRulesOfRoute } from '../../../../protocol/network/domains/access/sites.ts';
-import type { ProxyPlan, Site, SiteRoute } from '../../../../protocol/network/domains/proxy.ts';
+import type { ProxyPlan, ProxySite, SiteRoute } from '../../../../protocol/network/domains/proxy.ts';
 import { accessRuleRoutes } from './access.ts';
-import { answer, ERROR_PAGES, matching, subroute, UNAVAILABLE } from './answers.ts';
+import { staticResponse, ERROR_PAGES, regexpMatcher, subroute, UNAVAILABLE } from './answers.ts';
 import { challengeRoutes } from './challenge.ts';
 import { COMPRESSION_ROUTES } from './compress.ts';
-import { type Context, type Setting, upstreamHandlers } from './upstream.ts';
+import { type CaddyContext, type CaddySettings, upstreamHandlers } from './upstream.ts';
 
 /** Every proxy answers this path with its mesh's id, which shows whether an address leads to this mesh. */
-export const MESH_PATH = '/.well-known/shoal-mesh';
+export const MESH_ID_PATH = '/.well-known/shoal-mesh';
 /** Header of that answer if the request came through a proxy that the mesh does not trust: its address, and the scheme it used. */
-export const UNTRUSTED_HEADER = 'shoal-untrusted-proxy';
+export const UNTRUSTED_PROXY_HEADER = 'shoal-untrusted-proxy';
 /** Every proxy answers this path whatever the request's host name: with 200, or with 503 while its host shuts down. */
 const HEALTH_PATH = '/.well-known/shoal-health';
 
 /** The part `apps` of Caddy's configuration. */
-export function appsOf(plan: ProxyPlan, given: Setting): object {
+export function caddyApps(plan: ProxyPlan, given: CaddySettings): object {
   const { sites, trusted, rules, keptHeaders, isShuttingDown } = plan;
   const setting = { ...given, trusted, rules, keptHeaders, isRecent: given.dialect !== '2.6' };
   const sorted = sites.toSorted((a, b) => Number(isWildcard(a.name)) - Number(isWildcard(b.name)));
@@ -30,7 +30,7 @@ export function appsOf(plan: ProxyPlan, given: Setting): object {
   const wellKnown = [
     {
       match: [{ path: [HEALTH_PATH] }],
-      handle: [isShuttingDown ? answer(503, 'shutting down\n') : answer(200, 'ok\n')],
+      handle: [isShuttingDown ? staticResponse(503, 'shutting down\n') : staticResponse(200, 'ok\n')],
     },
     ...ownRoutes(setting),
     ...challengeRoutes(plan),
@@ -79,18 +79,18 @@ function tlsApps(load_pem: object[], waiting: string[]): object {
 
 const SENDER = '{http.request.remote.host}';
 
-const ownRoutes = ({ mesh, trusted }: Context): object[] => [
+const ownRoutes = ({ mesh, trusted }: CaddyContext): object[] => [
   {
     match: [
       {
-        path: [MESH_PATH],
+        path: [MESH_ID_PATH],
         header: { 'X-Forwarded-For': ['*'] },
         ...(trusted.length > 0 && { not: [{ remote_ip: { ranges: trusted } }] }),
       },
     ],
-    handle: [answer(200, mesh, { [UNTRUSTED_HEADER]: [`${SENDER} {http.request.scheme}`] })],
+    handle: [staticResponse(200, mesh, { [UNTRUSTED_PROXY_HEADER]: [`${SENDER} {http.request.scheme}`] })],
   },
-  { match: [{ path: [MESH_PATH] }], handle: [answer(200, mesh)] },
+  { match: [{ path: [MESH_ID_PATH] }], handle: [staticResponse(200, mesh)] },
 ];
 
 const redirect = (origin: string): object => ({
@@ -99,7 +99,7 @@ const redirect = (origin: string): object => ({
   headers: { Location: [`${origin}{http.request.uri}`] },
 });
 
-const NOT_FOUND = answer(404, 'No service is configured for this domain and path.\n');
+const NOT_FOUND = staticResponse(404, 'No service is configured for this domain and path.\n');
 
 /** Caddy allows 16 KiB since 2.11.5, which large sign-in cookies exceed. Its former 1 MiB let visitors use up its memory. */
 const MAX_HEADER_BYTES = 128 * 1024;
@@ -120,7 +120,7 @@ function relaxedLimits(keptHeaders: string[]): object {
 
 const serverOf = (
   port: number,
-  { trusted, isRecent, dialect, keptHeaders }: Context,
+  { trusted, isRecent, dialect, keptHeaders }: CaddyContext,
   routes: object[],
 ): object => ({
   listen: [`:${port}`],
@@ -136,17 +136,17 @@ const serverOf = (
 
 /** Matches requests whose client has used HTTPS with a proxy in front. */
 const WAS_HTTPS = { header_regexp: { 'X-Forwarded-Proto': { pattern: '(?i)^(https|wss)\\b' } } };
-const UNTRUSTED = answer(
+const UNTRUSTED = staticResponse(
   403,
   `This request came through a proxy at ${SENDER} that terminates TLS and is not trusted: see \`shoal domain set --trusted-proxies\`.\n`,
 );
 
 /** Answers for an HTTPS route on port 80. A client that has used HTTPS already would be redirected for ever. */
-function withoutTls({ handle, hasCertificate }: Entry, { trusted }: Context): object {
+function withoutTls({ handle, hasCertificate }: Entry, { trusted }: CaddyContext): object {
   const served = { match: [{ ...WAS_HTTPS, remote_ip: { ranges: trusted } }], handle };
   const toHttps = hasCertificate
     ? redirect('https://{http.request.host}')
-    : answer(503, 'This domain has no certificate yet.\n');
+    : staticResponse(503, 'This domain has no certificate yet.\n');
   return subroute([
     ...(trusted.length > 0 ? [served] : []),
     { match: [WAS_HTTPS], handle: [UNTRUSTED] },
@@ -173,9 +173,9 @@ interface Entry {
 }
 
 /** The entries catch every request for the site's name. Otherwise a later site, which lacks its access rules, could serve the request. */
-function entriesOf(site: Site, sites: Site[], setting: Context): Entry[] {
+function entriesOf(site: ProxySite, sites: ProxySite[], setting: CaddyContext): Entry[] {
   const host = [site.name, `${site.name}.`];
-  const entryOf = (owner: Site, path: string, handlers: object[]): Entry => ({
+  const entryOf = (owner: ProxySite, path: string, handlers: object[]): Entry => ({
     match: [path === '' ? { host } : { host, path: [path, `${path}/*`] }],
     handle: setting.isRecent ? [...logged(owner.name), ...handlers] : handlers,
     isPlain: owner.isPlain,
@@ -192,8 +192,8 @@ function entriesOf(site: Site, sites: Site[], setting: Context): Entry[] {
 function stripping(path: string): object[] {
   const prefix = `(?i)^${path.replace(/[.+]/g, '\\$&')}`;
   const isLiteral = {
-    ...matching('{http.request.uri}', `${prefix}([/?]|$)`),
-    not: [matching('{http.request.uri.path}', '/\\.\\.?(/|$)')],
+    ...regexpMatcher('{http.request.uri}', `${prefix}([/?]|$)`),
+    not: [regexpMatcher('{http.request.uri.path}', '/\\.\\.?(/|$)')],
   };
   const cut = { handler: 'rewrite', path_regexp: [{ find: `${prefix}/?`, replace: '/' }] };
   return [
@@ -206,7 +206,7 @@ function stripping(path: string): object[] {
 /** An operator wants this answer, so it is not counted and raises no alert. */
 const STOPPED = [{ handler: 'vars', log_skip: true }, UNAVAILABLE];
 
-function handlersOf(route: SiteRoute, setting: Context): object[] {
+function handlersOf(route: SiteRoute, setting: CaddyContext): object[] {
   const { path, to, options = [] } = route;
   if ('redirect' in to) return [redirect(to.redirect)];
   const routes = [

@@ -3,7 +3,7 @@ import { type ChildProcess, type ForkOptions, fork } from 'node:child_process';
 import { existsSync, rmSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
-import { unspared } from '../../../base/system/oom.ts';
+import { resetOomScore } from '../../../base/system/oom.ts';
 import { CONSOLE_SOCKET } from './admin.ts';
 
 const PROGRAM = new URL('../../../../cli/console/server/published.ts', import.meta.url);
@@ -13,7 +13,7 @@ const OPTIONS: ForkOptions = { execArgv: [], cwd: '/', stdio: 'ignore' };
  * Returns the function that opens the socket for an access rule, and closes it for null. Another rule ends all sessions. `api`: the path
  * of the agent's socket.
  */
-export function consoleSocket(folder: string, api: string, mesh: string): (rule: string | null) => void {
+export function createConsoleServer(folder: string, api: string, mesh: string): (rule: string | null) => void {
   const path = join(folder, CONSOLE_SOCKET);
   let server: Server | undefined;
   let child: ChildProcess | undefined;
@@ -21,7 +21,7 @@ export function consoleSocket(folder: string, api: string, mesh: string): (rule:
   const handOver = (socket: Socket): void => {
     try {
       if (!child?.connected)
-        child = unspared(fork(PROGRAM, [api, mesh], OPTIONS).on('error', () => undefined));
+        child = resetOomScore(fork(PROGRAM, [api, mesh], OPTIONS).on('error', () => undefined));
       child.send('connection', socket, (error) => error && socket.destroy());
     } catch {
       // The host has no memory or descriptor left for a process.

@@ -3,15 +3,15 @@
  * proxies of all hosts at once.
  */
 
-import { textOf } from '../../../base/system/error-text.ts';
-import { type EngineCall, withBody } from '../../../drivers/engine/docker/client.ts';
+import { errorText } from '../../../base/system/error-text.ts';
+import { type EngineCall, dockerodeOptions } from '../../../drivers/engine/docker/client.ts';
 import { nullIfMissing } from '../../../drivers/engine/docker/connection.ts';
-import { makePresent } from '../../../drivers/engine/docker/image.ts';
+import { ensureImage } from '../../../drivers/engine/docker/image.ts';
 import { hasImage } from '../../../drivers/engine/docker/image-data.ts';
-import { puller } from '../../../drivers/engine/docker/pull.ts';
+import { createPuller } from '../../../drivers/engine/docker/pull.ts';
 import { removeContainer } from '../../../drivers/engine/docker/stop.ts';
-import { TIMING } from '../../../drivers/engine/timing.ts';
-import type { Place } from './container.ts';
+import { ENGINE_TIMING } from '../../../drivers/engine/timing.ts';
+import type { CaddyContainer } from './container.ts';
 
 /** Pause before an image that failed is tried again, since registries limit pulls. */
 const PAUSE_MS = 30_000;
@@ -28,11 +28,11 @@ interface Try {
  * Returns a function that tells whether an image is ready, and pulls the image in the background. That function
  * throws the error of the last failed attempt.
  */
-export function imageFetcher(place: Place): (image: string) => Promise<boolean> {
+export function caddyImageFetcher(place: CaddyContainer): (image: string) => Promise<boolean> {
   let last: Try | undefined;
   return async (image) => {
     // `hasImage` throws while the engine is down, so an engine outage does not start the retry delay.
-    const isHere = await hasImage(place.docker, image, TIMING.callMs);
+    const isHere = await hasImage(place.docker, image, ENGINE_TIMING.callMs);
     if (last?.image !== image || (last.isDone && !isHere))
       last = { image, isDone: false, fault: null, nextAt: 0 };
     if (performance.now() >= last.nextAt) void attempt(place, last);
@@ -42,37 +42,37 @@ export function imageFetcher(place: Place): (image: string) => Promise<boolean> 
 }
 
 /** Returns the image of the proxy's container, even if that has stopped. Null: there is no container. */
-export async function lastImage({ docker, name }: Place): Promise<string | null> {
+export async function lastCaddyImage({ docker, name }: CaddyContainer): Promise<string | null> {
   const inspect: EngineCall = (engine) => engine.getContainer(name).inspect();
-  const found = docker.call<{ Config: { Image: string } }>(`inspect ${name}`, TIMING.callMs, inspect);
+  const found = docker.call<{ Config: { Image: string } }>(`inspect ${name}`, ENGINE_TIMING.callMs, inspect);
   return found.then(({ Config }) => Config.Image, nullIfMissing);
 }
 
-async function attempt(place: Place, one: Try): Promise<void> {
+async function attempt(place: CaddyContainer, one: Try): Promise<void> {
   const { docker, logins, watchArrival } = place;
   one.nextAt = Number.POSITIVE_INFINITY;
   let verdict = 'cannot be pulled';
   try {
-    await makePresent(docker, one.image, TIMING.callMs, puller(docker, TIMING, logins, watchArrival));
+    await ensureImage(docker, one.image, ENGINE_TIMING.callMs, createPuller(docker, ENGINE_TIMING, logins, watchArrival));
     verdict = 'does not run caddy';
     await runOnce(place, one.image);
     one.fault = null;
     one.isDone = true;
   } catch (error) {
-    one.fault = `image ${one.image} ${verdict}: ${textOf(error)}; choose another with \`shoal domain set --image\``;
+    one.fault = `image ${one.image} ${verdict}: ${errorText(error)}; choose another with \`shoal domain set --image\``;
     one.nextAt = performance.now() + PAUSE_MS;
   }
 }
 
-async function runOnce({ docker, name: proxy }: Place, Image: string): Promise<void> {
+async function runOnce({ docker, name: proxy }: CaddyContainer, Image: string): Promise<void> {
   const name = `${proxy}-trial`;
-  const remove = () => removeContainer(docker, { id: name, name }, TIMING.removeMs);
+  const remove = () => removeContainer(docker, { id: name, name }, ENGINE_TIMING.removeMs);
   const ask = (call: EngineCall) =>
-    docker.call<{ StatusCode?: number }>(`run ${name}`, TIMING.createMs, call);
+    docker.call<{ StatusCode?: number }>(`run ${name}`, ENGINE_TIMING.createMs, call);
   const body = { Image, Entrypoint: ['caddy'], Cmd: ['version'], HostConfig: { NetworkMode: 'none' } };
   await remove();
   try {
-    await ask((engine) => engine.createContainer(withBody(body, { name })));
+    await ask((engine) => engine.createContainer(dockerodeOptions(body, { name })));
     await ask((engine) => engine.getContainer(name).start());
     const { StatusCode } = await ask((engine) => engine.getContainer(name).wait());
     if (StatusCode !== 0) throw new Error(`\`caddy version\` exited with code ${StatusCode}`);

@@ -4,7 +4,7 @@ import { hash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import type { State } from '../../../../protocol/base/state.ts';
 import { sameValue } from '../../../../protocol/base/wire/same.ts';
-import { overloadOf } from '../../../../protocol/membership/verdict/condition.ts';
+import { overloadStrains } from '../../../../protocol/membership/verdict/condition.ts';
 import { isEngineGone } from '../../../../protocol/membership/verdict/endpoints.ts';
 import type { ProxyReport } from '../../../../protocol/network/domains/challenges.ts';
 import { type ProxyPlan, type ProxyRule, proxyPlan } from '../../../../protocol/network/domains/proxy.ts';
@@ -12,15 +12,15 @@ import { oneLineOf } from '../../../base/system/error-text.ts';
 import type { Log } from '../../../base/system/log.ts';
 import { everySeconds } from '../../../base/system/periodic.ts';
 import type { Loop } from '../../../loop/loop.ts';
-import { isUsable } from '../certificate.ts';
-import { load, loadedId } from './admin.ts';
-import { challengeSocket } from './challenge.ts';
-import { appsOf } from './config.ts';
-import { consoleSocket } from './console.ts';
-import { type Place, removeCaddy, runningImage, startCaddy } from './container.ts';
-import { type Dialect, NEWEST_DIALECT, negotiate } from './dialect.ts';
-import { imageFetcher, lastImage } from './image.ts';
-import { isOnlySlow, MAX_SILENCES } from './silence.ts';
+import { hasMatchingKey } from '../certificate.ts';
+import { loadCaddyConfig, caddyConfigId } from './admin.ts';
+import { createChallengeServer } from './challenge.ts';
+import { caddyApps } from './config.ts';
+import { createConsoleServer } from './console.ts';
+import { type CaddyContainer, removeCaddy, runningCaddyImage, startCaddy } from './container.ts';
+import { type CaddyDialect, NEWEST_CADDY_DIALECT, negotiateDialect } from './dialect.ts';
+import { caddyImageFetcher, lastCaddyImage } from './image.ts';
+import { isCaddyOnlySlow, MAX_ADMIN_SILENCES } from './silence.ts';
 
 /** A change of the rows arrives at the proxy within this time. The first domain of a mesh may take a second. */
 const LOOK_MS = 250;
@@ -57,10 +57,10 @@ export interface HostProxy {
 }
 
 interface Caddy {
-  place: Place;
+  place: CaddyContainer;
   mesh: string;
   /** the newest dialect that the running Caddy has not refused */
-  dialect: Dialect;
+  dialect: CaddyDialect;
   /** the plan that Caddy has; null: it does not run */
   loaded: ProxyPlan | null;
   /** the marks of the access rules in force: those of the last plan that no running Caddy contradicts; undefined: not known yet */
@@ -80,27 +80,27 @@ interface Caddy {
   isReady(image: string): Promise<boolean>;
 }
 
-const newCaddy = (place: Place, mesh: string, read: Loop['read']): Caddy => ({
+const newCaddy = (place: CaddyContainer, mesh: string, read: Loop['read']): Caddy => ({
   place,
   mesh,
-  dialect: NEWEST_DIALECT,
+  dialect: NEWEST_CADDY_DIALECT,
   loaded: null,
   image: undefined,
   wanted: undefined,
   silences: 0,
-  isOverloaded: () => read((state) => overloadOf(state, state.self).length > 0),
-  isReady: imageFetcher(place),
+  isOverloaded: () => read((state) => overloadStrains(state, state.self).length > 0),
+  isReady: caddyImageFetcher(place),
 });
 
 /** `place`: null if this host has no Docker engine of its own. */
-export function openProxy({ read, post }: Loop, place: Place | null, mesh: string, log: Log): HostProxy {
+export function openProxy({ read, post }: Loop, place: CaddyContainer | null, mesh: string, log: Log): HostProxy {
   const caddy = place && newCaddy(place, mesh, read);
   let fault: string | null = null;
   let cannotStart = false;
   let work: Promise<void> | null = null;
   let seen = '';
-  const serveConsole = place && consoleSocket(place.folder, place.api, mesh);
-  const serveTokens = place && challengeSocket(place.folder);
+  const serveConsole = place && createConsoleServer(place.folder, place.api, mesh);
+  const serveTokens = place && createChallengeServer(place.folder);
   const withRules = ruleKeeper();
 
   const bringNow = async (plan: ProxyPlan): Promise<void> => {
@@ -165,9 +165,9 @@ const loadedOf = ({ thumbprint, tokens = [], sites }: ProxyPlan) => ({
 });
 
 /** True if no Caddy runs. An engine that is only slow to answer may still have one. */
-async function isAbsent(place: Place | null, read: Loop['read']): Promise<boolean> {
+async function isAbsent(place: CaddyContainer | null, read: Loop['read']): Promise<boolean> {
   try {
-    return place === null || (await runningImage(place)) === null;
+    return place === null || (await runningCaddyImage(place)) === null;
   } catch {
     return read((state) => isEngineGone(state, state.self));
   }
@@ -191,16 +191,16 @@ function ruleKeeper(): (plan: ProxyPlan) => ProxyPlan {
 const withUsableCertificates = (plan: ProxyPlan): ProxyPlan => ({
   ...plan,
   sites: plan.sites.map((site) =>
-    site.certificate && !isUsable(site.certificate) ? { ...site, certificate: null } : site,
+    site.certificate && !hasMatchingKey(site.certificate) ? { ...site, certificate: null } : site,
   ),
 });
 
 /** If neither Caddy nor the engine answers, nothing shows that the domains are still served. */
 async function isRunning(caddy: Caddy): Promise<boolean> {
   try {
-    return (await runningImage(caddy.place)) !== null;
+    return (await runningCaddyImage(caddy.place)) !== null;
   } catch (error) {
-    if (caddy.silences >= MAX_SILENCES) caddy.loaded = null;
+    if (caddy.silences >= MAX_ADMIN_SILENCES) caddy.loaded = null;
     throw error;
   }
 }
@@ -216,18 +216,18 @@ async function bring(caddy: Caddy, plan: ProxyPlan): Promise<void> {
     return;
   }
   // An upgrade of shoal replaces no proxy, and a proxy that has stopped returns with its image (rule E9).
-  const image = plan.isImageSet ? plan.image : (caddy.wanted ?? (await lastImage(place)) ?? plan.image);
+  const image = plan.isImageSet ? plan.image : (caddy.wanted ?? (await lastCaddyImage(place)) ?? plan.image);
   caddy.wanted = image;
-  const id = await loadedId(place.folder);
+  const id = await caddyConfigId(place.folder);
   caddy.silences += 1;
   const isSilent = id === null && (await isRunning(caddy));
   if (!isSilent) caddy.silences = 0;
-  if (isSilent && caddy.silences < MAX_SILENCES) return;
-  if (isSilent && (await isOnlySlow(place.folder, caddy.silences, caddy.isOverloaded())))
+  if (isSilent && caddy.silences < MAX_ADMIN_SILENCES) return;
+  if (isSilent && (await isCaddyOnlySlow(place.folder, caddy.silences, caddy.isOverloaded())))
     throw new Error('Caddy is too slow to take a new configuration: `shoal top` shows the load of its host');
   if (id === null) caddy.loaded = null;
   if (id === null && !isSilent) caddy.locks = plan.locks;
-  caddy.image = id === null ? null : (caddy.image ?? (await runningImage(place)));
+  caddy.image = id === null ? null : (caddy.image ?? (await runningCaddyImage(place)));
   // Configure the running Caddy first: the pull of a new image may take long, or fail. A Caddy that has never served is replaced without waiting for this host's turn.
   const serves =
     id !== null &&
@@ -243,7 +243,7 @@ async function bring(caddy: Caddy, plan: ProxyPlan): Promise<void> {
   if (caddy.image === image || !(await caddy.isReady(image))) return;
   if (serves && performance.now() < (caddy.turnAt ?? Number.POSITIVE_INFINITY) + (plan.patienceMs ?? 0))
     return;
-  caddy.dialect = NEWEST_DIALECT;
+  caddy.dialect = NEWEST_CADDY_DIALECT;
   caddy.silences = 0;
   // The CA must not be asked while the ports are closed.
   caddy.loaded &&= { ...caddy.loaded, tokens: [] };
@@ -256,11 +256,11 @@ async function bring(caddy: Caddy, plan: ProxyPlan): Promise<void> {
 /** `present`: id of the configuration that Caddy has. */
 async function configure(caddy: Caddy, plan: ProxyPlan, present: string | null): Promise<void> {
   const { place, mesh } = caddy;
-  caddy.dialect = await negotiate(caddy.dialect, async (dialect) => {
-    const apps = appsOf(plan, { mesh, dialect });
+  caddy.dialect = await negotiateDialect(caddy.dialect, async (dialect) => {
+    const apps = caddyApps(plan, { mesh, dialect });
     const id = hash('sha256', JSON.stringify(apps));
     if (id === present) return;
-    await load(place.folder, id, apps);
+    await loadCaddyConfig(place.folder, id, apps);
   });
   caddy.loaded = plan;
   caddy.locks = plan.locks;

@@ -5,10 +5,10 @@ const EXACT_LINES = 200;
 const STEP = 17;
 const WINDOW_SECONDS = 1;
 const FORGET_SECONDS = 60;
-export const SAMPLING = { interval: WINDOW_SECONDS * 1e9, first: EXACT_LINES, thereafter: STEP };
+export const LOG_SAMPLING = { interval: WINDOW_SECONDS * 1e9, first: EXACT_LINES, thereafter: STEP };
 
 /** The key of a line's time stamp names the configuration that wrote it. */
-export const timeKey = (id: string): string => `ts_${id.slice(0, 8)}`;
+export const logTimeKey = (id: string): string => `ts_${id.slice(0, 8)}`;
 
 interface Window {
   end: number;
@@ -25,7 +25,7 @@ interface Weighed {
 }
 
 /** The returned function must get every line of the log, in order. */
-export function lineWeigher(): (fields: Record<string, unknown>) => Weighed {
+export function createLogLineWeigher(): (fields: Record<string, unknown>) => Weighed {
   const counters = new Map<string, { latest: Window; previous: Window }>();
   let favoured = 0;
 
@@ -44,7 +44,7 @@ export function lineWeigher(): (fields: Record<string, unknown>) => Weighed {
   }
 
   return (fields) => {
-    const key = Object.keys(fields).find((one) => one.startsWith(timeKey('')));
+    const key = Object.keys(fields).find((one) => one.startsWith(logTimeKey('')));
     if (key === undefined) return { weight: 1, isFair: true };
     const at = Number(fields[key]);
     const isError = Number(fields.status) >= 500;
@@ -66,7 +66,7 @@ const MAX_CHANCE = 1e-6;
 const MAX_USUAL = 2_000;
 
 /** Beside a busy domain, the fair sample has few requests of a quiet one, although the log has all its errors. The returned function takes every line. It returns true within a run of errors that the domain's usual errors and the sampling cannot explain. */
-export function outageFinder(): (domain: string, status: number, weight: number) => boolean {
+export function createOutageDetector(): (domain: string, status: number, weight: number) => boolean {
   const domains = new Map<string, { good: number; failed: number; run: number }>();
   return (domain, status, weight) => {
     const seen = domains.get(domain) ?? { good: 0, failed: 0, run: 0 };

@@ -2,18 +2,18 @@
 
 import type { ProxyOption } from '../../../../protocol/base/formats/access.ts';
 import { hash32 } from '../../../../protocol/base/random.ts';
-import type { ProxyPlan, Tasks } from '../../../../protocol/network/domains/proxy.ts';
+import type { ProxyPlan, ProxyUpstreams } from '../../../../protocol/network/domains/proxy.ts';
 import { BACKEND_PORTS, GRPC_PORTS } from '../../../../protocol/network/overlay/backends.ts';
-import { CONSOLE_SOCKET, FOLDER_INSIDE } from './admin.ts';
-import { survivingLostHost } from './answers.ts';
-import type { Dialect } from './dialect.ts';
+import { CONSOLE_SOCKET, CADDY_MOUNT } from './admin.ts';
+import { withLostHostRetry } from './answers.ts';
+import type { CaddyDialect } from './dialect.ts';
 
-export interface Setting {
+export interface CaddySettings {
   mesh: string;
-  dialect: Dialect;
+  dialect: CaddyDialect;
 }
 
-export interface Context extends Setting, Pick<ProxyPlan, 'trusted' | 'rules' | 'keptHeaders'> {
+export interface CaddyContext extends CaddySettings, Pick<ProxyPlan, 'trusted' | 'rules' | 'keptHeaders'> {
   /** false for a Caddy before 2.8, which counts no requests, may close WebSockets at a reload, and cannot find the client in `X-Forwarded-For` */
   isRecent: boolean;
 }
@@ -27,21 +27,21 @@ const GRPC = { header: { 'Content-Type': ['application/grpc', 'application/grpc+
  * connections to a task that is about to stop (rule E5). The addresses repeat every ten seconds, so a connection
  * whose request ends after a multiple of that may be reused, and bring a few more requests to an unhealthy task.
  */
-export const SECOND = {
+export const SET_SECOND_HANDLER = {
   handler: 'map',
   source: '{time.now.unix}',
   destinations: ['{second}'],
   mappings: [{ input_regexp: '^\\d*(\\d)$', outputs: ['$1'] }],
 };
 
-type Upstream = Tasks | { isConsole: true };
+type Upstream = ProxyUpstreams | { isConsole: true };
 
 /** Each port of a backend has its own connection pool, so even a single client's requests are spread over the tasks. */
 function dialsOf(to: Upstream, isGrpc: boolean): string[] {
   // A stream outlasts the change of addresses, so gRPC keeps one, and the kernel ends its connections instead (rule E26).
   const digit = isGrpc ? '0' : '{second}';
   const ports = isGrpc ? GRPC_PORTS : BACKEND_PORTS;
-  if ('isConsole' in to) return [`unix/${FOLDER_INSIDE}/${CONSOLE_SOCKET}`];
+  if ('isConsole' in to) return [`unix/${CADDY_MOUNT}/${CONSOLE_SOCKET}`];
   if ('slots' in to) return to.slots.map((prefix) => `${prefix}${digit}:${ports[0]}`);
   return 'prefix' in to ? ports.map((port) => `${to.prefix}${digit}:${port}`) : to.endpoints;
 }
@@ -53,7 +53,7 @@ function dialsOf(to: Upstream, isGrpc: boolean): string[] {
 const idlePerPool = (to: Upstream): number => ('prefix' in to && !('slots' in to) ? 1 : 256);
 
 /** Tasks get one address and the real host name, as without a proxy in front. CDNs pass on whatever a client writes there. */
-const forwarded = ({ trusted, isRecent }: Context): object =>
+const forwarded = ({ trusted, isRecent }: CaddyContext): object =>
   trusted.length === 0
     ? {}
     : {
@@ -61,7 +61,7 @@ const forwarded = ({ trusted, isRecent }: Context): object =>
         ...(isRecent && { 'X-Forwarded-For': ['{http.vars.client_ip}'] }),
       };
 
-const visitorAddress = ({ isRecent }: Context): string =>
+const visitorAddress = ({ isRecent }: CaddyContext): string =>
   isRecent ? '{http.vars.client_ip}' : '{http.request.remote.host}';
 
 interface More {
@@ -74,7 +74,7 @@ interface More {
 
 export const proxyTo = (
   to: Upstream,
-  setting: Context,
+  setting: CaddyContext,
   { isGrpc = false, headers, transport, cookie }: More,
 ): object => ({
   handler: 'reverse_proxy',
@@ -104,7 +104,7 @@ export const proxyTo = (
 
 export function upstreamHandlers(
   to: Upstream,
-  setting: Context,
+  setting: CaddyContext,
   path: string,
   options: ProxyOption[],
 ): object[] {
@@ -120,5 +120,5 @@ export function upstreamHandlers(
   };
   const grpc = { ...more, isGrpc: true, transport: { ...transport, versions: isTls ? ['2'] : ['h2c', '2'] } };
   const grpcRoute = { match: [GRPC], handle: [proxyTo(to, setting, grpc)] };
-  return [SECOND, survivingLostHost(grpcRoute, proxyTo(to, setting, more))];
+  return [SET_SECOND_HANDLER, withLostHostRetry(grpcRoute, proxyTo(to, setting, more))];
 }

@@ -1,18 +1,18 @@
 /** The action of the duty `public-dns`: makes the changes, tries the addresses, and reads the zone. */
-import type { Outcome } from '../../../../protocol/control/duties/duty.ts';
-import type { ZoneAction, ZoneResult } from '../../../../protocol/control/duties/types/public-dns.ts';
+import type { ActionOutcome } from '../../../../protocol/control/duties/duty.ts';
+import type { PublicDnsAction, PublicDnsResult } from '../../../../protocol/control/duties/types/public-dns.ts';
 import { semaphore } from '../../../base/semaphore.ts';
 import { oneLineOf } from '../../../base/system/error-text.ts';
-import { type Asking, answersOf } from '../../../between/calls/ask-hosts.ts';
+import { type AskContext, answeredOnly } from '../../../between/calls/ask-hosts.ts';
 import type { Core } from '../../../loop/core.ts';
-import { openProvider } from './provider.ts';
-import { PROBE_MS, reachCall } from './reach.ts';
+import { openDnsProvider } from './provider.ts';
+import { ADDRESS_PROBE_MS, reachAddressesCall } from './reach.ts';
 
 const AT_ONCE = 8;
 
-async function act(member: Asking & Core, action: ZoneAction): Promise<ZoneResult> {
+async function act(member: AskContext & Core, action: PublicDnsAction): Promise<PublicDnsResult> {
   const { zone, changes, queries, probes } = action;
-  const provider = await openProvider(zone);
+  const provider = await openDnsProvider(zone);
   const gate = semaphore(AT_ONCE, 60_000);
   // A name that the provider refuses must not keep a dead host in the other names.
   const made = await Promise.allSettled(changes.map((change) => gate.run(() => provider.change(change))));
@@ -21,16 +21,16 @@ async function act(member: Asking & Core, action: ZoneAction): Promise<ZoneResul
   if (limit) throw limit;
   const refusal = errors[0] && oneLineOf(errors[0]).slice(0, 400);
   const asked = await Promise.all(
-    probes.map(({ host, addresses }) => reachCall.ask(member, [host], PROBE_MS + 1_000, { addresses })),
+    probes.map(({ host, addresses }) => reachAddressesCall.ask(member, [host], ADDRESS_PROBE_MS + 1_000, { addresses })),
   );
-  const reached = answersOf(asked.flat()).flatMap(({ host, answer }) =>
+  const reached = answeredOnly(asked.flat()).flatMap(({ host, answer }) =>
     answer.map((address) => ({ by: host, address })),
   );
   const all = queries.length === 0 ? [] : await provider.ask(queries.flatMap(([, ofName]) => ofName));
   return { reached, refusal, answers: queries.map(([, { length }]) => all.splice(0, length)) };
 }
 
-export const actOnZone = (member: Asking & Core, action: ZoneAction): Promise<Outcome> =>
+export const actOnZone = (member: AskContext & Core, action: PublicDnsAction): Promise<ActionOutcome> =>
   act(member, action).then(
     (result) => ({ ok: true, result }),
     (error) => ({ ok: false, error: oneLineOf(error), retryAfterMs: error.retryAfterMs }),

@@ -2,24 +2,24 @@
 import { randomUUID } from 'node:crypto';
 import type { NewZone } from '../../../../protocol/base/contract/zones.ts';
 import type { ZoneSettings } from '../../../../protocol/model/objects/types/dns-zone.ts';
-import { NotShown, publishText, removeText } from './proof.ts';
-import { PROVIDERS } from './provider.ts';
+import { RecordNotServed, publishTxtRecord, removeTxtRecord } from './proof.ts';
+import { DNS_PROVIDERS } from './provider.ts';
 
 const SHOWN_MS = 45_000;
 
-export async function triedZone(name: string, given: NewZone): Promise<ZoneSettings> {
+export async function verifyNewZone(name: string, given: NewZone): Promise<ZoneSettings> {
   const { provider, ttl = 60, isCertificatesOnly = false, isPrivate = false } = given;
-  const { readAccess } = await PROVIDERS[provider]();
+  const { readAccess } = await DNS_PROVIDERS[provider]();
   const { server, key } = await readAccess(name, given);
   const settings = { provider, server, key, ttl, isCertificatesOnly, isPrivate };
   // A key for certificates may be limited to the names of challenges.
   const text = { name: `_acme-challenge.${name}`, value: `shoal-test-${randomUUID()}` };
-  await publishText({ ...settings, name }, text, SHOWN_MS).catch((error) => {
-    if (!(error instanceof NotShown) || isPrivate) throw error;
+  await publishTxtRecord({ ...settings, name }, text, SHOWN_MS).catch((error) => {
+    if (!(error instanceof RecordNotServed) || isPrivate) throw error;
     throw new Error(
       `${error.message}: delegate the zone to this provider, or add --private if it is not public`,
     );
   });
-  await removeText({ ...settings, name }, text);
+  await removeTxtRecord({ ...settings, name }, text);
   return settings;
 }

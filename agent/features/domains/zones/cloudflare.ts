@@ -1,11 +1,11 @@
 /** Cloudflare's API: one call lists the zone, and one batch changes a name. */
 import type { NewZone } from '../../../../protocol/base/contract/zones.ts';
-import { plainAddress } from '../../../../protocol/base/formats/public-address.ts';
-import { answerFrom, type DnsRecord } from '../../../../protocol/network/domains/zones/records.ts';
-import type { OpenZone } from '../../../../protocol/network/domains/zones/zone.ts';
+import { canonicalIpAddress } from '../../../../protocol/base/formats/public-address.ts';
+import { resolveFromRecords, type DnsRecord } from '../../../../protocol/network/domains/zones/records.ts';
+import type { UnsealedZone } from '../../../../protocol/network/domains/zones/zone.ts';
 import { oneLine } from '../../../base/system/error-text.ts';
-import { readToken } from './key.ts';
-import type { Provider, ZoneAccess } from './provider.ts';
+import { readCloudflareToken } from './key.ts';
+import type { DnsProvider, ZoneAccess } from './provider.ts';
 
 const CLOUDFLARE_API = 'https://api.cloudflare.com/client/v4';
 const ANSWER_MS = 10_000;
@@ -62,7 +62,7 @@ async function zoneAddress(api: string, zone: string, token: string): Promise<st
 export async function readAccess(zone: string, given: NewZone): Promise<ZoneAccess> {
   if (given.ttl !== undefined && given.ttl < MIN_TTL)
     throw new Error('Cloudflare requires a TTL of 60 s or more, or 30 s in its Enterprise plan');
-  const key = readToken(given.key);
+  const key = readCloudflareToken(given.key);
   return { key, server: await zoneAddress(given.server ?? CLOUDFLARE_API, zone, key) };
 }
 
@@ -70,7 +70,7 @@ export async function readAccess(zone: string, given: NewZone): Promise<ZoneAcce
 type Usage = { record_usage: number; record_quota: number | null };
 
 /** Throws if the zone has no room for this many more records. If Cloudflare does not tell its quota, the change is tried. */
-async function checkRoom({ name, server, key }: OpenZone, more: number): Promise<void> {
+async function checkRoom({ name, server, key }: UnsealedZone, more: number): Promise<void> {
   const reply = await call<Usage>(`${server}/dns_records/usage`, key).catch((error) => {
     if (error.retryAfterMs) throw error;
     return null;
@@ -87,10 +87,10 @@ const recordOf = ({ id, name, type, content = '', proxied = false }: Listed): Dn
   type,
   name: name.toLowerCase(),
   isProxied: proxied,
-  value: type === 'TXT' ? content.replace(/^"|" "|"$/g, '') : (plainAddress(content) ?? content),
+  value: type === 'TXT' ? content.replace(/^"|" "|"$/g, '') : (canonicalIpAddress(content) ?? content),
 });
 
-export const open = (zone: OpenZone): Provider => ({
+export const open = (zone: UnsealedZone): DnsProvider => ({
   async ask(queries) {
     const { server, key } = zone;
     const all: DnsRecord[] = [];
@@ -102,7 +102,7 @@ export const open = (zone: OpenZone): Provider => ({
       all.push(...result.map(recordOf));
       pages = result_info?.total_pages ?? 1;
     }
-    return queries.map((query) => answerFrom(zone.name, all, query));
+    return queries.map((query) => resolveFromRecords(zone.name, all, query));
   },
   async change({ add, remove }) {
     const { server, key, ttl } = zone;

@@ -5,7 +5,7 @@ const ALGORITHMS = ['sha1', 'sha224', 'sha256', 'sha384', 'sha512'].map((hash) =
 const withoutComments = (text: string): string => text.replace(/^\s*(#|\/\/).*$/gm, '').trim();
 
 /** Reads a bare token, also in quotes or as the value of a variable. */
-export function readToken(text: string): string {
+export function readCloudflareToken(text: string): string {
   const token = /^(?:(?:export +)?\w+ *[=:] *)?["']?(?:Bearer +)?([\w-]{20,200})["']?$/.exec(
     withoutComments(text),
   )?.[1];

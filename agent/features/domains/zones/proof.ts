@@ -1,13 +1,13 @@
 /** Writes a TXT record that proves control of a zone, to the CA (rule E15) or to `shoal domains zone add`. */
 import { Resolver } from 'node:dns/promises';
-import { isPublic } from '../../../../protocol/base/formats/public-address.ts';
+import { isPublicIpv4 } from '../../../../protocol/base/formats/public-address.ts';
 import { isWildcard } from '../../../../protocol/base/formats/route.ts';
-import { baseOf, type DnsRecord } from '../../../../protocol/network/domains/zones/records.ts';
-import type { OpenZone } from '../../../../protocol/network/domains/zones/zone.ts';
+import { withoutWildcard, type DnsRecord } from '../../../../protocol/network/domains/zones/records.ts';
+import type { UnsealedZone } from '../../../../protocol/network/domains/zones/zone.ts';
 import { until } from '../../../base/waiting.ts';
-import { find, openProvider, type Provider } from './provider.ts';
+import { findZoneRecords, openDnsProvider, type DnsProvider } from './provider.ts';
 
-export interface Text {
+export interface TxtRecord {
   name: string;
   value: string;
 }
@@ -15,7 +15,7 @@ export interface Text {
 const LOOK_MS = 1_000;
 const newResolver = (): Resolver => new Resolver({ timeout: 2_000, tries: 2 });
 
-const heldAs = async (provider: Provider, { name, value }: Text): Promise<DnsRecord[]> =>
+const heldAs = async (provider: DnsProvider, { name, value }: TxtRecord): Promise<DnsRecord[]> =>
   (await provider.ask([{ name, type: 'TXT' }])).flat().filter((one) => one.value === value);
 
 /** Returns one address for each of the zone's public name servers. */
@@ -36,7 +36,7 @@ async function nameServersOf(zone: string): Promise<string[]> {
 }
 
 /** Null: the server gives no answer. Such a server misleads no CA, so it is not waited for. */
-function isShownBy(server: string, { name, value }: Text): Promise<boolean | null> {
+function isShownBy(server: string, { name, value }: TxtRecord): Promise<boolean | null> {
   const resolver = newResolver();
   resolver.setServers([server]);
   return resolver.resolveTxt(name).then(
@@ -45,22 +45,22 @@ function isShownBy(server: string, { name, value }: Text): Promise<boolean | nul
   );
 }
 
-export async function removeText(zone: OpenZone, text: Text): Promise<void> {
-  const provider = await openProvider(zone);
+export async function removeTxtRecord(zone: UnsealedZone, text: TxtRecord): Promise<void> {
+  const provider = await openDnsProvider(zone);
   const remove = await heldAs(provider, text);
   if (remove.length > 0) await provider.change({ add: [], remove });
 }
 
-export class NotShown extends Error {}
+export class RecordNotServed extends Error {}
 
 /** Adds the value beside those that the name has, and waits until the zone's name servers give it. Otherwise removes it again. */
-export async function publishText(
-  zone: OpenZone,
-  text: Text,
+export async function publishTxtRecord(
+  zone: UnsealedZone,
+  text: TxtRecord,
   forMs: number,
   signal?: AbortSignal,
 ): Promise<void> {
-  const provider = await openProvider(zone);
+  const provider = await openDnsProvider(zone);
   if ((await heldAs(provider, text)).length === 0)
     await provider.change({ add: [{ ...text, type: 'TXT' }], remove: [] });
   try {
@@ -75,8 +75,8 @@ export async function publishText(
         `the name servers of ${zone.name} did not serve the new record ${text.name} within ${forMs / 1000} s`,
       );
   } catch (error) {
-    await removeText(zone, text).catch(() => undefined);
-    throw new NotShown((error as Error).message);
+    await removeTxtRecord(zone, text).catch(() => undefined);
+    throw new RecordNotServed((error as Error).message);
   }
 }
 
@@ -89,24 +89,24 @@ const MAX_DELAY_FACTOR = 8;
 export const propagationMs = (delayMs: number, refusals: number): number =>
   delayMs * Math.min(2 ** refusals, MAX_DELAY_FACTOR);
 
-export const challengeOf = (name: string, value: string): Text => ({
-  name: `_acme-challenge.${baseOf(name)}`,
+export const challengeRecord = (name: string, value: string): TxtRecord => ({
+  name: `_acme-challenge.${withoutWildcard(name)}`,
   value,
 });
 
 /** Chooses the challenge for a name in a zone. If only a wildcard DNS record answers the name, a challenge record below the name would hide it (RFC 4592). The result is then `wildcard` (order a wildcard certificate instead), or `hidden` if the name is itself a wildcard. */
-export async function wayOf(
-  zone: OpenZone,
+export async function chooseChallenge(
+  zone: UnsealedZone,
   name: string,
   hasHttpFailed: boolean,
 ): Promise<'http' | 'dns' | 'wildcard' | 'hidden'> {
   // While the provider is away, HTTP may still work.
-  const found = await find(await openProvider(zone), name).catch((error) =>
+  const found = await findZoneRecords(await openDnsProvider(zone), name).catch((error) =>
     isWildcard(name) ? Promise.reject(error) : null,
   );
   if (!found) return 'http';
   const isOnInternet = ({ type, value }: DnsRecord): boolean =>
-    type === 'A' ? isPublic(value) : type !== 'AAAA' || /^[23][\da-f]{3}:/.test(value);
+    type === 'A' ? isPublicIpv4(value) : type !== 'AAAA' || /^[23][\da-f]{3}:/.test(value);
   if (isWildcard(name)) return found.isOfWildcard ? 'hidden' : 'dns';
   if (!hasHttpFailed && found.records.some(isOnInternet)) return 'http';
   return found.isOfWildcard ? 'wildcard' : 'dns';

@@ -2,21 +2,21 @@
 import type { NewZone } from '../../../../protocol/base/contract/zones.ts';
 import type { ZoneSettings } from '../../../../protocol/model/objects/types/dns-zone.ts';
 import {
-  type Change,
+  type DnsChange,
   type DnsRecord,
-  type Found,
-  foundIn,
-  type Query,
-  queriesFor,
+  type FoundRecords,
+  toFoundRecords,
+  type PublicDnsQuery,
+  ownershipQueries,
 } from '../../../../protocol/network/domains/zones/records.ts';
-import type { OpenZone } from '../../../../protocol/network/domains/zones/zone.ts';
+import type { UnsealedZone } from '../../../../protocol/network/domains/zones/zone.ts';
 
 /** Errors have one line, and never the key. */
-export interface Provider {
+export interface DnsProvider {
   /** Answers as the zone's name servers do, wildcards included. */
-  ask(queries: Query[]): Promise<DnsRecord[][]>;
+  ask(queries: PublicDnsQuery[]): Promise<DnsRecord[][]>;
   /** Makes all of the change or nothing. Records to remove come from `ask`. */
-  change(change: Change): Promise<void>;
+  change(change: DnsChange): Promise<void>;
 }
 
 export type ZoneAccess = Pick<ZoneSettings, 'server' | 'key'>;
@@ -25,19 +25,19 @@ export type ZoneAccess = Pick<ZoneSettings, 'server' | 'key'>;
 interface ProviderModule {
   /** Checks what `shoal domains zone add` was given, and returns the server and the key as they are stored. */
   readAccess(zone: string, given: NewZone): Promise<ZoneAccess>;
-  open(zone: OpenZone): Provider;
+  open(zone: UnsealedZone): DnsProvider;
 }
 
 /** A provider's code is loaded only when a zone uses it. */
-export const PROVIDERS: Record<ZoneSettings['provider'], () => Promise<ProviderModule>> = {
+export const DNS_PROVIDERS: Record<ZoneSettings['provider'], () => Promise<ProviderModule>> = {
   cloudflare: () => import('./cloudflare.ts'),
   rfc2136: () => import('./rfc2136.ts'),
 };
 
-export async function openProvider(zone: OpenZone): Promise<Provider> {
-  const { open } = await PROVIDERS[zone.provider]();
+export async function openDnsProvider(zone: UnsealedZone): Promise<DnsProvider> {
+  const { open } = await DNS_PROVIDERS[zone.provider]();
   return open(zone);
 }
 
-export const find = async (provider: Provider, name: string): Promise<Found> =>
-  foundIn(await provider.ask(queriesFor(name)));
+export const findZoneRecords = async (provider: DnsProvider, name: string): Promise<FoundRecords> =>
+  toFoundRecords(await provider.ask(ownershipQueries(name)));

@@ -3,13 +3,13 @@ import { randomInt } from 'node:crypto';
 import { connect } from 'node:net';
 import { answer, type Decoded, type DecodedRecord, decode, encode, name as nameCodec } from 'dns-packet';
 import type { NewZone } from '../../../../protocol/base/contract/zones.ts';
-import { plainAddress } from '../../../../protocol/base/formats/public-address.ts';
+import { canonicalIpAddress } from '../../../../protocol/base/formats/public-address.ts';
 import { isPortText } from '../../../../protocol/base/formats/route.ts';
-import type { Change, DnsRecord } from '../../../../protocol/network/domains/zones/records.ts';
-import type { OpenZone } from '../../../../protocol/network/domains/zones/zone.ts';
+import type { DnsChange, DnsRecord } from '../../../../protocol/network/domains/zones/records.ts';
+import type { UnsealedZone } from '../../../../protocol/network/domains/zones/zone.ts';
 import { readTsigKey } from './key.ts';
-import type { Provider, ZoneAccess } from './provider.ts';
-import { sign } from './tsig.ts';
+import type { DnsProvider, ZoneAccess } from './provider.ts';
+import { signTsig } from './tsig.ts';
 
 const ANSWER_MS = 5_000;
 const [UPDATE, CLASS_NONE, UPDATES_AT] = [5 << 11, 254, 8];
@@ -21,7 +21,7 @@ const REASONS: Record<string, string> = {
 function nameServerIn(written: string): string {
   const [, host, port = '53'] =
     /^(\[[\da-f:]+\]|[\w.-]+)(?::(\d+))?$/i.exec(
-      written.includes(':') && plainAddress(written) ? `[${written}]` : written,
+      written.includes(':') && canonicalIpAddress(written) ? `[${written}]` : written,
     ) ?? [];
   if (!host || !isPortText(port)) throw new Error('write the name server as HOST or HOST:PORT');
   return `${host}:${port}`;
@@ -32,7 +32,7 @@ export async function readAccess(_zone: string, given: NewZone): Promise<ZoneAcc
 }
 
 /** Sends the messages one after the other on one connection. */
-async function exchange({ server, key }: OpenZone, messages: Buffer[]): Promise<Decoded[]> {
+async function exchange({ server, key }: UnsealedZone, messages: Buffer[]): Promise<Decoded[]> {
   const [, host = '', port] = /^\[?(.*?)\]?:(\d+)$/.exec(server) ?? [];
   const socket = connect({ host, port: Number(port), timeout: ANSWER_MS, noDelay: true });
   socket.on('timeout', () => socket.destroy(Object.assign(new Error(), { code: 'ETIMEDOUT' })));
@@ -40,7 +40,7 @@ async function exchange({ server, key }: OpenZone, messages: Buffer[]): Promise<
   const replies: Decoded[] = [];
   try {
     for (const message of messages) {
-      const { signed, whyWrong } = sign(key, message);
+      const { signed, whyWrong } = signTsig(key, message);
       socket.write(Buffer.concat([Buffer.from([signed.length >> 8, signed.length & 255]), signed]));
       let bytes = Buffer.alloc(0);
       while (bytes.length < 2 || bytes.length < 2 + bytes.readUInt16BE(0)) {
@@ -66,7 +66,7 @@ async function exchange({ server, key }: OpenZone, messages: Buffer[]): Promise<
 
 function recordOf({ name, type, data }: DecodedRecord): DnsRecord {
   const text = Array.isArray(data) ? data.join('') : String(data);
-  return { name: name.toLowerCase(), type, value: type === 'AAAA' ? (plainAddress(text) ?? text) : text };
+  return { name: name.toLowerCase(), type, value: type === 'AAAA' ? (canonicalIpAddress(text) ?? text) : text };
 }
 
 /** The library does not know the class that deletes a record. */
@@ -80,7 +80,7 @@ function deletion({ name, type, value }: DnsRecord): Buffer {
  * Names the right that a refused update lacks. BIND answers such an update with REFUSED, and Knot with BADKEY, although
  * it knows the key: every change follows a query that the same key has signed.
  */
-function explainRefusal(error: Error, { server }: OpenZone, { add, remove }: Change): Error {
+function explainRefusal(error: Error, { server }: UnsealedZone, { add, remove }: DnsChange): Error {
   const code = /\((BADKEY|REFUSED)\)$/.exec(error.message)?.[1];
   if (code === undefined) return error;
   const refusal = `the name server ${server} refused the change (${code})`;
@@ -95,7 +95,7 @@ function explainRefusal(error: Error, { server }: OpenZone, { add, remove }: Cha
   return new Error(`${refusal}: allow the key to change the ${types} records of ${names}`);
 }
 
-export const open = (zone: OpenZone): Provider => ({
+export const open = (zone: UnsealedZone): DnsProvider => ({
   async ask(queries) {
     const messages = queries.map((query) =>
       encode({ type: 'query', id: randomInt(65_536), questions: [query] }),

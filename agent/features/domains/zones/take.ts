@@ -1,43 +1,43 @@
 /** Replaces the records of a name that is not this mesh's, for `shoal domains zone take` (rule E12). */
-import type { Taken } from '../../../../protocol/base/contract/zones.ts';
+import type { DnsTakeoverResult } from '../../../../protocol/base/contract/zones.ts';
 import type { State } from '../../../../protocol/base/state.ts';
-import { fitnessByAddress } from '../../../../protocol/network/domains/zones/hosts.ts';
-import { isProxiedFor } from '../../../../protocol/network/domains/zones/plan.ts';
+import { dnsFitnessByAddress } from '../../../../protocol/network/domains/zones/hosts.ts';
+import { isCloudflareProxied } from '../../../../protocol/network/domains/zones/plan.ts';
 import {
   addressRecord,
   type DnsRecord,
-  markOf,
+  ownershipRecord,
   wildcardOver,
 } from '../../../../protocol/network/domains/zones/records.ts';
 import {
-  memoryOfZone,
-  namesIn,
-  openZoneOf,
-  zoneOf,
+  publicZoneMemory,
+  domainsInZone,
+  unsealedZoneOf,
+  publicZoneOf,
 } from '../../../../protocol/network/domains/zones/zone.ts';
 import type { Core } from '../../../loop/core.ts';
-import { find, openProvider } from './provider.ts';
+import { findZoneRecords, openDnsProvider } from './provider.ts';
 
 const lineOf = ({ type, value }: DnsRecord): string => `${type} ${value}`;
 const without = (all: DnsRecord[], others: DnsRecord[]): DnsRecord[] =>
   all.filter((one) => !others.some((other) => lineOf(other) === lineOf(one)));
 
 function targetOf(state: State, name: string) {
-  const [zone, open] = [zoneOf(state, name), openZoneOf(state, name)];
+  const [zone, open] = [publicZoneOf(state, name), unsealedZoneOf(state, name)];
   if (!zone)
     throw new Error(
       `${name} is not in any DNS zone that shoal manages: add its zone with \`shoal domain zone add\``,
     );
   if (!open)
     throw new Error(`this host has no key for the zone ${zone.name}: run the command on an operator host`);
-  const memory = memoryOfZone(state, zone);
+  const memory = publicZoneMemory(state, zone);
   if (!memory)
     throw new Error(
       `the zone ${zone.name} is only for certificates: add it again without --certificates-only`,
     );
-  if (!namesIn(state, zone).includes(name))
+  if (!domainsInZone(state, zone).includes(name))
     throw new Error(`no service has the domain ${name}: run \`shoal domain add\` first`);
-  const fitness = fitnessByAddress(state);
+  const fitness = dnsFitnessByAddress(state);
   const addresses = memory.addresses
     .filter(
       ({ address, answers, isBelieved }) =>
@@ -50,20 +50,20 @@ function targetOf(state: State, name: string) {
 }
 
 /** `shown`: the records that the operator has agreed to lose. Without it, nothing is changed. Throws a one-line error. */
-export async function takeName({ loop }: Core, name: string, shown: string[] | undefined): Promise<Taken> {
+export async function takeOverDnsRecords({ loop }: Core, name: string, shown: string[] | undefined): Promise<DnsTakeoverResult> {
   const { zone, addresses, mesh } = loop.read((state) => targetOf(state, name));
-  const provider = await openProvider(zone);
-  const found = await find(provider, name);
+  const provider = await openDnsProvider(zone);
+  const found = await findZoneRecords(provider, name);
   if (found.records.some(({ type }) => type === 'NS'))
     throw new Error(`${name} is delegated to other name servers: add that zone`);
   const sibling = wildcardOver(name);
-  if (found.isOfWildcard && (await find(provider, sibling)).isOfWildcard)
+  if (found.isOfWildcard && (await findZoneRecords(provider, sibling)).isOfWildcard)
     throw new Error(
       `adding records for ${name} would stop the existing wildcard record from matching ${sibling.slice(2)}: first give ${sibling.slice(2)} a record of its own`,
     );
   const held = found.isOfWildcard ? [] : [...found.records, ...found.marks];
-  const isProxied = loop.read((state) => isProxiedFor(state, name, found));
-  const wanted = [...addresses.map((address) => addressRecord(name, address, isProxied)), markOf(name, mesh)];
+  const isProxied = loop.read((state) => isCloudflareProxied(state, name, found));
+  const wanted = [...addresses.map((address) => addressRecord(name, address, isProxied)), ownershipRecord(name, mesh)];
   const before = [...found.records, ...found.marks].map(lineOf).sort();
   if (shown && `${shown}` !== `${before}`)
     throw new Error(`the records of ${name} have changed in the meantime: run this again`);

@@ -41,7 +41,7 @@ function signatureOf(message: Buffer): { signed: Buffer; time: Buffer; mac: Buff
 }
 
 /** `key`: `ALGORITHM:NAME:SECRET`. `whyWrong` returns null for an answer that the holder of the key has signed. */
-export function sign(
+export function signTsig(
   key: string,
   message: Buffer,
 ): { signed: Buffer; whyWrong(reply: Buffer): string | null } {

@@ -2,10 +2,10 @@
 import { createHash } from 'node:crypto';
 import { pipeline } from 'node:stream';
 import { createGunzip, createZstdDecompress } from 'node:zlib';
-import { tarSplitter, textOf } from '../../../../protocol/base/formats/tar.ts';
+import { tarSplitter, readTarText } from '../../../../protocol/base/formats/tar.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
-import type { CopiedBytes } from './links.ts';
-import type { Bytes, SpooledFile } from './spool.ts';
+import type { HardLinkCost } from './links.ts';
+import type { ByteStream, SpooledFile } from './spool.ts';
 
 const BLOCK = 512;
 /** What a file system needs for a folder, or for the last block of a file. */
@@ -24,7 +24,7 @@ const slashesIn = (bytes: Uint8Array): number => latin1(bytes).split('/').length
 const typeOf = (headers: Uint8Array): string => latin1(headers.subarray(-BLOCK).subarray(156, 157));
 
 /** Yields a layer as a plain tar. */
-export async function* unpacked(file: SpooledFile): Bytes {
+export async function* decompressLayer(file: SpooledFile): ByteStream {
   const { value: start } = await file.read()[Symbol.asyncIterator]().next();
   const magic = magicOf(start);
   if (!GZIP.test(magic) && !ZSTD.test(magic)) return yield* file.read();
@@ -58,7 +58,7 @@ interface Created {
 }
 
 /** Returns a function that takes the next bytes of a layer. */
-function entryCounter(copiedFor: CopiedBytes): (bytes: Uint8Array) => Created {
+function entryCounter(copiedFor: HardLinkCost): (bytes: Uint8Array) => Created {
   const split = tarSplitter();
   let previous: string[] = [];
   let isInLongName = false;
@@ -75,7 +75,7 @@ function entryCounter(copiedFor: CopiedBytes): (bytes: Uint8Array) => Created {
           'a layer is not a plain tar, or has a sparse file or a file of 8 GiB or more: push the image to a registry instead',
         );
       // Docker also creates the folders of a path that the layer does not list.
-      const prefix = textOf(bytes.subarray(-BLOCK).subarray(345, 500));
+      const prefix = readTarText(bytes.subarray(-BLOCK).subarray(345, 500));
       const path = `${prefix}/${name}`.split('/').filter((part) => part !== '');
       const firstNew = path.findIndex((part, at) => part !== previous[at]);
       count += firstNew < 0 ? 1 : path.length - firstNew;
@@ -91,14 +91,14 @@ function entryCounter(copiedFor: CopiedBytes): (bytes: Uint8Array) => Created {
 /** `count` gets the bytes of each piece of the tar and what they need on disk, and may throw to stop the reading. */
 export async function measureLayer(
   file: SpooledFile,
-  copiedFor: CopiedBytes,
+  copiedFor: HardLinkCost,
   count: (tarBytes: number, created: Created) => void,
 ): Promise<{ digest: string; size: number }> {
   const hash = createHash('sha256');
   const createdBy = entryCounter(copiedFor);
   let size = 0;
   let start = '';
-  for await (const bytes of unpacked(file)) {
+  for await (const bytes of decompressLayer(file)) {
     if (size < BLOCK) start += magicOf(bytes);
     if (COMPRESSED.some((magic) => magic.test(start)))
       throw new Error(

@@ -1,16 +1,16 @@
 /** Counts the room for hard links. An overlay file system copies a file of a lower layer before it links to it. */
 import { hash } from 'node:crypto';
-import { textOf } from '../../../../protocol/base/formats/tar.ts';
+import { readTarText } from '../../../../protocol/base/formats/tar.ts';
 
 const BLOCK = 512;
 /** Limits the memory for one layer. A link to a later file counts as a copy. */
 const MAX_PATHS = 500_000;
 
 /** Takes the headers of a layer's next entry, and returns the bytes that Docker may copy for it. */
-export type CopiedBytes = (headers: Uint8Array, size: number) => number;
+export type HardLinkCost = (headers: Uint8Array, size: number) => number;
 
 function entryOf(headers: Uint8Array) {
-  const field = (from: number, to: number): string => textOf(headers.subarray(-BLOCK).subarray(from, to));
+  const field = (from: number, to: number): string => readTarText(headers.subarray(-BLOCK).subarray(from, to));
   const records = Buffer.from(headers.subarray(BLOCK, -BLOCK)).toString('latin1');
   const recorded = (pattern: RegExp) => [...records.matchAll(pattern)].at(-1)?.[1];
   return {
@@ -21,7 +21,7 @@ function entryOf(headers: Uint8Array) {
 }
 
 /** Returns a function that starts an image's next layer. A link out of that layer counts as the largest file below it. */
-export function linkCounter(): () => CopiedBytes {
+export function createHardLinkCounter(): () => HardLinkCost {
   const keyOf = (path: string): string => hash('sha256', path, 'base64');
   let largest = 0;
   return () => {

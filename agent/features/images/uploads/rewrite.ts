@@ -5,12 +5,12 @@
 import { buffer } from 'node:stream/consumers';
 import { z } from 'zod';
 import { tryOr } from '../../../../protocol/base/failures/try-or.ts';
-import { uploadOf } from '../../../../protocol/base/formats/upload-name.ts';
-import { fileOf, headerOf, jsonFile, sha256 } from '../checked-archive.ts';
-import { measureLayer, unpacked } from './layer.ts';
-import { linkCounter } from './links.ts';
-import type { Reserve, WithRoom } from './room.ts';
-import { type Bytes, checkSize, openSpool, type SpooledFile } from './spool.ts';
+import { parseUploadName } from '../../../../protocol/base/formats/upload-name.ts';
+import { tarFile, tarHeader, tarJsonFile, sha256Digest } from '../checked-archive.ts';
+import { measureLayer, decompressLayer } from './layer.ts';
+import { createHardLinkCounter } from './links.ts';
+import type { ReserveBytes, WithDiskRoom } from './room.ts';
+import { type ByteStream, checkUploadSize, openUploadSpool, type SpooledFile } from './spool.ts';
 
 const BLOCK = 512;
 const MAX_JSON_MIB = 4;
@@ -18,13 +18,13 @@ const MAX_LAYERS = 128;
 /** By default, ext4 has one inode for this many bytes. So small files use up the inodes before the space. */
 const INODE_BYTES = 16 * 1024;
 
-export interface Receiver {
+export interface UploadReceiver {
   /** for temporary files */
   folder: string;
-  withRoom: WithRoom;
+  withRoom: WithDiskRoom;
   /** Saves an earlier upload of the stack that has all these layers. Null if there is none. */
-  saveOwn(layers: string[]): Promise<Bytes | null>;
-  load(archive: Bytes): Promise<void>;
+  saveOwn(layers: string[]): Promise<ByteStream | null>;
+  load(archive: ByteStream): Promise<void>;
 }
 
 interface Image {
@@ -67,9 +67,9 @@ async function imageIn(archive: Map<string, SpooledFile>): Promise<Image> {
 }
 
 /** Returns the layers as plain tars, by their digests. */
-async function checkLayers({ layers, files }: Image, reserve: Reserve): Promise<Image['files']> {
+async function checkLayers({ layers, files }: Image, reserve: ReserveBytes): Promise<Image['files']> {
   const checked: Image['files'] = new Map();
-  const nextLayer = linkCounter();
+  const nextLayer = createHardLinkCounter();
   const total = { tarBytes: 0, diskBytes: 0, entries: 0 };
   // Docker has the tar and its files on disk at the same time.
   const needed = (): number => Math.max(total.tarBytes + total.diskBytes, total.entries * INODE_BYTES);
@@ -82,34 +82,34 @@ async function checkLayers({ layers, files }: Image, reserve: Reserve): Promise<
       total.tarBytes += tarBytes;
       total.diskBytes += diskBytes;
       total.entries += entries;
-      checkSize(total.diskBytes);
+      checkUploadSize(total.diskBytes);
       reserve(needed() - before);
     });
     if (found.digest !== digest)
       throw new Error(`the layer ${digest} does not match its digest: build the image again`);
-    checked.set(digest, { size: found.size, read: () => unpacked(file) });
+    checked.set(digest, { size: found.size, read: () => decompressLayer(file) });
   }
   return checked;
 }
 
-async function* archiveOf(name: string, { config, layers, files }: Image): Bytes {
+async function* archiveOf(name: string, { config, layers, files }: Image): ByteStream {
   const pathOf = (digest: string): string => `blobs/${digest.replace(':', '/')}`;
   for (const [digest, { size, read }] of files) {
-    yield headerOf(pathOf(digest), size);
+    yield tarHeader(pathOf(digest), size);
     yield* read();
     if (size % BLOCK > 0) yield Buffer.alloc(BLOCK - (size % BLOCK));
   }
-  yield fileOf('config.json', config);
-  yield jsonFile('manifest.json', [{ Config: 'config.json', RepoTags: [name], Layers: layers.map(pathOf) }]);
+  yield tarFile('config.json', config);
+  yield tarJsonFile('manifest.json', [{ Config: 'config.json', RepoTags: [name], Layers: layers.map(pathOf) }]);
   yield Buffer.alloc(2 * BLOCK);
 }
 
 /** Loads nothing until all is checked. Rejects with a one-line error. */
-export async function loadUpload(name: string, sent: Bytes, receiver: Receiver): Promise<void> {
-  const spool = await openSpool(receiver.folder, receiver.withRoom);
+export async function loadUpload(name: string, sent: ByteStream, receiver: UploadReceiver): Promise<void> {
+  const spool = await openUploadSpool(receiver.folder, receiver.withRoom);
   try {
     const image = await imageIn(await spool.add(sent));
-    if (sha256(image.config) !== uploadOf(name)?.id)
+    if (sha256Digest(image.config) !== parseUploadName(name)?.id)
       throw new Error("the image's configuration does not have the digest in its name: deploy again");
     const omitted = image.layers.filter((digest) => !image.files.has(digest));
     const own = omitted.length > 0 && (await receiver.saveOwn(omitted));

@@ -3,39 +3,39 @@ import { randomUUID } from 'node:crypto';
 import { open, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { tarSplitter } from '../../../../protocol/base/formats/tar.ts';
-import type { WithRoom } from './room.ts';
+import type { WithDiskRoom } from './room.ts';
 
 /** Limits an archive, and also its image when unpacked. */
-export const MAX_GIB = 32;
+export const MAX_UPLOAD_GIB = 32;
 const MAX_FILES = 2_000;
 const PIECE_BYTES = 256 * 1024;
 
-export type Bytes = AsyncIterable<Uint8Array>;
+export type ByteStream = AsyncIterable<Uint8Array>;
 
 export interface SpooledFile {
   size: number;
-  read(): Bytes;
+  read(): ByteStream;
 }
 
-export interface Spool {
+export interface UploadSpool {
   /** Returns the files with content by their names. A name is only a key, and never becomes a path. */
-  add(archive: Bytes): Promise<Map<string, SpooledFile>>;
+  add(archive: ByteStream): Promise<Map<string, SpooledFile>>;
   close(): Promise<void>;
 }
 
-export function checkSize(bytes: number): void {
-  if (bytes > MAX_GIB * 2 ** 30)
-    throw new Error(`the image is larger than ${MAX_GIB} GiB: push it to a registry instead`);
+export function checkUploadSize(bytes: number): void {
+  if (bytes > MAX_UPLOAD_GIB * 2 ** 30)
+    throw new Error(`the image is larger than ${MAX_UPLOAD_GIB} GiB: push it to a registry instead`);
 }
 
-export async function openSpool(folder: string, withRoom: WithRoom): Promise<Spool> {
+export async function openUploadSpool(folder: string, withRoom: WithDiskRoom): Promise<UploadSpool> {
   const path = join(folder, `upload-${randomUUID()}`);
   const file = await open(path, 'ax+', 0o600);
   // A file without a name does not outlive a crash.
   await unlink(path);
   let length = 0;
 
-  async function* read(start: number, size: number): Bytes {
+  async function* read(start: number, size: number): ByteStream {
     for (let at = 0; at < size; at += PIECE_BYTES) {
       const piece = Buffer.alloc(Math.min(PIECE_BYTES, size - at));
       await file.read(piece, 0, piece.length, start + at);
@@ -43,7 +43,7 @@ export async function openSpool(folder: string, withRoom: WithRoom): Promise<Spo
     }
   }
 
-  async function add(archive: Bytes): Promise<Map<string, SpooledFile>> {
+  async function add(archive: ByteStream): Promise<Map<string, SpooledFile>> {
     const split = tarSplitter();
     const files = new Map<string, SpooledFile>();
     const first = length;
@@ -62,7 +62,7 @@ export async function openSpool(folder: string, withRoom: WithRoom): Promise<Spo
           );
         const start = length;
         end = start + size;
-        checkSize(end - first);
+        checkUploadSize(end - first);
         announced += size;
         if (size > 0) files.set(name, { size, read: () => read(start, size) });
       }

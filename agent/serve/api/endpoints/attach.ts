@@ -1,7 +1,7 @@
 /** Attaches a client to a one-off command, on whichever host gets to start it. */
 import { z } from 'zod';
 import { viewSlot } from '../../../../protocol/auction/slots/slots.ts';
-import { ATTACH_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { AWAITS_ATTACH_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import type { HostId } from '../../../../protocol/base/identity.ts';
 import type { State } from '../../../../protocol/base/state.ts';
 import { hostName } from '../../../../protocol/membership/verdict/view.ts';
@@ -10,16 +10,16 @@ import { delay } from '../../../base/waiting.ts';
 import { remoteAttach } from '../../../between/calls/attach.ts';
 import type { ExecSession } from '../../../drivers/engine/engine.ts';
 import { readBody } from '../../../features/inputs/body.ts';
-import { namedService } from '../../../features/inputs/named-service.ts';
-import { memberOf, type Request, read } from '../../requests/handler.ts';
-import { beginThere, type InSession } from '../session.ts';
-import { sizeField } from './exec.ts';
+import { requireService } from '../../../features/inputs/named-service.ts';
+import { memberOf, type ApiRequest, readState } from '../../requests/handler.ts';
+import { beginRemoteSession, type SessionContext } from '../session.ts';
+import { terminalSizeShape } from './exec.ts';
 
 /** The client asks again after this time, since an image may take minutes to arrive. */
 const WAIT_MS = 10_000;
 const LOOK_MS = 50;
 
-const attachBody = z.strictObject({ size: sizeField.optional() });
+const attachBody = z.strictObject({ size: terminalSizeShape.optional() });
 
 /** Returns the host that is about to start the command, if there is one yet. Throws once it is too late to attach. */
 function starterOf(state: State, id: string): HostId | undefined {
@@ -30,23 +30,23 @@ function starterOf(state: State, id: string): HostId | undefined {
   return holder ? holder.row.origin : undefined;
 }
 
-export async function beginAttach(request: Request<InSession>): Promise<ExecSession> {
+export async function beginAttach(request: ApiRequest<SessionContext>): Promise<ExecSession> {
   const member = memberOf(request);
   const { size } = readBody(attachBody, request.body ?? {});
-  const { id, name, spec } = read(request, (state) => namedService(state, request.params['service'] ?? ''));
-  if (spec.TaskTemplate.ContainerSpec.Labels?.[ATTACH_LABEL] === undefined)
+  const { id, name, spec } = readState(request, (state) => requireService(state, request.params['service'] ?? ''));
+  if (spec.TaskTemplate.ContainerSpec.Labels?.[AWAITS_ATTACH_LABEL] === undefined)
     throw new ApiError('BAD_REQUEST', `${name} is not waiting for a client: use POST /run with \`attach\``);
 
   function attachAt(hostId: HostId): Promise<ExecSession> {
     if (hostId === member.identity.host) return member.engine.attach(id, size);
-    const host = read(request, (state) => hostName(state, hostId));
-    return beginThere(member, { hostId, host, subject: name, where: `where ${name} runs` }, (stream, peer) =>
+    const host = readState(request, (state) => hostName(state, hostId));
+    return beginRemoteSession(member, { hostId, host, subject: name, where: `where ${name} runs` }, (stream, peer) =>
       remoteAttach(stream, { service: id, size }, peer),
     );
   }
 
   for (const end = performance.now() + WAIT_MS; performance.now() < end; await delay(LOOK_MS)) {
-    const hostId = read(request, (state) => starterOf(state, id));
+    const hostId = readState(request, (state) => starterOf(state, id));
     // If the command cannot start there, another host may try. The operation reports the reason.
     const session = hostId && (await attachAt(hostId).catch(() => undefined));
     if (session) return session;

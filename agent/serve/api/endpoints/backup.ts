@@ -7,22 +7,22 @@ import { decode } from '../../../../protocol/base/wire/codec.ts';
 import { encodeRow } from '../../../../protocol/gossip/validate.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { desiredStateOf } from '../../../data/backups/desired-state.ts';
-import type { Looking } from '../../../data/volumes/call-volumes.ts';
+import type { VolumeContext } from '../../../data/volumes/call-volumes.ts';
 import { locateVolume } from '../../../data/volumes/locate.ts';
-import { labelsField, readBody } from '../../../features/inputs/body.ts';
-import { command, type Handlers, memberOf } from '../../requests/handler.ts';
+import { labelsBodyShape, readBody } from '../../../features/inputs/body.ts';
+import { runCommand, type ApiHandlers, memberOf } from '../../requests/handler.ts';
 
 const networkBody = z.strictObject({
   name: z.string(),
-  labels: labelsField,
+  labels: labelsBodyShape,
   isInternal: z.boolean(),
   isAttachable: z.boolean(),
-  options: labelsField.optional(),
+  options: labelsBodyShape.optional(),
 });
 
 const objectBody = z.strictObject({ type: z.string(), name: z.string(), content: z.base64() });
 
-export const backup = {
+export const backupFileEndpoints = {
   'GET /backup': async (request) => {
     const { loop } = memberOf(request);
     const isWithKeys = request.query.get('keys') === 'true';
@@ -36,12 +36,12 @@ export const backup = {
   },
   'POST /volumes/:volume/locate': (request) => locateVolume(memberOf(request), request),
   'POST /networks': (request) =>
-    command(request, { command: 'createNetwork', network: readBody(networkBody, request.body) }),
+    runCommand(request, { command: 'createNetwork', network: readBody(networkBody, request.body) }),
   'POST /objects': (request) => {
     const { type, name, content } = readBody(objectBody, request.body);
-    return command(request, { command: 'putObject', type, name, value: decoded(content) });
+    return runCommand(request, { command: 'putObject', type, name, value: decoded(content) });
   },
-} satisfies Partial<Handlers<Looking>>;
+} satisfies Partial<ApiHandlers<VolumeContext>>;
 
 function decoded(content: string): unknown {
   try {

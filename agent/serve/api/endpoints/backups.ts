@@ -4,38 +4,38 @@ import { randomBytes } from 'node:crypto';
 import { z } from 'zod';
 import type { BackupInfo } from '../../../../protocol/base/contract/backups.ts';
 import type { State } from '../../../../protocol/base/state.ts';
-import { hint } from '../../../../protocol/base/text/nearest.ts';
+import { didYouMean } from '../../../../protocol/base/text/nearest.ts';
 import { hlcTick } from '../../../../protocol/base/time.ts';
-import { meshBackupOf, whyHeld } from '../../../../protocol/model/objects/mesh-backup.ts';
-import { read as readObject } from '../../../../protocol/model/objects/store.ts';
-import { backupRequest } from '../../../../protocol/model/objects/types/backup-request.ts';
-import { contentsOf, NO_DATA_YET } from '../../../../protocol/views/backups/contents.ts';
+import { meshBackupOf, whyBackupsPaused } from '../../../../protocol/model/objects/mesh-backup.ts';
+import { loadObject as readObject } from '../../../../protocol/model/objects/store.ts';
+import { backupRequestType } from '../../../../protocol/model/objects/types/backup-request.ts';
+import { backupContents, NO_DATA_YET_REASON } from '../../../../protocol/views/backups/contents.ts';
 import { backupInfo } from '../../../../protocol/views/backups/info.ts';
-import { type BackupPlan, backupPlans, stacksOfMesh } from '../../../../protocol/views/backups/plans.ts';
-import { backupStanding } from '../../../../protocol/views/backups/standing.ts';
+import { type BackupPlan, backupPlans, stackPlansOfMesh } from '../../../../protocol/views/backups/plans.ts';
+import { backupStatus } from '../../../../protocol/views/backups/status.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { delay } from '../../../base/waiting.ts';
-import { type Report, withOutcome } from '../../../between/operations/operation.ts';
-import type { Planned } from '../../../between/operations/registry.ts';
+import { type OnProgress, appendToError } from '../../../between/operations/operation.ts';
+import type { PlannedOperation } from '../../../between/operations/registry.ts';
 import { removeMeshBackup } from '../../../data/backups/mesh-settings.ts';
-import { watchUploads } from '../../../data/backups/progress.ts';
-import type { BackingUp } from '../../../data/backups/request.ts';
-import { beginBackupSet } from '../../../data/backups/set.ts';
-import { foreignBackups, secondOf } from '../../../data/restore/find.ts';
-import type { Restoring } from '../../../data/restore/write.ts';
+import { watchBackupProgress } from '../../../data/backups/progress.ts';
+import type { BackupContext } from '../../../data/backups/request.ts';
+import { beginMeshBackupSetup } from '../../../data/backups/set.ts';
+import { listForeignBackups, toIsoSecond } from '../../../data/restore/find.ts';
+import type { RestoreContext } from '../../../data/restore/write.ts';
 import { readBody } from '../../../features/inputs/body.ts';
-import type { Answer, Core } from '../../../loop/core.ts';
-import { allowed, command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
+import type { ApiAnswer, Core } from '../../../loop/core.ts';
+import { authorize, runCommand, type ApiHandlers, memberOf, type ApiRequest, readState } from '../../requests/handler.ts';
 
 const LOOK_MS = 250;
 /** A deploy waits for this answer. */
 const FOREIGN_MS = 20_000;
 
-function namedPlan(state: State, { params: { name = '' } }: Request): BackupPlan {
+function namedPlan(state: State, { params: { name = '' } }: ApiRequest): BackupPlan {
   const plans = backupPlans(state);
   const found = plans.find((plan) => plan.name === name);
   if (found) return found;
-  const outer = plans.find((plan) => contentsOf(state, plan).volumes.some((one) => one.name === name));
+  const outer = plans.find((plan) => backupContents(state, plan).volumes.some((one) => one.name === name));
   if (outer)
     throw new ApiError(
       'NOT_FOUND',
@@ -44,25 +44,25 @@ function namedPlan(state: State, { params: { name = '' } }: Request): BackupPlan
   const advice = meshBackupOf(state)
     ? 'add `x-shoal: {backup: ...}` to its compose file'
     : 'set them up with `shoal backups set ADDRESS`';
-  const near = hint(name, new Set(plans.map((plan) => plan.name)));
+  const near = didYouMean(name, new Set(plans.map((plan) => plan.name)));
   throw new ApiError('NOT_FOUND', `${name} has no scheduled backups${near || `: ${advice}`}`);
 }
 
-export const backups = {
+export const backupEndpoints = {
   'GET /backups': async (request) => ({
-    data: read(request, (state) => backupPlans(state).map((plan) => backupInfo(state, plan))),
+    data: readState(request, (state) => backupPlans(state).map((plan) => backupInfo(state, plan))),
   }),
   'GET /backups/:name': async (request) => ({
-    data: read(request, (state) => backupInfo(state, namedPlan(state, request))),
+    data: readState(request, (state) => backupInfo(state, namedPlan(state, request))),
   }),
   'GET /backups/:name/foreign': async (request) => {
-    const { name } = read(request, (state) => namedPlan(state, request));
-    const found = await foreignBackups(memberOf(request), name, AbortSignal.timeout(FOREIGN_MS));
+    const { name } = readState(request, (state) => namedPlan(state, request));
+    const found = await listForeignBackups(memberOf(request), name, AbortSignal.timeout(FOREIGN_MS));
     const newest = found.at(-1);
-    return { data: { count: found.length, at: newest ? secondOf(newest.at) : null } };
+    return { data: { count: found.length, at: newest ? toIsoSecond(newest.at) : null } };
   },
   'DELETE /backups': async (request) => {
-    const settings = read(request, meshBackupOf);
+    const settings = readState(request, meshBackupOf);
     if (!settings)
       throw new ApiError(
         'NOT_FOUND',
@@ -71,10 +71,10 @@ export const backups = {
     await removeMeshBackup(memberOf(request));
     return { data: { to: settings.to } };
   },
-} satisfies Partial<Handlers<Restoring & BackingUp>>;
+} satisfies Partial<ApiHandlers<RestoreContext & BackupContext>>;
 
-export const planBackupSet = (request: Request<BackingUp & Core>) =>
-  beginBackupSet(memberOf(request), request.body);
+export const planMeshBackupSetup = (request: ApiRequest<BackupContext & Core>) =>
+  beginMeshBackupSetup(memberOf(request), request.body);
 
 /** Returns the state of the latest request for a backup: a line about its progress, its failure, or its result. */
 function outcomeOf(
@@ -84,8 +84,8 @@ function outcomeOf(
   const plan = backupPlans(state).find((one) => one.name === name && one.id === id);
   if (!plan) throw new ApiError('CANCELLED', `the repository of ${name} was changed meanwhile: try again`);
   refuseHeld(state, plan);
-  const { memory, error, tries, isRunning } = backupStanding(state, plan);
-  if (!memory || memory.asked !== readObject(state, backupRequest, name)?.id)
+  const { memory, error, tries, isRunning } = backupStatus(state, plan);
+  if (!memory || memory.asked !== readObject(state, backupRequestType, name)?.id)
     return { progress: `${name}: ${isRunning ? 'waiting for the running backup' : 'starting'}` };
   if (memory.begun === null) return { info: backupInfo(state, plan) };
   if (memory.begun === tries) return { progress: `${name}: running` };
@@ -93,23 +93,23 @@ function outcomeOf(
 }
 
 function refuseHeld(state: State, { settings }: BackupPlan): void {
-  const why = whyHeld(state, settings.to);
+  const why = whyBackupsPaused(state, settings.to);
   if (why !== null) throw new ApiError('NOT_ALLOWED', why);
 }
 
 /** The duty makes the backup, so that it never overlaps with one of the schedule, and outlives this agent. */
-export function planBackupRun(request: Request<BackingUp>): Planned<Answer<BackupInfo>> {
+export function planBackupRun(request: ApiRequest<BackupContext>): PlannedOperation<ApiAnswer<BackupInfo>> {
   const { init = false } = readBody(z.strictObject({ init: z.boolean().optional() }), request.body ?? {});
-  const named = read(request, (state) => namedPlan(state, request));
-  read(request, (state) => refuseHeld(state, named));
-  const plans = named.kind === 'mesh' ? [...read(request, stacksOfMesh), named] : [named];
+  const named = readState(request, (state) => namedPlan(state, request));
+  readState(request, (state) => refuseHeld(state, named));
+  const plans = named.kind === 'mesh' ? [...readState(request, stackPlansOfMesh), named] : [named];
   return {
     title: `back up ${named.name}`,
     isCancellable: false,
     async run(report, cancelled) {
       for (const { name, id } of plans) {
         const value = { id: randomBytes(8).toString('hex'), plan: id, mayInit: init };
-        await command(request, { command: 'putObject', type: backupRequest.type, name, value });
+        await runCommand(request, { command: 'putObject', type: backupRequestType.type, name, value });
       }
       return { data: await awaitBackups(request, plans, report, cancelled) };
     },
@@ -118,16 +118,16 @@ export function planBackupRun(request: Request<BackingUp>): Planned<Answer<Backu
 
 /** Returns the last of these backups, once all have succeeded. */
 async function awaitBackups(
-  request: Request<BackingUp>,
+  request: ApiRequest<BackupContext>,
   plans: BackupPlan[],
-  report: Report,
+  report: OnProgress,
   cancelled: AbortSignal,
 ) {
   report({ step: `backing up ${plans.map(({ name }) => name).join(', ')} to ${plans.at(-1)?.settings.to}` });
-  const uploadLines = watchUploads(memberOf(request));
+  const uploadLines = watchBackupProgress(memberOf(request));
   for (; ; await delay(LOOK_MS)) {
     cancelled.throwIfAborted();
-    const outcomes = plans.map((plan) => read(request, (state) => outcomeOf(state, plan)));
+    const outcomes = plans.map((plan) => readState(request, (state) => outcomeOf(state, plan)));
     const progress = outcomes.flatMap((one) => one.progress ?? []);
     const failures = outcomes.flatMap((one) => one.failure ?? []);
     const info = outcomes.at(-1)?.info;
@@ -139,23 +139,23 @@ async function awaitBackups(
 }
 
 /** A client that cancels ends only its own wait, and the backup goes on (rule G14). */
-export function planReleaseBackup(request: Request<BackingUp>): Planned<Answer<BackupInfo>> {
-  const wanted = allowed(request, { command: 'requestBackup', stack: request.params['name'] ?? '' });
-  const plan = read(request, (state) => namedPlan(state, request));
+export function planReleaseBackup(request: ApiRequest<BackupContext>): PlannedOperation<ApiAnswer<BackupInfo>> {
+  const wanted = authorize(request, { command: 'requestBackup', stack: request.params['name'] ?? '' });
+  const plan = readState(request, (state) => namedPlan(state, request));
   // The deploy that waits must not undo one that was sent after it (rule C93).
-  const plannedAt = read(request, ({ meta, wall }) => hlcTick(meta.hlc, wall));
+  const plannedAt = readState(request, ({ meta, wall }) => hlcTick(meta.hlc, wall));
   return {
     title: `back up ${plan.name} before a release`,
     isCancellable: true,
     async run(report, cancelled) {
       try {
-        await command(request, wanted);
+        await runCommand(request, wanted);
         const data = await awaitBackups(request, [plan], report, cancelled);
-        for (const { name, why } of data.leftOut.filter((one) => one.why !== NO_DATA_YET))
+        for (const { name, why } of data.leftOut.filter((one) => one.why !== NO_DATA_YET_REASON))
           report({ note: `the backup omits ${name}, since ${why}` });
         return { data, plannedAt };
       } catch (error) {
-        throw withOutcome(
+        throw appendToError(
           error,
           `${plan.name} is unchanged, and an admin can skip the backup with --no-backup`,
         );

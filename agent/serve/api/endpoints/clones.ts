@@ -1,39 +1,39 @@
 /** Endpoints for clones and drills. */
 import { z } from 'zod';
 import {
-  type Clone,
-  DATA_SOURCES,
-  type Drill,
+  type CloneResult,
+  CLONE_SOURCES,
+  type DrillResult,
   SAVED_SOURCES,
 } from '../../../../protocol/base/contract/clones.ts';
-import { stackFault } from '../../../../protocol/base/formats/stack-name.ts';
+import { stackNameFault } from '../../../../protocol/base/formats/stack-name.ts';
 import { isDrillStack } from '../../../../protocol/base/words/clones.ts';
 import { listDrills } from '../../../../protocol/views/clone/drills.ts';
 import { ApiError } from '../../../base/api-error.ts';
-import type { Planned } from '../../../between/operations/registry.ts';
-import type { Cloning } from '../../../data/clone/steps.ts';
+import type { PlannedOperation } from '../../../between/operations/registry.ts';
+import type { CloneStepContext } from '../../../data/clone/steps.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { refuseWorker } from '../../../features/inputs/worker.ts';
-import type { Answer } from '../../../loop/core.ts';
-import { type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
+import type { ApiAnswer } from '../../../loop/core.ts';
+import { type ApiHandlers, memberOf, type ApiRequest, readState } from '../../requests/handler.ts';
 
 const names = z.array(z.string().min(1)).optional();
 const choice = z.strictObject({ without: names, empty: names });
-const cloneBody = choice.extend({ as: z.string(), from: z.enum(DATA_SOURCES).default('live') });
+const cloneBody = choice.extend({ as: z.string(), from: z.enum(CLONE_SOURCES).default('live') });
 const drillBody = choice.extend({
   from: z.enum(SAVED_SOURCES).optional(),
   check: z.record(z.string(), z.string().trim().min(1)).optional(),
   timeoutMs: z.number().int().min(1).max(86_400_000).optional(),
 });
 
-export const clones = {
-  'GET /drills': async (request) => ({ data: read(request, listDrills) }),
-} satisfies Partial<Handlers>;
+export const cloneEndpoints = {
+  'GET /drills': async (request) => ({ data: readState(request, listDrills) }),
+} satisfies Partial<ApiHandlers>;
 
-export function beginClone(request: Request<Cloning>): Planned<Answer<Clone>> {
+export function beginClone(request: ApiRequest<CloneStepContext>): PlannedOperation<ApiAnswer<CloneResult>> {
   const { as, ...wanted } = readBody(cloneBody, request.body);
   const { stack = '' } = request.params;
-  const fault = isDrillStack(as) ? `the name ${as} is reserved for drills; choose another` : stackFault(as);
+  const fault = isDrillStack(as) ? `the name ${as} is reserved for drills; choose another` : stackNameFault(as);
   if (fault) throw new ApiError('BAD_REQUEST', fault);
   const member = memberOf(request);
   refuseWorker(member);
@@ -48,7 +48,7 @@ export function beginClone(request: Request<Cloning>): Planned<Answer<Clone>> {
   };
 }
 
-export function beginDrill(request: Request<Cloning>): Planned<Answer<Drill>> {
+export function beginDrill(request: ApiRequest<CloneStepContext>): PlannedOperation<ApiAnswer<DrillResult>> {
   const wanted = readBody(drillBody, request.body ?? {});
   const { stack = '' } = request.params;
   const member = memberOf(request);

@@ -3,8 +3,8 @@ import { z } from 'zod';
 import type { ExecSession } from '../../../drivers/engine/engine.ts';
 import { remoteCopy } from '../../../features/copy/call.ts';
 import { readBody } from '../../../features/inputs/body.ts';
-import type { Request } from '../../requests/handler.ts';
-import { beginIn, type InSession } from '../session.ts';
+import type { ApiRequest } from '../../requests/handler.ts';
+import { beginTaskSession, type SessionContext } from '../session.ts';
 
 const copyBody = z.strictObject({
   target: z.string().min(1),
@@ -12,9 +12,9 @@ const copyBody = z.strictObject({
   path: z.string().max(4_096).startsWith('/', 'a path in a container must begin with a slash'),
 });
 
-export function beginCopy(request: Request<InSession>): Promise<ExecSession> {
+export function beginCopy(request: ApiRequest<SessionContext>): Promise<ExecSession> {
   const { target, ...options } = readBody(copyBody, request.body);
-  return beginIn(request, target, {
+  return beginTaskSession(request, target, {
     here: (engine, container) => engine.copy(container, options),
     there: (stream, container, peer) => remoteCopy(stream, container, options, peer),
   });

@@ -2,31 +2,31 @@
 
 import { z } from 'zod';
 import { PROXY_OPTIONS } from '../../../../protocol/base/formats/access.ts';
-import { imageFault } from '../../../../protocol/base/formats/image-name.ts';
+import { imageNameFault } from '../../../../protocol/base/formats/image-name.ts';
 import {
-  cleanName,
-  MAX_ROUTES_LENGTH,
-  nameFault,
-  type Route,
+  normalizeDomain,
+  MAX_ROUTES_LABEL_LENGTH,
+  domainNameFault,
+  type DomainRoute,
   readRoutes,
   TOO_MANY_ROUTES,
 } from '../../../../protocol/base/formats/route.ts';
-import { MAX_KEPT_HEADERS, MAX_TRUSTED } from '../../../../protocol/model/objects/types/domain-settings.ts';
-import { changingSettings, settingsOf, storing } from '../../../../protocol/network/domains/documents.ts';
-import { orderedName } from '../../../../protocol/network/domains/orders.ts';
+import { MAX_KEPT_HEADERS, MAX_TRUSTED_PROXIES } from '../../../../protocol/model/objects/types/domain-settings.ts';
+import { domainSettingsCommand, domainSettings, documentCommand } from '../../../../protocol/network/domains/documents.ts';
+import { certificateName } from '../../../../protocol/network/domains/orders.ts';
 import { isNamedRange } from '../../../../protocol/network/domains/trusted.ts';
 import { certificateInfo } from '../../../../protocol/views/queries/domains.ts';
-import { pagesByDomain, pagesWithPorts } from '../../../../protocol/views/queries/front-pages.ts';
+import { findPagesByDomain, findServedPages } from '../../../../protocol/views/queries/front-pages.ts';
 import { ApiError } from '../../../base/api-error.ts';
-import { textOf } from '../../../base/system/error-text.ts';
-import { askedOrder } from '../../../features/domains/acme/retry.ts';
+import { errorText } from '../../../base/system/error-text.ts';
+import { orderForRetry } from '../../../features/domains/acme/retry.ts';
 import { certificatesIn, chainWarnings, readCertificate } from '../../../features/domains/certificate.ts';
-import type { Domains } from '../../../features/domains/open.ts';
-import { rangeFault } from '../../../features/domains/ranges.ts';
+import type { DomainsRuntime } from '../../../features/domains/open.ts';
+import { trustedRangeFault } from '../../../features/domains/ranges.ts';
 import { reportDomains } from '../../../features/domains/report.ts';
 import { serverErrorsOf, visitPages } from '../../../features/domains/visit.ts';
 import { readBody } from '../../../features/inputs/body.ts';
-import { command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
+import { runCommand, type ApiHandlers, memberOf, type ApiRequest, readState } from '../../requests/handler.ts';
 
 const pem = z
   .string()
@@ -52,15 +52,15 @@ const settingsBody = z.strictObject({
   root: pem.nullable().optional(),
   email: z.email('write an address in the form NAME@DOMAIN').max(254).nullable().optional(),
   image: z.string().max(500).optional(),
-  trustedProxies: z.array(z.string().max(50)).max(MAX_TRUSTED).optional(),
+  trustedProxies: z.array(z.string().max(50)).max(MAX_TRUSTED_PROXIES).optional(),
   keptHeaders: z
     .array(keptHeader)
     .max(MAX_KEPT_HEADERS, `list at most ${MAX_KEPT_HEADERS} headers`)
     .optional(),
 });
 
-function routesIn({ routes: text, access }: z.infer<typeof exposeBody>): Route[] {
-  if (text.length > MAX_ROUTES_LENGTH) throw new ApiError('BAD_REQUEST', TOO_MANY_ROUTES);
+function routesIn({ routes: text, access }: z.infer<typeof exposeBody>): DomainRoute[] {
+  if (text.length > MAX_ROUTES_LABEL_LENGTH) throw new ApiError('BAD_REQUEST', TOO_MANY_ROUTES);
   const routes = readRoutes(text);
   if ('why' in routes) throw new ApiError('BAD_REQUEST', routes.why);
   if (routes.length === 0 && access === undefined)
@@ -68,9 +68,9 @@ function routesIn({ routes: text, access }: z.infer<typeof exposeBody>): Route[]
   return routes;
 }
 
-function nameIn({ params }: Request): string {
-  const name = cleanName(params['name'] ?? '');
-  const fault = nameFault(name);
+function nameIn({ params }: ApiRequest): string {
+  const name = normalizeDomain(params['name'] ?? '');
+  const fault = domainNameFault(name);
   if (fault !== null) throw new ApiError('BAD_REQUEST', `'${name}': ${fault}`);
   return name;
 }
@@ -80,19 +80,19 @@ function checked<T>(check: () => T): T {
   try {
     return check();
   } catch (error) {
-    throw new ApiError('BAD_REQUEST', textOf(error));
+    throw new ApiError('BAD_REQUEST', errorText(error));
   }
 }
 
 function settingsFault({ image, trustedProxies = [] }: z.infer<typeof settingsBody>): string | null {
-  const [fault] = trustedProxies.flatMap((one) => (isNamedRange(one) ? [] : (rangeFault(one) ?? [])));
-  return fault ?? (image === undefined ? null : imageFault(image));
+  const [fault] = trustedProxies.flatMap((one) => (isNamedRange(one) ? [] : (trustedRangeFault(one) ?? [])));
+  return fault ?? (image === undefined ? null : imageNameFault(image));
 }
 
-export const domains = {
+export const domainEndpoints = {
   'GET /domains': async (request) => ({ data: await reportDomains(memberOf(request)) }),
   'GET /visits/:name': async (request) => {
-    const found = read(request, (state) => pagesByDomain(state, request.params['name'] ?? ''));
+    const found = readState(request, (state) => findPagesByDomain(state, request.params['name'] ?? ''));
     if ('code' in found) throw new ApiError(found.code, found.message);
     const visits = found.map(async ({ pages, ...domain }) => {
       const tried = await visitPages(pages);
@@ -101,44 +101,44 @@ export const domains = {
     return { data: await Promise.all(visits) };
   },
   'GET /visits/:name/errors': async (request) => {
-    const pages = read(request, (state) => pagesWithPorts(state, request.params['name'] ?? ''));
+    const pages = readState(request, (state) => findServedPages(state, request.params['name'] ?? ''));
     if ('code' in pages) throw new ApiError(pages.code, pages.message);
     return { data: await serverErrorsOf(pages) };
   },
   'POST /services/:service/expose': (request) => {
     const [service, given] = [request.params['service'] ?? '', readBody(exposeBody, request.body)];
-    return command(request, { ...given, command: 'expose', service, routes: routesIn(given) });
+    return runCommand(request, { ...given, command: 'expose', service, routes: routesIn(given) });
   },
   'POST /unexpose': (request) =>
-    command(request, { command: 'unexpose', routes: routesIn(readBody(routesBody, request.body)) }),
+    runCommand(request, { command: 'unexpose', routes: routesIn(readBody(routesBody, request.body)) }),
   'POST /domains/:name/certificate': async (request) => {
     const [name, pair] = [nameIn(request), readBody(certificateBody, request.body)];
     const certificate = checked(() => readCertificate(name, pair, null));
-    const answer = await command(request, storing('certificate', name, certificate));
+    const answer = await runCommand(request, documentCommand('certificate', name, certificate));
     const warnings = [...(answer.warnings ?? []), ...chainWarnings(name, certificate.chain)];
     return { ...answer, warnings, data: certificateInfo(certificate) };
   },
   'POST /domains/:name/retry': async (request) => {
     const name = nameIn(request);
-    const order = read(request, (state) => askedOrder(state, name));
+    const order = readState(request, (state) => orderForRetry(state, name));
     if ('code' in order) throw new ApiError(order.code, order.message);
-    const ordered = read(request, (state) => orderedName(state, name));
-    const answer = await command(request, storing('order', ordered, order));
+    const ordered = readState(request, (state) => certificateName(state, name));
+    const answer = await runCommand(request, documentCommand('order', ordered, order));
     return { ...answer, data: { name, replaces: order.replaces ?? null } };
   },
-  'GET /domain-settings': async (request) => ({ data: read(request, settingsOf) }),
+  'GET /domain-settings': async (request) => ({ data: readState(request, domainSettings) }),
   'POST /domain-settings': async (request) => {
     const given = readBody(settingsBody, request.body);
     const fault = settingsFault(given);
     if (fault) throw new ApiError('BAD_REQUEST', fault);
-    const held = read(request, settingsOf);
+    const held = readState(request, domainSettings);
     // Drop the stored root certificate when the CA changes: the new CA would not be trusted.
     const { root: text = (given.authority ?? held.authority) === held.authority ? held.root : null } = given;
     const root =
       text === null ? null : checked(() => certificatesIn(text, 'the root certificate file').join(''));
     const { email = held.email } = given;
-    const change = read(request, (state) => changingSettings(state, { ...given, root, email }));
-    const answer = await command(request, change);
-    return { ...answer, data: read(request, settingsOf) };
+    const change = readState(request, (state) => domainSettingsCommand(state, { ...given, root, email }));
+    const answer = await runCommand(request, change);
+    return { ...answer, data: readState(request, domainSettings) };
   },
-} satisfies Partial<Handlers<{ domains: Domains }>>;
+} satisfies Partial<ApiHandlers<{ domains: DomainsRuntime }>>;

@@ -1,42 +1,42 @@
 /** The operation that drains a host. A task with data can leave the host only together with that data. */
 
 import { z } from 'zod';
-import { missingFinals } from '../../../../protocol/auction/standby/final.ts';
+import { missingFinalSyncs } from '../../../../protocol/auction/standby/final.ts';
 import type { HostInfo } from '../../../../protocol/base/contract/api.ts';
-import type { Copied, Drain, Drained, Left } from '../../../../protocol/base/contract/moves.ts';
+import type { MoveProgressLine, DrainResult, DrainedLine, DrainRemainder } from '../../../../protocol/base/contract/moves.ts';
 import { failure } from '../../../../protocol/base/failures/errors.ts';
 import type { HostId } from '../../../../protocol/base/identity.ts';
 import type { State } from '../../../../protocol/base/state.ts';
-import { DEFAULT_TIMEOUT_MS } from '../../../../protocol/base/wait/waiting.ts';
+import { DEFAULT_WAIT_TIMEOUT_MS } from '../../../../protocol/base/wait/waiting.ts';
 import {
-  containersOn,
+  containerCountOn,
   drainWarnings,
-  isEmpty,
-  leftLines,
-  leftText,
-  stayingLines,
-  usedOn,
+  isDrainComplete,
+  remainderLines,
+  describeRemainder,
+  pinnedTaskLines,
+  volumesUsedOn,
 } from '../../../../protocol/base/words/moves.ts';
 import {
-  dataLeftLines,
-  hostForIdle,
+  describeDataLeftBehind,
+  hostForIdleVolume,
   idleVolumesAt,
 } from '../../../../protocol/control/commands/volumes/retire.ts';
 import { findHost, isFailure } from '../../../../protocol/model/services/find.ts';
-import { homeOf } from '../../../../protocol/model/volumes/home.ts';
+import { volumeHome } from '../../../../protocol/model/volumes/home.ts';
 import { hostInfo } from '../../../../protocol/views/queries/hosts.ts';
 import { listVolumes } from '../../../../protocol/views/queries/volumes.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { delay } from '../../../base/waiting.ts';
-import type { Report } from '../../../between/operations/operation.ts';
-import type { Planned } from '../../../between/operations/registry.ts';
-import { askWhatIf, type Supposing } from '../../../data/standby/whatif.ts';
-import { domainsWithout } from '../../../features/domains/retiring.ts';
+import type { OnProgress } from '../../../between/operations/operation.ts';
+import type { PlannedOperation } from '../../../between/operations/registry.ts';
+import { askWhatIf, type WhatIfContext } from '../../../data/standby/whatif.ts';
+import { offlineDomainWarnings } from '../../../features/domains/retiring.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
-import type { Answer } from '../../../loop/core.ts';
-import { type Answering, command, envelopeOf, memberOf, type Request, read } from '../../requests/handler.ts';
-import { bandwidthLimit, carryVolume, type MoveParts } from './move-volume.ts';
+import type { ApiAnswer } from '../../../loop/core.ts';
+import { type FreshnessContext, runCommand, withFreshness, memberOf, type ApiRequest, readState } from '../../requests/handler.ts';
+import { bandwidthLimitShape, runVolumeMove, type MoveParts } from './move-volume.ts';
 import { listTasks } from './tasks.ts';
 
 const LOOK_MS = 250;
@@ -44,20 +44,20 @@ const LOOK_MS = 250;
 const drainBody = z.strictObject({
   withData: z.boolean().optional(),
   timeoutMs: z.number().min(0).optional(),
-  bytesPerSecond: bandwidthLimit,
+  bytesPerSecond: bandwidthLimitShape,
 });
 
 export function planDrain(
-  request: Request<MoveParts & Answering & Supposing>,
-): Planned<Answer<Drain>, Copied | Drained> {
+  request: ApiRequest<MoveParts & FreshnessContext & WhatIfContext>,
+): PlannedOperation<ApiAnswer<DrainResult>, MoveProgressLine | DrainedLine> {
   const {
     withData = false,
-    timeoutMs = DEFAULT_TIMEOUT_MS,
+    timeoutMs = DEFAULT_WAIT_TIMEOUT_MS,
     bytesPerSecond,
   } = readBody(drainBody, request.body ?? {});
   if (bytesPerSecond !== undefined && !withData)
     throw new ApiError('BAD_REQUEST', 'a bandwidth limit only applies to moving volumes: add `--with-data`');
-  const host = read(request, (state) =>
+  const host = readState(request, (state) =>
     hostInfo(state, orFail(findHost(state, request.params['host'] ?? ''))),
   );
   // Use the id from here on, since two hosts may share a name.
@@ -68,7 +68,7 @@ export function planDrain(
     shortfall: ({ data }) =>
       data.converged || timeoutMs === 0
         ? null
-        : failure('TIMED_OUT', `${name} is not empty yet: ${leftText(data)}`),
+        : failure('TIMED_OUT', `${name} is not empty yet: ${describeRemainder(data)}`),
     async run(report, cancelled) {
       if (withData)
         await prefixed(
@@ -77,19 +77,19 @@ export function planDrain(
         );
       if (host.availability !== 'drain')
         await prefixed(`${name} was not drained`, warn(request, id, report, cancelled));
-      const answer = await command<HostInfo>(request, {
+      const answer = await runCommand<HostInfo>(request, {
         command: 'setAvailability',
         host: id,
         availability: 'drain',
       });
-      report({ drained: envelopeOf(request, answer) });
-      for (const message of stayingLines(read(request, listVolumes), host)) report({ message });
-      const { warnings } = await domainsWithout(memberOf(request), [id]);
+      report({ drained: withFreshness(request, answer) });
+      for (const message of pinnedTaskLines(readState(request, listVolumes), host)) report({ message });
+      const { warnings } = await offlineDomainWarnings(memberOf(request), [id]);
       for (const warning of warnings) report({ message: `warning: ${warning}` });
-      const look = (waitedMs: number): Left => read(request, (state) => leftOn(state, id, waitedMs));
+      const look = (waitedMs: number): DrainRemainder => readState(request, (state) => leftOn(state, id, waitedMs));
       const end = await prefixed(
         `${name} remains drained`,
-        untilEmpty(look, name, timeoutMs, report, cancelled),
+        waitUntilDrained(look, name, timeoutMs, report, cancelled),
       );
       if (end.converged && timeoutMs > 0)
         await untilSynced(request, id, timeoutMs - end.waitedMs, report, cancelled);
@@ -99,9 +99,9 @@ export function planDrain(
 }
 
 async function warn(
-  request: Request<Supposing>,
+  request: ApiRequest<WhatIfContext>,
   host: HostId,
-  report: Report,
+  report: OnProgress,
   cancelled: AbortSignal,
 ): Promise<void> {
   const { cases } = await askWhatIf(memberOf(request), [{ lose: [], drain: [host] }], { isForAlert: true });
@@ -118,39 +118,39 @@ const prefixed = <T>(outcome: string, part: Promise<T>): Promise<T> =>
   });
 
 async function moveData(
-  request: Request<MoveParts>,
+  request: ApiRequest<MoveParts>,
   { host, bytesPerSecond }: { host: HostId; bytesPerSecond: number | undefined },
-  report: Report<Copied>,
+  report: OnProgress<MoveProgressLine>,
   cancelled: AbortSignal,
 ): Promise<void> {
   // Volumes of one task move together, so list the volumes again after each move.
   for (;;) {
     cancelled.throwIfAborted();
-    const next = usedOn(read(request, listVolumes), host).find(({ unnamed }) => !unnamed);
+    const next = volumesUsedOn(readState(request, listVolumes), host).find(({ unnamed }) => !unnamed);
     if (!next) break;
-    const moved = await carryVolume(request, { volume: next.name, bytesPerSecond }, report, cancelled);
+    const moved = await runVolumeMove(request, { volume: next.name, bytesPerSecond }, report, cancelled);
     report({ message: `moved ${next.name} to ${moved.host}, with ${next.usedBy.join(', ')}` });
   }
-  for (const volume of read(request, (state) => idleVolumesAt(state, host)))
+  for (const volume of readState(request, (state) => idleVolumesAt(state, host)))
     await moveIdle(request, { host, volume, bytesPerSecond }, report, cancelled);
-  for (const note of read(request, (state) => dataLeftLines(state, host))) report({ note });
+  for (const note of readState(request, (state) => describeDataLeftBehind(state, host))) report({ note });
 }
 
 /** No task needs this volume now, so the drain goes on if it cannot move. */
 async function moveIdle(
-  request: Request<MoveParts>,
+  request: ApiRequest<MoveParts>,
   { host, volume, bytesPerSecond }: { host: HostId; volume: string; bytesPerSecond: number | undefined },
-  report: Report<Copied>,
+  report: OnProgress<MoveProgressLine>,
   cancelled: AbortSignal,
 ): Promise<void> {
   cancelled.throwIfAborted();
   // It may have moved together with another volume.
-  if (read(request, (state) => homeOf(state, volume)) !== host) return;
-  const to = read(request, (state) => hostForIdle(state, volume, host));
+  if (readState(request, (state) => volumeHome(state, volume)) !== host) return;
+  const to = readState(request, (state) => hostForIdleVolume(state, volume, host));
   if (to === undefined)
     return report({ note: `${volume} was not moved: no other host could run its services with their data` });
   try {
-    const moved = await carryVolume(request, { volume, to, bytesPerSecond }, report, cancelled);
+    const moved = await runVolumeMove(request, { volume, to, bytesPerSecond }, report, cancelled);
     report({ message: `moved ${volume} to ${moved.host}` });
   } catch (error) {
     if (cancelled.aborted || !(error instanceof ApiError)) throw error;
@@ -160,14 +160,14 @@ async function moveIdle(
 
 /** Waits for the final sync of each standby, and names those that have not had it (rule D40). */
 async function untilSynced(
-  request: Request,
+  request: ApiRequest,
   host: HostId,
   timeoutMs: number,
-  report: Report,
+  report: OnProgress,
   cancelled: AbortSignal,
 ): Promise<void> {
   const until = performance.now() + timeoutMs;
-  const missing = () => read(request, (state) => missingFinals(state, host));
+  const missing = () => readState(request, (state) => missingFinalSyncs(state, host));
   while (performance.now() < until && !cancelled.aborted) {
     const next = missing().find(({ isPossible }) => isPossible);
     if (!next) break;
@@ -180,28 +180,28 @@ async function untilSynced(
     });
 }
 
-function leftOn(state: State, host: HostId, waitedMs: number): Left {
+function leftOn(state: State, host: HostId, waitedMs: number): DrainRemainder {
   const tasks = listTasks(state, null, null, false).filter(
     (task) => task.hostId === host && task.state !== 'finished',
   );
   if (tasks.length > 0 || isFailure(findHost(state, host))) return { tasks, containers: 0 };
-  return { tasks, containers: containersOn(hostInfo(state, host), waitedMs) };
+  return { tasks, containers: containerCountOn(hostInfo(state, host), waitedMs) };
 }
 
-export async function untilEmpty(
-  look: (waitedMs: number) => Left,
+export async function waitUntilDrained(
+  look: (waitedMs: number) => DrainRemainder,
   host: string,
   timeoutMs: number,
-  report: Report,
+  report: OnProgress,
   cancelled: AbortSignal,
-): Promise<Omit<Drain, 'host'>> {
+): Promise<Omit<DrainResult, 'host'>> {
   const start = performance.now();
   for (;;) {
     const waitedMs = Math.round(performance.now() - start);
     const left = look(waitedMs);
-    const converged = isEmpty(left);
+    const converged = isDrainComplete(left);
     if (converged || waitedMs >= timeoutMs) return { ...left, converged, waitedMs };
-    report({ progress: leftLines(left, host) });
+    report({ progress: remainderLines(left, host) });
     await delay(LOOK_MS, cancelled);
     cancelled.throwIfAborted();
   }

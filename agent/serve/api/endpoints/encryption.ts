@@ -3,14 +3,14 @@ import { z } from 'zod';
 import type { ListedNetwork } from '../../../../protocol/base/contract/encryption.ts';
 import type { State } from '../../../../protocol/base/state.ts';
 import { hasTooOldHost } from '../../../../protocol/membership/verdict/level.ts';
-import { OVERLAY, encryption as setting } from '../../../../protocol/model/objects/types/encryption.ts';
-import { changeoverOf } from '../../../../protocol/network/overlay/changeover.ts';
+import { ENCRYPTION_NAME, encryptionType as setting } from '../../../../protocol/model/objects/types/encryption.ts';
+import { encryptionProgress } from '../../../../protocol/network/overlay/changeover.ts';
 import { networksNeedingEncryption } from '../../../../protocol/network/overlay/needs-encryption.ts';
 import { encryptionInfo } from '../../../../protocol/views/queries/encryption.ts';
 import { meshNetworksOf, swarmNetworks } from '../../../../protocol/views/swarm/networks.ts';
 import { until } from '../../../base/waiting.ts';
 import { readBody } from '../../../features/inputs/body.ts';
-import { command, type Handlers, read } from '../../requests/handler.ts';
+import { runCommand, type ApiHandlers, readState } from '../../requests/handler.ts';
 
 /** An agent finds WireGuard within 4 s of its installation, and needs as long after a join. */
 const FIND_MS = 6_000;
@@ -19,18 +19,18 @@ const LOOK_MS = 200;
 const body = z.strictObject({ isOn: z.boolean() });
 
 const lacksPrograms = (state: State): boolean =>
-  state.config.network !== null && changeoverOf(state).unable.length > 0 && !hasTooOldHost(state);
+  state.config.network !== null && encryptionProgress(state).unable.length > 0 && !hasTooOldHost(state);
 
-export const encryption = {
-  'GET /networks': async (request) => ({ data: read(request, listNetworks) }),
-  'GET /networks/encryption': async (request) => ({ data: read(request, encryptionInfo) }),
+export const encryptionEndpoints = {
+  'GET /networks': async (request) => ({ data: readState(request, listNetworks) }),
+  'GET /networks/encryption': async (request) => ({ data: readState(request, encryptionInfo) }),
   'POST /networks/encryption': async (request) => {
     const value = readBody(body, request.body);
-    if (value.isOn) await until(() => !read(request, lacksPrograms), { everyMs: LOOK_MS, forMs: FIND_MS });
-    const answer = await command(request, { command: 'putObject', type: setting.type, name: OVERLAY, value });
-    return { ...answer, data: read(request, encryptionInfo) };
+    if (value.isOn) await until(() => !readState(request, lacksPrograms), { everyMs: LOOK_MS, forMs: FIND_MS });
+    const answer = await runCommand(request, { command: 'putObject', type: setting.type, name: ENCRYPTION_NAME, value });
+    return { ...answer, data: readState(request, encryptionInfo) };
   },
-} satisfies Partial<Handlers>;
+} satisfies Partial<ApiHandlers>;
 
 function listNetworks(state: State): ListedNetwork[] {
   const { traffic } = encryptionInfo(state);

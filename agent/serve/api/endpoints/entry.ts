@@ -2,27 +2,27 @@
 
 import { faultLines } from '../../../../protocol/base/formats/domains.ts';
 import { hostName, liveHosts } from '../../../../protocol/membership/verdict/view.ts';
-import { countAddresses } from '../../../../protocol/views/queries/addresses.ts';
-import { entryTargets } from '../../../../protocol/views/queries/entry.ts';
-import { type Asking, askHosts } from '../../../between/calls/ask-hosts.ts';
-import { remoteEntry } from '../../../features/domains/calls.ts';
-import type { Domains } from '../../../features/domains/open.ts';
+import { countVirtualIps } from '../../../../protocol/views/queries/addresses.ts';
+import { ingressTests } from '../../../../protocol/views/queries/entry.ts';
+import { type AskContext, askHosts } from '../../../between/calls/ask-hosts.ts';
+import { remoteIngressCheck } from '../../../features/domains/calls.ts';
+import type { DomainsRuntime } from '../../../features/domains/open.ts';
 import { reportDomains } from '../../../features/domains/report.ts';
-import { type Handlers, memberOf } from '../../requests/handler.ts';
+import { type ApiHandlers, memberOf } from '../../requests/handler.ts';
 
 const CHECK_MS = 10_000;
 
-export const entry = {
+export const ingressCheckEndpoints = {
   'GET /entry': async (request) => {
     const member = memberOf(request);
     const { loop, domains } = member;
-    const { names, ports, cutOff = [] } = loop.read(entryTargets);
-    const addresses = loop.read(countAddresses);
+    const { names, ports, cutOff = [] } = loop.read(ingressTests);
+    const addresses = loop.read(countVirtualIps);
     const hosts =
       names.length + ports.length + cutOff.length + addresses > 0 ? [...loop.read(liveHosts)] : [];
     const [reported, asked] = await Promise.all([
       reportDomains(member),
-      askHosts(member, hosts, CHECK_MS, { here: domains.check, there: remoteEntry }),
+      askHosts(member, hosts, CHECK_MS, { here: domains.check, there: remoteIngressCheck }),
     ]);
     const tried = asked.map((one) => ({
       name: loop.read((state) => hostName(state, one.host)),
@@ -31,4 +31,4 @@ export const entry = {
     const faults = [...faultLines(reported), ...faultLines(tried).map((line) => `from ${line}`)];
     return { data: { names: names.length, ports: ports.length, addresses, hosts: hosts.length, faults } };
   },
-} satisfies Partial<Handlers<Asking & { domains: Domains }>>;
+} satisfies Partial<ApiHandlers<AskContext & { domains: DomainsRuntime }>>;

@@ -1,19 +1,19 @@
 /** Streams the events of the mesh as lines of JSON. */
 import type { ServerResponse } from 'node:http';
 import type { Failure } from '../../../../protocol/base/contract/errors.ts';
-import type { MeshEvent } from '../../../../protocol/membership/verdict/happened.ts';
+import type { MeshEvent } from '../../../../protocol/membership/verdict/mesh-event.ts';
 import { hostName } from '../../../../protocol/membership/verdict/view.ts';
 import { findHost, findService, findStack, isFailure } from '../../../../protocol/model/services/find.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { MAX_TIMER_MS } from '../../../base/waiting.ts';
-import { gatherEvents, type Recording } from '../../../features/gather/events.ts';
-import { memberOf, type Request, read } from '../../requests/handler.ts';
+import { gatherEvents, type EventsContext } from '../../../features/gather/events.ts';
+import { memberOf, type ApiRequest, readState } from '../../requests/handler.ts';
 import { openLines } from '../../requests/lines.ts';
 import { wholeNumber } from '../../requests/query.ts';
 
 type Test = (event: MeshEvent) => boolean;
 
-export async function streamEvents(request: Request<Recording>, response: ServerResponse): Promise<void> {
+export async function streamEvents(request: ApiRequest<EventsContext>, response: ServerResponse): Promise<void> {
   const member = memberOf(request);
   const { query } = request;
   const isFollowing = query.get('follow') === 'true';
@@ -36,19 +36,19 @@ export async function streamEvents(request: Request<Recording>, response: Server
   lines.end();
 }
 
-function serviceTest(request: Request, member: Recording): Test {
+function serviceTest(request: ApiRequest, member: EventsContext): Test {
   const name = request.query.get('service');
   if (name === null) return () => true;
-  const found = read(request, (state) => findService(state, name));
+  const found = readState(request, (state) => findService(state, name));
   if (!isFailure(found)) return ({ serviceId }) => serviceId === found.id;
   const stack = name.replace(/^stack:/, '');
   // Events do not name their stack. For a removed service, the prefix of its name gives the stack.
   const isOfStack: Test = ({ service, serviceId }) =>
-    read(request, ({ services }) => {
+    readState(request, ({ services }) => {
       const held = services.get(serviceId ?? '');
       return held ? held.stack === stack : service?.startsWith(`${stack}_`) === true;
     });
-  if (!isFailure(read(request, (state) => findStack(state, stack)))) return isOfStack;
+  if (!isFailure(readState(request, (state) => findStack(state, stack)))) return isOfStack;
   return pastOr(
     member,
     found,
@@ -56,17 +56,17 @@ function serviceTest(request: Request, member: Recording): Test {
   );
 }
 
-function hostTest(request: Request, member: Recording): Test {
+function hostTest(request: ApiRequest, member: EventsContext): Test {
   const name = request.query.get('host');
   if (name === null) return () => true;
-  const found = read(request, (state) => findHost(state, name));
+  const found = readState(request, (state) => findHost(state, name));
   if (isFailure(found)) return pastOr(member, found, ({ host, hostId }) => host === name || hostId === name);
-  const known = read(request, (state) => hostName(state, found));
+  const known = readState(request, (state) => hostName(state, found));
   return ({ hostId, from }) => hostId === found || from === known;
 }
 
 /** Accepts the name of a removed service or host as a filter, as long as this host still has its events. */
-function pastOr(member: Recording, miss: Failure, test: Test): Test {
+function pastOr(member: EventsContext, miss: Failure, test: Test): Test {
   if (member.events.since(0).some(test)) return test;
   throw new ApiError(miss.code, miss.message);
 }

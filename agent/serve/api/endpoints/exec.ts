@@ -3,10 +3,10 @@ import { z } from 'zod';
 import { remoteExec } from '../../../between/calls/exec.ts';
 import type { ExecSession } from '../../../drivers/engine/engine.ts';
 import { readBody } from '../../../features/inputs/body.ts';
-import type { Request } from '../../requests/handler.ts';
-import { beginIn, type InSession } from '../session.ts';
+import type { ApiRequest } from '../../requests/handler.ts';
+import { beginTaskSession, type SessionContext } from '../session.ts';
 
-export const sizeField = z.strictObject({
+export const terminalSizeShape = z.strictObject({
   columns: z.number().int().min(0).max(65_535),
   rows: z.number().int().min(0).max(65_535),
 });
@@ -18,12 +18,12 @@ const execBody = z.strictObject({
   user: z.string().optional(),
   tty: z.boolean().default(false),
   input: z.boolean().default(false),
-  size: sizeField.optional(),
+  size: terminalSizeShape.optional(),
 });
 
-export function beginExec(request: Request<InSession>): Promise<ExecSession> {
+export function beginExec(request: ApiRequest<SessionContext>): Promise<ExecSession> {
   const { target, ...options } = readBody(execBody, request.body);
-  return beginIn(request, target, {
+  return beginTaskSession(request, target, {
     here: (engine, container) => engine.exec(container, options),
     there: (stream, container, peer) => remoteExec(stream, container, options, peer),
   });

@@ -1,57 +1,57 @@
 /** Endpoints that fail a stack over, and keep or undo that. */
 import { z } from 'zod';
 import type { FailoverPlan } from '../../../../protocol/base/contract/failovers.ts';
-import { planKeep, planUndo } from '../../../../protocol/control/commands/volumes/after-failover.ts';
+import { planKeepFailover, planUndoFailover } from '../../../../protocol/control/commands/volumes/after-failover.ts';
 import { planFailover } from '../../../../protocol/control/commands/volumes/failover.ts';
-import { homeOf } from '../../../../protocol/model/volumes/home.ts';
+import { volumeHome } from '../../../../protocol/model/volumes/home.ts';
 import { failoverProgress } from '../../../../protocol/views/queries/failover.ts';
 import { ApiError } from '../../../base/api-error.ts';
-import { askStandbys } from '../../../data/standby/ask.ts';
+import { askStandbyTimes } from '../../../data/standby/ask.ts';
 import { failOverByHand } from '../../../data/standby/fail-over.ts';
-import type { Keeping } from '../../../data/standby/open.ts';
+import type { StandbyContext } from '../../../data/standby/open.ts';
 import { askVolumes } from '../../../data/volumes/call-volumes.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
 import { refuseWorker } from '../../../features/inputs/worker.ts';
-import type { Answer } from '../../../loop/core.ts';
-import { command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
+import type { ApiAnswer } from '../../../loop/core.ts';
+import { runCommand, type ApiHandlers, memberOf, type ApiRequest, readState } from '../../requests/handler.ts';
 
 const LOOK_MS = 5_000;
 const wish = { action: z.enum(['start', 'keep', 'undo']).optional(), to: z.string().min(1).optional() };
 const planQuery = z.object(wish);
 const failoverBody = z.strictObject({ ...wish, force: z.boolean().optional() });
-const stackIn = (request: Request): string => request.params['stack'] ?? '';
+const stackIn = (request: ApiRequest): string => request.params['stack'] ?? '';
 
-export const failovers = {
+export const failoverEndpoints = {
   'GET /failovers/:stack': async (request) => ({
-    data: read(request, (state) => failoverProgress(state, stackIn(request))),
+    data: readState(request, (state) => failoverProgress(state, stackIn(request))),
   }),
   'GET /failovers/:stack/plan': async (request) => {
     const { action, to } = readBody(planQuery, Object.fromEntries(request.query));
     const stack = stackIn(request);
-    if (action === 'keep') return { data: orFail(read(request, (state) => planKeep(state, stack))) };
-    if (action === 'undo') return { data: orFail(read(request, (state) => planUndo(state, stack))).plan };
+    if (action === 'keep') return { data: orFail(readState(request, (state) => planKeepFailover(state, stack))) };
+    if (action === 'undo') return { data: orFail(readState(request, (state) => planUndoFailover(state, stack))).plan };
     return { data: (await planStart(request, to)).plan };
   },
   'POST /failovers/:stack': async (request) => {
     const { action, to, force = false } = readBody(failoverBody, request.body);
     refuseWorker(memberOf(request));
-    if (action === 'keep') return command(request, { command: 'keepFailover', stack: stackIn(request) });
+    if (action === 'keep') return runCommand(request, { command: 'keepFailover', stack: stackIn(request) });
     return action === 'undo' ? undo(request, force) : start(request, to, force);
   },
-} satisfies Partial<Handlers<Keeping>>;
+} satisfies Partial<ApiHandlers<StandbyContext>>;
 
-async function planStart(request: Request<Keeping>, to: string | undefined) {
-  const times = await askStandbys(memberOf(request));
-  return orFail(read(request, (state) => planFailover(state, stackIn(request), to, times)));
+async function planStart(request: ApiRequest<StandbyContext>, to: string | undefined) {
+  const times = await askStandbyTimes(memberOf(request));
+  return orFail(readState(request, (state) => planFailover(state, stackIn(request), to, times)));
 }
 
 /** If this breaks off, the same request fails the remaining volumes over. */
 async function start(
-  request: Request<Keeping>,
+  request: ApiRequest<StandbyContext>,
   to: string | undefined,
   isForced: boolean,
-): Promise<Answer<FailoverPlan>> {
+): Promise<ApiAnswer<FailoverPlan>> {
   const { plan, steps } = await planStart(request, to);
   if (plan.danger !== null && !isForced)
     throw new ApiError('BUSY', `this failover needs --force: ${plan.danger}`);
@@ -59,8 +59,8 @@ async function start(
   let last = {};
   for (const { volume, host, isResume } of steps) {
     // The volume may be there already: a failover takes along all volumes that were copied in the same pause.
-    const isThere = read(request, (state) => homeOf(state, volume) === host);
-    if (isResume) last = await command(request, { command: 'useVolume', volume, host, isThere });
+    const isThere = readState(request, (state) => volumeHome(state, volume) === host);
+    if (isResume) last = await runCommand(request, { command: 'useVolume', volume, host, isThere });
     else if (!isThere)
       last = await failOverByHand(memberOf(request), {
         command: 'takeOver',
@@ -74,9 +74,9 @@ async function start(
   return { ...last, data: plan };
 }
 
-async function undo(request: Request<Keeping>, isForced: boolean): Promise<Answer<FailoverPlan>> {
+async function undo(request: ApiRequest<StandbyContext>, isForced: boolean): Promise<ApiAnswer<FailoverPlan>> {
   const stack = stackIn(request);
-  const { asides } = orFail(read(request, (state) => planUndo(state, stack)));
+  const { asides } = orFail(readState(request, (state) => planUndoFailover(state, stack)));
   const names = asides.map(({ name }) => name);
   const [asked] = await askVolumes(memberOf(request), [asides[0]!.host], LOOK_MS, names, {
     isMeasured: false,
@@ -85,5 +85,5 @@ async function undo(request: Request<Keeping>, isForced: boolean): Promise<Answe
     throw new ApiError('UNREACHABLE', `the host of ${names[0]} does not answer: try again when it is back`);
   const missing = names.find((name) => !asked.answer.some((found) => found.name === name));
   if (missing) throw new ApiError('NOT_FOUND', `${missing} is missing on its host: is its disk mounted?`);
-  return command(request, { command: 'undoFailover', stack, isForced });
+  return runCommand(request, { command: 'undoFailover', stack, isForced });
 }

@@ -2,26 +2,26 @@
 
 import { z } from 'zod';
 import { FILE_KINDS, type FileKind, type StoredFile } from '../../../../protocol/base/contract/files.ts';
-import { newestOf } from '../../../../protocol/model/objects/files/versions.ts';
+import { newestVersion } from '../../../../protocol/model/objects/files/versions.ts';
 import { notFound } from '../../../../protocol/model/services/find.ts';
-import { exposureLines } from '../../../../protocol/views/queries/exposed.ts';
-import { listFiles } from '../../../../protocol/views/queries/files.ts';
+import { exposedSecretWarnings } from '../../../../protocol/views/queries/exposed.ts';
+import { listStoredFiles } from '../../../../protocol/views/queries/files.ts';
 import { swarmFiles } from '../../../../protocol/views/swarm/files.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
 import type { LoginCheck, RegistryLogin } from '../../../drivers/engine/contract.ts';
 import type { Engine } from '../../../drivers/engine/engine.ts';
-import { labelsField, readBody } from '../../../features/inputs/body.ts';
-import { backupFileOf, contentOf, fileBody } from '../../../features/inputs/file-input.ts';
+import { labelsBodyShape, readBody } from '../../../features/inputs/body.ts';
+import { toBackupFile, decodeFileInput, fileBody } from '../../../features/inputs/file-input.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
-import { command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
-import { releaseIn } from '../../requests/query.ts';
+import { runCommand, type ApiHandlers, memberOf, type ApiRequest, readState } from '../../requests/handler.ts';
+import { rolloutOptionsIn } from '../../requests/query.ts';
 
 type Parts = { engine: Pick<Engine, 'checkLogin'> };
 
 const setBody = fileBody.extend({ stack: z.string().nullable().optional() });
 
-const labelsBody = z.strictObject({ labels: labelsField });
+const labelsBody = z.strictObject({ labels: labelsBodyShape });
 
 const loginBody = z.strictObject({
   registry: z.string().min(1),
@@ -29,7 +29,7 @@ const loginBody = z.strictObject({
   password: z.string().min(1),
 });
 
-async function checked(request: Request<Parts>, login: RegistryLogin): Promise<LoginCheck> {
+async function checked(request: ApiRequest<Parts>, login: RegistryLogin): Promise<LoginCheck> {
   try {
     return await memberOf(request).engine.checkLogin(login);
   } catch (error) {
@@ -37,7 +37,7 @@ async function checked(request: Request<Parts>, login: RegistryLogin): Promise<L
   }
 }
 
-function kindIn({ params }: Request): FileKind {
+function kindIn({ params }: ApiRequest): FileKind {
   const kind = FILE_KINDS.find((known) => known === params['kind']);
   if (kind) return kind;
   throw new ApiError(
@@ -46,26 +46,26 @@ function kindIn({ params }: Request): FileKind {
   );
 }
 
-export const files = {
+export const fileEndpoints = {
   'GET /files/:kind': async (request) => {
     const kind = kindIn(request);
-    return read(request, (state) => ({
-      data: listFiles(state, kind),
-      warnings: kind === 'secret' ? exposureLines(state) : [],
+    return readState(request, (state) => ({
+      data: listStoredFiles(state, kind),
+      warnings: kind === 'secret' ? exposedSecretWarnings(state) : [],
     }));
   },
   'GET /configs/:name': async (request) => ({
-    data: read(request, (state) => {
+    data: readState(request, (state) => {
       const name = request.params['name'] ?? '';
-      const newest = newestOf(state.table, 'config', name);
-      const content = newest && backupFileOf(state, newest, false).content;
+      const newest = newestVersion(state.table, 'config', name);
+      const content = newest && toBackupFile(state, newest, false).content;
       return (
         content ??
         orFail<never>(
           notFound(
             'config',
             name,
-            listFiles(state, 'config').map((one) => one.name),
+            listStoredFiles(state, 'config').map((one) => one.name),
           ),
         )
       );
@@ -73,20 +73,20 @@ export const files = {
   }),
   'POST /files': (request) => {
     const { stack = null, ...file } = readBody(setBody, request.body);
-    return command(request, {
+    return runCommand(request, {
       command: 'setFile',
-      file: contentOf(file),
+      file: decodeFileInput(file),
       stack,
-      ...releaseIn(request.query),
+      ...rolloutOptionsIn(request.query),
     });
   },
   'POST /files/:kind/:name/labels': (request) => {
     const { labels } = readBody(labelsBody, request.body);
     const [kind, name] = [kindIn(request), request.params['name'] ?? ''];
     if (kind !== 'config' && kind !== 'secret') throw new ApiError('BAD_REQUEST', `a ${kind} has no labels`);
-    const held = read(request, (state) => swarmFiles(state, kind)).find(({ Spec }) => Spec.Name === name);
+    const held = readState(request, (state) => swarmFiles(state, kind)).find(({ Spec }) => Spec.Name === name);
     if (!held) throw new ApiError('NOT_FOUND', `no such ${kind}: ${name}`);
-    return command(request, {
+    return runCommand(request, {
       command: 'editFile',
       kind,
       name,
@@ -105,9 +105,9 @@ export const files = {
       bytes: new Uint8Array(Buffer.from(text)),
       isFolder: false,
     } as const;
-    const answer = await command<StoredFile>(request, { command: 'setFile', file, stack: null });
+    const answer = await runCommand<StoredFile>(request, { command: 'setFile', file, stack: null });
     return { ...answer, data: { ...answer.data, unchecked: unchecked ?? null } };
   },
   'DELETE /files/:kind/:name': (request) =>
-    command(request, { command: 'removeFile', kind: kindIn(request), name: request.params['name'] ?? '' }),
-} satisfies Partial<Handlers<Parts>>;
+    runCommand(request, { command: 'removeFile', kind: kindIn(request), name: request.params['name'] ?? '' }),
+} satisfies Partial<ApiHandlers<Parts>>;

@@ -5,14 +5,14 @@ import { findService } from '../../../../protocol/model/services/find.ts';
 import { hasVolumes, writesData } from '../../../../protocol/model/volumes/of-slot.ts';
 import { remoteSession } from '../../../between/calls/exec.ts';
 import type { ExecSession } from '../../../drivers/engine/engine.ts';
-import { withinLimit } from '../../../features/forward/limit.ts';
-import { answerOnly, connectTo } from '../../../features/forward/session.ts';
-import { findRunning } from '../../../features/gather/containers.ts';
+import { withForwardLimit } from '../../../features/forward/limit.ts';
+import { textSession, connectToContainer } from '../../../features/forward/session.ts';
+import { findRunningContainer } from '../../../features/gather/containers.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
-import { type Request, read } from '../../requests/handler.ts';
-import { recordOnce } from '../scope.ts';
-import { beginIn, type InSession } from '../session.ts';
+import { type ApiRequest, readState } from '../../requests/handler.ts';
+import { recordEventOnce } from '../scope.ts';
+import { beginTaskSession, type SessionContext } from '../session.ts';
 
 const forwardBody = z.strictObject({
   target: z.string().min(1),
@@ -20,23 +20,23 @@ const forwardBody = z.strictObject({
   dryRun: z.boolean().default(false),
 });
 
-export async function beginForward(request: Request<InSession>): Promise<ExecSession> {
+export async function beginForward(request: ApiRequest<SessionContext>): Promise<ExecSession> {
   const { target, ...options } = readBody(forwardBody, request.body);
-  const { task, hostId, serviceId } = orFail(read(request, (state) => findRunning(state, target)));
-  const service = orFail(read(request, (state) => findService(state, serviceId)));
-  const session = await withinLimit(() =>
-    beginIn(request, target, {
-      here: (engine, container) => connectTo(engine, container, options),
+  const { task, hostId, serviceId } = orFail(readState(request, (state) => findRunningContainer(state, target)));
+  const service = orFail(readState(request, (state) => findService(state, serviceId)));
+  const session = await withForwardLimit(() =>
+    beginTaskSession(request, target, {
+      here: (engine, container) => connectToContainer(engine, container, options),
       there: (stream, container, peer) => remoteSession(stream, 'forward', { container, ...options }, peer),
     }),
   );
   if (options.dryRun) {
     session.close();
     const plan: ForwardPlan = { target: hasVolumes(service) || writesData(service) ? task : target };
-    return answerOnly(JSON.stringify(plan));
+    return textSession(JSON.stringify(plan));
   }
   const detail = String(options.port);
-  recordOnce(request, {
+  recordEventOnce(request, {
     kind: 'task.forwarded',
     task,
     host: hostId,

@@ -1,10 +1,10 @@
 /** Answers with the past usage of hosts and services. */
 import { findHost, findService, isFailure } from '../../../../protocol/model/services/find.ts';
 import { ApiError } from '../../../base/api-error.ts';
-import { gatherHistory, type Remembering } from '../../../features/gather/history.ts';
-import { MAX_POINTS, rangeOf } from '../../../features/history/range.ts';
+import { gatherHistory, type HistoryContext } from '../../../features/gather/history.ts';
+import { MAX_POINTS, chooseUsageRange } from '../../../features/history/range.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
-import { type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
+import { type ApiHandlers, memberOf, type ApiRequest, readState } from '../../requests/handler.ts';
 import { wholeNumber } from '../../requests/query.ts';
 
 const HOUR_MS = 3_600_000;
@@ -13,27 +13,27 @@ const AHEAD_MS = 60_000;
 const POINTS_OF_ONE = { usual: 300, most: MAX_POINTS };
 const POINTS_OF_ALL = { usual: 60, most: 100 };
 
-export const history = {
+export const historyEndpoints = {
   'GET /history': async (request) => {
     const member = memberOf(request);
     const [name, hostName] = [request.query.get('service'), request.query.get('host')];
     const range = rangeIn(request, name === null && hostName === null ? POINTS_OF_ALL : POINTS_OF_ONE);
-    const host = hostName === null ? undefined : orFail(read(request, (state) => findHost(state, hostName)));
-    const found = name === null ? undefined : read(request, (state) => findService(state, name));
+    const host = hostName === null ? undefined : orFail(readState(request, (state) => findHost(state, hostName)));
+    const found = name === null ? undefined : readState(request, (state) => findService(state, name));
     const service = isFailure(found) ? (name ?? '').slice(0, 200) : found?.name;
     const data = await gatherHistory(member, range, { service, host });
     // A removed service is found by its full name, as long as a host has its figures.
     if (data.services.length === 0) orFail(found);
     return { data };
   },
-} satisfies Partial<Handlers<Remembering>>;
+} satisfies Partial<ApiHandlers<HistoryContext>>;
 
-function rangeIn({ query }: Request, { usual, most }: typeof POINTS_OF_ALL) {
+function rangeIn({ query }: ApiRequest, { usual, most }: typeof POINTS_OF_ALL) {
   const now = Date.now();
   const points = wholeNumber(query, 'points') ?? usual;
   if (points < 1 || points > most) throw new ApiError('BAD_REQUEST', `points=${points}: give 1 to ${most}`);
   const sinceMs = wholeNumber(query, 'sinceMs') ?? now - HOUR_MS;
   if (sinceMs > now + AHEAD_MS)
     throw new ApiError('BAD_REQUEST', "the start is in the future by this host's clock: use an earlier time");
-  return rangeOf(sinceMs, now, points);
+  return chooseUsageRange(sinceMs, now, points);
 }

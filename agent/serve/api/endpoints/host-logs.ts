@@ -5,23 +5,23 @@ import { failure } from '../../../../protocol/base/failures/errors.ts';
 import { findHost } from '../../../../protocol/model/services/find.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
-import type { Asking } from '../../../between/calls/ask-hosts.ts';
+import type { AskContext } from '../../../between/calls/ask-hosts.ts';
 import { CallRefused } from '../../../between/calls/opening.ts';
-import { peerOf, reach } from '../../../between/calls/reach.ts';
+import { calledHostOf, openCallTo } from '../../../between/calls/reach.ts';
 import {
   type HostLog,
   type HostLogsRequest,
   openHostLog,
   remoteHostLog,
-  type WithProxyLog,
+  type ProxyLogContext,
 } from '../../../features/gather/host-logs.ts';
-import { wholeLines } from '../../../features/gather/whole-lines.ts';
+import { joinLogPieces } from '../../../features/gather/whole-lines.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
-import { memberOf, type Request, read } from '../../requests/handler.ts';
+import { memberOf, type ApiRequest, readState } from '../../requests/handler.ts';
 import { openLines } from '../../requests/lines.ts';
 import { wholeNumber } from '../../requests/query.ts';
 
-type LogRequest = Request<Asking & WithProxyLog>;
+type LogRequest = ApiRequest<AskContext & ProxyLogContext>;
 
 export async function streamHostLogs(request: LogRequest, response: ServerResponse): Promise<void> {
   const { query } = request;
@@ -40,7 +40,7 @@ export async function streamHostLogs(request: LogRequest, response: ServerRespon
     lines.write({ error: failure('UNREACHABLE', `the log of ${host} was interrupted: ${why}`) });
   try {
     // Caddy logs to standard error, but here its log is the answer.
-    for await (const line of wholeLines(log))
+    for await (const line of joinLogPieces(log))
       await lines.write({ task, host, ...line, stream: wanted.proxy ? 'stdout' : line.stream });
     if (wanted.follow) await interrupt(`its ${task} has stopped`);
   } catch (error) {
@@ -55,13 +55,13 @@ async function open(
   signal: AbortSignal,
 ): Promise<{ host: string; log: HostLog }> {
   const name = request.query.get('host');
-  const id = name === null ? null : orFail(read(request, (state) => findHost(state, name)));
+  const id = name === null ? null : orFail(readState(request, (state) => findHost(state, name)));
   if (id === null || id === memberOf(request).identity.host)
     return { host: request.host.name, log: await openHostLog(request.host.member, { ...wanted, signal }) };
   const member = memberOf(request);
-  const peer = peerOf(member, id);
+  const peer = calledHostOf(member, id);
   try {
-    const stream = await reach(member, id, signal);
+    const stream = await openCallTo(member, id, signal);
     return { host: peer.name, log: await remoteHostLog(stream, wanted, peer) };
   } catch (error) {
     if (error instanceof CallRefused) throw new ApiError(error.code, `${peer.name}: ${error.message}`);

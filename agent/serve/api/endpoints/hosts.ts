@@ -1,15 +1,15 @@
 /** Endpoints for hosts: state, availability, labels, removal. */
 
 import { z } from 'zod';
-import type { Routes } from '../../../../protocol/base/contract/api.ts';
+import type { ApiRoutes } from '../../../../protocol/base/contract/api.ts';
 import { demotionTexts } from '../../../../protocol/membership/verdict/demoted.ts';
-import { tooOldNotes } from '../../../../protocol/membership/verdict/level.ts';
+import { tooOldHostWarnings } from '../../../../protocol/membership/verdict/level.ts';
 import { findHost, isFailure } from '../../../../protocol/model/services/find.ts';
 import { hostInfo, listHosts } from '../../../../protocol/views/queries/hosts.ts';
-import { domainsWithout } from '../../../features/domains/retiring.ts';
+import { offlineDomainWarnings } from '../../../features/domains/retiring.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
-import { command, type Handlers, memberOf, read } from '../../requests/handler.ts';
+import { runCommand, type ApiHandlers, memberOf, readState } from '../../requests/handler.ts';
 
 const availabilityBody = z.strictObject({ availability: z.enum(['active', 'pause', 'drain']) });
 const shutdownBody = z.strictObject({ isPowerOff: z.boolean().default(false) });
@@ -18,35 +18,35 @@ const labelsBody = z.strictObject({
   remove: z.array(z.string().min(1)).optional(),
 });
 
-export const hosts = {
+export const hostEndpoints = {
   'GET /hosts': async (request) =>
-    read(request, (state) => ({
+    readState(request, (state) => ({
       data: listHosts(state),
-      warnings: [...tooOldNotes(state), ...demotionTexts(state)],
+      warnings: [...tooOldHostWarnings(state), ...demotionTexts(state)],
     })),
   'GET /hosts/:host': async (request) => ({
-    data: read(request, (state) => hostInfo(state, orFail(findHost(state, request.params['host'] ?? '')))),
+    data: readState(request, (state) => hostInfo(state, orFail(findHost(state, request.params['host'] ?? '')))),
   }),
   'POST /hosts/:host/availability': (request) =>
-    command(request, {
+    runCommand(request, {
       command: 'setAvailability',
       host: request.params['host'] ?? '',
       ...readBody(availabilityBody, request.body),
     }),
   'POST /shutdown': (request) =>
-    command(request, { command: 'shutDown', ...readBody(shutdownBody, request.body ?? {}) }),
+    runCommand(request, { command: 'shutDown', ...readBody(shutdownBody, request.body ?? {}) }),
   'POST /hosts/:host/labels': (request) => {
     const { set = {}, remove = [] } = readBody(labelsBody, request.body);
-    return command(request, { command: 'setHostLabels', host: request.params['host'] ?? '', set, remove });
+    return runCommand(request, { command: 'setHostLabels', host: request.params['host'] ?? '', set, remove });
   },
   'DELETE /hosts/:host': async (request) => {
     const host = request.params['host'] ?? '';
     const others = request.query.get('others')?.split(',') ?? [];
-    const found = read(request, (state) => [host, ...others].map((name) => findHost(state, name)));
+    const found = readState(request, (state) => [host, ...others].map((name) => findHost(state, name)));
     const going = [...new Set(found.flatMap((one) => (isFailure(one) ? [] : one)))];
     // The look-up comes first, since the removal deletes the hosts' records.
-    const { warnings } = await domainsWithout(memberOf(request), going);
-    const answer = await command<Routes['DELETE /hosts/:host']['out']>(request, {
+    const { warnings } = await offlineDomainWarnings(memberOf(request), going);
+    const answer = await runCommand<ApiRoutes['DELETE /hosts/:host']['out']>(request, {
       command: 'removeHost',
       host,
       others,
@@ -55,4 +55,4 @@ export const hosts = {
     });
     return { ...answer, warnings: [...(answer.warnings ?? []), ...warnings] };
   },
-} satisfies Partial<Handlers>;
+} satisfies Partial<ApiHandlers>;

@@ -1,33 +1,33 @@
 /** Endpoints that receive locally built images, and that list and prune the images of all hosts. */
 
 import { z } from 'zod';
-import type { ImageFit, ImageList } from '../../../../protocol/base/contract/images.ts';
-import { imageFault } from '../../../../protocol/base/formats/image-name.ts';
+import type { PlatformFit, ImageList } from '../../../../protocol/base/contract/images.ts';
+import { imageNameFault } from '../../../../protocol/base/formats/image-name.ts';
 import { platformOf } from '../../../../protocol/base/formats/platform.ts';
-import { hasStack, limited } from '../../../../protocol/base/formats/rights.ts';
-import { uploadOf } from '../../../../protocol/base/formats/upload-name.ts';
-import { processorFault } from '../../../../protocol/control/guards/processors.ts';
-import { refuseUpload } from '../../../../protocol/control/users/builds.ts';
+import { isStackOfUser, restrictedUser } from '../../../../protocol/base/formats/rights.ts';
+import { parseUploadName } from '../../../../protocol/base/formats/upload-name.ts';
+import { architectureFault } from '../../../../protocol/control/guards/processors.ts';
+import { refuseImageUpload } from '../../../../protocol/control/users/builds.ts';
 import { hostName } from '../../../../protocol/membership/verdict/view.ts';
 import { checkSpec } from '../../../../protocol/model/services/check.ts';
 import { serviceNamed } from '../../../../protocol/model/services/find.ts';
 import { listAutoUpdates } from '../../../../protocol/views/queries/auto-updates.ts';
-import { hostsFor } from '../../../../protocol/views/queries/platforms.ts';
+import { matchingHosts } from '../../../../protocol/views/queries/platforms.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
-import { askHosts, presentHosts } from '../../../between/calls/ask-hosts.ts';
-import { isDenied } from '../../../drivers/engine/docker/registry-login.ts';
+import { askHosts, hostsNotLeft } from '../../../between/calls/ask-hosts.ts';
+import { isAccessDenied } from '../../../drivers/engine/docker/registry-login.ts';
 import type { Engine, ExecSession } from '../../../drivers/engine/engine.ts';
-import { findEmulated, type Inspecting } from '../../../features/gather/platforms.ts';
+import { findEmulated, type PlatformsContext } from '../../../features/gather/platforms.ts';
 import { remoteImages } from '../../../features/images/call-images.ts';
-import type { Images } from '../../../features/images/open.ts';
-import { takeImage } from '../../../features/images/take.ts';
-import type { Uploads } from '../../../features/images/uploads/open.ts';
+import type { ImageManager } from '../../../features/images/open.ts';
+import { loadImageArchive } from '../../../features/images/take.ts';
+import type { ImageUploads } from '../../../features/images/uploads/open.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
-import { type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
+import { type ApiHandlers, memberOf, type ApiRequest, readState } from '../../requests/handler.ts';
 
-type Parts = Inspecting & { engine: Engine; images: Images };
+type Parts = PlatformsContext & { engine: Engine; images: ImageManager };
 
 /** Timeouts for a host's answer. The result names the hosts that are left out. */
 const LIST_MS = 12_000;
@@ -43,7 +43,7 @@ function engineDown(error: unknown): never {
 }
 
 async function onAllHosts(member: Parts, isPruned: boolean): Promise<ImageList> {
-  const asked = await askHosts(member, presentHosts(member), isPruned ? PRUNE_MS : LIST_MS, {
+  const asked = await askHosts(member, hostsNotLeft(member), isPruned ? PRUNE_MS : LIST_MS, {
     here: isPruned ? member.images.prune : member.images.list,
     there: (stream, peer) => remoteImages(stream, peer, isPruned),
   });
@@ -61,17 +61,17 @@ async function onAllHosts(member: Parts, isPruned: boolean): Promise<ImageList> 
 const fitBody = z.strictObject({ services: z.array(z.unknown()), platform: z.string().max(100).optional() });
 
 /** Skips wrong specifications: the deploy names their faults. */
-async function fitOf(member: Parts, { services, platform }: z.infer<typeof fitBody>): Promise<ImageFit> {
+async function fitOf(member: Parts, { services, platform }: z.infer<typeof fitBody>): Promise<PlatformFit> {
   const specs = services.map(checkSpec).flatMap((checked) => ('spec' in checked ? checked.spec : []));
   const emulated = await findEmulated(member, specs);
   return member.loop.read((state) => {
     const faults = specs.map((spec) => {
       const images = platform ? { [spec.TaskTemplate.ContainerSpec.Image]: [platform] } : {};
       const wanted = { spec, held: serviceNamed(state, spec.Name), pin: null };
-      return processorFault(state, wanted, { images, ...emulated });
+      return architectureFault(state, wanted, { images, ...emulated });
     });
     const ofEach = specs
-      .map((spec) => hostsFor(state, spec).flatMap((host) => (host.arch ? platformOf(host) : [])))
+      .map((spec) => matchingHosts(state, spec).flatMap((host) => (host.arch ? platformOf(host) : [])))
       .filter(({ length }) => length > 0);
     const shared = ofEach.flat().filter((one) => ofEach.every((others) => others.includes(one)));
     const counted = [...Map.groupBy(shared.sort(), (one) => one)].sort(([, a], [, b]) => b.length - a.length);
@@ -80,11 +80,11 @@ async function fitOf(member: Parts, { services, platform }: z.infer<typeof fitBo
 }
 
 /** Returns null for an admin's own name, whose archive goes to Docker as it is. Refuses what a deployer may not send (rule A12). */
-function uploadsFor(request: Request<Parts>, image: string): Uploads | null {
-  const user = limited(request.caller.user);
-  if (user) orFail(refuseUpload(user, image));
-  else if (!uploadOf(image)) return null;
-  const fault = imageFault(image);
+function uploadsFor(request: ApiRequest<Parts>, image: string): ImageUploads | null {
+  const user = restrictedUser(request.caller.user);
+  if (user) orFail(refuseImageUpload(user, image));
+  else if (!parseUploadName(image)) return null;
+  const fault = imageNameFault(image);
   if (fault) throw new ApiError('BAD_REQUEST', fault);
   const { uploads } = memberOf(request).images;
   return uploads ?? engineDown('the container engine of this host does not support images');
@@ -92,15 +92,15 @@ function uploadsFor(request: Request<Parts>, image: string): Uploads | null {
 
 async function isPullDenied(engine: Engine, image: string): Promise<boolean> {
   const found = await engine.readTag({ image, need: 'always' });
-  return found !== null && 'why' in found && isDenied(found.why);
+  return found !== null && 'why' in found && isAccessDenied(found.why);
 }
 
-export const images = {
+export const imageEndpoints = {
   'POST /images/fit': async (request) => ({
     data: await fitOf(memberOf(request), readBody(fitBody, request.body)),
   }),
   'GET /images': async (request) => ({ data: await onAllHosts(memberOf(request), false) }),
-  'GET /image-updates': async (request) => ({ data: read(request, listAutoUpdates) }),
+  'GET /image-updates': async (request) => ({ data: readState(request, listAutoUpdates) }),
   'POST /images/prune': async (request) => ({ data: await onAllHosts(memberOf(request), true) }),
   'POST /images/:image/built': async (request) => {
     const { tag, from } = readBody(built, request.body);
@@ -111,9 +111,9 @@ export const images = {
   'GET /images/:image': async (request) => {
     const { engine, images } = memberOf(request);
     const image = request.params['image'] ?? '';
-    const user = limited(request.caller.user);
+    const user = restrictedUser(request.caller.user);
     // Tell a deployer which name to use instead of refusing, since a refusal would be recorded as an event at each deploy.
-    if (user && hasStack(user, request.query.get('stack')) && !uploadOf(image))
+    if (user && isStackOfUser(user, request.query.get('stack')) && !parseUploadName(image))
       return { data: { isHere: false, needsUploadName: true } };
     const uploads = uploadsFor(request, image);
     // A deploy asks this before it names the image, and sends nothing if the image is here.
@@ -124,16 +124,16 @@ export const images = {
     if (isHere) return { data: { isHere, chains: [] } };
     const chains = uploads ? uploads.chains(engine, image) : engine.layerChains();
     // Only the containerd image store has a root of its own. A deployer's archive is completed before Docker gets it.
-    const needsOci = !uploads && read(request, ({ local }) => local.engine?.imagesRoot !== undefined);
+    const needsOci = !uploads && readState(request, ({ local }) => local.engine?.imagesRoot !== undefined);
     return { data: { isHere, chains: await chains.catch(engineDown), ...(needsOci && { needsOci }) } };
   },
-} satisfies Partial<Handlers<Parts>>;
+} satisfies Partial<ApiHandlers<Parts>>;
 
 const wanted = z.strictObject({ image: z.string().min(1).max(500) });
 
-export async function beginImageData(request: Request<Parts>): Promise<ExecSession> {
+export async function beginImageData(request: ApiRequest<Parts>): Promise<ExecSession> {
   const { image } = readBody(wanted, request.body);
   const { engine } = memberOf(request);
   const uploads = uploadsFor(request, image);
-  return uploads ? uploads.take(engine, image, request.caller.user?.name) : takeImage(engine, image, false);
+  return uploads ? uploads.take(engine, image, request.caller.user?.name) : loadImageArchive(engine, image, false);
 }

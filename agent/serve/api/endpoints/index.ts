@@ -1,139 +1,139 @@
 /** Collects all endpoint groups. The compiler names each route of protocol/base/contract/routes.ts that has no handler here. */
 
-import type { RouteWith } from '../../../../protocol/base/contract/routes.ts';
-import type { Planned } from '../../../between/operations/registry.ts';
-import type { Cloning } from '../../../data/clone/steps.ts';
+import type { ApiRouteWith } from '../../../../protocol/base/contract/routes.ts';
+import type { PlannedOperation } from '../../../between/operations/registry.ts';
+import type { CloneStepContext } from '../../../data/clone/steps.ts';
 import { beginRestore } from '../../../data/mesh-backup/restore.ts';
 import { beginReplaceCompose } from '../../../data/replace-compose/begin.ts';
-import type { Replacing } from '../../../data/replace-compose/journal.ts';
-import { beginListing } from '../../../data/restore/list.ts';
+import type { ReplaceContext } from '../../../data/replace-compose/journal.ts';
+import { beginRepositoryListing } from '../../../data/restore/list.ts';
 import { beginMeshRestore } from '../../../data/restore/mesh.ts';
 import { beginStackRestore } from '../../../data/restore/stack.ts';
 import { beginVolumeRestore } from '../../../data/restore/volume.ts';
 import type { ExecSession } from '../../../drivers/engine/engine.ts';
-import { beginRun, resumeRun } from '../../../features/run/run.ts';
-import type { Answer } from '../../../loop/core.ts';
-import { type Answering, type Handlers, memberOf, ownRoutes, type Request } from '../../requests/handler.ts';
-import { access } from './access.ts';
+import { beginOneOffRun, resumeOneOffRun } from '../../../features/run/run.ts';
+import type { ApiAnswer } from '../../../loop/core.ts';
+import { type FreshnessContext, type ApiHandlers, memberOf, ownRoutes, type ApiRequest } from '../../requests/handler.ts';
+import { accessEndpoints } from './access.ts';
 import { beginAttach } from './attach.ts';
-import { backup } from './backup.ts';
-import { backups, planBackupRun, planBackupSet, planReleaseBackup } from './backups.ts';
-import { beginClone, beginDrill, clones } from './clones.ts';
+import { backupFileEndpoints } from './backup.ts';
+import { backupEndpoints, planBackupRun, planMeshBackupSetup, planReleaseBackup } from './backups.ts';
+import { beginClone, beginDrill, cloneEndpoints } from './clones.ts';
 import { beginCopy } from './copy.ts';
-import { domains } from './domains.ts';
-import { down } from './down.ts';
+import { domainEndpoints } from './domains.ts';
+import { downEndpoints } from './down.ts';
 import { planDrain } from './drain.ts';
-import { encryption } from './encryption.ts';
-import { entry } from './entry.ts';
+import { encryptionEndpoints } from './encryption.ts';
+import { ingressCheckEndpoints } from './entry.ts';
 import { streamEvents } from './events.ts';
 import { beginExec } from './exec.ts';
-import { files } from './files.ts';
+import { fileEndpoints } from './files.ts';
 import { beginForward } from './forward.ts';
-import { history } from './history.ts';
+import { historyEndpoints } from './history.ts';
 import { streamHostLogs } from './host-logs.ts';
-import { hosts } from './hosts.ts';
-import { beginImageData, images } from './images.ts';
-import { invites } from './invites.ts';
-import { jobs } from './jobs.ts';
-import { localFiles } from './local-files.ts';
+import { hostEndpoints } from './hosts.ts';
+import { beginImageData, imageEndpoints } from './images.ts';
+import { inviteEndpoints } from './invites.ts';
+import { jobEndpoints } from './jobs.ts';
+import { localFileEndpoints } from './local-files.ts';
 import { streamLogs } from './logs.ts';
-import { membership } from './membership.ts';
-import { beginVolumeMove, lostMove, type MoveParts, planVolumeMove } from './move-volume.ts';
-import { names } from './names.ts';
-import { network } from './network.ts';
-import { notify } from './notify.ts';
-import { operations, streamOperation } from './operations.ts';
-import { services } from './services.ts';
-import { stacks } from './stacks.ts';
+import { membershipEndpoints } from './membership.ts';
+import { beginVolumeMove, lostMoveMessage, type MoveParts, planVolumeMove } from './move-volume.ts';
+import { dnsEndpoints } from './names.ts';
+import { networkEndpoints } from './network.ts';
+import { notifyEndpoints } from './notify.ts';
+import { operationEndpoints, streamOperation } from './operations.ts';
+import { serviceEndpoints } from './services.ts';
+import { stackEndpoints } from './stacks.ts';
 import { streamState } from './state.ts';
-import { status } from './status.ts';
-import { tasks } from './tasks.ts';
-import { usage } from './usage.ts';
-import { users } from './users.ts';
+import { statusEndpoints } from './status.ts';
+import { taskEndpoints } from './tasks.ts';
+import { usageEndpoints } from './usage.ts';
+import { userEndpoints } from './users.ts';
 import { beginVolumeData } from './volume-data.ts';
-import { volumes } from './volumes.ts';
-import { whatif } from './whatif.ts';
-import { zones } from './zones.ts';
+import { volumeEndpoints } from './volumes.ts';
+import { whatIfEndpoints } from './whatif.ts';
+import { zoneEndpoints } from './zones.ts';
 
-export const HANDLERS = {
-  ...membership,
-  ...invites,
-  ...backup,
-  ...backups,
-  ...clones,
-  ...hosts,
-  ...services,
-  ...localFiles,
-  ...tasks,
-  ...jobs,
-  ...names,
-  ...usage,
-  ...history,
-  ...network,
-  ...encryption,
-  ...volumes,
-  ...images,
-  ...files,
-  ...domains,
-  ...zones,
-  ...access,
-  ...users,
-  ...entry,
-  ...whatif,
-  ...notify,
-  ...stacks,
-  ...down,
-  ...status,
-  ...operations,
-} satisfies Handlers<never>;
+export const API_HANDLERS = {
+  ...membershipEndpoints,
+  ...inviteEndpoints,
+  ...backupFileEndpoints,
+  ...backupEndpoints,
+  ...cloneEndpoints,
+  ...hostEndpoints,
+  ...serviceEndpoints,
+  ...localFileEndpoints,
+  ...taskEndpoints,
+  ...jobEndpoints,
+  ...dnsEndpoints,
+  ...usageEndpoints,
+  ...historyEndpoints,
+  ...networkEndpoints,
+  ...encryptionEndpoints,
+  ...volumeEndpoints,
+  ...imageEndpoints,
+  ...fileEndpoints,
+  ...domainEndpoints,
+  ...zoneEndpoints,
+  ...accessEndpoints,
+  ...userEndpoints,
+  ...ingressCheckEndpoints,
+  ...whatIfEndpoints,
+  ...notifyEndpoints,
+  ...stackEndpoints,
+  ...downEndpoints,
+  ...statusEndpoints,
+  ...operationEndpoints,
+} satisfies ApiHandlers<never>;
 
 type ValueOf<Table> = Table[keyof Table];
 /** The sum of the parts that these handlers declare. */
-type PartsOf<Handler> = [Handler] extends [(request: Request<infer P>, more: never) => unknown] ? P : never;
-type OwnParts = PartsOf<ValueOf<typeof HANDLERS>>;
+type PartsOf<Handler> = [Handler] extends [(request: ApiRequest<infer P>, more: never) => unknown] ? P : never;
+type OwnParts = PartsOf<ValueOf<typeof API_HANDLERS>>;
 
 /** Endpoints that write their answer line by line. */
-export const STREAMED = {
+export const STREAM_HANDLERS = {
   'GET /services/:service/logs': streamLogs,
   'GET /host-logs': streamHostLogs,
   'GET /events': streamEvents,
   'GET /state': streamState,
   'GET /operations/:operation': streamOperation,
-} satisfies Record<RouteWith<{ kind: 'stream' }>, unknown>;
+} satisfies Record<ApiRouteWith<{ kind: 'stream' }>, unknown>;
 
-type OperationParts = OwnParts & Answering & Cloning & MoveParts & Replacing;
-type Operated = (request: Request<OperationParts>) => Planned<Answer<unknown>, object>;
+type OperationParts = OwnParts & FreshnessContext & CloneStepContext & MoveParts & ReplaceContext;
+type Operated = (request: ApiRequest<OperationParts>) => PlannedOperation<ApiAnswer<unknown>, object>;
 
 /** Endpoints that check a request and return its operation. */
-export const OPERATED = {
+export const OPERATION_HANDLERS = {
   'POST /deploy/replace-compose': (request) => beginReplaceCompose(memberOf(request), request),
   'POST /repository/restore': (request) =>
-    beginMeshRestore(memberOf(request), request, ownRoutes(HANDLERS, request)),
-  'POST /repository/list': (request) => beginListing(memberOf(request), request),
-  'POST /restore': (request) => beginRestore(request, ownRoutes(HANDLERS, request)),
+    beginMeshRestore(memberOf(request), request, ownRoutes(API_HANDLERS, request)),
+  'POST /repository/list': (request) => beginRepositoryListing(memberOf(request), request),
+  'POST /restore': (request) => beginRestore(request, ownRoutes(API_HANDLERS, request)),
   'POST /stacks/:stack/restore': (request) =>
-    beginStackRestore(memberOf(request), request, ownRoutes(HANDLERS, request)),
+    beginStackRestore(memberOf(request), request, ownRoutes(API_HANDLERS, request)),
   'POST /volumes/:volume/restore': (request) => beginVolumeRestore(memberOf(request), request),
-  'POST /run': (request) => beginRun(memberOf(request), request, ownRoutes(HANDLERS, request)),
+  'POST /run': (request) => beginOneOffRun(memberOf(request), request, ownRoutes(API_HANDLERS, request)),
   'POST /run/:service/resume': (request) =>
-    resumeRun(memberOf(request), request, ownRoutes(HANDLERS, request)),
-  'POST /backups': planBackupSet,
+    resumeOneOffRun(memberOf(request), request, ownRoutes(API_HANDLERS, request)),
+  'POST /backups': planMeshBackupSetup,
   'POST /backups/:name/run': planBackupRun,
   'POST /backups/:name/before-release': planReleaseBackup,
   'POST /stacks/:stack/clone': beginClone,
   'POST /stacks/:stack/drill': beginDrill,
   'POST /hosts/:host/drain': planDrain,
   'POST /volumes/:volume/move': planVolumeMove,
-} satisfies Record<RouteWith<{ kind: 'operation' }>, Operated>;
+} satisfies Record<ApiRouteWith<{ kind: 'operation' }>, Operated>;
 
 interface Upgraded {
-  begin(request: Request<never>): Promise<ExecSession>;
+  begin(request: ApiRequest<never>): Promise<ExecSession>;
   /** the message when the session breaks, instead of an exit code */
   lost(why: string): string;
 }
 
 /** Endpoints that upgrade the connection to a two-way stream: exec, copy, and transfers of volumes and images. */
-export const UPGRADED = {
+export const UPGRADE_HANDLERS = {
   'POST /exec': {
     begin: beginExec,
     lost: (why) => `the connection to the command was lost (${why}): it may still be running`,
@@ -144,9 +144,9 @@ export const UPGRADED = {
   },
   'POST /forward': { begin: beginForward, lost: (why) => `a connection to the task was lost (${why})` },
   'POST /copy': { begin: beginCopy, lost: (why) => `copying stopped: ${why}` },
-  'POST /volume-move': { begin: beginVolumeMove, lost: lostMove },
+  'POST /volume-move': { begin: beginVolumeMove, lost: lostMoveMessage },
   'POST /image-data': { begin: beginImageData, lost: (why) => `the image was not sent: ${why}` },
   'POST /volume-data': { begin: beginVolumeData, lost: (why) => `copying stopped: ${why}` },
-} satisfies Record<RouteWith<{ kind: 'upgrade' }>, Upgraded>;
+} satisfies Record<ApiRouteWith<{ kind: 'upgrade' }>, Upgraded>;
 
-export type ApiParts = OperationParts & PartsOf<ValueOf<typeof STREAMED> | ValueOf<typeof UPGRADED>['begin']>;
+export type ApiParts = OperationParts & PartsOf<ValueOf<typeof STREAM_HANDLERS> | ValueOf<typeof UPGRADE_HANDLERS>['begin']>;

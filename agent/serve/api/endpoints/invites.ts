@@ -2,19 +2,19 @@
 
 import { z } from 'zod';
 import { listInvites } from '../../../../protocol/control/invites/list.ts';
-import { noteOf } from '../../../../protocol/control/invites/uses.ts';
-import { outerAddressOf } from '../../../../protocol/membership/verdict/way.ts';
-import type { InviteNote } from '../../../../protocol/model/objects/types/invite.ts';
-import { MAX_USES } from '../../../../protocol/rows/trust/certificate.ts';
-import { parseInvite } from '../../../../protocol/rows/trust/invite.ts';
+import { inviteFromCertificate } from '../../../../protocol/control/invites/uses.ts';
+import { publicIpOf } from '../../../../protocol/membership/verdict/reachability.ts';
+import type { InviteRecord } from '../../../../protocol/model/objects/types/invite.ts';
+import { MAX_INVITE_USES } from '../../../../protocol/rows/trust/certificate.ts';
+import { decodeAndVerifyInvite } from '../../../../protocol/rows/trust/invite.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import type { Identity } from '../../../base/keys/keys.ts';
 import { createVerifier, sha256 } from '../../../base/keys/node-crypto.ts';
 import { readBody } from '../../../features/inputs/body.ts';
-import { dialInvited, type Inviting } from '../../../features/joining/invited.ts';
-import { command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
+import { dialInvitedHost, type InviteContext } from '../../../features/joining/invited.ts';
+import { runCommand, type ApiHandlers, memberOf, type ApiRequest, readState } from '../../requests/handler.ts';
 
-type Parts = Inviting & { identity: Pick<Identity, 'mesh'> };
+type Parts = InviteContext & { identity: Pick<Identity, 'mesh'> };
 
 /** A thousand years: longer times would not fit into a certificate. */
 const MAX_MS = 1_000 * 365 * 86_400_000;
@@ -24,34 +24,34 @@ const MAX_ID_CHARACTERS = 25;
 const inviteBody = z.strictObject({
   role: z.enum(['operator', 'worker']).optional(),
   expiresMs: z.number().int().positive().max(MAX_MS).optional(),
-  uses: z.number().int().positive().max(MAX_USES).optional(),
+  uses: z.number().int().positive().max(MAX_INVITE_USES).optional(),
   dial: z.strictObject({ address: z.ipv4(), port: z.number().int().min(1).max(65_535) }).optional(),
 });
 const removeBody = z.strictObject({ invites: z.array(z.string().min(1)).min(1).max(500) });
 
 /** Returns an id unchanged, and reads the text of an invite. */
-function named(request: Request<Parts>, given: string): string | InviteNote {
+function named(request: ApiRequest<Parts>, given: string): string | InviteRecord {
   if (given.length <= MAX_ID_CHARACTERS) return given;
-  const parsed = parseInvite(given, { verify: createVerifier(), hash: sha256 }, Date.now());
+  const parsed = decodeAndVerifyInvite(given, { verify: createVerifier(), hash: sha256 }, Date.now());
   if (!parsed.ok) throw new ApiError('BAD_REQUEST', `nothing was removed: ${parsed.why}`);
   const { mesh } = parsed.invite;
   if (mesh !== memberOf(request).identity.mesh)
     throw new ApiError('BAD_REQUEST', `this invite is for another mesh (${mesh}): remove it there`);
-  return noteOf(parsed.certificate, sha256);
+  return inviteFromCertificate(parsed.certificate, sha256);
 }
 
-export const invites = {
+export const inviteEndpoints = {
   'POST /invite': async (request) => {
     const member = memberOf(request);
     const { dial, ...limits } = readBody(inviteBody, request.body ?? {});
     const { text, note } = request.host.invite(limits);
-    const { data } = await command<{ notes?: string[] }>(request, { command: 'recordInvite', invite: note });
-    if (dial && !read(request, (state) => outerAddressOf(state, state.self))) dialInvited(member, dial);
+    const { data } = await runCommand<{ notes?: string[] }>(request, { command: 'recordInvite', invite: note });
+    if (dial && !readState(request, (state) => publicIpOf(state, state.self))) dialInvitedHost(member, dial);
     return { data: { invite: text, ...data } };
   },
-  'GET /invites': async (request) => ({ data: read(request, listInvites) }),
+  'GET /invites': async (request) => ({ data: readState(request, listInvites) }),
   'POST /invites/remove': (request) => {
     const given = readBody(removeBody, request.body).invites;
-    return command(request, { command: 'removeInvites', invites: given.map((one) => named(request, one)) });
+    return runCommand(request, { command: 'removeInvites', invites: given.map((one) => named(request, one)) });
   },
-} satisfies Partial<Handlers<Parts>>;
+} satisfies Partial<ApiHandlers<Parts>>;

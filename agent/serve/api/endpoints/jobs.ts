@@ -5,7 +5,7 @@ import { findService } from '../../../../protocol/model/services/find.ts';
 import { jobInfo, listJobs } from '../../../../protocol/views/queries/jobs.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
-import { command, type Handlers, read } from '../../requests/handler.ts';
+import { runCommand, type ApiHandlers, readState } from '../../requests/handler.ts';
 
 function namedJob(state: State, name: string): JobInfo {
   const service = orFail(findService(state, name));
@@ -17,11 +17,11 @@ function namedJob(state: State, name: string): JobInfo {
   );
 }
 
-export const jobs = {
-  'GET /jobs': async (request) => ({ data: read(request, listJobs) }),
+export const jobEndpoints = {
+  'GET /jobs': async (request) => ({ data: readState(request, listJobs) }),
   'GET /jobs/:service': async (request) => ({
-    data: read(request, (state) => namedJob(state, request.params['service'] ?? '')),
+    data: readState(request, (state) => namedJob(state, request.params['service'] ?? '')),
   }),
   'POST /jobs/:service/run': (request) =>
-    command(request, { command: 'runJob', service: request.params['service'] ?? '' }),
-} satisfies Partial<Handlers>;
+    runCommand(request, { command: 'runJob', service: request.params['service'] ?? '' }),
+} satisfies Partial<ApiHandlers>;

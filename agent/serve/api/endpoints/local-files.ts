@@ -2,23 +2,23 @@
 
 import { stat } from 'node:fs/promises';
 import { z } from 'zod';
-import type { LocalFile } from '../../../../protocol/base/contract/local-files.ts';
-import { isBelow } from '../../../../protocol/base/formats/folder.ts';
-import { inodeOf } from '../../../../protocol/base/formats/local-files.ts';
-import { limited } from '../../../../protocol/base/formats/rights.ts';
-import { judgeFolder } from '../../../../protocol/control/commands/deploy/live-folders.ts';
-import { type Compared, checkLocalFiles } from '../../../../protocol/control/commands/deploy/local-files.ts';
+import type { LocalBindSource } from '../../../../protocol/base/contract/local-files.ts';
+import { isWithin } from '../../../../protocol/base/formats/folder.ts';
+import { fileIdentity } from '../../../../protocol/base/formats/local-files.ts';
+import { restrictedUser } from '../../../../protocol/base/formats/rights.ts';
+import { liveFolderStatus } from '../../../../protocol/control/commands/deploy/live-folders.ts';
+import { type ComparedLocalFile, checkLocalFiles } from '../../../../protocol/control/commands/deploy/local-files.ts';
 import { isVolumeName } from '../../../../protocol/rows/records/volume.ts';
-import { presentHosts } from '../../../between/calls/ask-hosts.ts';
+import { hostsNotLeft } from '../../../between/calls/ask-hosts.ts';
 import { presentFilesCall } from '../../../data/volumes/call-files.ts';
-import { askVolumes, type Looking } from '../../../data/volumes/call-volumes.ts';
+import { askVolumes, type VolumeContext } from '../../../data/volumes/call-volumes.ts';
 import { findVolumes } from '../../../data/volumes/find.ts';
-import { hasOutsideLink, isMountable } from '../../../drivers/files/project-path.ts';
+import { hasEscapingSymlink, isMountable } from '../../../drivers/files/project-path.ts';
 import { readBody } from '../../../features/inputs/body.ts';
-import { deployBody, projectFolder } from '../../../features/inputs/deploy-body.ts';
-import { contentOf } from '../../../features/inputs/file-input.ts';
+import { deployBody, projectFolderShape } from '../../../features/inputs/deploy-body.ts';
+import { decodeFileInput } from '../../../features/inputs/file-input.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
-import { allowed, type Handlers, memberOf, read } from '../../requests/handler.ts';
+import { authorize, type ApiHandlers, memberOf, readState } from '../../requests/handler.ts';
 
 const LOOK_MS = 2_000;
 
@@ -31,19 +31,19 @@ const localFile = z.strictObject({
   builtInto: z.array(z.string()).optional(),
 });
 const localBody = deployBody.required({ stack: true }).extend({ local: z.array(localFile) });
-const foldersBody = z.strictObject({ folders: z.array(projectFolder) });
+const foldersBody = z.strictObject({ folders: z.array(projectFolderShape) });
 
-const isHere = async ({ path, inode }: Pick<LocalFile, 'path' | 'inode'>): Promise<boolean> =>
-  (await stat(path).then(inodeOf, () => null)) === inode;
+const isHere = async ({ path, inode }: Pick<LocalBindSource, 'path' | 'inode'>): Promise<boolean> =>
+  (await stat(path).then(fileIdentity, () => null)) === inode;
 
-export const localFiles = {
+export const localFileEndpoints = {
   'POST /deploy/local-files': async (request) => {
     const { local: named, files = [], ...rest } = readBody(localBody, request.body);
-    const wanted = allowed(request, { command: 'deploy' as const, ...rest, files: files.map(contentOf) });
+    const wanted = authorize(request, { command: 'deploy' as const, ...rest, files: files.map(decodeFileInput) });
     // Hosts refuse the whole question if one path is too long for it.
     const valid = named.filter(({ path }) => isVolumeName(path));
     // The answer tells which paths exist on the hosts, so a deployer may ask only about granted folders.
-    const granted = limited(request.caller.user)?.mounts;
+    const granted = restrictedUser(request.caller.user)?.mounts;
     const local = valid.filter(({ path }) => granted?.includes(path) ?? true);
     if (local.length === 0) return { data: { notes: [] } };
     const member = memberOf(request);
@@ -53,7 +53,7 @@ export const localFiles = {
       compareInside(member, granted ?? [], valid),
     ]);
     const compared = [...whole, ...inner];
-    const notes = orFail(read(request, (state) => checkLocalFiles(state, { ...wanted, volumes }, compared)));
+    const notes = orFail(readState(request, (state) => checkLocalFiles(state, { ...wanted, volumes }, compared)));
     return { data: { notes } };
   },
   'POST /deploy/live-folders': async (request) => {
@@ -61,28 +61,28 @@ export const localFiles = {
     if (request.caller.right !== 'admin') return { data: [] };
     const found = await Promise.all(folders.map(isHere));
     const here = folders.filter((_, at) => found[at]);
-    const engine = read(request, ({ local }) => local.engine) ?? {};
+    const engine = readState(request, ({ local }) => local.engine) ?? {};
     const data = here.map((folder) => ({
-      ...read(request, (state) => judgeFolder(state, folder)),
-      needsCopy: !isMountable(folder.path, engine) || hasOutsideLink(folder.path),
+      ...readState(request, (state) => liveFolderStatus(state, folder)),
+      needsCopy: !isMountable(folder.path, engine) || hasEscapingSymlink(folder.path),
     }));
     return { data };
   },
-} satisfies Partial<Handlers<Looking>>;
+} satisfies Partial<ApiHandlers<VolumeContext>>;
 
 /** Compares the files that lie inside a deployer's folders. */
 async function compareInside(
-  member: Looking,
+  member: VolumeContext,
   folders: string[],
-  local: readonly LocalFile[],
-): Promise<Compared[]> {
+  local: readonly LocalBindSource[],
+): Promise<ComparedLocalFile[]> {
   const files = local.filter(
     ({ path, isFile }) =>
-      isFile && !folders.includes(path) && folders.some((folder) => isBelow(path, folder)),
+      isFile && !folders.includes(path) && folders.some((folder) => isWithin(path, folder)),
   );
   if (files.length === 0) return [];
   const paths = files.map(({ path }) => path);
-  const asked = await presentFilesCall.ask(member, presentHosts(member), LOOK_MS, { folders, paths });
+  const asked = await presentFilesCall.ask(member, hostsNotLeft(member), LOOK_MS, { folders, paths });
   return files.map((file) => ({
     ...file,
     filled: asked.flatMap((one) => ('answer' in one && one.answer.includes(file.path) ? one.host : [])),
@@ -92,9 +92,9 @@ async function compareInside(
   }));
 }
 
-async function compare(member: Looking, local: readonly LocalFile[]): Promise<Compared[]> {
+async function compare(member: VolumeContext, local: readonly LocalBindSource[]): Promise<ComparedLocalFile[]> {
   const paths = local.map(({ path }) => path);
-  const asked = await askVolumes(member, presentHosts(member), LOOK_MS, paths);
+  const asked = await askVolumes(member, hostsNotLeft(member), LOOK_MS, paths);
   const hostsWith = (path: string, isEmpty: boolean) =>
     asked.flatMap((one) =>
       'answer' in one && one.answer.some((found) => found.name === path && Boolean(found.isEmpty) === isEmpty)

@@ -3,24 +3,24 @@
 import type { ServerResponse } from 'node:http';
 import type { Failure } from '../../../../protocol/base/contract/errors.ts';
 import type { User } from '../../../../protocol/base/contract/rights.ts';
-import { hasStack, limited } from '../../../../protocol/base/formats/rights.ts';
+import { isStackOfUser, restrictedUser } from '../../../../protocol/base/formats/rights.ts';
 import type { State } from '../../../../protocol/base/state.ts';
-import { refuseStack } from '../../../../protocol/control/users/host-access.ts';
+import { refuseStackAccess } from '../../../../protocol/control/users/host-access.ts';
 import { findHost, isFailure } from '../../../../protocol/model/services/find.ts';
-import { readSeveral } from '../../../features/gather/follow-several.ts';
-import type { Logging } from '../../../features/gather/log-reader.ts';
-import { type Chosen, findTargets } from '../../../features/gather/targets.ts';
+import { readSelectedLogs } from '../../../features/gather/follow-several.ts';
+import type { LogsContext } from '../../../features/gather/log-reader.ts';
+import { type TaskSelection, selectTasks } from '../../../features/gather/targets.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
-import { memberOf, type Request } from '../../requests/handler.ts';
+import { memberOf, type ApiRequest } from '../../requests/handler.ts';
 import { openLines } from '../../requests/lines.ts';
 import { wholeNumber } from '../../requests/query.ts';
 
-export async function streamLogs(request: Request<Logging>, response: ServerResponse): Promise<void> {
+export async function streamLogs(request: ApiRequest<LogsContext>, response: ServerResponse): Promise<void> {
   const member = memberOf(request);
   const { query, params } = request;
   const find = () =>
     ofUser(
-      limited(request.caller.user),
+      restrictedUser(request.caller.user),
       member.loop.read((state) => chosenOn(state, params['service'] ?? '', query.get('host'))),
     );
   const options = {
@@ -34,17 +34,17 @@ export async function streamLogs(request: Request<Logging>, response: ServerResp
   };
   orFail(find());
   const lines = openLines(response);
-  const findAgain = (): Chosen[] | null => {
+  const findAgain = (): TaskSelection[] | null => {
     const chosen = find();
     return isFailure(chosen) ? null : chosen;
   };
-  await readSeveral(member, findAgain, options, lines.gone, lines.write);
+  await readSelectedLogs(member, findAgain, options, lines.gone, lines.write);
   lines.end();
 }
 
 /** Finds the tasks that the names mean; with `host`, only those on that host. */
-function chosenOn(state: State, names: string, host: string | null): Chosen[] | Failure {
-  const chosen = findTargets(state, names);
+function chosenOn(state: State, names: string, host: string | null): TaskSelection[] | Failure {
+  const chosen = selectTasks(state, names);
   if (isFailure(chosen) || host === null) return chosen;
   const only = findHost(state, host);
   if (isFailure(only)) return only;
@@ -54,9 +54,9 @@ function chosenOn(state: State, names: string, host: string | null): Chosen[] | 
 }
 
 /** Limits the selection to the user's stacks: naming a whole host gives only those tasks. Each search is checked again, since a name may come to mean another service. */
-function ofUser(user: User | undefined, chosen: Chosen[] | Failure): Chosen[] | Failure {
+function ofUser(user: User | undefined, chosen: TaskSelection[] | Failure): TaskSelection[] | Failure {
   if (!user || isFailure(chosen)) return chosen;
-  const own = chosen.filter(({ service }) => hasStack(user, service.stack));
+  const own = chosen.filter(({ service }) => isStackOfUser(user, service.stack));
   const other = chosen.find((one) => !own.includes(one) && (one.hostId === null || own.length === 0));
-  return (other && refuseStack(user, other.service.stack)) ?? own;
+  return (other && refuseStackAccess(user, other.service.stack)) ?? own;
 }

@@ -1,31 +1,31 @@
 /** Endpoints for making, joining and leaving a mesh. */
 
 import { z } from 'zod';
-import { SITE_NAME, SITE_NAME_TEXT } from '../../../../protocol/base/formats/site-name.ts';
+import { SITE_NAME_PATTERN, SITE_NAME_SYNTAX } from '../../../../protocol/base/formats/site-name.ts';
 import { onlyWorkersWarnings } from '../../../../protocol/control/commands/hosts/leave.ts';
-import { dataLeftLines } from '../../../../protocol/control/commands/volumes/retire.ts';
+import { describeDataLeftBehind } from '../../../../protocol/control/commands/volumes/retire.ts';
 import { liveHosts } from '../../../../protocol/membership/verdict/view.ts';
-import { domainsWithout } from '../../../features/domains/retiring.ts';
+import { offlineDomainWarnings } from '../../../features/domains/retiring.ts';
 import { readBody } from '../../../features/inputs/body.ts';
-import { command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
+import { runCommand, type ApiHandlers, memberOf, type ApiRequest, readState } from '../../requests/handler.ts';
 
 const entryBody = z.strictObject({
   publicAddress: z.ipv4().optional(),
-  site: z.string().regex(SITE_NAME, `expected ${SITE_NAME_TEXT}`).optional(),
+  site: z.string().regex(SITE_NAME_PATTERN, `expected ${SITE_NAME_SYNTAX}`).optional(),
 });
 const initBody = entryBody.extend({ encrypt: z.boolean().optional() });
 const joinBody = entryBody.extend({ invite: z.string(), force: z.boolean().optional() });
 const leaveBody = z.strictObject({ keep: z.boolean().optional(), force: z.boolean().optional() });
 
-async function checkLeave(request: Request): Promise<{ losses: string[]; warnings: string[] }> {
-  const self = read(request, (state) => state.self);
-  const ofRoles = read(request, onlyWorkersWarnings);
-  const { offline, warnings } = await domainsWithout(memberOf(request), [self]);
-  const ofData = read(request, (state) => dataLeftLines(state, self));
+async function checkLeave(request: ApiRequest): Promise<{ losses: string[]; warnings: string[] }> {
+  const self = readState(request, (state) => state.self);
+  const ofRoles = readState(request, onlyWorkersWarnings);
+  const { offline, warnings } = await offlineDomainWarnings(memberOf(request), [self]);
+  const ofData = readState(request, (state) => describeDataLeftBehind(state, self));
   return { losses: [...offline, ...ofRoles, ...ofData], warnings: [...warnings, ...ofRoles, ...ofData] };
 }
 
-export const membership = {
+export const membershipEndpoints = {
   'GET /ping': async ({ host, caller: { user } }) => ({ data: { ...host.ping(), user } }),
   'POST /init': async ({ host, body }) => ({
     data: await host.init(undefined, readBody(initBody, body ?? {})),
@@ -35,18 +35,18 @@ export const membership = {
     return { data: await host.join(invite, options) };
   },
   'GET /leave': async (request) => {
-    const isLast = read(request, liveHosts).length === 1;
+    const isLast = readState(request, liveHosts).length === 1;
     const { losses } = await checkLeave(request);
     return { data: { losses, isLast } };
   },
   'POST /leave': async (request) => {
     const { keep = false, force = false } = readBody(leaveBody, request.body ?? {});
     const warnings = request.host.member ? (await checkLeave(request)).warnings : [];
-    const farewell = () => command<{ left: true }>(request, { command: 'leave', force });
+    const farewell = () => runCommand<{ left: true }>(request, { command: 'leave', force });
     // `leave` returns null if the host has already left. That counts as success.
     const answer = await request.host.leave(keep, farewell);
     return answer
       ? { ...answer, warnings: [...(answer.warnings ?? []), ...warnings] }
       : { data: { left: true } };
   },
-} satisfies Partial<Handlers>;
+} satisfies Partial<ApiHandlers>;

@@ -1,9 +1,9 @@
 /** Endpoints that show the status of the agent's DNS server, and its answer to a query from this host. */
-import { explain } from '../../../../protocol/network/dns/explain.ts';
+import { explainDns } from '../../../../protocol/network/dns/explain.ts';
 import type { Dns } from '../../../drivers/dns/server.ts';
-import { type Handlers, memberOf } from '../../requests/handler.ts';
+import { type ApiHandlers, memberOf } from '../../requests/handler.ts';
 
-export const names = {
+export const dnsEndpoints = {
   'GET /dns': async (request) => {
     const { bound, failed, zone } = memberOf(request).dns;
     return { data: { domain: zone.domain, listen: bound, failed } };
@@ -11,6 +11,6 @@ export const names = {
   'GET /dns/:name': async (request) => {
     const { dns } = memberOf(request);
     const type = (request.query.get('type') ?? 'ANY').toUpperCase();
-    return { data: explain(dns.zone, request.params['name'] ?? '', type, '127.0.0.1') };
+    return { data: explainDns(dns.zone, request.params['name'] ?? '', type, '127.0.0.1') };
   },
-} satisfies Partial<Handlers<{ dns: Dns }>>;
+} satisfies Partial<ApiHandlers<{ dns: Dns }>>;

@@ -1,58 +1,58 @@
 /** Checks the network: every host opens test ports, then connects to the test ports of all other hosts. */
 
-import { blockText, rangeText } from '../../../../protocol/base/addresses/range.ts';
-import type { NetworkInfo } from '../../../../protocol/base/contract/api.ts';
+import { blockCidr, rangeCidr } from '../../../../protocol/base/addresses/range.ts';
+import type { NetworkCheckInfo } from '../../../../protocol/base/contract/api.ts';
 import type { HostId } from '../../../../protocol/base/identity.ts';
 import type { State } from '../../../../protocol/base/state.ts';
-import { slowText, WIREGUARD_PORT } from '../../../../protocol/base/words/encryption.ts';
-import { overuseTexts } from '../../../../protocol/control/invites/list.ts';
+import { slowWireGuardWarning, WIREGUARD_PORT } from '../../../../protocol/base/words/encryption.ts';
+import { overusedInviteWarnings } from '../../../../protocol/control/invites/list.ts';
 import { disputeTexts } from '../../../../protocol/gossip/removed.ts';
 import { demotionTexts } from '../../../../protocol/membership/verdict/demoted.ts';
-import { discoveryText } from '../../../../protocol/membership/verdict/discovery.ts';
-import { tooOldNotes } from '../../../../protocol/membership/verdict/level.ts';
-import { unheardText } from '../../../../protocol/membership/verdict/unheard.ts';
+import { discoveryWarning } from '../../../../protocol/membership/verdict/discovery.ts';
+import { tooOldHostWarnings } from '../../../../protocol/membership/verdict/level.ts';
+import { blockedUdpWarning } from '../../../../protocol/membership/verdict/unheard.ts';
 import { hostName, hostState, knownHosts } from '../../../../protocol/membership/verdict/view.ts';
-import { wayBetween } from '../../../../protocol/membership/verdict/way.ts';
-import { leasesOf } from '../../../../protocol/model/leases.ts';
+import { reachabilityBetween } from '../../../../protocol/membership/verdict/reachability.ts';
+import { blockLeasesOf } from '../../../../protocol/model/leases.ts';
 import { oldProxyText } from '../../../../protocol/network/domains/old-proxy.ts';
-import { changeoverOf, hostEncryption, unableText } from '../../../../protocol/network/overlay/changeover.ts';
+import { encryptionProgress, hostEncryption, cannotEncryptText } from '../../../../protocol/network/overlay/changeover.ts';
 import { networksNeedingEncryption } from '../../../../protocol/network/overlay/needs-encryption.ts';
 import { unencryptedText } from '../../../../protocol/network/overlay/unencrypted.ts';
-import { noCallBack, secondSite } from '../../../../protocol/views/problems/behind-nat.ts';
-import { unmetText } from '../../../../protocol/views/queries/encryption.ts';
-import { exposureLines } from '../../../../protocol/views/queries/exposed.ts';
-import { textOf } from '../../../base/system/error-text.ts';
-import { TUNNEL_PORT } from '../../../base/system/link-names.ts';
-import type { Asking } from '../../../between/calls/ask-hosts.ts';
+import { noCallBackProblem, secondNatSiteProblem } from '../../../../protocol/views/problems/behind-nat.ts';
+import { unmetEncryptionText } from '../../../../protocol/views/queries/encryption.ts';
+import { exposedSecretWarnings } from '../../../../protocol/views/queries/exposed.ts';
+import { errorText } from '../../../base/system/error-text.ts';
+import { VXLAN_PORT } from '../../../base/system/link-names.ts';
+import type { AskContext } from '../../../between/calls/ask-hosts.ts';
 import { type CheckupContext, remoteCheckup } from '../../../between/calls/checkup.ts';
-import { peerOf, reach } from '../../../between/calls/reach.ts';
-import { inTime } from '../../../between/calls/timeouts.ts';
+import { calledHostOf, openCallTo } from '../../../between/calls/reach.ts';
+import { withHostTimeout } from '../../../between/calls/timeouts.ts';
 import {
-  type Checkup,
-  openCheckup,
-  type Reached,
-  type Target,
-  targetOf,
+  type NetworkCheckup,
+  openNetworkCheckup,
+  type HostReachResult,
+  type CheckupTarget,
+  checkupTargetOf,
 } from '../../../drivers/network/checkup.ts';
-import { type Handlers, memberOf } from '../../requests/handler.ts';
+import { type ApiHandlers, memberOf } from '../../requests/handler.ts';
 
-type Parts = Asking & Pick<CheckupContext, 'engine' | 'network' | 'firewall'>;
+type Parts = AskContext & Pick<CheckupContext, 'engine' | 'network' | 'firewall'>;
 
 /** Timeout for each step of the check on one host. The answer names the hosts that timed out. */
 const PART_MS = 5_000;
 
-export const network = {
+export const networkEndpoints = {
   'GET /network': async (request) => ({ data: await examine(memberOf(request)) }),
-} satisfies Partial<Handlers<Parts>>;
+} satisfies Partial<ApiHandlers<Parts>>;
 
 interface Part {
   host: HostId;
-  checkup: Checkup | null;
-  reached: Reached[];
+  checkup: NetworkCheckup | null;
+  reached: HostReachResult[];
   faults: string[];
 }
 
-async function examine(member: Parts): Promise<NetworkInfo> {
+async function examine(member: Parts): Promise<NetworkCheckInfo> {
   const over = new AbortController();
   const hosts = member.loop.read((state) =>
     knownHosts(state).filter((host) => !['left', 'failed'].includes(hostState(state, host))),
@@ -60,7 +60,7 @@ async function examine(member: Parts): Promise<NetworkInfo> {
   const parts = await Promise.all(hosts.map((host) => open(member, host, over.signal)));
   try {
     const targets = member.loop.read((state) =>
-      parts.flatMap(({ host, checkup }) => targetOf(state, host, checkup?.echo?.port ?? null) ?? []),
+      parts.flatMap(({ host, checkup }) => checkupTargetOf(state, host, checkup?.echo?.port ?? null) ?? []),
     );
     await Promise.all(parts.map((part) => tryAll(member, part, targets)));
     parts.find(({ host }) => host === member.identity.host)?.faults.push(...member.loop.read(disputeTexts));
@@ -76,43 +76,43 @@ async function open(member: Parts, host: HostId, signal: AbortSignal): Promise<P
   try {
     const opening =
       host === member.identity.host
-        ? openCheckup(member.network, member.firewall, member.engine.faults?.())
-        : reach(member, host, signal).then((stream) => remoteCheckup(stream, peerOf(member, host)));
-    part.checkup = await inTime(member, host, PART_MS, () => opening);
+        ? openNetworkCheckup(member.network, member.firewall, member.engine.faults?.())
+        : openCallTo(member, host, signal).then((stream) => remoteCheckup(stream, calledHostOf(member, host)));
+    part.checkup = await withHostTimeout(member, host, PART_MS, () => opening);
     part.faults = [...part.checkup.faults];
   } catch (error) {
-    part.faults.push(`its agent did not take part in the check: ${textOf(error)}`);
+    part.faults.push(`its agent did not take part in the check: ${errorText(error)}`);
   }
   return part;
 }
 
-async function tryAll(member: Parts, part: Part, targets: Target[]): Promise<void> {
+async function tryAll(member: Parts, part: Part, targets: CheckupTarget[]): Promise<void> {
   const { host: own, checkup } = part;
   if (!checkup) return;
   try {
-    part.reached = await inTime(member, own, PART_MS, () =>
+    part.reached = await withHostTimeout(member, own, PART_MS, () =>
       checkup.reach(targets.filter(({ host }) => host !== own)),
     );
   } catch (error) {
-    part.faults.push(`its agent did not finish the check: ${textOf(error)}`);
+    part.faults.push(`its agent did not finish the check: ${errorText(error)}`);
   }
 }
 
-function infoOf(state: State, parts: Part[]): NetworkInfo {
-  const { range, of, holders } = leasesOf(state);
+function infoOf(state: State, parts: Part[]): NetworkCheckInfo {
+  const { range, of, holders } = blockLeasesOf(state);
   return {
-    range: range && rangeText(range),
+    range: range && rangeCidr(range),
     hosts: parts.map(({ host, checkup, faults }) => {
       const lease = of.get(host);
       const holder = lease && holders.get(lease.block);
-      const conflict = `the container subnet ${lease && blockText(lease.block)} is also used by ${holder && hostName(state, holder.host)}: this host will switch to another subnet automatically`;
+      const conflict = `the container subnet ${lease && blockCidr(lease.block)} is also used by ${holder && hostName(state, holder.host)}: this host will switch to another subnet automatically`;
       const { wireGuard } = hostEncryption(state, host);
       return {
         host: hostName(state, host),
         hostId: host,
         state: hostState(state, host),
         path: checkup?.echo ? (lease?.path ?? null) : null,
-        addresses: lease ? blockText(lease.block) : null,
+        addresses: lease ? blockCidr(lease.block) : null,
         ...(wireGuard && { wireGuard }),
         faults: [
           ...faults,
@@ -124,15 +124,15 @@ function infoOf(state: State, parts: Part[]): NetworkInfo {
     }),
     pairs: parts.flatMap(({ host, reached }) => reached.map((one) => pairOf(state, host, one))),
     advice: [
-      ...exposureLines(state),
+      ...exposedSecretWarnings(state),
       ...demotionTexts(state),
-      unheardText(state),
-      discoveryText(state),
+      blockedUdpWarning(state),
+      discoveryWarning(state),
       unencryptedText(state),
       slowHostsText(state),
       oldProxyText(state),
-      ...overuseTexts(state),
-      ...tooOldNotes(state),
+      ...overusedInviteWarnings(state),
+      ...tooOldHostWarnings(state),
       ...parts.map((part) => slowPathText(state, part)),
     ].filter((text) => text !== null),
   };
@@ -145,26 +145,26 @@ const slowPathText = (state: State, { host, checkup }: Part): string | null =>
 
 function encryptionFaults(state: State, host: HostId): string[] {
   if (hostEncryption(state, host).traffic === 'cut-off')
-    return [`its containers are cut off from the encrypted network, since ${unableText(state, [host])}`];
-  const unmet = host === state.self ? unmetText(state, networksNeedingEncryption(state)) : null;
+    return [`its containers are cut off from the encrypted network, since ${cannotEncryptText(state, [host])}`];
+  const unmet = host === state.self ? unmetEncryptionText(state, networksNeedingEncryption(state)) : null;
   return unmet === null ? [] : [unmet];
 }
 
 function natFaults(state: State, host: HostId): string[] {
-  const found = noCallBack(state, host) ?? secondSite(state, host);
+  const found = noCallBackProblem(state, host) ?? secondNatSiteProblem(state, host);
   return found ? [`${found.text}: ${found.cause}`] : [];
 }
 
 function slowHostsText(state: State): string | null {
-  const { isOn, members } = changeoverOf(state);
+  const { isOn, members } = encryptionProgress(state);
   const slow = members.filter((host) => hostEncryption(state, host).wireGuard === 'wireguard-go');
-  return isOn && slow.length > 0 ? slowText(slow.map((host) => hostName(state, host)).sort()) : null;
+  return isOn && slow.length > 0 ? slowWireGuardWarning(slow.map((host) => hostName(state, host)).sort()) : null;
 }
 
-type Pair = NetworkInfo['pairs'][number];
+type Pair = NetworkCheckInfo['pairs'][number];
 
-function encryptionOf(state: State, from: HostId, { host, overlay }: Reached): Pair['encryption'] {
-  const { isOn, unable, open } = changeoverOf(state);
+function encryptionOf(state: State, from: HostId, { host, overlay }: HostReachResult): Pair['encryption'] {
+  const { isOn, unable, open } = encryptionProgress(state);
   if (isOn && (unable.includes(from) || unable.includes(host))) return 'cut-off';
   if (open.get(from)?.includes(host)) return 'changing';
   if (!isOn) return undefined;
@@ -176,17 +176,17 @@ function encryptionFault(state: State, to: string, encryption: Pair['encryption'
   if (encryption === 'cut-off')
     return `containers of ${to} cannot be reached, since one of the two hosts cannot encrypt`;
   if (encryption === 'down') return `containers of ${to} cannot be reached through WireGuard: ${fix}`;
-  return encryption === 'changing' && changeoverOf(state).isOn
+  return encryption === 'changing' && encryptionProgress(state).isOn
     ? `traffic is not encrypted yet: ${fix}`
     : null;
 }
 
-function pairOf(state: State, from: HostId, reached: Reached): Pair {
+function pairOf(state: State, from: HostId, reached: HostReachResult): Pair {
   const { underlayMicros, overlay } = reached;
   const [to, isReached] = [hostName(state, reached.host), underlayMicros !== null];
   const encryption = encryptionOf(state, from, reached);
   // The agent of a host behind NAT is reached through WireGuard too.
-  const isWireGuardTried = isReached || wayBetween(state, from, reached.host) === 'tunnel';
+  const isWireGuardTried = isReached || reachabilityBetween(state, from, reached.host) === 'tunnel';
   return {
     from: hostName(state, from),
     to,
@@ -197,13 +197,13 @@ function pairOf(state: State, from: HostId, reached: Reached): Pair {
   };
 }
 
-function faultOf(to: string, isReached: boolean, overlay: Reached['overlay']): string | null {
+function faultOf(to: string, isReached: boolean, overlay: HostReachResult['overlay']): string | null {
   if (!isReached)
     return `the agent of ${to} cannot be reached over TCP: check firewalls and routes between the hosts`;
   if (!overlay || 'micros' in overlay) return null;
   if (overlay.fault === 'silent')
     return `the agent of ${to} did not answer the check in time: its host may be very busy, so try again`;
   return overlay.fault === 'closed'
-    ? `containers of ${to} cannot be reached: allow UDP ${TUNNEL_PORT} between the hosts, and with --network host-gw also allow traffic between container addresses`
+    ? `containers of ${to} cannot be reached: allow UDP ${VXLAN_PORT} between the hosts, and with --network host-gw also allow traffic between container addresses`
     : `large packets to containers of ${to} are lost, because the network between the hosts has a smaller MTU than configured: lower the MTU on both hosts, for example with \`shoal agent --mtu 1400\``;
 }

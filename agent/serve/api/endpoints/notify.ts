@@ -4,60 +4,60 @@ import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
 import {
   type AlertMessage,
-  MAX_PAUSE_MS,
-  TARGET_KINDS,
-  type Target,
+  MAX_ALERT_PAUSE_MS,
+  ALERT_TARGET_KINDS,
+  type AlertTarget,
 } from '../../../../protocol/base/contract/notify.ts';
-import { FILE_NAME } from '../../../../protocol/base/formats/files.ts';
+import { FILE_NAME_PATTERN } from '../../../../protocol/base/formats/files.ts';
 import { sameValue } from '../../../../protocol/base/wire/same.ts';
-import { withFixesInDone } from '../../../../protocol/base/words/fixes.ts';
+import { withFixAdvice } from '../../../../protocol/base/words/fixes.ts';
 import {
-  listTargets,
-  notesOnTarget,
-  targetWarnings,
+  listAlertTargets,
+  newAlertTargetNotes,
+  alertTargetWarnings,
 } from '../../../../protocol/control/duties/list-targets.ts';
-import { exposedTargets } from '../../../../protocol/model/objects/exposed.ts';
-import { pausedUntil, pauseEndOf } from '../../../../protocol/model/objects/pauses.ts';
-import { list } from '../../../../protocol/model/objects/store.ts';
-import { PLAIN_NAMES } from '../../../../protocol/model/objects/type.ts';
-import { alertPause } from '../../../../protocol/model/objects/types/alert-pause.ts';
-import { target } from '../../../../protocol/model/objects/types/target.ts';
+import { exposedAlertTargets } from '../../../../protocol/model/objects/exposed.ts';
+import { alertsPausedUntil, alertPauseEndOf } from '../../../../protocol/model/objects/pauses.ts';
+import { loadObjects } from '../../../../protocol/model/objects/store.ts';
+import { PLAIN_NAME_RULE } from '../../../../protocol/model/objects/type.ts';
+import { alertPauseType } from '../../../../protocol/model/objects/types/alert-pause.ts';
+import { alertTargetType } from '../../../../protocol/model/objects/types/target.ts';
 import { notFound } from '../../../../protocol/model/services/find.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { ApiError } from '../../../base/api-error.ts';
-import { notesOn, readTarget } from '../../../drivers/notify/target.ts';
+import { targetWarnings, parseAlertTarget } from '../../../drivers/notify/target.ts';
 import { readBody } from '../../../features/inputs/body.ts';
-import type { Answer } from '../../../loop/core.ts';
-import { command, type Handlers, type Request, read } from '../../requests/handler.ts';
+import type { ApiAnswer } from '../../../loop/core.ts';
+import { runCommand, type ApiHandlers, type ApiRequest, readState } from '../../requests/handler.ts';
 
 /** People write the secret address in place of the name, so this message does not repeat the input. */
-const NO_NAME = `this is not a valid target name: ${PLAIN_NAMES.advice}`;
-const name = z.string().regex(FILE_NAME, NO_NAME);
+const NO_NAME = `this is not a valid target name: ${PLAIN_NAME_RULE.advice}`;
+const name = z.string().regex(FILE_NAME_PATTERN, NO_NAME);
 const names = z.array(name).min(1).max(100).optional();
 const addBody = z.strictObject({
   url: z.string().max(2_000),
   name: name.optional(),
-  kind: z.enum(TARGET_KINDS).optional(),
+  kind: z.enum(ALERT_TARGET_KINDS).optional(),
   to: z.array(z.string().max(254)).max(20).optional(),
   from: z.string().max(254).optional(),
   everyMs: z.number().int().min(1_000).max(86_400_000).optional(),
 });
 const testBody = z.strictObject({ names });
-const pauseBody = z.strictObject({ names, forMs: z.number().int().min(0).max(MAX_PAUSE_MS) });
+const pauseBody = z.strictObject({ names, forMs: z.number().int().min(0).max(MAX_ALERT_PAUSE_MS) });
 
 const muteBody = z.strictObject({
   name: z.string().min(1).max(600),
-  forMs: z.number().int().min(0).max(MAX_PAUSE_MS),
+  forMs: z.number().int().min(0).max(MAX_ALERT_PAUSE_MS),
 });
 
-const heldTargets = (request: Request) => read(request, (state) => list(state, target));
+const heldTargets = (request: ApiRequest) => readState(request, (state) => loadObjects(state, alertTargetType));
 
 /** Returns the named targets, or all. Throws unless this host can read each of them. */
-function chosen(request: Request, wanted?: string[]): { name: string; value: Target }[] {
+function chosen(request: ApiRequest, wanted?: string[]): { name: string; value: AlertTarget }[] {
   const all = heldTargets(request);
   const known = new Set(all.map((one) => one.name));
   const unknown = wanted?.find((one) => !known.has(one));
-  if (unknown !== undefined) throw new ApiError('NOT_FOUND', notFound(target.type, unknown, known).message);
+  if (unknown !== undefined) throw new ApiError('NOT_FOUND', notFound(alertTargetType.type, unknown, known).message);
   if (all.length === 0)
     throw new ApiError('NOT_FOUND', 'there are no alert targets: add one with `shoal notify add`');
   return all
@@ -73,9 +73,9 @@ function chosen(request: Request, wanted?: string[]): { name: string; value: Tar
 }
 
 /** An equal target keeps its name, so that a script which runs twice does not double each message. */
-function defaultName(request: Request, value: Target): string {
+function defaultName(request: ApiRequest, value: AlertTarget): string {
   const all = heldTargets(request);
-  const equal = all.find((one) => sameValue(one.value, target.shape(value, '')));
+  const equal = all.find((one) => sameValue(one.value, alertTargetType.shape(value, '')));
   if (equal) return equal.name;
   for (let number = 1; ; number++) {
     const free = number === 1 ? value.kind : `${value.kind}-${number}`;
@@ -84,8 +84,8 @@ function defaultName(request: Request, value: Target): string {
 }
 
 /** A new object has a new key, so an old address in it would no longer count as exposed (rule S2). */
-function refuseExposed(request: Request, { url }: Target): void {
-  const exposed = read(request, exposedTargets).find(({ value }) => value?.url === url);
+function refuseExposed(request: ApiRequest, { url }: AlertTarget): void {
+  const exposed = readState(request, exposedAlertTargets).find(({ value }) => value?.url === url);
   if (exposed)
     throw new ApiError(
       'BAD_REQUEST',
@@ -110,43 +110,43 @@ const testMessage = (host: string, name: string): AlertMessage => ({
   ],
 });
 
-export const notify = {
+export const notifyEndpoints = {
   'GET /alerts': async (request) =>
-    read(request, (state) => ({
+    readState(request, (state) => ({
       data: listProblems(state)
-        .map(withFixesInDone)
+        .map(withFixAdvice)
         .sort((a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical')),
-      warnings: targetWarnings(state),
+      warnings: alertTargetWarnings(state),
     })),
   'POST /alerts/mute': (request) =>
-    command(request, { command: 'mute', ...readBody(muteBody, request.body) }),
-  'GET /notify': async (request) => ({ data: read(request, listTargets) }),
+    runCommand(request, { command: 'mute', ...readBody(muteBody, request.body) }),
+  'GET /notify': async (request) => ({ data: readState(request, listAlertTargets) }),
   'POST /notify': async (request) => {
     const { name: given, ...rest } = readBody(addBody, request.body);
-    const value = readTarget(rest);
+    const value = parseAlertTarget(rest);
     if ('why' in value) throw new ApiError('BAD_REQUEST', value.why);
     refuseExposed(request, value);
     const name = given ?? defaultName(request, value);
     const replaced = heldTargets(request).some((one) => one.name === name);
-    const answer = await command(request, { command: 'putObject', type: target.type, name, value });
-    const notes = [...notesOn(value), ...read(request, (state) => notesOnTarget(state, name))];
+    const answer = await runCommand(request, { command: 'putObject', type: alertTargetType.type, name, value });
+    const notes = [...targetWarnings(value), ...readState(request, (state) => newAlertTargetNotes(state, name))];
     return { ...answer, data: { name, kind: value.kind, replaced, notes } };
   },
   'DELETE /notify/:name': async (request) => {
     const { name = '' } = request.params;
-    if (!FILE_NAME.test(name)) throw new ApiError('BAD_REQUEST', NO_NAME);
-    const answer = await command<{ removed: string }>(request, {
+    if (!FILE_NAME_PATTERN.test(name)) throw new ApiError('BAD_REQUEST', NO_NAME);
+    const answer = await runCommand<{ removed: string }>(request, {
       command: 'removeObject',
-      type: target.type,
+      type: alertTargetType.type,
       name,
     });
-    if (read(request, (state) => pauseEndOf(state, name)) > 0)
-      await command(request, { command: 'removeObject', type: alertPause.type, name });
+    if (readState(request, (state) => alertPauseEndOf(state, name)) > 0)
+      await runCommand(request, { command: 'removeObject', type: alertPauseType.type, name });
     return answer;
   },
   'POST /notify/test': async (request) => {
     const targets = chosen(request, readBody(testBody, request.body ?? {}).names);
-    const { deliver } = await import('../../../drivers/notify/deliver.ts');
+    const { deliverAlert: deliver } = await import('../../../drivers/notify/deliver.ts');
     const results = targets.map(async ({ name, value }) => {
       const result = await deliver(value, testMessage(request.host.name, name));
       return { name, error: result.ok ? (result.warning ?? null) : result.error };
@@ -165,18 +165,18 @@ export const notify = {
     const names = targets
       .filter(
         ({ name, value }) =>
-          value.kind !== 'watcher' && (forMs > 0 || read(request, (state) => pausedUntil(state, name))),
+          value.kind !== 'watcher' && (forMs > 0 || readState(request, (state) => alertsPausedUntil(state, name))),
       )
       .map((one) => one.name);
     const until = Date.now() + forMs;
-    let answer: Answer<unknown> = { data: null };
+    let answer: ApiAnswer<unknown> = { data: null };
     for (const name of names)
-      answer = await command(request, {
+      answer = await runCommand(request, {
         command: 'putObject',
-        type: alertPause.type,
+        type: alertPauseType.type,
         name,
         value: { until },
       });
     return { ...answer, data: { names, until } };
   },
-} satisfies Partial<Handlers>;
+} satisfies Partial<ApiHandlers>;

@@ -1,22 +1,22 @@
 /** Endpoints that list, follow and cancel the operations of this agent. */
 import type { ServerResponse } from 'node:http';
-import type { Operations } from '../../../between/operations/registry.ts';
-import { type Handlers, memberOf, type Request } from '../../requests/handler.ts';
+import type { OperationRegistry } from '../../../between/operations/registry.ts';
+import { type ApiHandlers, memberOf, type ApiRequest } from '../../requests/handler.ts';
 import { openLines } from '../../requests/lines.ts';
 
-type Parts = { operations: Operations };
+type Parts = { operations: OperationRegistry };
 
-const idIn = (request: Request): string => request.params['operation'] ?? '';
+const idIn = (request: ApiRequest): string => request.params['operation'] ?? '';
 
-export const operations = {
+export const operationEndpoints = {
   'GET /operations': async (request) => ({ data: memberOf(request).operations.list() }),
   'POST /operations/:operation/cancel': async (request) => ({
     data: memberOf(request).operations.cancel(idIn(request)),
   }),
-} satisfies Partial<Handlers<Parts>>;
+} satisfies Partial<ApiHandlers<Parts>>;
 
 export async function streamOperation(
-  request: Request<Parts>,
+  request: ApiRequest<Parts>,
   response: ServerResponse,
   id = idIn(request),
 ): Promise<void> {

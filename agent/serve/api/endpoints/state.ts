@@ -1,21 +1,21 @@
 /** Streams the state of the mesh as lines of JSON. */
 import type { ServerResponse } from 'node:http';
 import type { Core } from '../../../loop/core.ts';
-import { type Answering, envelopeOf, memberOf, type Request } from '../../requests/handler.ts';
-import type { Host } from '../../requests/host.ts';
+import { type FreshnessContext, withFreshness, memberOf, type ApiRequest } from '../../requests/handler.ts';
+import type { AgentHost } from '../../requests/host.ts';
 import { openLines } from '../../requests/lines.ts';
 import { createStateFeed, type StateFeed } from '../state-feed.ts';
 
 /** A host that leaves its mesh and joins one again is a new member, and gets a new feed. */
 const feeds = new WeakMap<Core, StateFeed>();
 
-const feedOf = (host: Host<Answering>, member: Core): StateFeed =>
+const feedOf = (host: AgentHost<FreshnessContext>, member: Core): StateFeed =>
   createStateFeed({
     read: member.loop.read,
-    freshness: () => (host.member === member ? envelopeOf({ host }, { data: null }).freshness : null),
+    freshness: () => (host.member === member ? withFreshness({ host }, { data: null }).freshness : null),
   });
 
-export async function streamState(request: Request<Answering>, response: ServerResponse): Promise<void> {
+export async function streamState(request: ApiRequest<FreshnessContext>, response: ServerResponse): Promise<void> {
   const member = memberOf(request);
   const feed = feeds.get(member) ?? feedOf(request.host, member);
   feeds.set(member, feed);

@@ -1,25 +1,25 @@
 /** Endpoints for the overall status of the mesh or a stack, and for its risks. */
 
 import { z } from 'zod';
-import { withFixesInDone } from '../../../../protocol/base/words/fixes.ts';
+import { withFixAdvice } from '../../../../protocol/base/words/fixes.ts';
 import { findStack } from '../../../../protocol/model/services/find.ts';
-import { statusOf } from '../../../../protocol/views/overview/status.ts';
+import { overallStatus } from '../../../../protocol/views/overview/status.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
-import { command, type Handlers, read } from '../../requests/handler.ts';
+import { runCommand, type ApiHandlers, readState } from '../../requests/handler.ts';
 
 const name = z.string().min(1).max(600);
 const dismissBody = z.strictObject({ name, stack: name.optional(), isDismissed: z.boolean() });
 
-export const status = {
+export const statusEndpoints = {
   'GET /status': async (request) => ({
-    data: read(request, (state) => {
+    data: readState(request, (state) => {
       const stack = request.query.get('stack') ?? undefined;
       if (stack !== undefined) orFail(findStack(state, stack));
-      const status = statusOf(state, stack);
-      return { ...status, troubles: status.troubles.map(withFixesInDone) };
+      const status = overallStatus(state, stack);
+      return { ...status, troubles: status.troubles.map(withFixAdvice) };
     }),
   }),
   'POST /status/dismiss': (request) =>
-    command(request, { command: 'dismiss', ...readBody(dismissBody, request.body) }),
-} satisfies Partial<Handlers>;
+    runCommand(request, { command: 'dismiss', ...readBody(dismissBody, request.body) }),
+} satisfies Partial<ApiHandlers>;

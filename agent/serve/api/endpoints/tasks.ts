@@ -1,13 +1,13 @@
 /** Endpoints for tasks, for `inspect` of any object by name, and for why a task runs where it does. */
 
-import type { Routes, TaskInfo } from '../../../../protocol/base/contract/api.ts';
-import { hasStack, limited } from '../../../../protocol/base/formats/rights.ts';
+import type { ApiRoutes, TaskInfo } from '../../../../protocol/base/contract/api.ts';
+import { isStackOfUser, restrictedUser } from '../../../../protocol/base/formats/rights.ts';
 import type { State } from '../../../../protocol/base/state.ts';
 import { hostName, knownHosts } from '../../../../protocol/membership/verdict/view.ts';
 import {
   findHost,
   findService,
-  findServices,
+  findServiceOrStack,
   findStack,
   isFailure,
   notFound,
@@ -15,61 +15,61 @@ import {
 import type { Service } from '../../../../protocol/model/services/read.ts';
 import { serviceFixes } from '../../../../protocol/views/problems/index.ts';
 import { hostInfo } from '../../../../protocol/views/queries/hosts.ts';
-import { withOldTasks } from '../../../../protocol/views/queries/old-tasks.ts';
+import { withStoppingTasks } from '../../../../protocol/views/queries/old-tasks.ts';
 import { serviceDetail } from '../../../../protocol/views/queries/services.ts';
 import { stackDetail } from '../../../../protocol/views/queries/stacks.ts';
-import { tasksOf } from '../../../../protocol/views/queries/tasks.ts';
-import { whyService } from '../../../../protocol/views/queries/why.ts';
+import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
+import { placementInfo } from '../../../../protocol/views/queries/why.ts';
 import { askOldTasks } from '../../../between/calls/old-tasks.ts';
-import { type Watching, withActivity } from '../../../features/gather/activity.ts';
-import { findTarget } from '../../../features/gather/containers.ts';
-import { searchEnded } from '../../../features/gather/ended.ts';
-import { findMeant, findTargets, isChosen } from '../../../features/gather/targets.ts';
+import { type ActivityContext, withActivity } from '../../../features/gather/activity.ts';
+import { findTaskTarget } from '../../../features/gather/containers.ts';
+import { searchEndedTasks } from '../../../features/gather/ended.ts';
+import { resolveTargetName, selectTasks, isTaskSelected } from '../../../features/gather/targets.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
-import { type Handlers, memberOf, read } from '../../requests/handler.ts';
-import { restartTask } from '../restart-task.ts';
+import { type ApiHandlers, memberOf, readState } from '../../requests/handler.ts';
+import { handleTaskRestart } from '../restart-task.ts';
 
 /** Less than a client waits for an answer. */
 const SEARCH_MS = 4_000;
 
-export const tasks = {
+export const taskEndpoints = {
   'GET /tasks': async (request) => {
     const { query } = request;
     const all = query.get('all') === 'true';
     const old = query.get('old') === 'true' ? await askOldTasks(memberOf(request)) : [];
-    const tasks = read(request, (state) =>
+    const tasks = readState(request, (state) =>
       listTasks(state, query.get('service'), query.get('host'), all, old),
     );
     if (query.get('activity') !== 'true') return { data: tasks };
     // The activity of a task has the last line of its log.
-    const user = limited(request.caller.user);
+    const user = restrictedUser(request.caller.user);
     const isShown = ({ serviceId }: TaskInfo) =>
       !user ||
-      hasStack(
+      isStackOfUser(
         user,
-        read(request, ({ services }) => services.get(serviceId)?.stack),
+        readState(request, ({ services }) => services.get(serviceId)?.stack),
       );
     return {
       data: tasks.flatMap((task) => (isShown(task) ? withActivity(memberOf(request), [task]) : task)),
     };
   },
-  'POST /tasks/:task/restart': async (request) => ({ data: await restartTask(request) }),
+  'POST /tasks/:task/restart': async (request) => ({ data: await handleTaskRestart(request) }),
   'GET /stopping/:id': async (request) => {
-    const search = searchEnded(memberOf(request), request.params['id'] ?? '', AbortSignal.timeout(SEARCH_MS));
+    const search = searchEndedTasks(memberOf(request), request.params['id'] ?? '', AbortSignal.timeout(SEARCH_MS));
     await search.look();
-    const stopping = read(request, search.found).filter(({ state }) => state === 'stopping');
+    const stopping = readState(request, search.found).filter(({ state }) => state === 'stopping');
     return { data: [...new Set(stopping.map(({ host }) => host))] };
   },
   'GET /targets/:names': async (request) => ({
-    data: read(request, (state) => targets(state, request.params['names'] ?? '')),
+    data: readState(request, (state) => targets(state, request.params['names'] ?? '')),
   }),
   'GET /inspect/:name': async (request) => ({
-    data: read(request, (state) => inspect(state, request.params['name'] ?? '')),
+    data: readState(request, (state) => inspect(state, request.params['name'] ?? '')),
   }),
   'GET /why/:target': async (request) => ({
-    data: read(request, (state) => why(state, request.params['target'] ?? '')),
+    data: readState(request, (state) => why(state, request.params['target'] ?? '')),
   }),
-} satisfies Partial<Handlers<Watching>>;
+} satisfies Partial<ApiHandlers<ActivityContext>>;
 
 export function listTasks(
   state: State,
@@ -77,27 +77,27 @@ export function listTasks(
   host: string | null,
   all: boolean,
   old: readonly TaskInfo[] = [],
-): Routes['GET /tasks']['out'] {
-  const chosen = names === null ? null : orFail(findTargets(state, names));
+): ApiRoutes['GET /tasks']['out'] {
+  const chosen = names === null ? null : orFail(selectTasks(state, names));
   const services = chosen ? new Set(chosen.map(({ service }) => service)) : state.services.values();
   const claimed = [...services]
     .sort((a, b) => a.name.localeCompare(b.name))
-    .flatMap((service) => tasksOf(state, service, all));
+    .flatMap((service) => serviceTasks(state, service, all));
   const shown = old.filter((task) => all || task.state === 'stopping');
-  const tasks = withOldTasks(claimed, shown).filter((task) => !chosen || isChosen(chosen, task));
+  const tasks = withStoppingTasks(claimed, shown).filter((task) => !chosen || isTaskSelected(chosen, task));
   if (host === null) return tasks;
   const id = orFail(findHost(state, host));
   return tasks.filter((task) => task.hostId === id);
 }
 
-function targets(state: State, names: string): Routes['GET /targets/:names']['out'] {
+function targets(state: State, names: string): ApiRoutes['GET /targets/:names']['out'] {
   return names.split(',').map((name) => {
-    const { kind, chosen } = orFail(findMeant(state, name));
+    const { kind, chosen } = orFail(resolveTargetName(state, name));
     return { name, kind, services: chosen.map(({ service }) => ({ id: service.id, name: service.name })) };
   });
 }
 
-function inspect(state: State, name: string): Routes['GET /inspect/:name']['out'] {
+function inspect(state: State, name: string): ApiRoutes['GET /inspect/:name']['out'] {
   const [, kind, rest = ''] = /^(stack|host):(.*)$/.exec(name) ?? [];
   if (kind === 'host') return { type: kind, object: hostInfo(state, orFail(findHost(state, rest))) };
   if (kind === 'stack' && orFail(findStack(state, rest)))
@@ -119,8 +119,8 @@ function inspect(state: State, name: string): Routes['GET /inspect/:name']['out'
   return orFail<never>(notFound('service, host or task', name, [...names, ...hosts, ...stacks]));
 }
 
-function why(state: State, target: string): Routes['GET /why/:target']['out'] {
-  const [found, services] = [findTarget(state, target), findServices(state, target)];
+function why(state: State, target: string): ApiRoutes['GET /why/:target']['out'] {
+  const [found, services] = [findTaskTarget(state, target), findServiceOrStack(state, target)];
   if (isFailure(found) && !isFailure(services)) return withFixes(state, services, null);
   const { service, slot } = orFail(found);
   return withFixes(state, [service], slot);
@@ -130,6 +130,6 @@ function withFixes(state: State, services: readonly Service[], slot: string | nu
   const fixesFor = serviceFixes(state, services);
   return services.flatMap((service) => {
     const fixes = fixesFor(service);
-    return whyService(state, service, slot).map((info) => ({ ...info, fixes }));
+    return placementInfo(state, service, slot).map((info) => ({ ...info, fixes }));
   });
 }

@@ -9,41 +9,41 @@ import { claimsOfHost } from '../../../../protocol/membership/verdict/endpoints.
 import { hostName } from '../../../../protocol/membership/verdict/view.ts';
 import { domainsOf } from '../../../../protocol/network/domains/routes.ts';
 import { hostInfo } from '../../../../protocol/views/queries/hosts.ts';
-import { type Asked, type Asking, presentHosts } from '../../../between/calls/ask-hosts.ts';
+import { type HostAnswer, type AskContext, hostsNotLeft } from '../../../between/calls/ask-hosts.ts';
 import { usageCall } from '../../../between/calls/usage.ts';
 import type { ContainerUsage, Engine } from '../../../drivers/engine/engine.ts';
-import { add, type Requests, requestsCall, type Totals } from '../../../features/domains/requests.ts';
-import { type Handlers, memberOf } from '../../requests/handler.ts';
+import { addTotals, type RequestCounter, requestTotalsCall, type RequestTotals } from '../../../features/domains/requests.ts';
+import { type ApiHandlers, memberOf } from '../../requests/handler.ts';
 
 /** Timeout for a host's answer. The result names the hosts that are left out. */
 const GATHER_MS = 4_000;
 
-export const usage = {
+export const usageEndpoints = {
   'GET /usage': async (request) => {
     const member = memberOf(request);
-    const hosts = presentHosts(member);
+    const hosts = hostsNotLeft(member);
     const names = member.loop.read(domainsOf).map(({ name }) => name);
     const [asked, counted] = await Promise.all([
       usageCall.ask(member, hosts, GATHER_MS, {}),
-      requestsCall.ask(member, names.length > 0 ? hosts : [], GATHER_MS, {}),
+      requestTotalsCall.ask(member, names.length > 0 ? hosts : [], GATHER_MS, {}),
     ]);
     const usage = member.loop.read((state) => usageOf(state, hosts, asked));
     return { data: { ...usage, ...(names.length > 0 && { domains: requestsOf(names, counted) }) } };
   },
 } satisfies Partial<
-  Handlers<Asking & { engine: Pick<Engine, 'containerUsage'>; domains: { requests: Requests } }>
+  ApiHandlers<AskContext & { engine: Pick<Engine, 'containerUsage'>; domains: { requests: RequestCounter } }>
 >;
 
-function requestsOf(names: string[], counted: Asked<Totals[]>[]): UsageInfo['domains'] {
-  const sums = new Map<string, Totals>();
-  for (const one of counted.flatMap((asked) => ('answer' in asked ? asked.answer : []))) add(sums, one);
+function requestsOf(names: string[], counted: HostAnswer<RequestTotals[]>[]): UsageInfo['domains'] {
+  const sums = new Map<string, RequestTotals>();
+  for (const one of counted.flatMap((asked) => ('answer' in asked ? asked.answer : []))) addTotals(sums, one);
   return names.map((domain) => {
     const { all = 0, failed = 0, ms = 0 } = sums.get(domain) ?? {};
     return { domain, requests: all, failed, meanMs: all > 0 ? Math.round(ms / all) : null };
   });
 }
 
-function usageOf(state: State, hosts: HostId[], asked: Asked<ContainerUsage[]>[]): UsageInfo {
+function usageOf(state: State, hosts: HostId[], asked: HostAnswer<ContainerUsage[]>[]): UsageInfo {
   const infos = hosts.map((host) => hostInfo(state, host));
   return {
     hosts: infos.map(({ id, name, state: standing, load, nanoCpus, memoryBytes, tasks }) => ({

@@ -7,15 +7,15 @@ import { isoText } from '../../../../protocol/base/time.ts';
 import { admittedUsers } from '../../../../protocol/control/users/admitted.ts';
 import { listGrants } from '../../../../protocol/control/users/grants.ts';
 import { MAX_STACK_GRANTS } from '../../../../protocol/model/objects/types/stack-grants.ts';
-import { MAX_GRANTS } from '../../../../protocol/model/objects/types/user.ts';
+import { MAX_USER_SCOPES } from '../../../../protocol/model/objects/types/user.ts';
 import { knownUsers } from '../../../../protocol/model/objects/users.ts';
 import { readBody } from '../../../features/inputs/body.ts';
-import { lifetime } from '../../../features/inputs/deploy-body.ts';
+import { lifetimeShape } from '../../../features/inputs/deploy-body.ts';
 import { fingerprintOf } from '../../../features/users/account.ts';
-import { type Admitting, askAccounts } from '../../../features/users/hosts.ts';
-import { command, type Handlers, memberOf, read } from '../../requests/handler.ts';
+import { type SshAccountContext, askAdmittedUsers } from '../../../features/users/hosts.ts';
+import { runCommand, type ApiHandlers, memberOf, readState } from '../../requests/handler.ts';
 
-const names = (most: number) => z.array(z.string().max(most)).max(MAX_GRANTS).optional();
+const names = (most: number) => z.array(z.string().max(most)).max(MAX_USER_SCOPES).optional();
 const userBody = z.strictObject({
   name: z.string().max(200),
   keys: z.array(z.string().max(10_000)).max(100),
@@ -24,11 +24,11 @@ const userBody = z.strictObject({
   domains: names(253),
   access: z.string().max(100).optional(),
   mounts: names(300),
-  expiresMs: lifetime.optional(),
+  expiresMs: lifetimeShape.optional(),
 });
 const updateBody = z.strictObject({
   keys: userBody.shape.keys.optional(),
-  expiresMs: lifetime.nullable().optional(),
+  expiresMs: lifetimeShape.nullable().optional(),
 });
 const grant = z.strictObject({ kind: z.enum(GRANT_KINDS), name: z.string().max(500) });
 const grantBody = z.strictObject({
@@ -36,10 +36,10 @@ const grantBody = z.strictObject({
   grants: z.array(grant).min(1).max(MAX_STACK_GRANTS),
 });
 
-export const users = {
+export const userEndpoints = {
   'GET /users': async (request) => {
-    const { open, unconfirmed, notes } = await askAccounts(memberOf(request));
-    const users = read(request, knownUsers).map(({ keys, until, stamp: _, ...user }) => ({
+    const { open, unconfirmed, notes } = await askAdmittedUsers(memberOf(request));
+    const users = readState(request, knownUsers).map(({ keys, until, stamp: _, ...user }) => ({
       ...user,
       fingerprints: keys.map(fingerprintOf),
       expiresAt: until === null ? null : isoText(until),
@@ -55,12 +55,12 @@ export const users = {
   'POST /users': async (request) => {
     const added = readBody(userBody, request.body);
     const { name } = added;
-    const { data, ...kept } = await command<{ isNew: boolean; notes: string[] }>(request, {
+    const { data, ...kept } = await runCommand<{ isNew: boolean; notes: string[] }>(request, {
       command: 'addUser',
       added,
     });
-    const stamp = read(request, knownUsers).find((one) => one.name === name)?.stamp;
-    const { open, unconfirmed, notes } = await askAccounts(
+    const stamp = readState(request, knownUsers).find((one) => one.name === name)?.stamp;
+    const { open, unconfirmed, notes } = await askAdmittedUsers(
       memberOf(request),
       (stamps) => stamps[name] === stamp,
     );
@@ -72,24 +72,24 @@ export const users = {
   },
   'DELETE /users/:name': async (request) => {
     const name = request.params['name'] ?? '';
-    const answer = await command(request, { command: 'removeUser', name });
-    const { unconfirmed } = await askAccounts(memberOf(request), (stamps) => !Object.hasOwn(stamps, name));
+    const answer = await runCommand(request, { command: 'removeUser', name });
+    const { unconfirmed } = await askAdmittedUsers(memberOf(request), (stamps) => !Object.hasOwn(stamps, name));
     return { ...answer, data: { name, unconfirmed, notes: [] } };
   },
   'POST /users/:name': async (request) => {
     const name = request.params['name'] ?? '';
     const update = readBody(updateBody, request.body);
-    const answer = await command<{ notes: string[] }>(request, { command: 'updateUser', name, update });
+    const answer = await runCommand<{ notes: string[] }>(request, { command: 'updateUser', name, update });
     // No host admits an expired user, so none has a stamp for it.
-    const stamp = read(request, admittedUsers).find((one) => one.name === name)?.stamp;
-    const { unconfirmed } = await askAccounts(memberOf(request), (stamps) => stamps[name] === stamp);
+    const stamp = readState(request, admittedUsers).find((one) => one.name === name)?.stamp;
+    const { unconfirmed } = await askAdmittedUsers(memberOf(request), (stamps) => stamps[name] === stamp);
     return { ...answer, data: { name, unconfirmed, notes: answer.data.notes } };
   },
   'GET /grants': async (request) => ({
-    data: read(request, (state) => listGrants(state, request.query.get('stack'))),
+    data: readState(request, (state) => listGrants(state, request.query.get('stack'))),
   }),
   'POST /grants': async (request) =>
-    command(request, { command: 'grant', ...readBody(grantBody, request.body) }),
+    runCommand(request, { command: 'grant', ...readBody(grantBody, request.body) }),
   'POST /grants/revoke': async (request) =>
-    command(request, { command: 'revoke', ...readBody(grantBody, request.body) }),
-} satisfies Partial<Handlers<Admitting>>;
+    runCommand(request, { command: 'revoke', ...readBody(grantBody, request.body) }),
+} satisfies Partial<ApiHandlers<SshAccountContext>>;

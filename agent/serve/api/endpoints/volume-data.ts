@@ -1,37 +1,37 @@
 /** Saves the files of a volume as a tar, and writes them back. */
 
 import { z } from 'zod';
-import { hostForLost } from '../../../../protocol/auction/placement/lost-data.ts';
+import { chooseRestoreHost } from '../../../../protocol/auction/placement/lost-data.ts';
 import { onceHealthyClaim } from '../../../../protocol/auction/slots/slots.ts';
-import type { RestoredTask } from '../../../../protocol/base/contract/sessions.ts';
+import type { RestartedTask } from '../../../../protocol/base/contract/sessions.ts';
 import type { HostId } from '../../../../protocol/base/identity.ts';
 import type { State } from '../../../../protocol/base/state.ts';
 import { refuseAnonymous } from '../../../../protocol/control/commands/volumes/volumes.ts';
 import { hostName } from '../../../../protocol/membership/verdict/view.ts';
 import { findHost, notFound } from '../../../../protocol/model/services/find.ts';
 import { refuseHandover, refuseStalled } from '../../../../protocol/model/volumes/handover.ts';
-import { filledHome, holdersOf } from '../../../../protocol/model/volumes/home.ts';
+import { homeWithData, copyHostsOf } from '../../../../protocol/model/volumes/home.ts';
 import { isOnEachHost } from '../../../../protocol/model/volumes/known.ts';
-import { lostOn } from '../../../../protocol/model/volumes/lost.ts';
+import { lostHostName } from '../../../../protocol/model/volumes/lost.ts';
 import { anonymousUseOf } from '../../../../protocol/model/volumes/of-slot.ts';
 import { isVolumeName } from '../../../../protocol/rows/records/volume.ts';
 import { listVolumes, volumeInfo } from '../../../../protocol/views/queries/volumes.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
-import { remoteClientSession } from '../../../between/bulk/client.ts';
-import type { Asking } from '../../../between/calls/ask-hosts.ts';
-import type { Snapshotting } from '../../../data/mirror/snapshot.ts';
-import { type VolumeRequest, volumeSession } from '../../../data/tar/call-data.ts';
-import type { Arrivals } from '../../../data/volumes/arrivals.ts';
+import { openClientBulkSession } from '../../../between/bulk/client.ts';
+import type { AskContext } from '../../../between/calls/ask-hosts.ts';
+import type { SnapshotContext } from '../../../data/mirror/snapshot.ts';
+import { type VolumeRequest, openVolumeSession } from '../../../data/tar/call-data.ts';
+import type { VolumeArrivals } from '../../../data/volumes/arrivals.ts';
 import { slotsWithVolume, tasksToRestart } from '../../../data/volumes/users.ts';
 import type { ExecOutput, ExecSession } from '../../../drivers/engine/engine.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
 import { refuseWorker } from '../../../features/inputs/worker.ts';
-import { command, memberOf, type Request, read } from '../../requests/handler.ts';
-import { beginThere } from '../session.ts';
+import { runCommand, memberOf, type ApiRequest, readState } from '../../requests/handler.ts';
+import { beginRemoteSession } from '../session.ts';
 
-type Parts = Asking & Snapshotting & { engine: Arrivals };
+type Parts = AskContext & SnapshotContext & { engine: VolumeArrivals };
 
 const dataBody = z.strictObject({
   volume: z.string().refine(isVolumeName, 'this is not a valid volume name'),
@@ -41,10 +41,10 @@ const dataBody = z.strictObject({
   after: z.string().min(1).optional(),
 });
 
-export async function beginVolumeData(request: Request<Parts>): Promise<ExecSession> {
+export async function beginVolumeData(request: ApiRequest<Parts>): Promise<ExecSession> {
   const { volume, action, host, before, after } = readBody(dataBody, request.body);
-  const found = read(request, (state) => {
-    const hostId = orFail(host === undefined ? hostOf(state, volume, action) : findHost(state, host));
+  const found = readState(request, (state) => {
+    const hostId = orFail(host === undefined ? volumeHost(state, volume, action) : findHost(state, host));
     const isHome = isOnEachHost(state, volume) || volumeInfo(state, volume).hostId === hostId;
     if (action === 'write' && !isHome) orFail(refuseAnonymous(state, volume));
     if (action === 'write') orFail(refuseStalled(state, volume, hostId));
@@ -53,15 +53,15 @@ export async function beginVolumeData(request: Request<Parts>): Promise<ExecSess
   const becomesHome = action === 'write' && !found.isHome;
   if (becomesHome) {
     refuseWorker(memberOf(request));
-    orFail(read(request, (state) => refuseHandover(state, volume, found.hostId)));
+    orFail(readState(request, (state) => refuseHandover(state, volume, found.hostId)));
   }
   const commands =
     before === undefined && after === undefined
       ? undefined
-      : { container: read(request, (state) => taskWith(state, volume, found.hostId)), before, after };
+      : { container: readState(request, (state) => taskWith(state, volume, found.hostId)), before, after };
   const session = await beginAt(request, found, { volume, action, mayReplace: true, commands });
   if (action === 'read') return session;
-  let tasks: RestoredTask[] = [];
+  let tasks: RestartedTask[] = [];
   async function* output(): AsyncIterable<ExecOutput> {
     yield* session.output;
     yield { stream: 'stdout', bytes: Buffer.from(JSON.stringify(tasks)) };
@@ -70,15 +70,15 @@ export async function beginVolumeData(request: Request<Parts>): Promise<ExecSess
     ...session,
     output: output(),
     endInput() {
-      tasks = read(request, (state) => tasksToRestart(state, volume, found.hostId));
+      tasks = readState(request, (state) => tasksToRestart(state, volume, found.hostId));
       session.endInput();
     },
     async exitCode() {
       const code = await session.exitCode();
       const isChosen =
-        becomesHome || (found.role === 'operator' && read(request, (state) => beganEmpty(state, volume)));
+        becomesHome || (found.role === 'operator' && readState(request, (state) => beganEmpty(state, volume)));
       if (code === 0 && isChosen)
-        await command(request, {
+        await runCommand(request, {
           command: 'useVolume',
           volume,
           host: found.hostId,
@@ -87,8 +87,8 @@ export async function beginVolumeData(request: Request<Parts>): Promise<ExecSess
         });
       // A tar does not tell the moment of its data. The files are in place, so a refusal must not fail the restore.
       if (code === 0 && found.role === 'operator')
-        await command(request, { command: 'volumeRestored', volume, since: 0 })
-          .then(() => command(request, { command: 'renewBackups', restored: [volume] }))
+        await runCommand(request, { command: 'volumeRestored', volume, since: 0 })
+          .then(() => runCommand(request, { command: 'renewBackups', restored: [volume] }))
           .catch(() => undefined);
       return code;
     },
@@ -97,8 +97,8 @@ export async function beginVolumeData(request: Request<Parts>): Promise<ExecSess
 
 /** True for the only copy of a volume that a task has created. `shoal restore` reports such a volume until its files are restored (rule D22). */
 const beganEmpty = (state: State, volume: string): boolean =>
-  filledHome(state, volume) === null &&
-  holdersOf(state, volume).length <= 1 &&
+  homeWithData(state, volume) === null &&
+  copyHostsOf(state, volume).length <= 1 &&
   !isOnEachHost(state, volume) &&
   !anonymousUseOf(state, volume);
 
@@ -114,7 +114,7 @@ function taskWith(state: State, volume: string, host: HostId): string {
 }
 
 /** Finds the host that has the volume's data. A new volume is written on this host. */
-export function hostOf(state: State, volume: string, action: VolumeRequest['action']): HostId {
+export function volumeHost(state: State, volume: string, action: VolumeRequest['action']): HostId {
   const { hostId, copies } = volumeInfo(state, volume);
   const used = copies.filter(({ isUsed }) => isUsed);
   if (used.length > 1) {
@@ -126,8 +126,8 @@ export function hostOf(state: State, volume: string, action: VolumeRequest['acti
   }
   const found = used[0]?.hostId ?? hostId;
   if (found !== null && (action === 'write' || used.length > 0)) return found;
-  if (action === 'write') return hostForLost(state, volume) ?? state.self;
-  if (lostOn(state, volume) !== null)
+  if (action === 'write') return chooseRestoreHost(state, volume) ?? state.self;
+  if (lostHostName(state, volume) !== null)
     throw new ApiError('NOT_FOUND', `${volume} is lost: no host has its files`);
   if (found !== null)
     throw new ApiError(
@@ -139,18 +139,18 @@ export function hostOf(state: State, volume: string, action: VolumeRequest['acti
 }
 
 function beginAt(
-  request: Request<Parts>,
+  request: ApiRequest<Parts>,
   { hostId, name }: { hostId: HostId; name: string },
   options: VolumeRequest,
 ): Promise<ExecSession> {
   const member = memberOf(request);
   if (hostId !== member.identity.host)
-    return beginThere(
+    return beginRemoteSession(
       member,
       { hostId, host: name, subject: options.volume, where: 'which has the volume' },
-      (stream, peer) => remoteClientSession(stream, 'volumeData', options, peer),
+      (stream, peer) => openClientBulkSession(stream, 'volumeData', options, peer),
     );
-  return volumeSession(member, options).catch((error) => {
+  return openVolumeSession(member, options).catch((error) => {
     throw new ApiError('NOT_RUNNING', `${options.volume} on ${name}: ${firstLineOf(error)}`);
   });
 }

@@ -2,80 +2,80 @@
 
 import { z } from 'zod';
 import { hasStandby } from '../../../../protocol/auction/standby/fail-over.ts';
-import { choiceWarning } from '../../../../protocol/auction/standby/fence.ts';
-import type { Routes, VolumeInfo } from '../../../../protocol/base/contract/api.ts';
-import { cleanPath, isFolder } from '../../../../protocol/base/formats/folder.ts';
+import { unfencedPrimaryWarning } from '../../../../protocol/auction/standby/fence.ts';
+import type { ApiRoutes, VolumeInfo } from '../../../../protocol/base/contract/api.ts';
+import { cleanPath, isBindPath } from '../../../../protocol/base/formats/folder.ts';
 import type { HostId } from '../../../../protocol/base/identity.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
-import { unfitHostFault } from '../../../../protocol/control/commands/volumes/volumes.ts';
+import { volumeHostFault } from '../../../../protocol/control/commands/volumes/volumes.ts';
 import { hostName } from '../../../../protocol/membership/verdict/view.ts';
 import { findHost, notFound } from '../../../../protocol/model/services/find.ts';
 import { lostWritesOf } from '../../../../protocol/model/volumes/abandoned.ts';
-import { forgetAdvice, isOut } from '../../../../protocol/model/volumes/advice.ts';
+import { forgetVolumeAdvice, isHostGone } from '../../../../protocol/model/volumes/advice.ts';
 import { handoverWarnings, refuseHandover } from '../../../../protocol/model/volumes/handover.ts';
-import { holdersOf, homeOf } from '../../../../protocol/model/volumes/home.ts';
+import { copyHostsOf, volumeHome } from '../../../../protocol/model/volumes/home.ts';
 import { bestStandby } from '../../../../protocol/model/volumes/standbys.ts';
 import { isFailingOver } from '../../../../protocol/model/volumes/volume-failover.ts';
 import { listVolumes, volumeInfo } from '../../../../protocol/views/queries/volumes.ts';
 import { ApiError } from '../../../base/api-error.ts';
-import type { Asked } from '../../../between/calls/ask-hosts.ts';
-import { type Listing, withPartialMoves } from '../../../data/move/call-partial.ts';
-import { removeAllPartial, removeNamedPartial } from '../../../data/move/remove-partial.ts';
-import { askStandbys, withStandbySizes, withTimes } from '../../../data/standby/ask.ts';
+import type { HostAnswer } from '../../../between/calls/ask-hosts.ts';
+import { type PartialsContext, withPartialMoves } from '../../../data/move/call-partial.ts';
+import { removeAllPartialMoves, removeNamedPartialMove } from '../../../data/move/remove-partial.ts';
+import { askStandbyTimes, withStandbySizes, withStandbyTimes } from '../../../data/standby/ask.ts';
 import { failOverByHand } from '../../../data/standby/fail-over.ts';
-import type { Keeping } from '../../../data/standby/open.ts';
+import type { StandbyContext } from '../../../data/standby/open.ts';
 import { removeStandbys, standbysToRemove } from '../../../data/standby/remove.ts';
 import { acceptFolder } from '../../../data/volumes/call-folders.ts';
 import { askVolumes, type FoundVolume, removeVolumeCall } from '../../../data/volumes/call-volumes.ts';
-import { goingBackNotes, refuseRemoval } from '../../../data/volumes/remove.ts';
-import { tasksToFollow } from '../../../data/volumes/users.ts';
+import { olderCopyNotes, refuseUnsafeRemoval } from '../../../data/volumes/remove.ts';
+import { tasksFollowingVolumes } from '../../../data/volumes/users.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
 import { refuseWorker } from '../../../features/inputs/worker.ts';
-import type { Answer } from '../../../loop/core.ts';
-import { command, type Handlers, memberOf, type Request, read } from '../../requests/handler.ts';
-import { failovers } from './failovers.ts';
+import type { ApiAnswer } from '../../../loop/core.ts';
+import { runCommand, type ApiHandlers, memberOf, type ApiRequest, readState } from '../../requests/handler.ts';
+import { failoverEndpoints } from './failovers.ts';
 
-export type Parts = Keeping & Listing;
-type Accepted = Routes['POST /volumes/:volume/accept']['out'];
-type Reverted = Routes['POST /volumes/:volume/revert']['out'];
+export type VolumeParts = StandbyContext & PartialsContext;
+type Accepted = ApiRoutes['POST /volumes/:volume/accept']['out'];
+type Reverted = ApiRoutes['POST /volumes/:volume/revert']['out'];
 
 const LOOK_MS = 2_000;
 /** An engine reads every file of all its volumes to measure them. */
 const MEASURE_MS = 110_000;
 const hostBody = z.strictObject({ host: z.string().min(1) });
 const useBody = hostBody.extend({ isShared: z.boolean().optional(), force: z.boolean().optional() });
-const nameIn = (request: Request): string => request.params['volume'] ?? '';
+const nameIn = (request: ApiRequest): string => request.params['volume'] ?? '';
 
-export const volumes = {
-  ...failovers,
-  'GET /volumes': async (request) => ({ data: await asFound(request, read(request, listVolumes)) }),
+export const volumeEndpoints = {
+  ...failoverEndpoints,
+  'GET /volumes': async (request) => ({ data: await withLiveDetails(request, readState(request, listVolumes)) }),
   'GET /volumes/:volume': async (request) => {
-    const [volume] = await asFound(request, [knownVolume(request)]);
+    const [volume] = await withLiveDetails(request, [knownVolume(request)]);
     return { data: volume! };
   },
   'DELETE /volumes/:volume': async (request) => {
     const volume = knownVolume(request);
     // Refuse on a worker: it could delete its own copy, but may not record the deletion.
     refuseWorker(memberOf(request));
-    const partial = await removeNamedPartial(memberOf(request), request, volume);
+    const partial = await removeNamedPartialMove(memberOf(request), request, volume);
     if (partial) return { data: partial };
     const standbys = standbysToRemove(volume, request.query.get('host'));
     const isOnlyStandby = request.query.has('host') && standbys.length > 0;
     const copies = isOnlyStandby ? [] : copiesToRemove(request, volume);
     const hosts = volume.copies.map(({ hostId }) => hostId);
     const asked = await look(memberOf(request), hosts, [volume.name]);
-    if (!isOnlyStandby) read(request, (state) => refuseRemoval(state, volume, copies, asked));
+    if (!isOnlyStandby) readState(request, (state) => refuseUnsafeRemoval(state, volume, copies, asked));
     // Standbys go first: one that outlives its volume is kept as a volume of its own.
     const gone = await removeStandbys(memberOf(request), volume, standbys, asked);
     if (isOnlyStandby && gone.hosts.length === 0) throw new ApiError('UNREACHABLE', gone.notes.join());
     const goingBack = beforeChange(request, volume.name);
-    const staying = await removeAllPartial(memberOf(request), request, volume);
+    const staying = await removeAllPartialMoves(memberOf(request), request, volume);
     let kept = {};
     // The copy in use goes last. Otherwise a failure in between would leave tasks with an older one.
     for (const { hostId } of copies.toSorted((a, b) => Number(a.isUsed) - Number(b.isUsed))) {
       await removeVolumeCall.give(memberOf(request), hostId, { volume: volume.name }, volume.name);
-      kept = await command(request, { command: 'endVolume', volume: volume.name, host: hostId });
+      kept = await runCommand(request, { command: 'endVolume', volume: volume.name, host: hostId });
     }
     const devices = asked.flatMap((one) =>
       'answer' in one ? one.answer.flatMap(({ device }) => device ?? []) : [],
@@ -92,17 +92,17 @@ export const volumes = {
   'POST /volumes/:volume/use': async (request) => {
     const { host: name, isShared, force } = readBody(useBody, request.body);
     const volume = nameIn(request);
-    const host = orFail(read(request, (state) => findHost(state, name)));
-    if (read(request, (state) => hasStandby(state, volume, host))) return failOver(request, volume, host);
-    orFail(read(request, (state) => refuseHandover(state, volume, host, force)));
+    const host = orFail(readState(request, (state) => findHost(state, name)));
+    if (readState(request, (state) => hasStandby(state, volume, host))) return failOver(request, volume, host);
+    orFail(readState(request, (state) => refuseHandover(state, volume, host, force)));
     const [asked] = await look(memberOf(request), [host], [volume]);
     const isThere = asked !== undefined && 'answer' in asked;
-    if (isThere && asked.answer.length === 0 && !read(request, (state) => isFailingOver(state, volume, host)))
+    if (isThere && asked.answer.length === 0 && !readState(request, (state) => isFailingOver(state, volume, host)))
       throw new ApiError('NOT_FOUND', `${name} has no volume ${volume}${standbyHostText(request, volume)}`);
     const notes = isThere && asked.answer[0]?.isEmpty ? [`${volume} on ${name} is empty`] : [];
-    notes.push(...read(request, (state) => choiceWarning(state, volume, host)));
-    notes.push(...read(request, (state) => handoverWarnings(state, [volume], host)));
-    const unfit = read(request, (state) => unfitHostFault(state, volume, host));
+    notes.push(...readState(request, (state) => unfencedPrimaryWarning(state, volume, host)));
+    notes.push(...readState(request, (state) => handoverWarnings(state, [volume], host)));
+    const unfit = readState(request, (state) => volumeHostFault(state, volume, host));
     if (unfit && !force)
       throw new ApiError(
         'BAD_REQUEST',
@@ -120,81 +120,81 @@ export const volumes = {
     }),
   'POST /volumes/:volume/accept': async (request) => {
     const [volume, name] = [nameIn(request), request.query.get('host')];
-    if (!isFolder(volume) && name !== null)
+    if (!isBindPath(volume) && name !== null)
       throw new ApiError('BAD_REQUEST', `${volume} is not the path of a bind mount: omit --host`);
-    if (!isFolder(volume)) return command(request, { command: 'acceptTakeover', volume });
+    if (!isBindPath(volume)) return runCommand(request, { command: 'acceptTakeover', volume });
     const path = cleanPath(volume);
-    if (name === null && read(request, (state) => lostWritesOf(state, path)).length > 0) {
-      const answer = await command<Accepted>(request, { command: 'acceptTakeover', volume: path });
+    if (name === null && readState(request, (state) => lostWritesOf(state, path)).length > 0) {
+      const answer = await runCommand<Accepted>(request, { command: 'acceptTakeover', volume: path });
       return { ...answer, data: { ...answer.data, isLoss: true } };
     }
     refuseWorker(memberOf(request));
-    const host = name === null ? null : orFail(read(request, (state) => findHost(state, name)));
+    const host = name === null ? null : orFail(readState(request, (state) => findHost(state, name)));
     return { data: { notes: await acceptFolder(memberOf(request), path, host) } };
   },
   'POST /volumes/:volume/revert': async (request) => {
-    const { name, copies, revert } = (await asFound(request, [knownVolume(request)]))[0]!;
+    const { name, copies, revert } = (await withLiveDetails(request, [knownVolume(request)]))[0]!;
     if (copies.some(({ isUsed, isMissing }) => isUsed && isMissing))
       throw new ApiError('NOT_FOUND', `${name} is missing on its host: is its disk mounted?`);
-    const restarting = read(request, (state) => tasksToFollow(state, revert?.volumes ?? []));
-    const answer = await command<Reverted>(request, { command: 'revertVolume', volume: name });
+    const restarting = readState(request, (state) => tasksFollowingVolumes(state, revert?.volumes ?? []));
+    const answer = await runCommand<Reverted>(request, { command: 'revertVolume', volume: name });
     return { ...answer, data: { ...answer.data, restarting } };
   },
-} satisfies Partial<Handlers<Parts>>;
+} satisfies Partial<ApiHandlers<VolumeParts>>;
 
-const standbyHostText = (request: Request, volume: string): string =>
-  read(request, (state) => {
+const standbyHostText = (request: ApiRequest, volume: string): string =>
+  readState(request, (state) => {
     const best = bestStandby(state, volume);
     if (best) return `: its standby is on ${hostName(state, best.host)}`;
-    const home = homeOf(state, volume);
-    return home !== null && isOut(state, home) ? `: if it is lost, ${forgetAdvice(state, volume, home)}` : '';
+    const home = volumeHome(state, volume);
+    return home !== null && isHostGone(state, home) ? `: if it is lost, ${forgetVolumeAdvice(state, volume, home)}` : '';
   });
 
-async function failOver(request: Request<Parts>, volume: string, host: HostId): ReturnType<typeof decide> {
+async function failOver(request: ApiRequest<VolumeParts>, volume: string, host: HostId): ReturnType<typeof decide> {
   refuseWorker(memberOf(request));
   const { name: caller, user } = request.caller;
   const answer = await failOverByHand(memberOf(request), { command: 'takeOver', volume, host, caller, user });
-  return { ...answer, data: { ...read(request, (state) => volumeInfo(state, volume)), ...answer.data } };
+  return { ...answer, data: { ...readState(request, (state) => volumeInfo(state, volume)), ...answer.data } };
 }
 
 /** Runs a command on one volume, and returns the volume's new state. */
 async function decide(
-  request: Request,
+  request: ApiRequest,
   options: Extract<Command, { command: 'useVolume' | 'forgetVolume' }>,
   notes: string[] = [],
-): Promise<Answer<VolumeInfo & { notes: string[] }>> {
+): Promise<ApiAnswer<VolumeInfo & { notes: string[] }>> {
   const goingBack = beforeChange(request, options.volume);
-  const answer = await command<null>(request, options);
-  const volume = read(request, (state) => volumeInfo(state, options.volume));
+  const answer = await runCommand<null>(request, options);
+  const volume = readState(request, (state) => volumeInfo(state, options.volume));
   return { ...answer, data: { ...volume, notes: [...notes, ...goingBack()] } };
 }
 
 /** Call this before a command. Call the returned function after the command, to get a note if tasks now use an older copy. */
-function beforeChange(request: Request, name: string): () => string[] {
-  const notes = read(request, (state) => goingBackNotes(state, volumeInfo(state, name)));
+function beforeChange(request: ApiRequest, name: string): () => string[] {
+  const notes = readState(request, (state) => olderCopyNotes(state, volumeInfo(state, name)));
   return () => {
-    const home = read(request, (state) => homeOf(state, name));
+    const home = readState(request, (state) => volumeHome(state, name));
     return home === null ? [] : notes(home);
   };
 }
 
-function knownVolume(request: Request): VolumeInfo {
+function knownVolume(request: ApiRequest): VolumeInfo {
   const name = nameIn(request);
-  const known = read(request, listVolumes);
+  const known = readState(request, listVolumes);
   const names = known.map((volume) => volume.name);
   return orFail(known[names.indexOf(name)] ?? notFound('volume', name, names));
 }
 
 const look = (
-  member: Parts,
+  member: VolumeParts,
   hosts: HostId[],
   names: string[],
   isMeasured = false,
-): Promise<Asked<FoundVolume[]>[]> =>
+): Promise<HostAnswer<FoundVolume[]>[]> =>
   askVolumes(member, hosts, isMeasured ? MEASURE_MS : LOOK_MS, names, { isMeasured });
 
 /** Marks the copies that their hosts have lost, and adds the times of standbys, and sizes if the client asks for them. Hosts that do not answer add nothing. */
-export async function asFound(request: Request<Parts>, listed: VolumeInfo[]): Promise<VolumeInfo[]> {
+export async function withLiveDetails(request: ApiRequest<VolumeParts>, listed: VolumeInfo[]): Promise<VolumeInfo[]> {
   const hosts = new Set(listed.flatMap(({ copies }) => copies.map(({ hostId }) => hostId)));
   const names = listed.map(({ name }) => name);
   const [member, isMeasured] = [memberOf(request), request.query.get('sizes') === 'true'];
@@ -204,7 +204,7 @@ export async function asFound(request: Request<Parts>, listed: VolumeInfo[]): Pr
   if (isMeasured) await looking;
   const [asked, times, all] = await Promise.all([
     looking,
-    askStandbys(member),
+    askStandbyTimes(member),
     withPartialMoves(member, sized),
   ]);
   const answers = new Map(asked.flatMap((one) => ('answer' in one ? [[one.host, one.answer] as const] : [])));
@@ -213,7 +213,7 @@ export async function asFound(request: Request<Parts>, listed: VolumeInfo[]): Pr
     return lastPause && { lastPause };
   };
   return all.map((volume) => ({
-    ...withTimes(volume, times),
+    ...withStandbyTimes(volume, times),
     ...pauseOf(volume),
     copies: volume.copies.map((copy) => {
       const answer = answers.get(copy.hostId);
@@ -226,13 +226,13 @@ export async function asFound(request: Request<Parts>, listed: VolumeInfo[]): Pr
 }
 
 /** Throws if the volume could not be deleted with all its standbys, even once its services are removed. */
-export async function refuseUnreachable(request: Request<Parts>, volume: VolumeInfo): Promise<void> {
+export async function refuseUndeletableVolume(request: ApiRequest<VolumeParts>, volume: VolumeInfo): Promise<void> {
   const { name } = volume;
   const copies = copiesToRemove(request, volume);
   const standbys = standbysToRemove(volume, null).filter(({ state }) => state !== 'left');
   const hosts = new Set([...volume.copies, ...standbys].map(({ hostId }) => hostId));
   const asked = await look(memberOf(request), [...hosts], [name]);
-  read(request, (state) => refuseRemoval(state, { ...volume, usedBy: [], services: [] }, copies, asked));
+  readState(request, (state) => refuseUnsafeRemoval(state, { ...volume, usedBy: [], services: [] }, copies, asked));
   const silent = standbys.find(({ hostId }) => asked.some((one) => one.host === hostId && 'reason' in one));
   if (silent)
     throw new ApiError(
@@ -244,11 +244,11 @@ export async function refuseUnreachable(request: Request<Parts>, volume: VolumeI
 type Copies = VolumeInfo['copies'];
 
 /** Returns all copies of the volume, or only the copy on the host that the request names. */
-function copiesToRemove(request: Request, { name, copies }: VolumeInfo): Copies {
+function copiesToRemove(request: ApiRequest, { name, copies }: VolumeInfo): Copies {
   const host = request.query.get('host');
   if (host === null) {
     // A host that is out of the mesh never answers again, so its copy would block the deletion even after `volume forget`.
-    const counted = read(request, (state) => holdersOf(state, name));
+    const counted = readState(request, (state) => copyHostsOf(state, name));
     return copies.filter(
       ({ state, hostId, isUsed }) => state !== 'left' || isUsed || counted.includes(hostId),
     );

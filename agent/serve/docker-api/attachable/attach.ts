@@ -1,33 +1,33 @@
 /** Puts plain containers on attachable networks: `docker run --network`, `docker network connect` and `disconnect` (rule A4). Such a container, which is not a task, is called a guest. */
 
 import { isIP } from 'node:net';
-import { addressIn, blockWith } from '../../../../protocol/base/addresses/range.ts';
-import { SERVICE_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import type { GuestChange } from '../../../../protocol/control/commands/services/guests.ts';
+import { addressIn, ipBlockOf } from '../../../../protocol/base/addresses/range.ts';
+import { SERVICE_NAME_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import type { GuestContainerChange } from '../../../../protocol/control/commands/services/guests.ts';
 import { leasedBlocks } from '../../../../protocol/model/leases.ts';
 import { isLoopback } from '../../../../protocol/model/services/options/dns.ts';
-import { leftNames } from '../../../../protocol/network/dns/left-names.ts';
+import { reservedNames } from '../../../../protocol/network/dns/reserved-names.ts';
 import { guestAt } from '../../../../protocol/network/overlay/guests.ts';
-import { spareResolver } from '../../../../protocol/network/overlay/spare-resolver.ts';
+import { secondaryResolver } from '../../../../protocol/network/overlay/spare-resolver.ts';
 import { type SwarmNetwork, swarmNetworks } from '../../../../protocol/views/swarm/networks.ts';
 import { oneLineOf } from '../../../base/system/error-text.ts';
-import { NOBODY } from '../../../drivers/engine/docker/create.ts';
-import { parseExactly, passToEngine, tellEngine } from '../engine.ts';
-import { locate } from '../fleet/locate.ts';
-import { bridgeOf, chosenAddress, type Endpoint } from '../fleet/networks.ts';
+import { DUMMY_LINK_TARGET } from '../../../drivers/engine/docker/create.ts';
+import { parseJsonLossless, passToEngine, sendToEngine } from '../engine.ts';
+import { locateObject } from '../fleet/locate.ts';
+import { bridgeEndpoint, assignedMeshAddress, type NetworkEndpoint } from '../fleet/networks.ts';
 import { DockerError, type DockerHandler, type DockerRequest } from '../handler.ts';
-import { jsonOf } from '../input.ts';
-import { look, order } from '../swarm/core.ts';
-import { isLocal, meshNetwork } from '../swarm/networks.ts';
-import { callerOf, inspected, inTurn } from './own-engine.ts';
-import { unwire, wireGuests } from './wiring.ts';
+import { readJsonBody } from '../input.ts';
+import { readSwarm, swarmCommand } from '../swarm/core.ts';
+import { isEngineNetwork, meshNetwork } from '../swarm/networks.ts';
+import { localCaller, inspectLocal, inGuestQueue } from './own-engine.ts';
+import { resetGuestDns, configureGuests } from './wiring.ts';
 
 const SHORT_ID = 12;
 
 const textsIn = (value: unknown): string[] =>
   Array.isArray(value) ? value.filter((item) => typeof item === 'string' && item !== '') : [];
 
-function checkAttachable({ Name, Attachable }: SwarmNetwork, endpoint: Endpoint | null | undefined): void {
+function checkAttachable({ Name, Attachable }: SwarmNetwork, endpoint: NetworkEndpoint | null | undefined): void {
   if (!Attachable)
     throw new DockerError(
       403,
@@ -46,7 +46,7 @@ function checkOwnHost({ host, onlyHost }: DockerRequest, at = onlyHost ?? host.n
     );
 }
 
-type Settings = Omit<NonNullable<GuestChange['guest']>, 'isEnclosed'>;
+type Settings = Omit<NonNullable<GuestContainerChange['guest']>, 'isEnclosed'>;
 
 /** Creates, changes or removes a guest. Returns its address once the neighbours know it. */
 async function setGuest(
@@ -54,14 +54,14 @@ async function setGuest(
   address: string | null,
   settings: Settings | null,
 ): Promise<string> {
-  const internal = look(request, swarmNetworks).flatMap(({ Name, Internal }) => (Internal ? Name : []));
+  const internal = readSwarm(request, swarmNetworks).flatMap(({ Name, Internal }) => (Internal ? Name : []));
   const guest = settings && {
     networks: [...new Set(settings.networks)],
     names: [...new Set(settings.names)],
     resolvers: settings.resolvers,
     isEnclosed: settings.networks.every((name) => internal.includes(name)),
   };
-  return (await order<{ address: string }>(request, { command: 'setGuest', address, guest })).address;
+  return (await swarmCommand<{ address: string }>(request, { command: 'setGuest', address, guest })).address;
 }
 
 /**
@@ -69,14 +69,14 @@ async function setGuest(
  * networks. `dns`: empty if this host runs no DNS for containers.
  */
 const placeAt = (request: DockerRequest, address: string) =>
-  look(request, (state) => {
-    const Links = leftNames(state, { stack: null }).map((name) => `${NOBODY}:${name}`);
-    const own = addressIn(blockWith(address) ?? 0, 1);
+  readSwarm(request, (state) => {
+    const Links = reservedNames(state, { stack: null }).map((name) => `${DUMMY_LINK_TARGET}:${name}`);
+    const own = addressIn(ipBlockOf(address) ?? 0, 1);
     const GwPriority = guestAt(state, address)?.isEnclosed ? -1 : 1;
     return {
       bridge: state.network.up?.name ?? '',
       endpoint: { IPAMConfig: { IPv4Address: address }, Links, GwPriority },
-      dns: state.config.containerDns.length > 0 ? [own, ...spareResolver(state)] : [],
+      dns: state.config.containerDns.length > 0 ? [own, ...secondaryResolver(state)] : [],
     };
   });
 
@@ -89,22 +89,22 @@ async function overlaysAmong(request: DockerRequest, wanted: unknown[]): Promise
     const named = all.find(
       ({ Id, Name }) => Name === word || (word.length >= SHORT_ID && Id.startsWith(word)),
     );
-    if (named && !(await isLocal(request, word))) found.set(word, named);
+    if (named && !(await isEngineNetwork(request, word))) found.set(word, named);
   }
   return found;
 }
 
 /** Leaves out the mesh's own resolvers, which a tool may have copied from a former container. */
 function resolversIn(request: DockerRequest, given: unknown): string[] {
-  const blocks = look(request, leasedBlocks);
+  const blocks = readSwarm(request, leasedBlocks);
   return textsIn(given).filter(
-    (one) => isIP(one) && !isLoopback(one) && !blocks.includes(blockWith(one) ?? -1),
+    (one) => isIP(one) && !isLoopback(one) && !blocks.includes(ipBlockOf(one) ?? -1),
   );
 }
 
-export const createContainer: DockerHandler = async (request) => {
-  const { HostConfig: given, NetworkingConfig } = Object(await jsonOf(request));
-  const endpoints: Record<string, Endpoint | null> = Object(NetworkingConfig?.EndpointsConfig);
+export const handleContainerCreate: DockerHandler = async (request) => {
+  const { HostConfig: given, NetworkingConfig } = Object(await readJsonBody(request));
+  const endpoints: Record<string, NetworkEndpoint | null> = Object(NetworkingConfig?.EndpointsConfig);
   const overlays = await overlaysAmong(request, [given?.NetworkMode, ...Object.keys(endpoints)]);
   if (overlays.size === 0) return passToEngine(request);
   for (const [word, network] of overlays) checkAttachable(network, endpoints[word]);
@@ -116,7 +116,7 @@ export const createContainer: DockerHandler = async (request) => {
     resolvers: resolversIn(request, given?.Dns),
   };
   const body = await withAddress(request, settings, ({ bridge, endpoint, dns }) => {
-    const whole = parseExactly(String(request.bytes));
+    const whole = parseJsonLossless(String(request.bytes));
     const NetworkMode = overlays.has(given?.NetworkMode) ? bridge : given?.NetworkMode;
     const HostConfig = { ...whole.HostConfig, NetworkMode, ...(dns.length > 0 && { Dns: dns }) };
     const others = Object.entries(endpoints).filter(([word]) => !overlays.has(word));
@@ -131,7 +131,7 @@ const withAddress = <T>(
   settings: Settings,
   attach: (place: ReturnType<typeof placeAt>) => Promise<T>,
 ): Promise<T> =>
-  inTurn(async () => {
+  inGuestQueue(async () => {
     const address = await setGuest(request, null, settings);
     try {
       return await attach(placeAt(request, address));
@@ -150,8 +150,8 @@ async function createOn(
   endpoints: [string, unknown][],
 ): Promise<object> {
   const EndpointsConfig = Object.fromEntries(endpoints.filter(([name]) => name === first));
-  const made = await tellEngine<{ Id: string }>(
-    callerOf(request),
+  const made = await sendToEngine<{ Id: string }>(
+    localCaller(request),
     'POST',
     `/containers/create?${request.query}`,
     {
@@ -165,7 +165,7 @@ async function createOn(
         await tellNetwork(request, network, 'connect', { Container: made.Id, EndpointConfig });
     return made;
   } catch (error) {
-    await tellEngine(callerOf(request), 'DELETE', `/containers/${made.Id}?v=1`);
+    await sendToEngine(localCaller(request), 'DELETE', `/containers/${made.Id}?v=1`);
     throw error;
   }
 }
@@ -176,30 +176,30 @@ const tellNetwork = (
   action: string,
   body: object,
 ): Promise<unknown> =>
-  tellEngine(callerOf(request), 'POST', `/networks/${encodeURIComponent(network)}/${action}`, body);
+  sendToEngine(localCaller(request), 'POST', `/networks/${encodeURIComponent(network)}/${action}`, body);
 
 /** Finds the container that the body names, and its guest if it is one. */
 async function subjectOf(request: DockerRequest) {
-  const { Container } = Object(await jsonOf(request));
+  const { Container } = Object(await readJsonBody(request));
   if (typeof Container !== 'string' || Container === '')
     throw new DockerError(400, 'Container: expected the name or id of a container');
-  const { host, name } = await locate(request, 'containers', Container);
+  const { host, name } = await locateObject(request, 'containers', Container);
   checkOwnHost(request, host.name);
-  const container = await inspected(request, name);
-  const service = container.Config?.Labels?.[SERVICE_LABEL];
+  const container = await inspectLocal(request, name);
+  const service = container.Config?.Labels?.[SERVICE_NAME_LABEL];
   if (service !== undefined)
     throw new DockerError(
       403,
       `${name} is a task of ${service}: change its networks with \`docker service update --network-add\` or \`--network-rm\``,
     );
-  const { guest } = look(request, (state) => ({ guest: guestAt(state, chosenAddress(container)) }));
+  const { guest } = readSwarm(request, (state) => ({ guest: guestAt(state, assignedMeshAddress(container)) }));
   return { container, guest, name: container.Name.slice(1) };
 }
 
-export const connect: DockerHandler = async (request) => {
+export const connectToNetwork: DockerHandler = async (request) => {
   const network = await meshNetwork(request);
   if (!network) return passToEngine(request);
-  const { EndpointConfig } = Object(await jsonOf(request));
+  const { EndpointConfig } = Object(await readJsonBody(request));
   checkAttachable(network, EndpointConfig);
   const aliases = textsIn(EndpointConfig?.Aliases);
   const { container, guest, name } = await subjectOf(request);
@@ -207,12 +207,12 @@ export const connect: DockerHandler = async (request) => {
     throw new DockerError(403, `endpoint with name ${name} already exists in network ${network.Name}`);
   const networks = [...(guest?.networks ?? []), network.Name];
   const names = [name, ...(guest?.names ?? []), ...aliases];
-  if (guest) await inTurn(() => setGuest(request, guest.address, { ...guest, networks, names }));
+  if (guest) await inGuestQueue(() => setGuest(request, guest.address, { ...guest, networks, names }));
   else
     await withAddress(request, { networks, names, resolvers: [] }, ({ bridge, endpoint }) =>
       tellNetwork(request, bridge, 'connect', { Container: container.Id, EndpointConfig: endpoint }),
     );
-  await wireGuests(request, container.Id).catch((error) => {
+  await configureGuests(request, container.Id).catch((error) => {
     throw new DockerError(
       500,
       `${name} is on ${network.Name}, but may be missing its routes and DNS names: ${oneLineOf(error)}`,
@@ -221,17 +221,17 @@ export const connect: DockerHandler = async (request) => {
   return {};
 };
 
-export const disconnect: DockerHandler = async (request) => {
+export const disconnectFromNetwork: DockerHandler = async (request) => {
   const network = await meshNetwork(request);
   if (!network) return passToEngine(request);
   const { container, guest, name } = await subjectOf(request);
   if (!guest?.networks.includes(network.Name))
     throw new DockerError(403, `container ${name} is not connected to network ${network.Name}`);
   const networks = guest.networks.filter((one) => one !== network.Name);
-  await inTurn(async () => {
+  await inGuestQueue(async () => {
     if (networks.length === 0) {
-      await tellNetwork(request, bridgeOf(container)?.[0] ?? '', 'disconnect', { Container: container.Id });
-      await unwire(container);
+      await tellNetwork(request, bridgeEndpoint(container)?.[0] ?? '', 'disconnect', { Container: container.Id });
+      await resetGuestDns(container);
     }
     await setGuest(request, guest.address, networks.length > 0 ? { ...guest, networks } : null);
   });

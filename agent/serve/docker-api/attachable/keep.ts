@@ -3,26 +3,26 @@ import { ownGuests } from '../../../../protocol/network/overlay/guests.ts';
 import { oneLineOf } from '../../../base/system/error-text.ts';
 import type { Log } from '../../../base/system/log.ts';
 import { everySeconds } from '../../../base/system/periodic.ts';
-import { byAddress, inTurn, type Local } from './own-engine.ts';
-import { wireGuests } from './wiring.ts';
+import { containersByAddress, inGuestQueue, type LocalEngine } from './own-engine.ts';
+import { configureGuests } from './wiring.ts';
 
 const LOOK_EVERY_S = 2;
 
-async function look(local: Local): Promise<void> {
+async function look(local: LocalEngine): Promise<void> {
   const { member } = local.host;
   if (!member?.loop.read((state) => ownGuests(state).length > 0)) return;
-  const listed = await inTurn(async () => {
-    const containers = await byAddress(local);
+  const listed = await inGuestQueue(async () => {
+    const containers = await containersByAddress(local);
     for (const { address } of member.loop.read(ownGuests))
       if (!containers.has(address))
         await new Promise((done) => member.loop.command({ command: 'setGuest', address, guest: null }, done));
     return containers;
   });
-  await wireGuests(local, undefined, listed);
+  await configureGuests(local, undefined, listed);
 }
 
 /** Runs until the returned function is called. A host without guests asks its engine nothing. */
-export function keepGuests({ log, ...local }: Local & { log: Log }): () => void {
+export function watchGuests({ log, ...local }: LocalEngine & { log: Log }): () => void {
   let isLooking = false;
   let told = '';
   return everySeconds(LOOK_EVERY_S, async () => {

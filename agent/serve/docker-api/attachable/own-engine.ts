@@ -1,37 +1,37 @@
 /** Reaches the engine of this host for its plain containers on attachable networks. */
 import { askEngine, type EngineCaller } from '../engine.ts';
-import { chosenAddress, type Networked } from '../fleet/networks.ts';
+import { assignedMeshAddress, type NetworkedContainer } from '../fleet/networks.ts';
 import type { DockerRequest } from '../handler.ts';
-import { NEWEST } from '../version.ts';
+import { NEWEST_DOCKER_API } from '../version.ts';
 
-export type Local = Pick<DockerRequest, 'host' | 'engine'> & { version?: number };
+export type LocalEngine = Pick<DockerRequest, 'host' | 'engine'> & { version?: number };
 
-export interface Plain extends Networked {
+export interface PlainContainer extends NetworkedContainer {
   Id: string;
 }
 
 const CALL_MS = 60_000;
 
 /** A client that goes away does not end the call. Otherwise a container could be left half attached. */
-export const callerOf = ({ engine, version = NEWEST }: Local): EngineCaller => ({
+export const localCaller = ({ engine, version = NEWEST_DOCKER_API }: LocalEngine): EngineCaller => ({
   engine,
   version,
   gone: AbortSignal.timeout(CALL_MS),
 });
 
 /** Lists the containers, stopped ones too, by the address that the mesh has chosen for them. */
-export async function byAddress(local: Local): Promise<Map<string | undefined, Plain>> {
-  const all = await askEngine<Plain[]>(callerOf(local), '/containers/json?all=1');
-  return new Map(all.map((container) => [chosenAddress(container), container]));
+export async function containersByAddress(local: LocalEngine): Promise<Map<string | undefined, PlainContainer>> {
+  const all = await askEngine<PlainContainer[]>(localCaller(local), '/containers/json?all=1');
+  return new Map(all.map((container) => [assignedMeshAddress(container), container]));
 }
 
-export const inspected = (local: Local, name: string): Promise<Plain & { Name: string }> =>
-  askEngine(callerOf(local), `/containers/${encodeURIComponent(name)}/json`);
+export const inspectLocal = (local: LocalEngine, name: string): Promise<PlainContainer & { Name: string }> =>
+  askEngine(localCaller(local), `/containers/${encodeURIComponent(name)}/json`);
 
 let last: Promise<unknown> = Promise.resolve();
 
 /** Changes guests one after the other. Otherwise a guest whose container is still being created would count as gone. */
-export function inTurn<T>(step: () => Promise<T>): Promise<T> {
+export function inGuestQueue<T>(step: () => Promise<T>): Promise<T> {
   const done = last.then(step);
   last = done.catch(() => undefined);
   return done;

@@ -2,9 +2,9 @@
 
 import { SERVICE_ID_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { passToEngine } from '../engine.ts';
-import { containersOf } from '../fleet/list.ts';
+import { queryFleetContainers } from '../fleet/list.ts';
 import { endpointsOf } from '../fleet/networks.ts';
-import { toItsHost } from '../fleet/routes.ts';
+import { proxyToOwner } from '../fleet/routes.ts';
 import {
   DockerError,
   type DockerHandler,
@@ -13,16 +13,16 @@ import {
   forAdmins,
   forReaders,
 } from '../handler.ts';
-import { order } from '../swarm/core.ts';
+import { swarmCommand } from '../swarm/core.ts';
 import { meshNetwork } from '../swarm/networks.ts';
-import { briefly } from '../system.ts';
-import { connect, createContainer, disconnect } from './attach.ts';
-import { wireGuests } from './wiring.ts';
+import { withShortTimeout } from '../system.ts';
+import { connectToNetwork, handleContainerCreate, disconnectFromNetwork } from './attach.ts';
+import { configureGuests } from './wiring.ts';
 
 /** Lists the running containers on a network. The list is empty while no engine answers, since stacks can be deployed without one. */
 function containersOn(request: DockerRequest, id: string) {
   const query = new URLSearchParams({ filters: JSON.stringify({ network: [id] }) });
-  return containersOf({ ...briefly(request), query }).catch(() => []);
+  return queryFleetContainers({ ...withShortTimeout(request), query }).catch(() => []);
 }
 
 const nameOf = ({ Names }: { Names: string[] }): string => Names[0]?.slice(1) ?? '';
@@ -49,7 +49,7 @@ const remove: DockerHandler = async (request) => {
       403,
       `network ${network.Name} has active endpoints: stop or disconnect ${guests.join(', ')}`,
     );
-  await order(request, { command: 'removeNetwork', name: network.Name });
+  await swarmCommand(request, { command: 'removeNetwork', name: network.Name });
   return { status: 204 };
 };
 
@@ -57,17 +57,17 @@ const remove: DockerHandler = async (request) => {
 const starting =
   (action: string): DockerHandler =>
   async (request) => {
-    await toItsHost('containers', action)(request);
+    await proxyToOwner('containers', action)(request);
     if (request.onlyHost === null || request.onlyHost === request.host.name)
-      await wireGuests(request).catch(() => undefined);
+      await configureGuests(request).catch(() => undefined);
   };
 
-export const ATTACHABLE: DockerRoutes = {
-  'POST /containers/create': forAdmins(createContainer),
+export const ATTACHABLE_ROUTES: DockerRoutes = {
+  'POST /containers/create': forAdmins(handleContainerCreate),
   'POST /containers/*wanted/start': forAdmins(starting('/start')),
   'POST /containers/*wanted/restart': forAdmins(starting('/restart')),
   'GET /networks/:id': forReaders(inspect),
   'DELETE /networks/:id': forAdmins(remove),
-  'POST /networks/:id/connect': forAdmins(connect),
-  'POST /networks/:id/disconnect': forAdmins(disconnect),
+  'POST /networks/:id/connect': forAdmins(connectToNetwork),
+  'POST /networks/:id/disconnect': forAdmins(disconnectFromNetwork),
 };

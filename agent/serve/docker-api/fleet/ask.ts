@@ -2,18 +2,18 @@
 import type { z } from 'zod';
 import { oneLineOf } from '../../../base/system/error-text.ts';
 import { delay } from '../../../base/waiting.ts';
-import { type Dial, NoDocker } from '../../../drivers/engine/docker/dial.ts';
+import { type DialEngine, NoDocker } from '../../../drivers/engine/docker/dial.ts';
 import { askEngine } from '../engine.ts';
 import { DockerError, type DockerRequest } from '../handler.ts';
 import { flagOf } from '../input.ts';
-import { type HostEngine, isLate, LATE, noteLate, TIMEOUT_MS } from './engines.ts';
+import { type HostEngine, isEngineLate, ENGINE_LATE, markEngineLate, ENGINE_TIMEOUT_MS } from './engines.ts';
 
 /** Timeouts for an engine that is not skipped as late. Measuring the sizes of containers takes much longer. */
 const ANSWER_MS = 10_000;
 const MEASURE_MS = 120_000;
 
 /** Returns the answer to `GET path`. The answer is validated, since other hosts may send anything. */
-export type Ask = <T>(host: HostEngine, path: string, form: z.ZodType<T>) => Promise<T>;
+export type EngineQuery = <T>(host: HostEngine, path: string, form: z.ZodType<T>) => Promise<T>;
 
 /**
  * Makes the function that asks engines and skips the late ones. A late engine is skipped only after another engine
@@ -22,19 +22,19 @@ export type Ask = <T>(host: HostEngine, path: string, form: z.ZodType<T>) => Pro
  * engine is always awaited once it has answered its ping: `docker compose` must not act on a list without the local
  * containers.
  */
-export function createAsk(request: DockerRequest): Ask {
+export function createEngineQuery(request: DockerRequest): EngineQuery {
   const isMeasuring = flagOf(request, 'size');
   const longestMs = isMeasuring ? MEASURE_MS : ANSWER_MS;
   const [reached, answered] = [new Set<HostEngine>(), new Set<HostEngine>()];
   const [anyAnswer, anyFind] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
 
   async function whenLate(host: HostEngine, over: AbortSignal): Promise<boolean> {
-    const wasLate = isLate(host.id);
-    await Promise.all([anyAnswer.promise, delay(wasLate ? 0 : TIMEOUT_MS, over)]);
+    const wasLate = isEngineLate(host.id);
+    await Promise.all([anyAnswer.promise, delay(wasLate ? 0 : ENGINE_TIMEOUT_MS, over)]);
     if (reached.has(host)) await anyFind.promise;
     const isOwn = host.isAway === undefined;
     if (over.aborted || answered.has(host) || (isOwn && reached.has(host))) return false;
-    if (!wasLate) noteLate(host.id);
+    if (!wasLate) markEngineLate(host.id);
     return true;
   }
 
@@ -42,8 +42,8 @@ export function createAsk(request: DockerRequest): Ask {
     const over = new AbortController();
     const end = (why: string): void => over.abort(new Error(why));
     const timer = setTimeout(end, longestMs, `its Docker engine did not answer in ${longestMs / 1000} s`);
-    if (!isMeasuring) void whenLate(host, over.signal).then((late) => late && end(LATE));
-    const engine: Dial = async (signal) => {
+    if (!isMeasuring) void whenLate(host, over.signal).then((late) => late && end(ENGINE_LATE));
+    const engine: DialEngine = async (signal) => {
       const line = await host.dial(signal);
       reached.add(host);
       return line;
@@ -68,7 +68,7 @@ export function createAsk(request: DockerRequest): Ask {
 export const isNotFound = (error: unknown): boolean => error instanceof DockerError && error.status === 404;
 
 /** Says why a host's containers are missing. A host without Docker has no containers, so it gets no warning. */
-export function warningsOf({ name }: HostEngine, error: unknown): string[] {
+export function hostEngineWarnings({ name }: HostEngine, error: unknown): string[] {
   if (error instanceof NoDocker) return [];
   const why = oneLineOf(error);
   return [why.startsWith(`host ${name} `) ? why : `host ${name} cannot be queried: ${why}`];

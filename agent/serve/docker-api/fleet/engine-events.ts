@@ -3,18 +3,18 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import { settledWithin } from '../../../base/waiting.ts';
 import { lineSplitter } from '../../../drivers/engine/lines.ts';
-import { openAnswer } from '../engine.ts';
+import { openResponse } from '../engine.ts';
 import type { DockerRequest } from '../handler.ts';
-import { warningsOf } from './ask.ts';
-import { enginesOf, type HostEngine } from './engines.ts';
+import { hostEngineWarnings } from './ask.ts';
+import { visibleEngines, type HostEngine } from './engines.ts';
 
 const AGAIN_MS = 1_000;
 /** Extra time for engines to end their streams, since each compares `until` with its own clock. */
-export const LAST_MS = 10_000;
+export const EVENTS_END_GRACE_MS = 10_000;
 /** An event contains all labels of its container. */
 const MAX_EVENT_BYTES = 1024 * 1024;
 
-export interface Listener {
+export interface EngineEventListener {
   /** `line` is the event as JSON */
   event(line: string, timeNano: number): Promise<void>;
   /** called once each time that the events of a host break off */
@@ -29,14 +29,14 @@ interface Follower {
 }
 
 /** Resolves when the client is gone, or after `untilMs` when the engines have ended their answers. */
-export async function followEngines(
+export async function followEngineEvents(
   request: DockerRequest,
   untilMs: number,
-  listener: Listener,
+  listener: EngineEventListener,
 ): Promise<void> {
   const followers = new Map<string, Follower>();
   do {
-    for (const host of enginesOf(request)) {
+    for (const host of visibleEngines(request)) {
       const key = host.dial === request.engine ? 'own' : host.id;
       const follower = followers.get(key) ?? {
         query: new URLSearchParams(request.query),
@@ -52,7 +52,7 @@ export async function followEngines(
   } while (!request.gone.aborted && Date.now() < untilMs);
   const ended = Promise.all([...followers.values()].map(({ running }) => running));
   // A client that reads slowly still gets all events.
-  do await settledWithin(ended, LAST_MS);
+  do await settledWithin(ended, EVENTS_END_GRACE_MS);
   while (request.response.writableNeedDrain && [...followers.values()].some(({ running }) => running));
 }
 
@@ -60,14 +60,14 @@ async function follow(
   request: DockerRequest,
   host: HostEngine,
   follower: Follower,
-  listener: Listener,
+  listener: EngineEventListener,
 ): Promise<void> {
   // Give each attempt its own signal. Otherwise the listeners of all attempts would pile up on the request's
   // signal.
   const over = new AbortController();
   const gone = AbortSignal.any([request.gone, over.signal]);
   try {
-    const answer = await openAnswer({ ...request, engine: host.dial, gone }, `/events?${follower.query}`);
+    const answer = await openResponse({ ...request, engine: host.dial, gone }, `/events?${follower.query}`);
     follower.isMissing = false;
     const lines = lineSplitter(MAX_EVENT_BYTES);
     for await (const chunk of answer)
@@ -79,7 +79,7 @@ async function follow(
   } catch (error) {
     if (follower.isMissing) return;
     follower.isMissing = true;
-    for (const warning of warningsOf(host, error)) await listener.missing(host, warning);
+    for (const warning of hostEngineWarnings(host, error)) await listener.missing(host, warning);
   } finally {
     over.abort();
   }

@@ -1,51 +1,51 @@
 /** `docker events`: the events of all engines and of the mesh in one stream. */
 import type { SwarmEvent } from '../../../../protocol/views/swarm/events.ts';
 import { settledWithin } from '../../../base/waiting.ts';
-import type { Paced } from '../../requests/lines.ts';
+import type { ResponseStream } from '../../requests/lines.ts';
 import { DockerError, type DockerRequest } from '../handler.ts';
-import { type Filters, filtersOf, hasLabels, timeOf } from '../input.ts';
-import { openStream } from '../streams.ts';
-import { swarmEvents } from '../swarm/events.ts';
-import { followEngines, LAST_MS } from './engine-events.ts';
+import { type Filters, filtersOf, hasLabels, queryTimeMs } from '../input.ts';
+import { openDockerStream } from '../streams.ts';
+import { streamSwarmEvents } from '../swarm/events.ts';
+import { followEngineEvents, EVENTS_END_GRACE_MS } from './engine-events.ts';
 import type { HostEngine } from './engines.ts';
 
 /** Past events are buffered for this long and up to this number, to sort the events of all hosts by time. */
 const SORT_MS = 500;
 const MAX_SORTED = 10_000;
 
-export async function streamEvents(request: DockerRequest): Promise<void> {
+export async function streamDockerEvents(request: DockerRequest): Promise<void> {
   const filters = filtersOf(request);
-  const [sinceMs, untilMs] = [timeOf(request, 'since'), timeOf(request, 'until')];
+  const [sinceMs, untilMs] = [queryTimeMs(request, 'since'), queryTimeMs(request, 'until')];
   const endMs = untilMs ?? Number.POSITIVE_INFINITY;
   if ((sinceMs ?? 0) > endMs) throw new DockerError(400, '`since` time cannot be after `until` time');
   const hasPast = (sinceMs ?? untilMs) !== undefined;
   // The client may act as soon as it has the headers, before all engines are followed.
   if (!hasPast && !request.query.get('since')) request.query.set('since', (Date.now() / 1000).toFixed(3));
-  const out = openStream(request, 'application/json');
+  const out = openDockerStream(request, 'application/json');
   const { event, release } = sorting(out);
   const ofMesh = async (one: SwarmEvent): Promise<void> => {
     if (matches(one, filters)) await event(JSON.stringify(one), one.timeNano);
   };
   const isPast = endMs <= Date.now();
-  const engines = followEngines(request, endMs, {
+  const engines = followEngineEvents(request, endMs, {
     event,
     missing: (host, warning) => ofMesh(warningEvent(host, warning)),
   });
-  const mesh = swarmEvents(
+  const mesh = streamSwarmEvents(
     request,
     { sinceMs: hasPast ? (sinceMs ?? 0) : undefined, untilMs, signal: request.gone },
     ofMesh,
   );
   // Live events of the mesh have no end of their own: they end with the answer.
   const all = isPast ? Promise.all([engines, mesh]) : Promise.race([engines, mesh.then(() => engines)]);
-  if (hasPast) await settledWithin(all, isPast ? LAST_MS : SORT_MS);
+  if (hasPast) await settledWithin(all, isPast ? EVENTS_END_GRACE_MS : SORT_MS);
   await release();
   await all;
   out.end();
 }
 
 /** Buffers events until `release` writes them in order of time. Later events are written at once. */
-function sorting(out: Paced<string>) {
+function sorting(out: ResponseStream<string>) {
   let held: { line: string; timeNano: number }[] | null = [];
   async function release(): Promise<void> {
     const sorted = held?.sort((a, b) => a.timeNano - b.timeNano) ?? [];

@@ -1,12 +1,12 @@
 /** `docker ps`: the containers of all hosts in one list, the newest first. */
 import { z } from 'zod';
 import { askEngine, passToEngine } from '../engine.ts';
-import type { DockerRequest, Reply } from '../handler.ts';
+import type { DockerRequest, DockerReply } from '../handler.ts';
 import { type Filters, filtersOf, flagOf } from '../input.ts';
-import { type Ask, createAsk, warningsOf } from './ask.ts';
-import { enginesOf, type HostEngine } from './engines.ts';
-import { locate, remember } from './locate.ts';
-import { isOnAny, type Networked, withOverlays } from './networks.ts';
+import { type EngineQuery, createEngineQuery, hostEngineWarnings } from './ask.ts';
+import { visibleEngines, type HostEngine } from './engines.ts';
+import { locateObject, cacheContainerHost } from './locate.ts';
+import { isOnAnyNetwork, type NetworkedContainer, withOverlayNetworks } from './networks.ts';
 
 const names = z.array(z.string()).catch([]);
 const listed = z.array(z.looseObject({ Id: z.string(), Names: names, Created: z.number() }));
@@ -19,12 +19,12 @@ interface HostList {
   all: Container[];
 }
 
-export async function listContainers(request: DockerRequest): Promise<Reply | undefined> {
-  return request.host.member ? { body: await containersOf(request) } : passToEngine(request);
+export async function listContainers(request: DockerRequest): Promise<DockerReply | undefined> {
+  return request.host.member ? { body: await queryFleetContainers(request) } : passToEngine(request);
 }
 
 /** Lists the containers that the request's query asks for. Engines do not know overlay networks, so that filter is applied here. */
-export async function containersOf(request: DockerRequest): Promise<(Container & Networked)[]> {
+export async function queryFleetContainers(request: DockerRequest): Promise<(Container & NetworkedContainer)[]> {
   const { network, ...filters } = filtersOf(request);
   const query = new URLSearchParams(request.query);
   if (network) query.set('filters', JSON.stringify(filters));
@@ -35,25 +35,25 @@ export async function containersOf(request: DockerRequest): Promise<(Container &
   const found = await (request.onlyHost === null
     ? listOfAll({ ...request, query })
     : askEngine<Container[]>(request, `/containers/json?${query}`));
-  const shown = (found as (Container & Networked)[]).flatMap((container) => {
-    const whole = withOverlays(request, container);
-    return !network || isOnAny(whole, network) || isOnAny(container, network) ? whole : [];
+  const shown = (found as (Container & NetworkedContainer)[]).flatMap((container) => {
+    const whole = withOverlayNetworks(request, container);
+    return !network || isOnAnyNetwork(whole, network) || isOnAnyNetwork(container, network) ? whole : [];
   });
   return shown.slice(0, limitOf(request));
 }
 
 async function listOfAll(request: DockerRequest): Promise<Container[]> {
-  const hosts = enginesOf(request);
+  const hosts = visibleEngines(request);
   const { node, before, since, ...filters } = filtersOf(request);
   const bounds = await boundsOf(request, { before, since });
-  const ask = createAsk(request);
+  const ask = createEngineQuery(request);
   const answers = await Promise.allSettled(hosts.map((host) => listOf(request, ask, host, filters, bounds)));
   const lists = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
   const errors = answers.map((answer) => (answer.status === 'rejected' ? answer.reason : null));
   if (lists.length === 0) throw errors[0];
   warn(
     request,
-    hosts.flatMap((host, at) => (errors[at] ? warningsOf(host, errors[at]) : [])),
+    hosts.flatMap((host, at) => (errors[at] ? hostEngineWarnings(host, errors[at]) : [])),
   );
   const clashing = clashesIn(lists);
   // Agents may share one engine, so a container can be in several lists.
@@ -61,7 +61,7 @@ async function listOfAll(request: DockerRequest): Promise<Container[]> {
   for (const { host, shown } of lists) {
     if (node && !node.includes(host.name) && !node.includes(host.id)) continue;
     for (const container of shown) {
-      remember(container.Id, host);
+      cacheContainerHost(container.Id, host);
       const Names = container.Names.map((name) => (clashing.has(name) ? `/${host.name}${name}` : name));
       merged.set(container.Id, { ...container, Names });
     }
@@ -82,9 +82,9 @@ interface Bound {
 
 function boundsOf(request: DockerRequest, filters: Filters): Promise<Bound[]> {
   const boundOf = async (filter: string, wanted: string): Promise<Bound> => {
-    const { host, name } = await locate(request, 'containers', wanted);
+    const { host, name } = await locateObject(request, 'containers', wanted);
     const path = `/containers/${encodeURIComponent(name)}/json`;
-    const { Created } = await createAsk(request)(host, path, z.object({ Created: z.string() }));
+    const { Created } = await createEngineQuery(request)(host, path, z.object({ Created: z.string() }));
     return { filter, host, name, seconds: Math.floor(Date.parse(Created) / 1000) };
   };
   return Promise.all(
@@ -94,7 +94,7 @@ function boundsOf(request: DockerRequest, filters: Filters): Promise<Bound[]> {
 
 async function listOf(
   request: DockerRequest,
-  ask: Ask,
+  ask: EngineQuery,
   host: HostEngine,
   filters: Filters,
   bounds: Bound[],

@@ -2,13 +2,13 @@
 import { z } from 'zod';
 import { settledWithin } from '../../../base/waiting.ts';
 import { DockerError, type DockerRequest } from '../handler.ts';
-import { createAsk, isNotFound, warningsOf } from './ask.ts';
-import { enginesOf, type HostEngine } from './engines.ts';
+import { createEngineQuery, isNotFound, hostEngineWarnings } from './ask.ts';
+import { visibleEngines, type HostEngine } from './engines.ts';
 
 const NOUNS = { containers: 'container', exec: 'exec instance' };
-export type Kind = keyof typeof NOUNS;
+export type EngineObjectKind = keyof typeof NOUNS;
 
-export interface Place {
+export interface EngineLocation {
   host: HostEngine;
   /** name or id by which that host's engine knows the object */
   name: string;
@@ -27,7 +27,7 @@ const REMEMBERED = 20_000;
 /** Caches the host of each short id that was seen. Containers never move, so no other host needs to be asked. */
 const seen = new Map<string, HostEngine>();
 
-export function remember(id: string, host: HostEngine): void {
+export function cacheContainerHost(id: string, host: HostEngine): void {
   const short = id.slice(0, SHORT_ID);
   // Replace a host that is away: a host that has lost its identity returns with a new id and the same containers.
   if (!seen.has(short) || seen.get(short)?.isAway?.()) seen.set(short, host);
@@ -35,8 +35,8 @@ export function remember(id: string, host: HostEngine): void {
 }
 
 /** `wanted` is `HOST/NAME`, a name, an id or an id prefix. For a name, a container of this host takes precedence. */
-export async function locate(request: DockerRequest, kind: Kind, wanted: string): Promise<Place> {
-  const hosts = enginesOf(request);
+export async function locateObject(request: DockerRequest, kind: EngineObjectKind, wanted: string): Promise<EngineLocation> {
+  const hosts = visibleEngines(request);
   const [, prefix, rest] = /^\/?([^/]+)\/(.+)$/.exec(wanted) ?? [];
   const named = hosts.filter((host) => host.name === prefix);
   const name = (named.length > 0 && rest) || wanted.replace(/^\//, '');
@@ -56,24 +56,24 @@ type Match = z.infer<typeof inspected> & { host: HostEngine };
 
 async function search(
   request: DockerRequest,
-  kind: Kind,
+  kind: EngineObjectKind,
   name: string,
   hosts: HostEngine[],
 ): Promise<HostEngine> {
   const matches = new Map<string, Match>();
   const warnings: string[] = [];
   const isOwn = ({ id }: HostEngine): boolean => id === request.host.member?.identity.host;
-  const ask = createAsk(request);
+  const ask = createEngineQuery(request);
   let isOwnSilent = false;
   const certain = Promise.withResolvers<HostEngine>();
   async function look(host: HostEngine): Promise<void> {
     try {
       const found = await ask(host, `/${kind}/${encodeURIComponent(name)}/json`, inspected);
-      remember(found.Id, host);
+      cacheContainerHost(found.Id, host);
       matches.set(found.Id, { ...found, host });
       if (found.Name === `/${name}` ? isOwn(host) : name.length >= SHORT_ID) certain.resolve(host);
     } catch (error) {
-      const missing = isNotFound(error) ? [] : warningsOf(host, error);
+      const missing = isNotFound(error) ? [] : hostEngineWarnings(host, error);
       warnings.push(...missing);
       isOwnSilent ||= isOwn(host) && missing.length > 0;
     }
@@ -93,7 +93,7 @@ async function search(
 }
 
 /** As in Docker, a name takes precedence over an id prefix. */
-function choose(kind: Kind, name: string, matches: Match[], warnings: string[]): HostEngine {
+function choose(kind: EngineObjectKind, name: string, matches: Match[], warnings: string[]): HostEngine {
   const byName = matches.filter(({ Name }) => Name === `/${name}`);
   const mayBeId = byName.length === 0 && (warnings.length === 0 || name.length >= MIN_SAFE_ID);
   const best = mayBeId ? matches : byName;

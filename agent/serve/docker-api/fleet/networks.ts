@@ -2,14 +2,14 @@
 
 import { SERVICE_ID_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import type { State } from '../../../../protocol/base/state.ts';
-import { leasesOf } from '../../../../protocol/model/leases.ts';
+import { blockLeasesOf } from '../../../../protocol/model/leases.ts';
 import { attachmentsOf } from '../../../../protocol/model/services/attachments.ts';
 import { guestAt } from '../../../../protocol/network/overlay/guests.ts';
 import { meshNetworksOf } from '../../../../protocol/views/swarm/networks.ts';
-import { idFromName } from '../../../../protocol/views/swarm/objects.ts';
+import { swarmIdFromName } from '../../../../protocol/views/swarm/objects.ts';
 import type { DockerRequest } from '../handler.ts';
 
-export interface Endpoint {
+export interface NetworkEndpoint {
   NetworkID?: string;
   EndpointID?: string;
   IPAddress?: string;
@@ -21,30 +21,30 @@ export interface Endpoint {
 }
 
 /** The parts of a listed or inspected container that concern networks. */
-export interface Networked {
+export interface NetworkedContainer {
   Labels?: Record<string, string> | null;
   Config?: { Labels?: Record<string, string> | null };
   HostConfig?: { NetworkMode?: string; Dns?: string[] | null };
-  NetworkSettings?: { Networks?: Record<string, Endpoint> | null; SandboxKey?: string };
+  NetworkSettings?: { Networks?: Record<string, NetworkEndpoint> | null; SandboxKey?: string };
 }
 
 /** Names that `network/bridge.ts` gives. */
 const BRIDGE = /^shoal(-[\d.]+)?$/;
 
-export const endpointsOf = (container: Networked): [name: string, endpoint: Endpoint][] =>
+export const endpointsOf = (container: NetworkedContainer): [name: string, endpoint: NetworkEndpoint][] =>
   Object.entries(container.NetworkSettings?.Networks ?? {});
 
-export const bridgeOf = (container: Networked): [name: string, endpoint: Endpoint] | undefined =>
+export const bridgeEndpoint = (container: NetworkedContainer): [name: string, endpoint: NetworkEndpoint] | undefined =>
   endpointsOf(container).find(([name]) => BRIDGE.test(name));
 
 /** The address that the mesh has chosen. A container keeps it while it is stopped. */
-export const chosenAddress = (container: Networked): string | undefined =>
-  bridgeOf(container)?.[1]?.IPAMConfig?.IPv4Address;
+export const assignedMeshAddress = (container: NetworkedContainer): string | undefined =>
+  bridgeEndpoint(container)?.[1]?.IPAMConfig?.IPv4Address;
 
 /** Lists the overlay networks of a task's container or of a guest, each with the aliases there. */
-function overlaysOf(state: State, container: Networked): [name: string, aliases: string[]][] {
+function overlaysOf(state: State, container: NetworkedContainer): [name: string, aliases: string[]][] {
   const service = state.services.get((container.Config ?? container).Labels?.[SERVICE_ID_LABEL] ?? '');
-  const guest = guestAt(state, chosenAddress(container));
+  const guest = guestAt(state, assignedMeshAddress(container));
   if (guest) return guest.networks.map((name) => [name, guest.names]);
   if (!service) return [];
   const attachments = attachmentsOf(service.spec);
@@ -54,15 +54,15 @@ function overlaysOf(state: State, container: Networked): [name: string, aliases:
   ]);
 }
 
-export function withOverlays<T extends Networked>({ host }: DockerRequest, container: T): T {
-  const [bridge, endpoint] = bridgeOf(container) ?? [];
+export function withOverlayNetworks<T extends NetworkedContainer>({ host }: DockerRequest, container: T): T {
+  const [bridge, endpoint] = bridgeEndpoint(container) ?? [];
   if (!host.member || !endpoint) return container;
   const overlays = host.member.loop.read((state) => {
-    const IPPrefixLen = endpoint.IPAddress ? leasesOf(state).range?.bits : 0;
+    const IPPrefixLen = endpoint.IPAddress ? blockLeasesOf(state).range?.bits : 0;
     const common = { ...endpoint, IPPrefixLen, IPAMConfig: null, Links: null };
     return overlaysOf(state, container).map(
       ([name, Aliases]) =>
-        [name, { ...common, Aliases, NetworkID: idFromName(state, 'network', name) }] as const,
+        [name, { ...common, Aliases, NetworkID: swarmIdFromName(state, 'network', name) }] as const,
     );
   });
   const [first] = overlays;
@@ -80,7 +80,7 @@ export function withOverlays<T extends Networked>({ host }: DockerRequest, conta
 }
 
 /** Applies Docker's filter `network`: a name, or the beginning of an id. */
-export const isOnAny = (container: Networked, wanted: readonly string[]): boolean =>
+export const isOnAnyNetwork = (container: NetworkedContainer, wanted: readonly string[]): boolean =>
   endpointsOf(container).some(([name, endpoint]) =>
     wanted.some((one) => one === name || endpoint?.NetworkID?.startsWith(one)),
   );

@@ -6,7 +6,7 @@ import type { State } from '../../../../protocol/base/state.ts';
 import { isFailure } from '../../../../protocol/model/services/find.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import type { Core } from '../../../loop/core.ts';
-import { command } from '../../requests/handler.ts';
+import { runCommand } from '../../requests/handler.ts';
 import { DockerError, type DockerParts, type DockerRequest } from '../handler.ts';
 
 const NO_MEMBER =
@@ -20,24 +20,24 @@ export function swarmMember({ host }: DockerRequest): Core & DockerParts {
 /** Statuses in which Swarm differs from shoal's own API. */
 const STATUSES: Partial<Record<Failure['code'], number>> = { STALE_VERSION: 500, NOT_ALLOWED: 503 };
 
-export const refusal = ({ code, message }: Failure): DockerError =>
+export const toSwarmError = ({ code, message }: Failure): DockerError =>
   new DockerError(STATUSES[code] ?? httpStatus(code), message);
 
-export function orRefuse<T>(result: T | Failure): T {
-  if (isFailure(result)) throw refusal(result);
+export function orSwarmError<T>(result: T | Failure): T {
+  if (isFailure(result)) throw toSwarmError(result);
   return result;
 }
 
 /** Reads the state. Throws if the query returns a failure. */
-export const look = <T>(request: DockerRequest, query: (state: State) => T | Failure): T =>
-  orRefuse(swarmMember(request).loop.read(query));
+export const readSwarm = <T>(request: DockerRequest, query: (state: State) => T | Failure): T =>
+  orSwarmError(swarmMember(request).loop.read(query));
 
 /** Runs a command, and waits until it is stored. */
-export async function order<T>(request: DockerRequest, wanted: Command): Promise<T> {
+export async function swarmCommand<T>(request: DockerRequest, wanted: Command): Promise<T> {
   swarmMember(request);
   try {
-    return (await command<T>(request, wanted)).data;
+    return (await runCommand<T>(request, wanted)).data;
   } catch (error) {
-    throw error instanceof ApiError ? refusal(error.failure) : error;
+    throw error instanceof ApiError ? toSwarmError(error.failure) : error;
   }
 }

@@ -14,7 +14,7 @@ interface Span {
 }
 
 /** Writes events in order of time. Unless `untilMs` has passed already, it goes on until the signal aborts. */
-export async function swarmEvents(
+export async function streamSwarmEvents(
   { host: { member } }: Pick<DockerRequest, 'host'>,
   { sinceMs = Date.now(), untilMs = Number.POSITIVE_INFINITY, signal }: Span,
   write: (event: SwarmEvent) => unknown,

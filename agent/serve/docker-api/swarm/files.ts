@@ -1,33 +1,33 @@
 /** The routes of `docker config` and `docker secret`. No answer has the content of a secret. */
 
 import { z } from 'zod';
-import { type Check, object, optional, ShapeError, text } from '../../../../protocol/base/wire/shape.ts';
-import { readContent } from '../../../../protocol/model/objects/files/content.ts';
-import { newestOf } from '../../../../protocol/model/objects/files/versions.ts';
-import { labelsCheck } from '../../../../protocol/model/objects/types/shapes.ts';
-import { listFiles } from '../../../../protocol/views/queries/files.ts';
-import { FILE_KEYS } from '../../../../protocol/views/swarm/api-keys.ts';
+import { type Validator, object, optional, ShapeError, text } from '../../../../protocol/base/wire/shape.ts';
+import { readFileContent } from '../../../../protocol/model/objects/files/content.ts';
+import { newestVersion } from '../../../../protocol/model/objects/files/versions.ts';
+import { labelsShape } from '../../../../protocol/model/objects/types/shapes.ts';
+import { listStoredFiles } from '../../../../protocol/views/queries/files.ts';
+import { FILE_BODY_KEYS } from '../../../../protocol/views/swarm/api-keys.ts';
 import { type SwarmFile, type SwarmFileKind, swarmFiles } from '../../../../protocol/views/swarm/files.ts';
 import { isFileOverwritten } from '../../../../protocol/views/swarm/lost-edits.ts';
-import { findObject, idFromName, inUse, nameTaken, STALE } from '../../../../protocol/views/swarm/objects.ts';
+import { findSwarmObject, swarmIdFromName, inUseFailure, nameTaken, OUT_OF_SEQUENCE } from '../../../../protocol/views/swarm/objects.ts';
 import { DockerError, type DockerRequest, type DockerRoutes, forAdmins } from '../handler.ts';
 import { filtersOf } from '../input.ts';
-import { look, order, orRefuse, refusal } from './core.ts';
-import { COMMON_FILTERS, checkedBody, idIn, isAmong, matches, versionIn } from './input.ts';
+import { readSwarm, swarmCommand, orSwarmError, toSwarmError } from './core.ts';
+import { COMMON_FILTERS, checkedBody, idParam, matchesExact, matchesFilters, versionParam } from './input.ts';
 
 /** Docker skips the line breaks that the `base64` command writes. */
-const data: Check<Uint8Array> = (value, path) => {
+const data: Validator<Uint8Array> = (value, path) => {
   const read = z.base64().safeParse(typeof value === 'string' && value.replace(/[\r\n]/g, ''));
   if (read.success) return new Uint8Array(Buffer.from(read.data, 'base64'));
   throw new ShapeError(`${path}: expected base64`);
 };
 
-const fileSpec = object({ Name: optional(text()), Labels: optional(labelsCheck), Data: optional(data) });
+const fileSpec = object({ Name: optional(text()), Labels: optional(labelsShape), Data: optional(data) });
 
 function routesOf(kind: SwarmFileKind): DockerRoutes {
-  const all = (request: DockerRequest): SwarmFile[] => look(request, (state) => swarmFiles(state, kind));
+  const all = (request: DockerRequest): SwarmFile[] => readSwarm(request, (state) => swarmFiles(state, kind));
   const named = (request: DockerRequest): SwarmFile =>
-    orRefuse(findObject(kind, idIn(request), all(request), ({ ID, Spec }) => [ID, Spec.Name]));
+    orSwarmError(findSwarmObject(kind, idParam(request), all(request), ({ ID, Spec }) => [ID, Spec.Name]));
   const shown = (request: DockerRequest, file: SwarmFile): object =>
     kind === 'config' ? withData(request, file) : file;
 
@@ -35,18 +35,18 @@ function routesOf(kind: SwarmFileKind): DockerRoutes {
   async function store(request: DockerRequest, held?: SwarmFile): Promise<string> {
     const given = await checkedBody(
       request,
-      FILE_KEYS[kind],
+      FILE_BODY_KEYS[kind],
       fileSpec,
       `this is not supported, since shoal stores the Data of a ${kind} unchanged`,
     );
     const { Name: name = held?.Spec.Name ?? '', Labels: labels = {}, Data: bytes = null } = given;
     if (held && name !== held.Spec.Name)
       throw new DockerError(400, `a ${kind} cannot be renamed: create another one`);
-    const version = held ? versionIn(request, kind) : null;
+    const version = held ? versionParam(request, kind) : null;
     const edit = { command: 'editFile', kind, name, labels, bytes, version } as const;
-    await order(request, edit);
-    if (look(request, (state) => isFileOverwritten(state, edit)))
-      throw refusal(held ? STALE : nameTaken(kind, name));
+    await swarmCommand(request, edit);
+    if (readSwarm(request, (state) => isFileOverwritten(state, edit)))
+      throw toSwarmError(held ? OUT_OF_SEQUENCE : nameTaken(kind, name));
     return name;
   }
 
@@ -54,14 +54,14 @@ function routesOf(kind: SwarmFileKind): DockerRoutes {
     [`GET /${kind}s`]: forAdmins((request) => {
       const filters = filtersOf(request, [...COMMON_FILTERS, 'names']);
       const files = all(request).filter(
-        ({ ID, Spec }) => matches(filters, ID, Spec.Name, Spec.Labels) && isAmong(Spec.Name, filters.names),
+        ({ ID, Spec }) => matchesFilters(filters, ID, Spec.Name, Spec.Labels) && matchesExact(Spec.Name, filters.names),
       );
       return { body: files.map((file) => shown(request, file)) };
     }),
     [`GET /${kind}s/:id`]: forAdmins((request) => ({ body: shown(request, named(request)) })),
     [`POST /${kind}s/create`]: forAdmins(async (request) => {
       const name = await store(request);
-      return { status: 201, body: { ID: look(request, (state) => idFromName(state, kind, name)) } };
+      return { status: 201, body: { ID: readSwarm(request, (state) => swarmIdFromName(state, kind, name)) } };
     }),
     [`POST /${kind}s/:id/update`]: forAdmins(async (request) => {
       await store(request, named(request));
@@ -69,11 +69,11 @@ function routesOf(kind: SwarmFileKind): DockerRoutes {
     }),
     [`DELETE /${kind}s/:id`]: forAdmins(async (request) => {
       const name = named(request).Spec.Name;
-      const users = look(request, (state) => listFiles(state, kind)).find(
+      const users = readSwarm(request, (state) => listStoredFiles(state, kind)).find(
         (file) => file.name === name,
       )?.services;
-      if (users?.length) throw refusal(inUse(kind, name, users));
-      await order(request, { command: 'removeFile', kind, name });
+      if (users?.length) throw toSwarmError(inUseFailure(kind, name, users));
+      await swarmCommand(request, { command: 'removeFile', kind, name });
       return { status: 204 };
     }),
   };
@@ -84,11 +84,11 @@ function routesOf(kind: SwarmFileKind): DockerRoutes {
  * no content.
  */
 function withData(request: DockerRequest, file: SwarmFile): object {
-  const content = look(request, (state) =>
-    readContent(state, newestOf(state.table, 'config', file.Spec.Name)?.id ?? ''),
+  const content = readSwarm(request, (state) =>
+    readFileContent(state, newestVersion(state.table, 'config', file.Spec.Name)?.id ?? ''),
   );
   if (!content || content.isFolder) return file;
   return { ...file, Spec: { ...file.Spec, Data: Buffer.from(content.bytes).toString('base64') } };
 }
 
-export const FILES: DockerRoutes = { ...routesOf('config'), ...routesOf('secret') };
+export const CONFIG_AND_SECRET_ROUTES: DockerRoutes = { ...routesOf('config'), ...routesOf('secret') };

@@ -1,13 +1,13 @@
 /** The route of `docker info`: the engine's answer, with the mesh in the `Swarm` field. */
 
-import { freshness } from '../../../../protocol/views/queries/hosts.ts';
-import { idleSettings } from '../../../../protocol/views/swarm/cluster.ts';
+import { answerFreshness } from '../../../../protocol/views/queries/hosts.ts';
+import { noOpSwarmSettings } from '../../../../protocol/views/swarm/cluster.ts';
 import { askEngine } from '../engine.ts';
 import { type DockerRequest, type DockerRoutes, forReaders } from '../handler.ts';
-import { briefly } from '../system.ts';
-import { look, swarmMember } from './core.ts';
+import { withShortTimeout } from '../system.ts';
+import { readSwarm, swarmMember } from './core.ts';
 import { allNodes } from './nodes.ts';
-import { clusterOf } from './settings.ts';
+import { swarmClusterInfo } from './settings.ts';
 
 const INACTIVE = {
   NodeID: '',
@@ -27,25 +27,25 @@ function swarmInfo(request: DockerRequest): object {
     NodeID,
     NodeAddr: nodes.find(({ ID }) => ID === NodeID)?.Status.Addr ?? '',
     LocalNodeState: 'active',
-    ControlAvailable: look(request, ({ identity }) => identity.role === 'operator'),
+    ControlAvailable: readSwarm(request, ({ identity }) => identity.role === 'operator'),
     RemoteManagers,
     Nodes: nodes.length,
     Managers: RemoteManagers.length,
-    Cluster: clusterOf(request),
+    Cluster: swarmClusterInfo(request),
   };
 }
 
 function warningsOf(request: DockerRequest): string[] {
-  const { silent, warnings } = look(request, freshness);
-  const idle = look(request, idleSettings).map((key) => `the swarm's setting ${key} has no effect in a mesh`);
+  const { silent, warnings } = readSwarm(request, answerFreshness);
+  const idle = readSwarm(request, noOpSwarmSettings).map((key) => `the swarm's setting ${key} has no effect in a mesh`);
   return [...silent.map((host) => `host ${host} does not answer`), ...warnings, ...idle].map(
     (line) => `WARNING: ${line}`,
   );
 }
 
-export const INFO: DockerRoutes = {
+export const INFO_ROUTES: DockerRoutes = {
   'GET /info': forReaders(async (request) => {
-    const engine = await askEngine<{ Warnings?: string[] | null }>(briefly(request), '/info').catch(
+    const engine = await askEngine<{ Warnings?: string[] | null }>(withShortTimeout(request), '/info').catch(
       () => null,
     );
     const { member, name, notice } = request.host;

@@ -4,11 +4,11 @@ import { slotOf } from '../../../../protocol/base/slot.ts';
 import { taskId } from '../../../../protocol/base/task-id.ts';
 import type { Service } from '../../../../protocol/model/services/read.ts';
 import type { SwarmTask } from '../../../../protocol/views/swarm/tasks.ts';
-import { followLogs, logOf } from '../../../features/gather/follow-logs.ts';
+import { followLogs, readServiceLog } from '../../../features/gather/follow-logs.ts';
 import type { LogQuery } from '../../../features/gather/log-reader.ts';
 import { DockerError, type DockerRequest, type DockerRoutes, forReaders } from '../handler.ts';
-import { flagOf, timeOf } from '../input.ts';
-import { frameOf, openStream, outputType } from '../streams.ts';
+import { flagOf, queryTimeMs } from '../input.ts';
+import { dockerStreamFrame, openDockerStream, outputContentType } from '../streams.ts';
 import { swarmMember } from './core.ts';
 import { namedService } from './services.ts';
 import { namedTask } from './tasks.ts';
@@ -19,14 +19,14 @@ async function stream(request: DockerRequest, service: Service, task?: SwarmTask
   const member = swarmMember(request);
   const query = logQueryOf(request, task);
   const hasTerminal = service.spec.TaskTemplate.ContainerSpec['TTY'] === true;
-  const out = openStream(request, outputType(request, hasTerminal));
+  const out = openDockerStream(request, outputContentType(request, hasTerminal));
   const write = async (line: LogLine): Promise<void> => {
     const kind = line.stream === 'stdout' ? 'stdout' : 'stderr';
     const text = textOf(request, service, line);
-    if (flagOf(request, kind)) await out.write(hasTerminal ? text : frameOf(kind, text));
+    if (flagOf(request, kind)) await out.write(hasTerminal ? text : dockerStreamFrame(kind, text));
   };
   if (query.follow) await followLogs(member, service.id, query, request.gone, write);
-  else for await (const line of logOf(member, service.id, query, request.gone)) await write(line);
+  else for await (const line of readServiceLog(member, service.id, query, request.gone)) await write(line);
   out.end();
 }
 
@@ -34,7 +34,7 @@ function logQueryOf(request: DockerRequest, task: SwarmTask | undefined): LogQue
   const tail = request.query.get('tail') || 'all';
   if (!/^(all|-?\d{1,9})$/.test(tail))
     throw new DockerError(400, 'tail value must be a positive integer or "all"');
-  const sinceMs = timeOf(request, 'since');
+  const sinceMs = queryTimeMs(request, 'since');
   return {
     slot: null,
     hostId: task?.NodeID ?? null,
@@ -65,7 +65,7 @@ function textOf(request: DockerRequest, { id }: Service, given: LogLine): string
   return `${parts.join(' ')}${isPartial ? '' : '\n'}`;
 }
 
-export const LOGS: DockerRoutes = {
+export const SERVICE_LOG_ROUTES: DockerRoutes = {
   'GET /services/:id/logs': forReaders((request) => stream(request, namedService(request))),
   'GET /tasks/:id/logs': forReaders((request) => {
     const { task } = namedTask(request);

@@ -4,14 +4,14 @@ import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import {
   BLOCK_BITS,
-  isPrivate,
+  isPrivateRange,
   parseRange,
-  RANGE_BITS,
-  type Range,
+  RANGE_PREFIX_LIMITS,
+  type AddressRange,
 } from '../../../../protocol/base/addresses/range.ts';
 import type { Membership } from '../../../../protocol/base/contract/api.ts';
 import {
-  type Check,
+  type Validator,
   flag,
   list,
   object,
@@ -19,19 +19,19 @@ import {
   ShapeError,
   text,
 } from '../../../../protocol/base/wire/shape.ts';
-import { INIT_KEYS, JOIN_KEYS } from '../../../../protocol/views/swarm/api-keys.ts';
-import { meshRange } from '../../../../protocol/views/swarm/cluster.ts';
-import { textOf } from '../../../base/system/error-text.ts';
-import { TUNNEL_PORT } from '../../../base/system/link-names.ts';
-import { DockerError, type DockerRequest, type DockerRoutes, forAdmins, type Reply } from '../handler.ts';
+import { INIT_BODY_KEYS, JOIN_BODY_KEYS } from '../../../../protocol/views/swarm/api-keys.ts';
+import { meshAddressRange } from '../../../../protocol/views/swarm/cluster.ts';
+import { errorText } from '../../../base/system/error-text.ts';
+import { VXLAN_PORT } from '../../../base/system/link-names.ts';
+import { DockerError, type DockerRequest, type DockerRoutes, forAdmins, type DockerReply } from '../handler.ts';
 import { flagOf } from '../input.ts';
-import { look, order } from './core.ts';
+import { readSwarm, swarmCommand } from './core.ts';
 import { checkedBody } from './input.ts';
-import { availabilityCheck } from './nodes.ts';
-import { clusterOf, clusterSpec, NO_SETTINGS, only, storeSettings } from './settings.ts';
+import { availabilityShape } from './nodes.ts';
+import { swarmClusterInfo, clusterSpecShape, NO_SUCH_SETTING, onlyValueShape, storeSwarmSettings } from './settings.ts';
 
 /** Accepts an address of this host, which scripts for Swarm often pass. An address behind NAT needs `shoal agent --advertise`. */
-const ownAddress: Check<string> = (value, path) => {
+const ownAddress: Validator<string> = (value, path) => {
   const given = text()(value, path);
   const address = isIP(given) ? given : given.replace(/:\d+$/, '').replace(/^\[|\]$/g, '');
   const isOwn = Object.values(networkInterfaces())
@@ -43,12 +43,12 @@ const ownAddress: Check<string> = (value, path) => {
   );
 };
 
-const addressPool: Check<Range | undefined> = (value, path) => {
+const addressPool: Validator<AddressRange | undefined> = (value, path) => {
   const pools = list(text())(value, path);
   const range = parseRange(pools[0] ?? '');
-  if (pools.length === 0 || (pools.length === 1 && range && isPrivate(range))) return range;
+  if (pools.length === 0 || (pools.length === 1 && range && isPrivateRange(range))) return range;
   throw new ShapeError(
-    `${path}: use one private IPv4 range of /${RANGE_BITS.min} to /${RANGE_BITS.max}, such as 10.208.0.0/12`,
+    `${path}: use one private IPv4 range of /${RANGE_PREFIX_LIMITS.min} to /${RANGE_PREFIX_LIMITS.max}, such as 10.208.0.0/12`,
   );
 };
 
@@ -57,15 +57,15 @@ const common = {
   ListenAddr: optional(text()),
   AdvertiseAddr: optional(ownAddress),
   DataPathAddr: optional(ownAddress),
-  Availability: optional(availabilityCheck),
+  Availability: optional(availabilityShape),
 };
 const initBody = object({
   ...common,
   ForceNewCluster: optional(flag),
   DefaultAddrPool: optional(addressPool),
-  DataPathPort: only(TUNNEL_PORT),
-  SubnetSize: only(BLOCK_BITS),
-  Spec: optional(clusterSpec),
+  DataPathPort: onlyValueShape(VXLAN_PORT),
+  SubnetSize: onlyValueShape(BLOCK_BITS),
+  Spec: optional(clusterSpecShape),
 });
 const joinBody = object({ ...common, JoinToken: text(65_536), RemoteAddrs: optional(list(text())) });
 
@@ -73,7 +73,7 @@ const joinBody = object({ ...common, JoinToken: text(65_536), RemoteAddrs: optio
 async function enter(
   request: DockerRequest,
   become: () => Promise<Membership>,
-  availability: ReturnType<typeof availabilityCheck> = 'active',
+  availability: ReturnType<typeof availabilityShape> = 'active',
 ): Promise<string> {
   if (request.host.member)
     throw new DockerError(
@@ -82,28 +82,28 @@ async function enter(
     );
   const { id } = await become();
   if (availability !== 'active')
-    await order(request, { command: 'setAvailability', host: id, availability }).catch((error) => {
+    await swarmCommand(request, { command: 'setAvailability', host: id, availability }).catch((error) => {
       throw new DockerError(
         503,
-        `this node has joined, but its availability is still active: ${textOf(error)}`,
+        `this node has joined, but its availability is still active: ${errorText(error)}`,
       );
     });
   return id;
 }
 
-async function init(request: DockerRequest): Promise<Reply> {
+async function init(request: DockerRequest): Promise<DockerReply> {
   const { host } = request;
   const { ForceNewCluster, Availability, DefaultAddrPool, Spec } = await checkedBody(
     request,
-    INIT_KEYS,
+    INIT_BODY_KEYS,
     initBody,
-    NO_SETTINGS,
+    NO_SUCH_SETTING,
   );
   // Swarm needs `ForceNewCluster` after it has lost its quorum. The mesh has no quorum, so nothing changes.
   if (ForceNewCluster && host.member) return { body: host.member.identity.host };
   const id = await enter(request, () => host.init(DefaultAddrPool), Availability);
-  if (Spec) await storeSettings(request, Spec, clusterOf(request).Version.Index, []);
-  if (DefaultAddrPool && !look(request, meshRange))
+  if (Spec) await storeSwarmSettings(request, Spec, swarmClusterInfo(request).Version.Index, []);
+  if (DefaultAddrPool && !readSwarm(request, meshAddressRange))
     throw new DockerError(
       503,
       'this node has created a swarm, but has no overlay network for DefaultAddrPool: `shoal doctor` says why',
@@ -111,23 +111,23 @@ async function init(request: DockerRequest): Promise<Reply> {
   return { body: id };
 }
 
-async function join(request: DockerRequest): Promise<Reply> {
-  const { JoinToken, Availability } = await checkedBody(request, JOIN_KEYS, joinBody, NO_SETTINGS);
+async function join(request: DockerRequest): Promise<DockerReply> {
+  const { JoinToken, Availability } = await checkedBody(request, JOIN_BODY_KEYS, joinBody, NO_SUCH_SETTING);
   await enter(request, () => request.host.join(JoinToken), Availability);
   return {};
 }
 
-async function leave(request: DockerRequest): Promise<Reply> {
+async function leave(request: DockerRequest): Promise<DockerReply> {
   if (!request.host.member) throw new DockerError(503, 'This node is not part of a swarm');
   await request.host.leave(false, () =>
-    order(request, { command: 'leave', force: flagOf(request, 'force') }).catch((error) => {
-      throw new DockerError(503, textOf(error).replace('shoal leave', 'docker swarm leave'));
+    swarmCommand(request, { command: 'leave', force: flagOf(request, 'force') }).catch((error) => {
+      throw new DockerError(503, errorText(error).replace('shoal leave', 'docker swarm leave'));
     }),
   );
   return {};
 }
 
-export const MEMBERSHIP: DockerRoutes = {
+export const MEMBERSHIP_ROUTES: DockerRoutes = {
   'POST /swarm/init': forAdmins(init),
   'POST /swarm/join': forAdmins(join),
   'POST /swarm/leave': forAdmins(leave),

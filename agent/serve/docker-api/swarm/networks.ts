@@ -1,6 +1,6 @@
 /** The routes of `docker network`. Overlay networks belong to the mesh, and all other networks to the engine. */
 
-import { rangeText } from '../../../../protocol/base/addresses/range.ts';
+import { rangeCidr } from '../../../../protocol/base/addresses/range.ts';
 import {
   dictionary,
   flag,
@@ -10,21 +10,21 @@ import {
   optional,
   text,
 } from '../../../../protocol/base/wire/shape.ts';
-import { leasesOf } from '../../../../protocol/model/leases.ts';
-import { labelsCheck } from '../../../../protocol/model/objects/types/shapes.ts';
+import { blockLeasesOf } from '../../../../protocol/model/leases.ts';
+import { labelsShape } from '../../../../protocol/model/objects/types/shapes.ts';
 import { isFailure } from '../../../../protocol/model/services/find.ts';
-import { NETWORK_KEYS } from '../../../../protocol/views/swarm/api-keys.ts';
-import { meshRange } from '../../../../protocol/views/swarm/cluster.ts';
-import { isNetworkOutdone } from '../../../../protocol/views/swarm/lost-edits.ts';
+import { NETWORK_BODY_KEYS } from '../../../../protocol/views/swarm/api-keys.ts';
+import { meshAddressRange } from '../../../../protocol/views/swarm/cluster.ts';
+import { isNetworkOverwritten } from '../../../../protocol/views/swarm/lost-edits.ts';
 import {
-  BUILT_IN,
-  findNetwork,
+  BUILT_IN_NETWORKS,
+  findSwarmNetwork,
   meshNetworksOf,
   type SwarmNetwork,
   swarmNetworks,
 } from '../../../../protocol/views/swarm/networks.ts';
-import { idFromName } from '../../../../protocol/views/swarm/objects.ts';
-import { TUNNEL_BYTES } from '../../../base/system/link-names.ts';
+import { swarmIdFromName } from '../../../../protocol/views/swarm/objects.ts';
+import { VXLAN_OVERHEAD } from '../../../base/system/link-names.ts';
 import { askEngine, passToEngine } from '../engine.ts';
 import {
   DockerError,
@@ -32,31 +32,31 @@ import {
   type DockerRoutes,
   forAdmins,
   forReaders,
-  type Reply,
+  type DockerReply,
 } from '../handler.ts';
 import { filtersOf, hasLabels } from '../input.ts';
-import { briefly } from '../system.ts';
-import { look, order, orRefuse } from './core.ts';
-import { beginsWith, bodyOf, COMMON_FILTERS, checkedBody, idIn, isAmong } from './input.ts';
+import { withShortTimeout } from '../system.ts';
+import { readSwarm, swarmCommand, orSwarmError } from './core.ts';
+import { matchesPrefix, readSwarmBody, COMMON_FILTERS, checkedBody, idParam, matchesExact } from './input.ts';
 import { allServices } from './services.ts';
 
-async function list(request: DockerRequest): Promise<Reply | undefined> {
+async function list(request: DockerRequest): Promise<DockerReply | undefined> {
   if (!request.host.member) return passToEngine(request);
   const filters = filtersOf(request, [...COMMON_FILTERS, 'driver', 'scope', 'type', 'dangling']);
   const used = new Set(allServices(request).flatMap(meshNetworksOf));
-  const own = look(request, swarmNetworks).filter(
+  const own = readSwarm(request, swarmNetworks).filter(
     ({ Id, Name, Driver, Scope, Labels }) =>
-      beginsWith(Id, filters.id) &&
+      matchesPrefix(Id, filters.id) &&
       // Names match in any part. Scripts ask for a whole name by `^NAME$`.
       (filters.name?.some((part) => `^${Name}$`.includes(part)) ?? true) &&
       hasLabels(Labels, filters.label) &&
-      isAmong(Driver, filters.driver) &&
-      isAmong(Scope, filters.scope) &&
-      isAmong('custom', filters.type) &&
+      matchesExact(Driver, filters.driver) &&
+      matchesExact(Scope, filters.scope) &&
+      matchesExact('custom', filters.type) &&
       (filters.dangling?.some((word) => ['1', 'true'].includes(word) !== used.has(Name)) ?? true),
   );
   return {
-    body: [...(isAmong('local', filters.scope) ? await localNetworks(request, request.query) : []), ...own],
+    body: [...(matchesExact('local', filters.scope) ? await localNetworks(request, request.query) : []), ...own],
   };
 }
 
@@ -65,32 +65,32 @@ async function list(request: DockerRequest): Promise<Reply | undefined> {
  * engine.
  */
 const localNetworks = (request: DockerRequest, query = new URLSearchParams()): Promise<SwarmNetwork[]> =>
-  askEngine<SwarmNetwork[]>(briefly(request), `/networks?${query}`).catch((error) => {
+  askEngine<SwarmNetwork[]>(withShortTimeout(request), `/networks?${query}`).catch((error) => {
     if (error instanceof DockerError && error.status === 400) throw error;
     return [];
   });
 
 /** Finds the overlay network that the path names. A network name on the engine takes precedence over an id prefix. */
 export async function meshNetwork(request: DockerRequest): Promise<SwarmNetwork | undefined> {
-  const wanted = idIn(request);
+  const wanted = idParam(request);
   const scope = request.query.get('scope');
-  const found = request.host.member?.loop.read((state) => findNetwork(state, wanted));
+  const found = request.host.member?.loop.read((state) => findSwarmNetwork(state, wanted));
   if (!found || scope === 'local') return undefined;
-  if (scope === 'swarm') return orRefuse(found);
-  if (isFailure(found) || BUILT_IN.includes(wanted)) return undefined;
-  return found.Name === wanted || found.Id === wanted || !(await isLocal(request, wanted))
+  if (scope === 'swarm') return orSwarmError(found);
+  if (isFailure(found) || BUILT_IN_NETWORKS.includes(wanted)) return undefined;
+  return found.Name === wanted || found.Id === wanted || !(await isEngineNetwork(request, wanted))
     ? found
     : undefined;
 }
 
-export const isLocal = async (request: DockerRequest, name: string): Promise<boolean> =>
+export const isEngineNetwork = async (request: DockerRequest, name: string): Promise<boolean> =>
   (await localNetworks(request)).some(({ Name }) => Name === name);
 
 const networkSpec = object({
   Name: text(),
   Driver: optional(oneOf('overlay')),
   Scope: optional(oneOf('swarm')),
-  Labels: optional(labelsCheck),
+  Labels: optional(labelsShape),
   Internal: optional(flag),
   Attachable: optional(flag),
   IPAM: optional(
@@ -108,8 +108,8 @@ const ONE_KIND = 'all networks of the mesh share one IPv4 range (`shoal agent --
 
 /** Refuses any subnet except the mesh's own range, which a client may have read and sent back. */
 function checkSubnets(request: DockerRequest, pools: { Subnet?: string | undefined }[]): void {
-  const range = look(request, meshRange);
-  const own = range && rangeText(range);
+  const range = readSwarm(request, meshAddressRange);
+  const own = range && rangeCidr(range);
   const other = pools.find(({ Subnet = own }) => Subnet !== own);
   if (other)
     throw new DockerError(
@@ -125,16 +125,16 @@ function mtuWarning(request: DockerRequest, given: string | undefined): string {
   if (given === undefined) return '';
   if (!/^\d{1,5}$/.test(given))
     throw new DockerError(400, `Options.${MTU_OPTION}: expected a number of bytes, such as 1400`);
-  const mtu = look(request, (state) =>
-    Math.max(0, ...[...leasesOf(state).of.values()].map((lease) => lease.mtu - TUNNEL_BYTES)),
+  const mtu = readSwarm(request, (state) =>
+    Math.max(0, ...[...blockLeasesOf(state).of.values()].map((lease) => lease.mtu - VXLAN_OVERHEAD)),
   );
   return Number(given) === 0 || mtu <= Number(given)
     ? ''
-    : `the MTU ${given} has no effect: containers get the MTU of their host's network, minus ${TUNNEL_BYTES} (now up to ${mtu})`;
+    : `the MTU ${given} has no effect: containers get the MTU of their host's network, minus ${VXLAN_OVERHEAD} (now up to ${mtu})`;
 }
 
-async function create(request: DockerRequest): Promise<Reply | undefined> {
-  const { Driver, Scope, Options, EnableIPv4 } = await bodyOf(request, NETWORK_KEYS);
+async function create(request: DockerRequest): Promise<DockerReply | undefined> {
+  const { Driver, Scope, Options, EnableIPv4 } = await readSwarmBody(request, NETWORK_BODY_KEYS);
   if (Driver !== 'overlay' && Scope !== 'swarm') return passToEngine(request);
   // Refuse these options here: their values may be empty or false and still have a meaning.
   const others = Object.keys(Object(Options)).filter((key) => key !== MTU_OPTION && key !== 'encrypted');
@@ -147,14 +147,14 @@ async function create(request: DockerRequest): Promise<Reply | undefined> {
     Attachable = false,
     IPAM,
     Options: given,
-  } = await checkedBody(request, NETWORK_KEYS, networkSpec, ONE_KIND);
+  } = await checkedBody(request, NETWORK_BODY_KEYS, networkSpec, ONE_KIND);
   // `--opt encrypted` sends an empty value, which the checked body may leave out.
   const { encrypted } = Object(Options);
   const options = { ...given, ...(typeof encrypted === 'string' && { encrypted }) };
   const Warning = mtuWarning(request, given?.[MTU_OPTION]);
   checkSubnets(request, IPAM?.Config ?? []);
   const taken = new DockerError(409, `network with name ${name} already exists`);
-  if (await isLocal(request, name)) throw taken;
+  if (await isEngineNetwork(request, name)) throw taken;
   const network = {
     name,
     labels: Labels,
@@ -162,13 +162,13 @@ async function create(request: DockerRequest): Promise<Reply | undefined> {
     isAttachable: Attachable,
     ...(Object.keys(options).length > 0 && { options }),
   };
-  await order(request, { command: 'createNetwork', network });
-  if (look(request, (state) => isNetworkOutdone(state, network))) throw taken;
-  const Id = look(request, (state) => idFromName(state, 'network', name));
+  await swarmCommand(request, { command: 'createNetwork', network });
+  if (readSwarm(request, (state) => isNetworkOverwritten(state, network))) throw taken;
+  const Id = readSwarm(request, (state) => swarmIdFromName(state, 'network', name));
   return { status: 201, body: { Id, Warning } };
 }
 
-export const NETWORKS: DockerRoutes = {
+export const NETWORK_ROUTES: DockerRoutes = {
   'GET /networks': forReaders(list),
   'POST /networks/create': forAdmins(create),
 };

@@ -1,61 +1,61 @@
 /** The routes of `docker node`. */
 
 import { object, oneOf, optional, text } from '../../../../protocol/base/wire/shape.ts';
-import { labelsCheck } from '../../../../protocol/model/objects/types/shapes.ts';
-import { isOverwritten } from '../../../../protocol/rows/records/overwritten.ts';
-import { NODE_KEYS } from '../../../../protocol/views/swarm/api-keys.ts';
+import { labelsShape } from '../../../../protocol/model/objects/types/shapes.ts';
+import { isOwnEditOverwritten } from '../../../../protocol/rows/records/overwritten.ts';
+import { NODE_BODY_KEYS } from '../../../../protocol/views/swarm/api-keys.ts';
 import { type SwarmNode, swarmNodes } from '../../../../protocol/views/swarm/nodes.ts';
-import { findObject, STALE } from '../../../../protocol/views/swarm/objects.ts';
+import { findSwarmObject, OUT_OF_SEQUENCE } from '../../../../protocol/views/swarm/objects.ts';
 import { DockerError, type DockerRequest, type DockerRoutes, forAdmins, forReaders } from '../handler.ts';
 import { filtersOf, flagOf, hasLabels } from '../input.ts';
-import { cached, listOf } from './cache.ts';
-import { look, order, orRefuse, refusal } from './core.ts';
-import { COMMON_FILTERS, checkedBody, idIn, isAmong, matches, versionIn } from './input.ts';
+import { cachedByState, cachedListReply } from './cache.ts';
+import { readSwarm, swarmCommand, orSwarmError, toSwarmError } from './core.ts';
+import { COMMON_FILTERS, checkedBody, idParam, matchesExact, matchesFilters, versionParam } from './input.ts';
 
-const listed = cached(swarmNodes);
+const listed = cachedByState(swarmNodes);
 
 export const allNodes = (request: DockerRequest): SwarmNode[] =>
-  look(request, (state) => listed(state, state));
+  readSwarm(request, (state) => listed(state, state));
 
-export const namedNode = (request: DockerRequest, name = idIn(request)): SwarmNode =>
-  orRefuse(findObject('node', name, allNodes(request), ({ ID, Description }) => [ID, Description.Hostname]));
+export const namedNode = (request: DockerRequest, name = idParam(request)): SwarmNode =>
+  orSwarmError(findSwarmObject('node', name, allNodes(request), ({ ID, Description }) => [ID, Description.Hostname]));
 
-export const availabilityCheck = oneOf('active', 'pause', 'drain');
+export const availabilityShape = oneOf('active', 'pause', 'drain');
 
 const nodeSpec = object({
   Name: optional(text(253)),
-  Labels: optional(labelsCheck),
+  Labels: optional(labelsShape),
   Role: oneOf('manager', 'worker'),
-  Availability: availabilityCheck,
+  Availability: availabilityShape,
 });
 
-export const NODES: DockerRoutes = {
+export const NODE_ROUTES: DockerRoutes = {
   'GET /nodes': forReaders((request) => {
     const filters = filtersOf(request, [...COMMON_FILTERS, 'node.label', 'role', 'membership']);
     const isWanted = ({ ID, Spec, Description }: SwarmNode): boolean =>
-      matches(filters, ID, Description.Hostname, Description.Engine.Labels) &&
+      matchesFilters(filters, ID, Description.Hostname, Description.Engine.Labels) &&
       hasLabels(Spec.Labels, filters['node.label']) &&
-      isAmong(Spec.Role, filters.role) &&
-      isAmong('accepted', filters.membership);
-    return listOf(allNodes(request).filter(isWanted));
+      matchesExact(Spec.Role, filters.role) &&
+      matchesExact('accepted', filters.membership);
+    return cachedListReply(allNodes(request).filter(isWanted));
   }),
   'GET /nodes/:id': forReaders((request) => ({ body: namedNode(request) })),
   'POST /nodes/:id/update': forAdmins(async (request) => {
     const { Labels = {}, ...rest } = await checkedBody(
       request,
-      NODE_KEYS,
+      NODE_BODY_KEYS,
       nodeSpec,
       'only Name, Labels, Role and Availability can be set on a node',
     );
-    const version = versionIn(request, 'node');
+    const version = versionParam(request, 'node');
     const host = namedNode(request).ID;
-    const changed = await order<string[]>(request, {
+    const changed = await swarmCommand<string[]>(request, {
       command: 'editHost',
       host,
       spec: { ...rest, Labels },
       version,
     });
-    if (look(request, (state) => isOverwritten(state, 'node', host, changed))) throw refusal(STALE);
+    if (readSwarm(request, (state) => isOwnEditOverwritten(state, 'node', host, changed))) throw toSwarmError(OUT_OF_SEQUENCE);
     return {};
   }),
   'DELETE /nodes/:id': forAdmins(async (request) => {
@@ -66,7 +66,7 @@ export const NODES: DockerRoutes = {
         400,
         `node ${ID} is not down and can't be removed: run \`docker swarm leave\` on it, or add --force`,
       );
-    await order(request, { command: 'removeHost', host: ID, force });
+    await swarmCommand(request, { command: 'removeHost', host: ID, force });
     return {};
   }),
 };

@@ -1,11 +1,11 @@
 /** Looks up images for clients, and reads the logins that they send along. */
 
 import { z } from 'zod';
-import { familiarImage, imageFault, registryIn } from '../../../../protocol/base/formats/image-name.ts';
-import type { Content } from '../../../../protocol/model/objects/files/content.ts';
-import type { TagFinding, TagFindings } from '../../../../protocol/views/queries/tags.ts';
-import { clientQuery } from '../../../../protocol/views/queries/tags.ts';
-import { isDenied } from '../../../drivers/engine/docker/registry-login.ts';
+import { familiarImage, imageNameFault, imageRegistry } from '../../../../protocol/base/formats/image-name.ts';
+import type { StoredFileContent } from '../../../../protocol/model/objects/files/content.ts';
+import type { TagLookup, TagLookups } from '../../../../protocol/views/queries/tags.ts';
+import { dockerClientTagQuery } from '../../../../protocol/views/queries/tags.ts';
+import { isAccessDenied } from '../../../drivers/engine/docker/registry-login.ts';
 import type { Core } from '../../../loop/core.ts';
 import { passToEngine } from '../engine.ts';
 import { DockerError, type DockerRequest, type DockerRoutes, forAdmins } from '../handler.ts';
@@ -23,26 +23,26 @@ function parseLogin(header: string): z.infer<typeof loginForm> {
 }
 
 /** Returns the login that the request carries. Clients without a login send `{}`. */
-export function loginIn({ message }: DockerRequest): object | undefined {
+export function registryLoginIn({ message }: DockerRequest): object | undefined {
   const login = parseLogin(String(message.headers['x-registry-auth'] ?? ''));
   return login.password || login.identitytoken || login.registrytoken ? login : undefined;
 }
 
 /** Returns the request's login for this image's registry, as `shoal login` stores it. */
-export function loginsIn(request: DockerRequest, image: string): Content[] {
-  const login = loginIn(request);
+export function registryLoginFiles(request: DockerRequest, image: string): StoredFileContent[] {
+  const login = registryLoginIn(request);
   if (!login) return [];
   const bytes = new TextEncoder().encode(JSON.stringify(login));
-  return [{ kind: 'login', name: registryIn(familiarImage(image)) ?? 'docker.io', bytes, isFolder: false }];
+  return [{ kind: 'login', name: imageRegistry(familiarImage(image)) ?? 'docker.io', bytes, isFolder: false }];
 }
 
 /** A client sends its update right after its lookup. */
 const FAILURE_MS = 10_000;
 /** lookups of clients that have just failed, by image */
-const failures = new WeakMap<Core, Map<string, TagFinding>>();
+const failures = new WeakMap<Core, Map<string, TagLookup>>();
 
-function noteLookup(member: Core, image: string, found: TagFinding): void {
-  const failed = failures.get(member) ?? new Map<string, TagFinding>();
+function noteLookup(member: Core, image: string, found: TagLookup): void {
+  const failed = failures.get(member) ?? new Map<string, TagLookup>();
   failures.set(member, failed);
   failed.delete(image);
   if (!('why' in found)) return;
@@ -54,25 +54,25 @@ function noteLookup(member: Core, image: string, found: TagFinding): void {
  * Returns a client's failed lookup of this image, once. Docker's clients only warn after it, and send the bare tag, which
  * looks like `--no-resolve-image`.
  */
-export function takeFailedLookup(member: Core, image: string): TagFindings | undefined {
+export function takeFailedTagLookup(member: Core, image: string): TagLookups | undefined {
   const found = failures.get(member)?.get(familiarImage(image));
   failures.get(member)?.delete(familiarImage(image));
   return found && { [image]: found };
 }
 
-export const REGISTRY: DockerRoutes = {
+export const REGISTRY_ROUTES: DockerRoutes = {
   /** An engine waits half a minute for a silent registry, and knows no logins of the mesh. So the agent looks the tag up. */
   'GET /distribution/*name/json': forAdmins(async (request) => {
     const image = request.params['name'] ?? '';
-    const fault = imageFault(image);
+    const fault = imageNameFault(image);
     if (fault) throw new DockerError(400, fault);
     const { member } = request.host;
     if (!member) return passToEngine(request);
-    const query = member.loop.read((state) => clientQuery(state, image));
-    const found = await member.engine.readTag(query, loginIn(request));
+    const query = member.loop.read((state) => dockerClientTagQuery(state, image));
+    const found = await member.engine.readTag(query, registryLoginIn(request));
     if (!found) return passToEngine(request);
     noteLookup(member, familiarImage(image), found);
-    if ('why' in found) throw new DockerError(isDenied(found.why) ? 403 : 500, `${image}: ${found.why}`);
+    if ('why' in found) throw new DockerError(isAccessDenied(found.why) ? 403 : 500, `${image}: ${found.why}`);
     return { body: found.description ?? { Descriptor: { digest: found.digest }, Platforms: [] } };
   }),
 };

@@ -5,24 +5,24 @@ import type { DeployResult } from '../../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { digestOf, familiarImage, withoutDigest } from '../../../../protocol/base/formats/image-name.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
-import { anonymousWarning } from '../../../../protocol/base/words/anonymous-note.ts';
-import type { Edit } from '../../../../protocol/control/commands/deploy/edit-service.ts';
+import { anonymousMountNote } from '../../../../protocol/base/words/anonymous-note.ts';
+import type { ServiceEdit } from '../../../../protocol/control/commands/deploy/edit-service.ts';
 import { refuseLostFiles } from '../../../../protocol/control/guards/lost-files.ts';
-import { imageIn } from '../../../../protocol/model/services/image.ts';
+import { specImage } from '../../../../protocol/model/services/image.ts';
 import { previousSpecOf } from '../../../../protocol/model/services/last-edit.ts';
 import type { Service } from '../../../../protocol/model/services/read.ts';
 import { isServiceOverwritten } from '../../../../protocol/model/services/rows.ts';
-import { SERVICE_KEYS } from '../../../../protocol/views/swarm/api-keys.ts';
-import { editedSpec, givenSpec } from '../../../../protocol/views/swarm/given-spec.ts';
-import { STALE } from '../../../../protocol/views/swarm/objects.ts';
+import { SERVICE_BODY_KEYS } from '../../../../protocol/views/swarm/api-keys.ts';
+import { mergeClientSpec, parseClientSpec } from '../../../../protocol/views/swarm/given-spec.ts';
+import { OUT_OF_SEQUENCE } from '../../../../protocol/views/swarm/objects.ts';
 import { findVolumes } from '../../../data/volumes/find.ts';
 import { withAnonymousNotes } from '../../../features/gather/anonymous-notes.ts';
 import { findPlatforms } from '../../../features/gather/platforms.ts';
-import { findTags } from '../../../features/gather/tags.ts';
-import { DockerError, type DockerRequest, type DockerRoutes, forAdmins, type Reply } from '../handler.ts';
-import { look, order, refusal, swarmMember } from './core.ts';
-import { bodyOf, versionIn } from './input.ts';
-import { loginIn, loginsIn, takeFailedLookup } from './registry.ts';
+import { resolveImageTags } from '../../../features/gather/tags.ts';
+import { DockerError, type DockerRequest, type DockerRoutes, forAdmins, type DockerReply } from '../handler.ts';
+import { readSwarm, swarmCommand, toSwarmError, swarmMember } from './core.ts';
+import { readSwarmBody, versionParam } from './input.ts';
+import { registryLoginIn, registryLoginFiles, takeFailedTagLookup } from './registry.ts';
 import { namedService } from './services.ts';
 
 /** Parameters of the request that dockerode repeats in the body. */
@@ -32,28 +32,28 @@ const MAX_NAMED = 10;
 /** Reads the body, with a warning that names ignored keys: such a key may be a misspelt setting. */
 async function serviceBody(request: DockerRequest) {
   const ignored: string[] = [];
-  const body = await bodyOf(request, SERVICE_KEYS, ignored);
+  const body = await readSwarmBody(request, SERVICE_BODY_KEYS, ignored);
   const named = ignored.filter((key) => !PARAMETER.test(key)).slice(0, MAX_NAMED);
   const warnings =
     named.length > 0 ? [`ignored, since Docker's API has no such key: ${named.join(', ')}`] : [];
   return { body, warnings };
 }
 
-async function create(request: DockerRequest): Promise<Reply> {
+async function create(request: DockerRequest): Promise<DockerReply> {
   const { body: given, warnings } = await serviceBody(request);
   const body = { Name: `service-${randomBytes(4).toString('hex')}`, ...given };
   const { id, findings } = await store(
     request,
-    look(request, (state) => givenSpec(state, body)),
+    readSwarm(request, (state) => parseClientSpec(state, body)),
     'new',
   );
   const Warnings = [...warnings, ...warningsOf(findings)];
   return { status: 201, body: { ID: id, ...(Warnings.length > 0 && { Warnings }) } };
 }
 
-async function update(request: DockerRequest): Promise<Reply> {
+async function update(request: DockerRequest): Promise<DockerReply> {
   const { body, warnings } = await serviceBody(request);
-  const version = versionIn(request, 'service');
+  const version = versionParam(request, 'service');
   const held = namedService(request);
   if (held.conflict !== null)
     throw new DockerError(
@@ -69,7 +69,7 @@ async function update(request: DockerRequest): Promise<Reply> {
   const { changed, findings } = await store(request, spec, edit, !isRollback && dropsDigest(held.spec, spec));
   // The neighbours have confirmed the change. A neighbour may have accepted a later change meanwhile, and the
   // client must be told.
-  if (look(request, (state) => isServiceOverwritten(state, held.id, changed))) throw refusal(STALE);
+  if (readSwarm(request, (state) => isServiceOverwritten(state, held.id, changed))) throw toSwarmError(OUT_OF_SEQUENCE);
   const Warnings = [...warnings, ...warningsOf(findings)];
   return { body: { Warnings: Warnings.length > 0 ? Warnings : null } };
 }
@@ -79,15 +79,15 @@ const warningsOf = (findings: DeployResult['findings'] = []): string[] =>
   findings.filter(({ level }) => level !== 'info').map(({ text }) => text);
 
 function previousSpec(request: DockerRequest, held: Service): ServiceSpec {
-  const before = look(request, (state) => previousSpecOf(state, held));
+  const before = readSwarm(request, (state) => previousSpecOf(state, held));
   if (!before) throw new DockerError(400, `service ${held.name} does not have a previous spec`);
-  return look(request, (state) => refuseLostFiles(state, before) ?? { ...before, Name: held.name });
+  return readSwarm(request, (state) => refuseLostFiles(state, before) ?? { ...before, Name: held.name });
 }
 
 function changedSpec(request: DockerRequest, held: Service, body: Record<string, unknown>): ServiceSpec {
-  const given = look(request, (state) => givenSpec(state, { Name: held.name, ...body }));
+  const given = readSwarm(request, (state) => parseClientSpec(state, { Name: held.name, ...body }));
   if (given.Name !== held.name) throw new DockerError(501, 'renaming services is not supported');
-  return look(request, (state) => editedSpec(state, held.spec, given, request.version));
+  return readSwarm(request, (state) => mergeClientSpec(state, held.spec, given, request.version));
 }
 
 /**
@@ -95,30 +95,30 @@ function changedSpec(request: DockerRequest, held: Service, body: Record<string,
  * removes the digest asks for the newest image of the tag.
  */
 const dropsDigest = (held: ServiceSpec, spec: ServiceSpec): boolean =>
-  digestOf(imageIn(held)) !== null &&
-  familiarImage(withoutDigest(imageIn(held))) === familiarImage(imageIn(spec));
+  digestOf(specImage(held)) !== null &&
+  familiarImage(withoutDigest(specImage(held))) === familiarImage(specImage(spec));
 
 async function store(
   request: DockerRequest,
   spec: ServiceSpec,
-  edit: Edit,
+  edit: ServiceEdit,
   asksRegistry = false,
 ): Promise<DeployResult> {
   const member = swarmMember(request);
-  const files = loginsIn(request, imageIn(spec));
+  const files = registryLoginFiles(request, specImage(spec));
   const wanted = { command: 'deploy', stack: null, services: [spec], files, edit } satisfies Command;
-  const failed = edit === 'new' || edit.isRollback ? undefined : takeFailedLookup(member, imageIn(spec));
+  const failed = edit === 'new' || edit.isRollback ? undefined : takeFailedTagLookup(member, specImage(spec));
   const [volumes, tags] = await Promise.all([
     findVolumes(member, wanted),
-    failed ?? (asksRegistry ? findTags(member, wanted, loginIn(request)) : {}),
+    failed ?? (asksRegistry ? resolveImageTags(member, wanted, registryLoginIn(request)) : {}),
   ]);
   const platforms = await findPlatforms(member, wanted, tags);
-  const [stored] = await order<[DeployResult]>(request, { ...wanted, volumes, tags, platforms });
-  const [result = stored] = await withAnonymousNotes(member, [spec], [stored], anonymousWarning);
+  const [stored] = await swarmCommand<[DeployResult]>(request, { ...wanted, volumes, tags, platforms });
+  const [result = stored] = await withAnonymousNotes(member, [spec], [stored], anonymousMountNote);
   return result;
 }
 
-export const SERVICE_EDITS: DockerRoutes = {
+export const SERVICE_EDIT_ROUTES: DockerRoutes = {
   'POST /services/create': forAdmins(create),
   'POST /services/:id/update': forAdmins(update),
 };

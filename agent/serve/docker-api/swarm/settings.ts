@@ -2,52 +2,52 @@
 
 import { LABEL_PREFIX } from '../../../../protocol/base/formats/labels.ts';
 import {
-  type Check,
+  type Validator,
   integer,
   object,
   optional,
   ShapeError,
   text,
 } from '../../../../protocol/base/wire/shape.ts';
-import { isEnded } from '../../../../protocol/control/invites/records.ts';
-import { labelsCheck } from '../../../../protocol/model/objects/types/shapes.ts';
+import { isInviteRevoked } from '../../../../protocol/control/invites/records.ts';
+import { labelsShape } from '../../../../protocol/model/objects/types/shapes.ts';
 import { labelGroup } from '../../../../protocol/rows/records/label.ts';
 import { MAX_LABEL_LENGTH } from '../../../../protocol/rows/records/node.ts';
-import { isOverwritten } from '../../../../protocol/rows/records/overwritten.ts';
-import { MAX_NAME } from '../../../../protocol/rows/records/row.ts';
-import type { Role } from '../../../../protocol/rows/trust/certificate.ts';
-import { SWARM_KEYS } from '../../../../protocol/views/swarm/api-keys.ts';
-import { type ClusterSpec, clusterLabels, swarmCluster } from '../../../../protocol/views/swarm/cluster.ts';
-import { type Labels, STALE } from '../../../../protocol/views/swarm/objects.ts';
-import { TUNNEL_PORT } from '../../../base/system/link-names.ts';
+import { isOwnEditOverwritten } from '../../../../protocol/rows/records/overwritten.ts';
+import { MAX_ROW_NAME } from '../../../../protocol/rows/records/row.ts';
+import type { HostRole } from '../../../../protocol/rows/trust/certificate.ts';
+import { SWARM_BODY_KEYS } from '../../../../protocol/views/swarm/api-keys.ts';
+import { type ClusterSpec, clusterSpecToLabels, swarmCluster } from '../../../../protocol/views/swarm/cluster.ts';
+import { type Labels, OUT_OF_SEQUENCE } from '../../../../protocol/views/swarm/objects.ts';
+import { VXLAN_PORT } from '../../../base/system/link-names.ts';
 import type { Core } from '../../../loop/core.ts';
-import type { Host } from '../../requests/host.ts';
+import type { AgentHost } from '../../requests/host.ts';
 import {
   DockerError,
   type DockerRequest,
   type DockerRoutes,
   forAdmins,
   forReaders,
-  type Reply,
+  type DockerReply,
 } from '../handler.ts';
 import { flagOf } from '../input.ts';
-import { look, order, refusal, swarmMember } from './core.ts';
-import { checkedBody, versionIn } from './input.ts';
+import { readSwarm, swarmCommand, toSwarmError, swarmMember } from './core.ts';
+import { checkedBody, versionParam } from './input.ts';
 
-export const NO_SETTINGS = "a mesh has no such setting; `shoal agent --help` lists each host's settings";
+export const NO_SUCH_SETTING = "a mesh has no such setting; `shoal agent --help` lists each host's settings";
 const NOT_LOCKED = 'a mesh is never locked, so it has no unlock key';
 
 /** Accepts only this value, so that any other value is refused with the name of its key. */
-export const only =
-  (usual: unknown): Check<unknown> =>
+export const onlyValueShape =
+  (usual: unknown): Validator<unknown> =>
   (value) =>
     value === usual ? value : undefined;
 
 /** Checks the labels before `swarm init` makes the mesh. Otherwise a wrong label would leave a mesh without its settings. */
-const swarmLabels: Check<Labels> = (value, path) => {
-  const labels = labelsCheck(value, path);
+const swarmLabels: Validator<Labels> = (value, path) => {
+  const labels = labelsShape(value, path);
   for (const [key, label] of Object.entries(labels)) {
-    if (key.startsWith(LABEL_PREFIX) || labelGroup(key).length > MAX_NAME)
+    if (key.startsWith(LABEL_PREFIX) || labelGroup(key).length > MAX_ROW_NAME)
       throw new ShapeError(
         `${path}.${key}: choose a shorter key, and one that does not begin with ${LABEL_PREFIX}`,
       );
@@ -58,7 +58,7 @@ const swarmLabels: Check<Labels> = (value, path) => {
 
 const count = optional(integer());
 
-export const clusterSpec = object({
+export const clusterSpecShape = object({
   Name: optional(text(253)),
   Labels: optional(swarmLabels),
   Orchestration: optional(object({ TaskHistoryRetentionLimit: optional(integer(-1)) })),
@@ -72,35 +72,35 @@ export const clusterSpec = object({
     }),
   ),
   // Libraries send Swarm's defaults without being asked. Other values would be promises that the mesh does not keep.
-  Dispatcher: optional(object({ HeartbeatPeriod: only(5e9) })),
-  CAConfig: optional(object({ NodeCertExpiry: only(90 * 24 * 3_600e9) })),
+  Dispatcher: optional(object({ HeartbeatPeriod: onlyValueShape(5e9) })),
+  CAConfig: optional(object({ NodeCertExpiry: onlyValueShape(90 * 24 * 3_600e9) })),
 });
 
-export const clusterOf = (request: DockerRequest) => ({
-  ...look(request, swarmCluster),
-  DataPathPort: TUNNEL_PORT,
+export const swarmClusterInfo = (request: DockerRequest) => ({
+  ...readSwarm(request, swarmCluster),
+  DataPathPort: VXLAN_PORT,
 });
 
-export async function storeSettings(
+export async function storeSwarmSettings(
   request: DockerRequest,
   spec: ClusterSpec,
   version: number,
-  rotated: Role[],
+  rotated: HostRole[],
 ): Promise<void> {
-  const changed = await order<string[]>(request, {
+  const changed = await swarmCommand<string[]>(request, {
     command: 'editCluster',
-    labels: clusterLabels(spec),
+    labels: clusterSpecToLabels(spec),
     rotated,
     version,
   });
-  if (look(request, (state) => isOverwritten(state, 'node', state.identity.mesh, changed)))
-    throw refusal(STALE);
+  if (readSwarm(request, (state) => isOwnEditOverwritten(state, 'node', state.identity.mesh, changed)))
+    throw toSwarmError(OUT_OF_SEQUENCE);
 }
 
-async function update(request: DockerRequest): Promise<Reply> {
-  const spec = await checkedBody(request, SWARM_KEYS, clusterSpec, NO_SETTINGS);
+async function update(request: DockerRequest): Promise<DockerReply> {
+  const spec = await checkedBody(request, SWARM_BODY_KEYS, clusterSpecShape, NO_SUCH_SETTING);
   if (flagOf(request, 'rotateManagerUnlockKey')) throw new DockerError(400, NOT_LOCKED);
-  await storeSettings(request, spec, versionIn(request, 'swarm'), [
+  await storeSwarmSettings(request, spec, versionParam(request, 'swarm'), [
     ...(flagOf(request, 'rotateWorkerToken') ? (['worker'] as const) : []),
     ...(flagOf(request, 'rotateManagerToken') ? (['operator'] as const) : []),
   ]);
@@ -112,30 +112,30 @@ async function update(request: DockerRequest): Promise<Reply> {
  * hours.
  */
 const TOKEN_MS = 60 * 60_000;
-const tokens = new WeakMap<Core, Partial<Record<Role, { at: number } & ReturnType<Host['invite']>>>>();
+const tokens = new WeakMap<Core, Partial<Record<HostRole, { at: number } & ReturnType<AgentHost['invite']>>>>();
 
-async function joinToken(request: DockerRequest, role: Role): Promise<string> {
+async function joinToken(request: DockerRequest, role: HostRole): Promise<string> {
   const member = swarmMember(request);
   // Containers get no token: socket proxies allow every GET, and rotating a leaked token does not remove a host
   // that has joined.
   if (request.isMounted || request.caller.right !== 'admin') return '';
   const held = tokens.get(member)?.[role];
   const isFresh = held && Math.abs(Date.now() - held.at) < TOKEN_MS;
-  if (isFresh && !look(request, (state) => isEnded(state, held.note))) return held.text;
+  if (isFresh && !readSwarm(request, (state) => isInviteRevoked(state, held.note))) return held.text;
   const made = { at: Date.now(), ...request.host.invite({ role }) };
   tokens.set(member, { ...tokens.get(member), [role]: made });
   // Reading the swarm must work with a full disk or a wrong clock too. Members judge a token without its record.
-  await order(request, { command: 'recordInvite', invite: { ...made.note, isToken: true } }).catch(() => {});
+  await swarmCommand(request, { command: 'recordInvite', invite: { ...made.note, isToken: true } }).catch(() => {});
   return made.text;
 }
 
-export const SETTINGS: DockerRoutes = {
+export const SWARM_SETTINGS_ROUTES: DockerRoutes = {
   'GET /swarm': forReaders(async (request) => {
     const [Worker, Manager] = await Promise.all([
       joinToken(request, 'worker'),
       joinToken(request, 'operator'),
     ]);
-    return { body: { ...clusterOf(request), JoinTokens: { Worker, Manager } } };
+    return { body: { ...swarmClusterInfo(request), JoinTokens: { Worker, Manager } } };
   }),
   'POST /swarm/update': forAdmins(update),
   'GET /swarm/unlockkey': forAdmins((request) => {

@@ -1,29 +1,29 @@
 /** The routes that read tasks. */
 import { isFailure } from '../../../../protocol/model/services/find.ts';
-import { findObject } from '../../../../protocol/views/swarm/objects.ts';
+import { findSwarmObject } from '../../../../protocol/views/swarm/objects.ts';
 import {
-  formerTask,
-  type ListedTask,
+  findFormerTask,
+  type ListedSwarmTask,
   type SwarmTask,
   swarmTasks,
 } from '../../../../protocol/views/swarm/tasks.ts';
-import { isTooEarlyToVerify } from '../../../../protocol/views/swarm/update-status.ts';
-import { DockerError, type DockerRequest, type DockerRoutes, forReaders, type Reply } from '../handler.ts';
+import { mustDelayDockerVerify } from '../../../../protocol/views/swarm/update-status.ts';
+import { DockerError, type DockerRequest, type DockerRoutes, forReaders, type DockerReply } from '../handler.ts';
 import { filtersOf, hasLabels } from '../input.ts';
-import { cached, listOf } from './cache.ts';
-import { look } from './core.ts';
-import { beginsWith, COMMON_FILTERS, idIn, isAmong } from './input.ts';
+import { cachedByState, cachedListReply } from './cache.ts';
+import { readSwarm } from './core.ts';
+import { matchesPrefix, COMMON_FILTERS, idParam, matchesExact } from './input.ts';
 import { namedNode } from './nodes.ts';
 import { allServices, namedService } from './services.ts';
 
 /** Tasks are the slowest list to compute, and they rarely change without a new row or verdict. */
 const KEEP_MS = 3_000;
-const listed = cached(swarmTasks, KEEP_MS);
+const listed = cachedByState(swarmTasks, KEEP_MS);
 
 const STATE =
   /^(new|pending|assigned|accepted|preparing|ready|starting|running|complete|shutdown|failed|rejected|remove|orphaned)$/;
 
-function list(request: DockerRequest): Reply {
+function list(request: DockerRequest): DockerReply {
   const filters = filtersOf(request, [
     ...COMMON_FILTERS,
     'service',
@@ -39,39 +39,39 @@ function list(request: DockerRequest): Reply {
   const named = filters.service?.map((name) => namedService(request, name).id);
   const services = allServices(request).filter(
     ({ id, spec }) =>
-      isAmong(id, named) && hasLabels(spec.Labels, filters.label) && isAmong('container', filters.runtime),
+      matchesExact(id, named) && hasLabels(spec.Labels, filters.label) && matchesExact('container', filters.runtime),
   );
-  const isWanted = ({ task, name, isUpToDate }: ListedTask): boolean =>
-    beginsWith(task.ID, filters.id) &&
-    beginsWith(name, filters.name) &&
-    isAmong(task.NodeID, nodes) &&
-    isAmong(task.DesiredState, states) &&
+  const isWanted = ({ task, name, isUpToDate }: ListedSwarmTask): boolean =>
+    matchesPrefix(task.ID, filters.id) &&
+    matchesPrefix(name, filters.name) &&
+    matchesExact(task.NodeID, nodes) &&
+    matchesExact(task.DesiredState, states) &&
     (isUpToDate || !filters['_up-to-date']);
-  const tasks = look(request, (state) =>
+  const tasks = readSwarm(request, (state) =>
     services.flatMap((service) => {
       const own = listed(state, service)
         .filter(isWanted)
         .map(({ task }) => task);
       // Only the docker command's wait for an update uses this filter.
-      return filters['_up-to-date'] && isTooEarlyToVerify(state, service) ? own.map(asStarting) : own;
+      return filters['_up-to-date'] && mustDelayDockerVerify(state, service) ? own.map(asStarting) : own;
     }),
   );
-  return listOf(tasks);
+  return cachedListReply(tasks);
 }
 
 const asStarting = (task: SwarmTask): SwarmTask =>
   task.Status.State === 'running' ? { ...task, Status: { ...task.Status, State: 'starting' } } : task;
 
-export const namedTask = (request: DockerRequest): ListedTask =>
-  look(request, (state) => {
+export const namedTask = (request: DockerRequest): ListedSwarmTask =>
+  readSwarm(request, (state) => {
     const services = allServices(request);
     const all = services.flatMap((service) => listed(state, service));
-    const found = findObject('task', idIn(request), all, ({ task, name }) => [task.ID, name]);
+    const found = findSwarmObject('task', idParam(request), all, ({ task, name }) => [task.ID, name]);
     if (!isFailure(found)) return found;
-    return services.flatMap((service) => formerTask(state, service, idIn(request)) ?? [])[0] ?? found;
+    return services.flatMap((service) => findFormerTask(state, service, idParam(request)) ?? [])[0] ?? found;
   });
 
-export const TASKS: DockerRoutes = {
+export const TASK_ROUTES: DockerRoutes = {
   'GET /tasks': forReaders(list),
   'GET /tasks/:id': forReaders((request) => ({ body: namedTask(request).task })),
 };

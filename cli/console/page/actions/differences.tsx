@@ -1,15 +1,15 @@
 /** Old and new values of settings, as `shoal deploy --dry-run` lists them. */
 
 import { useState } from 'preact/hooks';
-import type { Difference } from '../../../../protocol/base/contract/api.ts';
-import { pinnedText } from '../../../../protocol/base/formats/image-name.ts';
-import { HIDDEN } from '../../../../protocol/base/formats/passwords.ts';
-import { isPrivateDifference } from '../../../../protocol/base/words/older.ts';
+import type { SpecDifference } from '../../../../protocol/base/contract/api.ts';
+import { imageWithShortDigest } from '../../../../protocol/base/formats/image-name.ts';
+import { REDACTED_TEXT } from '../../../../protocol/base/formats/passwords.ts';
+import { isSensitiveDifference } from '../../../../protocol/base/words/older.ts';
 import { withoutPrivate } from '../../../base/words/differences.ts';
 import { Button } from '../parts/index.ts';
 import './actions.css';
 
-export function Differences({ differences }: { differences: readonly Difference[] }) {
+export function Differences({ differences }: { differences: readonly SpecDifference[] }) {
   const [showsValues, setShowsValues] = useState(false);
   if (differences.length === 0) return null;
   return (
@@ -19,7 +19,7 @@ export function Differences({ differences }: { differences: readonly Difference[
           .toSorted((a, b) => Number(b.key === 'image') - Number(a.key === 'image'))
           .map((one) => (showsValues ? one : withoutPrivate(one)))
           .map(({ key, before, after }) => {
-            const shown = (value: string): string => (key === 'image' ? pinnedText(value) : value);
+            const shown = (value: string): string => (key === 'image' ? imageWithShortDigest(value) : value);
             return (
               <div key={key}>
                 <dt>{key}</dt>
@@ -28,7 +28,7 @@ export function Differences({ differences }: { differences: readonly Difference[
                   {after !== null && (
                     <ins>
                       {before === after
-                        ? `another value ${after === HIDDEN ? HIDDEN : '(too long to show)'}`
+                        ? `another value ${after === REDACTED_TEXT ? REDACTED_TEXT : '(too long to show)'}`
                         : shown(after)}
                     </ins>
                   )}
@@ -37,7 +37,7 @@ export function Differences({ differences }: { differences: readonly Difference[
             );
           })}
       </dl>
-      {differences.some(isPrivateDifference) && (
+      {differences.some(isSensitiveDifference) && (
         <div>
           <Button changes="admin" onClick={() => setShowsValues(!showsValues)}>
             {showsValues ? 'Hide values' : 'Show values'}

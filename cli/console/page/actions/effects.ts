@@ -10,7 +10,7 @@ export interface Effect {
   hurts?: boolean;
 }
 
-export const isJob = ({ mode }: ServiceInfo): boolean => mode.endsWith('-job');
+export const hasJobMode = ({ mode }: ServiceInfo): boolean => mode.endsWith('-job');
 export const isGlobal = ({ mode }: ServiceInfo): boolean => mode.startsWith('global');
 
 const REASONS: Record<ReplacementInfo['stopsFirst'][number], string> = {
@@ -97,7 +97,7 @@ export function releaseEffects({ service, tasks, all }: Subject, how: Replacemen
       { subject: 'Order', text: 'The service has no tasks. Tasks that start later will use this version.' },
       ...others,
     ];
-  if (isJob(service)) {
+  if (hasJobMode(service)) {
     const text = 'The job starts over. A run that is in progress is stopped first.';
     return [{ subject: 'Order', text }, data(how), ...others];
   }
@@ -181,11 +181,11 @@ export function scaleEffects(
         }
       : { subject: 'Downtime', text: `${count(replicas, 'task')} will remain.` };
   const kept = hasData ? 'Volumes are kept, and tasks use them again when the service is scaled up. ' : '';
-  const mayWait = replicas > 0 && service.running < desired && !isJob(service);
+  const mayWait = replicas > 0 && service.running < desired && !hasJobMode(service);
   const wait = mayWait ? ' A task that is serving may stay until the remaining ones are ready.' : '';
   return [
     { subject: 'Order', text: `${ending} will get no more requests, and then stop.${wait}` },
-    ...(isJob(service) ? [] : [down]),
+    ...(hasJobMode(service) ? [] : [down]),
     { subject: 'Data', text: `${kept}Files outside of volumes are lost with the containers.` },
   ];
 }

@@ -1,19 +1,19 @@
 /** Changes the image of a service. */
 
 import { useState } from 'preact/hooks';
-import { imageFault, withoutDigest } from '../../../../protocol/base/formats/image-name.ts';
+import { imageNameFault, withoutDigest } from '../../../../protocol/base/formats/image-name.ts';
 import { Confirm, Field } from '../parts/index.ts';
 import { updateService } from './backup-first.tsx';
-import { type ActionProps, Effects, hurts, useChange } from './change.tsx';
+import { type ActionProps, Effects, isDisruptive, useChange } from './change.tsx';
 import { releaseEffects } from './effects.ts';
-import { release } from './outcomes.ts';
+import { runRelease } from './outcomes.ts';
 
 export function ChangeImage({ service, onClose }: ActionProps) {
   const change = useChange(service);
   const { id, name, version } = change.read;
   const [text, setText] = useState(service.image);
   const image = text.trim();
-  const fault = image === '' ? 'Enter the name of an image, such as nginx:1.31.' : imageFault(image);
+  const fault = image === '' ? 'Enter the name of an image, such as nginx:1.31.' : imageNameFault(image);
   // An update that leads back to a former version follows `rollback_config`.
   const former = change.history.data?.find(
     ({ details, ...one }) =>
@@ -21,7 +21,7 @@ export function ChangeImage({ service, onClose }: ActionProps) {
   );
   const how = former?.details?.replacement ?? change.update;
   const effects = how && releaseEffects(change.subject, how);
-  const run = () => release(id, `Update ${name} to ${image}`, () => updateService(id, { image, version }));
+  const run = () => runRelease(id, `Update ${name} to ${image}`, () => updateService(id, { image, version }));
   return (
     <Confirm
       title={`Change the image of ${name}`}
@@ -30,7 +30,7 @@ export function ChangeImage({ service, onClose }: ActionProps) {
       run={run}
       onClose={onClose}
       isReady={!fault && effects !== undefined}
-      isDanger={hurts(effects)}
+      isDanger={isDisruptive(effects)}
     >
       <Field
         label="Image"

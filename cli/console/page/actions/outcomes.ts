@@ -3,23 +3,23 @@
 import { signal } from '@preact/signals';
 import type {
   DeployResult,
-  Envelope,
+  ApiEnvelope,
   ServiceInfo,
   TaskInfo,
 } from '../../../../protocol/base/contract/api.ts';
-import type { Wanted } from '../../../../protocol/base/contract/results.ts';
-import type { Scope } from '../../../../protocol/base/wait/scope.ts';
-import type { Standing } from '../../../../protocol/base/wait/standing.ts';
-import { rowsOf } from '../../../../protocol/base/wait/wait-rows.ts';
+import type { DeployedService } from '../../../../protocol/base/contract/results.ts';
+import type { WaitScope } from '../../../../protocol/base/wait/scope.ts';
+import type { ServiceProgress } from '../../../../protocol/base/wait/standing.ts';
+import { progressRowsOf } from '../../../../protocol/base/wait/wait-rows.ts';
 import {
-  createWait,
-  DEFAULT_TIMEOUT_MS,
-  type Look,
+  createDeployWait,
+  DEFAULT_WAIT_TIMEOUT_MS,
+  type WaitSnapshot,
   type WaitLimits,
 } from '../../../../protocol/base/wait/waiting.ts';
-import { fixText, labelFixes } from '../../../../protocol/base/words/fixes.ts';
+import { fixText, mergeFixLists } from '../../../../protocol/base/words/fixes.ts';
 import { hasChange } from '../../../../protocol/base/words/older.ts';
-import { endedText } from '../../../../protocol/base/words/stopped.ts';
+import { tasksStoppedMessage } from '../../../../protocol/base/words/stopped.ts';
 import { endNotes } from '../../../base/words/end-notes.ts';
 import { doneText, shortfallOf, warningsOf } from '../../../base/words/end-words.ts';
 import { hasRestarted, notRestartedText, RESTART_WATCH } from '../../../base/words/restarting.ts';
@@ -61,7 +61,7 @@ function begin(id: string, title: string, notes: string[]) {
 }
 
 /** A change that too few hosts have saved may be lost with its host, so that is noted. */
-function notesOf(answer: Envelope<{ notes?: string[] }>): string[] {
+function notesOf(answer: ApiEnvelope<{ notes?: string[] }>): string[] {
   const { kept, data } = answer;
   const isEverywhere = kept && kept.of > 0 ? kept.others >= kept.of : answer.freshness.silent.length === 0;
   const saved = isEverywhere ? null : savedLine(answer);
@@ -69,16 +69,16 @@ function notesOf(answer: Envelope<{ notes?: string[] }>): string[] {
 }
 
 /** Call this before the change, since a new version hides the problems of the present one. */
-export async function earlierProblems(ids: readonly string[]): Promise<Scope> {
+export async function earlierProblems(ids: readonly string[]): Promise<WaitScope> {
   const looks = await Promise.all(ids.map((id) => look(id, 0)));
   return { before: looks.flatMap((one) => one?.services ?? []) };
 }
 
 /** Makes a new version of a service with `send`, and follows it. Returns once the change is made, or throws its refusal. */
-export async function release(
+export async function runRelease(
   id: string,
   title: string,
-  send: () => Promise<Envelope<DeployResult>>,
+  send: () => Promise<ApiEnvelope<DeployResult>>,
 ): Promise<void> {
   const scope = await earlierProblems([id]);
   const answer = await send();
@@ -90,7 +90,7 @@ export async function release(
   void follow([answer.data], begin(id, title, notes), scope, 0);
 }
 
-export function followScale(title: string, answer: Envelope<ServiceInfo & { notes?: string[] }>): void {
+export function followScale(title: string, answer: ApiEnvelope<ServiceInfo & { notes?: string[] }>): void {
   const { id, name, version } = answer.data;
   const result: DeployResult = { id, service: name, result: 'updated', changed: ['Mode'] };
   void follow([result], begin(id, title, notesOf(answer)), { monitorMs: 0 }, version);
@@ -100,9 +100,9 @@ export function followScale(title: string, answer: Envelope<ServiceInfo & { note
 export function followAll(
   id: string,
   title: string,
-  answer: Envelope<unknown>,
-  wanted: readonly Wanted[],
-  scope: Scope = {},
+  answer: ApiEnvelope<unknown>,
+  wanted: readonly DeployedService[],
+  scope: WaitScope = {},
 ): void {
   const results = wanted.map(({ result }) => result);
   const show = begin(
@@ -120,7 +120,7 @@ async function followStop(results: readonly DeployResult[], show: Show): Promise
     const meant = mesh.value?.services.filter(({ id }) => results.some((one) => one.id === id)) ?? [];
     const left = meant.filter(({ stopped }) => stopped !== 'stopped');
     if (left.length === 0)
-      return void show('done', [endedText([...new Set(meant.flatMap(({ mayRunOn = [] }) => mayRunOn))])]);
+      return void show('done', [tasksStoppedMessage([...new Set(meant.flatMap(({ mayRunOn = [] }) => mayRunOn))])]);
     if (
       !show(
         'waiting',
@@ -133,13 +133,13 @@ async function followStop(results: readonly DeployResult[], show: Show): Promise
 
 type Show = ReturnType<typeof begin>;
 
-async function follow(results: DeployResult[], show: Show, limits: WaitLimits & Scope, leastVersion: number) {
+async function follow(results: DeployResult[], show: Show, limits: WaitLimits & WaitScope, leastVersion: number) {
   const found = await Promise.all(results.map(wantedOf));
   const fault = found.find((one) => typeof one === 'string');
   if (fault !== undefined)
     return void show('late', [`The change was made, but its result is not known: ${fault}`]);
   const wanted = found.filter((one) => typeof one !== 'string');
-  const judge = createWait(wanted, limits);
+  const judge = createDeployWait(wanted, limits);
   for (; ; await pause()) {
     const looks = await Promise.all(results.map(({ id }) => look(id, leastVersion)));
     const seen = looks.every((one) => one !== null)
@@ -156,8 +156,8 @@ async function follow(results: DeployResult[], show: Show, limits: WaitLimits & 
 }
 
 /** Asks again for a while, since the console may be changing to another host. Returns the last error if none answers. */
-async function wantedOf(result: DeployResult): Promise<Wanted | string> {
-  for (const end = performance.now() + DEFAULT_TIMEOUT_MS; ; await pause()) {
+async function wantedOf(result: DeployResult): Promise<DeployedService | string> {
+  for (const end = performance.now() + DEFAULT_WAIT_TIMEOUT_MS; ; await pause()) {
     try {
       const { data } = await call('GET /services/:service', { params: { service: result.id } });
       return { result, spec: data.spec };
@@ -168,7 +168,7 @@ async function wantedOf(result: DeployResult): Promise<Wanted | string> {
 }
 
 /** Fetches a service and its tasks. Null if no host answers, or if the answering host has not received the change yet, so its tasks prove nothing. */
-async function look(id: string, leastVersion: number): Promise<Look | null> {
+async function look(id: string, leastVersion: number): Promise<WaitSnapshot | null> {
   try {
     const { data: service } = await call('GET /services/:service', {
       params: { service: id },
@@ -183,13 +183,13 @@ async function look(id: string, leastVersion: number): Promise<Look | null> {
 
 const ageOf = (time: string): number => Date.now() - Date.parse(time);
 
-const waitLines = (standing: Standing): string[] =>
-  rowsOf(standing).map(({ name, host, state, message, detail }, at) => {
+const waitLines = (standing: ServiceProgress): string[] =>
+  progressRowsOf(standing).map(({ name, host, state, message, detail }, at) => {
     const text = [state, message, detail].filter((part) => part).join(', ');
     return at === 0 ? text : `${name}${host ? ` on ${host}` : ''}: ${text}`;
   });
 
-function showEnd(show: Show, wanted: Wanted[], standings: Standing[]): void {
+function showEnd(show: Show, wanted: DeployedService[], standings: ServiceProgress[]): void {
   if (standings.every(({ isDone }) => isDone)) {
     const isEmpty = standings.every(({ running }) => running === 0);
     show(
@@ -202,7 +202,7 @@ function showEnd(show: Show, wanted: Wanted[], standings: Standing[]): void {
   const { problems, why, advice, fixes } = shortfallOf(standings);
   show(
     standings.some(({ isLost }) => isLost) ? 'failed' : 'late',
-    [why, ...problems, advice, ...labelFixes(fixes).map(({ fix }) => fixText(fix))],
+    [why, ...problems, advice, ...mergeFixLists(fixes).map(({ fix }) => fixText(fix))],
     warningsOf(standings),
   );
 }
@@ -224,7 +224,7 @@ export async function restartTasks(title: string, tasks: readonly TaskInfo[]): P
 async function followRestarts(
   tasks: readonly TaskInfo[],
   show: Show,
-  before: Scope['before'],
+  before: WaitScope['before'],
 ): Promise<void> {
   for (const [at, task] of tasks.entries()) {
     const sofar = `${at} of ${count(tasks.length, 'task')} restarted`;
@@ -245,7 +245,7 @@ async function followRestarts(
 
 /** Retries a restart that is held back, since the task's host may not have heard yet that the previous task is back. */
 async function restartWhenAllowed(task: TaskInfo, tell: (why: string) => void): Promise<unknown> {
-  for (const end = performance.now() + DEFAULT_TIMEOUT_MS; ; await pause()) {
+  for (const end = performance.now() + DEFAULT_WAIT_TIMEOUT_MS; ; await pause()) {
     try {
       return await restartTask(task);
     } catch (error) {
@@ -256,7 +256,7 @@ async function restartWhenAllowed(task: TaskInfo, tell: (why: string) => void): 
 }
 
 async function getsNewContainer(task: TaskInfo): Promise<boolean> {
-  for (const end = performance.now() + DEFAULT_TIMEOUT_MS; performance.now() < end; await pause()) {
+  for (const end = performance.now() + DEFAULT_WAIT_TIMEOUT_MS; performance.now() < end; await pause()) {
     const answer = await call('GET /tasks', { query: { service: task.name } }).catch(() => null);
     const running = answer?.data.find(({ state }) => state === 'running');
     if (running && hasRestarted(task, running)) return true;

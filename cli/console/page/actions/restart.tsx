@@ -3,9 +3,9 @@
 import { isRestartable, unhealthyFirst } from '../../../base/words/restarting.ts';
 import { byName, Confirm, Notice } from '../parts/index.ts';
 import { updateService } from './backup-first.tsx';
-import { type ActionProps, Effects, hurts, useChange } from './change.tsx';
+import { type ActionProps, Effects, isDisruptive, useChange } from './change.tsx';
 import { releaseEffects, restartEffects } from './effects.ts';
-import { release, restartTasks } from './outcomes.ts';
+import { runRelease, restartTasks } from './outcomes.ts';
 
 /** `task`: the name of the only task to restart. */
 export function Restart({ service, task, onClose }: ActionProps & { task?: string | undefined }) {
@@ -26,7 +26,7 @@ export function Restart({ service, task, onClose }: ActionProps & { task?: strin
       run={() => restartTasks(`Restart ${target}`, tasks)}
       onClose={onClose}
       isReady={effects !== undefined}
-      isDanger={hurts(effects)}
+      isDanger={isDisruptive(effects)}
     >
       {tasks.length === 0 ? (
         <Notice tone="warn">No task of {target} is running, so there is nothing to restart.</Notice>
@@ -45,7 +45,7 @@ export function RunAgain({ service, onClose }: ActionProps) {
   const change = useChange(service);
   const { id, name, version } = change.read;
   const effects = change.update && releaseEffects(change.subject, change.update);
-  const run = () => release(id, `Run ${name} again`, () => updateService(id, { force: true, version }));
+  const run = () => runRelease(id, `Run ${name} again`, () => updateService(id, { force: true, version }));
   return (
     <Confirm
       title={`Run ${name} again`}
@@ -54,7 +54,7 @@ export function RunAgain({ service, onClose }: ActionProps) {
       run={run}
       onClose={onClose}
       isReady={effects !== undefined}
-      isDanger={hurts(effects)}
+      isDanger={isDisruptive(effects)}
     >
       <Effects change={change} effects={effects} />
     </Confirm>

@@ -1,13 +1,13 @@
 /** Returns a service to any of its former versions. */
 import { useState } from 'preact/hooks';
-import { pinnedText } from '../../../../protocol/base/formats/image-name.ts';
+import { imageWithShortDigest } from '../../../../protocol/base/formats/image-name.ts';
 import { isImageGone } from '../../../base/words/images.ts';
 import { call } from '../connection/index.ts';
 import { Confirm, Field, Notice, useCall } from '../parts/index.ts';
-import { type ActionProps, Effects, hurts, useChange } from './change.tsx';
+import { type ActionProps, Effects, isDisruptive, useChange } from './change.tsx';
 import { Differences } from './differences.tsx';
 import { rollbackEffects } from './effects.ts';
-import { release } from './outcomes.ts';
+import { runRelease } from './outcomes.ts';
 
 /** `to`: the version that is chosen at first; by default the last one that worked. */
 export function Rollback({ service, to, onClose }: ActionProps & { to?: number | undefined }) {
@@ -32,7 +32,7 @@ export function Rollback({ service, to, onClose }: ActionProps & { to?: number |
     rollbackEffects(change.subject, chosen.details.replacement, change.update);
   const run = async () => {
     const body = { to: chosen!.number, version };
-    await release(id, `Roll ${name} back to version ${body.to}`, () =>
+    await runRelease(id, `Roll ${name} back to version ${body.to}`, () =>
       call('POST /services/:service/rollback', { params: { service: id }, body }),
     );
   };
@@ -44,7 +44,7 @@ export function Rollback({ service, to, onClose }: ActionProps & { to?: number |
       run={run}
       onClose={onClose}
       isReady={Boolean(effects) && !isGone && !(chosen?.builtId && images.isLoading)}
-      isDanger={hurts(effects)}
+      isDanger={isDisruptive(effects)}
     >
       {change.history.data && !chosen && <Notice tone="idle">{name} has no previous version.</Notice>}
       {chosen && (
@@ -54,7 +54,7 @@ export function Rollback({ service, to, onClose }: ActionProps & { to?: number |
               <option
                 key={number}
                 value={number}
-              >{`${number}: ${pinnedText(image)}${failed ? ' (failed)' : ''}`}</option>
+              >{`${number}: ${imageWithShortDigest(image)}${failed ? ' (failed)' : ''}`}</option>
             ))}
           </select>
         </Field>

@@ -2,8 +2,8 @@
 import { useState } from 'preact/hooks';
 import { call } from '../connection/index.ts';
 import { Confirm, Field } from '../parts/index.ts';
-import { type ActionProps, Effects, hurts, useChange } from './change.tsx';
-import { isJob, scaleEffects } from './effects.ts';
+import { type ActionProps, Effects, isDisruptive, useChange } from './change.tsx';
+import { hasJobMode, scaleEffects } from './effects.ts';
 import { followScale } from './outcomes.ts';
 
 export function Scale({ service, onClose }: ActionProps) {
@@ -29,10 +29,10 @@ export function Scale({ service, onClose }: ActionProps) {
       run={run}
       onClose={onClose}
       isReady={effects !== undefined}
-      isDanger={hurts(effects)}
+      isDanger={isDisruptive(effects)}
     >
       <Field
-        label={isJob(service) ? 'Runs to complete' : autoscale ? 'Minimum of replicas' : 'Replicas'}
+        label={hasJobMode(service) ? 'Runs to complete' : autoscale ? 'Minimum of replicas' : 'Replicas'}
         hint={
           replicas === null
             ? 'Enter a whole number, 0 or more.'

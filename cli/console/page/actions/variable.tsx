@@ -1,13 +1,13 @@
 /** Sets or removes one environment variable of a service. */
 
 import { useState } from 'preact/hooks';
-import { HIDDEN } from '../../../../protocol/base/formats/passwords.ts';
+import { REDACTED_TEXT } from '../../../../protocol/base/formats/passwords.ts';
 import { Confirm, Field } from '../parts/index.ts';
 import { updateService } from './backup-first.tsx';
-import { type ActionProps, Effects, hurts, useChange } from './change.tsx';
+import { type ActionProps, Effects, isDisruptive, useChange } from './change.tsx';
 import { Differences } from './differences.tsx';
 import { releaseEffects } from './effects.ts';
-import { release } from './outcomes.ts';
+import { runRelease } from './outcomes.ts';
 
 /** `values`: the present variables, as far as the user has asked to see them. */
 type Props = ActionProps & { variable: string; values: ReadonlyMap<string, string> };
@@ -16,16 +16,16 @@ export function ChangeVariable({ service, variable, values, onClose }: Props) {
   const change = useChange(service);
   const { id, name, version } = change.read;
   const [key, setKey] = useState(variable);
-  const [value, setValue] = useState((values.get(variable) !== HIDDEN && values.get(variable)) || '');
+  const [value, setValue] = useState((values.get(variable) !== REDACTED_TEXT && values.get(variable)) || '');
   const [isRemoved, setRemoved] = useState(false);
   const before = values.get(key) ?? null;
   // An empty field must not overwrite a hidden value, since the user may have meant no change.
   const isReady =
-    /^[^=\s]+$/.test(key) && (isRemoved || (before !== value && (before !== HIDDEN || value !== '')));
+    /^[^=\s]+$/.test(key) && (isRemoved || (before !== value && (before !== REDACTED_TEXT || value !== '')));
   const effects = change.update && releaseEffects(change.subject, change.update);
   const run = async () => {
     const body = { version, ...(isRemoved ? { envRemove: [key] } : { envAdd: [`${key}=${value}`] }) };
-    await release(id, `${isRemoved ? 'Remove' : 'Set'} ${key}`, () => updateService(id, body));
+    await runRelease(id, `${isRemoved ? 'Remove' : 'Set'} ${key}`, () => updateService(id, body));
   };
   const text = { class: 'mono', spellcheck: false, autocapitalize: 'off', autocomplete: 'off' } as const;
   return (
@@ -36,7 +36,7 @@ export function ChangeVariable({ service, variable, values, onClose }: Props) {
       run={run}
       onClose={onClose}
       isReady={isReady && effects !== undefined}
-      isDanger={hurts(effects)}
+      isDanger={isDisruptive(effects)}
     >
       {!variable && (
         <Field label="Name">

@@ -1,7 +1,7 @@
 /** One chart with its heading. The heading shows the mean, or the step under the pointer. */
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { Failed } from '../parts/index.ts';
-import { type Figure, inWords, overall, type Series } from './figures.ts';
+import { type Figure, describeChart, overallText, type Series } from './figures.ts';
 
 interface Props {
   figure: Figure;
@@ -27,7 +27,7 @@ export function Chart({ figure, usage, fromMs, stepMs, range, unit }: Props) {
   const element = useRef<HTMLDivElement>(null);
   const [step, setStep] = useState<number | null>(null);
   const [error, setError] = useState<unknown>(null);
-  const isMeasured = figure.lines.some(({ key }) => overall(figure, usage[key] ?? []) !== null);
+  const isMeasured = figure.lines.some(({ key }) => overallText(figure, usage[key] ?? []) !== null);
   useEffect(() => {
     if (!isMeasured) return undefined;
     let [erase, isOver] = [(): void => undefined, false];
@@ -46,7 +46,7 @@ export function Chart({ figure, usage, fromMs, stepMs, range, unit }: Props) {
     };
   }, [figure, usage, fromMs, stepMs, isMeasured]);
   const textOf = (values: (number | null)[]): string => {
-    if (step === null) return overall(figure, values) ?? '–';
+    if (step === null) return overallText(figure, values) ?? '–';
     const value = values[step] ?? null;
     return value === null ? 'not measured' : figure.text(value);
   };
@@ -76,7 +76,7 @@ export function Chart({ figure, usage, fromMs, stepMs, range, unit }: Props) {
           class="chart-plot"
           ref={element}
           role="img"
-          aria-label={inWords(figure, usage, range)}
+          aria-label={describeChart(figure, usage, range)}
         />
       ) : (
         <p class="chart-none">Not measured in this period</p>

@@ -1,7 +1,7 @@
 /** The charts: their lines, units and summaries. */
 
 import type { RequestSeries, UsageSeries } from '../../../../protocol/base/contract/history.ts';
-import { bytes } from '../../../../protocol/base/text/bytes.ts';
+import { formatBytes } from '../../../../protocol/base/text/bytes.ts';
 import { percent, summaryOf } from '../../../base/words/history.ts';
 
 export type Series = Partial<UsageSeries & RequestSeries>;
@@ -23,14 +23,14 @@ const BINARY = Array.from({ length: 50 }, (_, power) => 2 ** power);
 
 export const FIGURES: Figure[] = [
   { title: 'CPU', lines: [{ key: 'cpuMille' }], text: percent, least: 10, ticks: DECIMAL },
-  { title: 'Memory', lines: [{ key: 'memoryBytes' }], text: bytes, least: 2 ** 20, ticks: BINARY },
+  { title: 'Memory', lines: [{ key: 'memoryBytes' }], text: formatBytes, least: 2 ** 20, ticks: BINARY },
   {
     title: 'Network',
     lines: [
       { key: 'receivedBytesPerSecond', label: 'in' },
       { key: 'sentBytesPerSecond', label: 'out' },
     ],
-    text: (value) => `${bytes(value)}/s`,
+    text: (value) => `${formatBytes(value)}/s`,
     least: 2 ** 10,
     ticks: BINARY,
   },
@@ -66,13 +66,13 @@ export const REQUEST_FIGURES: Figure[] = [
 ];
 
 /** Formats the sum or the mean of a line over the whole range. Null if nothing was measured. */
-export function overall({ text, isCount }: Figure, values: (number | null)[]): string | null {
+export function overallText({ text, isCount }: Figure, values: (number | null)[]): string | null {
   const summary = summaryOf(values);
   return summary && text(isCount ? summary.sum : summary.mean);
 }
 
 /** A chart in words, for screen readers. */
-export function inWords(figure: Figure, usage: Series, range: string): string {
+export function describeChart(figure: Figure, usage: Series, range: string): string {
   const lines = figure.lines.map(({ key, label }) => {
     const values = usage[key] ?? [];
     const summary = summaryOf(values);

@@ -1,35 +1,35 @@
 /** Everything that screens may ask of the mesh. Errors have the agent's one line as `message`, and its `code`. */
-import type { Envelope, ExecRequest, Routes } from '../../../../protocol/base/contract/api.ts';
-import { ROUTE_TABLE } from '../../../../protocol/base/contract/routes.ts';
+import type { ApiEnvelope, ExecRequest, ApiRoutes } from '../../../../protocol/base/contract/api.ts';
+import { API_ROUTES } from '../../../../protocol/base/contract/routes.ts';
 import type { CallRoute, Input, Request, StreamRoute } from '../../messages.ts';
-import { begin } from './socket.ts';
+import { sendRequest } from './socket.ts';
 
 export type { CallRoute, Link, StreamRoute } from '../../messages.ts';
 export { freshness, heardAtMs, link, mesh } from './socket.ts';
 
-export interface InputOf<R extends keyof Routes> extends Input {
-  query?: Routes[R] extends { query: infer Query extends object } ? Query : never;
-  body?: Routes[R] extends { body: infer Body } ? Body : never;
+export interface InputOf<R extends keyof ApiRoutes> extends Input {
+  query?: ApiRoutes[R] extends { query: infer Query extends object } ? Query : never;
+  body?: ApiRoutes[R] extends { body: infer Body } ? Body : never;
 }
 
-const isChange = (route: keyof Routes): boolean =>
-  ROUTE_TABLE[route].needs === 'admin' && ROUTE_TABLE[route].kind !== 'stream';
+const isChange = (route: keyof ApiRoutes): boolean =>
+  API_ROUTES[route].needs === 'admin' && API_ROUTES[route].kind !== 'stream';
 
 const ask = <T>(request: Request, changes: boolean): Promise<T> =>
-  new Promise((resolve, fail) => void begin(request, { end: (value) => resolve(value as T), fail }, changes));
+  new Promise((resolve, fail) => void sendRequest(request, { end: (value) => resolve(value as T), fail }, changes));
 
 export const call = <R extends CallRoute>(
   route: R,
   input: InputOf<R> = {},
-): Promise<Envelope<Routes[R]['out']>> => ask({ type: 'call', route, input }, isChange(route));
+): Promise<ApiEnvelope<ApiRoutes[R]['out']>> => ask({ type: 'call', route, input }, isChange(route));
 
 /** Returns the function that closes the stream. A switch to another host ends the stream with an error, but an operation keeps running. */
 export function stream<R extends StreamRoute>(
   route: R,
   input: InputOf<R>,
-  { line, end }: { line(value: Routes[R]['out']): void; end(error?: Error): void },
+  { line, end }: { line(value: ApiRoutes[R]['out']): void; end(error?: Error): void },
 ): () => void {
-  const steer = begin(
+  const steer = sendRequest(
     { type: 'stream', route, input },
     { line, end: () => end(), fail: end },
     isChange(route),
@@ -52,7 +52,7 @@ export function shell(
   { data, end }: { data(bytes: Uint8Array): void; end(outcome: number | Error): void },
 ): Shell {
   const line = (text: string): void => data(Uint8Array.from(atob(text), (char) => char.charCodeAt(0)));
-  const steer = begin({ type: 'shell', request }, { line, end, fail: end }, false);
+  const steer = sendRequest({ type: 'shell', request }, { line, end, fail: end }, false);
   return {
     write(input) {
       const all = typeof input === 'string' ? new TextEncoder().encode(input) : input;

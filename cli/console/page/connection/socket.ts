@@ -1,15 +1,15 @@
 /** The WebSocket of this tab. It connects again by itself, but never sends a request twice. */
 import { batch, computed, signal } from '@preact/signals';
-import type { Freshness } from '../../../../protocol/base/contract/api.ts';
+import type { AnswerFreshness } from '../../../../protocol/base/contract/api.ts';
 import type { Failure } from '../../../../protocol/base/contract/errors.ts';
-import type { MeshState, StateLine } from '../../../../protocol/base/contract/state.ts';
-import { applyChange } from '../../../../protocol/base/formats/state.ts';
+import type { MeshState, StateStreamLine } from '../../../../protocol/base/contract/state.ts';
+import { applyStateChange } from '../../../../protocol/base/formats/state.ts';
 import {
-  IN_DOUBT,
+  UNKNOWN_OUTCOME_TEXT,
   type Link,
   type Request,
   SOCKET_PATH,
-  type Steering,
+  type RequestControl,
   SUBPROTOCOL,
   type ToPage,
   type ToServer,
@@ -30,7 +30,7 @@ const REFUSED = 'This tab has no valid token: open the link that `shoal console`
 
 /** The state of the mesh; null before the first snapshot. The last state stays while the link is down. */
 export const mesh = signal<MeshState | null>(null);
-export const freshness = signal<Freshness | null>(null);
+export const freshness = signal<AnswerFreshness | null>(null);
 /** Unix time of the last line from an agent. */
 export const heardAtMs = signal<number | null>(null);
 
@@ -84,7 +84,7 @@ function send(message: ToServer): void {
 }
 
 /** Sends a request, and returns a function that sends its control messages. After `close` the receiver gets nothing more. */
-export function begin(request: Request, receiver: Receiver, isChange: boolean): (next: Steering) => void {
+export function sendRequest(request: Request, receiver: Receiver, isChange: boolean): (next: RequestControl) => void {
   const id = ++lastId;
   running.set(id, { ...receiver, isChange });
   send({ id, ...request });
@@ -103,11 +103,11 @@ function expectWithin(ms: number): void {
   }, ms);
 }
 
-function takeState({ snapshot, change, freshness: fresh }: StateLine): void {
+function takeState({ snapshot, change, freshness: fresh }: StateStreamLine): void {
   expectWithin(SILENT_MS);
   batch(() => {
     if (snapshot) mesh.value = snapshot;
-    else if (change && mesh.value) mesh.value = applyChange(mesh.value, change);
+    else if (change && mesh.value) mesh.value = applyStateChange(mesh.value, change);
     freshness.value = fresh;
     heardAtMs.value = Date.now();
     isSilent.value = false;
@@ -142,7 +142,7 @@ function reconnect(code?: number): void {
   early.length = 0;
   told.value = downLink(code === WRONG_TOKEN ? 'refused' : 'down', reason);
   for (const [id, { isChange }] of lost) {
-    const message = isChange ? `${reason}. ${IN_DOUBT}` : reason;
+    const message = isChange ? `${reason}. ${UNKNOWN_OUTCOME_TEXT}` : reason;
     receive({ type: 'error', id, error: { code: 'UNREACHABLE', message } });
   }
   setTimeout(connect, RETRY_MS);

@@ -43,7 +43,7 @@ addEventListener('hashchange', () => {
   address.value = current();
 });
 
-export function go(to: string): void {
+export function navigate(to: string): void {
   location.hash = to;
 }
 

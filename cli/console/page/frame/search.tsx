@@ -2,7 +2,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { mesh } from '../connection/index.ts';
 import { Icon } from '../parts/index.ts';
-import { go } from './links.ts';
+import { navigate } from './links.ts';
 import { type Match, matchesOf } from './matches.ts';
 
 /** True for the search shortcuts. `/` does not count in a field, and Ctrl-K does not count in a terminal. */
@@ -35,7 +35,7 @@ export function Search() {
   };
   const leave = (match?: Match) => {
     field.current?.blur();
-    if (match) go(match.href);
+    if (match) navigate(match.href);
   };
   const onKeyDown = (event: KeyboardEvent) => {
     const step = { ArrowDown: 1, ArrowUp: matches.length - 1 }[event.key];

@@ -1,7 +1,7 @@
 /** Says whether the view is current, and whether the mesh can be changed from here. */
 
 import { computed } from '@preact/signals';
-import { hasStack, limited } from '../../../../protocol/base/formats/rights.ts';
+import { isStackOfUser, restrictedUser } from '../../../../protocol/base/formats/rights.ts';
 import { link, mesh } from '../connection/index.ts';
 import { now } from './clock.ts';
 import { address } from './links.ts';
@@ -21,8 +21,8 @@ export const isChangingHost = computed(
 
 /** True if the console may read the logs of this stack, and a deployer's console may change it. */
 export function isOwnStack(stack: string | null | undefined): boolean {
-  const user = limited(link.value.user);
-  return !user || hasStack(user, stack);
+  const user = restrictedUser(link.value.user);
+  return !user || isStackOfUser(user, stack);
 }
 
 /** All buttons of a stack's, service's or task's screen change that stack, and those of other screens need an admin. */

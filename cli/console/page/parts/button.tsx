@@ -1,7 +1,7 @@
 /** Buttons and labelled fields. */
 
 import type { ComponentChildren, ComponentProps } from 'preact';
-import { limited } from '../../../../protocol/base/formats/rights.ts';
+import { restrictedUser } from '../../../../protocol/base/formats/rights.ts';
 import { link } from '../connection/index.ts';
 import { whyNoChange } from '../frame/view.ts';
 import { Icon, type IconName } from './icon.tsx';
@@ -14,7 +14,7 @@ type ButtonProps = ComponentProps<'button'> & {
 };
 
 export function Button({ kind, icon, changes, children, ...rest }: ButtonProps) {
-  const isAbove = changes === 'admin' && limited(link.value.user);
+  const isAbove = changes === 'admin' && restrictedUser(link.value.user);
   const refusal = changes ? (whyNoChange.value ?? (isAbove && 'Only an admin may do this')) : null;
   return (
     <button

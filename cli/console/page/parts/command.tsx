@@ -22,7 +22,7 @@ export function Command({ words }: { words: string[] | string }) {
 }
 
 /** Keeps names and ports in one piece. Browsers would break the line at their hyphens. */
-export const Unbroken = ({ text }: { text: string }) => (
+export const NoWrapWords = ({ text }: { text: string }) => (
   <>
     {text.split(/( )/).map((word, at) =>
       word.includes('-') ? (
@@ -42,10 +42,10 @@ export const Sentence = ({ text }: { text: string }) => (
     {text.split('`').map((part, at) =>
       at % 2 === 1 ? (
         <code key={at}>
-          <Unbroken text={part} />
+          <NoWrapWords text={part} />
         </code>
       ) : (
-        <Unbroken key={at} text={part} />
+        <NoWrapWords key={at} text={part} />
       ),
     )}
   </>

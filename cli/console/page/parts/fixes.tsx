@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import type { FailoverAction } from '../../../../protocol/base/contract/failovers.ts';
 import type { OperationLine } from '../../../../protocol/base/contract/operations.ts';
 import type { Fix, FixRequest } from '../../../../protocol/base/contract/problems.ts';
-import { effectText, labelFixes } from '../../../../protocol/base/words/fixes.ts';
+import { describeFixEffect, mergeFixLists } from '../../../../protocol/base/words/fixes.ts';
 import { restoreFailure } from '../../../base/words/end-words.ts';
 import { call, link, stream } from '../connection/index.ts';
 import { links } from '../frame/links.ts';
@@ -94,7 +94,7 @@ function FixButton({ fix, request }: { fix: Fix; request: FixRequest }) {
 export function Fixes({ lists, hasButtons }: { lists: Fix[][]; hasButtons: boolean }) {
   return (
     <ol class="fixes" aria-label="Fixes">
-      {labelFixes(lists).map(({ label, fix }) => (
+      {mergeFixLists(lists).map(({ label, fix }) => (
         <li key={fix.command ?? fix.does}>
           <strong>{LABELS[label]}</strong>
           <div>
@@ -105,7 +105,7 @@ export function Fixes({ lists, hasButtons }: { lists: Fix[][]; hasButtons: boole
               </div>
             )}
             <p>
-              <Sentence text={effectText(fix)} />
+              <Sentence text={describeFixEffect(fix)} />
             </p>
           </div>
         </li>

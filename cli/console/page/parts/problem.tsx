@@ -4,13 +4,13 @@ import './problem.css';
 import { computed } from '@preact/signals';
 import type { Problem } from '../../../../protocol/base/contract/problems.ts';
 import {
-  furtherCommand,
+  detailsCommand,
   groupProblems,
-  nextStepOf,
+  mostActionableProblem,
   type ProblemGroup,
   problemsToFix,
 } from '../../../../protocol/base/formats/problem-groups.ts';
-import { outagesOfProblems } from '../../../../protocol/base/words/address-health.ts';
+import { problemOutageLines } from '../../../../protocol/base/words/address-health.ts';
 import { mesh } from '../connection/index.ts';
 import { links } from '../frame/links.ts';
 import { isOwnStack } from '../frame/view.ts';
@@ -77,7 +77,7 @@ export function GroupFixes({ group }: { group: ProblemGroup }) {
 }
 
 export function ProblemButtons({ group }: { group: ProblemGroup }) {
-  const logs = logsLink(nextStepOf(group));
+  const logs = logsLink(mostActionableProblem(group));
   // A failover that could leave two writers is not listed as a fix, but its dialog lets an admin force it.
   const forced = [group.cause, ...group.effects].flatMap(({ failover, fixes }) =>
     failover && !fixes?.some(({ request }) => request?.route === 'POST /failovers/:stack')
@@ -146,7 +146,7 @@ const ProblemNotice = ({ group }: { group: ProblemGroup }) => (
             <Sentence text={group.cause.text} />
           </a>
         </strong>
-        {outagesOfProblems([group.cause, ...group.effects]).map((line) => (
+        {problemOutageLines([group.cause, ...group.effects]).map((line) => (
           <p key={line}>{line}</p>
         ))}
         <ProblemLines problem={group.cause} />
@@ -155,7 +155,7 @@ const ProblemNotice = ({ group }: { group: ProblemGroup }) => (
       </div>
       <div class="row">
         <ProblemButtons group={group} />
-        {furtherCommand(group) && <Command words={nextStepOf(group).command} />}
+        {detailsCommand(group) && <Command words={mostActionableProblem(group).command} />}
       </div>
     </div>
   </Notice>

@@ -8,9 +8,9 @@ import type {
   TaskState,
 } from '../../../../protocol/base/contract/api.ts';
 import type { AddressHealth } from '../../../../protocol/base/contract/status.ts';
-import { boundsSuffix } from '../../../../protocol/base/words/autoscale.ts';
-import { isFailed } from '../../../../protocol/base/words/job-words.ts';
-import { SHUTDOWN_WORDS } from '../../../../protocol/base/words/shutdown.ts';
+import { autoscaleSuffix } from '../../../../protocol/base/words/autoscale.ts';
+import { isFailedResult } from '../../../../protocol/base/words/job-words.ts';
+import { SHUTDOWN_STATE_WORDS } from '../../../../protocol/base/words/shutdown.ts';
 import { strainText } from '../../../../protocol/base/words/strain.ts';
 
 export type Tone = 'ok' | 'busy' | 'warn' | 'bad' | 'idle';
@@ -49,7 +49,7 @@ const HOSTS: Record<HostState, [Tone, string]> = {
 
 export function hostTone(host: HostInfo): [Tone, string] {
   const { state, condition, strain, shutdown, availability, engine } = host;
-  if (shutdown) return ['warn', SHUTDOWN_WORDS[shutdown]];
+  if (shutdown) return ['warn', SHUTDOWN_STATE_WORDS[shutdown]];
   if (state !== 'alive') return HOSTS[state];
   if (engine === 'gone') return ['bad', 'engine down'];
   if (condition === 'stalled') return HOSTS.stalled;
@@ -71,7 +71,7 @@ function scheduleTone(
   tasks: readonly TaskInfo[],
 ): [Tone, string] {
   if (desired > 0) return jobTone(desired, tasks);
-  if (isFailed(lastResult)) return ['bad', 'last run has failed'];
+  if (isFailedResult(lastResult)) return ['bad', 'last run has failed'];
   if (!nextRun) return ['idle', 'no run is scheduled'];
   return ['idle', lastResult ? 'scheduled, last run succeeded' : 'scheduled, no run yet'];
 }
@@ -85,7 +85,7 @@ export function serviceTone(
   if (service.stopped) return [service.stopped === 'stopping' ? 'busy' : 'idle', service.stopped];
   if (service.schedule !== undefined) return scheduleTone(service, tasks);
   const { running, desired, update, wentBack, mode } = service;
-  const counts = `${running}/${desired}${boundsSuffix(service.autoscale)}`;
+  const counts = `${running}/${desired}${autoscaleSuffix(service.autoscale)}`;
   if (update === 'paused') return ['warn', `${counts}, update stopped`];
   if (desired === 0) return ['idle', 'no tasks'];
   const hasFinished = tasks.length > 0 && tasks.every(({ state }) => state === 'finished');

@@ -1,6 +1,6 @@
 /** Calls a route for a component. */
 import { useEffect, useState } from 'preact/hooks';
-import type { Routes } from '../../../../protocol/base/contract/api.ts';
+import type { ApiRoutes } from '../../../../protocol/base/contract/api.ts';
 import { type CallRoute, call, type InputOf } from '../connection/index.ts';
 import { isLive } from '../frame/view.ts';
 
@@ -17,9 +17,9 @@ export function useCall<R extends CallRoute>(
   route: R,
   input: InputOf<R> | null,
   deps: readonly unknown[] = [],
-): Answer<Routes[R]['out']> & { isLoading: boolean; reload: () => void } {
+): Answer<ApiRoutes[R]['out']> & { isLoading: boolean; reload: () => void } {
   const asked = JSON.stringify([route, input]);
-  const [answer, setAnswer] = useState<Answer<Routes[R]['out']> & { asked?: string }>({});
+  const [answer, setAnswer] = useState<Answer<ApiRoutes[R]['out']> & { asked?: string }>({});
   const [isLoading, setLoading] = useState(input !== null);
   const [round, setRound] = useState(0);
   const { data, error } = answer.asked === asked ? answer : ({} as typeof answer);

@@ -1,5 +1,5 @@
 /** Writes durations, counts, lists and commands for people, and sorts names. */
-import { shellWord } from '../../../../protocol/base/text/shell-word.ts';
+import { shellQuote } from '../../../../protocol/base/text/shell-word.ts';
 
 export function duration(ms: number): string {
   const seconds = Math.max(0, Math.floor(ms / 1000));
@@ -25,6 +25,6 @@ export const { compare: compareNames } = new Intl.Collator('en', { numeric: true
 
 export const byName = (a: { name: string }, b: { name: string }): number => compareNames(a.name, b.name);
 
-export const commandLine = (words: readonly string[]): string => words.map(shellWord).join(' ');
+export const commandLine = (words: readonly string[]): string => words.map(shellQuote).join(' ');
 
 export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));

@@ -3,12 +3,12 @@
  * No task moves for that: a path whose users need different hosts stays a system path.
  */
 
-import { bareCandidate } from '../../../auction/candidates/candidates.ts';
+import { emptyCandidate } from '../../../auction/candidates/candidates.ts';
 import { hostsMounting } from '../../../auction/slots/task-hosts.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { cleanPath, isSystemPath, onlyLooksLikeSystemPath } from '../../../base/formats/folder.ts';
+import { cleanPath, isSystemPath, isFalseSystemPath } from '../../../base/formats/folder.ts';
 import { DATA_FOLDERS_LABEL, ONE_OFF_LABEL } from '../../../base/formats/labels.ts';
 import { hasTemplate } from '../../../base/formats/templates.ts';
 import type { HostId } from '../../../base/identity.ts';
@@ -19,18 +19,18 @@ import { knownHosts } from '../../../membership/verdict/view.ts';
 import { unmetConstraint } from '../../../model/services/constraints/parse.ts';
 import { dataFoldersOf } from '../../../model/services/data-folders.ts';
 import { serviceNamed } from '../../../model/services/find.ts';
-import { allMountsIn, bindsPath } from '../../../model/services/options/mounts.ts';
+import { checkedMountsOf, bindsPath } from '../../../model/services/options/mounts.ts';
 import { isGlobal, isOneOff, replicasOf } from '../../../model/services/read.ts';
-import { followedFoldersOf } from '../../../model/services/read-folders.ts';
-import { readPaths } from '../../../model/services/shared-folders.ts';
-import { withLabels } from '../../../model/services/write.ts';
+import { writersFoldersReadBy } from '../../../model/services/read-folders.ts';
+import { readPathListLabel } from '../../../model/services/shared-folders.ts';
+import { withSpecLabels } from '../../../model/services/write.ts';
 import { isDatabasePath } from '../../../model/volumes/anonymous.ts';
-import { possibleDataOf } from '../../../model/volumes/folders.ts';
-import { homeOf, writeHome } from '../../../model/volumes/home.ts';
-import { isLostHome } from '../../../model/volumes/lost.ts';
-import { isOfSource, nameOfReplica, sourcesOf, usersOf } from '../../../model/volumes/of-slot.ts';
-import { filledHosts, specsAfter, type VolumeFindings } from '../../../model/volumes/search.ts';
-import { isBarred } from './defaults.ts';
+import { possibleDataPaths } from '../../../model/volumes/folders.ts';
+import { volumeHome, writeHome } from '../../../model/volumes/home.ts';
+import { isLostHomeMarker } from '../../../model/volumes/lost.ts';
+import { isOfSource, replicaVolumeName, volumeSources, volumeUsers } from '../../../model/volumes/of-slot.ts';
+import { hostsWithData, specsAfterCommand, type VolumeFindings } from '../../../model/volumes/search.ts';
+import { isDeployerBarred } from './defaults.ts';
 
 interface Deciding {
   state: State;
@@ -41,10 +41,10 @@ interface Deciding {
 
 /** Returns the deploy with the data folders' label on each service, and with volume findings adjusted so that no task moves to another host. */
 export function withDataFolders(state: State, command: Deploy): Deploy | Failure {
-  const specs = specsAfter(state, command);
+  const specs = specsAfterCommand(state, command);
   // The deploy itself says what is wrong with a specification.
   if (specs.length < command.services.length) return command;
-  const wrong = specs.find(({ Labels }) => !readPaths(Labels?.[DATA_FOLDERS_LABEL]));
+  const wrong = specs.find(({ Labels }) => !readPathListLabel(Labels?.[DATA_FOLDERS_LABEL]));
   if (wrong) {
     const advice = `write the label ${DATA_FOLDERS_LABEL} as a list of paths, such as ["/usr/local/data"]`;
     return failure('BAD_SPEC', `service ${wrong.Name}: ${advice}`);
@@ -65,7 +65,7 @@ export function withDataFolders(state: State, command: Deploy): Deploy | Failure
 
 function withList(spec: ServiceSpec, paths: string[]): ServiceSpec {
   if (paths.length === 0 && spec.Labels?.[DATA_FOLDERS_LABEL] === undefined) return spec;
-  return withLabels(spec, { [DATA_FOLDERS_LABEL]: paths.length > 0 ? JSON.stringify(paths) : undefined });
+  return withSpecLabels(spec, { [DATA_FOLDERS_LABEL]: paths.length > 0 ? JSON.stringify(paths) : undefined });
 }
 
 /** A path stays listed when its mount is gone, since a rollback may bring the mount back. A one-off command has the paths of its service. */
@@ -77,11 +77,11 @@ function heldFoldersOf(state: State, { Name, Labels }: ServiceSpec): string[] {
 function newFoldersOf(deciding: Deciding, spec: ServiceSpec): string[] {
   const { state, command } = deciding;
   // A new label would be a change that this deployer may not make.
-  if (isBarred(state, command, serviceNamed(state, spec.Name))) return [];
+  if (isDeployerBarred(state, command, serviceNamed(state, spec.Name))) return [];
   const isPlaceable = (path: string): boolean =>
     returnsToData(deciding, path, spec) || hostsFor(deciding, path, spec).length > 0;
   // A global service has its own files on each host, so only the paths that its label lists count.
-  const paths = possibleDataOf(spec).filter((path) => !isGlobal(spec) || dataFoldersOf(spec).includes(path));
+  const paths = possibleDataPaths(spec).filter((path) => !isGlobal(spec) || dataFoldersOf(spec).includes(path));
   return paths.filter((path) => holdsData(deciding, path) && isPlaceable(path));
 }
 
@@ -89,30 +89,30 @@ function newFoldersOf(deciding: Deciding, spec: ServiceSpec): string[] {
 function returnsToData({ state, command }: Deciding, path: string, spec: ServiceSpec): boolean {
   const isMarked = dataFoldersOf(spec).includes(path);
   if (isMarked && command.exact) return true;
-  const home = homeOf(state, path);
-  const isOnlyUser = !serviceNamed(state, spec.Name) && usersOf(state, path).length === 0;
+  const home = volumeHome(state, path);
+  const isOnlyUser = !serviceNamed(state, spec.Name) && volumeUsers(state, path).length === 0;
   const runsElsewhere = hostsMounting(state, path).some((host) => host !== home);
   return home !== null && (isMarked || isOnlyUser) && !runsElsewhere;
 }
 
 /** True if this system path holds data. Otherwise `./data` of a project in `/usr/local/src` would have two writers in an update. */
 function holdsData({ state, command, specs }: Deciding, path: string): boolean {
-  if (homeOf(state, path) !== null || specs.some((spec) => dataFoldersOf(spec).includes(path))) return true;
+  if (volumeHome(state, path) !== null || specs.some((spec) => dataFoldersOf(spec).includes(path))) return true;
   // A restore reproduces the earlier state, and a one-off command decides nothing for its service.
   if (command.exact || specs.some((spec) => isOneOff({ spec }))) return false;
   const isOfProject = command.checkout?.[path] !== undefined;
   const isOfDatabase = specs
-    .flatMap(({ TaskTemplate }) => allMountsIn(TaskTemplate))
+    .flatMap(({ TaskTemplate }) => checkedMountsOf(TaskTemplate))
     .some(
       (mount) => mount.Type === 'bind' && mount.Source === path && isDatabasePath(cleanPath(mount.Target)),
     );
   const isReplicated = specs.some((spec) => bindsPath(spec, path) && replicasOf(spec) > 1);
   const isNewFolder = isEmptyEverywhere(command, path) && !isReplicated;
-  return isOfProject || isOfDatabase || onlyLooksLikeSystemPath(path) || isNewFolder;
+  return isOfProject || isOfDatabase || isFalseSystemPath(path) || isNewFolder;
 }
 
 const isEmptyEverywhere = ({ volumes }: Deploy, path: string): boolean =>
-  Boolean(volumes?.found[path]?.length && filledHosts(volumes, path).length === 0);
+  Boolean(volumes?.found[path]?.length && hostsWithData(volumes, path).length === 0);
 
 /**
  * Lists the hosts that could be the home of the path without moving a task. Readers count, since they follow the
@@ -120,7 +120,7 @@ const isEmptyEverywhere = ({ volumes }: Deploy, path: string): boolean =>
  */
 function hostsFor(deciding: Deciding, path: string, joining?: ServiceSpec): HostId[] {
   const { state, specs } = deciding;
-  const isVolume = joining !== undefined && usersOf(state, path).length > 0;
+  const isVolume = joining !== undefined && volumeUsers(state, path).length > 0;
   const others = [...state.services.values()]
     .filter(({ ownName }) => !specs.some(({ Name }) => Name === ownName))
     .map(({ spec }) => spec);
@@ -131,11 +131,11 @@ function hostsFor(deciding: Deciding, path: string, joining?: ServiceSpec): Host
   // Each replica has a folder of its own, and no single home can stand for those in use.
   if (hasTemplate(path)) return running.length > 0 ? [] : [state.self];
   const ofData = users.flatMap((spec) => hostsOfData(deciding, spec));
-  const tied = new Set([homeOf(state, path) ?? [], running, ofData].flat().filter((one) => !isLostHome(one)));
+  const tied = new Set([volumeHome(state, path) ?? [], running, ofData].flat().filter((one) => !isLostHomeMarker(one)));
   if (tied.size > 1) return [];
   if (tied.size === 0 && isAmbiguous(deciding, path, users)) return [];
   const suits = (host: HostId, { TaskTemplate }: ServiceSpec): boolean =>
-    unmetConstraint(bareCandidate(state, host), TaskTemplate.Placement?.Constraints ?? []) === null;
+    unmetConstraint(emptyCandidate(state, host), TaskTemplate.Placement?.Constraints ?? []) === null;
   // A service that suits no host waits for a new one, or for a label.
   const placeable = users.filter((spec) => knownHosts(state).some((host) => suits(host, spec)));
   const hosts = tied.size > 0 ? [...tied] : knownHosts(state);
@@ -149,7 +149,7 @@ function isAmbiguous({ state, command }: Deciding, path: string, users: ServiceS
     const held = serviceNamed(state, Name);
     return held && bindsPath(held.spec, path);
   });
-  const filled = command.volumes ? filledHosts(command.volumes, path) : [];
+  const filled = command.volumes ? hostsWithData(command.volumes, path) : [];
   return wasUsed && !isMarked && filled.length > 1;
 }
 
@@ -157,13 +157,13 @@ function isAmbiguous({ state, command }: Deciding, path: string, users: ServiceS
 function hostsOfData(deciding: Deciding, spec: ServiceSpec): HostId[] {
   const { state } = deciding;
   const replicas = Array.from({ length: Math.max(1, replicasOf(spec)) }, (_, at) => at + 1);
-  const volumes = sourcesOf(spec).flatMap((source) => replicas.map((index) => nameOfReplica(source, index)));
+  const volumes = volumeSources(spec).flatMap((source) => replicas.map((index) => replicaVolumeName(source, index)));
   const homes = [
     ...volumes,
-    ...followedFoldersOf(spec),
+    ...writersFoldersReadBy(spec),
     ...heldFoldersOf(state, spec).filter((path) => bindsPath(spec, path)),
-  ].flatMap((name) => homeOf(state, name) ?? []);
-  const coming = possibleDataOf(spec)
+  ].flatMap((name) => volumeHome(state, name) ?? []);
+  const coming = possibleDataPaths(spec)
     .filter((path) => holdsData(deciding, path))
     .map((path) => hostsMounting(state, path));
   return [...homes, ...coming.filter((hosts) => hosts.length === 1).flat()];
@@ -195,7 +195,7 @@ function findingsFor(deciding: Deciding, volumes: VolumeFindings, listed: string
 export function prepareFolderHomes(state: State, { services, volumes }: Deploy): () => void {
   const paths = new Set(services.filter((spec) => !isGlobal(spec)).flatMap(dataFoldersOf));
   const homes = [...paths]
-    .filter((path) => homeOf(state, path) === null)
+    .filter((path) => volumeHome(state, path) === null)
     .map((path) => ({ path, hosts: hostsMounting(state, path) }));
   return () => {
     for (const { path, hosts } of homes) {

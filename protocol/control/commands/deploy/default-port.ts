@@ -4,8 +4,8 @@ import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { DEFAULT_PORT_LABEL } from '../../../base/formats/labels.ts';
 import { mayServeHttp } from '../../../base/formats/web-port.ts';
 import { portsOf } from '../../../model/services/read.ts';
-import { defaultPort } from '../../../model/services/routes.ts';
-import { withoutPort } from '../../notes/domains.ts';
+import { defaultRoutePort } from '../../../model/services/routes.ts';
+import { routeWithoutPort } from '../../notes/domains.ts';
 
 function withLabel(spec: ServiceSpec, port: string | undefined): ServiceSpec {
   const { [DEFAULT_PORT_LABEL]: held, ...others } = spec.Labels ?? {};
@@ -14,12 +14,12 @@ function withLabel(spec: ServiceSpec, port: string | undefined): ServiceSpec {
 }
 
 export function withDefaultPort(held: ServiceSpec | undefined, spec: ServiceSpec): ServiceSpec {
-  if (!withoutPort(spec)) return spec;
-  if (held && withoutPort(held) && !mayServeHttp(defaultPort(held))) {
+  if (!routeWithoutPort(spec)) return spec;
+  if (held && routeWithoutPort(held) && !mayServeHttp(defaultRoutePort(held))) {
     const kept = withLabel(spec, held.Labels?.[DEFAULT_PORT_LABEL]);
-    if (defaultPort(kept) === defaultPort(held)) return kept;
+    if (defaultRoutePort(kept) === defaultRoutePort(held)) return kept;
   }
-  if (mayServeHttp(defaultPort(spec))) return spec;
+  if (mayServeHttp(defaultRoutePort(spec))) return spec;
   const other = portsOf(spec).find(
     ({ Protocol, TargetPort }) => Protocol !== 'udp' && mayServeHttp(TargetPort),
   );

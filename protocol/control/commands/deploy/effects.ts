@@ -3,18 +3,18 @@
 import { pullPolicyOf } from '../../../auction/images/pull.ts';
 import { runningClaims } from '../../../auction/slots/slots.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
-import { RUNS_LABEL } from '../../../base/formats/labels.ts';
-import { hasNoContainers } from '../../../base/formats/stop.ts';
+import { RUN_POLICY_LABEL } from '../../../base/formats/labels.ts';
+import { hasRemovedContainers } from '../../../base/formats/stop.ts';
 import type { Deploy } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
-import { makesVersion } from '../../../base/wait/standing.ts';
+import { changesVersion } from '../../../base/wait/standing.ts';
 import { sameValue } from '../../../base/wire/same.ts';
-import { imageIn, isFixed, isOfTag, withImage } from '../../../model/services/image.ts';
+import { specImage, isImmutableImage, isImageOfTag, withImage } from '../../../model/services/image.ts';
 import type { Service } from '../../../model/services/read.ts';
-import { hasFailedTask, renewalEffect } from '../../change/renewal.ts';
-import type { Step } from '../../guards/change.ts';
+import { hasFailedTask, rerunOrRestartEffect } from '../../change/renewal.ts';
+import type { ChangeStep } from '../../guards/change.ts';
 import { addNotes } from '../../notes/findings.ts';
-import { repeatFor } from './defaults.ts';
+import { decideRerun } from './defaults.ts';
 import { needsRemount } from './live-folders.ts';
 
 const WORDS = { rerun: 'runs again', restart: 'has data and restarts' };
@@ -23,31 +23,31 @@ const isAskedFor = ({ renew, named }: Deploy, held: Service): boolean =>
   Boolean(renew) && (named?.includes(held.ownName) ?? true);
 
 /** Returns the reason for new containers that no difference between the specifications explains. */
-function whyRenewed(state: State, command: Deploy, held: Service, { spec }: Step): string | undefined {
+function whyRenewed(state: State, command: Deploy, held: Service, { spec }: ChangeStep): string | undefined {
   if (spec.TaskTemplate.ForceUpdate === held.spec.TaskTemplate.ForceUpdate) return undefined;
   if (isAskedFor(command, held)) return 'the command asks for new containers';
-  if (hasNoContainers(held.spec)) return 'its containers were removed';
+  if (hasRemovedContainers(held.spec)) return 'its containers were removed';
   if (hasFailedTask(state, held)) return 'its last run has failed';
   if (needsRemount(state, command, held, spec)) return 'a path that it mounts was replaced';
   if (command.rerun && command.named?.includes(spec.Name)) return 'the command names it';
-  if (repeatFor(state, command, held, spec) !== 'yes') return undefined;
-  return spec.Labels?.[RUNS_LABEL] ? 'it has `runs: always`' : 'the files in its bind mount may have changed';
+  if (decideRerun(state, command, held, spec) !== 'yes') return undefined;
+  return spec.Labels?.[RUN_POLICY_LABEL] ? 'it has `runs: always`' : 'the files in its bind mount may have changed';
 }
 
 /** True if `pull_policy: missing` would have kept the containers. */
-function isOnlyMovedTag(state: State, held: Service, { spec, writtenImage }: Step): boolean {
-  const former = imageIn(held.spec);
-  if (!writtenImage || !isOfTag(former, writtenImage) || former === imageIn(spec)) return false;
-  if (isFixed(writtenImage) || (pullPolicyOf(spec) ?? 'always') !== 'always') return false;
-  if (!isFixed(former) && runningClaims(state, held).length === 0) return false;
+function isOnlyMovedTag(state: State, held: Service, { spec, writtenImage }: ChangeStep): boolean {
+  const former = specImage(held.spec);
+  if (!writtenImage || !isImageOfTag(former, writtenImage) || former === specImage(spec)) return false;
+  if (isImmutableImage(writtenImage) || (pullPolicyOf(spec) ?? 'always') !== 'always') return false;
+  if (!isImmutableImage(former) && runningClaims(state, held).length === 0) return false;
   return sameValue(withImage(spec, former).TaskTemplate, held.spec.TaskTemplate);
 }
 
 /** Call this before the change is written. The function that it returns takes the results, which begin with those of `steps`. */
-export function prepareEffects(state: State, command: Deploy, steps: readonly Step[]) {
+export function prepareDeployEffects(state: State, command: Deploy, steps: readonly ChangeStep[]) {
   const found = steps.map((step) => {
     const { held, spec } = step;
-    const kind = held && renewalEffect(state, held, spec);
+    const kind = held && rerunOrRestartEffect(state, held, spec);
     if (!held || !kind) return {};
     const hasMoved = kind === 'restart' && !isAskedFor(command, held) && isOnlyMovedTag(state, held, step);
     return { kind, why: whyRenewed(state, command, held, step), movedTag: hasMoved && step.writtenImage };
@@ -56,9 +56,9 @@ export function prepareEffects(state: State, command: Deploy, steps: readonly St
     for (const [at, result] of results.entries()) {
       const held = state.services.get(result.id);
       const resumes = result.changeList?.some(({ kind }) => kind === 'resumed');
-      if (!held || !(resumes || makesVersion(result.changed))) continue;
+      if (!held || !(resumes || changesVersion(result.changed))) continue;
       const own = found[at];
-      const kind = own ? own.kind : renewalEffect(state, held);
+      const kind = own ? own.kind : rerunOrRestartEffect(state, held);
       if (!kind) continue;
       result.effect = { kind, text: own?.why ? `${WORDS[kind]}, since ${own.why}` : WORDS[kind] };
       if (!own?.movedTag) continue;

@@ -1,19 +1,19 @@
 /** Records the volumes that a stack creates for a deployer or with `--expires`, and renews its expiry (rules A8, A9). */
 
 import type { DeployResult } from '../../../base/contract/results.ts';
-import { limited } from '../../../base/formats/rights.ts';
+import { restrictedUser } from '../../../base/formats/rights.ts';
 import { STACK_LABEL } from '../../../base/formats/spec.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
-import { list, put, read, remove } from '../../../model/objects/store.ts';
-import { MAX_VOLUMES, type StackVolumes, stackVolumes } from '../../../model/objects/types/stack-volumes.ts';
-import { jobTime } from '../../../model/schedules/ticks.ts';
+import { loadObjects, saveObject, loadObject, deleteObject } from '../../../model/objects/store.ts';
+import { MAX_STACK_VOLUMES, type StackVolumes, stackVolumesType } from '../../../model/objects/types/stack-volumes.ts';
+import { scheduleNow } from '../../../model/schedules/ticks.ts';
 import { isOneOff } from '../../../model/services/parts.ts';
-import { foundVolumes, isFresh, plainVolumes } from '../../../model/volumes/fresh.ts';
+import { foundVolumes, isNewVolume, ownLocalVolumesOf } from '../../../model/volumes/fresh.ts';
 import { isOfSource } from '../../../model/volumes/of-slot.ts';
-import { specsAfter } from '../../../model/volumes/search.ts';
-import { minuteText } from '../../../views/queries/domains.ts';
-import { membersOf } from '../../../views/queries/stacks.ts';
+import { specsAfterCommand } from '../../../model/volumes/search.ts';
+import { utcMinuteText } from '../../../views/queries/domains.ts';
+import { stackServices } from '../../../views/queries/stacks.ts';
 import { addNotes } from '../../notes/findings.ts';
 
 const NONE: StackVolumes = { volumes: [], expiry: null };
@@ -23,19 +23,19 @@ function lifetimeOf(state: State, command: Command, stack: string, { expiry }: S
   if (command.command !== 'deploy') return expiry?.forMs ?? null;
   if (command.expiresMs !== undefined) return command.expiresMs;
   // A new stack inherits no expiry from a removed one of its name.
-  return command.exact || membersOf(state, stack).length === 0 ? null : (expiry?.forMs ?? null);
+  return command.exact || stackServices(state, stack).length === 0 ? null : (expiry?.forMs ?? null);
 }
 
-/** The record holds at most `MAX_VOLUMES`. Further volumes are never deleted automatically. */
+/** The record holds at most `MAX_STACK_VOLUMES`. Further volumes are never deleted automatically. */
 export function storeStackVolumes(state: State, stack: string, { volumes, expiry }: StackVolumes): void {
-  const value = { volumes: volumes.slice(0, MAX_VOLUMES), expiry };
-  if (value.volumes.length === 0 && !value.expiry) remove(state, stackVolumes, stack);
-  else put(state, stackVolumes, stack, value);
+  const value = { volumes: volumes.slice(0, MAX_STACK_VOLUMES), expiry };
+  if (value.volumes.length === 0 && !value.expiry) deleteObject(state, stackVolumesType, stack);
+  else saveObject(state, stackVolumesType, stack, value);
 }
 
 /** A restore or an operator has chosen this volume's data. So it leaves the record of the stack that created it, and that stack no longer expires. */
 function keepStackOf(state: State, volume: string): void {
-  for (const { name, value } of list(state, stackVolumes))
+  for (const { name, value } of loadObjects(state, stackVolumesType))
     if (value?.volumes.some((source) => isOfSource(source, volume)))
       storeStackVolumes(state, name, {
         volumes: value.volumes.filter((source) => !isOfSource(source, volume)),
@@ -44,30 +44,30 @@ function keepStackOf(state: State, volume: string): void {
 }
 
 /** Call this before a command. Returns the function that writes the record afterwards. */
-export function volumeRecorder(state: State, command: Command): (answer: unknown) => void {
+export function prepareVolumeRecord(state: State, command: Command): (answer: unknown) => void {
   if (command.command === 'useVolume') return () => keepStackOf(state, command.volume);
   const isDeploy = command.command === 'deploy';
   const findings =
     isDeploy || command.command === 'scale' || command.command === 'update' ? command.volumes : undefined;
-  const specs = specsAfter(state, command);
+  const specs = specsAfterCommand(state, command);
   const stacks = Map.groupBy(
     specs,
     ({ Labels }) => (isDeploy ? command.stack : null) ?? Labels?.[STACK_LABEL],
   );
   const records = [...stacks].flatMap(([stack, own]) => {
     if (stack === undefined) return [];
-    const held = read(state, stackVolumes, stack) ?? NONE;
+    const held = loadObject(state, stackVolumesType, stack) ?? NONE;
     // A one-off command may create a volume of its stack, but renews no expiry.
     const renews = isDeploy && !own.every((spec) => isOneOff({ spec }));
     const forMs = renews ? lifetimeOf(state, command, stack, held) : (held.expiry?.forMs ?? null);
-    const created = forMs !== null || limited(command.user) ? own.flatMap(plainVolumes) : [];
+    const created = forMs !== null || restrictedUser(command.user) ? own.flatMap(ownLocalVolumesOf) : [];
     // A volume that was created without the flag must not expire with a later stack of this name.
     const kept = forMs !== null && !held.expiry ? [] : held.volumes;
-    const volumes = [...new Set([...kept, ...created.filter((one) => isFresh(state, findings, one))])].filter(
+    const volumes = [...new Set([...kept, ...created.filter((one) => isNewVolume(state, findings, one))])].filter(
       (source) => !foundVolumes(findings).some((name) => isOfSource(source, name)),
     );
     const expiry =
-      renews && forMs !== null ? { at: jobTime(state) + forMs, forMs } : renews ? null : held.expiry;
+      renews && forMs !== null ? { at: scheduleNow(state) + forMs, forMs } : renews ? null : held.expiry;
     return { stack, held, renews, value: { volumes, expiry } };
   });
   return (answer) => {
@@ -75,7 +75,7 @@ export function volumeRecorder(state: State, command: Command): (answer: unknown
       storeStackVolumes(state, stack, value);
       const [first] = renews && (value.expiry || held.expiry) ? (answer as DeployResult[]) : [];
       const note = value.expiry
-        ? `${stack} and the volumes that it has created are deleted on ${minuteText(value.expiry.at)}, unless it is deployed again; \`--expires never\` keeps it`
+        ? `${stack} and the volumes that it has created are deleted on ${utcMinuteText(value.expiry.at)}, unless it is deployed again; \`--expires never\` keeps it`
         : `${stack} no longer expires`;
       addNotes(first, 'expires', [note], { stack });
     }

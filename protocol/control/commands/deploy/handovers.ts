@@ -1,25 +1,25 @@
 /** Gives the anonymous volumes of Compose's containers to the slots that replace them, so that these start on this host (rule D17). */
 
-import { learnService } from '../../../auction/start-order/dependency-status.ts';
+import { registerService } from '../../../auction/start-order/dependency-status.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
 import { slotOf } from '../../../base/slot.ts';
 import type { State } from '../../../base/state.ts';
 import { isGlobal, readService } from '../../../model/services/read.ts';
-import type { Handover } from '../../../model/volumes/compose-project.ts';
-import { recordAnonymous } from '../../../reconcile/containers/record-anonymous.ts';
+import type { AnonymousHandover } from '../../../model/volumes/compose-project.ts';
+import { recordAnonymousVolumes } from '../../../reconcile/containers/record-anonymous.ts';
 
 export function recordHandovers(
   state: State,
   results: readonly DeployResult[],
-  handovers: readonly Handover[] = [],
+  handovers: readonly AnonymousHandover[] = [],
 ): void {
   for (const handover of handovers) {
     const result = results.find(({ service }) => service === handover.service);
     const service = result && readService(state.table, result.id);
     if (!service) continue;
     // The record names the task, and that name comes from `state.services`.
-    learnService(state, service);
+    registerService(state, service);
     const slot = slotOf(service.id, isGlobal(service.spec) ? state.self : handover.replica);
-    recordAnonymous(state, slot, service.generation, [handover]);
+    recordAnonymousVolumes(state, slot, service.generation, [handover]);
   }
 }

@@ -1,34 +1,34 @@
 /** Keeps a task from getting an empty folder in place of files that exist on the client's machine (rule D6). */
 
-import { bareCandidate } from '../../../auction/candidates/candidates.ts';
+import { emptyCandidate } from '../../../auction/candidates/candidates.ts';
 import { specifiedSlots } from '../../../auction/slots/slots.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
-import type { LocalFile } from '../../../base/contract/local-files.ts';
+import type { LocalBindSource } from '../../../base/contract/local-files.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { isBelow } from '../../../base/formats/folder.ts';
+import { isWithin } from '../../../base/formats/folder.ts';
 import type { HostId } from '../../../base/identity.ts';
 import type { Deploy } from '../../../base/input.ts';
 import { slotIndex } from '../../../base/slot.ts';
 import type { State } from '../../../base/state.ts';
-import { fewOf } from '../../../base/text/few-of.ts';
-import { shellWord } from '../../../base/text/shell-word.ts';
+import { shortList } from '../../../base/text/few-of.ts';
+import { shellQuote } from '../../../base/text/shell-word.ts';
 import { hostName, knownHosts, sortedNames } from '../../../membership/verdict/view.ts';
 import { unmetConstraint } from '../../../model/services/constraints/parse.ts';
 import { isFailure } from '../../../model/services/find.ts';
 import { nextReleaseOf } from '../../../model/services/next-release.ts';
-import { requirementsOf } from '../../../model/services/options/index.ts';
+import { hostRequirementsOf } from '../../../model/services/options/index.ts';
 import { isGlobal, readService, type Service } from '../../../model/services/read.ts';
-import { followedFoldersOf, readOnlyBindsOf } from '../../../model/services/read-folders.ts';
-import { filledHome, homeOf, isCreated } from '../../../model/volumes/home.ts';
-import { sourcesOf } from '../../../model/volumes/of-slot.ts';
-import { putInPlace } from '../../change/release.ts';
-import { formerCopiesOf } from '../../notes/former-copies.ts';
-import { copyOf } from '../copy-state.ts';
-import { carryOut, withAssumedBackup } from '../execute.ts';
+import { writersFoldersReadBy, readOnlyBindsOf } from '../../../model/services/read-folders.ts';
+import { homeWithData, volumeHome, volumeExists } from '../../../model/volumes/home.ts';
+import { volumeSources } from '../../../model/volumes/of-slot.ts';
+import { applyPendingRelease } from '../../change/release.ts';
+import { formerlyCopiedPaths } from '../../notes/former-copies.ts';
+import { copyState } from '../copy-state.ts';
+import { executeCommand, withAssumedBackup } from '../execute.ts';
 
 /** A file or folder of the client, with the answers of the hosts about its path. */
-export interface Compared extends LocalFile {
+export interface ComparedLocalFile extends LocalBindSource {
   filled: HostId[];
   empty: HostId[];
   silent: HostId[];
@@ -41,24 +41,24 @@ interface Use {
   before: State;
   after: State;
   service: Service;
-  file: Compared;
+  file: ComparedLocalFile;
 }
 
 /** Returns the notes for the operator, or refuses. A deploy that is refused for another reason gets no notes, and gives that reason itself. */
 export function checkLocalFiles(
   before: State,
   command: Deploy,
-  files: readonly Compared[],
+  files: readonly ComparedLocalFile[],
 ): string[] | Failure {
-  const after = copyOf(before);
-  const results = carryOut(after, withAssumedBackup(command)) as DeployResult[] | Failure;
+  const after = copyState(before);
+  const results = executeCommand(after, withAssumedBackup(command)) as DeployResult[] | Failure;
   if (isFailure(results)) return [];
   for (const { id } of results) {
     const next = nextReleaseOf(after.table, id);
-    if (next) putInPlace(after, id, next);
+    if (next) applyPendingRelease(after, id, next);
   }
   const services = results.flatMap(({ id }) => readService(after.table, id) ?? []);
-  const written = services.flatMap(({ spec }) => sourcesOf(spec));
+  const written = services.flatMap(({ spec }) => volumeSources(spec));
   const verdicts = services.flatMap((service) => {
     const uses = files.map((file): Use => ({ before, after, service, file }));
     return missingFiles(uses, written) ?? uses.flatMap((use) => judge(use, written) ?? []);
@@ -74,23 +74,23 @@ export function checkLocalFiles(
 /** Returns a refusal, a note, or null if the task gets the client's files. `written`: all paths that the deploy writes. */
 function judge(use: Use, written: readonly string[]): Failure | string | null {
   const { spec } = use.service;
-  if (sourcesOf(spec).includes(use.file.path)) return isGlobal(spec) ? onEachHost(use) : atHome(use);
+  if (volumeSources(spec).includes(use.file.path)) return isGlobal(spec) ? onEachHost(use) : atHome(use);
   const home = followedHome(use);
   if (home !== undefined && readOnlyBindsOf(spec).some(({ Source }) => Source === use.file.path))
     return written.includes(use.file.path) ? null : besideWriter(use, home);
-  return requirementsOf(spec).includes(`path:${use.file.path}`) ? whereItExists(use) : null;
+  return hostRequirementsOf(spec).includes(`path:${use.file.path}`) ? whereItExists(use) : null;
 }
 
 /** Returns the host to which a service follows the writers of its folders. */
 const followedHome = ({ after, service }: Use): HostId | undefined =>
-  followedFoldersOf(service.spec).flatMap((path) => homeOf(after, path) ?? [])[0];
+  writersFoldersReadBy(service.spec).flatMap((path) => volumeHome(after, path) ?? [])[0];
 
 /** Judges a path that a service reads on the host of a writer. */
 function besideWriter(use: Use, home: HostId): Failure | string | null {
   const { before, after, file } = use;
   if (!file.isOfProject) return null;
   if (file.filled.includes(home) || file.silent.includes(home)) return otherFilesNote(use, [home]);
-  if (!file.isFile && filledHome(before, file.path) === home) return emptyNote(use, [home]);
+  if (!file.isFile && homeWithData(before, file.path) === home) return emptyNote(use, [home]);
   const host = hostName(after, home);
   return failure(
     'BAD_SPEC',
@@ -109,14 +109,14 @@ function missingFiles(uses: readonly Use[], written: readonly string[]): Failure
   if (!use) return null;
   const { before, after, service } = use;
   const held = before.services.get(service.id)?.spec;
-  const copied = formerCopiesOf(held, service.spec);
+  const copied = formerlyCopiedPaths(held, service.spec);
   const had = held ? readOnlyBindsOf(held).map(({ Source }) => Source) : [];
-  const followed = followedFoldersOf(service.spec);
+  const followed = writersFoldersReadBy(service.spec);
   const writers = followed.length > 0 ? followed : written;
-  const isNeeded = (file: Compared, mount: string): boolean => {
-    if (!file.isFile || !isBelow(file.path, mount)) return false;
+  const isNeeded = (file: ComparedLocalFile, mount: string): boolean => {
+    if (!file.isFile || !isWithin(file.path, mount)) return false;
     if (copied.includes(mount)) return true;
-    const isWritten = writers.some((folder) => isBelow(file.path, folder));
+    const isWritten = writers.some((folder) => isWithin(file.path, folder));
     return !had.includes(mount) && file.isOfProject && file.path !== mount && !isWritten;
   };
   for (const { Source: path } of readOnlyBindsOf(service.spec)) {
@@ -135,7 +135,7 @@ function missingFiles(uses: readonly Use[], written: readonly string[]): Failure
       const instead = copied.includes(path) ? ' instead of a copy' : '';
       return failure(
         'BAD_SPEC',
-        `${service.name} will mount ${path} on ${name}${instead}, but ${name} lacks ${fewOf(names, MAX_NAMED)}: copy what is missing to ${name}, or delete it on this machine if it is not needed`,
+        `${service.name} will mount ${path} on ${name}${instead}, but ${name} lacks ${shortList(names, MAX_NAMED)}: copy what is missing to ${name}, or delete it on this machine if it is not needed`,
       );
     }
   }
@@ -155,14 +155,14 @@ function hostsOfReader(use: Use, holders: readonly HostId[]): HostId[] {
 
 function isAllowed({ after, service }: Use, host: HostId): boolean {
   const constraints = service.spec.TaskTemplate.Placement?.Constraints ?? [];
-  return unmetConstraint(bareCandidate(after, host), constraints) === null;
+  return unmetConstraint(emptyCandidate(after, host), constraints) === null;
 }
 
 /** Judges a folder that the tasks write to on one host. */
 function atHome(use: Use): Failure | string | null {
   const { before, after, file } = use;
   const { path, written, isFile, filled, empty, silent } = file;
-  const home = homeOf(after, path);
+  const home = volumeHome(after, path);
   if (home === null) {
     // The service has no replica, or no host can take it now.
     const mayStartElsewhere = specifiedSlots(after, use.service).length > 0;
@@ -177,14 +177,14 @@ function atHome(use: Use): Failure | string | null {
   const host = hostName(after, home);
   if (filled.includes(home)) return otherFilesNote(use, [home]);
   if (silent.includes(home)) {
-    if (isCreated(before, path)) return otherFilesNote(use, [home]);
+    if (volumeExists(before, path)) return otherFilesNote(use, [home]);
     return failure(
       'BAD_SPEC',
       `${use.service.name}: ${host} did not report whether it has ${path}: try again`,
     );
   }
   // An operator has chosen this folder, or it had files that the tasks have deleted since.
-  if (!isFile && filledHome(before, path) === home) return emptyNote(use, [home]);
+  if (!isFile && homeWithData(before, path) === home) return emptyNote(use, [home]);
   if (isFile)
     return refusal(
       use,
@@ -195,7 +195,7 @@ function atHome(use: Use): Failure | string | null {
   return refusal(
     use,
     host,
-    `copy it with \`tar -C ${shellWord(path)} -cf - . | shoal volume restore ${shellWord(path)} --host ${host}\`, but no deploy will update that copy. To start without the files of ${written}, ${create}run \`shoal volume use ${shellWord(path)} ${host}\``,
+    `copy it with \`tar -C ${shellQuote(path)} -cf - . | shoal volume restore ${shellQuote(path)} --host ${host}\`, but no deploy will update that copy. To start without the files of ${written}, ${create}run \`shoal volume use ${shellQuote(path)} ${host}\``,
   );
 }
 
@@ -208,7 +208,7 @@ function onEachHost(use: Use): Failure | string | null {
   if (without.length === 0) return otherFilesNote(use, hosts);
   const held = before.services.get(service.id);
   // The service's own task may have written the client's files.
-  if (file.isHere && !file.isFile && held && sourcesOf(held.spec).includes(file.path))
+  if (file.isHere && !file.isFile && held && volumeSources(held.spec).includes(file.path))
     return emptyNote(use, without);
   return refusal(use, namesOf(use, without), `copy it to ${file.path} on each host`);
 }

@@ -8,39 +8,39 @@ import type { Deploy } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { backupSettingsOf } from '../../../model/services/backups.ts';
 import { declaredDependencies } from '../../../model/services/parts.ts';
-import { isAtStop, isGlobal, type Service } from '../../../model/services/read.ts';
-import { writeSharing } from '../../../model/volumes/home.ts';
-import { heldSharing, ownVolumesOf, sourcesOf } from '../../../model/volumes/of-slot.ts';
-import { sharedText } from '../../../views/backups/plans.ts';
-import { membersOf } from '../../../views/queries/stacks.ts';
-import type { Step } from '../../guards/change.ts';
+import { isStopped, isGlobal, type Service } from '../../../model/services/read.ts';
+import { writeSharedFlag } from '../../../model/volumes/home.ts';
+import { storedSharing, extraReplicaVolumes, volumeSources } from '../../../model/volumes/of-slot.ts';
+import { commonSettingsKey } from '../../../views/backups/plans.ts';
+import { stackServices } from '../../../views/queries/stacks.ts';
+import type { ChangeStep } from '../../guards/change.ts';
 
 /** Lists the deployed services that the file still has, although the command does not send them. */
-export function keptBy(state: State, { stack, alsoInFile, services }: Deploy): Service[] {
+export function servicesLeftOut(state: State, { stack, alsoInFile, services }: Deploy): Service[] {
   if (stack === null || alsoInFile === undefined) return [];
-  return membersOf(state, stack).filter(
+  return stackServices(state, stack).filter(
     ({ ownName }) => alsoInFile.includes(ownName) && services.every(({ Name }) => Name !== ownName),
   );
 }
 
 /** Shares the volumes that a deploy of the whole file would share. Replicas that have their own volumes keep them (rule D9). */
-export function shareAsInFile(
+export function shareVolumesAsInFile(
   state: State,
   { sharedVolumes = [] }: Deploy,
   specs: readonly ServiceSpec[],
 ): void {
-  const mounted = specs.filter((spec) => !isGlobal(spec)).flatMap(sourcesOf);
+  const mounted = specs.filter((spec) => !isGlobal(spec)).flatMap(volumeSources);
   for (const source of new Set(mounted)) {
-    if (!sharedVolumes.includes(source) || hasTemplate(source) || heldSharing(state, source)) continue;
-    if (ownVolumesOf(state, source).length === 0) writeSharing(state, source, true);
+    if (!sharedVolumes.includes(source) || hasTemplate(source) || storedSharing(state, source)) continue;
+    if (extraReplicaVolumes(state, source).length === 0) writeSharedFlag(state, source, true);
   }
 }
 
-export function refusePartial(state: State, command: Deploy, steps: readonly Step[]): Failure | null {
+export function refusePartialDeploy(state: State, command: Deploy, steps: readonly ChangeStep[]): Failure | null {
   const { stack, alsoInFile, named } = command;
   if (alsoInFile === undefined && named === undefined) return null;
   if (stack === null) return failure('BAD_REQUEST', 'only a stack can be deployed in part: specify its name');
-  const kept = keptBy(state, command);
+  const kept = servicesLeftOut(state, command);
   if (named === undefined || kept.length === 0) return null;
   return refuseNewBackup(state, stack, steps) ?? refuseStoppedDependency(steps, kept);
 }
@@ -48,11 +48,11 @@ export function refusePartial(state: State, command: Deploy, steps: readonly Ste
 const stackBackupOf = (spec: ServiceSpec): string | undefined =>
   backupSettingsOf(spec)
     .filter(({ volume }) => volume === undefined)
-    .map(sharedText)[0];
+    .map(commonSettingsKey)[0];
 
 /** Every service has the settings of its stack's backup, so a change in only some would take no effect, or would skip their commands. */
-function refuseNewBackup(state: State, stack: string, steps: readonly Step[]): Failure | null {
-  const present = membersOf(state, stack).map(({ spec }) => stackBackupOf(spec));
+function refuseNewBackup(state: State, stack: string, steps: readonly ChangeStep[]): Failure | null {
+  const present = stackServices(state, stack).map(({ spec }) => stackBackupOf(spec));
   if (steps.every(({ spec }) => present.includes(stackBackupOf(spec)))) return null;
   return failure(
     'BAD_SPEC',
@@ -61,10 +61,10 @@ function refuseNewBackup(state: State, stack: string, steps: readonly Step[]): F
 }
 
 /** A service that has to start would wait for ever for a dependency that stays stopped. */
-function refuseStoppedDependency(steps: readonly Step[], kept: readonly Service[]): Failure | null {
-  const stopped = kept.filter(isAtStop).map(({ ownName }) => ownName);
+function refuseStoppedDependency(steps: readonly ChangeStep[], kept: readonly Service[]): Failure | null {
+  const stopped = kept.filter(isStopped).map(({ ownName }) => ownName);
   for (const { held, spec } of steps) {
-    if (held && !isAtStop(held)) continue;
+    if (held && !isStopped(held)) continue;
     const dependsOn = declaredDependencies(spec);
     const awaited = dependsOn.find(({ service, required }) => required && stopped.includes(service));
     if (awaited)

@@ -8,9 +8,9 @@ import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { familiarImage, withoutDigest } from '../../../base/formats/image-name.ts';
 import type { State } from '../../../base/state.ts';
 import { sameValue } from '../../../base/wire/same.ts';
-import { imageIn, isFixed, isOfTag, withImage } from '../../../model/services/image.ts';
+import { specImage, isImmutableImage, isImageOfTag, withImage } from '../../../model/services/image.ts';
 import type { Service } from '../../../model/services/read.ts';
-import { digestSource, type TagFindings } from '../../../views/queries/tags.ts';
+import { digestSourceService, type TagLookups } from '../../../views/queries/tags.ts';
 
 interface Settled {
   spec: ServiceSpec;
@@ -26,23 +26,23 @@ interface Settled {
 /**
  * Adds the digest of its tag to a specification. If the tag was not looked up, the service keeps its present digest.
  */
-export function settleTag(
+export function pinImageDigest(
   state: State,
   held: Service | undefined,
   spec: ServiceSpec,
-  findings: TagFindings,
+  findings: TagLookups,
 ): Settled {
-  const image = imageIn(spec);
-  if (isFixed(image)) return { spec, pin: null, note: null };
+  const image = specImage(spec);
+  if (isImmutableImage(image)) return { spec, pin: null, note: null };
   const finding = Object.hasOwn(findings, image) ? findings[image] : undefined;
-  const source = held ?? digestSource(state, spec);
-  const former = source && isOfTag(imageIn(source.spec), image) ? imageIn(source.spec) : null;
+  const source = held ?? digestSourceService(state, spec);
+  const former = source && isImageOfTag(specImage(source.spec), image) ? specImage(source.spec) : null;
   if (!finding || !('digest' in finding)) {
-    const kept = former !== null && isFixed(former) ? former : image;
+    const kept = former !== null && isImmutableImage(former) ? former : image;
     return { spec: withImage(spec, kept), pin: null, note: finding ? noteOf(spec, kept, finding) : null };
   }
   const pinned = `${familiarImage(image)}@${finding.digest}`;
-  if (held && former !== null && !isFixed(former)) {
+  if (held && former !== null && !isImmutableImage(former)) {
     const same = withImage(spec, former);
     const isOnlyPinned = sameValue(same.TaskTemplate, held.spec.TaskTemplate);
     const isRunning = isOnlyPinned && runsDigest(state, held, finding.digest);
@@ -57,7 +57,7 @@ function noteOf(
   { why, isLocal }: { why: string; isLocal: boolean },
 ): string | null {
   const tag = familiarImage(withoutDigest(image));
-  if (isFixed(image)) return `${Name} keeps its current version of ${tag} (${why})`;
+  if (isImmutableImage(image)) return `${Name} keeps its current version of ${tag} (${why})`;
   return isLocal ? null : `${Name}: each host runs whichever version of ${tag} it has or can pull (${why})`;
 }
 

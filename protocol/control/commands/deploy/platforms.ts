@@ -2,22 +2,22 @@
 
 import type { State } from '../../../base/state.ts';
 import { sameValue } from '../../../base/wire/same.ts';
-import { MAX_IMAGES, PLATFORMS_GROUP, storedPlatforms } from '../../../model/services/platforms.ts';
+import { MAX_PLATFORM_IMAGES, PLATFORMS_GROUP, storedPlatforms } from '../../../model/services/platforms.ts';
 import { writeGroup } from '../../../model/services/write.ts';
-import type { PlatformFindings, WithImage } from '../../../views/queries/platforms.ts';
-import { learntPlatforms, pinnedImageOf } from '../../../views/queries/platforms.ts';
+import type { PlatformFindings, ImageChange } from '../../../views/queries/platforms.ts';
+import { discoveredPlatforms, pinnedImageOf } from '../../../views/queries/platforms.ts';
 
 export function storePlatforms(
   state: State,
   id: string,
-  wanted: WithImage,
+  wanted: ImageChange,
   findings: PlatformFindings | undefined,
 ): void {
   const image = pinnedImageOf(wanted);
   const stored = storedPlatforms(state.table, id);
   const before = stored.find((one) => one.image === image)?.platforms;
-  const platforms = learntPlatforms(state, wanted, findings) ?? before;
+  const platforms = discoveredPlatforms(state, wanted, findings) ?? before;
   if (platforms === undefined || (platforms.length === 0 && before === undefined)) return;
-  const all = [{ image, platforms }, ...stored.filter((one) => one.image !== image)].slice(0, MAX_IMAGES);
+  const all = [{ image, platforms }, ...stored.filter((one) => one.image !== image)].slice(0, MAX_PLATFORM_IMAGES);
   if (!sameValue(all, stored)) writeGroup(state, id, PLATFORMS_GROUP, all);
 }

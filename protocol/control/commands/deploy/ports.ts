@@ -1,19 +1,19 @@
 import type { PortConfig, ServiceSpec } from '../../../base/contract/spec.ts';
 import type { State } from '../../../base/state.ts';
 import { hostBody, liveHosts } from '../../../membership/verdict/view.ts';
-import { EVERY_HOST } from '../../../model/services/needs.ts';
+import { INGRESS_PORTS_FEATURE } from '../../../model/services/needs.ts';
 import { isOnMeshNetwork } from '../../../model/services/options/network-mode.ts';
-import { portsOf, sharedPortsOf } from '../../../model/services/read.ts';
+import { portsOf, ingressPortsOf } from '../../../model/services/read.ts';
 
 /**
  * Publishes a port only on the hosts of its tasks if it cannot open on every host: without the overlay
  * network, or without a fixed port number.
  */
-export function settlePorts(state: State, spec: ServiceSpec): ServiceSpec {
-  if (sharedPortsOf(spec).length === 0) return spec;
+export function withPublishModes(state: State, spec: ServiceSpec): ServiceSpec {
+  if (ingressPortsOf(spec).length === 0) return spec;
   const isFlat =
     isOnMeshNetwork(spec) &&
-    liveHosts(state).some((host) => hostBody(state, host)?.meets?.includes(EVERY_HOST));
+    liveHosts(state).some((host) => hostBody(state, host)?.meets?.includes(INGRESS_PORTS_FEATURE));
   const Ports = portsOf(spec).map(
     (port): PortConfig => ({
       ...port,

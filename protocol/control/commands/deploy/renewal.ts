@@ -1,33 +1,33 @@
 /** Runs failed tasks again, and completes the results of commands that make releases. */
 
 import { hasSucceededOnce } from '../../../auction/jobs/once.ts';
-import { formerInSlot, keepsData, wantedClaims } from '../../../auction/slots/rollout-rows.ts';
-import { lastingSlots } from '../../../auction/slots/slots.ts';
+import { rolledBackGeneration, isStateful, wantedClaims } from '../../../auction/slots/rollout-rows.ts';
+import { slotsWhenStarted } from '../../../auction/slots/slots.ts';
 import { viewsOf } from '../../../auction/updates/watch.ts';
-import type { DeployResult, Wanted } from '../../../base/contract/results.ts';
+import type { DeployResult, DeployedService } from '../../../base/contract/results.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
-import { FINISHES_LABEL, RUNS_LABEL } from '../../../base/formats/labels.ts';
-import { hasNoContainers } from '../../../base/formats/stop.ts';
+import { MAY_FINISH_LABEL, RUN_POLICY_LABEL } from '../../../base/formats/labels.ts';
+import { hasRemovedContainers } from '../../../base/formats/stop.ts';
 import type { Command, Deploy } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import type { Hlc } from '../../../base/time.ts';
-import { makesVersion } from '../../../base/wait/standing.ts';
+import { changesVersion } from '../../../base/wait/standing.ts';
 import { nextReleaseOf } from '../../../model/services/next-release.ts';
-import { GROUPS, readService, releaseOf, type Service } from '../../../model/services/read.ts';
+import { SERVICE_GROUPS, readService, latestReleaseId, type Service } from '../../../model/services/read.ts';
 import { writeGroup } from '../../../model/services/write.ts';
-import { RENEWAL_GROUP } from '../../../model/volumes/anonymous.ts';
+import { RENEW_ANONYMOUS_GROUP } from '../../../model/volumes/anonymous.ts';
 import { updateInfo } from '../../../views/queries/update.ts';
-import { chooseHomes } from '../../change/homes.ts';
-import { DROPPED } from '../../change/release.ts';
-import { hasFailedTask, renewed } from '../../change/renewal.ts';
-import type { Step } from '../../guards/change.ts';
+import { chooseVolumeHomes } from '../../change/homes.ts';
+import { RELEASE_DROPPED } from '../../change/release.ts';
+import { hasFailedTask, withNewContainers } from '../../change/renewal.ts';
+import type { ChangeStep } from '../../guards/change.ts';
 import { addNotes } from '../../notes/findings.ts';
-import type { Decision } from '../execute.ts';
-import { storeDowntime } from '../services/downtime.ts';
-import { repeatFor } from './defaults.ts';
+import type { WritingCommand } from '../execute.ts';
+import { storeAllowDowntime } from '../services/downtime.ts';
+import { decideRerun } from './defaults.ts';
 
 /** Warns that a pruned service is gone while a new release, which may replace it or do without it, still waits. */
-export function pruneNotes(state: State, results: readonly DeployResult[], since: Hlc): string[] {
+export function pruneDowntimeNotes(state: State, results: readonly DeployResult[], since: Hlc): string[] {
   const waiting = results.find(({ id }) =>
     nextReleaseOf(state.table, id)?.awaits.some((one) => one.since >= since),
   );
@@ -38,46 +38,46 @@ export function pruneNotes(state: State, results: readonly DeployResult[], since
 }
 
 /** Forces new containers if a task has failed for good, so that it runs again although the file is unchanged. */
-export function withRerun(state: State, held: Service | undefined, spec: ServiceSpec): ServiceSpec {
+export function withFailedRerun(state: State, held: Service | undefined, spec: ServiceSpec): ServiceSpec {
   if (!held) return spec;
-  const slots = lastingSlots(state, held);
+  const slots = slotsWhenStarted(state, held);
   // Another try costs a task without data only a short pause (rule D8).
-  const isPutBack = slots.some((slot) => formerInSlot(state, held, slot)) && !keepsData(state, held);
-  return hasFailedTask(state, held) || isPutBack ? renewed(state, held, spec) : spec;
+  const isPutBack = slots.some((slot) => rolledBackGeneration(state, held, slot)) && !isStateful(state, held);
+  return hasFailedTask(state, held) || isPutBack ? withNewContainers(state, held, spec) : spec;
 }
 
 /** True if the update has stopped, and exit code 0 is no longer a failure. The version then gets a fresh try. */
 function mayFinishNow(state: State, held: Service, spec: ServiceSpec): boolean {
-  if (held.spec.Labels?.[FINISHES_LABEL] || !spec.Labels?.[FINISHES_LABEL] || held.next?.spec) return false;
+  if (held.spec.Labels?.[MAY_FINISH_LABEL] || !spec.Labels?.[MAY_FINISH_LABEL] || held.next?.spec) return false;
   return updateInfo(state, held, viewsOf(state, held)).update === 'paused';
 }
 
 /** True if a task has finished for lack of `restart`, and the file now has that key. `always` changes nothing in the task template. */
 function isRevived(state: State, { services }: Deploy, held: Service, spec: ServiceSpec): boolean {
-  if (!held.spec.Labels?.[FINISHES_LABEL] || spec.Labels?.[FINISHES_LABEL]) return false;
+  if (!held.spec.Labels?.[MAY_FINISH_LABEL] || spec.Labels?.[MAY_FINISH_LABEL]) return false;
   if (!services.find(({ Name }) => Name === spec.Name)?.TaskTemplate.RestartPolicy) return false;
-  return lastingSlots(state, held).some((slot) =>
+  return slotsWhenStarted(state, held).some((slot) =>
     wantedClaims(state, held, slot).some(({ body }) => body.finished),
   );
 }
 
 /** True if a deploy asks for new containers of a service, even if its specification is unchanged. */
-export function isRenewed(state: State, command: Deploy, held: Service, spec: ServiceSpec): boolean {
+export function wantsNewContainers(state: State, command: Deploy, held: Service, spec: ServiceSpec): boolean {
   if (hasSucceededOnce(state, held, spec)) return false;
-  if (hasNoContainers(held.spec)) return true;
+  if (hasRemovedContainers(held.spec)) return true;
   const isNamed = command.named?.includes(spec.Name);
   if (command.renew && (isNamed ?? true)) return true;
   if (isRevived(state, command, held, spec) || mayFinishNow(state, held, spec)) return true;
   if (command.rerun && isNamed) return hasFinished(state, held);
-  return repeatFor(state, command, held, spec) === 'yes' && hasFinished(state, held);
+  return decideRerun(state, command, held, spec) === 'yes' && hasFinished(state, held);
 }
 
 /** Lists the jobs of a deploy's stack that are to run again by their stored definitions. */
-export function dueJobs(state: State, command: Command): Service[] {
+export function jobsToRerun(state: State, command: Command): Service[] {
   if (command.command !== 'deploy' || command.stack === null) return [];
   const members = [...state.services.values()].filter(({ stack }) => stack === command.stack);
   return members.filter(
-    (one) => repeatFor(state, command, one, one.spec) === 'yes' && hasFinished(state, one),
+    (one) => decideRerun(state, command, one, one.spec) === 'yes' && hasFinished(state, one),
   );
 }
 
@@ -92,16 +92,16 @@ const WHY_SKIPPED = {
 export function noteSkippedJobs(
   state: State,
   command: Deploy,
-  steps: readonly Step[],
+  steps: readonly ChangeStep[],
   results: DeployResult[],
 ): void {
   for (const [at, { held, spec }] of steps.entries()) {
     const { service, changed } = results[at]!;
     if (!held) continue;
-    const repeat = repeatFor(state, command, held, spec);
+    const repeat = decideRerun(state, command, held, spec);
     if (repeat === 'yes' || repeat === 'no') continue;
-    if (makesVersion(changed) || !hasFinished(state, held)) continue;
-    const cause = spec.Labels?.[RUNS_LABEL] ? '' : ' for its bind mount';
+    if (changesVersion(changed) || !hasFinished(state, held)) continue;
+    const cause = spec.Labels?.[RUN_POLICY_LABEL] ? '' : ' for its bind mount';
     addNotes(results[at], 'skipped-job', [
       `${service} is not run again${cause}, since ${WHY_SKIPPED[repeat]}`,
     ]);
@@ -110,17 +110,17 @@ export function noteSkippedJobs(
 
 /** True if all tasks of a service without a schedule have ended for good. */
 function hasFinished(state: State, service: Service): boolean {
-  const claims = lastingSlots(state, service).map((slot) => wantedClaims(state, service, slot));
+  const claims = slotsWhenStarted(state, service).map((slot) => wantedClaims(state, service, slot));
   const isOver = claims.every((ofSlot) => ofSlot.some(({ body }) => body.finished));
   return !service.schedule && claims.length > 0 && isOver;
 }
 
 /** Ends a command whose rows are written: completes its results, and gives new volumes their homes. */
-export function completeCommand(state: State, command: Decision, answer: unknown): void {
+export function completeCommand(state: State, command: WritingCommand, answer: unknown): void {
   completeResults(state, command, answer);
   const found = 'volumes' in command ? command.volumes?.found : undefined;
   const lacking = 'platforms' in command ? command.platforms?.lacking : undefined;
-  chooseHomes(state, found, lacking);
+  chooseVolumeHomes(state, found, lacking);
 }
 
 /** Adds its release to each result, and stores how long the command wants new tasks watched (rule C28). */
@@ -128,33 +128,33 @@ function completeResults(state: State, command: Command, answer: unknown): void 
   const monitorMs = 'monitorMs' in command ? command.monitorMs : undefined;
   for (const result of resultsIn(command, answer)) {
     if (monitorMs !== undefined && (result.result === 'created' || result.result === 'updated'))
-      writeGroup(state, result.id, GROUPS.monitor, monitorMs);
-    if (command.allowDowntime) storeDowntime(state, result.id);
+      writeGroup(state, result.id, SERVICE_GROUPS.monitor, monitorMs);
+    if (command.allowDowntime) storeAllowDowntime(state, result.id);
     const after = readService(state.table, result.id);
     if (!after || result.result === 'removed') continue;
-    result.release = releaseOf(after);
-    const isNew = result.result === 'created' || makesVersion(result.changed);
+    result.release = latestReleaseId(after);
+    const isNew = result.result === 'created' || changesVersion(result.changed);
     if (
       isNew &&
       command.command === 'deploy' &&
-      (command.renewAnonymous || hasNoContainers(state.services.get(result.id)?.spec)) &&
+      (command.renewAnonymous || hasRemovedContainers(state.services.get(result.id)?.spec)) &&
       command.services.some(({ Name }) => Name === after.ownName)
     )
-      writeGroup(state, result.id, RENEWAL_GROUP, result.release);
+      writeGroup(state, result.id, RENEW_ANONYMOUS_GROUP, result.release);
     const isDropped = state.services.get(result.id)?.next?.spec && !after.next?.spec;
     if (
       isDropped &&
       command.command !== 'deploy' &&
       !result.changeList?.some(({ kind }) => kind === 'dropped')
     )
-      addNotes(result, 'dropped-release', [`${result.service}: ${DROPPED}; deploy it again`]);
+      addNotes(result, 'dropped-release', [`${result.service}: ${RELEASE_DROPPED}; deploy it again`]);
   }
 }
 
 function resultsIn({ command }: Command, answer: unknown): DeployResult[] {
   if (command === 'deploy') return answer as DeployResult[];
   if (command === 'rollbackStack')
-    return (answer as { services: Wanted[] }).services.map(({ result }) => result);
+    return (answer as { services: DeployedService[] }).services.map(({ result }) => result);
   if (command === 'setFile') return (answer as { updated: DeployResult[] }).updated;
   return command === 'update' || command === 'rollback' ? [answer as DeployResult] : [];
 }

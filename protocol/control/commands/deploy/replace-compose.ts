@@ -6,27 +6,27 @@ import type { DeployPlan } from '../../../base/contract/results.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import { readDependsOn } from '../../../base/formats/depends-on.ts';
-import { isBelow, isFolder, isSystemPath } from '../../../base/formats/folder.ts';
+import { isWithin, isBindPath, isSystemPath } from '../../../base/formats/folder.ts';
 import { DEPENDS_ON_LABEL } from '../../../base/formats/labels.ts';
 import type { Deploy } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
-import { readStored } from '../../../base/wire/shape.ts';
+import { readIfValid } from '../../../base/wire/shape.ts';
 import { hostName } from '../../../membership/verdict/view.ts';
 import { isFailure, serviceNamed } from '../../../model/services/find.ts';
-import { joinsOf } from '../../../model/services/options/joins.ts';
-import { isAnonymous, type Mount, mounts } from '../../../model/services/options/mounts.ts';
+import { containerJoins } from '../../../model/services/options/joins.ts';
+import { isAnonymousMount, type SpecMount, mountsOption } from '../../../model/services/options/mounts.ts';
 import { isGlobal, replicasOf } from '../../../model/services/read.ts';
 import { isDatabasePath, isScratchPath } from '../../../model/volumes/anonymous.ts';
 import {
   type ComposeContainer,
-  type Handover,
-  isAnonymousName,
+  type AnonymousHandover,
+  isAnonymousVolumeName,
 } from '../../../model/volumes/compose-project.ts';
-import { decideSharing, sourcesOf } from '../../../model/volumes/of-slot.ts';
-import { specsAfter, type VolumeFindings } from '../../../model/volumes/search.ts';
-import { planDeploy } from '../dry-run.ts';
+import { decideSharing, volumeSources } from '../../../model/volumes/of-slot.ts';
+import { specsAfterCommand, type VolumeFindings } from '../../../model/volumes/search.ts';
+import { dryRunDeploy } from '../dry-run.ts';
 
-export type StackDeploy = Deploy & { stack: string };
+export type StackDeployCommand = Deploy & { stack: string };
 
 /** A Compose project on this host. */
 interface Project {
@@ -37,11 +37,11 @@ interface Project {
   scratch: string[];
 }
 
-export interface ReplacePlan {
-  command: StackDeploy;
+export interface ComposeReplacePlan {
+  command: StackDeployCommand;
   /** the project's containers, with the start order of the file added to their own */
   containers: ComposeContainer[];
-  handovers: Handover[];
+  handovers: AnonymousHandover[];
   services: DeployPlan[];
   notes: string[];
 }
@@ -53,7 +53,7 @@ interface Pair {
   replica: number;
 }
 
-export function planReplacement(state: State, given: StackDeploy, project: Project): ReplacePlan | Failure {
+export function planReplacement(state: State, given: StackDeployCommand, project: Project): ComposeReplacePlan | Failure {
   const oneOff = project.containers.find(({ isOneOff, isRunning }) => isOneOff && isRunning);
   if (oneOff)
     return failure(
@@ -65,12 +65,12 @@ export function planReplacement(state: State, given: StackDeploy, project: Proje
     ...one,
     data: one.data.filter(({ source }) => !project.scratch.includes(source)),
   }));
-  const specs = specsAfter(state, given);
+  const specs = specsAfterCommand(state, given);
   const pairs = pairsOf(given.stack, containers, specs);
   const handovers = pairs.flatMap((pair) => handoversOf(pair, pairs));
   const volumes = findingsAfter(state, given.volumes, containers);
   const command = { ...given, handovers, volumes, checkout: checkoutOf(containers) };
-  const services = planDeploy(state, command);
+  const services = dryRunDeploy(state, command);
   if (isFailure(services)) return services;
   const fault = [
     ...pairs.map((pair) => otherData(pair, pairs, project.realPaths) ?? splitData(state, pair, specs)),
@@ -107,7 +107,7 @@ const scratchNotes = (containers: readonly ComposeContainer[], scratch: readonly
 /** Lists the system paths in the project's folder, since the client sends no `checkout` with a replacement (rule D6). */
 function checkoutOf(containers: readonly ComposeContainer[]): Record<string, string> {
   const paths = containers.flatMap(({ data, folder }) =>
-    data.map(({ source }) => source).filter((path) => folder && isSystemPath(path) && isBelow(path, folder)),
+    data.map(({ source }) => source).filter((path) => folder && isSystemPath(path) && isWithin(path, folder)),
   );
   return Object.fromEntries(paths.map((path) => [path, path]));
 }
@@ -148,12 +148,12 @@ function withNeeds(stack: string, container: ComposeContainer, specs: ServiceSpe
   return { ...container, needs };
 }
 
-const mountAt = ({ TaskTemplate }: ServiceSpec, path: string): Mount | undefined =>
-  readStored(mounts.check, TaskTemplate.ContainerSpec['Mounts'] ?? [], mounts.key)?.find(
+const mountAt = ({ TaskTemplate }: ServiceSpec, path: string): SpecMount | undefined =>
+  readIfValid(mountsOption.check, TaskTemplate.ContainerSpec['Mounts'] ?? [], mountsOption.key)?.find(
     ({ Target }) => Target.replace(/(?<=.)\/+$/, '') === path,
   );
 
-const hasVolumesFrom = (spec: ServiceSpec): boolean => joinsOf(spec).some(({ part }) => part === 'volumes');
+const hasVolumesFrom = (spec: ServiceSpec): boolean => containerJoins(spec).some(({ part }) => part === 'volumes');
 
 /** The data of a container, without system paths and what it has from others by `volumes_from`. */
 function ownData({ container, spec }: Pair, pairs: readonly Pair[]): ComposeContainer['data'] {
@@ -162,14 +162,14 @@ function ownData({ container, spec }: Pair, pairs: readonly Pair[]): ComposeCont
     .flatMap((other) => other.container.data.map(({ source }) => source));
   const ofProject = checkoutOf([container]);
   const isOfSystem = ({ source, target }: ComposeContainer['data'][number]): boolean =>
-    isFolder(source) && isSystemPath(source) && !ofProject[source] && !isDatabasePath(target);
+    isBindPath(source) && isSystemPath(source) && !ofProject[source] && !isDatabasePath(target);
   return container.data.filter((mount) => !lent.includes(mount.source) && !isOfSystem(mount));
 }
 
-function handoversOf(pair: Pair, pairs: readonly Pair[]): Handover[] {
+function handoversOf(pair: Pair, pairs: readonly Pair[]): AnonymousHandover[] {
   return ownData(pair, pairs).flatMap(({ source, target }) => {
     const mount = mountAt(pair.spec, target);
-    return isAnonymousName(source) && (!mount || isAnonymous(mount))
+    return isAnonymousVolumeName(source) && (!mount || isAnonymousMount(mount))
       ? { service: pair.spec.Name, replica: pair.replica, path: target, volume: source, isInFile: !!mount }
       : [];
   });
@@ -177,12 +177,12 @@ function handoversOf(pair: Pair, pairs: readonly Pair[]): Handover[] {
 
 /** Names a path at which the task would not find the container's data. */
 function otherData(pair: Pair, pairs: readonly Pair[], realPaths: Project['realPaths']): string | null {
-  const real = (source: string): string => (isFolder(source) ? (realPaths[source] ?? source) : source);
+  const real = (source: string): string => (isBindPath(source) ? (realPaths[source] ?? source) : source);
   for (const { source, target } of ownData(pair, pairs)) {
     const mount = mountAt(pair.spec, target);
     if (mount?.Type === 'tmpfs') continue;
-    if (mount?.Source ? real(mount.Source) === real(source) : isAnonymousName(source)) continue;
-    const advice = isFolder(source)
+    if (mount?.Source ? real(mount.Source) === real(source) : isAnonymousVolumeName(source)) continue;
+    const advice = isBindPath(source)
       ? "deploy from the project's folder, or use that path in the compose file"
       : `mount a volume with \`external: true\` and \`name: ${source}\` there`;
     return `container ${pair.container.name} keeps ${target} in ${source}, but ${pair.spec.Name} would start with ${mount?.Source || 'an empty folder'}: ${advice}`;
@@ -194,14 +194,14 @@ function otherData(pair: Pair, pairs: readonly Pair[], realPaths: Project['realP
 function splitData(state: State, { container, spec }: Pair, specs: ServiceSpec[]): string | null {
   if (isGlobal(spec) || replicasOf(spec) < 2) return null;
   const split = container.data.find(
-    ({ source }) => sourcesOf(spec).includes(source) && !decideSharing(state, source, specs),
+    ({ source }) => volumeSources(spec).includes(source) && !decideSharing(state, source, specs),
   );
   return split
     ? `only the first replica of ${spec.Name} would start with the data in ${split.source}: add \`x-shoal: {same_host: true}\` to that volume`
     : null;
 }
 
-function runsAlready(state: State, { service, path }: Handover): string | null {
+function runsAlready(state: State, { service, path }: AnonymousHandover): string | null {
   const held = serviceNamed(state, service);
   return held &&
     runningClaims(state, held).some(({ row, body }) => body.containerId !== null || row.origin !== state.self)
@@ -210,10 +210,10 @@ function runsAlready(state: State, { service, path }: Handover): string | null {
 }
 
 /** Names a task that would run nowhere, or away from its data. */
-function misplaced(state: State, plan: DeployPlan, pairs: Pair[], handovers: Handover[]): string | null {
+function misplaced(state: State, plan: DeployPlan, pairs: Pair[], handovers: AnonymousHandover[]): string | null {
   const here = hostName(state, state.self);
   const spec = pairs.find((pair) => pair.spec.Name === plan.service)?.spec;
-  const sources = spec && !isGlobal(spec) ? sourcesOf(spec) : [];
+  const sources = spec && !isGlobal(spec) ? volumeSources(spec) : [];
   for (const { task, action, to, why } of plan.tasks) {
     if (action === 'end') continue;
     if (to === null) return `no host can run ${task}: ${why}`;

@@ -7,16 +7,16 @@ import type { PortConfig, ServiceSpec } from '../../../base/contract/spec.ts';
 import { familiarImage } from '../../../base/formats/image-name.ts';
 import { MESH_SOCKET_LABEL } from '../../../base/formats/labels.ts';
 import { STACK_LABEL } from '../../../base/formats/spec.ts';
-import { readStored } from '../../../base/wire/shape.ts';
-import { filePlans } from '../../../model/files/uses.ts';
+import { readIfValid } from '../../../base/wire/shape.ts';
+import { fileMountPlans } from '../../../model/files/uses.ts';
 import { attachmentsOf, networksOf } from '../../../model/services/attachments.ts';
-import { chosenPortsOf, FIRST_PORT, withPorts } from '../../../model/services/chosen-ports.ts';
-import { driverOf, type Mount, mounts } from '../../../model/services/options/mounts.ts';
+import { chosenPortsOf, FIRST_CHOSEN_PORT, withPorts } from '../../../model/services/chosen-ports.ts';
+import { driverOf, type SpecMount, mountsOption } from '../../../model/services/options/mounts.ts';
 import { portsOf } from '../../../model/services/parts.ts';
 import { shortName } from '../../../model/services/read.ts';
-import { isAbsent } from '../../../model/services/unapplied.ts';
-import { meaningOf } from '../../../views/swarm/go-json.ts';
-import { shownEndpoint, shownPolicy } from '../../../views/swarm/shown-spec.ts';
+import { isEmptyOrDefault } from '../../../model/services/unapplied.ts';
+import { canonicalText } from '../../../views/swarm/go-json.ts';
+import { swarmEndpointSpec, swarmUpdateConfig } from '../../../views/swarm/shown-spec.ts';
 
 type Part = Record<string, unknown>;
 /** Turns the value of a key into the form in which it is compared. */
@@ -25,29 +25,29 @@ type Forms = Record<string, (spec: ServiceSpec) => unknown>;
 const containerOf = (spec: ServiceSpec) => spec.TaskTemplate.ContainerSpec;
 const stackOf = (spec: ServiceSpec): string | null => spec.Labels?.[STACK_LABEL] ?? null;
 const sorted = (items: unknown): string[] =>
-  Array.isArray(items) ? items.map((item) => meaningOf(item)).sort() : [];
+  Array.isArray(items) ? items.map((item) => canonicalText(item)).sort() : [];
 
 /** Docker labels volumes with their stack, and names the default driver. */
-function mountForm(mount: Mount): object {
+function mountForm(mount: SpecMount): object {
   if (mount.Type !== 'volume') return mount;
   const { [STACK_LABEL]: _stack, ...Labels } = mount.VolumeOptions?.Labels ?? {};
   return { ...mount, VolumeOptions: { ...mount.VolumeOptions, Labels, DriverConfig: driverOf(mount) } };
 }
 
 const filesForm = (spec: ServiceSpec, areSecrets: boolean): string[] =>
-  sorted(filePlans(spec).filter(({ isSecret }) => isSecret === areSecrets));
+  sorted(fileMountPlans(spec).filter(({ isSecret }) => isSecret === areSecrets));
 
 const OF_CONTAINER: Forms = {
   Image: (spec) => familiarImage(containerOf(spec).Image),
   Labels: (spec) => ({ ...containerOf(spec).Labels, [MESH_SOCKET_LABEL]: '' }),
   Mounts: (spec) => {
     const given = containerOf(spec)['Mounts'];
-    return readStored(mounts.check, given, '')?.map(mountForm) ?? given;
+    return readIfValid(mountsOption.check, given, '')?.map(mountForm) ?? given;
   },
   Configs: (spec) => filesForm(spec, false),
   Secrets: (spec) => filesForm(spec, true),
   Hosts: (spec) => sorted(containerOf(spec)['Hosts']),
-  Isolation: (spec) => !isAbsent(containerOf(spec)['Isolation'], 'TaskTemplate.ContainerSpec.Isolation'),
+  Isolation: (spec) => !isEmptyOrDefault(containerOf(spec)['Isolation'], 'TaskTemplate.ContainerSpec.Isolation'),
 };
 
 const OF_TASK: Forms = {
@@ -67,19 +67,19 @@ function networksForm(spec: ServiceSpec): unknown {
 
 const OF_SERVICE: Forms = {
   Networks: networksForm,
-  EndpointSpec: (spec) => ({ ...shownEndpoint(spec), Mode: spec.EndpointSpec?.Mode }),
-  UpdateConfig: ({ UpdateConfig }) => UpdateConfig && shownPolicy(UpdateConfig),
-  RollbackConfig: ({ RollbackConfig }) => RollbackConfig && shownPolicy(RollbackConfig),
+  EndpointSpec: (spec) => ({ ...swarmEndpointSpec(spec), Mode: spec.EndpointSpec?.Mode }),
+  UpdateConfig: ({ UpdateConfig }) => UpdateConfig && swarmUpdateConfig(UpdateConfig),
+  RollbackConfig: ({ RollbackConfig }) => RollbackConfig && swarmUpdateConfig(RollbackConfig),
 };
 
 const isOfOneStack = (held: ServiceSpec, given: ServiceSpec): boolean =>
   stackOf(held) !== null && stackOf(held) === stackOf(given);
 
-export function withHeldForms(held: ServiceSpec, given: ServiceSpec): ServiceSpec {
+export function withStoredEquivalents(held: ServiceSpec, given: ServiceSpec): ServiceSpec {
   if (!isOfOneStack(held, given)) return given;
   function merged<T extends Part>(partOf: (spec: ServiceSpec) => T, forms: Forms): T {
     const meaning = (spec: ServiceSpec, key: string): string =>
-      meaningOf(Object.hasOwn(forms, key) ? forms[key]?.(spec) : partOf(spec)[key], key);
+      canonicalText(Object.hasOwn(forms, key) ? forms[key]?.(spec) : partOf(spec)[key], key);
     const entries = Object.keys({ ...partOf(given), ...partOf(held) }).map((key) => [
       key,
       partOf(meaning(held, key) === meaning(given, key) ? held : given)[key],
@@ -92,14 +92,14 @@ export function withHeldForms(held: ServiceSpec, given: ServiceSpec): ServiceSpe
 }
 
 /** Only Docker's client lists the platforms of an image. Call this once the image has its digest. */
-export function withHeldPlatforms(held: ServiceSpec, given: ServiceSpec): ServiceSpec {
+export function withStoredPlatforms(held: ServiceSpec, given: ServiceSpec): ServiceSpec {
   if (!isOfOneStack(held, given) || containerOf(held).Image !== containerOf(given).Image) return given;
   const { Placement } = held.TaskTemplate;
   const [{ Platforms: before, ...old } = {}, { Platforms: now, ...rest } = {}] = [
     Placement,
     given.TaskTemplate.Placement,
   ];
-  if ((before && now) || meaningOf(old) !== meaningOf(rest)) return given;
+  if ((before && now) || canonicalText(old) !== canonicalText(rest)) return given;
   const { Placement: _given, ...task } = given.TaskTemplate;
   return { ...given, TaskTemplate: { ...task, ...(Placement && { Placement }) } };
 }
@@ -114,7 +114,7 @@ const meshChosenOf = (spec: ServiceSpec): PortConfig[] =>
       chosenPortsOf(spec).includes(port) ||
       (containerOf(spec)['Privileges'] &&
         port.PublishMode !== 'host' &&
-        (port.PublishedPort ?? 0) >= FIRST_PORT),
+        (port.PublishedPort ?? 0) >= FIRST_CHOSEN_PORT),
   );
 
 const nameOf = ({ TargetPort, Protocol = 'tcp' }: PortConfig): string => `${TargetPort}/${Protocol}`;
@@ -123,7 +123,7 @@ const nameOf = ({ TargetPort, Protocol = 'tcp' }: PortConfig): string => `${Targ
  * A port without a number gets one on every host from Docker's client, and one on each task's host from `shoal deploy`.
  * Such a port stays as the first command has published it.
  */
-export function withHeldPorts(
+export function withStoredPorts(
   held: ServiceSpec,
   given: ServiceSpec,
   isOfDocker: boolean,

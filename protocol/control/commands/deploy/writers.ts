@@ -5,10 +5,10 @@ import type { State } from '../../../base/state.ts';
 import { sameValue } from '../../../base/wire/same.ts';
 import { isOneOff, type Service } from '../../../model/services/read.ts';
 import { writeGroup } from '../../../model/services/write.ts';
-import { sourcesOf } from '../../../model/volumes/of-slot.ts';
-import { SUCCEEDS_GROUP, succeededBy } from '../../../model/volumes/writers.ts';
+import { volumeSources } from '../../../model/volumes/of-slot.ts';
+import { PREDECESSORS_GROUP, predecessorIdsOf } from '../../../model/volumes/writers.ts';
 
-export const leftOver = (state: State, stack: string, specs: readonly ServiceSpec[]): Service[] =>
+export const orphanedServices = (state: State, stack: string, specs: readonly ServiceSpec[]): Service[] =>
   [...state.services.values()].filter(
     (service) =>
       service.stack === stack && !isOneOff(service) && specs.every(({ Name }) => Name !== service.ownName),
@@ -22,15 +22,15 @@ export function noteReplacedService(
   held: ServiceSpec | undefined,
   left: readonly Service[],
 ): void {
-  const before = succeededBy(state, id);
-  const added = sourcesOf(spec).filter((source) => !held || !sourcesOf(held).includes(source));
+  const before = predecessorIdsOf(state, id);
+  const added = volumeSources(spec).filter((source) => !held || !volumeSources(held).includes(source));
   const isSucceeded = (other: Service): boolean =>
-    before.includes(other.id) || sourcesOf(other.spec).some((source) => added.includes(source));
+    before.includes(other.id) || volumeSources(other.spec).some((source) => added.includes(source));
   const now = left.filter(isSucceeded).map((other) => other.id);
   // Services that were removed stay in the list, so that an unchanged file writes no row.
   const isChanged = !sameValue(
     now,
     before.filter((other) => state.services.has(other)),
   );
-  if (isChanged) writeGroup(state, id, SUCCEEDS_GROUP, now);
+  if (isChanged) writeGroup(state, id, PREDECESSORS_GROUP, now);
 }

@@ -4,22 +4,22 @@ import { misplacedTasks } from '../../../auction/placement/misplaced.ts';
 import { taskName } from '../../../auction/slots/task-name.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { NAME_LABEL, PUBLIC_ADDRESS_LABEL, ROLE_LABEL } from '../../../base/formats/labels.ts';
-import { addressesIn } from '../../../base/formats/public-address.ts';
+import { DOCKER_NAME_LABEL, PUBLIC_ADDRESS_LABEL, ROLE_LABEL } from '../../../base/formats/labels.ts';
+import { readPublicAddresses } from '../../../base/formats/public-address.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { hlcFromWall, hlcWall } from '../../../base/time.ts';
-import { happened } from '../../../membership/verdict/happened.ts';
+import { emitEvent } from '../../../membership/verdict/mesh-event.ts';
 import { availabilityOf, hostName, labelsOf, presentHosts } from '../../../membership/verdict/view.ts';
 import { findHost, isFailure } from '../../../model/services/find.ts';
 import { labelGroup } from '../../../rows/records/label.ts';
 import { isWorker } from '../../../rows/records/member.ts';
 import { MAX_LABEL_LENGTH } from '../../../rows/records/node.ts';
-import { rowSizeFault, writeAt } from '../../../rows/records/write.ts';
+import { rowSizeFault, writeAtStamp } from '../../../rows/records/write.ts';
 import { hostInfo } from '../../../views/queries/hosts.ts';
-import { type NodeSpec, nodeVersion, roleOf } from '../../../views/swarm/nodes.ts';
-import { type Labels, STALE } from '../../../views/swarm/objects.ts';
-import { type LabelChanges, prepareSite } from './site-labels.ts';
+import { type NodeSpec, nodeVersion, swarmRoleOf } from '../../../views/swarm/nodes.ts';
+import { type Labels, OUT_OF_SEQUENCE } from '../../../views/swarm/objects.ts';
+import { type LabelChanges, prepareSiteChange } from './site-labels.ts';
 
 function onHost(state: State, name: string, write: (host: string) => void): unknown | Failure {
   const host = findHost(state, name);
@@ -32,7 +32,7 @@ export const setAvailability = (
   state: State,
   { host, availability }: Extract<Command, { command: 'setAvailability' }>,
 ): unknown | Failure =>
-  onHost(state, host, (id) => writeAt(state, 'node', id, 'availability', { value: availability }));
+  onHost(state, host, (id) => writeAtStamp(state, 'node', id, 'availability', { value: availability }));
 
 export function labelHost(
   state: State,
@@ -44,10 +44,10 @@ export function labelHost(
   if (isFailure(changes)) return changes;
   const id = findHost(state, host);
   if (isFailure(id)) return id;
-  const notes = prepareSite(state, id, changes);
+  const notes = prepareSiteChange(state, id, changes);
   if (isFailure(notes)) return notes;
   writeLabels(state, id, changes);
-  if (changes.length > 0) happened(state, { kind: 'host.labelled', host: id, by: state.self });
+  if (changes.length > 0) emitEvent(state, { kind: 'host.labelled', host: id, by: state.self });
   return { ...hostInfo(state, id), notes: [...notes, ...misplacedNotes(state)] };
 }
 
@@ -65,7 +65,7 @@ function labelChanges(state: State, set: Labels, remove: string[]): LabelChanges
   for (const [key, value] of changes) {
     const misfit = rowSizeFault(state.config.tunables, labelGroup(key), { value });
     if (misfit) return failure('BAD_REQUEST', misfit);
-    if (key === PUBLIC_ADDRESS_LABEL && !addressesIn(value ?? ''))
+    if (key === PUBLIC_ADDRESS_LABEL && !readPublicAddresses(value ?? ''))
       return failure(
         'BAD_REQUEST',
         `label ${key}: write an IPv4 address, an IPv6 address, or both with a comma`,
@@ -78,14 +78,14 @@ function labelChanges(state: State, set: Labels, remove: string[]): LabelChanges
 }
 
 function writeLabels(state: State, id: string, changes: LabelChanges): void {
-  for (const [group, value] of changes) writeAt(state, 'node', id, group, { value });
+  for (const [group, value] of changes) writeAtStamp(state, 'node', id, group, { value });
 }
 
 /** Writes only the labels that differ, so that changes on other hosts survive (rule R2). Returns their groups. */
 function replaceLabels(state: State, id: string, wanted: Labels): string[] | Failure {
   const changes = beginLabelEdit(state, labelsOf(state, id), wanted);
   if (isFailure(changes)) return changes;
-  const prepared = prepareSite(state, id, changes);
+  const prepared = prepareSiteChange(state, id, changes);
   if (isFailure(prepared)) return prepared;
   writeLabels(state, id, changes);
   return changes.map(([group]) => group);
@@ -106,7 +106,7 @@ export function editHost(
   state: State,
   { host, spec, version }: Extract<Command, { command: 'editHost' }>,
 ): string[] | Failure {
-  if (version !== nodeVersion(state, host)) return STALE;
+  if (version !== nodeVersion(state, host)) return OUT_OF_SEQUENCE;
   const fault = roleFault(state, host, spec.Role);
   if (fault) return failure('BAD_REQUEST', `${hostName(state, host)} ${fault}`);
   // Clients send the role back with every change. For a host that joined as a worker, that is no demotion.
@@ -115,21 +115,21 @@ export function editHost(
     (!isWorker(state.table, host) || labelsOf(state, host)[ROLE_LABEL] === 'worker');
   const changed = replaceLabels(state, host, {
     ...spec.Labels,
-    ...(spec.Name && { [NAME_LABEL]: spec.Name }),
+    ...(spec.Name && { [DOCKER_NAME_LABEL]: spec.Name }),
     ...(isDemoted && { [ROLE_LABEL]: spec.Role }),
   });
   if (isFailure(changed)) return changed;
-  if (changed.length > 0) happened(state, { kind: 'host.labelled', host, by: state.self });
+  if (changed.length > 0) emitEvent(state, { kind: 'host.labelled', host, by: state.self });
   if (spec.Availability === availabilityOf(state, host)) return changed;
-  writeAt(state, 'node', host, 'availability', { value: spec.Availability });
+  writeAtStamp(state, 'node', host, 'availability', { value: spec.Availability });
   return [...changed, 'availability'];
 }
 
 function roleFault(state: State, host: string, role: NodeSpec['Role']): string | null {
-  if (role === roleOf(state, host)) return null;
+  if (role === swarmRoleOf(state, host)) return null;
   if (isWorker(state.table, host))
     return 'joined as a worker, so it cannot be promoted: make it leave, and rejoin with the manager token';
   const others = presentHosts(state).filter((one) => one !== host);
-  const isLast = role === 'worker' && others.every((one) => roleOf(state, one) === 'worker');
+  const isLast = role === 'worker' && others.every((one) => swarmRoleOf(state, one) === 'worker');
   return isLast ? 'is the last manager of the swarm: promote another node first' : null;
 }

@@ -11,7 +11,7 @@ import { endedFailoverNotes } from '../../../views/risks/failover.ts';
 
 const MAX_NAMED = 3;
 
-export function leave(
+export function leaveMesh(
   state: State,
   { force, withdrawn }: Extract<Command, { command: 'leave' }>,
 ): { left: true; notes?: string[] } | Failure {

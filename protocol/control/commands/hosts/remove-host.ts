@@ -1,24 +1,24 @@
 /** Removes hosts for good, and revokes their keys (rules T2, T8). */
 
-import { takeOverFinished } from '../../../auction/jobs/finished.ts';
+import { takeOverJobRecords } from '../../../auction/jobs/finished.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import type { HostId } from '../../../base/identity.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
-import { revoke } from '../../../gossip/revoke.ts';
-import { tooOldHosts, tooOldNotes } from '../../../membership/verdict/level.ts';
+import { revokeHostKey } from '../../../gossip/revoke.ts';
+import { tooOldHosts, tooOldHostWarnings } from '../../../membership/verdict/level.ts';
 import { hostName, hostState, knownHosts, liveHosts, sortedNames } from '../../../membership/verdict/view.ts';
-import { isOperator, secretsOf } from '../../../model/objects/readers.ts';
+import { isOperator, secretsReadableBy } from '../../../model/objects/readers.ts';
 import { findHost, isFailure } from '../../../model/services/find.ts';
-import { lostHomeNotes, volumesAt } from '../../../model/volumes/advice.ts';
+import { removedHostDataNotes, volumesHomedAt } from '../../../model/volumes/advice.ts';
 import { hasUnattendedWriter } from '../../../model/volumes/handover.ts';
 import { writeHome } from '../../../model/volumes/home.ts';
-import { entryAddresses } from '../../../network/domains/retired.ts';
-import { removalOf } from '../../../rows/records/node.ts';
-import { writeAt } from '../../../rows/records/write.ts';
+import { possibleDnsAddresses } from '../../../network/domains/retired.ts';
+import { hostRemovalBody } from '../../../rows/records/node.ts';
+import { writeAtStamp } from '../../../rows/records/write.ts';
 import { endedFailoverNotes } from '../../../views/risks/failover.ts';
-import { endInvitesOf, refuseKeptInvite } from '../../invites/removal.ts';
+import { revokeInvitesOfHosts, refuseKeepingInvite } from '../../invites/removal.ts';
 import { remoteVolumesAt } from '../volumes/volumes.ts';
 
 export function removeHosts(
@@ -38,30 +38,30 @@ export function removeHosts(
   }
   const refusal =
     refuseAlways(state, hosts) ??
-    (keepInvite ? refuseKeptInvite(state, hosts) : null) ??
+    (keepInvite ? refuseKeepingInvite(state, hosts) : null) ??
     (force ? null : refuseLive(state, hosts));
   if (refusal) return refusal;
   const names = hosts.map((host) => hostName(state, host));
-  const secrets = [...new Set(hosts.flatMap((host) => secretsOf(state, host)))].sort();
+  const secrets = [...new Set(hosts.flatMap((host) => secretsReadableBy(state, host)))].sort();
   const tooOld = tooOldHosts(state).filter((host) => !hosts.includes(host));
   const notes = [
     ...missingNotes(state, hosts),
-    ...tooOldNotes(state, tooOld),
+    ...tooOldHostWarnings(state, tooOld),
     ...endedFailoverNotes(state, hosts),
   ];
-  notes.push(...endInvitesOf(state, hosts, keepInvite));
+  notes.push(...revokeInvitesOfHosts(state, hosts, keepInvite));
   for (const host of hosts) notes.push(...removeOne(state, host));
   // Advice is about the mesh without these hosts, so it comes after all removals.
-  for (const host of hosts) notes.push(...lostHomeNotes(state, host));
+  for (const host of hosts) notes.push(...removedHostDataNotes(state, host));
   return { removed: names.join(', '), hosts: names, secrets, ...(notes.length > 0 && { notes }) };
 }
 
 /** Returns the notes about the volumes that the host may still write. */
 function removeOne(state: State, host: HostId): string[] {
   const name = hostName(state, host);
-  const addresses = entryAddresses(state, host);
-  takeOverFinished(state, host);
-  const notes = volumesAt(state, host)
+  const addresses = possibleDnsAddresses(state, host);
+  takeOverJobRecords(state, host);
+  const notes = volumesHomedAt(state, host)
     .filter((volume) => hasUnattendedWriter(state, volume))
     .map(
       (volume) => `${name} may still be writing to ${volume}: switch it off before another host takes over`,
@@ -74,9 +74,9 @@ function removeOne(state: State, host: HostId): string[] {
       );
     else writeHome(state, volume, null, false);
   }
-  revoke(state, host);
+  revokeHostKey(state, host);
   // The host's own record goes, so this row keeps its name for messages about its volumes, and its addresses (rule E27).
-  writeAt(state, 'node', host, 'removed', { ...removalOf(state.table, host), value: name, addresses });
+  writeAtStamp(state, 'node', host, 'removed', { ...hostRemovalBody(state.table, host), value: name, addresses });
   return notes;
 }
 

@@ -1,23 +1,23 @@
 /** Begins the orderly shutdown of this host, and says how far it has come (rule V24). */
 
-import { missingFinals } from '../../../auction/standby/final.ts';
+import { missingFinalSyncs } from '../../../auction/standby/final.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { ShutdownProgress } from '../../../base/contract/moves.ts';
 import type { State } from '../../../base/state.ts';
-import { happened } from '../../../membership/verdict/happened.ts';
+import { emitEvent } from '../../../membership/verdict/mesh-event.ts';
 import { refuseWhileTooOld } from '../../../membership/verdict/level.ts';
-import { shutdownOf, wholeWall } from '../../../membership/verdict/shutdown.ts';
-import { awaitedByShutdown, writeShutdown } from '../../../reconcile/containers/shutdown.ts';
+import { shutdownOf, integerWallMs } from '../../../membership/verdict/shutdown.ts';
+import { describeShutdownWait, writeShutdown } from '../../../reconcile/containers/shutdown.ts';
 
-export function shutDown(state: State, isPowerOff: boolean): ShutdownProgress | Failure {
+export function shutDownHost(state: State, isPowerOff: boolean): ShutdownProgress | Failure {
   let shutdown = shutdownOf(state, state.self);
   if (!shutdown) {
     const refusal = refuseWhileTooOld(state, 'tasks cannot move away before a shutdown');
     if (refusal) return refusal;
-    shutdown = { since: wholeWall(state), isPowerOff, isStopping: false, backAt: undefined };
+    shutdown = { since: integerWallMs(state), isPowerOff, isStopping: false, backAt: undefined };
     writeShutdown(state, shutdown);
-    happened(state, { kind: 'host.shutdown', host: state.self, detail: isPowerOff ? 'power-off' : 'reboot' });
+    emitEvent(state, { kind: 'host.shutdown', host: state.self, detail: isPowerOff ? 'power-off' : 'reboot' });
   }
-  const unsynced = new Set(missingFinals(state, state.self).map(({ volume }) => volume));
-  return { waitsFor: awaitedByShutdown(state, shutdown), unsynced: [...unsynced] };
+  const unsynced = new Set(missingFinalSyncs(state, state.self).map(({ volume }) => volume));
+  return { waitsFor: describeShutdownWait(state, shutdown), unsynced: [...unsynced] };
 }

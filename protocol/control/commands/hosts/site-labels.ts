@@ -3,17 +3,17 @@
 import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import { PUBLIC_ADDRESS_LABEL, SITE_LABEL } from '../../../base/formats/labels.ts';
-import { addressesIn, isPublic } from '../../../base/formats/public-address.ts';
-import { SITE_NAME, SITE_NAME_TEXT } from '../../../base/formats/site-name.ts';
+import { readPublicAddresses, isPublicIpv4 } from '../../../base/formats/public-address.ts';
+import { SITE_NAME_PATTERN, SITE_NAME_SYNTAX } from '../../../base/formats/site-name.ts';
 import type { HostId } from '../../../base/identity.ts';
 import type { State } from '../../../base/state.ts';
-import { SITES_ENCRYPT, WIREGUARD_PORT } from '../../../base/words/encryption.ts';
-import { hostsBehindNat, ONE_SITE_TEXT } from '../../../membership/verdict/behind-nat.ts';
+import { SITES_NEED_ENCRYPTION, WIREGUARD_PORT } from '../../../base/words/encryption.ts';
+import { hostsBehindNat, ONE_NAT_SITE_MESSAGE } from '../../../membership/verdict/behind-nat.ts';
 import { siteOf } from '../../../membership/verdict/sites.ts';
 import { hostBody, hostName, labelsOf, presentHosts } from '../../../membership/verdict/view.ts';
-import { outerAddressOf, wayBetween } from '../../../membership/verdict/way.ts';
-import { OVERLAY } from '../../../model/objects/types/encryption.ts';
-import { namesOf } from '../../../network/overlay/changeover.ts';
+import { publicIpOf, reachabilityBetween } from '../../../membership/verdict/reachability.ts';
+import { ENCRYPTION_NAME } from '../../../model/objects/types/encryption.ts';
+import { listHostNames } from '../../../network/overlay/changeover.ts';
 import { isEncrypted } from '../../../network/overlay/encrypted.ts';
 import { labelGroup } from '../../../rows/records/label.ts';
 import { setEncryption } from '../objects/encryption.ts';
@@ -22,15 +22,15 @@ import { setEncryption } from '../objects/encryption.ts';
 export type LabelChanges = [group: string, value: string | undefined][];
 
 /** Refuses the changes, or turns encryption on if they need it. Returns notes for the operator. */
-export function prepareSite(state: State, host: HostId, changes: LabelChanges): string[] | Failure {
+export function prepareSiteChange(state: State, host: HostId, changes: LabelChanges): string[] | Failure {
   const changeOf = (key: string) => changes.findLast(([group]) => group === labelGroup(key));
   const [newSite, newAddress] = [changeOf(SITE_LABEL), changeOf(PUBLIC_ADDRESS_LABEL)];
   if (!newSite && !newAddress) return [];
   const site = newSite ? (newSite[1] ?? '') : siteOf(state, host);
   const address = newAddress ? newAddress[1] : labelsOf(state, host)[PUBLIC_ADDRESS_LABEL];
   const isGiven = newSite !== undefined && site !== '';
-  if (isGiven && !SITE_NAME.test(site))
-    return failure('BAD_REQUEST', `label ${SITE_LABEL}: write ${SITE_NAME_TEXT}`);
+  if (isGiven && !SITE_NAME_PATTERN.test(site))
+    return failure('BAD_REQUEST', `label ${SITE_LABEL}: write ${SITE_NAME_SYNTAX}`);
 
   const apart = isPublicWith(state, host, address)
     ? []
@@ -40,29 +40,29 @@ export function prepareSite(state: State, host: HostId, changes: LabelChanges): 
   if (strangers.length > 0)
     return failure(
       'NOT_ALLOWED',
-      `neither ${name} nor ${namesOf(state, strangers)} would have a public address, and ${ONE_SITE_TEXT}: give them the same site if they are on one network, or give cloud hosts the label ${PUBLIC_ADDRESS_LABEL}=ADDRESS`,
+      `neither ${name} nor ${listHostNames(state, strangers)} would have a public address, and ${ONE_NAT_SITE_MESSAGE}: give them the same site if they are on one network, or give cloud hosts the label ${PUBLIC_ADDRESS_LABEL}=ADDRESS`,
     );
   const notes = lostTunnelNotes(state, host, site);
-  if (apart.length > 0) notes.push(`${ONE_SITE_TEXT}: make the same change for ${namesOf(state, apart)}`);
+  if (apart.length > 0) notes.push(`${ONE_NAT_SITE_MESSAGE}: make the same change for ${listHostNames(state, apart)}`);
   if (!isGiven || isEncrypted(state)) return notes;
-  const refusal = setEncryption(state, OVERLAY, { isOn: true });
-  if (refusal) return failure(refusal.code, `${SITES_ENCRYPT}, but ${refusal.message}`);
+  const refusal = setEncryption(state, ENCRYPTION_NAME, { isOn: true });
+  if (refusal) return failure(refusal.code, `${SITES_NEED_ENCRYPTION}, but ${refusal.message}`);
   return [...notes, `encryption is now on: open UDP ${WIREGUARD_PORT} on the hosts with public addresses`];
 }
 
 function isPublicWith(state: State, host: HostId, label = ''): boolean {
   const { address = '', publicAddress = '' } = hostBody(state, host) ?? {};
-  return [address, publicAddress, ...(addressesIn(label) ?? [])].some(isPublic);
+  return [address, publicAddress, ...(readPublicAddresses(label) ?? [])].some(isPublicIpv4);
 }
 
 /** Warns if the new site has hosts that were reached through a tunnel. This is no refusal, since the hosts may have moved to one network. */
 function lostTunnelNotes(state: State, host: HostId, site: string): string[] {
-  const isBehindNat = outerAddressOf(state, host) === undefined;
+  const isBehindNat = publicIpOf(state, host) === undefined;
   const hasTunnel = (other: HostId) =>
-    (isBehindNat ? wayBetween(state, other, host) : wayBetween(state, host, other)) === 'tunnel';
+    (isBehindNat ? reachabilityBetween(state, other, host) : reachabilityBetween(state, host, other)) === 'tunnel';
   const joined = presentHosts(state).filter((other) => siteOf(state, other) === site && hasTunnel(other));
   if (joined.length === 0) return [];
   return [
-    `${hostName(state, host)} is now at the site of ${namesOf(state, joined)}, which works only if no NAT is between them: check with \`shoal doctor --network\``,
+    `${hostName(state, host)} is now at the site of ${listHostNames(state, joined)}, which works only if no NAT is between them: check with \`shoal doctor --network\``,
   ];
 }

@@ -23,7 +23,7 @@ const CHANGES: ReadonlySet<Command['command']> = new Set([
   'editFile',
 ]);
 
-export function refuseBesideTooOld(state: State, command: Command): Failure | null {
+export function refuseIfHostTooOld(state: State, command: Command): Failure | null {
   if (!changesServices(command) || endsRun(state, command)) return null;
   return refuseWhileTooOld(state, 'services cannot be changed');
 }

@@ -3,14 +3,14 @@
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
-import { put, remove } from '../../../model/objects/store.ts';
-import { meshSetting } from '../../../model/objects/types/mesh-setting.ts';
+import { saveObject, deleteObject } from '../../../model/objects/store.ts';
+import { meshSettingType } from '../../../model/objects/types/mesh-setting.ts';
 import { isFailure } from '../../../model/services/find.ts';
-import { labelKey } from '../../../rows/records/label.ts';
-import { settingLabels } from '../../../views/swarm/cluster.ts';
+import { labelKeyOfGroup } from '../../../rows/records/label.ts';
+import { meshSettingLabels } from '../../../views/swarm/cluster.ts';
 import { nodeVersion } from '../../../views/swarm/nodes.ts';
-import { STALE } from '../../../views/swarm/objects.ts';
-import { rotate } from '../../../views/swarm/rotation.ts';
+import { OUT_OF_SEQUENCE } from '../../../views/swarm/objects.ts';
+import { rotateInvites } from '../../../views/swarm/rotation.ts';
 import { beginLabelEdit } from '../hosts/host-settings.ts';
 
 /** Returns the groups of the settings that have changed. */
@@ -19,13 +19,13 @@ export function editCluster(
   { labels, rotated, version }: Extract<Command, { command: 'editCluster' }>,
 ): string[] | Failure {
   const { mesh } = state.identity;
-  if (version !== nodeVersion(state, mesh)) return STALE;
-  const changes = beginLabelEdit(state, settingLabels(state), labels);
+  if (version !== nodeVersion(state, mesh)) return OUT_OF_SEQUENCE;
+  const changes = beginLabelEdit(state, meshSettingLabels(state), labels);
   if (isFailure(changes)) return changes;
   for (const [group, value] of changes) {
-    if (value === undefined) remove(state, meshSetting, labelKey(group));
-    else put(state, meshSetting, labelKey(group), value);
+    if (value === undefined) deleteObject(state, meshSettingType, labelKeyOfGroup(group));
+    else saveObject(state, meshSettingType, labelKeyOfGroup(group), value);
   }
-  for (const role of rotated) rotate(state, role);
+  for (const role of rotated) rotateInvites(state, role);
   return changes.map(([group]) => group);
 }

@@ -4,21 +4,21 @@ import { failure } from '../../../base/failures/errors.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { sameValue } from '../../../base/wire/same.ts';
-import { changedAt, detailsOf, writeDetails } from '../../../model/objects/files/details.ts';
-import { newestOf } from '../../../model/objects/files/versions.ts';
+import { fileChangedAt, fileDetailsOf, writeFileDetails } from '../../../model/objects/files/details.ts';
+import { newestVersion } from '../../../model/objects/files/versions.ts';
 import { isFailure } from '../../../model/services/find.ts';
 import { rowSizeFault } from '../../../rows/records/write.ts';
-import { nameTaken, STALE } from '../../../views/swarm/objects.ts';
-import { setFile, tellFile } from './files.ts';
+import { nameTaken, OUT_OF_SEQUENCE } from '../../../views/swarm/objects.ts';
+import { setFile, recordFileEvent } from './files.ts';
 
-export function editFile(
+export function editConfigOrSecret(
   state: State,
   { kind, name, bytes, labels, version }: Extract<Command, { command: 'editFile' }>,
 ): Failure | null {
   const { table } = state;
-  const held = newestOf(table, kind, name);
+  const held = newestVersion(table, kind, name);
   if (version === null && held) return nameTaken(kind, name);
-  if (version !== null && (!held || changedAt(table, held.id) !== version)) return STALE;
+  if (version !== null && (!held || fileChangedAt(table, held.id) !== version)) return OUT_OF_SEQUENCE;
   const misfit = rowSizeFault(state.config.tunables, 'Labels', {
     writes: 1,
     value: { labels, createdAt: state.wall },
@@ -28,11 +28,11 @@ export function editFile(
     bytes &&
     setFile(state, { command: 'setFile', file: { kind, name, bytes, isFolder: false }, stack: null });
   if (isFailure(result)) return result;
-  const id = newestOf(table, kind, name)?.id;
+  const id = newestVersion(table, kind, name)?.id;
   if (id === undefined)
     return failure('BAD_REQUEST', `${kind} ${name} is empty: give it Data of 1 byte or more`);
-  const details = detailsOf(table, id);
-  writeDetails(state, id, { ...details, labels });
-  if (id === held?.id && !sameValue(labels, details.labels)) tellFile(state, held, 'updated');
+  const details = fileDetailsOf(table, id);
+  writeFileDetails(state, id, { ...details, labels });
+  if (id === held?.id && !sameValue(labels, details.labels)) recordFileEvent(state, held, 'updated');
   return null;
 }

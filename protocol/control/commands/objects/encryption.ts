@@ -4,15 +4,15 @@ import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import { SITE_LABEL } from '../../../base/formats/labels.ts';
 import type { State } from '../../../base/state.ts';
-import { fewOf } from '../../../base/text/few-of.ts';
-import { SITES_ENCRYPT } from '../../../base/words/encryption.ts';
-import { hostsOfConfirmedSite } from '../../../membership/verdict/behind-nat.ts';
-import { happened } from '../../../membership/verdict/happened.ts';
+import { shortList } from '../../../base/text/few-of.ts';
+import { SITES_NEED_ENCRYPTION } from '../../../base/words/encryption.ts';
+import { hostsWithConfirmedSite } from '../../../membership/verdict/behind-nat.ts';
+import { emitEvent } from '../../../membership/verdict/mesh-event.ts';
 import { hasSites, siteOf } from '../../../membership/verdict/sites.ts';
-import { isStarting } from '../../../membership/verdict/unproven.ts';
-import { put } from '../../../model/objects/store.ts';
-import { encryption } from '../../../model/objects/types/encryption.ts';
-import { changeoverOf, namesOf, obstacleOf, unableText } from '../../../network/overlay/changeover.ts';
+import { isHostJoining } from '../../../membership/verdict/unproven.ts';
+import { saveObject } from '../../../model/objects/store.ts';
+import { encryptionType } from '../../../model/objects/types/encryption.ts';
+import { encryptionProgress, listHostNames, whyCannotEncrypt, cannotEncryptText } from '../../../network/overlay/changeover.ts';
 import { isEncrypted } from '../../../network/overlay/encrypted.ts';
 import { networksNeedingEncryption } from '../../../network/overlay/needs-encryption.ts';
 
@@ -22,33 +22,33 @@ export function setEncryption(state: State, name: string, value: unknown): Failu
   const { isOn } = Object(value);
   const refusal =
     (isOn === true ? refuseOn(state) : wasOn ? refuseOff(state) : null) ??
-    put<unknown>(state, encryption, name, value);
+    saveObject<unknown>(state, encryptionType, name, value);
   if (!refusal && isOn !== wasOn)
-    happened(state, { kind: isOn ? 'encryption.on' : 'encryption.off', host: null, by: state.self });
+    emitEvent(state, { kind: isOn ? 'encryption.on' : 'encryption.off', host: null, by: state.self });
   return refusal;
 }
 
 function refuseOn(state: State): Failure | null {
   // `init` and `join` give the command before this host's network starts, and have looked for WireGuard themselves.
-  const { members, unable } = changeoverOf(state);
+  const { members, unable } = encryptionProgress(state);
   const isEntering =
-    state.config.network && isStarting(state, state.self) && (members.length === 1 || hasSites(state));
+    state.config.network && isHostJoining(state, state.self) && (members.length === 1 || hasSites(state));
   const others = unable.filter((host) => host !== state.self);
-  const obstacle = isEntering ? unableText(state, others) : obstacleOf(state);
+  const obstacle = isEntering ? cannotEncryptText(state, others) : whyCannotEncrypt(state);
   return obstacle === null ? null : failure('NOT_ALLOWED', obstacle);
 }
 
 function refuseOff(state: State): Failure | null {
-  const sited = hostsOfConfirmedSite(state).filter((host) => siteOf(state, host) !== '');
+  const sited = hostsWithConfirmedSite(state).filter((host) => siteOf(state, host) !== '');
   if (sited.length > 0)
     return failure(
       'BUSY',
-      `${SITES_ENCRYPT}: if all hosts are on one network, first run \`shoal host label HOST --rm ${SITE_LABEL}\` for ${namesOf(state, sited)}`,
+      `${SITES_NEED_ENCRYPTION}: if all hosts are on one network, first run \`shoal host label HOST --rm ${SITE_LABEL}\` for ${listHostNames(state, sited)}`,
     );
   const networks = networksNeedingEncryption(state);
   if (networks.length === 0) return null;
   return failure(
     'BUSY',
-    `encryption cannot be turned off while the option \`encrypted\` is set on ${fewOf(networks)}: deploy again without that option, or remove such a network with \`docker network rm\``,
+    `encryption cannot be turned off while the option \`encrypted\` is set on ${shortList(networks)}: deploy again without that option, or remove such a network with \`docker network rm\``,
   );
 }

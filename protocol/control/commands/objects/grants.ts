@@ -1,42 +1,42 @@
 /** Grants ports, domains, files, networks and volumes to a stack, and revokes them (rule A10). */
 
 import type { Failure } from '../../../base/contract/errors.ts';
-import type { Grant, GrantChange } from '../../../base/contract/users.ts';
+import type { Grant, GrantResult } from '../../../base/contract/users.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { accessOf } from '../../../base/formats/access.ts';
+import { accessLabelOf } from '../../../base/formats/access.ts';
 import {
   AUTO_PORT,
   baseName,
   grantCommand,
   grantText,
-  isExclusive,
-  readGrant,
-  subjectOf,
+  isExclusiveGrant,
+  normalizeGrant,
+  grantSubject,
   uniqueGrants,
 } from '../../../base/formats/grants.ts';
 import { ACCESS_LABEL } from '../../../base/formats/labels.ts';
-import { hasStack, matchesStack } from '../../../base/formats/rights.ts';
+import { isStackOfUser, matchesStack } from '../../../base/formats/rights.ts';
 import { routeKey } from '../../../base/formats/route.ts';
-import { stackFault } from '../../../base/formats/stack-name.ts';
+import { stackNameFault } from '../../../base/formats/stack-name.ts';
 import type { State } from '../../../base/state.ts';
-import { fewOf } from '../../../base/text/few-of.ts';
-import { happened } from '../../../membership/verdict/happened.ts';
-import { newestOf } from '../../../model/objects/files/versions.ts';
-import { put } from '../../../model/objects/store.ts';
-import { stackGrants } from '../../../model/objects/types/stack-grants.ts';
+import { shortList } from '../../../base/text/few-of.ts';
+import { emitEvent } from '../../../membership/verdict/mesh-event.ts';
+import { newestVersion } from '../../../model/objects/files/versions.ts';
+import { saveObject } from '../../../model/objects/store.ts';
+import { stackGrantsType } from '../../../model/objects/types/stack-grants.ts';
 import { knownUsers } from '../../../model/objects/users.ts';
 import { isFailure } from '../../../model/services/find.ts';
 import { hasDomainRule } from '../../../network/domains/access/names.ts';
-import { consoleOf } from '../../../network/domains/routes.ts';
-import { servicesUsing, storedGrants } from '../../../views/queries/grants.ts';
-import { fallsToOpenRoute, openedPaths } from '../../guards/opened-paths.ts';
+import { consoleRoute } from '../../../network/domains/routes.ts';
+import { grantUsers, storedGrants } from '../../../views/queries/grants.ts';
+import { fallsToOpenRoute, newlyPublicPaths } from '../../guards/opened-paths.ts';
 import {
-  barredHolder,
+  adminOnlyHolder,
   listGrants,
-  namesUsing,
-  ownGrants,
-  placeOf,
-  withPresentRules,
+  serviceNamesUsing,
+  ownStackGrants,
+  deployerScopeOf,
+  withCurrentAccessRules,
 } from '../../users/grants.ts';
 import { isBackupSecret } from '../../users/host-access.ts';
 import { storeGrants } from '../../users/record-grants.ts';
@@ -45,10 +45,10 @@ function readGrants(stack: string, typed: readonly Grant[]): Grant[] | Failure {
   const fault =
     stack === '*'
       ? "'*' would match every stack: write a stack, or a pattern such as 'pr-*'"
-      : stackFault(stack.replace(/\*$/, 'x'));
+      : stackNameFault(stack.replace(/\*$/, 'x'));
   if (fault) return failure('BAD_REQUEST', fault);
   const grants: Grant[] = [];
-  for (const one of typed.map(readGrant)) {
+  for (const one of typed.map(normalizeGrant)) {
     if ('why' in one) return failure('BAD_REQUEST', one.why);
     grants.push(one);
   }
@@ -56,24 +56,24 @@ function readGrants(stack: string, typed: readonly Grant[]): Grant[] | Failure {
 }
 
 const strangersUsing = (state: State, stack: string, wanted: Grant): string[] =>
-  servicesUsing(state, wanted).flatMap((one) => (matchesStack(stack, one.stack ?? '') ? [] : one.name));
+  grantUsers(state, wanted).flatMap((one) => (matchesStack(stack, one.stack ?? '') ? [] : one.name));
 
 /** Returns the rest of a sentence about what cannot be granted, or null. */
 function whyNot(state: State, stack: string, wanted: Grant): string | null {
   if (isBackupSecret(state, wanted))
     return 'belongs to a backup, which may hold other stacks: use another secret';
-  const holder = barredHolder(placeOf(state, stack), wanted);
+  const holder = adminOnlyHolder(deployerScopeOf(state, stack), wanted);
   if (holder)
     return `belongs to ${holder.name}, which only an admin may change: to share it, deploy the other service yourself`;
-  if (!isExclusive(wanted) || (wanted.kind === 'port' && baseName(wanted).startsWith(AUTO_PORT))) return null;
+  if (!isExclusiveGrant(wanted) || (wanted.kind === 'port' && baseName(wanted).startsWith(AUTO_PORT))) return null;
   if (stack.endsWith('*'))
     return 'can belong to only one stack: name that stack, or give previews their domains with --domain of `shoal user add`';
-  if (baseName(wanted).split('/')[0] === consoleOf(state)?.domain)
+  if (baseName(wanted).split('/')[0] === consoleRoute(state)?.domain)
     return 'belongs to the console: choose another';
   const [stranger] = strangersUsing(state, stack, wanted);
   if (stranger) return `belongs to service ${stranger}: remove it from that service first`;
   const other = storedGrants(state).find(
-    (one) => one.stack !== stack && subjectOf(one) === subjectOf(wanted),
+    (one) => one.stack !== stack && grantSubject(one) === grantSubject(wanted),
   );
   if (!other) return null;
   return `is reserved for the stack ${other.stack}: free it with ${grantCommand('revoke', other.stack, [other])}`;
@@ -81,11 +81,11 @@ function whyNot(state: State, stack: string, wanted: Grant): string | null {
 
 function notesOn(state: State, stack: string, given: Grant): string[] {
   const { kind, name } = given;
-  if ((kind === 'secret' || kind === 'config') && !newestOf(state.table, kind, name))
+  if ((kind === 'secret' || kind === 'config') && !newestVersion(state.table, kind, name))
     return [`${grantText(given)} does not exist yet: \`shoal ${kind} set ${name} FILE\` creates it`];
-  const others = isExclusive(given) ? [] : strangersUsing(state, stack, given);
+  const others = isExclusiveGrant(given) ? [] : strangersUsing(state, stack, given);
   return others.length > 0
-    ? [`deployers of ${stack} now share ${grantText(given)} with ${fewOf(others)}`]
+    ? [`deployers of ${stack} now share ${grantText(given)} with ${shortList(others)}`]
     : [];
 }
 
@@ -104,30 +104,30 @@ function openNameNotes(state: State, held: readonly Grant[], added: readonly Gra
 }
 
 function tell(state: State, kind: 'stack.granted' | 'stack.revoked', stack: string, grants: Grant[]): void {
-  happened(state, { kind, detail: stack, cause: fewOf(grants.map(grantText)), host: null, by: state.self });
+  emitEvent(state, { kind, detail: stack, cause: shortList(grants.map(grantText)), host: null, by: state.self });
 }
 
-export function grant(state: State, stack: string, typed: readonly Grant[]): GrantChange | Failure {
+export function grantToStack(state: State, stack: string, typed: readonly Grant[]): GrantResult | Failure {
   const grants = readGrants(stack, typed);
   if (isFailure(grants)) return grants;
   for (const one of grants) {
     const why = whyNot(state, stack, one);
     if (why !== null) return failure('BAD_REQUEST', `${grantText(one)} ${why}`);
   }
-  const held = ownGrants(state, stack);
+  const held = ownStackGrants(state, stack);
   // A domain keeps its access rule, also if it is now granted with another scheme.
   const added = grants.map((one) => {
-    const former = held.find((old) => subjectOf(old) === subjectOf(one));
+    const former = held.find((old) => grantSubject(old) === grantSubject(one));
     if (former) return { ...former, ...one };
     return one.kind === 'domain' ? { ...one, isByHand: true } : one;
   });
-  const all = withPresentRules(state, stack, uniqueGrants([...held, ...added]));
-  const refusal = put(state, stackGrants, stack, { grants: all });
+  const all = withCurrentAccessRules(state, stack, uniqueGrants([...held, ...added]));
+  const refusal = saveObject(state, stackGrantsType, stack, { grants: all });
   if (refusal) return refusal;
   tell(state, 'stack.granted', stack, grants);
   const notes = grants.flatMap((one) => notesOn(state, stack, one));
   notes.push(...openNameNotes(state, held, grants));
-  const hasDeployer = knownUsers(state).some((one) => one.role === 'deploy' && hasStack(one, stack));
+  const hasDeployer = knownUsers(state).some((one) => one.role === 'deploy' && isStackOfUser(one, stack));
   if (!hasDeployer) notes.push(`no deployer has the stack ${stack} yet: see \`shoal user ls\``);
   return { stack, grants, notes };
 }
@@ -137,11 +137,11 @@ function openedBy(state: State, ended: readonly Grant[]): string[] | Failure {
   const keys = ended.filter(({ kind }) => kind === 'domain').map(baseName);
   const names = keys.map((key) => key.replace(/\/.*/, ''));
   const notes: string[] = [];
-  for (const opened of openedPaths(state, { origin: 'remove', services: [] }, names)) {
+  for (const opened of newlyPublicPaths(state, { origin: 'remove', services: [] }, names)) {
     if (!keys.includes(routeKey(opened.former))) continue;
     const { path } = opened;
     const heir = opened.heir.spec;
-    if (fallsToOpenRoute(state, opened) && accessOf(heir) === undefined)
+    if (fallsToOpenRoute(state, opened) && accessLabelOf(heir) === undefined)
       return failure(
         'BAD_REQUEST',
         `${path} is private, but without its grant ${heir.Name} would answer it for everybody: if you want that, first deploy ${heir.Name} with \`${ACCESS_LABEL}: public\``,
@@ -152,13 +152,13 @@ function openedBy(state: State, ended: readonly Grant[]): string[] | Failure {
 }
 
 /** Ends all grants of each port, domain or volume, whatever their limits. */
-export function revoke(state: State, stack: string, typed: readonly Grant[]): GrantChange | Failure {
+export function revokeFromStack(state: State, stack: string, typed: readonly Grant[]): GrantResult | Failure {
   const grants = readGrants(stack, typed);
   if (isFailure(grants)) return grants;
   const all = listGrants(state, null);
   const notes: string[] = [];
   for (const one of grants) {
-    const holders = all.flatMap((held) => (subjectOf(held) === subjectOf(one) ? held.stack : []));
+    const holders = all.flatMap((held) => (grantSubject(held) === grantSubject(one) ? held.stack : []));
     const related = holders.filter(
       (it) => it !== stack && (matchesStack(it, stack) || matchesStack(stack, it)),
     );
@@ -168,19 +168,19 @@ export function revoke(state: State, stack: string, typed: readonly Grant[]): Gr
       return failure('NOT_FOUND', `${stack} has no grant of its own for ${grantText(one)}: ${advice}`);
     }
     notes.push(...rest.map((advice) => `${grantText(one)} is still granted: ${advice}`));
-    const users = namesUsing(state, stack, one);
-    if (users.length > 0) notes.push(`${grantText(one)} stays with ${fewOf(users)} until a deploy drops it`);
+    const users = serviceNamesUsing(state, stack, one);
+    if (users.length > 0) notes.push(`${grantText(one)} stays with ${shortList(users)} until a deploy drops it`);
   }
-  const ended = new Set(grants.map(subjectOf));
+  const ended = new Set(grants.map(grantSubject));
   const opened = openedBy(
     state,
-    ownGrants(state, stack).filter((one) => ended.has(subjectOf(one))),
+    ownStackGrants(state, stack).filter((one) => ended.has(grantSubject(one))),
   );
   if (isFailure(opened)) return opened;
   notes.push(...opened);
-  const kept = ownGrants(state, stack).filter((one) => !ended.has(subjectOf(one)));
+  const kept = ownStackGrants(state, stack).filter((one) => !ended.has(grantSubject(one)));
   // An empty record stays, or a restore would take the grants for lost and bring them back.
-  if (kept.length === 0) put(state, stackGrants, stack, { grants: [] });
+  if (kept.length === 0) saveObject(state, stackGrantsType, stack, { grants: [] });
   else storeGrants(state, stack, kept);
   tell(state, 'stack.revoked', stack, grants);
   return { stack, grants, notes };

@@ -3,11 +3,11 @@ import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
-import { hint } from '../../../base/text/nearest.ts';
-import { LAST_DATE_MS } from '../../../base/time.ts';
+import { didYouMean } from '../../../base/text/nearest.ts';
+import { MAX_DATE_MS } from '../../../base/time.ts';
 import { mutesOf } from '../../../model/objects/mutes.ts';
-import { list, put, remove } from '../../../model/objects/store.ts';
-import { mute } from '../../../model/objects/types/mute.ts';
+import { loadObjects, saveObject, deleteObject } from '../../../model/objects/store.ts';
+import { muteType } from '../../../model/objects/types/mute.ts';
 import { listProblems } from '../../../views/problems/index.ts';
 import { listRisks } from '../../../views/risks/index.ts';
 
@@ -22,7 +22,7 @@ const partsOf = (key: string): string[] => [
 export function muteProblems(state: State, { name, forMs }: Extract<Command, { command: 'mute' }>): Result {
   const present = listProblems(state).map(({ kind, subject }) => `${kind}:${subject.name}`);
   if (forMs === 0) {
-    const muted = [...mutesOf(state)].flatMap(([key, until]) => (until < LAST_DATE_MS ? key : []));
+    const muted = [...mutesOf(state)].flatMap(([key, until]) => (until < MAX_DATE_MS ? key : []));
     return write(state, muted, name, null, 'muted problem', 'shoal alerts');
   }
   return write(state, present, name, Math.floor(state.wall + forMs), 'problem', 'shoal alerts');
@@ -35,7 +35,7 @@ export function dismissRisks(
   const present = listRisks(state, stack).flatMap(({ kind, subjects }) =>
     subjects.map((subject) => `${kind}:${subject}`),
   );
-  return write(state, present, name, isDismissed ? LAST_DATE_MS : null, 'risk', 'shoal status --all');
+  return write(state, present, name, isDismissed ? MAX_DATE_MS : null, 'risk', 'shoal status --all');
 }
 
 /** Writes or removes the mutes of those keys whose kind, subject or both are named. */
@@ -51,17 +51,17 @@ function write(
   if (names.length === 0)
     return failure(
       'NOT_FOUND',
-      `no ${noun} is named ${name}${hint(name, keys.flatMap(partsOf)) || `: \`${lister}\` lists them`}`,
+      `no ${noun} is named ${name}${didYouMean(name, keys.flatMap(partsOf)) || `: \`${lister}\` lists them`}`,
     );
   const lasting = mutesOf(state);
-  if (until !== null && new Set([...lasting.keys(), ...names]).size > (mute.most ?? 0))
+  if (until !== null && new Set([...lasting.keys(), ...names]).size > (muteType.most ?? 0))
     return failure(
       'BAD_REQUEST',
-      `a mesh can have at most ${mute.most} mutes and dismissed risks: remove some`,
+      `a mesh can have at most ${muteType.most} mutes and dismissed risks: remove some`,
     );
-  for (const held of list(state, mute)) if (!lasting.has(held.name)) remove(state, mute, held.name);
+  for (const held of loadObjects(state, muteType)) if (!lasting.has(held.name)) deleteObject(state, muteType, held.name);
   for (const key of names)
-    if (until === null) remove(state, mute, key);
-    else put(state, mute, key, { until });
+    if (until === null) deleteObject(state, muteType, key);
+    else saveObject(state, muteType, key, { until });
   return { names };
 }

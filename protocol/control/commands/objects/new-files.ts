@@ -3,46 +3,46 @@
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { FileKind } from '../../../base/contract/files.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { MAX_BYTES, MAX_STACK_BYTES } from '../../../base/formats/files.ts';
+import { MAX_BYTES_BY_FILE_KIND, MAX_STACK_FILE_BYTES } from '../../../base/formats/files.ts';
 import type { State } from '../../../base/state.ts';
-import { type Content, hasContent, writeVersion } from '../../../model/objects/files/content.ts';
+import { type StoredFileContent, hasFileContent, writeFileVersion } from '../../../model/objects/files/content.ts';
 import { unneededVersions } from '../../../model/objects/files/needed.ts';
-import { newestOf, type Version, versions } from '../../../model/objects/files/versions.ts';
-import { FILE_TYPES } from '../../../model/objects/index.ts';
-import { newId, removeService } from '../../../model/services/write.ts';
+import { newestVersion, type FileVersion, allFileVersions } from '../../../model/objects/files/versions.ts';
+import { FILE_OBJECT_TYPES } from '../../../model/objects/index.ts';
+import { newStampId, removeService } from '../../../model/services/write.ts';
 
 /**
  * Limit on the total size of all file versions in the mesh. Hosts keep 32 MiB of rows from one host
  * (`config.ts`), so one host could write all files.
  */
-export const MAX_MESH_BYTES = 16 * 1024 * 1024;
+export const MAX_MESH_FILE_BYTES = 16 * 1024 * 1024;
 
 /** Versions for new content, which are not written yet. */
-export interface Prepared {
+export interface PreparedFiles {
   /** by kind and name */
   ids: ReadonlyMap<string, string>;
   has(kind: FileKind, name: string): boolean;
   write(): void;
 }
 
-export const keyOf = ({ kind, name }: Pick<Version, 'kind' | 'name'>): string => `${kind} ${name}`;
+export const fileKey = ({ kind, name }: Pick<FileVersion, 'kind' | 'name'>): string => `${kind} ${name}`;
 
 /** Checks files and chooses the ids of their versions. Content that is there already keeps its version. */
 export function prepareFiles(
   state: State,
-  contents: readonly Content[],
+  contents: readonly StoredFileContent[],
   stack: string | null,
-): Prepared | Failure {
+): PreparedFiles | Failure {
   const unneeded = new Set(unneededVersions(state));
   const ids = new Map<string, string>();
-  const added: { id: string; content: Content }[] = [];
+  const added: { id: string; content: StoredFileContent }[] = [];
   for (const content of contents) {
-    const fault = ids.has(keyOf(content)) ? `${keyOf(content)} is given twice` : faultOf(content);
+    const fault = ids.has(fileKey(content)) ? `${fileKey(content)} is given twice` : faultOf(content);
     if (fault !== null) return failure('BAD_REQUEST', fault);
-    const held = newestOf(state.table, content.kind, content.name);
-    const isKept = held && !unneeded.has(held) && hasContent(state, held.id, content);
-    const id = isKept ? held.id : newId(state);
-    ids.set(keyOf(content), id);
+    const held = newestVersion(state.table, content.kind, content.name);
+    const isKept = held && !unneeded.has(held) && hasFileContent(state, held.id, content);
+    const id = isKept ? held.id : newStampId(state);
+    ids.set(fileKey(content), id);
     if (!isKept) added.push({ id, content });
   }
   const ended = versionsInTheWay(state, unneeded, sizeOf(added.map(({ content }) => content.bytes)));
@@ -50,43 +50,43 @@ export function prepareFiles(
   if (full !== null) return failure('BAD_REQUEST', full);
   return {
     ids,
-    has: (kind, name) => ids.has(keyOf({ kind, name })),
+    has: (kind, name) => ids.has(fileKey({ kind, name })),
     write() {
       for (const { id } of ended ?? []) removeService(state, id);
-      for (const { id, content } of added) writeVersion(state, id, content, stack);
+      for (const { id, content } of added) writeFileVersion(state, id, content, stack);
     },
   };
 }
 
-const MESH_FULL = `configs and secrets of all stacks are limited to ${inMb(MAX_MESH_BYTES)} in total: remove some, or put large files into an image or a volume`;
+const MESH_FULL = `configs and secrets of all stacks are limited to ${inMb(MAX_MESH_FILE_BYTES)} in total: remove some, or put large files into an image or a volume`;
 
 const sizeOf = (all: readonly { length: number }[]): number =>
   all.reduce((sum, { length }) => sum + length, 0);
 
-function faultOf({ kind, name, bytes }: Content): string | null {
-  const { pattern, advice: rule } = FILE_TYPES[kind].names;
+function faultOf({ kind, name, bytes }: StoredFileContent): string | null {
+  const { pattern, advice: rule } = FILE_OBJECT_TYPES[kind].names;
   if (!pattern.test(name)) return `'${name}' is not a valid ${kind} name: ${rule}`;
-  if (bytes.length <= MAX_BYTES[kind]) return null;
+  if (bytes.length <= MAX_BYTES_BY_FILE_KIND[kind]) return null;
   const advice = kind === 'config' ? 'put it into the image or a volume' : 'keep only what must stay secret';
-  return `${kind} ${name} has ${bytes.length} bytes, but the limit is ${MAX_BYTES[kind]}: ${advice}`;
+  return `${kind} ${name} has ${bytes.length} bytes, but the limit is ${MAX_BYTES_BY_FILE_KIND[kind]}: ${advice}`;
 }
 
 /**
  * Returns the unneeded versions that must be removed to make space for the new ones; null if even that is not
  * enough.
  */
-function versionsInTheWay({ table }: State, unneeded: ReadonlySet<Version>, added: number): Version[] | null {
-  const total = (found: readonly Version[]): number => found.reduce((sum, { bytes }) => sum + bytes, 0);
-  const all = total(versions(table)) + added;
-  if (all <= MAX_MESH_BYTES) return [];
-  return all - total([...unneeded]) <= MAX_MESH_BYTES ? [...unneeded] : null;
+function versionsInTheWay({ table }: State, unneeded: ReadonlySet<FileVersion>, added: number): FileVersion[] | null {
+  const total = (found: readonly FileVersion[]): number => found.reduce((sum, { bytes }) => sum + bytes, 0);
+  const all = total(allFileVersions(table)) + added;
+  if (all <= MAX_MESH_FILE_BYTES) return [];
+  return all - total([...unneeded]) <= MAX_MESH_FILE_BYTES ? [...unneeded] : null;
 }
 
 /** Returns why the files that a stack is deployed with are too large together, or null. */
-function stackFault(contents: readonly Content[], stack: string | null): string | null {
+function stackFault(contents: readonly StoredFileContent[], stack: string | null): string | null {
   const total = sizeOf(contents.map(({ bytes }) => bytes));
-  if (stack === null || total <= MAX_STACK_BYTES) return null;
-  return `the files of stack ${stack} have ${total} bytes in total, but the limit is ${MAX_STACK_BYTES}: put large ones into an image or a volume`;
+  if (stack === null || total <= MAX_STACK_FILE_BYTES) return null;
+  return `the files of stack ${stack} have ${total} bytes in total, but the limit is ${MAX_STACK_FILE_BYTES}: put large ones into an image or a volume`;
 }
 
 function inMb(bytes: number): string {

@@ -4,30 +4,30 @@ import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
-import { happened } from '../../../membership/verdict/happened.ts';
-import { typeNamed } from '../../../model/objects/index.ts';
-import { list, put, remove } from '../../../model/objects/store.ts';
+import { emitEvent } from '../../../membership/verdict/mesh-event.ts';
+import { objectTypeNamed } from '../../../model/objects/index.ts';
+import { loadObjects, saveObject, deleteObject } from '../../../model/objects/store.ts';
 import type { ObjectType } from '../../../model/objects/type.ts';
-import { encryption } from '../../../model/objects/types/encryption.ts';
-import { user } from '../../../model/objects/types/user.ts';
+import { encryptionType } from '../../../model/objects/types/encryption.ts';
+import { meshUserType } from '../../../model/objects/types/user.ts';
 import { isFailure, notFound } from '../../../model/services/find.ts';
 import { setEncryption } from './encryption.ts';
 
 /** Services depend on files and networks, and Docker's clients on the version of the settings, so these have their own commands. */
 function findType(word: string): ObjectType | Failure {
-  const type = typeNamed(word);
+  const type = objectTypeNamed(word);
   if (!type)
     return failure('BAD_REQUEST', `this agent does not support objects of type '${word}': upgrade it`);
-  const isPlain = type !== encryption && (type.format === undefined || type.format === 'document');
+  const isPlain = type !== encryptionType && (type.format === undefined || type.format === 'document');
   return isPlain ? type : failure('BAD_REQUEST', `a ${word} has commands of its own: see \`shoal help\``);
 }
 
 export function putObject(state: State, command: Extract<Command, { command: 'putObject' }>): Failure | null {
-  if (command.type === encryption.type) return setEncryption(state, command.name, command.value);
+  if (command.type === encryptionType.type) return setEncryption(state, command.name, command.value);
   const type = findType(command.type);
-  const refusal = isFailure(type) ? type : put(state, type, command.name, command.value);
-  if (!refusal && type === user)
-    happened(state, {
+  const refusal = isFailure(type) ? type : saveObject(state, type, command.name, command.value);
+  if (!refusal && type === meshUserType)
+    emitEvent(state, {
       kind: 'user.added',
       detail: command.name,
       cause: 'by a restore',
@@ -43,6 +43,6 @@ export function removeObject(
 ): { removed: string } | Failure {
   const type = findType(word);
   if (isFailure(type)) return type;
-  if (remove(state, type, name)) return { removed: name };
-  return notFound(word, name, new Set(list(state, type).map((held) => held.name)));
+  if (deleteObject(state, type, name)) return { removed: name };
+  return notFound(word, name, new Set(loadObjects(state, type).map((held) => held.name)));
 }

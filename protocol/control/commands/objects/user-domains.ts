@@ -4,15 +4,15 @@ import type { Failure } from '../../../base/contract/errors.ts';
 import type { User } from '../../../base/contract/rights.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import { accessRuleText } from '../../../base/formats/access.ts';
-import { hasStack } from '../../../base/formats/rights.ts';
+import { isStackOfUser } from '../../../base/formats/rights.ts';
 import type { State } from '../../../base/state.ts';
-import { fewOf } from '../../../base/text/few-of.ts';
+import { shortList } from '../../../base/text/few-of.ts';
 import { knownUsers } from '../../../model/objects/users.ts';
 import { isFailure } from '../../../model/services/find.ts';
-import { attachingRule } from '../../../network/domains/access/attach.ts';
-import { policyOf } from '../../../network/domains/access/fit.ts';
-import { covers, hasDomainRule, servedRoutes } from '../../../network/domains/access/names.ts';
-import { consoleOf } from '../../../network/domains/routes.ts';
+import { attachRuleCommands } from '../../../network/domains/access/attach.ts';
+import { currentAccessPolicy } from '../../../network/domains/access/fit.ts';
+import { domainCovers, hasDomainRule, nonRedirectRoutes } from '../../../network/domains/access/names.ts';
+import { consoleRoute } from '../../../network/domains/routes.ts';
 import { putObject } from './objects.ts';
 
 const attachCommand = (rule: string, domain: string): string =>
@@ -22,13 +22,13 @@ const attachCommand = (rule: string, domain: string): string =>
 function sitesWithout(state: State, rule: string, domain: string): { name: string; stack: string | null }[] {
   const sites = [...state.services.values()]
     .filter(({ spec }) => accessRuleText(spec) !== rule)
-    .flatMap(({ spec, stack }) => servedRoutes(spec).map(({ name }) => ({ name, stack })));
-  const published = consoleOf(state);
+    .flatMap(({ spec, stack }) => nonRedirectRoutes(spec).map(({ name }) => ({ name, stack })));
+  const published = consoleRoute(state);
   if (published && published.rule !== rule) sites.push({ name: published.domain, stack: null });
-  return sites.filter(({ name }) => covers(domain, name) && !hasDomainRule(state, name, rule));
+  return sites.filter(({ name }) => domainCovers(domain, name) && !hasDomainRule(state, name, rule));
 }
 
-const namesOf = (sites: { name: string }[]): string => fewOf([...new Set(sites.map(({ name }) => name))]);
+const namesOf = (sites: { name: string }[]): string => shortList([...new Set(sites.map(({ name }) => name))]);
 
 function droppedRuleNotes(state: State, { name, domains }: User, rule: string): string[] {
   return domains
@@ -40,11 +40,11 @@ function droppedRuleNotes(state: State, { name, domains }: User, rule: string): 
 }
 
 /** Returns a refusal, or a function that writes the rules and returns notes. */
-export function protectingUserDomains(state: State, user: User): Failure | (() => string[]) {
+export function prepareUserDomainRules(state: State, user: User): Failure | (() => string[]) {
   const { name, access, domains } = user;
   const held = knownUsers(state).find((one) => one.name === name);
   if (access === null) return () => (held?.access ? droppedRuleNotes(state, user, held.access) : []);
-  const { locks, ruleOf } = policyOf(state);
+  const { locks, ruleOf } = currentAccessPolicy(state);
   const other = locks.find(({ domain, rule }) => domains.includes(domain) && rule !== access);
   if (other)
     return failure(
@@ -64,7 +64,7 @@ export function protectingUserDomains(state: State, user: User): Failure | (() =
       );
       continue;
     }
-    const foreign = sites.filter(({ stack }) => !hasStack(user, stack));
+    const foreign = sites.filter(({ stack }) => !isStackOfUser(user, stack));
     if (foreign.length > 0)
       return failure(
         'BAD_REQUEST',
@@ -76,7 +76,7 @@ export function protectingUserDomains(state: State, user: User): Failure | (() =
         `${access} now also covers ${namesOf(sites)}: \`shoal access ls\` shows when the rule is in effect`,
       );
   }
-  const commands = attachingRule(state, { name: access, domains: attached }, ruleOf(access));
+  const commands = attachRuleCommands(state, { name: access, domains: attached }, ruleOf(access));
   if (isFailure(commands)) return commands;
   return () => {
     for (const command of commands) if (command.command === 'putObject') putObject(state, command);

@@ -4,28 +4,28 @@ import type { Failure } from '../../../base/contract/errors.ts';
 import type { User } from '../../../base/contract/rights.ts';
 import type { NewUser, UserUpdate } from '../../../base/contract/users.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { cleanPath, isBelow } from '../../../base/formats/folder.ts';
-import { hasStack } from '../../../base/formats/rights.ts';
-import { cleanName, isWildcard, nameFault } from '../../../base/formats/route.ts';
-import { readKeys } from '../../../base/formats/ssh-keys.ts';
-import { stackFault } from '../../../base/formats/stack-name.ts';
+import { cleanPath, isWithin } from '../../../base/formats/folder.ts';
+import { isStackOfUser } from '../../../base/formats/rights.ts';
+import { normalizeDomain, isWildcard, domainNameFault } from '../../../base/formats/route.ts';
+import { readSshKeys } from '../../../base/formats/ssh-keys.ts';
+import { stackNameFault } from '../../../base/formats/stack-name.ts';
 import type { State } from '../../../base/state.ts';
-import { fewOf } from '../../../base/text/few-of.ts';
-import { happened } from '../../../membership/verdict/happened.ts';
-import { list, put, remove } from '../../../model/objects/store.ts';
-import { removedUser, user as userType } from '../../../model/objects/types/user.ts';
+import { shortList } from '../../../base/text/few-of.ts';
+import { emitEvent } from '../../../membership/verdict/mesh-event.ts';
+import { loadObjects, saveObject, deleteObject } from '../../../model/objects/store.ts';
+import { removedUserType, meshUserType as userType } from '../../../model/objects/types/user.ts';
 import { knownUsers } from '../../../model/objects/users.ts';
-import { jobTime } from '../../../model/schedules/ticks.ts';
+import { scheduleNow } from '../../../model/schedules/ticks.ts';
 import { networksOf } from '../../../model/services/attachments.ts';
 import { notFound } from '../../../model/services/find.ts';
-import { allMountsIn, folderOf } from '../../../model/services/options/mounts.ts';
+import { checkedMountsOf, hostPathOf } from '../../../model/services/options/mounts.ts';
 import type { Service } from '../../../model/services/read.ts';
-import { sourcesOf } from '../../../model/volumes/of-slot.ts';
-import { findRule } from '../../../network/domains/access/rules.ts';
-import { deepNameNotes } from '../../../network/domains/zones/deep-names.ts';
-import { zoneOf } from '../../../network/domains/zones/zone.ts';
-import { nestedWith, whyBarred } from '../../users/host-access.ts';
-import { protectingUserDomains } from './user-domains.ts';
+import { volumeSources } from '../../../model/volumes/of-slot.ts';
+import { findAccessRule } from '../../../network/domains/access/rules.ts';
+import { cloudflareDepthNotes } from '../../../network/domains/zones/deep-names.ts';
+import { publicZoneOf } from '../../../network/domains/zones/zone.ts';
+import { nestedMountOf, whyAdminOnly } from '../../users/host-access.ts';
+import { prepareUserDomainRules } from './user-domains.ts';
 
 /** Matches top-level folders, home folders and their hidden folders, and folders from which the system, Docker or shoal run programs. */
 const OF_SYSTEM =
@@ -37,7 +37,7 @@ function mountFault(state: State, path: string, all: readonly string[]): string 
     return 'use a path that starts with /, without a template';
   if (OF_SYSTEM.test(path))
     return 'this folder could grant root access: choose one such as /srv/shop/uploads';
-  const other = nestedWith(state, path) ?? all.find((one) => one !== path && isBelow(path, one));
+  const other = nestedMountOf(state, path) ?? all.find((one) => one !== path && isWithin(path, one));
   return other
     ? `${other} is mounted too, and a symbolic link in the outer folder could redirect the inner one: choose a separate folder`
     : null;
@@ -52,17 +52,17 @@ function faultOf(state: State, { role, stacks, domains, access, mounts }: User):
     return '--domain and --mount are for --role deploy';
   if (access !== null && domains.length === 0)
     return '--access sets the access rule for the domains given with --domain: add --domain too';
-  const rule = access === null ? null : findRule(state, access);
+  const rule = access === null ? null : findAccessRule(state, access);
   const faults = (flag: string, all: string[], fault: (one: string) => string | null | undefined) =>
     all.flatMap((one) => (fault(one) ? `${flag} ${one}: ${fault(one)}` : []));
   const patternFault = (one: string) =>
     one === '*'
       ? 'that would match every stack: list them, or use --role admin'
-      : stackFault(one.replace(/\*$/, 'x'));
+      : stackNameFault(one.replace(/\*$/, 'x'));
   return (
     [
       ...faults('--stack', stacks, patternFault),
-      ...faults('--domain', domains, nameFault),
+      ...faults('--domain', domains, domainNameFault),
       ...faults('--mount', mounts, (path) => mountFault(state, path, mounts)),
     ][0] ?? (typeof rule === 'string' ? rule : null)
   );
@@ -71,11 +71,11 @@ function faultOf(state: State, { role, stacks, domains, access, mounts }: User):
 /** Names the services that a deployer cannot change, and what its own services share with those. */
 function notesOn(state: State, user: User): string[] {
   const all = [...state.services.values()];
-  const own = all.filter((one) => whyBarred(state, user, one) === null);
+  const own = all.filter((one) => whyAdminOnly(state, user, one) === null);
   const thingsOf = (one: Service): string[] => [
     ...[
-      ...sourcesOf(one.spec),
-      ...allMountsIn(one.spec.TaskTemplate).flatMap((mount) => folderOf(mount) ?? []),
+      ...volumeSources(one.spec),
+      ...checkedMountsOf(one.spec.TaskTemplate).flatMap((mount) => hostPathOf(mount) ?? []),
     ],
     ...networksOf(one).map((name) => `the network ${name}`),
   ];
@@ -83,14 +83,14 @@ function notesOn(state: State, user: User): string[] {
   const others = all.filter((one) => !own.includes(one));
   return [
     ...others.flatMap((one) =>
-      hasStack(user, one.stack)
-        ? `${user.name} cannot change ${one.name}, since it ${whyBarred(state, user, one)}`
+      isStackOfUser(user, one.stack)
+        ? `${user.name} cannot change ${one.name}, since it ${whyAdminOnly(state, user, one)}`
         : [],
     ),
     ...others.flatMap((one) => {
       const shared = [...new Set(thingsOf(one).filter((thing) => reached.includes(thing)))];
       return shared.length > 0
-        ? `${user.name} can reach ${one.name} through ${fewOf(shared, 3)}, and could gain the privileges of that service`
+        ? `${user.name} can reach ${one.name} through ${shortList(shared, 3)}, and could gain the privileges of that service`
         : [];
     }),
     ...user.mounts.map(
@@ -101,10 +101,10 @@ function notesOn(state: State, user: User): string[] {
 
 export function addUser(state: State, given: NewUser): { isNew: boolean; notes: string[] } | Failure {
   const { name, role, stacks = [], access = null, expiresMs } = given;
-  const domains = (given.domains ?? []).map(cleanName);
+  const domains = (given.domains ?? []).map(normalizeDomain);
   const mounts = (given.mounts ?? []).map((path) => (path.startsWith('/') ? cleanPath(path) : path));
   const user = { name, role, stacks, domains, access, mounts };
-  const keys = readKeys(given.keys.join('\n'));
+  const keys = readSshKeys(given.keys.join('\n'));
   if ('why' in keys) return failure('BAD_REQUEST', `keys: ${keys.why}`);
   const known = knownUsers(state);
   const owner = known.find((one) => one.name !== name && one.keys.some((key) => keys.includes(key)));
@@ -112,21 +112,21 @@ export function addUser(state: State, given: NewUser): { isNew: boolean; notes: 
     ? `the user ${owner.name} already has this key: give ${name} a different key`
     : faultOf(state, user);
   if (fault !== null) return failure('BAD_REQUEST', fault);
-  const protectDomains = protectingUserDomains(state, user);
+  const protectDomains = prepareUserDomainRules(state, user);
   if (typeof protectDomains !== 'function') return protectDomains;
   const wildcards = domains.filter(isWildcard);
-  const until = expiresMs === undefined ? null : jobTime(state) + expiresMs;
+  const until = expiresMs === undefined ? null : scheduleNow(state) + expiresMs;
   const { name: _, ...rights } = user;
-  const refusal = put(state, userType, name, { ...rights, keys, until });
+  const refusal = saveObject(state, userType, name, { ...rights, keys, until });
   if (refusal) return refusal;
-  const cause = `${role} ${fewOf(stacks)}`.trim();
-  happened(state, { kind: 'user.added', detail: name, cause: cause, host: null, by: state.self });
+  const cause = `${role} ${shortList(stacks)}`.trim();
+  emitEvent(state, { kind: 'user.added', detail: name, cause: cause, host: null, by: state.self });
   const notes = [
     ...(role === 'deploy' ? notesOn(state, user) : []),
     ...protectDomains(),
-    ...domains.flatMap((one) => deepNameNotes(state, one)),
+    ...domains.flatMap((one) => cloudflareDepthNotes(state, one)),
     ...wildcards.flatMap((one) =>
-      zoneOf(state, one)
+      publicZoneOf(state, one)
         ? []
         : `${one} is not in any DNS zone of the mesh: point it to the hosts yourself; each name then gets a certificate of its own`,
     ),
@@ -143,7 +143,7 @@ export function updateUser(state: State, name: string, update: UserUpdate): { no
       name,
       known.map((one) => one.name),
     );
-  const keys = readKeys((update.keys ?? held.keys).join('\n'));
+  const keys = readSshKeys((update.keys ?? held.keys).join('\n'));
   if ('why' in keys) return failure('BAD_REQUEST', `keys: ${keys.why}`);
   const owner = known.find((one) => one !== held && one.keys.some((key) => keys.includes(key)));
   if (owner)
@@ -153,24 +153,24 @@ export function updateUser(state: State, name: string, update: UserUpdate): { no
     );
   const { name: _name, stamp: _stamp, ...stored } = held;
   const { expiresMs } = update;
-  if (expiresMs !== undefined) stored.until = expiresMs === null ? null : jobTime(state) + expiresMs;
-  const refusal = put(state, userType, name, { ...stored, keys });
+  if (expiresMs !== undefined) stored.until = expiresMs === null ? null : scheduleNow(state) + expiresMs;
+  const refusal = saveObject(state, userType, name, { ...stored, keys });
   if (refusal) return refusal;
-  happened(state, { kind: 'user.updated', detail: name, host: null, by: state.self });
-  const isExpired = stored.until !== null && stored.until <= jobTime(state);
+  emitEvent(state, { kind: 'user.updated', detail: name, host: null, by: state.self });
+  const isExpired = stored.until !== null && stored.until <= scheduleNow(state);
   const note = `${name} has expired, and cannot log in until you run \`shoal user update ${name} --expires 180d\``;
   return { notes: isExpired ? [note] : [] };
 }
 
 export function removeUser(state: State, name: string): Failure | null {
-  if (!remove(state, userType, name))
+  if (!deleteObject(state, userType, name))
     return notFound(
       'user',
       name,
       knownUsers(state).map((one) => one.name),
     );
-  for (const old of list(state, removedUser).slice(REMOVALS_KEPT)) remove(state, removedUser, old.name);
-  put(state, removedUser, name, { at: Math.floor(state.wall) });
-  happened(state, { kind: 'user.removed', detail: name, host: null, by: state.self });
+  for (const old of loadObjects(state, removedUserType).slice(REMOVALS_KEPT)) deleteObject(state, removedUserType, old.name);
+  saveObject(state, removedUserType, name, { at: Math.floor(state.wall) });
+  emitEvent(state, { kind: 'user.removed', detail: name, host: null, by: state.self });
   return null;
 }

@@ -2,41 +2,41 @@
 
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import {
-  accessOf,
+  accessLabelOf,
   accessRuleText,
-  labelKeysOf,
+  allLabelKeys,
   storedAccessRule,
-  unlessPublic,
+  ruleUnlessPublic,
 } from '../../../base/formats/access.ts';
 import { ACCESS_LABEL, ACCESS_RULE_LABEL, DOMAINS_LABEL } from '../../../base/formats/labels.ts';
 import type { State } from '../../../base/state.ts';
 import { maintainerOf } from '../../../model/objects/readers.ts';
-import { hasOpenLabels } from '../../../model/services/private.ts';
-import { writtenLabels } from '../../../model/services/routes.ts';
-import { beginCommand, withLabels } from '../../../model/services/write.ts';
+import { hasUnprotectedRoutes } from '../../../model/services/private.ts';
+import { routeLabelsFromFile } from '../../../model/services/routes.ts';
+import { beginCommand, withSpecLabels } from '../../../model/services/write.ts';
 import { applyChange } from '../../change/apply.ts';
 
 /**
  * Sets the rule in force: that of the file, or else that of `shoal expose`. The rule and its routes leave the labels of the
  * containers, since hosts that are too old read those, and a rollback would change them.
  */
-export function withAccessRule(
+export function withEffectiveAccessRule(
   held: ServiceSpec | undefined,
   given: ServiceSpec,
   isRollback: boolean,
 ): ServiceSpec {
-  const written = accessOf(isRollback ? held : given);
-  const kept = accessOf(held) === undefined ? storedAccessRule(held) : undefined;
-  const accessRule = unlessPublic(written ?? (isRollback ? undefined : storedAccessRule(given)) ?? kept);
+  const written = accessLabelOf(isRollback ? held : given);
+  const kept = accessLabelOf(held) === undefined ? storedAccessRule(held) : undefined;
+  const accessRule = ruleUnlessPublic(written ?? (isRollback ? undefined : storedAccessRule(given)) ?? kept);
   if (
     accessRule === undefined &&
-    !labelKeysOf(given).some((key) => key === ACCESS_LABEL || key === ACCESS_RULE_LABEL)
+    !allLabelKeys(given).some((key) => key === ACCESS_LABEL || key === ACCESS_RULE_LABEL)
   )
     return given;
   const routes =
     accessRule === undefined
       ? {}
-      : { [DOMAINS_LABEL]: [...new Set(writtenLabels(given))].join(', ') || undefined };
+      : { [DOMAINS_LABEL]: [...new Set(routeLabelsFromFile(given))].join(', ') || undefined };
   const moved = { ...routes, [ACCESS_LABEL]: written, [ACCESS_RULE_LABEL]: accessRule };
   const { ContainerSpec } = given.TaskTemplate;
   const Labels = Object.fromEntries(
@@ -46,13 +46,13 @@ export function withAccessRule(
     ...given.TaskTemplate,
     ContainerSpec: { ...ContainerSpec, ...(ContainerSpec.Labels && { Labels }) },
   };
-  return withLabels({ ...given, TaskTemplate }, moved);
+  return withSpecLabels({ ...given, TaskTemplate }, moved);
 }
 
 /** Hides the routes that the other side of a partition, or a host that is too old, has written for a service with a rule. Called once a second. */
 export function hideProtectedRoutes(state: State): void {
   const open = [...state.services.values()].filter(
-    ({ id, spec }) => accessRuleText(spec) !== undefined && hasOpenLabels(state.table, id),
+    ({ id, spec }) => accessRuleText(spec) !== undefined && hasUnprotectedRoutes(state.table, id),
   );
   if (open.length === 0 || state.commands.readOnly !== null) return;
   if (maintainerOf(state) !== state.self) return;
@@ -61,7 +61,7 @@ export function hideProtectedRoutes(state: State): void {
     origin: 'label',
     services: open.map((held) => ({
       held,
-      spec: withLabels(held.spec, { [ACCESS_RULE_LABEL]: accessRuleText(held.spec) }),
+      spec: withSpecLabels(held.spec, { [ACCESS_RULE_LABEL]: accessRuleText(held.spec) }),
       part: 'labels',
     })),
   });

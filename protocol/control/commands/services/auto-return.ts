@@ -1,67 +1,67 @@
 /** Rolls a whole automatic update back once one of its services has failed (rule I3). */
 
-import { isStopped, keepsData, updateFailures, wantedClaims } from '../../../auction/slots/rollout-rows.ts';
+import { hasRolledBackSlot, isStateful, updateFailures, wantedClaims } from '../../../auction/slots/rollout-rows.ts';
 import { desiredSlots } from '../../../auction/slots/slots.ts';
 import { hasEndedBadly } from '../../../auction/start-order/awaited.ts';
 import { obstacleToRollback, workingGeneration } from '../../../auction/updates/rollback.ts';
-import { pinnedText } from '../../../base/formats/image-name.ts';
+import { imageWithShortDigest } from '../../../base/formats/image-name.ts';
 import type { State } from '../../../base/state.ts';
 import { shorten } from '../../../base/text/shorten.ts';
-import { stampedAt } from '../../../base/time.ts';
-import { causeOfReturn } from '../../../base/words/older.ts';
-import { imageOf, runsToEnd } from '../../../model/autoupdate/sets.ts';
-import { isSameRelease, keptDespite } from '../../../model/services/auto-release.ts';
+import { hlcOfStamp } from '../../../base/time.ts';
+import { rollbackCause } from '../../../base/words/older.ts';
+import { serviceImage, hasJobModeOrIsAwaited } from '../../../model/autoupdate/sets.ts';
+import { isSameAutoRelease, keptGeneration } from '../../../model/services/auto-release.ts';
 import { keptGenerations } from '../../../model/services/history.ts';
-import { droppedImage } from '../../../model/services/next-release.ts';
+import { droppedReleaseImage } from '../../../model/services/next-release.ts';
 import type { Service } from '../../../model/services/read.ts';
 import { updatePolicyOf } from '../../../model/services/update-policy.ts';
 import { writeRollback } from '../../../reconcile/containers/rollout.ts';
-import { MAX_LINE } from '../../../rows/records/claim.ts';
+import { MAX_CLAIM_TEXT } from '../../../rows/records/claim.ts';
 import { currentGeneration, type Generation } from '../../../rows/records/generation.ts';
-import { isComplete, type RollbackCause } from '../../../rows/records/rollout.ts';
+import { isRolloutComplete, type RollbackCause } from '../../../rows/records/rollout.ts';
 import { tasksOfSlot } from '../../../views/queries/tasks.ts';
 import { applyChange } from '../../change/apply.ts';
-import type { Step } from '../../guards/change.ts';
-import { lastStamp } from './auto-release.ts';
+import type { ChangeStep } from '../../guards/change.ts';
+import { lastContainerStamp } from './auto-release.ts';
 
 const isInPlace = ({ table }: State, { id, auto }: Service): boolean =>
-  auto?.stamp === stampedAt(currentGeneration(table, id));
+  auto?.stamp === hlcOfStamp(currentGeneration(table, id));
 
 const isWaiting = ({ auto, next }: Service): boolean =>
   next?.spec !== undefined && next.stamp === auto?.stamp;
 
 /** True if the service's last automatic update is pending, or has produced its present version. */
-export const mayBeTakenBack = (state: State, service: Service): boolean =>
+export const canRollBackAutoUpdate = (state: State, service: Service): boolean =>
   service.auto !== undefined && (isWaiting(service) || (isInPlace(state, service) && !service.back));
 
 const because = (why: string): RollbackCause => ({ why, isOfRequests: false });
 
 /** Ends this service's part of an automatic update, if the update has failed or an operator has objected. */
-export function reviewRelease(state: State, service: Service): void {
+export function reviewAutoUpdate(state: State, service: Service): void {
   const { id, auto } = service;
   if (!auto) return;
   const all = [...state.services.values()].filter(
-    (one) => one.stack === service.stack && isSameRelease(auto, one.auto),
+    (one) => one.stack === service.stack && isSameAutoRelease(auto, one.auto),
   );
   const [failure] = all.flatMap((one) => failureOf(state, one, all) ?? []);
   if (isWaiting(service)) {
     const isOver = all.some((one) => (isInPlace(state, one) && one.back) || isWithdrawn(state, one));
-    const drop: Step = {
+    const drop: ChangeStep = {
       held: service,
       spec: service.spec,
       part: 'drop',
-      stamp: lastStamp(state, service) + 1,
+      stamp: lastContainerStamp(state, service) + 1,
     };
     if (isOver) applyChange(state, { origin: 'automatic', services: [drop] });
     return;
   }
   // A running migration must not be interrupted, and its former version must not run on the new data.
-  if (runsToEnd(service, all) && !service.schedule && failureOf(state, service, all) === null) return;
-  const kept = keptDespite(state.table, id, auto);
+  if (hasJobModeOrIsAwaited(service, all) && !service.schedule && failureOf(state, service, all) === null) return;
+  const kept = keptGeneration(state.table, id, auto);
   const former = workingGeneration(state, service) ?? undefined;
-  if (kept !== undefined && stampedAt(kept) < auto.stamp)
+  if (kept !== undefined && hlcOfStamp(kept) < auto.stamp)
     goBack(state, service, kept, because('an operator turned off its automatic updates at the same time'));
-  else if (droppedImage(state.table, id) === auto.image)
+  else if (droppedReleaseImage(state.table, id) === auto.image)
     goBack(
       state,
       service,
@@ -76,10 +76,10 @@ export function reviewRelease(state: State, service: Service): void {
 function failureOf(state: State, service: Service, all: readonly Service[]): RollbackCause | null {
   const { auto, back } = service;
   if (!auto || !isInPlace(state, service)) return null;
-  if (back) return causeOfReturn(back);
-  if (service.schedule || imageOf(service) !== auto.image) return null;
-  const cause = (runsToEnd(service, all) ? failedRun(state, service) : null) ?? failedUpdate(state, service);
-  return cause && { ...cause, why: `the new image ${pinnedText(auto.image)} has failed: ${cause.why}` };
+  if (back) return rollbackCause(back);
+  if (service.schedule || serviceImage(service) !== auto.image) return null;
+  const cause = (hasJobModeOrIsAwaited(service, all) ? failedRun(state, service) : null) ?? failedUpdate(state, service);
+  return cause && { ...cause, why: `the new image ${imageWithShortDigest(auto.image)} has failed: ${cause.why}` };
 }
 
 /** The update of a job is complete once its task has ended, with whatever exit code. */
@@ -92,11 +92,11 @@ function failedRun(state: State, service: Service): RollbackCause | null {
 }
 
 function failedUpdate(state: State, service: Service): RollbackCause | null {
-  if (isComplete(state.table, service.id, service.generation)) return null;
+  if (isRolloutComplete(state.table, service.id, service.generation)) return null;
   const { slots, why, isOfRequests } = updateFailures(state, service);
   if (isOfRequests) return { why: why ?? '', isOfRequests };
   const tolerated = updatePolicyOf(service).maxFailureRatio * desiredSlots(state, service).length;
-  if (slots.size <= tolerated && !isStopped(state, service)) return null;
+  if (slots.size <= tolerated && !hasRolledBackSlot(state, service)) return null;
   return because(why ?? `${service.name} did not become healthy`);
 }
 
@@ -104,13 +104,13 @@ function failedUpdate(state: State, service: Service): RollbackCause | null {
 function isWithdrawn(state: State, service: Service): boolean {
   const { auto, next, spec } = service;
   if (!auto?.tried.some((digest) => auto.image.endsWith(digest))) return false;
-  return lastStamp(state, service) > auto.stamp && imageOf({ spec: next?.spec ?? spec }) !== auto.image;
+  return lastContainerStamp(state, service) > auto.stamp && serviceImage({ spec: next?.spec ?? spec }) !== auto.image;
 }
 
 function goBack(state: State, service: Service, to: Generation | undefined, cause: RollbackCause): void {
   // A service that was only restarted has no other version.
-  if (imageOf(service) !== service.auto?.image) return;
-  if (cause.isOfRequests && keepsData(state, service)) return;
+  if (serviceImage(service) !== service.auto?.image) return;
+  if (cause.isOfRequests && isStateful(state, service)) return;
   if (to !== undefined && keptGenerations(state.table, service.id).includes(to))
-    writeRollback(state, service, to, { ...cause, why: shorten(cause.why, MAX_LINE) });
+    writeRollback(state, service, to, { ...cause, why: shorten(cause.why, MAX_CLAIM_TEXT) });
 }

@@ -1,10 +1,10 @@
 /** Stores `--allow-downtime` for the changes of a command, and for those that it finds pending. */
 
-import { hasBudget } from '../../../auction/updates/disruption-budget.ts';
+import { hasDisruptionBudget } from '../../../auction/updates/disruption-budget.ts';
 import { viewsOf } from '../../../auction/updates/watch.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
 import type { State } from '../../../base/state.ts';
-import { GROUPS, readService, type Service } from '../../../model/services/read.ts';
+import { SERVICE_GROUPS, readService, type Service } from '../../../model/services/read.ts';
 import { writeGroup } from '../../../model/services/write.ts';
 import { hasWon } from '../../../rows/records/claim.ts';
 import { entriesOf } from '../../../rows/records/table.ts';
@@ -20,10 +20,10 @@ function hasPendingStops(state: State, service: Service): boolean {
 }
 
 /** Call this after the command's other writes. A service at rest gets no row, since the user may have no right to change it. */
-export function storeDowntime(state: State, id: string): void {
+export function storeAllowDowntime(state: State, id: string): void {
   const service = readService(state.table, id);
-  if (service && hasBudget(service) && hasPendingStops(state, service))
-    writeGroup(state, id, GROUPS.downtime, true);
+  if (service && hasDisruptionBudget(service) && hasPendingStops(state, service))
+    writeGroup(state, id, SERVICE_GROUPS.downtime, true);
 }
 
 export const unchangedResult = ({ id, name }: Service): DeployResult => ({
@@ -36,7 +36,7 @@ export const unchangedResult = ({ id, name }: Service): DeployResult => ({
 });
 
 /** Adds the services whose change an earlier run of the same command has left pending. */
-export function withPending(
+export function withPendingResults(
   state: State,
   results: DeployResult[],
   services: readonly Service[],

@@ -4,81 +4,81 @@ import type { Failure } from '../../../base/contract/errors.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import {
-  accessOf,
+  accessLabelOf,
   accessRuleText,
-  PUBLIC,
-  readOptions,
-  unlessPublic,
-  writtenLabel,
+  PUBLIC_ACCESS,
+  readProxyOptions,
+  ruleUnlessPublic,
+  serviceOrTaskLabel,
 } from '../../../base/formats/access.ts';
 import {
   ACCESS_LABEL,
   ACCESS_RULE_LABEL,
   DEFAULT_PORT_LABEL,
   DOMAINS_LABEL,
-  EXPOSED_LABEL,
-  EXPOSED_OPTIONS_LABEL,
+  ADDED_ROUTES_LABEL,
+  ADDED_PROXY_OPTIONS_LABEL,
 } from '../../../base/formats/labels.ts';
-import { HTTP_PORT, type Route, routeKey, routeText } from '../../../base/formats/route.ts';
+import { HTTP_PORT, type DomainRoute, routeKey, routeText } from '../../../base/formats/route.ts';
 import { mayServeHttp } from '../../../base/formats/web-port.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { findService, isFailure, notFound } from '../../../model/services/find.ts';
 import { portsOf, type Service } from '../../../model/services/read.ts';
-import { exposedRoutes, writtenRoutes } from '../../../model/services/routes.ts';
-import { withLabels } from '../../../model/services/write.ts';
-import { exposedAsPublic, hasDomainRule } from '../../../network/domains/access/names.ts';
-import { stillPrivateNotes } from '../../../network/domains/access/notes.ts';
+import { routesFromCommand, routesFromFile } from '../../../model/services/routes.ts';
+import { withSpecLabels } from '../../../model/services/write.ts';
+import { explicitlyPublicRoutes, hasDomainRule } from '../../../network/domains/access/names.ts';
+import { stillProtectedNotes } from '../../../network/domains/access/notes.ts';
 import { domainsOf } from '../../../network/domains/routes.ts';
 import { probedTasks } from '../../../views/queries/probed.ts';
 import { applyChange } from '../../change/apply.ts';
-import { newOpenName } from '../../guards/access-rules.ts';
+import { newlyPublicDomain } from '../../guards/access-rules.ts';
 import type { Change } from '../../guards/change.ts';
-import { openedPaths } from '../../guards/opened-paths.ts';
+import { newlyPublicPaths } from '../../guards/opened-paths.ts';
 import { openPathNotes } from '../../notes/domains.ts';
-import { findingsOf, type Noted, noted, subjectOf } from '../../notes/findings.ts';
+import { noteFindings, type NoteFields, toNoteFields, findingSubject } from '../../notes/findings.ts';
 import { openedPathNotes } from '../../users/opened-path-notes.ts';
 import { withDefaultPort } from '../deploy/default-port.ts';
 
-const optionsText = (all: ReturnType<typeof readOptions>): string | undefined =>
+const optionsText = (all: ReturnType<typeof readProxyOptions>): string | undefined =>
   all.map(({ option, route }) => `${option}=${route}`).join(', ') || undefined;
 
 /** Removes the routes of `shoal expose` for which `isGone` is true, and adds the routes in `added` with these options. */
 function withRoutes(
   spec: ServiceSpec,
-  isGone: (route: Route) => boolean,
-  added: Route[] = [],
+  isGone: (route: DomainRoute) => boolean,
+  added: DomainRoute[] = [],
   options: string[] = [],
 ): ServiceSpec {
-  const kept = exposedRoutes(spec).filter((route) => !isGone(route));
+  const kept = routesFromCommand(spec).filter((route) => !isGone(route));
   const all = [
-    ...readOptions(spec.Labels?.[EXPOSED_OPTIONS_LABEL]).filter(({ route }) =>
+    ...readProxyOptions(spec.Labels?.[ADDED_PROXY_OPTIONS_LABEL]).filter(({ route }) =>
       kept.some((one) => routeKey(one) === route),
     ),
     ...added.flatMap((one) =>
       one.redirect ? [] : options.map((option) => ({ option, route: routeKey(one) })),
     ),
   ];
-  return withLabels(spec, {
-    [EXPOSED_LABEL]: [...kept, ...added].map(routeText).join(', ') || undefined,
-    [EXPOSED_OPTIONS_LABEL]: optionsText(all),
+  return withSpecLabels(spec, {
+    [ADDED_ROUTES_LABEL]: [...kept, ...added].map(routeText).join(', ') || undefined,
+    [ADDED_PROXY_OPTIONS_LABEL]: optionsText(all),
   });
 }
 
 /** Stores the choice of `--access`. Without one, the routes that `held` has as public stay so. */
 function withAccess(held: ServiceSpec, spec: ServiceSpec, access: string | undefined): ServiceSpec {
-  const accessRule = unlessPublic(access);
-  const chosen = accessRule === undefined ? exposedRoutes(spec).map(routeKey) : [];
-  const open = access === undefined ? exposedAsPublic(held) : chosen;
+  const accessRule = ruleUnlessPublic(access);
+  const chosen = accessRule === undefined ? routesFromCommand(spec).map(routeKey) : [];
+  const open = access === undefined ? explicitlyPublicRoutes(held) : chosen;
   const options = [
-    ...readOptions(spec.Labels?.[EXPOSED_OPTIONS_LABEL]).filter(({ option }) => option !== PUBLIC),
-    ...open.map((route) => ({ option: PUBLIC, route })),
+    ...readProxyOptions(spec.Labels?.[ADDED_PROXY_OPTIONS_LABEL]).filter(({ option }) => option !== PUBLIC_ACCESS),
+    ...open.map((route) => ({ option: PUBLIC_ACCESS, route })),
   ];
-  const marked = withLabels(spec, { [EXPOSED_OPTIONS_LABEL]: optionsText(options) });
-  return access === undefined ? marked : withLabels(marked, { [ACCESS_RULE_LABEL]: accessRule });
+  const marked = withSpecLabels(spec, { [ADDED_PROXY_OPTIONS_LABEL]: optionsText(options) });
+  return access === undefined ? marked : withSpecLabels(marked, { [ACCESS_RULE_LABEL]: accessRule });
 }
 
-const inFile = (route: Route, { name }: Service): Failure =>
+const inFile = (route: DomainRoute, { name }: Service): Failure =>
   failure(
     'BAD_REQUEST',
     `${route.name}${route.path} is set in the label ${DOMAINS_LABEL} of ${name}: change it in the compose file, and deploy again`,
@@ -96,10 +96,10 @@ function foundPort(state: State, service: Service): number | undefined {
   return port !== HTTP_PORT && mayServeHttp(port) ? port : undefined;
 }
 
-export function expose(
+export function exposeService(
   state: State,
   { service: name, routes: given, access, options }: Extract<Command, { command: 'expose' }>,
-): ({ service: string; routes: string[] } & Noted) | Failure {
+): ({ service: string; routes: string[] } & NoteFields) | Failure {
   const service = findService(state, name);
   if (isFailure(service)) return service;
   const open = given.filter((route) => route.port === null && route.redirect === null);
@@ -107,10 +107,10 @@ export function expose(
   const routes = given.map((route) => (port && open.includes(route) ? { ...route, port } : route));
   const ofPort = port ? [`${service.name} only listens on port ${port}, so requests go there`] : [];
   const keys = new Set(routes.map(routeKey));
-  const written = writtenRoutes(service.spec).find((route) => keys.has(routeKey(route)));
+  const written = routesFromFile(service.spec).find((route) => keys.has(routeKey(route)));
   if (written) return inFile(written, service);
   const isInFile =
-    writtenLabel(service.spec, ACCESS_LABEL) ??
+    serviceOrTaskLabel(service.spec, ACCESS_LABEL) ??
     service.spec.TaskTemplate.ContainerSpec.Labels?.[DOMAINS_LABEL];
   if (access !== undefined && isInFile !== undefined)
     return failure(
@@ -119,58 +119,58 @@ export function expose(
     );
   const routed = withRoutes(service.spec, (one) => keys.has(routeKey(one)), routes, options);
   const spec = withDefaultPort(service.spec, withAccess(service.spec, routed, access));
-  const part = unlessPublic(access) === undefined ? 'labels' : 'lock';
+  const part = ruleUnlessPublic(access) === undefined ? 'labels' : 'lock';
   const change = { origin: 'label', services: [{ held: service, spec, part }] } as const;
-  const isUnsaid = (access ?? accessRuleText(spec) ?? accessOf(spec)) === undefined;
-  const openName = isUnsaid && newOpenName(state, { held: service, spec });
+  const isUnsaid = (access ?? accessRuleText(spec) ?? accessLabelOf(spec)) === undefined;
+  const openName = isUnsaid && newlyPublicDomain(state, { held: service, spec });
   if (openName)
     return failure(
       'BAD_REQUEST',
-      `${service.name} is private now, but ${openName} has no access rule: first run \`shoal access set RULE --domain '${openName}'\`, or deploy the service with the label \`${ACCESS_LABEL}: ${PUBLIC}\``,
+      `${service.name} is private now, but ${openName} has no access rule: first run \`shoal access set RULE --domain '${openName}'\`, or deploy the service with the label \`${ACCESS_LABEL}: ${PUBLIC_ACCESS}\``,
       'access-rules',
     );
-  const opened = openedPathNotes(state, openedPaths(state, change), false);
+  const opened = openedPathNotes(state, newlyPublicPaths(state, change), false);
   const bypassed = openPathNotes(state, change);
   const applied = applyChange(state, change);
   if (isFailure(applied)) return applied;
   const note = `the compose file also sets a domain for ${service.name}: write \`${ACCESS_LABEL}: ${access}\` there too, so that the domain is private wherever you deploy that file`;
   const isOfFile =
-    unlessPublic(access) !== undefined &&
-    writtenRoutes(spec).some((route) => !hasDomainRule(state, route.name));
-  const subject = subjectOf(service.name);
+    ruleUnlessPublic(access) !== undefined &&
+    routesFromFile(spec).some((route) => !hasDomainRule(state, route.name));
+  const subject = findingSubject(service.name);
   const findings = [
     ...opened,
-    ...findingsOf('found-port', subject, ofPort),
-    ...findingsOf('open-path', subject, bypassed),
-    ...findingsOf('rule-not-in-file', subject, isOfFile ? [note] : []),
-    ...findingsOf('still-private', subject, stillPrivateNotes(state, spec, access)),
+    ...noteFindings('found-port', subject, ofPort),
+    ...noteFindings('open-path', subject, bypassed),
+    ...noteFindings('rule-not-in-file', subject, isOfFile ? [note] : []),
+    ...noteFindings('still-private', subject, stillProtectedNotes(state, spec, access)),
   ];
-  return { service: service.name, routes: routes.map(routeText), ...noted(findings) };
+  return { service: service.name, routes: routes.map(routeText), ...toNoteFields(findings) };
 }
 
 /** A domain without a path stands for all its paths, and for the redirects to it. */
-const covers = (named: Route, route: Route): boolean =>
+const covers = (named: DomainRoute, route: DomainRoute): boolean =>
   named.path === '' ? [route.name, route.redirect].includes(named.name) : routeKey(named) === routeKey(route);
 
-export function unexpose(state: State, named: Route[]): ({ removed: string[] } & Noted) | Failure {
+export function unexposeRoutes(state: State, named: DomainRoute[]): ({ removed: string[] } & NoteFields) | Failure {
   const services = [...state.services.values()];
   for (const one of named) {
-    const isCovered = (route: Route): boolean => covers(one, route);
-    if (services.some(({ spec }) => exposedRoutes(spec).some(isCovered))) continue;
-    const holder = services.find(({ spec }) => writtenRoutes(spec).some(isCovered));
+    const isCovered = (route: DomainRoute): boolean => covers(one, route);
+    if (services.some(({ spec }) => routesFromCommand(spec).some(isCovered))) continue;
+    const holder = services.find(({ spec }) => routesFromFile(spec).some(isCovered));
     if (holder) return inFile(one, holder);
     const known = domainsOf(state).flatMap(({ routes }) => routes.map(routeKey));
     return notFound('domain', routeKey(one), new Set(known));
   }
-  const isGone = (route: Route): boolean => named.some((one) => covers(one, route));
-  const holders = services.filter(({ spec }) => exposedRoutes(spec).some(isGone));
+  const isGone = (route: DomainRoute): boolean => named.some((one) => covers(one, route));
+  const holders = services.filter(({ spec }) => routesFromCommand(spec).some(isGone));
   const change: Change = {
     origin: 'remove',
     services: holders.map((held) => ({ held, spec: withRoutes(held.spec, isGone), part: 'labels' })),
   };
-  const findings = openedPathNotes(state, openedPaths(state, change), false);
+  const findings = openedPathNotes(state, newlyPublicPaths(state, change), false);
   const applied = applyChange(state, change);
   if (isFailure(applied)) return applied;
-  const removed = holders.flatMap(({ spec }) => exposedRoutes(spec).filter(isGone).map(routeText));
-  return { removed, ...noted(findings) };
+  const removed = holders.flatMap(({ spec }) => routesFromCommand(spec).filter(isGone).map(routeText));
+  return { removed, ...toNoteFields(findings) };
 }

@@ -3,24 +3,24 @@
 import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import type { State } from '../../../base/state.ts';
-import { readStored } from '../../../base/wire/shape.ts';
-import { blockOf, leasesOf } from '../../../model/leases.ts';
-import { guestOwner, takeAddress } from '../../../network/overlay/address-owners.ts';
-import { type GuestBody, lease } from '../../../rows/records/lease.ts';
+import { readIfValid } from '../../../base/wire/shape.ts';
+import { blockOfHost, blockLeasesOf } from '../../../model/leases.ts';
+import { guestAddressOwner, takeAddress } from '../../../network/overlay/address-owners.ts';
+import { type GuestContainerRecord, leaseKind } from '../../../rows/records/lease.ts';
 import { rowSizeFault, writeRow } from '../../../rows/records/write.ts';
 
 /** `address` null: the guest is new. `guest` null: the guest is gone. */
-export interface GuestChange {
+export interface GuestContainerChange {
   address: string | null;
-  guest: Omit<GuestBody, 'number'> | null;
+  guest: Omit<GuestContainerRecord, 'number'> | null;
 }
 
 /** Returns the guest's address. */
-export function setGuest(state: State, change: GuestChange): { address: string } | Failure {
-  const own = leasesOf(state).of.get(state.self);
-  if (!own || blockOf(state, state.self) === undefined || state.network.up?.block !== own.block)
+export function setGuestContainer(state: State, change: GuestContainerChange): { address: string } | Failure {
+  const own = blockLeasesOf(state).of.get(state.self);
+  if (!own || blockOfHost(state, state.self) === undefined || state.network.up?.block !== own.block)
     return failure('BUSY', 'this host is not on the overlay network: `shoal doctor` says why');
-  const address = change.address ?? (change.guest && takeAddress(state, own.block, guestOwner(change.guest)));
+  const address = change.address ?? (change.guest && takeAddress(state, own.block, guestAddressOwner(change.guest)));
   if (address === null)
     return failure(
       'BUSY',
@@ -30,7 +30,7 @@ export function setGuest(state: State, change: GuestChange): { address: string }
   const { host, guests = [], ...rest } = own;
   const others = guests.filter((guest) => guest.number !== number);
   const body = { ...rest, guests: change.guest ? [...others, { ...change.guest, number }] : others };
-  if (!readStored(lease.parse, body, '') || rowSizeFault(state.config.tunables, 'block', body))
+  if (!readIfValid(leaseKind.parse, body, '') || rowSizeFault(state.config.tunables, 'block', body))
     return failure(
       'BAD_REQUEST',
       'the container has too many networks, aliases or DNS servers, or their names are too long',

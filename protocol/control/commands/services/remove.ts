@@ -2,22 +2,22 @@
 
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { User } from '../../../base/contract/rights.ts';
-import type { Removal } from '../../../base/contract/stacks.ts';
+import type { RemovalResult } from '../../../base/contract/stacks.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import { accessRuleOf } from '../../../base/formats/access.ts';
-import { limited } from '../../../base/formats/rights.ts';
+import { restrictedUser } from '../../../base/formats/rights.ts';
 import type { State } from '../../../base/state.ts';
 import { findService, findStack, isFailure } from '../../../model/services/find.ts';
 import type { Service } from '../../../model/services/read.ts';
-import { endingAccessRules, keepAccessRules } from '../../../network/domains/access/kept.ts';
-import { exposedDomains } from '../../../network/domains/routes.ts';
-import { volumesLeftBy, volumesOutside } from '../../../views/queries/volumes.ts';
+import { rulesEndingWithService, moveRulesToDomains } from '../../../network/domains/access/kept.ts';
+import { manualDomains } from '../../../network/domains/routes.ts';
+import { volumesOrphanedBy, undeletableVolumes } from '../../../views/queries/volumes.ts';
 import { applyChange } from '../../change/apply.ts';
-import { fallsWithinStack, openedPaths } from '../../guards/opened-paths.ts';
-import { findingsOf, noted } from '../../notes/findings.ts';
-import { refusal } from '../../users/host-access.ts';
+import { fallsWithinStack, newlyPublicPaths } from '../../guards/opened-paths.ts';
+import { noteFindings, toNoteFields } from '../../notes/findings.ts';
+import { userRefusal } from '../../users/host-access.ts';
 import { openedPathNotes } from '../../users/opened-path-notes.ts';
-import { forgetStacks } from './stack-records.ts';
+import { removeStackRecords } from './stack-records.ts';
 
 export function removeServices(state: State, names: string[], user?: User): { removed: string[] } | Failure {
   const services: Service[] = [];
@@ -40,37 +40,37 @@ export function removeStack(state: State, stack: string, user?: User): { removed
 
 function lostDomains(service: Service) {
   const accessRule = accessRuleOf(service.spec)?.rule ?? null;
-  return exposedDomains(service).map((domain) => ({ domain, accessRule }));
+  return manualDomains(service).map((domain) => ({ domain, accessRule }));
 }
 
-function remove(state: State, services: Service[], user: User | undefined): Removal | Failure {
-  const volumes = volumesLeftBy(state, services);
-  const outside = volumesOutside(state, volumes);
+function remove(state: State, services: Service[], user: User | undefined): RemovalResult | Failure {
+  const volumes = volumesOrphanedBy(state, services);
+  const outside = undeletableVolumes(state, volumes);
   const domains = services.flatMap(lostDomains);
   const change = { origin: 'remove', services: [], removed: services } as const;
-  const deployer = limited(user);
-  const opened = openedPaths(state, change);
+  const deployer = restrictedUser(user);
+  const opened = newlyPublicPaths(state, change);
   const first = opened.find((one) => one.former.spec && fallsWithinStack(state, one));
   if (deployer && first)
-    return refusal(
+    return userRefusal(
       deployer,
       `remove the private path ${first.path}, since ${first.heir.spec.Name} would then answer it for everybody`,
       `remove ${first.heir.spec.Name} first, or ask an admin`,
     );
   const ofPaths = openedPathNotes(state, opened, Boolean(deployer));
   // After a deployer's removal, the stack's grants keep the rule.
-  const ending = deployer ? [] : services.flatMap((one) => endingAccessRules(state, one, services));
+  const ending = deployer ? [] : services.flatMap((one) => rulesEndingWithService(state, one, services));
   const applied = applyChange(state, change);
   if (isFailure(applied)) return applied;
-  forgetStacks(state, services);
+  removeStackRecords(state, services);
   const ofRules = [...Map.groupBy(ending, ({ route }) => route.name)].flatMap(([name, rules]) =>
-    findingsOf('ended-rule', { type: 'domain', name }, keepAccessRules(state, rules)),
+    noteFindings('ended-rule', { type: 'domain', name }, moveRulesToDomains(state, rules)),
   );
   return {
     removed: services.map((service) => service.name),
     volumes,
     ...(outside.length > 0 && { outside }),
     ...(domains.length > 0 && { domains }),
-    ...noted([...ofRules, ...ofPaths]),
+    ...toNoteFields([...ofRules, ...ofPaths]),
   };
 }

@@ -1,23 +1,23 @@
 /** Restarts one task of this host, in its container or in a new one. `gates/make-way.ts` decides whether a replaced one stops first. */
 
-import type { Work } from '../../../auction/claims/work.ts';
+import type { ClaimWork } from '../../../auction/claims/work.ts';
 import { ownClaim } from '../../../auction/claims/write.ts';
 import { isWantedIn } from '../../../auction/slots/rollout-rows.ts';
-import { keptAtStop } from '../../../auction/slots/stopped-container.ts';
+import { stoppedContainerRecord } from '../../../auction/slots/stopped-container.ts';
 import { taskName } from '../../../auction/slots/task-name.ts';
 import { disruptionBudget } from '../../../auction/updates/disruption-budget.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
-import type { Downtime } from '../../../base/contract/results.ts';
+import type { DowntimeOption } from '../../../base/contract/results.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import { type Slot, slotService } from '../../../base/slot.ts';
 import type { State } from '../../../base/state.ts';
-import { heldBackText } from '../../../base/words/held-back.ts';
+import { blockedUpdateMessage } from '../../../base/words/held-back.ts';
 import type { Service } from '../../../model/services/read.ts';
-import { isServedWithout } from '../../../reconcile/containers/gates/make-way.ts';
+import { hasOtherServingTask } from '../../../reconcile/containers/gates/make-way.ts';
 import { stopGraceOf } from '../../../reconcile/containers/plan.ts';
-import { startOver } from '../../../reconcile/containers/resume.ts';
+import { restartWithoutFailure } from '../../../reconcile/containers/resume.ts';
 import { replaceContainer } from '../../../reconcile/containers/work.ts';
-import { awaitedTask } from '../../../views/queries/update.ts';
+import { awaitedTaskInfo } from '../../../views/queries/update.ts';
 
 /** The refusal of an agent that has not adopted its containers yet. The asking host waits until that start is over. */
 const STILL_STARTING = failure(
@@ -26,10 +26,10 @@ const STILL_STARTING = failure(
   'still-starting',
 );
 
-export function restartTask(
+export function restartLocalTask(
   state: State,
   slot: Slot,
-  { keep = false, allowDowntime }: Downtime & { keep?: boolean | undefined } = {},
+  { keep = false, allowDowntime }: DowntimeOption & { keep?: boolean | undefined } = {},
 ): { restarting: string } | Failure {
   const name = taskName(state, slot) ?? slot;
   const service = state.services.get(slotService(slot));
@@ -66,17 +66,17 @@ export function restartTask(
 function budgetRefusal(state: State, service: Service, slot: Slot, keep: boolean): Failure | null {
   const awaited = disruptionBudget(state, service, keep).awaitedBy(slot);
   if (awaited.length === 0) return null;
-  const why = heldBackText(awaited.map((one) => awaitedTask(state, one)));
+  const why = blockedUpdateMessage(awaited.map((one) => awaitedTaskInfo(state, one)));
   return failure('BUSY', `not restarted yet, ${why}: --allow-downtime restarts it anyway`, 'held-back');
 }
 
 /** If other tasks serve, clients first get time to forget this one (rules C13, C70). */
-function restartInPlace(state: State, service: Service, work: Work): void {
+function restartInPlace(state: State, service: Service, work: ClaimWork): void {
   const entry = ownClaim(state, work);
   const container = state.local.containers.get(work.container);
   if (!entry || !container) return;
   const { name, claim } = container;
-  const stopAt = state.now + (isServedWithout(state, service.id, [name]) ? state.config.tunables.drainMs : 0);
+  const stopAt = state.now + (hasOtherServingTask(state, service.id, [name]) ? state.config.tunables.drainMs : 0);
   state.local.ending.set(name, { claim, stopAt, graceMs: stopGraceOf(state, container), asked: false });
-  startOver(state, service, work, entry, { kept: keptAtStop(state, entry) });
+  restartWithoutFailure(state, service, work, entry, { kept: stoppedContainerRecord(state, entry) });
 }

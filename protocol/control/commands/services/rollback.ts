@@ -11,22 +11,22 @@ import { findService, isFailure } from '../../../model/services/find.ts';
 import {
   historyOf,
   isRollback,
-  type Version,
-  versionBefore,
+  type ServiceVersion,
+  versionBeforeLastChange,
   versionNumbered,
-  withMade,
+  withSetup,
 } from '../../../model/services/history.ts';
 import { rollbackTarget } from '../../../model/services/last-working.ts';
 import type { Service } from '../../../model/services/read.ts';
-import { runsOnce } from '../../../views/queries/runs-once.ts';
-import { isUndone } from '../../../views/queries/stacks.ts';
+import { isJobOrHasEnded } from '../../../views/queries/runs-once.ts';
+import { isVersionRolledBack } from '../../../views/queries/stacks.ts';
 import { updateInfo } from '../../../views/queries/update.ts';
 import { applyChange } from '../../change/apply.ts';
 import { addNotes } from '../../notes/findings.ts';
 import { unchangedResult } from './downtime.ts';
-import { earlierReleases } from './earlier-release.ts';
-import { isGoingBack } from './stack-rollback.ts';
-import { resultOf, staleRefusal, tellRollback } from './update.ts';
+import { rollbackSpecs } from './earlier-release.ts';
+import { hasPendingStackRollback } from './stack-rollback.ts';
+import { singleServiceResult, refuseStaleVersion, recordRollbackEvent } from './update.ts';
 
 /**
  * Returns a service to the version before its last change, past those whose update has failed, or to version `to` of its
@@ -38,9 +38,9 @@ export function rollbackService(
 ): DeployResult | Failure {
   const service = findService(state, name);
   if (isFailure(service)) return service;
-  const stale = staleRefusal(service, version);
+  const stale = refuseStaleVersion(service, version);
   if (stale) return stale;
-  if (to === undefined && isGoingBack(state, service))
+  if (to === undefined && hasPendingStackRollback(state, service))
     return failure(
       'BAD_REQUEST',
       `${service.name} is being rolled back with its stack: wait for that, or choose a version with --to`,
@@ -59,11 +59,11 @@ export function rollbackService(
       origin: 'rollback',
       services: [{ held: service, spec: service.spec, part: 'drop' }],
     });
-    return isFailure(dropped) ? dropped : resultOf(dropped);
+    return isFailure(dropped) ? dropped : singleServiceResult(dropped);
   }
   const made = to === undefined ? rollbackTarget(state, service) : versionNumbered(state, service.id, to);
   if (!made) return failure('BAD_REQUEST', `${service.name} has no ${missing(state, service, to)}`);
-  if (to === undefined && isUndone(state, service, made.number))
+  if (to === undefined && isVersionRolledBack(state, service, made.number))
     return failure(
       'BAD_REQUEST',
       `${service.name} was rolled back with its stack already: choose an older version from \`shoal history ${service.name}\`, or go forward again with \`shoal rollback ${service.name} --to ${made.number}\``,
@@ -72,7 +72,7 @@ export function rollbackService(
     to === undefined &&
     !service.back &&
     isRollback(state.table, service) &&
-    made.number === versionBefore(state, service.id)?.number;
+    made.number === versionBeforeLastChange(state, service.id)?.number;
   const result = returnTo(state, service, made, user);
   if (goesForward && !isFailure(result))
     addNotes(result, 'rolls-forward', [
@@ -88,23 +88,23 @@ const isPendingRollback = (state: State, service: Service): boolean =>
 function returnTo(
   state: State,
   held: Service,
-  version: Version,
+  version: ServiceVersion,
   user: User | undefined,
 ): DeployResult | Failure {
   const { settings, accessRule, number, failed } = version;
-  const services = earlierReleases(
+  const services = rollbackSpecs(
     state,
-    [{ held, spec: withMade(held.spec, version), settings, accessRule }],
+    [{ held, spec: withSetup(held.spec, version), settings, accessRule }],
     user,
   );
   const all = [...state.services.values()];
   const applied = applyChange(state, {
     origin: 'rollback',
     services,
-    spares: (one) => runsOnce(state, one, all),
+    spares: (one) => isJobOrHasEnded(state, one, all),
   });
   if (isFailure(applied)) return applied;
-  const result = resultOf(applied);
+  const result = singleServiceResult(applied);
   if (result.result === 'unchanged') return result;
   const kept = services.flatMap((one) => one.kept);
   // After an automatic rollback, the service still has the settings of the failed version.
@@ -117,7 +117,7 @@ function returnTo(
     'kept-settings',
     kept.map((why) => `${held.name}: ${why}`),
   );
-  tellRollback(state, result);
+  recordRollbackEvent(state, result);
   return result;
 }
 

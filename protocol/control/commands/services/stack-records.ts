@@ -3,49 +3,49 @@
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
 import { accessRuleText } from '../../../base/formats/access.ts';
-import { SOURCES_LABEL } from '../../../base/formats/labels.ts';
-import { limited } from '../../../base/formats/rights.ts';
+import { BUILD_SOURCES_LABEL } from '../../../base/formats/labels.ts';
+import { restrictedUser } from '../../../base/formats/rights.ts';
 import { IMAGE_LABEL } from '../../../base/formats/spec.ts';
 import type { Command } from '../../../base/input.ts';
 import { hashText } from '../../../base/random.ts';
 import type { State } from '../../../base/state.ts';
 import { shorten } from '../../../base/text/shorten.ts';
 import { hostName } from '../../../membership/verdict/view.ts';
-import { put, read, remove } from '../../../model/objects/store.ts';
-import { backedUpReleases } from '../../../model/objects/types/backed-up-releases.ts';
-import { type StoredDeploy, stackDeploys } from '../../../model/objects/types/stack-deploys.ts';
-import { stackFile } from '../../../model/objects/types/stack-file.ts';
-import { listChanges, type Made } from '../../../model/services/changes.ts';
+import { saveObject, loadObject, deleteObject } from '../../../model/objects/store.ts';
+import { backedUpReleasesType } from '../../../model/objects/types/backed-up-releases.ts';
+import { type StoredDeploy, stackDeploysType } from '../../../model/objects/types/stack-deploys.ts';
+import { stackFileType } from '../../../model/objects/types/stack-file.ts';
+import { listChanges, type ContainerSetup } from '../../../model/services/changes.ts';
 import { findStack, isFailure } from '../../../model/services/find.ts';
-import { isOnlyForced, versionsOf, withMade } from '../../../model/services/history.ts';
+import { isOnlyForceUpdate, serviceVersions, withSetup } from '../../../model/services/history.ts';
 import { isObject } from '../../../model/services/parts.ts';
 import { hostPortsOf, portsOf, readService, type Service } from '../../../model/services/read.ts';
-import { changedSettings, releaseSettings, withSettings } from '../../../model/services/release-settings.ts';
-import { withLabels } from '../../../model/services/write.ts';
+import { changedReleaseSettings, releaseSettings, withSettings } from '../../../model/services/release-settings.ts';
+import { withSpecLabels } from '../../../model/services/write.ts';
 import { failedIn } from '../../../views/problems/deploys-to-undo.ts';
-import { lastTries, onlyEdits, seriesIn } from '../../../views/queries/last-tries.ts';
-import { membersOf, stackConfig } from '../../../views/queries/stacks.ts';
+import { lastFileDeploys, changesOnlySettings, repairSeries } from '../../../views/queries/last-tries.ts';
+import { stackServices, stackConfig } from '../../../views/queries/stacks.ts';
 
 const KEPT = 10;
 
-export const numberOf = (state: State, id: string): number => versionsOf(state, id).at(-1)?.number ?? 0;
+export const latestVersionNumber = (state: State, id: string): number => serviceVersions(state, id).at(-1)?.number ?? 0;
 
 const onlyStarts = ({ result, changeList = [] }: DeployResult): boolean =>
   result === 'unchanged' || (changeList.length === 1 && changeList[0]?.kind === 'started');
 
 /** Call this before a command. Returns the function that records it afterwards, if it is the deploy of a stack. */
-export function deployRecorder(state: State, command: Command): (answer: unknown) => void {
+export function prepareDeployRecord(state: State, command: Command): (answer: unknown) => void {
   if (command.command !== 'deploy' || command.stack === null || command.exact) return () => undefined;
   const { stack, plannedAt, caller = null } = command;
   const former = new Map(
-    membersOf(state, stack).map((held) => [held.id, { held, number: numberOf(state, held.id) }]),
+    stackServices(state, stack).map((held) => [held.id, { held, number: latestVersionNumber(state, held.id) }]),
   );
-  const failed = failedIn(state, seriesIn(read(state, stackDeploys, stack) ?? []));
+  const failed = failedIn(state, repairSeries(loadObject(state, stackDeploysType, stack) ?? []));
   return (answer) => {
     const services = (answer as DeployResult[]).flatMap((one) => entryOf(state, one, former.get(one.id)));
     // A deploy that only starts the stack must not hide the one before from a rollback.
     if ((answer as DeployResult[]).every(onlyStarts)) return;
-    const before = former.size > 0 ? (read(state, stackDeploys, stack) ?? []) : [];
+    const before = former.size > 0 ? (loadObject(state, stackDeploysType, stack) ?? []) : [];
     const about = { at: Math.floor(state.wall), by: hostName(state, state.self), caller, plannedAt };
     const sum = sumOf(state, answer as DeployResult[]);
     const isRepair = services.some(({ id }) => failed.includes(id)) || undefined;
@@ -63,13 +63,13 @@ function putDeploys(state: State, stack: string, deploys: readonly StoredDeploy[
     ...one,
     services: one.services.map((entry) => ({ ...entry, earlier: undefined })),
   }));
-  const series = seriesIn(deploys);
+  const series = repairSeries(deploys);
   const whole = deploys.map((one, at) =>
     one.sum === deploys.at(-1)?.sum || series.includes(one) ? one : brief[at]!,
   );
   for (const all of [whole, brief])
-    for (const at of all.keys()) if (put(state, stackDeploys, stack, all.slice(at)) === null) return;
-  remove(state, stackDeploys, stack);
+    for (const at of all.keys()) if (saveObject(state, stackDeploysType, stack, all.slice(at)) === null) return;
+  deleteObject(state, stackDeploysType, stack);
 }
 
 /** Returns a checksum that is equal for deploys that ask for the same containers, including image digests and file versions. */
@@ -101,7 +101,7 @@ function hashOf(made: unknown): string {
   return hashText(JSON.stringify(made, inOrder), 16);
 }
 
-const madeBy = (spec: Service['spec']): Made => ({ task: spec.TaskTemplate, hostPorts: hostPortsOf(spec) });
+const madeBy = (spec: Service['spec']): ContainerSetup => ({ task: spec.TaskTemplate, hostPorts: hostPortsOf(spec) });
 const inBrief = (changes: readonly string[]): string[] =>
   changes.slice(0, 12).map((one) => shorten(one, 200));
 
@@ -125,20 +125,20 @@ function entryOf(
   if (!former || !after) return [entry];
   const { held, number } = former;
   const wanted = after.next?.spec ?? after.spec;
-  const isRenewed = !isOnlyForced(madeBy(held.spec), madeBy(wanted));
+  const isRenewed = !isOnlyForceUpdate(madeBy(held.spec), madeBy(wanted));
   // These labels describe the image, and are no changes of their own.
-  const { Labels } = withLabels(wanted, {
+  const { Labels } = withSpecLabels(wanted, {
     [IMAGE_LABEL]: held.spec.Labels?.[IMAGE_LABEL],
-    [SOURCES_LABEL]: held.spec.Labels?.[SOURCES_LABEL],
+    [BUILD_SOURCES_LABEL]: held.spec.Labels?.[BUILD_SOURCES_LABEL],
   });
   const others = listChanges(held.spec, { ...wanted, Labels, TaskTemplate: held.spec.TaskTemplate });
-  const versions = [number, after.next?.spec ? number + 1 : numberOf(state, id)];
+  const versions = [number, after.next?.spec ? number + 1 : latestVersionNumber(state, id)];
   const rest = inBrief(others.map(({ text }) => text));
   const restKinds = others.slice(0, rest.length).map(({ kind }) => kind);
-  const returned = withSettings(withMade(wanted, madeBy(held.spec)), releaseSettings(held.spec));
+  const returned = withSettings(withSetup(wanted, madeBy(held.spec)), releaseSettings(held.spec));
   const kept = listChanges(held.spec, returned).filter(({ kind }) => kind !== 'started');
   const earlier = {
-    settings: changedSettings(held.spec, wanted),
+    settings: changedReleaseSettings(held.spec, wanted),
     accessRule: accessRuleText(held.spec),
     wasBack: held.back !== undefined,
     kept: inBrief(kept.map(({ text }) => text)),
@@ -148,13 +148,13 @@ function entryOf(
 
 /** Returns a checksum that is equal for all attempts to deploy the last file. */
 function lastSum(state: State, stack: string): string | undefined {
-  const [first] = lastTries(state, stack);
-  return first && onlyEdits(first) ? `${first.sum}.${first.number}` : first?.sum;
+  const [first] = lastFileDeploys(state, stack);
+  return first && changesOnlySettings(first) ? `${first.sum}.${first.number}` : first?.sum;
 }
 
 /** Keeps the file of the deploy before as well, if both fit into one row. All tries of one file count as one deploy, and a failed file is skipped. */
 function putFile(state: State, stack: string, text: string, deployer: string | undefined) {
-  const members = membersOf(state, stack);
+  const members = stackServices(state, stack);
   const file = {
     text,
     deployer,
@@ -165,22 +165,22 @@ function putFile(state: State, stack: string, text: string, deployer: string | u
     former: undefined,
     differing: undefined,
   };
-  const held = read(state, stackFile, stack);
-  const isSkipped = held?.sum === file.sum || lastTries(state, stack)[0]?.isRepair;
+  const held = loadObject(state, stackFileType, stack);
+  const isSkipped = held?.sum === file.sum || lastFileDeploys(state, stack)[0]?.isRepair;
   const before = isSkipped ? held?.former : held;
   const former = before ? { ...before, former: undefined, differing: undefined } : undefined;
-  const fault = put(state, stackFile, stack, { ...file, former });
-  return fault && put(state, stackFile, stack, file);
+  const fault = saveObject(state, stackFileType, stack, { ...file, former });
+  return fault && saveObject(state, stackFileType, stack, file);
 }
 
 /** Call this after a rollback of the stack, with the versions that it leaves. `firstDeploy`: it has taken back a series. */
-export function recordRollback(
+export function recordStackRollback(
   state: State,
   stack: string,
   undone: Record<string, number>,
   firstDeploy = Infinity,
 ): void {
-  const stored = read(state, stackDeploys, stack) ?? [];
+  const stored = loadObject(state, stackDeploysType, stack) ?? [];
   const deploys = stored.map((one) =>
     one.number >= firstDeploy ? { ...one, undone: one.undone ?? {} } : one,
   );
@@ -191,13 +191,13 @@ export function recordRollback(
 
 /** Brings back the previous compose file, unless the deploy that was rolled back has stored no file. */
 function restoreFormerFile(state: State, stack: string): void {
-  const held = read(state, stackFile, stack);
+  const held = loadObject(state, stackFileType, stack);
   if (!held?.former || held.sum !== lastSum(state, stack)) return;
   const { services, sums } = held.former;
-  const differing = membersOf(state, stack)
+  const differing = stackServices(state, stack)
     .filter((one) => settingsSum(state, one) !== sums?.[services.indexOf(one.name)])
     .map(({ name }) => name);
-  put(state, stackFile, stack, { ...held.former, stamp: state.meta.hlc, former: undefined, differing });
+  saveObject(state, stackFileType, stack, { ...held.former, stamp: state.meta.hlc, former: undefined, differing });
 }
 
 export function storeStackFile(
@@ -208,8 +208,8 @@ export function storeStackFile(
   if (isFailure(found)) return found;
   const held = stackConfig(state, stack);
   if (held.text === text && held.changed.length === 0) return { notes: [] };
-  const fault = text !== null && putFile(state, stack, text, limited(user)?.name);
-  if (text === null || fault) remove(state, stackFile, stack);
+  const fault = text !== null && putFile(state, stack, text, restrictedUser(user)?.name);
+  if (text === null || fault) deleteObject(state, stackFileType, stack);
   const most = Math.floor(state.config.tunables.maxBodyBytes / 1024);
   return {
     notes: fault ? [`\`shoal stack config\` cannot show this file, since it is larger than ${most} KB`] : [],
@@ -217,8 +217,8 @@ export function storeStackFile(
 }
 
 /** Removes the records of the stacks that lose their last service. */
-export function forgetStacks(state: State, removed: readonly Service[]): void {
+export function removeStackRecords(state: State, removed: readonly Service[]): void {
   for (const stack of new Set(removed.flatMap((one) => one.stack ?? [])))
-    if (membersOf(state, stack).every((one) => removed.includes(one)))
-      for (const type of [stackDeploys, stackFile, backedUpReleases]) remove(state, type, stack);
+    if (stackServices(state, stack).every((one) => removed.includes(one)))
+      for (const type of [stackDeploysType, stackFileType, backedUpReleasesType]) deleteObject(state, type, stack);
 }

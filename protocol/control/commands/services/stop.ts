@@ -1,29 +1,29 @@
 /** Stops and starts services. A stop is a label, so backups hold it and a deploy removes it (rule C50). */
 
-import { isStopped } from '../../../auction/slots/rollout-rows.ts';
-import { dataOf } from '../../../auction/slots/stopped-data.ts';
+import { hasRolledBackSlot } from '../../../auction/slots/rollout-rows.ts';
+import { serviceVolumes } from '../../../auction/slots/stopped-data.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
-import type { Wanted } from '../../../base/contract/results.ts';
+import type { DeployedService } from '../../../base/contract/results.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { isFolder } from '../../../base/formats/folder.ts';
+import { isBindPath } from '../../../base/formats/folder.ts';
 import { STOPPED_LABEL } from '../../../base/formats/labels.ts';
-import { STOP } from '../../../base/formats/stop.ts';
+import { STOP_MODES } from '../../../base/formats/stop.ts';
 import type { State } from '../../../base/state.ts';
-import { fewOf } from '../../../base/text/few-of.ts';
+import { shortList } from '../../../base/text/few-of.ts';
 import { hostState, presentHosts, sortedNames } from '../../../membership/verdict/view.ts';
-import { listing, stopChange } from '../../../model/services/changes.ts';
-import { findServices, isFailure } from '../../../model/services/find.ts';
+import { changeFields, stopOrStartChange } from '../../../model/services/changes.ts';
+import { findServiceOrStack, isFailure } from '../../../model/services/find.ts';
 import {
-  idOfName,
-  isAtStop,
+  serviceIdOf,
+  isStopped,
   isOneOff,
-  releaseOf,
+  latestReleaseId,
   type Service,
   STOPPED_GROUP,
 } from '../../../model/services/read.ts';
-import { withLabels } from '../../../model/services/write.ts';
-import { holdersOf } from '../../../model/volumes/home.ts';
-import { madeOf, usersOf } from '../../../model/volumes/of-slot.ts';
+import { withSpecLabels } from '../../../model/services/write.ts';
+import { copyHostsOf } from '../../../model/volumes/home.ts';
+import { volumeDrivers, volumeUsers } from '../../../model/volumes/of-slot.ts';
 import { serviceInfo } from '../../../views/queries/services.ts';
 import { updateOutcome } from '../../../views/queries/update-outcome.ts';
 import { applyChange } from '../../change/apply.ts';
@@ -31,18 +31,18 @@ import { addNotes } from '../../notes/findings.ts';
 
 /** Finds the named services. Those of `shoal run` are left out, so their commands keep running. */
 function chosen(state: State, names: readonly string[]): Service[] | Failure {
-  const found = names.map((name) => findServices(state, name));
+  const found = names.map((name) => findServiceOrStack(state, name));
   const services = found.flatMap((one) => (isFailure(one) ? [] : one));
   return found.find(isFailure) ?? [...new Set(services)].filter((one) => !isOneOff(one));
 }
 
 /** `remove`: their containers go too, so the next start creates new ones. */
-export function stopServices(state: State, names: readonly string[], remove = false): Wanted[] | Failure {
+export function stopServices(state: State, names: readonly string[], remove = false): DeployedService[] | Failure {
   const services = chosen(state, names);
   if (isFailure(services)) return services;
   const unfinished = updateNotes(state, services);
   const prunable = pruneNotes(state, services);
-  const stopped = setStopped(state, names, services, remove ? STOP.removed : STOP.kept);
+  const stopped = setStopped(state, names, services, remove ? STOP_MODES.removed : STOP_MODES.kept);
   if (isFailure(stopped)) return stopped;
   const first = stopped[0]?.result;
   addNotes(first, 'running-dependant', dependantNotes(state, services));
@@ -52,7 +52,7 @@ export function stopServices(state: State, names: readonly string[], remove = fa
 }
 
 /** Also starts the stopped services that these depend on, for which they would wait. */
-export function startServices(state: State, names: readonly string[]): Wanted[] | Failure {
+export function startServices(state: State, names: readonly string[]): DeployedService[] | Failure {
   const services = chosen(state, names);
   if (isFailure(services)) return services;
   // A pruned service that a deploy could only stop is as good as removed (rule C91).
@@ -64,8 +64,8 @@ export function startServices(state: State, names: readonly string[]): Wanted[] 
     );
   for (const { dependsOn } of all)
     for (const { service: name } of dependsOn) {
-      const other = state.services.get(idOfName(state.table, name) ?? '');
-      if (other && isAtStop(other)) all.add(other);
+      const other = state.services.get(serviceIdOf(state.table, name) ?? '');
+      if (other && isStopped(other)) all.add(other);
     }
   return setStopped(state, names, [...all], undefined);
 }
@@ -75,26 +75,26 @@ function setStopped(
   names: readonly string[],
   services: Service[],
   stop: string | undefined,
-): Wanted[] | Failure {
+): DeployedService[] | Failure {
   const isStop = stop !== undefined;
   const isChanged = (service: Service): boolean =>
-    stop === STOP.removed ? service.spec.Labels?.[STOPPED_LABEL] !== stop : isAtStop(service) !== isStop;
+    stop === STOP_MODES.removed ? service.spec.Labels?.[STOPPED_LABEL] !== stop : isStopped(service) !== isStop;
   // While a host is away, write the label even if it is unchanged. That host may have accepted the opposite command, which would otherwise win.
   const written = isEverybodyAlive(state) ? services.filter(isChanged) : services;
   const labels = { [STOPPED_LABEL]: stop };
   const applied = applyChange(state, {
     origin: 'label',
-    services: written.map((held) => ({ held, spec: withLabels(held.spec, labels), part: 'stop' })),
+    services: written.map((held) => ({ held, spec: withSpecLabels(held.spec, labels), part: 'stop' })),
   });
   if (isFailure(applied)) return applied;
-  const wanted = services.map((service): Wanted => {
+  const wanted = services.map((service): DeployedService => {
     const { id, name, spec } = service;
     const outcome = isChanged(service)
-      ? { result: 'updated' as const, changed: [STOPPED_GROUP], ...listing([stopChange(isStop)]) }
+      ? { result: 'updated' as const, changed: [STOPPED_GROUP], ...changeFields([stopOrStartChange(isStop)]) }
       : { result: 'unchanged' as const, changed: [], changes: [] };
     return {
       spec,
-      result: { service: name, id, notes: [], release: releaseOf(service), ...outcome },
+      result: { service: name, id, notes: [], release: latestReleaseId(service), ...outcome },
     };
   });
   addNotes(wanted[0]?.result, 'ambiguous-name', namesakeNotes(state, names, services));
@@ -115,9 +115,9 @@ function dependantNotes({ order, services: all }: State, services: readonly Serv
   const others = services
     .flatMap(({ ownName }) => [...(order.dependants.get(ownName) ?? [])])
     .flatMap((id) => all.get(id) ?? [])
-    .filter((one) => !services.includes(one) && !isAtStop(one));
+    .filter((one) => !services.includes(one) && !isStopped(one));
   const names = [...new Set(others.map(({ name }) => name))];
-  return names.length === 0 ? [] : [`these running services depend on a stopped service: ${fewOf(names, 5)}`];
+  return names.length === 0 ? [] : [`these running services depend on a stopped service: ${shortList(names, 5)}`];
 }
 
 const updateNotes = (state: State, services: readonly Service[]): string[] =>
@@ -130,24 +130,24 @@ const updateNotes = (state: State, services: readonly Service[]): string[] =>
 
 /** True if a task has gone back already (rule D8), or the last version that worked takes the place of a failed one (rule C75). */
 function startsOldVersion(state: State, service: Service): boolean {
-  if (isStopped(state, service)) return true;
+  if (hasRolledBackSlot(state, service)) return true;
   const { updateFailure, hasData } = updateOutcome(state, service);
   return updateFailure !== undefined && !hasData && !service.fallback?.isUnproven;
 }
 
 /** Docker prunes a volume without options once no container has it, and `system prune` removes ended containers first. */
 function pruneNotes(state: State, services: readonly Service[]): string[] {
-  const made = services.flatMap(({ spec }) => madeOf(spec).flatMap(([name, how]) => (how ? name : [])));
-  const volumes = [...new Set(services.flatMap((one) => dataOf(state, one)))].filter(
+  const made = services.flatMap(({ spec }) => volumeDrivers(spec).flatMap(([name, how]) => (how ? name : [])));
+  const volumes = [...new Set(services.flatMap((one) => serviceVolumes(state, one)))].filter(
     (name) =>
-      !isFolder(name) &&
+      !isBindPath(name) &&
       !made.includes(name) &&
-      holdersOf(state, name).length > 0 &&
-      usersOf(state, name).every((user) => services.includes(user) || isAtStop(user)),
+      copyHostsOf(state, name).length > 0 &&
+      volumeUsers(state, name).every((user) => services.includes(user) || isStopped(user)),
   );
   if (volumes.length === 0) return [];
-  const hosts = sortedNames(state, [...new Set(volumes.flatMap((name) => holdersOf(state, name)))]);
+  const hosts = sortedNames(state, [...new Set(volumes.flatMap((name) => copyHostsOf(state, name)))]);
   return [
-    `pruning Docker's volumes on ${fewOf(hosts, 5)} could now delete ${fewOf(volumes, 5)}: do not prune there until you start the services again`,
+    `pruning Docker's volumes on ${shortList(hosts, 5)} could now delete ${shortList(volumes, 5)}: do not prune there until you start the services again`,
   ];
 }

@@ -1,59 +1,59 @@
 /** Keeps or undoes the failover of a stack (rules D28, D31). */
-import { forcedText } from '../../../auction/standby/fail-over.ts';
+import { forcedFailoverWarning } from '../../../auction/standby/fail-over.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { FailoverPlan } from '../../../base/contract/failovers.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import type { State } from '../../../base/state.ts';
 import { hlcWall } from '../../../base/time.ts';
-import { secondText } from '../../../base/words/volume-info.ts';
+import { formatUtc } from '../../../base/words/volume-info.ts';
 import { hostName, hostState } from '../../../membership/verdict/view.ts';
 import { isFailure } from '../../../model/services/find.ts';
-import { isOut } from '../../../model/volumes/advice.ts';
+import { isHostGone } from '../../../model/volumes/advice.ts';
 import {
-  allAside,
-  allFailovers,
+  setAsideVolumes,
+  allVolumeFailovers,
   closeFailovers,
   isOpenFailover,
-  type SetAside,
-  type Taken,
+  type SetAsideVolume,
+  type FailoverWithAside,
 } from '../../../model/volumes/aside.ts';
-import { isUndoable, lostWritesText, stackOfFailover } from '../../../model/volumes/failovers.ts';
+import { isFailoverUndoable, describeLostWrites, stackOfFailover } from '../../../model/volumes/failovers.ts';
 import { handoverWarnings, whyTwoWriters } from '../../../model/volumes/handover.ts';
-import { homeSince, lastFailover } from '../../../model/volumes/home.ts';
-import { dataIn, mismatchWarnings } from '../../../model/volumes/way-back.ts';
-import { lostWorkWarnings } from '../../../views/queries/lost-jobs.ts';
-import { goBackTo, whyNoWayBack } from './aside.ts';
-import { refuseStack } from './failover.ts';
+import { homeChosenAt, lastFailover } from '../../../model/volumes/home.ts';
+import { dataPointOf, partialRevertWarnings } from '../../../model/volumes/way-back.ts';
+import { lostJobWorkWarnings } from '../../../views/queries/lost-jobs.ts';
+import { failOverToSetAside, whyNotRevertible } from './aside.ts';
+import { stackLacksFailure } from './failover.ts';
 
 /** The failovers of volumes from one host count as one if they date its loss within this time. */
 const SAME_LOSS_MS = 60_000;
 
 /** The newest comes first. */
-const failoversOf = (state: State, stack: string): Taken[] =>
-  allFailovers(state)
+const failoversOf = (state: State, stack: string): FailoverWithAside[] =>
+  allVolumeFailovers(state)
     .filter((one) => stackOfFailover(state, one) === stack)
     .sort((a, b) => b.stamp - a.stamp);
 
 /** Leaves out the files that a restore has replaced, and a standby from after the last failover, which may be a last copy (rule F6). */
-function leftBehind(state: State, failovers: Taken[]): SetAside[] {
-  return allAside(state).filter(({ of, kind, at, isGone }) => {
+function leftBehind(state: State, failovers: FailoverWithAside[]): SetAsideVolume[] {
+  return setAsideVolumes(state).filter(({ of, kind, at, isGone }) => {
     if (isGone || kind === 'restore' || !failovers.some(({ volume }) => volume === of)) return false;
     // The stamp is later than the failover if the clocks had been set back (rule R18).
-    const latestAt = homeSince(state, of) + state.config.tunables.maxClockSkewMs;
+    const latestAt = homeChosenAt(state, of) + state.config.tunables.maxClockSkewMs;
     return kind === 'owner' || at <= Math.min(hlcWall(lastFailover(state, of)), latestAt);
   });
 }
 
 /** Describes the writes in these set-aside volumes: one time span for each failover or undo, the oldest first. */
-function writesIn(asides: readonly SetAside[], failovers: readonly Taken[]): string[] {
+function writesIn(asides: readonly SetAsideVolume[], failovers: readonly FailoverWithAside[]): string[] {
   const own = failovers.filter(({ aside }) => asides.some(({ name }) => name === aside?.name));
-  const spans = [...Map.groupBy(own, ({ stamp }) => stamp).values()].map(lostWritesText);
+  const spans = [...Map.groupBy(own, ({ stamp }) => stamp).values()].map(describeLostWrites);
   return [...new Set(spans)].reverse();
 }
 
-export function planKeep(state: State, stack: string): FailoverPlan | Failure {
+export function planKeepFailover(state: State, stack: string): FailoverPlan | Failure {
   const all = failoversOf(state, stack);
-  if (all.length === 0) return refuseStack(state, stack, 'has not failed over, so there is nothing to keep');
+  if (all.length === 0) return stackLacksFailure(state, stack, 'has not failed over, so there is nothing to keep');
   const open = all.filter(isOpenFailover);
   // Keeping a later failover decides nothing about the writes that an earlier undo has set aside.
   const undone = all
@@ -65,20 +65,20 @@ export function planKeep(state: State, stack: string): FailoverPlan | Failure {
   const reached = asides.filter(({ host }) => hostState(state, host) === 'alive');
   const notes = [
     ...open.flatMap(({ aside, from, fromId }) =>
-      aside || isOut(state, fromId)
+      aside || isHostGone(state, fromId)
         ? []
         : `if ${from} returns, its data is set aside, and you get an alert if it has later writes`,
     ),
     ...undone.map(
       (one) =>
-        `an undo has set aside ${lostWritesText([one])}, and only \`shoal volume rm ${one.aside?.name}\` deletes them`,
+        `an undo has set aside ${describeLostWrites([one])}, and only \`shoal volume rm ${one.aside?.name}\` deletes them`,
     ),
     ...asides.flatMap((one) =>
       reached.includes(one) ? [] : `${one.name} stays on ${hostName(state, one.host)}, which does not answer`,
     ),
   ];
   return {
-    cost: `${stack} keeps its present data${open.length > 0 ? `, without ${lostWritesText(open)}` : ''}`,
+    cost: `${stack} keeps its present data${open.length > 0 ? `, without ${describeLostWrites(open)}` : ''}`,
     danger: null,
     volumes: [],
     setAside: reached.map(({ name }) => name).sort(),
@@ -88,17 +88,17 @@ export function planKeep(state: State, stack: string): FailoverPlan | Failure {
 }
 
 export function keepFailover(state: State, stack: string): FailoverPlan | Failure {
-  const plan = planKeep(state, stack);
+  const plan = planKeepFailover(state, stack);
   if (!isFailure(plan)) closeFailovers(state, failoversOf(state, stack).filter(isOpenFailover));
   return plan;
 }
 
 /** Returns the former data of the newest open failover, or else of the last one, which was kept. */
-function formerData(state: State, stack: string): SetAside[] | Failure {
+function formerData(state: State, stack: string): SetAsideVolume[] | Failure {
   const all = failoversOf(state, stack);
-  const undoable = all.filter((one) => isUndoable(state, one));
+  const undoable = all.filter((one) => isFailoverUndoable(state, one));
   const last = undoable.find(isOpenFailover) ?? all[0];
-  if (!last) return refuseStack(state, stack, 'has not failed over, so there is nothing to undo');
+  if (!last) return stackLacksFailure(state, stack, 'has not failed over, so there is nothing to undo');
   if (!undoable.includes(last))
     return failure(
       'NOT_FOUND',
@@ -113,7 +113,7 @@ function formerData(state: State, stack: string): SetAside[] | Failure {
       'NOT_FOUND',
       `${last.from} no longer has its data of ${gone.volume}: \`shoal backups\` shows whether there is a backup`,
     );
-  if (together.some(({ aside, fromId }) => isOut(state, aside?.host ?? fromId)))
+  if (together.some(({ aside, fromId }) => isHostGone(state, aside?.host ?? fromId)))
     return failure(
       'NOT_FOUND',
       `an undo needs the data on ${last.from}, which is no longer in the mesh: --keep accepts the loss`,
@@ -126,11 +126,11 @@ function formerData(state: State, stack: string): SetAside[] | Failure {
         : 'does not answer: try again when it is back';
     return failure('BUSY', `an undo needs the data on ${last.from}, which ${why}`);
   }
-  const [why] = asides.flatMap((one) => whyNoWayBack(state, asides, one) ?? []);
+  const [why] = asides.flatMap((one) => whyNotRevertible(state, asides, one) ?? []);
   return why === undefined ? asides : failure('BUSY', why);
 }
 
-export function planUndo(state: State, stack: string): { plan: FailoverPlan; asides: SetAside[] } | Failure {
+export function planUndoFailover(state: State, stack: string): { plan: FailoverPlan; asides: SetAsideVolume[] } | Failure {
   const asides = formerData(state, stack);
   if (isFailure(asides)) return asides;
   const { host } = asides[0]!;
@@ -138,12 +138,12 @@ export function planUndo(state: State, stack: string): { plan: FailoverPlan; asi
   const names = asides.map(({ of }) => of).sort();
   const since = Math.min(...asides.map(({ takeover = 0 }) => hlcWall(takeover)));
   const why = whyTwoWriters(state, names, host);
-  const loss = `${stack} goes back to its data on ${there}, and loses the writes since ${secondText(since)}, in ${names.join(', ')}`;
+  const loss = `${stack} goes back to its data on ${there}, and loses the writes since ${formatUtc(since)}, in ${names.join(', ')}`;
   const plan = {
-    cost: [loss, ...mismatchWarnings(state, asides), ...lostWorkWarnings(state, asides.map(dataIn))].join(
+    cost: [loss, ...partialRevertWarnings(state, asides), ...lostJobWorkWarnings(state, asides.map(dataPointOf))].join(
       '; ',
     ),
-    danger: why === null ? null : forcedText(state, why, host),
+    danger: why === null ? null : forcedFailoverWarning(state, why, host),
     volumes: names.map((name) => ({ name, host: there })),
     setAside: [],
     notes: [
@@ -155,7 +155,7 @@ export function planUndo(state: State, stack: string): { plan: FailoverPlan; asi
 }
 
 export function undoFailover(state: State, stack: string, isForced: boolean): FailoverPlan | Failure {
-  const planned = planUndo(state, stack);
+  const planned = planUndoFailover(state, stack);
   if (isFailure(planned)) return planned;
-  return goBackTo(state, planned.asides, isForced) ?? planned.plan;
+  return failOverToSetAside(state, planned.asides, isForced) ?? planned.plan;
 }

@@ -2,34 +2,34 @@
 
 import {
   hasStandby,
-  isWellAtHome,
+  isHealthyOnPrimary,
   refuseFailover,
   whyForceIsNeeded,
 } from '../../../auction/standby/fail-over.ts';
 import { volumesWithStandby } from '../../../auction/standby/info.ts';
 import { hasLease } from '../../../auction/standby/lease.ts';
-import { setsOf, type VolumeSet } from '../../../auction/standby/sets.ts';
-import { ageOf } from '../../../auction/standby/standby-host.ts';
+import { volumeSetsOf, type VolumeSet } from '../../../auction/standby/sets.ts';
+import { standbyAgeMs } from '../../../auction/standby/standby-host.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { FailoverPlan } from '../../../base/contract/failovers.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { isSetAside } from '../../../base/formats/standby.ts';
+import { isSetAsideName } from '../../../base/formats/standby.ts';
 import type { HostId } from '../../../base/identity.ts';
 import type { State } from '../../../base/state.ts';
 import { hostName, liveHosts } from '../../../membership/verdict/view.ts';
 import { findHost, isFailure, notFound } from '../../../model/services/find.ts';
-import { failoverNameOf, failoverNameOfService } from '../../../model/volumes/failover-name.ts';
-import { lostRestoreWarnings } from '../../../model/volumes/failovers.ts';
-import { heirsAtHome, seesMajority } from '../../../model/volumes/fenced.ts';
+import { failoverArgOfVolume, failoverArgOfService } from '../../../model/volumes/failover-name.ts';
+import { undoneRestoreWarnings } from '../../../model/volumes/failovers.ts';
+import { fenceSuccessors, seesLiveMajority } from '../../../model/volumes/fenced.ts';
 import { handoverOf } from '../../../model/volumes/handover.ts';
-import { homeOf } from '../../../model/volumes/home.ts';
-import { namesOfVolumes } from '../../../model/volumes/known.ts';
-import { isUsedBy, usersOf } from '../../../model/volumes/of-slot.ts';
+import { volumeHome } from '../../../model/volumes/home.ts';
+import { knownVolumeNames } from '../../../model/volumes/known.ts';
+import { isVolumeUsedBy, volumeUsers } from '../../../model/volumes/of-slot.ts';
 import {
   bestStandby,
   type KnownStandby,
-  lossText,
-  type StandbyTimes,
+  lostWritesText,
+  type StandbySyncTimes,
   standbysOf,
 } from '../../../model/volumes/standbys.ts';
 
@@ -51,22 +51,22 @@ function mainVolume(state: State, { volumes }: VolumeSet): string {
 }
 
 const isPrimaryAway = (state: State, volume: string): boolean =>
-  !liveHosts(state).includes(homeOf(state, volume) ?? state.self);
+  !liveHosts(state).includes(volumeHome(state, volume) ?? state.self);
 
 /** Only the primary knows whether it has its lease. The other hosts on its side infer that from the hosts that they reach. */
 function isPaused(state: State, volume: string): boolean {
-  if (homeOf(state, volume) === state.self) return !hasLease(state, volume);
-  const isHeirAway = heirsAtHome(state, volume).some((host) => !liveHosts(state).includes(host));
-  return isHeirAway && !isPrimaryAway(state, volume) && !seesMajority(state);
+  if (volumeHome(state, volume) === state.self) return !hasLease(state, volume);
+  const isHeirAway = fenceSuccessors(state, volume).some((host) => !liveHosts(state).includes(host));
+  return isHeirAway && !isPrimaryAway(state, volume) && !seesLiveMajority(state);
 }
 
 /** `wanted`: the host that the operator has named. `chosen`: the host of an earlier set, since a stack should stay together. */
 function stepFor(state: State, set: VolumeSet, wanted?: HostId, chosen?: HostId): FailoverStep | Failure {
   const { volumes } = set;
   const volume = mainVolume(state, set);
-  const primary = homeOf(state, volume) ?? state.self;
+  const primary = volumeHome(state, volume) ?? state.self;
   if (isPaused(state, volume) && (wanted ?? primary) === primary) {
-    const heirs = heirsAtHome(state, volume).map((host) => hostName(state, host));
+    const heirs = fenceSuccessors(state, volume).map((host) => hostName(state, host));
     const danger = `if ${heirs.join(' or ')} is only disconnected and takes over, both hosts accept writes, and those on ${hostName(state, primary)} are set aside when the hosts reconnect`;
     return { volume, volumes, host: primary, isResume: true, danger };
   }
@@ -88,17 +88,17 @@ function setsInNeed(state: State, sets: VolumeSet[]): VolumeSet[] {
     return isPrimaryAway(state, volume) || isPaused(state, volume);
   });
   if (stuck.length > 0) return stuck;
-  const failing = sets.filter((set) => !isWellAtHome(state, set, mainVolume(state, set)));
+  const failing = sets.filter((set) => !isHealthyOnPrimary(state, set, mainVolume(state, set)));
   return failing.length > 0 ? failing : sets;
 }
 
 /** Returns the span of writes that a failover would lose. The row of a current standby only bounds its age, so its host's answer is preferred, as in `shoal volume ls`. */
 function lossWith(state: State, standby: KnownStandby, takenAt: number | undefined): number {
   if (takenAt === undefined || !standby.isCurrent || standby.isFinal) return standby.lostMs;
-  return Math.max(1, ageOf(state, { from: standby.from, takenAt }));
+  return Math.max(1, standbyAgeMs(state, { from: standby.from, takenAt }));
 }
 
-function costOf(state: State, stack: string, steps: FailoverStep[], times: StandbyTimes): string {
+function costOf(state: State, stack: string, steps: FailoverStep[], times: StandbySyncTimes): string {
   const hostsOf = (some: FailoverStep[]) =>
     distinct(some.map(({ host }) => hostName(state, host))).join(' and ');
   const taken = steps.filter(({ isResume }) => !isResume);
@@ -112,7 +112,7 @@ function costOf(state: State, stack: string, steps: FailoverStep[], times: Stand
   );
   const parts = resumed.length > 0 ? [`${stack} resumes on ${hostsOf(resumed)} without fencing`] : [];
   if (taken[0]) {
-    const loss = lossText(state, taken[0].volume, Math.max(...copies.map(({ lostMs }) => lostMs)));
+    const loss = lostWritesText(state, taken[0].volume, Math.max(...copies.map(({ lostMs }) => lostMs)));
     const volumes = taken.flatMap((step) => step.volumes).join(', ');
     parts.push(`${stack} fails over to ${hostsOf(taken)}, and loses ${loss}, in ${volumes}`);
   }
@@ -121,7 +121,7 @@ function costOf(state: State, stack: string, steps: FailoverStep[], times: Stand
     since: isCurrent ? state.wall - lostMs : takenAt,
     until: Number.POSITIVE_INFINITY,
   }));
-  return [...parts, ...lostRestoreWarnings(state, moments)].join('; ');
+  return [...parts, ...undoneRestoreWarnings(state, moments)].join('; ');
 }
 
 function notesOf(state: State, stack: string, steps: FailoverStep[]): string[] {
@@ -132,14 +132,14 @@ function notesOf(state: State, stack: string, steps: FailoverStep[]): string[] {
     if (danger !== null || !isPrimaryAway(state, volume)) return faults;
     return faults.concat(handoverOf(state, volume, host).text ?? []);
   });
-  const others = namesOfVolumes(state)
-    .filter((volume) => failoverNameOf(state, volume) === stack && !isSetAside(volume))
+  const others = knownVolumeNames(state)
+    .filter((volume) => failoverArgOfVolume(state, volume) === stack && !isSetAsideName(volume))
     .filter(
-      (volume) => homeOf(state, volume) !== null && !taken.some(({ volumes }) => volumes.includes(volume)),
+      (volume) => volumeHome(state, volume) !== null && !taken.some(({ volumes }) => volumes.includes(volume)),
     );
   const left = others.filter((volume) => isPrimaryAway(state, volume));
   const current = others.filter((volume) => !left.includes(volume));
-  const awaited = left.filter((volume) => usersOf(state, volume).some((one) => isUsedBy(state, one, volume)));
+  const awaited = left.filter((volume) => volumeUsers(state, volume).some((one) => isVolumeUsedBy(state, one, volume)));
   if (awaited.length > 0) notes.push(`the tasks that use ${awaited.join(', ')} go on waiting for their data`);
   if (current.length > 0)
     notes.push(`the data in ${current.join(', ')} does not go back in time, so it may not match the rest`);
@@ -151,16 +151,16 @@ export function planFailover(
   state: State,
   stack: string,
   to?: string,
-  times: StandbyTimes = new Map(),
+  times: StandbySyncTimes = new Map(),
 ): { plan: FailoverPlan; steps: FailoverStep[] } | Failure {
   const wanted = to === undefined ? undefined : findHost(state, to);
   if (isFailure(wanted)) return wanted;
-  const copied = volumesWithStandby(state).filter((volume) => failoverNameOf(state, volume) === stack);
+  const copied = volumesWithStandby(state).filter((volume) => failoverArgOfVolume(state, volume) === stack);
   if (copied.length === 0)
-    return refuseStack(state, stack, 'has no standby copies: `shoal backups` shows whether it has a backup');
+    return stackLacksFailure(state, stack, 'has no standby copies: `shoal backups` shows whether it has a backup');
   const steps: FailoverStep[] = [];
   const refusals: Failure[] = [];
-  for (const set of setsInNeed(state, setsOf(state, copied))) {
+  for (const set of setsInNeed(state, volumeSetsOf(state, copied))) {
     const step = stepFor(state, set, wanted, steps[0]?.host);
     if (!isFailure(step)) steps.push(step);
     else if (wanted !== undefined && !hasStandby(state, mainVolume(state, set), wanted)) return step;
@@ -180,7 +180,7 @@ export function planFailover(
 }
 
 /** Says that a stack `lacks` something, or that there is no such stack. */
-export function refuseStack(state: State, stack: string, lacks: string): Failure {
-  const names = distinct([...state.services.values()].map(failoverNameOfService));
+export function stackLacksFailure(state: State, stack: string, lacks: string): Failure {
+  const names = distinct([...state.services.values()].map(failoverArgOfService));
   return names.includes(stack) ? failure('NOT_FOUND', `${stack} ${lacks}`) : notFound('stack', stack, names);
 }

@@ -1,35 +1,35 @@
 /** Moves the home of volumes to a host that has just got a copy of their files. */
 
 import {
-  bareCandidate,
+  emptyCandidate,
   candidatesOf,
-  dataElsewhere,
-  itemOf,
+  whyDataElsewhere,
+  taskRequest,
 } from '../../../auction/candidates/candidates.ts';
 import { bestOf } from '../../../auction/placement/rank.ts';
-import { movingWith, usersWith, whyNoRoom } from '../../../auction/placement/volume-users.ts';
-import { whyNoLease } from '../../../auction/standby/fence.ts';
+import { tasksMovingWith, tasksTiedToVolume, whyCannotRunAll } from '../../../auction/placement/volume-users.ts';
+import { whyNoVolumeLease } from '../../../auction/standby/fence.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { isFolder } from '../../../base/formats/folder.ts';
+import { isBindPath } from '../../../base/formats/folder.ts';
 import type { HostId } from '../../../base/identity.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
-import { saveFirstText } from '../../../base/words/volume-info.ts';
-import { happened } from '../../../membership/verdict/happened.ts';
+import { saveFirstAdvice } from '../../../base/words/volume-info.ts';
+import { emitEvent } from '../../../membership/verdict/mesh-event.ts';
 import { confirmedSiteOf } from '../../../membership/verdict/sites.ts';
 import { hostName, hostState, liveHosts } from '../../../membership/verdict/view.ts';
 import { isFailure } from '../../../model/services/find.ts';
-import { hostOfCopy } from '../../../model/volumes/advice.ts';
-import { keptInDrain } from '../../../model/volumes/anonymous.ts';
+import { hostArgForCopy } from '../../../model/volumes/advice.ts';
+import { anonymousKeptInDrain } from '../../../model/volumes/anonymous.ts';
 import { closeFailoversOf } from '../../../model/volumes/aside.ts';
-import { homeOf, isCreated, isSuperseded, mayHaveOwnWrites, writeHome } from '../../../model/volumes/home.ts';
-import { refuseFolders } from '../../../model/volumes/movable.ts';
-import { mustInstall } from '../../../model/volumes/volume-failover.ts';
+import { volumeHome, volumeExists, isCopySuperseded, mayHaveOwnWrites, writeHome } from '../../../model/volumes/home.ts';
+import { refuseUnmovable } from '../../../model/volumes/movable.ts';
+import { mustInstallStandby } from '../../../model/volumes/volume-failover.ts';
 import { refuseAnonymous } from './volumes.ts';
 
 /** Volumes that move together, since their tasks need all of them. */
-export interface Move {
+export interface VolumeMove {
   volumes: string[];
   /** the volumes that have files to copy */
   filled: string[];
@@ -39,7 +39,7 @@ export interface Move {
 const MAX_REASONS = 3;
 
 /** Says what has to be copied from this host, or why the tasks could not run on the other one. */
-export function planMove(state: State, volume: string, to: HostId): Move | Failure {
+export function checkVolumeMove(state: State, volume: string, to: HostId): VolumeMove | Failure {
   const { self } = state;
   const target = hostName(state, to);
   if (state.identity.role !== 'operator')
@@ -51,56 +51,56 @@ export function planMove(state: State, volume: string, to: HostId): Move | Failu
   if (hostState(state, to) !== 'alive') return failure('UNREACHABLE', `${target} is ${hostState(state, to)}`);
   const anonymous = refuseAnonymous(state, volume);
   if (anonymous) return anonymous;
-  const users = movingWith(state, volume);
+  const users = tasksMovingWith(state, volume);
   const volumes = [...new Set([volume, ...users.flatMap(({ names }) => names)])];
-  const [database] = users.flatMap(({ slot }) => keptInDrain(state, slot));
+  const [database] = users.flatMap(({ slot }) => anonymousKeptInDrain(state, slot));
   const unmovable = database && refuseAnonymous(state, database.volume);
   if (unmovable) return unmovable;
-  const folders = volumes.filter(isFolder);
-  const tied = refuseFolders(state, folders, [self, to]);
+  const folders = volumes.filter(isBindPath);
+  const tied = refuseUnmovable(state, folders, [self, to]);
   if (tied) return tied;
-  const stray = volumes.find((name) => homeOf(state, name) !== self);
+  const stray = volumes.find((name) => volumeHome(state, name) !== self);
   if (stray !== undefined)
     return failure('BAD_REQUEST', `the data of ${stray} is not on ${hostName(state, self)}`);
-  const unsettled = volumes.find((name) => mustInstall(state, name) || isSuperseded(state, name, to));
+  const unsettled = volumes.find((name) => mustInstallStandby(state, name) || isCopySuperseded(state, name, to));
   if (unsettled !== undefined)
     return failure(
       'BUSY',
       `the failover of ${unsettled} is not complete on both hosts: try again in a moment`,
     );
-  const unleased = whyNoLease(state, volumes);
+  const unleased = whyNoVolumeLease(state, volumes);
   if (unleased !== null) return failure('BUSY', unleased);
-  const candidate = bareCandidate(state, to);
+  const candidate = emptyCandidate(state, to);
   if (candidate.drained) return failure('BAD_REQUEST', `${target} is drained`);
   if (candidate.paused) return failure('BAD_REQUEST', `${target} is paused`);
-  const why = whyNoRoom(state, to, users, folders);
+  const why = whyCannotRunAll(state, to, users, folders);
   if (why !== null) return failure('BAD_REQUEST', why);
   // Only the target can tell whether a folder has been renamed to make room.
-  const kept = volumes.find((name) => !isFolder(name) && mayHaveOwnWrites(state, name, to));
+  const kept = volumes.find((name) => !isBindPath(name) && mayHaveOwnWrites(state, name, to));
   if (kept !== undefined)
     return failure(
       'BAD_REQUEST',
-      `${target} has another copy of ${kept}, which ${saveFirstText(kept, hostOfCopy(state, kept, to))}`,
+      `${target} has another copy of ${kept}, which ${saveFirstAdvice(kept, hostArgForCopy(state, kept, to))}`,
     );
-  return { volumes, filled: volumes.filter((name) => isCreated(state, name)) };
+  return { volumes, filled: volumes.filter((name) => volumeExists(state, name)) };
 }
 
 /** The host that suits the tasks of this volume best. */
-export function bestHostFor(state: State, volume: string): HostId | Failure {
-  const [user] = usersWith(state, volume);
+export function bestMoveTarget(state: State, volume: string): HostId | Failure {
+  const [user] = tasksTiedToVolume(state, volume);
   const hosts = candidatesOf(state);
-  const able = hosts.filter(({ host }) => !isFailure(planMove(state, volume, host)));
+  const able = hosts.filter(({ host }) => !isFailure(checkVolumeMove(state, volume, host)));
   // The whole stack would follow its data to another site (rule C61).
   const near = able.filter(({ site }) => site === confirmedSiteOf(state, state.self));
   const allowed = near.length > 0 ? near : able;
   // A host refuses to replace a folder with writes of its own (rule D20).
-  const volumes = [volume, ...movingWith(state, volume).flatMap(({ names }) => names)];
+  const volumes = [volume, ...tasksMovingWith(state, volume).flatMap(({ names }) => names)];
   const free = allowed.filter(({ host }) => !volumes.some((name) => mayHaveOwnWrites(state, name, host)));
   const takers = free.length > 0 ? free : allowed;
-  const best = user ? bestOf(takers, itemOf(user.service, user.slot), hosts) : takers[0];
+  const best = user ? bestOf(takers, taskRequest(user.service, user.slot), hosts) : takers[0];
   if (best) return best.host;
   const others = liveHosts(state).filter((host) => host !== state.self);
-  const refusals = others.map((host) => planMove(state, volume, host)).filter(isFailure);
+  const refusals = others.map((host) => checkVolumeMove(state, volume, host)).filter(isFailure);
   const [first] = refusals;
   if (!first) return failure('UNREACHABLE', `there is no other host for ${volume}`);
   const reasons = [...new Set(refusals.map(({ message }) => message))].slice(0, MAX_REASONS);
@@ -120,22 +120,22 @@ export function moveVolumes(
     by = state.self,
   }: Extract<Command, { command: 'moveVolumes' }>,
 ): Failure | null {
-  const stray = volumes.find((name) => homeOf(state, name) !== state.self);
+  const stray = volumes.find((name) => volumeHome(state, name) !== state.self);
   if (stray !== undefined) return failure('BAD_REQUEST', `the data of ${stray} was moved in the meantime`);
-  const uncopied = volumes.find((name) => isCreated(state, name) && !filled.includes(name));
+  const uncopied = volumes.find((name) => volumeExists(state, name) && !filled.includes(name));
   if (uncopied !== undefined)
     return failure('BUSY', `${uncopied} got its first data during the move: run the command again`);
   const from = hostName(state, state.self);
   closeFailoversOf(state, volumes);
   for (const name of volumes) {
-    writeHome(state, name, to, isCreated(state, name), { movedFrom: state.self });
-    happened(state, { kind: 'volume.moved', host: to, from, detail: name, by, caller: state.out.caller });
+    writeHome(state, name, to, volumeExists(state, name), { movedFrom: state.self });
+    emitEvent(state, { kind: 'volume.moved', host: to, from, detail: name, by, caller: state.out.caller });
   }
   return null;
 }
 
 /** True while this host starts a container whose data has moved away. The source of a move keeps its volumes frozen until then. */
-export const isStartingInVain = (state: State): boolean =>
+export const isStartingWithoutData = (state: State): boolean =>
   [...state.local.work.values()].some(
-    ({ phase, slot }) => phase === 'starting' && dataElsewhere(state, state.self, slot) !== null,
+    ({ phase, slot }) => phase === 'starting' && whyDataElsewhere(state, state.self, slot) !== null,
   );

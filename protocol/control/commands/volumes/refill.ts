@@ -1,32 +1,32 @@
 /** Decides which volumes of a backup are filled, and on which hosts. Data that exists is never overwritten (rule G7). */
 
-import { bareCandidate } from '../../../auction/candidates/candidates.ts';
-import { allowedHosts, hostForLost, hostsFor } from '../../../auction/placement/lost-data.ts';
+import { emptyCandidate } from '../../../auction/candidates/candidates.ts';
+import { allowedHosts, chooseRestoreHost, feasibleRestoreHosts } from '../../../auction/placement/lost-data.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { isBelow, isFolder } from '../../../base/formats/folder.ts';
+import { isWithin, isBindPath } from '../../../base/formats/folder.ts';
 import type { HostId } from '../../../base/identity.ts';
 import type { State } from '../../../base/state.ts';
 import { hostName, liveHosts } from '../../../membership/verdict/view.ts';
 import { parseConstraint, unmetConstraint } from '../../../model/services/constraints/parse.ts';
 import { isFailure } from '../../../model/services/find.ts';
-import { groupSlots } from '../../../model/services/groups.ts';
+import { findColocationGroups } from '../../../model/services/groups.ts';
 import { readService } from '../../../model/services/read.ts';
 import { beginCommand } from '../../../model/services/write.ts';
 import { refuseHandover } from '../../../model/volumes/handover.ts';
-import { holdersOf, homeOf, isCreated, writeHome } from '../../../model/volumes/home.ts';
+import { copyHostsOf, volumeHome, volumeExists, writeHome } from '../../../model/volumes/home.ts';
 import { isOnEachHost } from '../../../model/volumes/known.ts';
-import { isLostHome } from '../../../model/volumes/lost.ts';
-import { usersOf } from '../../../model/volumes/of-slot.ts';
+import { isLostHomeMarker } from '../../../model/volumes/lost.ts';
+import { volumeUsers } from '../../../model/volumes/of-slot.ts';
 import { failoverAdvice, isLostHost } from '../../../model/volumes/standbys.ts';
-import { copyOf } from '../copy-state.ts';
-import { carryOut } from '../execute.ts';
+import { copyState } from '../copy-state.ts';
+import { executeCommand } from '../execute.ts';
 import { labelHost } from '../hosts/host-settings.ts';
-import { loseVolume } from './restore.ts';
+import { markVolumeLost } from './restore.ts';
 
-export interface SavedData {
+export interface BackedUpVolume {
   name: string;
   /** name of the host that had it, or of that host's successor */
   hostName: string;
@@ -34,7 +34,7 @@ export interface SavedData {
 }
 
 /** The hosts' answers just before a restore. */
-export interface DataFindings {
+export interface RestoreFindings {
   /** hosts on which the volume has data, by its name */
   filled: Record<string, HostId[]>;
   /** hosts that have answered */
@@ -48,33 +48,33 @@ export interface DataFindings {
  * `former`: the lost host whose copy is given up. `isSeen` is false if the host does not answer. `isUnknown`: the mesh has no record of
  * these files. `choose`: only hosts that have other files suit, so a person must choose between those files and the backup.
  */
-export type Refill =
+export type RestoreDecision =
   | { action: 'fill'; host: HostId; former?: HostId }
   | { action: 'keep'; host: HostId; isSeen: boolean; isUnknown?: boolean }
   | { action: 'choose'; hosts: HostId[] }
   | { action: 'refuse'; why: string };
 
 /** The labels that the restore of a whole mesh gives a host before any volume. */
-export interface Labelling {
+export interface RestoredHostLabels {
   host: HostId;
   set: Record<string, string>;
 }
 
 /** Plans on a copy of the state, which has the services of `specs` too. Returns one decision for each volume. With `labels`, each service needs a host too. */
-export function planRefill(
+export function planVolumeRestore(
   state: State,
   specs: ServiceSpec[],
-  volumes: readonly SavedData[],
-  findings: DataFindings,
-  labels?: readonly Labelling[],
-): Refill[] | Failure {
-  const after = copyOf(state);
+  volumes: readonly BackedUpVolume[],
+  findings: RestoreFindings,
+  labels?: readonly RestoredHostLabels[],
+): RestoreDecision[] | Failure {
+  const after = copyState(state);
   after.foundLacks = findings.lacks;
   beginCommand(after);
   for (const { host, set } of labels ?? []) labelHost(after, host, set, []);
   const plan = volumes.map((volume) => presentOf(state, volume.name, volumes, findings));
   for (const [at, { name: volume, hostName: former, isShared }] of volumes.entries()) {
-    loseVolume(after, { command: 'loseVolume', volume, hostName: former, isShared });
+    markVolumeLost(after, { command: 'loseVolume', volume, hostName: former, isShared });
     const present = plan[at];
     if (present && 'host' in present) writeHome(after, volume, present.host, true);
   }
@@ -86,55 +86,55 @@ export function planRefill(
       'BAD_REQUEST',
       `each host has its own ${everywhere} now: restore it under another name, with \`shoal volume restore ${everywhere} --at latest --as NAME\``,
     );
-  const choices = (at: number): number => hostsFor(after, volumes[at]!.name).length;
+  const choices = (at: number): number => feasibleRestoreHosts(after, volumes[at]!.name).length;
   // The volume with the fewest hosts comes first. Otherwise two volumes that a third ties together could get different hosts.
   for (let open = openOf(plan); open.length > 0; open = openOf(plan)) {
     const [at = 0] = open.toSorted((a, b) => choices(a) - choices(b));
     plan[at] = place(state, after, volumes[at]!.name, neighboursOf(volumes[at]!, volumes), findings);
   }
-  return plan as Refill[];
+  return plan as RestoreDecision[];
 }
 
-const replicaOf = ({ name }: SavedData): string | undefined => /\.\d+$/.exec(name)?.[0];
+const replicaOf = ({ name }: BackedUpVolume): string | undefined => /\.\d+$/.exec(name)?.[0];
 
 /** The volumes of other replicas do not count, so that replicas spread. */
-const neighboursOf = (volume: SavedData, all: readonly SavedData[]): string[] =>
+const neighboursOf = (volume: BackedUpVolume, all: readonly BackedUpVolume[]): string[] =>
   all
     .filter((one) => one.hostName === volume.hostName && replicaOf(one) === replicaOf(volume))
     .map(({ name }) => name);
 
-const openOf = (plan: readonly (Refill | null)[]): number[] => [...plan.keys()].filter((at) => !plan[at]);
+const openOf = (plan: readonly (RestoreDecision | null)[]): number[] => [...plan.keys()].filter((at) => !plan[at]);
 
 function addServices(after: State, services: ServiceSpec[]): Failure | null {
   if (services.length === 0) return null;
   const command = { command: 'deploy', stack: null, services, exact: true } as const;
-  const results = carryOut(after, command) as DeployResult[] | Failure;
+  const results = executeCommand(after, command) as DeployResult[] | Failure;
   if (isFailure(results)) return results;
   for (const service of results.flatMap(({ id }) => readService(after.table, id) ?? []))
     after.services.set(service.id, service);
-  after.groups = groupSlots(after.services);
+  after.groups = findColocationGroups(after.services);
   return null;
 }
 
 function homeWithData(state: State, volume: string): HostId | null {
-  const home = isCreated(state, volume) ? homeOf(state, volume) : null;
-  return home === null || isLostHome(home) ? null : home;
+  const home = volumeExists(state, volume) ? volumeHome(state, volume) : null;
+  return home === null || isLostHomeMarker(home) ? null : home;
 }
 
 /** True if the mesh knows this copy. An interrupted restore has recorded its copy, and the restore of an outer bind mount has also brought the files of the inner ones. */
-const isRecorded = (state: State, volume: string, host: HostId, restored: readonly SavedData[]): boolean =>
+const isRecorded = (state: State, volume: string, host: HostId, restored: readonly BackedUpVolume[]): boolean =>
   restored
     .map(({ name }) => name)
-    .filter((name) => name === volume || (isFolder(name) && isBelow(volume, name)))
-    .some((name) => homeOf(state, name) === host || holdersOf(state, name).includes(host));
+    .filter((name) => name === volume || (isBindPath(name) && isWithin(volume, name)))
+    .some((name) => volumeHome(state, name) === host || copyHostsOf(state, name).includes(host));
 
 /** Decides for a volume whose data the mesh still has. Returns null if there is no such data, so that the volume needs a host. */
 function presentOf(
   state: State,
   volume: string,
-  restored: readonly SavedData[],
-  { filled, heard }: DataFindings,
-): Refill | null {
+  restored: readonly BackedUpVolume[],
+  { filled, heard }: RestoreFindings,
+): RestoreDecision | null {
   const home = homeWithData(state, volume);
   const [first, ...others] = filled[volume] ?? [];
   if (home !== null) {
@@ -171,7 +171,7 @@ function isOnNameOrLabel(constraint: string): boolean {
 }
 
 function refuseUnplaced(state: State, specs: readonly ServiceSpec[]): Failure | null {
-  const hosts = liveHosts(state).map((host) => bareCandidate(state, host));
+  const hosts = liveHosts(state).map((host) => emptyCandidate(state, host));
   for (const { Name, TaskTemplate } of specs) {
     const constraints = (TaskTemplate.Placement?.Constraints ?? []).filter(isOnNameOrLabel);
     if (hosts.every((host) => unmetConstraint(host, constraints) !== null))
@@ -189,15 +189,15 @@ function place(
   after: State,
   volume: string,
   neighbours: readonly string[],
-  { filled, able }: DataFindings,
-): Refill {
+  { filled, able }: RestoreFindings,
+): RestoreDecision {
   const canTake = (name: string, host: HostId): boolean =>
     able[name]?.includes(host) === true && !filled[name]?.includes(host);
-  const hasNeighbour = (host: HostId): boolean => neighbours.some((name) => homeOf(after, name) === host);
+  const hasNeighbour = (host: HostId): boolean => neighbours.some((name) => volumeHome(after, name) === host);
   const suitsAll = (host: HostId): boolean =>
-    neighbours.every((name) => hostsFor(after, name, (one) => canTake(name, one)).includes(host));
+    neighbours.every((name) => feasibleRestoreHosts(after, name, (one) => canTake(name, one)).includes(host));
   const choose = (isWanted: (host: HostId) => boolean) =>
-    hostForLost(after, volume, (one) => canTake(volume, one), isWanted);
+    chooseRestoreHost(after, volume, (one) => canTake(volume, one), isWanted);
   const host = choose(hasNeighbour) ?? choose(suitsAll) ?? choose(() => true);
   if (host === null) return withoutHost(after, volume, filled[volume] ?? []);
   writeHome(after, volume, host, true);
@@ -205,7 +205,7 @@ function place(
   return { action: 'fill', host, ...(former !== null && { former }) };
 }
 
-function withoutHost(state: State, volume: string, filled: readonly HostId[]): Refill {
+function withoutHost(state: State, volume: string, filled: readonly HostId[]): RestoreDecision {
   const hosts = allowedHosts(state, volume).filter((host) => filled.includes(host));
   return hosts.length > 0
     ? { action: 'choose', hosts }
@@ -216,7 +216,7 @@ function whyNowhere(state: State, volume: string): string {
   const suiting = allowedHosts(state, volume).map((host) => hostName(state, host));
   if (suiting.length > 0)
     return `${volume} can only be restored on ${suiting.sort().join(' or ')}, which cannot read the backup: give it access to the repository, or let the tasks run on a host that has it`;
-  const constraints = usersOf(state, volume).flatMap(
+  const constraints = volumeUsers(state, volume).flatMap(
     ({ spec }) => spec.TaskTemplate.Placement?.Constraints ?? [],
   );
   const wanted = constraints.length > 0 ? `, meets ${[...new Set(constraints)].join(', ')},` : '';

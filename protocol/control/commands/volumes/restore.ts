@@ -3,50 +3,50 @@
 import { writeSuccess } from '../../../auction/jobs/finished.ts';
 import { wantedClaims } from '../../../auction/slots/rollout-rows.ts';
 import { specifiedSlots } from '../../../auction/slots/slots.ts';
-import { noteOlderData } from '../../../auction/standby/older-data.ts';
+import { recordVolumeRewinds } from '../../../auction/standby/older-data.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { isFailure } from '../../../model/services/find.ts';
-import { idOfName, isAtStop, type Service } from '../../../model/services/read.ts';
+import { serviceIdOf, isStopped, type Service } from '../../../model/services/read.ts';
 import { writeGroup } from '../../../model/services/write.ts';
 import { closeFailoversOf } from '../../../model/volumes/aside.ts';
-import { writeHome, writeSharing } from '../../../model/volumes/home.ts';
-import { lostHome } from '../../../model/volumes/lost.ts';
+import { writeHome, writeSharedFlag } from '../../../model/volumes/home.ts';
+import { lostHomeMarker } from '../../../model/volumes/lost.ts';
 import { writeLostWork } from '../../../model/volumes/lost-work.ts';
-import { SUCCEEDS_GROUP } from '../../../model/volumes/writers.ts';
-import { membersOf } from '../../../views/queries/stacks.ts';
+import { PREDECESSORS_GROUP } from '../../../model/volumes/writers.ts';
+import { stackServices } from '../../../views/queries/stacks.ts';
 import { applyChange } from '../../change/apply.ts';
 
-export function loseVolume(
+export function markVolumeLost(
   state: State,
   { volume, hostName, isShared }: Extract<Command, { command: 'loseVolume' }>,
 ): null {
-  writeHome(state, volume, lostHome(hostName), true);
-  if (isShared !== undefined) writeSharing(state, volume, isShared);
+  writeHome(state, volume, lostHomeMarker(hostName), true);
+  if (isShared !== undefined) writeSharedFlag(state, volume, isShared);
   return null;
 }
 
-export function noteRestored(state: State, restored: Extract<Command, { command: 'volumeRestored' }>): null {
+export function recordRestore(state: State, restored: Extract<Command, { command: 'volumeRestored' }>): null {
   closeFailoversOf(state, [restored.volume]);
-  return noteOlderData(state, [restored]);
+  return recordVolumeRewinds(state, [restored]);
 }
 
 /** Call this in the batch that creates the services. Otherwise both would start on one volume, as services of one file. */
 export function restoreSuccessions(state: State, succeeds: Readonly<Record<string, string[]>> = {}): void {
   for (const [name, former] of Object.entries(succeeds)) {
-    const id = idOfName(state.table, name);
-    const ids = former.flatMap((other) => idOfName(state.table, other) ?? []);
-    if (id !== undefined && ids.length > 0) writeGroup(state, id, SUCCEEDS_GROUP, ids);
+    const id = serviceIdOf(state.table, name);
+    const ids = former.flatMap((other) => serviceIdOf(state.table, other) ?? []);
+    if (id !== undefined && ids.length > 0) writeGroup(state, id, PREDECESSORS_GROUP, ids);
   }
 }
 
 /** The restored data has what these jobs wrote. A release that waits for one of them is newer than that data, so it must not start. */
-export function settleRestore(
+export function settleRestoredJobs(
   state: State,
   { stack, jobs, endedAt }: Extract<Command, { command: 'settleRestore' }>,
 ): Failure | null {
-  const stopped = membersOf(state, stack).filter(isAtStop);
+  const stopped = stackServices(state, stack).filter(isStopped);
   const waiting = stopped.filter(({ next }) => next?.spec);
   const applied = applyChange(state, {
     origin: 'rollback',

@@ -1,34 +1,34 @@
 /** Says where the volumes that no task uses can go when their host is retired, and which data stays on it (rule D14). */
 
 import { candidatesOf } from '../../../auction/candidates/candidates.ts';
-import { canRun } from '../../../auction/filters/feasible.ts';
+import { canRunGroup } from '../../../auction/filters/feasible.ts';
 import type { HostId } from '../../../base/identity.ts';
 import { slotOf } from '../../../base/slot.ts';
 import type { State } from '../../../base/state.ts';
-import { shellWord } from '../../../base/text/shell-word.ts';
-import { saveFirstText } from '../../../base/words/volume-info.ts';
+import { shellQuote } from '../../../base/text/shell-word.ts';
+import { saveFirstAdvice } from '../../../base/words/volume-info.ts';
 import { confirmedSiteOf } from '../../../membership/verdict/sites.ts';
-import { hostName, hostWord, presentHosts } from '../../../membership/verdict/view.ts';
+import { hostName, hostArgument, presentHosts } from '../../../membership/verdict/view.ts';
 import type { Service } from '../../../model/services/read.ts';
-import { volumesAt } from '../../../model/volumes/advice.ts';
-import { homeOf, mayHaveOwnWrites } from '../../../model/volumes/home.ts';
-import { isOnEachHost, namesOfVolumes } from '../../../model/volumes/known.ts';
+import { volumesHomedAt } from '../../../model/volumes/advice.ts';
+import { volumeHome, mayHaveOwnWrites } from '../../../model/volumes/home.ts';
+import { isOnEachHost, knownVolumeNames } from '../../../model/volumes/known.ts';
 import {
   anonymousUseOf,
   isOfSource,
   isRemoteVolume,
-  isUsedBy,
-  ownVolumesOf,
-  sourcesOf,
-  usersOf,
-  volumesOf,
+  isVolumeUsedBy,
+  extraReplicaVolumes,
+  volumeSources,
+  volumeUsers,
+  slotVolumes,
 } from '../../../model/volumes/of-slot.ts';
 
 /** Lists the host's volumes that belong to a service but that no task uses, because the service was scaled down. */
 export const idleVolumesAt = (state: State, host: HostId): string[] =>
-  volumesAt(state, host).filter((volume) => {
-    const users = usersOf(state, volume);
-    const isUsed = users.some((service) => isUsedBy(state, service, volume));
+  volumesHomedAt(state, host).filter((volume) => {
+    const users = volumeUsers(state, volume);
+    const isUsed = users.some((service) => isVolumeUsedBy(state, service, volume));
     return users.length > 0 && !isUsed && !anonymousUseOf(state, volume);
   });
 
@@ -36,45 +36,45 @@ export const idleVolumesAt = (state: State, host: HostId): string[] =>
 function mountedWith(state: State, service: Service, volume: string): string[] {
   const numbers = [...(volume.match(/\d+/g) ?? []), '1'];
   const replicas = numbers.map((number) =>
-    volumesOf(state, service, slotOf(service.id, number)).map(({ name }) => name),
+    slotVolumes(state, service, slotOf(service.id, number)).map(({ name }) => name),
   );
   return replicas.findLast((names) => names.includes(volume)) ?? [];
 }
 
 /** Returns a host on which the services of an idle volume could run with all their data, or undefined. */
-export function hostForIdle(state: State, volume: string, from: HostId): HostId | undefined {
+export function hostForIdleVolume(state: State, volume: string, from: HostId): HostId | undefined {
   const volumes = new Set([volume]);
   // The loop also visits volumes that are added meanwhile.
   for (const name of volumes)
-    for (const service of usersOf(state, name))
+    for (const service of volumeUsers(state, name))
       for (const other of mountedWith(state, service, name)) volumes.add(other);
-  const users = [...new Set([...volumes].flatMap((name) => usersOf(state, name)))];
-  const homes = [...volumes].flatMap((name) => homeOf(state, name) ?? []).filter((home) => home !== from);
+  const users = [...new Set([...volumes].flatMap((name) => volumeUsers(state, name)))];
+  const homes = [...volumes].flatMap((name) => volumeHome(state, name) ?? []).filter((home) => home !== from);
   const able = candidatesOf(state)
     .filter(({ host, drained, paused }) => host !== from && !drained && !paused)
-    .filter(({ host }) => homes.every((home) => home === host) && canRun(state, host, users));
+    .filter(({ host }) => homes.every((home) => home === host) && canRunGroup(state, host, users));
   // The whole stack would follow its data to another site (rule C61).
   const near = able.filter(({ site }) => site === confirmedSiteOf(state, from));
   const hosts = (near.length > 0 ? near : able).map(({ host }) => host);
-  const sources = users.flatMap(({ spec }) => sourcesOf(spec)).filter((source) => isOfSource(source, volume));
-  const ofReplicas = sources.flatMap((source) => [source, ...ownVolumesOf(state, source)]);
-  return hosts.find((host) => !ofReplicas.some((name) => homeOf(state, name) === host)) ?? hosts[0];
+  const sources = users.flatMap(({ spec }) => volumeSources(spec)).filter((source) => isOfSource(source, volume));
+  const ofReplicas = sources.flatMap((source) => [source, ...extraReplicaVolumes(state, source)]);
+  return hosts.find((host) => !ofReplicas.some((name) => volumeHome(state, name) === host)) ?? hosts[0];
 }
 
 /** Names the data that would go with this host, one line for each volume. The last host keeps its data anyway. */
-export function dataLeftLines(state: State, host: HostId): string[] {
+export function describeDataLeftBehind(state: State, host: HostId): string[] {
   if (presentHosts(state).every((one) => one === host)) return [];
-  const inUse = volumesAt(state, host).flatMap((volume) => {
+  const inUse = volumesHomedAt(state, host).flatMap((volume) => {
     const anonymous = anonymousUseOf(state, volume);
     if (anonymous?.holds === 'nothing') return [];
-    const word = shellWord(volume);
+    const word = shellQuote(volume);
     const move = anonymous ? '' : `move it with \`shoal volume move ${word} --to HOST\`, or `;
     const what = anonymous ? `${anonymous.path} of ${anonymous.task}` : volume;
     return `the data of ${what} stays on ${hostName(state, host)}: ${move}save it with \`shoal volume backup ${word} > FILE\``;
   });
-  const unused = namesOfVolumes(state)
+  const unused = knownVolumeNames(state)
     .filter((volume) => mayHaveOwnWrites(state, volume, host))
     .filter((volume) => !isRemoteVolume(state, volume) && !isOnEachHost(state, volume))
-    .map((volume) => `the unused copy of ${volume} ${saveFirstText(volume, hostWord(state, host))}`);
+    .map((volume) => `the unused copy of ${volume} ${saveFirstAdvice(volume, hostArgument(state, host))}`);
   return [...inUse, ...unused];
 }

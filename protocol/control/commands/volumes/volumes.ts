@@ -1,37 +1,37 @@
 /** Carries out operators' decisions about the copies of a volume (rules D3, D5). */
 
-import { whyUnfit } from '../../../auction/standby/choose.ts';
-import { noteLostWork } from '../../../auction/standby/older-data.ts';
-import { setOf } from '../../../auction/standby/sets.ts';
+import { whyUnfitAsStandby } from '../../../auction/standby/choose.ts';
+import { recordLostJobWork } from '../../../auction/standby/older-data.ts';
+import { volumeSetOf } from '../../../auction/standby/sets.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import type { HostId } from '../../../base/identity.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
-import { saveFirstText } from '../../../base/words/volume-info.ts';
+import { saveFirstAdvice } from '../../../base/words/volume-info.ts';
 import { hostName, hostState } from '../../../membership/verdict/view.ts';
 import { findHost, isFailure, notFound } from '../../../model/services/find.ts';
-import { closeLostWrites, noteAbandoned } from '../../../model/volumes/abandoned.ts';
-import { hostOfCopy, isOut, nextHolder } from '../../../model/volumes/advice.ts';
+import { closeLostWrites, recordAbandonedCopy } from '../../../model/volumes/abandoned.ts';
+import { hostArgForCopy, isHostGone, nextCopyHost } from '../../../model/volumes/advice.ts';
 import { closeFailoversOf } from '../../../model/volumes/aside.ts';
 import {
   copiesOf,
-  filledHome,
+  homeWithData,
   giveUpCopy,
-  holdersOf,
-  homeOf,
+  copyHostsOf,
+  volumeHome,
   mayHaveOwnWrites,
   writeHome,
-  writeSharing,
+  writeSharedFlag,
 } from '../../../model/volumes/home.ts';
-import { giveUpLost, lostOn } from '../../../model/volumes/lost.ts';
+import { giveUpLostVolume, lostHostName } from '../../../model/volumes/lost.ts';
 import { anonymousUseOf, isRemoteVolume } from '../../../model/volumes/of-slot.ts';
-import { copyUntil } from '../../../model/volumes/recoveries.ts';
+import { copyCurrentUntil } from '../../../model/volumes/recoveries.ts';
 import { failoverAdvice } from '../../../model/volumes/standbys.ts';
 import { isFailingOver } from '../../../model/volumes/volume-failover.ts';
 import { isRemovedHost } from '../../../rows/records/merge.ts';
-import { idsOf } from '../../../rows/records/table.ts';
-import { isVolumeName, volumeOfId } from '../../../rows/records/volume.ts';
+import { rowIds } from '../../../rows/records/table.ts';
+import { isVolumeName, volumeNameOfRowId } from '../../../rows/records/volume.ts';
 
 type CommandOf<C extends Command['command']> = Extract<Command, { command: C }>;
 
@@ -47,14 +47,14 @@ export function refuseAnonymous(state: State, volume: string): Failure | null {
 }
 
 /** Makes one host's copy the volume that tasks use. Other copies stay as they are. */
-export function useVolume(
+export function useVolumeCopy(
   state: State,
   { volume, host: name, isThere, isShared, isImplied }: CommandOf<'useVolume'>,
 ): Failure | null {
   const host = findHost(state, name);
   if (isFailure(host)) return host;
   if (!isVolumeName(volume)) return failure('BAD_REQUEST', `'${volume}' is not a valid volume name`);
-  const isRejoined = isThere && holders(state, volume).every((one) => isOut(state, one));
+  const isRejoined = isThere && holders(state, volume).every((one) => isHostGone(state, one));
   const anonymous = isRejoined ? null : refuseAnonymous(state, volume);
   if (anonymous) return anonymous;
   // A repeated command would end the failover, and start the task on an older copy or an empty volume there.
@@ -70,37 +70,37 @@ export function useVolume(
       `${hostName(state, host)} does not answer, and is not known to have ${volume}`,
     );
   if (!isImplied) closeLostWrites(state, volume, host);
-  if (homeOf(state, volume) !== host) {
+  if (volumeHome(state, volume) !== host) {
     closeFailoversOf(state, [volume]);
-    noteAbandoned(state, volume);
+    recordAbandonedCopy(state, volume);
     // A restore records the age of its data itself, and the age of an unrecorded copy is unknown.
     if (!isImplied && holders(state, volume).includes(host)) noteSwitch(state, volume, host);
   }
   writeHome(state, volume, host, true, { isByOperator: true });
-  if (isShared !== undefined) writeSharing(state, volume, isShared);
+  if (isShared !== undefined) writeSharedFlag(state, volume, isShared);
   return null;
 }
 
 /** Call this before tasks get the copy of `next`, or an empty volume, since that may lack the work of jobs. */
 function noteSwitch(state: State, volume: string, next: HostId | undefined): void {
-  noteLostWork(state, [{ volume, since: next === undefined ? 0 : copyUntil(state, volume, next) }]);
+  recordLostJobWork(state, [{ volume, since: next === undefined ? 0 : copyCurrentUntil(state, volume, next) }]);
 }
 
 /** Says why the volume's tasks could not run on the chosen host, or returns null. */
-export function unfitHostFault(state: State, volume: string, host: HostId): string | null {
-  const why = whyUnfit(state, setOf(state, volume), host);
+export function volumeHostFault(state: State, volume: string, host: HostId): string | null {
+  const why = whyUnfitAsStandby(state, volumeSetOf(state, volume), host);
   return why && `the tasks that use ${volume} cannot start on ${hostName(state, host)} (${why})`;
 }
 
 /** Gives up the copy of a lost host. Refused while that host is heard: its task may still write. */
-export function forgetVolume(
+export function forgetVolumeCopy(
   state: State,
   { volume, host: name }: CommandOf<'forgetVolume'>,
 ): Failure | null {
-  const former = lostOn(state, volume);
+  const former = lostHostName(state, volume);
   if (former !== null && (name ?? former) === former) {
     noteSwitch(state, volume, undefined);
-    return giveUpLost(state, volume);
+    return giveUpLostVolume(state, volume);
   }
   if (former !== null) return failure('BAD_REQUEST', `no host has ${volume}: omit --host to start empty`);
   if (name === undefined)
@@ -114,17 +114,17 @@ export function forgetVolume(
   if (!isRemovedHost(state.table, host) && standing !== 'failed' && standing !== 'left') {
     const known = hostName(state, host);
     const advice = mayHaveOwnWrites(state, volume, host)
-      ? `, and ${saveFirstText(volume, hostOfCopy(state, volume, host))}`
+      ? `, and ${saveFirstAdvice(volume, hostArgForCopy(state, volume, host))}`
       : `: \`shoal volume rm ${volume} --host ${known}\` deletes it`;
     return failure('BAD_REQUEST', `${known} is ${standing}, so its copy is not lost${advice}`);
   }
-  const advice = host === homeOf(state, volume) ? failoverAdvice(state, volume) : null;
+  const advice = host === volumeHome(state, volume) ? failoverAdvice(state, volume) : null;
   if (advice !== null) return failure('BUSY', `${volume} does not need to start empty: ${advice}`);
-  if (host === homeOf(state, volume)) {
-    noteAbandoned(state, volume);
-    noteSwitch(state, volume, nextHolder(state, volume, host));
+  if (host === volumeHome(state, volume)) {
+    recordAbandonedCopy(state, volume);
+    noteSwitch(state, volume, nextCopyHost(state, volume, host));
     // A host that is out of the mesh never answers again, so its copy must not take this one's place.
-    const unreachable = holdersOf(state, volume).filter((one) => one !== host && isOut(state, one));
+    const unreachable = copyHostsOf(state, volume).filter((one) => one !== host && isHostGone(state, one));
     for (const other of unreachable) giveUpCopy(state, volume, other);
   }
   giveUpCopy(state, volume, host);
@@ -133,13 +133,13 @@ export function forgetVolume(
 
 /** Lists the volumes on file servers that only this host may write. */
 export const remoteVolumesAt = (state: State, host: HostId): string[] =>
-  idsOf(state.table, 'volume')
-    .map(volumeOfId)
-    .filter((name) => homeOf(state, name) === host && isRemoteVolume(state, name));
+  rowIds(state.table, 'volume')
+    .map(volumeNameOfRowId)
+    .filter((name) => volumeHome(state, name) === host && isRemoteVolume(state, name));
 
 /** Hosts that have a copy, including removed hosts. */
 const holders = (state: State, volume: string): HostId[] => {
-  const home = filledHome(state, volume);
+  const home = homeWithData(state, volume);
   const copies = copiesOf(state, volume).map(({ row }) => row.group);
   return [...new Set([...copies, ...(home === null ? [] : [home])])];
 };

@@ -1,28 +1,28 @@
 /** Opens and ends incidents as problems come and go, and writes their messages into the journal (rules U5, U6). */
 
 import type { Fix, Problem } from '../../../base/contract/problems.ts';
-import { withShownFixes } from '../../../base/formats/problem-groups.ts';
-import { roleOf, subjectId } from '../../../base/formats/problem-kinds.ts';
+import { withoutRedundantFixes } from '../../../base/formats/problem-groups.ts';
+import { causalRoleOf, problemSubjectId } from '../../../base/formats/problem-kinds.ts';
 import { hashText } from '../../../base/random.ts';
 import type { State } from '../../../base/state.ts';
 import { shorten } from '../../../base/text/shorten.ts';
-import { outagesOfProblems } from '../../../base/words/address-health.ts';
+import { problemOutageLines } from '../../../base/words/address-health.ts';
 import { hasCommand } from '../../../base/words/fixes.ts';
 import { hostName, liveHosts, presentHosts } from '../../../membership/verdict/view.ts';
 import { areTasksMoving } from '../../../views/problems/host-failed.ts';
-import { CALM_MS, FLAPPING_MS, isHidden, isNewEachTime, isRemoved } from './delays.ts';
-import { type Group, grouped, isEffect, isOfStoppedUpdate, rootOf } from './groups.ts';
+import { RESOLVE_AFTER_MS, FLAPPING_MS, mayStillPersist, alertsOnEachReturn, isSubjectRemoved } from './delays.ts';
+import { type IncidentGroup, groupIntoIncidents, isEffect, isCausedByStoppedUpdate, rootCauseKey } from './groups.ts';
 import {
-  bytesOf,
-  fitted,
+  encodedSize,
+  trimJournal,
   type Incident,
-  type Journal,
-  LINE_LENGTH,
-  type Member,
-  PART_BYTES,
-  type Told,
+  type AlertJournal,
+  MAX_ALERT_LINE,
+  type IncidentProblem,
+  JOURNAL_PART_BYTES,
+  type JournalMessage,
 } from './journal.ts';
-import { isRipe, type Sightings, steadyMs } from './sightings.ts';
+import { isDueForAlert, type ProblemSightings, problemSteadyMs } from './sightings.ts';
 
 /** Effects that show within this time after their cause belong to its incident. */
 const EFFECTS_MS = 30_000;
@@ -39,14 +39,14 @@ const FLAPS = `this problem keeps coming back, so the next message is sent once 
 /** One pass over the incidents. `journal` is a copy, and is changed in place. */
 interface Look {
   state: State;
-  sightings: Sightings;
-  journal: Journal;
+  sightings: ProblemSightings;
+  journal: AlertJournal;
   wall: number;
   /** the row takes no further problem */
   isFull: boolean;
 }
 
-export function nextJournal(state: State, sightings: Sightings, before: Journal): Journal {
+export function nextAlertJournal(state: State, sightings: ProblemSightings, before: AlertJournal): AlertJournal {
   const wall = Math.max(0, Math.floor(state.wall));
   const incidents = before.incidents
     .filter(({ endedAt }) => endedAt === null || Math.abs(wall - endedAt) < FLAPPING_MS)
@@ -65,10 +65,10 @@ export function nextJournal(state: State, sightings: Sightings, before: Journal)
       !known.has(problem.key) && problem.mutedUntil === undefined && !joinsIncident(look, open, problem),
   );
   for (const incident of open) followUp(look, incident);
-  const groups = grouped(fresh);
-  const dueWithin = (ms: number): Group[] =>
+  const groups = groupIntoIncidents(fresh);
+  const dueWithin = (ms: number): IncidentGroup[] =>
     groups.filter(({ causes, effects }) =>
-      [...causes, ...effects].some((problem) => isRipe(state, sightings, problem, ms)),
+      [...causes, ...effects].some((problem) => isDueForAlert(state, sightings, problem, ms)),
     );
   const ripe = dueWithin(0).length > 0 ? dueWithin(TOGETHER_MS) : [];
   const all = {
@@ -76,11 +76,11 @@ export function nextJournal(state: State, sightings: Sightings, before: Journal)
     effects: ripe.flatMap(({ effects }) => effects),
   };
   for (const group of ripe.length > MAX_AT_ONCE ? [all] : ripe) begin(look, group);
-  return fitted(look.journal);
+  return trimJournal(look.journal);
 }
 
 /** An effect that has become a problem of its own, such as a crash loop, is no longer part of its incident. */
-function problemOf({ sightings }: Look, member: Member): Problem | undefined {
+function problemOf({ sightings }: Look, member: IncidentProblem): Problem | undefined {
   const problem = member.isOver ? undefined : sightings.troubles.get(member.key);
   return problem && (member.isCause || isEffect(problem) || problem.kind === member.kind)
     ? problem
@@ -90,7 +90,7 @@ function problemOf({ sightings }: Look, member: Member): Problem | undefined {
 const presentIn = (look: Look, { members }: Incident): Problem[] =>
   members.flatMap((member) => problemOf(look, member) ?? []);
 
-const line = (text: string): string => shorten(text, LINE_LENGTH);
+const line = (text: string): string => shorten(text, MAX_ALERT_LINE);
 
 const aboutOf = ({ key, kind, severity, subject, text, command }: Omit<Problem, 'cause' | 'done'>) => ({
   key,
@@ -101,7 +101,7 @@ const aboutOf = ({ key, kind, severity, subject, text, command }: Omit<Problem, 
   command: line(command),
 });
 
-const memberOf = ({ state }: Look, problem: Problem, isCause: boolean): Member => ({
+const memberOf = ({ state }: Look, problem: Problem, isCause: boolean): IncidentProblem => ({
   ...aboutOf(problem),
   isCause,
   isOver: false,
@@ -112,7 +112,7 @@ const memberOf = ({ state }: Look, problem: Problem, isCause: boolean): Member =
 function add(look: Look, incident: Incident, problem: Problem, isCause: boolean): boolean {
   const member = memberOf(look, problem, isCause);
   const open = look.journal.incidents.filter((one) => one.endedAt === null && one !== incident);
-  look.isFull ||= bytesOf([...open, incident, member]) > PART_BYTES;
+  look.isFull ||= encodedSize([...open, incident, member]) > JOURNAL_PART_BYTES;
   if (look.isFull) return false;
   incident.members = [...incident.members.filter(({ key }) => key !== problem.key), member];
   return true;
@@ -122,13 +122,13 @@ function add(look: Look, incident: Incident, problem: Problem, isCause: boolean)
 function joinsIncident(look: Look, open: Incident[], problem: Problem): boolean {
   const { state, sightings } = look;
   // Failing tasks may have a fault of their own, so they never join another service's incident without a message.
-  const onlyWaits = isEffect(problem) || roleOf(problem) === 'update';
-  function isCause(member: Member): boolean {
+  const onlyWaits = isEffect(problem) || causalRoleOf(problem) === 'update';
+  function isCause(member: IncidentProblem): boolean {
     const cause = member.isCause && problemOf(look, member);
     if (!cause) return false;
-    if (isOfStoppedUpdate(problem, cause)) return true;
+    if (isCausedByStoppedUpdate(problem, cause)) return true;
     return (
-      onlyWaits && problem.causedBy === rootOf(cause) && steadyMs(state, sightings, cause.key) < EFFECTS_MS
+      onlyWaits && problem.causedBy === rootCauseKey(cause) && problemSteadyMs(state, sightings, cause.key) < EFFECTS_MS
     );
   }
   const incident = open.find(({ members }) => members.some(isCause));
@@ -145,15 +145,15 @@ function followUp(look: Look, incident: Incident): void {
     const problem = problemOf(look, member);
     const calmKey = `${incident.id} ${member.key}`;
     const isTakenOver = !problem && sightings.troubles.has(member.key);
-    const mayFlap = (incident.isFlapping || (member.isCause && isHealing)) && !isRemoved(state, member);
-    if (problem || (!isTakenOver && isHidden(state, incident, member))) sightings.calmSince.delete(calmKey);
+    const mayFlap = (incident.isFlapping || (member.isCause && isHealing)) && !isSubjectRemoved(state, member);
+    if (problem || (!isTakenOver && mayStillPersist(state, incident, member))) sightings.calmSince.delete(calmKey);
     else if (isCalm(look, calmKey, mayFlap)) member.isOver = true;
     if (member.isOver) sightings.wasGone.delete(calmKey);
     else if (!problem) sightings.wasGone.add(calmKey);
-    if (!problem || !member.isCause || !isRipe(state, sightings, problem)) continue;
+    if (!problem || !member.isCause || !isDueForAlert(state, sightings, problem)) continue;
     const isGraver = problem.severity === 'critical' && member.severity !== 'critical';
     const isOther = problem.kind !== member.kind && !isEffect(problem) && problem.kind !== 'host-silent';
-    const isAgain = sightings.wasGone.delete(calmKey) && isNewEachTime(problem);
+    const isAgain = sightings.wasGone.delete(calmKey) && alertsOnEachReturn(problem);
     // A former primary corrects the span of lost writes once it has examined its files. That is reported even while the incident flaps.
     const isOtherLoss =
       ['taken-over', 'set-aside'].includes(problem.kind) && line(problem.text) !== member.text;
@@ -181,8 +181,8 @@ function hasSettled(look: Look, incident: Incident): boolean {
   const { state, sightings } = look;
   const lost = lostIn(presentIn(look, incident));
   if (!incident.toldTasks || lost.length === 0 || incident.isFlapping) return false;
-  const lostMs = Math.min(...lost.map(({ key }) => steadyMs(state, sightings, key)));
-  const isMoving = lost.some((problem) => areTasksMoving(state, subjectId(problem)));
+  const lostMs = Math.min(...lost.map(({ key }) => problemSteadyMs(state, sightings, key)));
+  const isMoving = lost.some((problem) => areTasksMoving(state, problemSubjectId(problem)));
   if (lostMs < SETTLED_MS[isMoving ? 1 : 0]) return false;
   const isNews = incident.toldTasks !== tasksOf(lost);
   incident.toldTasks = '';
@@ -192,7 +192,7 @@ function hasSettled(look: Look, incident: Incident): boolean {
 function isCalm({ state, sightings: { calmSince } }: Look, key: string, mayFlap: boolean): boolean {
   const since = calmSince.get(key) ?? state.now;
   calmSince.set(key, since);
-  return state.now - since >= (mayFlap ? FLAPPING_MS : CALM_MS) && calmSince.delete(key);
+  return state.now - since >= (mayFlap ? FLAPPING_MS : RESOLVE_AFTER_MS) && calmSince.delete(key);
 }
 
 function end(look: Look, incident: Incident): void {
@@ -201,20 +201,20 @@ function end(look: Look, incident: Incident): void {
   const over = incident.members
     .filter((member) => !sightings.troubles.has(member.key))
     .map((member) => {
-      const done = isRemoved(state, member) ? `${member.subject.name} was removed` : null;
+      const done = isSubjectRemoved(state, member) ? `${member.subject.name} was removed` : null;
       return { ...member, cause: null, done };
     });
   if (over.length > 0) tell(look, incident, 'resolved', over);
 }
 
-function begin(look: Look, { causes, effects }: Group): void {
+function begin(look: Look, { causes, effects }: IncidentGroup): void {
   const { state, journal, wall } = look;
   const [first] = causes;
   if (!first) return;
   const former = journal.incidents.find(
     ({ endedAt, members }) =>
       endedAt !== null &&
-      !isNewEachTime(first) &&
+      !alertsOnEachReturn(first) &&
       members.some(({ key, kind, isCause }) => isCause && key === first.key && kind === first.kind),
   );
   const members = presentHosts(state);
@@ -247,8 +247,8 @@ function fittingFixes(fixes: readonly Fix[]): Fix[] {
     .map(({ command, does, loses }) => ({ command, does: line(does), loses: loses && line(loses) }));
 }
 
-function tell(look: Look, incident: Incident, state: Told['state'], problems: Problem[]): void {
-  const listed = withShownFixes(problems)
+function tell(look: Look, incident: Incident, state: JournalMessage['state'], problems: Problem[]): void {
+  const listed = withoutRedundantFixes(problems)
     .slice(0, MAX_LISTED)
     .map((problem) => ({
       ...aboutOf(problem),
@@ -262,7 +262,7 @@ function tell(look: Look, incident: Incident, state: Told['state'], problems: Pr
   if (lostIn(problems).length > 0) incident.toldTasks ??= tasksOf(problems);
   const { id, number } = incident;
   const from = line(hostName(look.state, look.state.self));
-  const lines = outagesOfProblems(problems).slice(0, MAX_LISTED).map(line);
+  const lines = problemOutageLines(problems).slice(0, MAX_LISTED).map(line);
   const outages = lines.length > 0 ? lines : undefined;
   look.journal.messages.push({ incident: id, number, state, at: look.wall, from, outages, troubles: listed });
 }

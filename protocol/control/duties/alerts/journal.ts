@@ -2,7 +2,7 @@
 import type { Problem, ProblemKind } from '../../../base/contract/problems.ts';
 import { encode } from '../../../base/wire/codec.ts';
 import {
-  type Check,
+  type Validator,
   flag,
   integer,
   list,
@@ -12,33 +12,33 @@ import {
   optional,
   text,
 } from '../../../base/wire/shape.ts';
-import { moment } from '../../../model/objects/types/shapes.ts';
-import type { Remembered } from '../../../rows/records/duty.ts';
+import { unixMsShape } from '../../../model/objects/types/shapes.ts';
+import type { DutyMemorySpec } from '../../../rows/records/duty.ts';
 
-export const LINE_LENGTH = 400;
+export const MAX_ALERT_LINE = 400;
 /** The incidents and the messages each get this much of the row's 64 KB. */
-export const PART_BYTES = 26_000;
+export const JOURNAL_PART_BYTES = 26_000;
 
 /** Later versions may add kinds of problems and types of subjects. */
 const about = {
   key: text(400),
-  kind: text(40) as Check<ProblemKind>,
+  kind: text(40) as Validator<ProblemKind>,
   severity: oneOf('critical', 'warning'),
-  subject: object({ type: text(40) as Check<Problem['subject']['type']>, name: text(LINE_LENGTH) }),
-  text: text(LINE_LENGTH),
-  command: text(LINE_LENGTH),
+  subject: object({ type: text(40) as Validator<Problem['subject']['type']>, name: text(MAX_ALERT_LINE) }),
+  text: text(MAX_ALERT_LINE),
+  command: text(MAX_ALERT_LINE),
 };
 
 /** `isCause` is false for a problem that another one has caused. `by` is the host that has reported it, which only 0.5 reads. */
 const member = object({ ...about, isCause: flag, isOver: flag, by: text(80) });
-export type Member = ReturnType<typeof member>;
+export type IncidentProblem = ReturnType<typeof member>;
 
 const incident = object({
   id: text(40),
   /** the number of its last message */
   number: integer(),
   /** Unix ms; null while the incident is open */
-  endedAt: nullable(moment),
+  endedAt: nullable(unixMsShape),
   isFlapping: flag,
   /** The incident says that hosts are away, and was opened by a minority of the hosts. */
   isOfMinority: flag,
@@ -49,9 +49,9 @@ const incident = object({
 export type Incident = ReturnType<typeof incident>;
 
 const fix = object({
-  command: nullable(text(LINE_LENGTH)),
-  does: text(LINE_LENGTH),
-  loses: nullable(text(LINE_LENGTH)),
+  command: nullable(text(MAX_ALERT_LINE)),
+  does: text(MAX_ALERT_LINE),
+  loses: nullable(text(MAX_ALERT_LINE)),
 });
 
 const message = object({
@@ -59,48 +59,48 @@ const message = object({
   number: integer(),
   state: oneOf('firing', 'resolved'),
   /** what visitors of the affected domains get; absent before 0.8 */
-  outages: optional(list(text(LINE_LENGTH), 100)),
-  at: moment,
-  from: text(LINE_LENGTH),
+  outages: optional(list(text(MAX_ALERT_LINE), 100)),
+  at: unixMsShape,
+  from: text(MAX_ALERT_LINE),
   troubles: list(
     object({
       ...about,
-      cause: nullable(text(LINE_LENGTH)),
-      done: nullable(text(LINE_LENGTH)),
+      cause: nullable(text(MAX_ALERT_LINE)),
+      done: nullable(text(MAX_ALERT_LINE)),
       fixes: optional(list(fix, 10)),
     }),
     100,
   ),
 });
-export type Told = ReturnType<typeof message>;
+export type JournalMessage = ReturnType<typeof message>;
 
 const shape = object({ incidents: list(incident, 10_000), messages: list(message, 10_000) });
-export type Journal = ReturnType<typeof shape>;
+export type AlertJournal = ReturnType<typeof shape>;
 
-export const messageId = ({ incident, number }: Told): string => `${incident}-${number}`;
+export const alertMessageId = ({ incident, number }: JournalMessage): string => `${incident}-${number}`;
 
 /** Merges the journals of both sides of a partition (rule U8). The minority has reported the other hosts as away, although they were healthy. So those messages are dropped, unless they are sent already. The incident stays, and its end is sent to the targets that got them. */
-function unite(later: Journal, other: Journal): Journal {
+function unite(later: AlertJournal, other: AlertJournal): AlertJournal {
   const incidents = new Map<string, Incident>();
   for (const one of [...later.incidents, ...other.incidents])
     if (one.number > (incidents.get(one.id)?.number ?? -1)) incidents.set(one.id, one);
   const isOneSided = (id: string): boolean =>
     [later, other].some((side) => !side.incidents.some((one) => one.id === id));
-  const isRefuted = ({ incident: id, state }: Told): boolean =>
+  const isRefuted = ({ incident: id, state }: JournalMessage): boolean =>
     state === 'firing' && incidents.get(id)?.isOfMinority === true && isOneSided(id);
-  const messages = new Map([...other.messages, ...later.messages].map((one) => [messageId(one), one]));
-  return fitted({
+  const messages = new Map([...other.messages, ...later.messages].map((one) => [alertMessageId(one), one]));
+  return trimJournal({
     incidents: [...incidents.values()],
     messages: [...messages.values()].filter((one) => !isRefuted(one)).sort((a, b) => a.at - b.at),
   });
 }
 
-export const JOURNAL: Remembered<Journal> = { type: 'alerts', shape, unite };
+export const ALERT_JOURNAL: DutyMemorySpec<AlertJournal> = { type: 'alerts', shape, unite };
 
-export const bytesOf = (value: unknown): number => encode(value).length;
+export const encodedSize = (value: unknown): number => encode(value).length;
 
 /** Drops what does not fit into the row: first the oldest of what is over, then the oldest messages and the newest incidents. */
-export function fitted({ incidents, messages }: Journal): Journal {
+export function trimJournal({ incidents, messages }: AlertJournal): AlertJournal {
   const open = new Set(incidents.flatMap(({ id, endedAt }) => (endedAt === null ? id : [])));
   const [overMessages, openMessages] = split(messages, ({ incident: id }) => open.has(id));
   const [overIncidents, openIncidents] = split(incidents, ({ id }) => open.has(id));
@@ -116,12 +116,12 @@ const split = <T>(all: T[], isOpen: (one: T) => boolean): [T[], T[]] => [
 ];
 
 function within<T>(all: T[], leastNeededFirst: T[]): T[] {
-  let excess = bytesOf(all) - PART_BYTES;
+  let excess = encodedSize(all) - JOURNAL_PART_BYTES;
   const dropped = new Set<T>();
   for (const one of leastNeededFirst) {
     if (excess <= 0) break;
     dropped.add(one);
-    excess -= bytesOf(one);
+    excess -= encodedSize(one);
   }
   return all.filter((one) => !dropped.has(one));
 }

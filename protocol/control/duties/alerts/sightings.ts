@@ -2,9 +2,9 @@
 import type { Problem } from '../../../base/contract/problems.ts';
 import type { State } from '../../../base/state.ts';
 import type { Millis } from '../../../base/time.ts';
-import { viewOf } from '../../../membership/verdict/view.ts';
+import { membershipView } from '../../../membership/verdict/view.ts';
 import { listProblems } from '../../../views/problems/index.ts';
-import { GATHER_MS, waitOf } from './delays.ts';
+import { GATHER_EFFECTS_MS, alertDelayMs } from './delays.ts';
 
 /** A problem that returns within this time counts as having lasted. */
 const GAP_MS = 10_000;
@@ -18,7 +18,7 @@ interface Sighting {
   steadySince: Millis;
 }
 
-export interface Sightings {
+export interface ProblemSightings {
   /** the present problems, by key */
   troubles: Map<string, Problem>;
   seen: Map<string, Sighting>;
@@ -29,7 +29,7 @@ export interface Sightings {
   listed: { at: Millis; changes: number; view: number } | null;
 }
 
-export const createSightings = (): Sightings => ({
+export const createProblemSightings = (): ProblemSightings => ({
   troubles: new Map(),
   seen: new Map(),
   calmSince: new Map(),
@@ -37,10 +37,10 @@ export const createSightings = (): Sightings => ({
   listed: null,
 });
 
-export function observe(state: State, sightings: Sightings): void {
+export function observeProblems(state: State, sightings: ProblemSightings): void {
   const { now } = state;
   const { listed, seen, troubles: before } = sightings;
-  const [changes, view] = [state.table.changes, viewOf(state).serial];
+  const [changes, view] = [state.table.changes, membershipView(state).serial];
   if (listed?.changes !== changes || listed.view !== view || now - listed.at >= LIST_EVERY_MS) {
     // A crash loop is critical only between two starts, so a problem keeps its worst severity.
     const worst = (problem: Problem): Problem => {
@@ -61,11 +61,11 @@ export function observe(state: State, sightings: Sightings): void {
 }
 
 /** Returns for how long a present problem has had its kind. */
-export const steadyMs = ({ now }: State, { seen }: Sightings, key: string): Millis =>
+export const problemSteadyMs = ({ now }: State, { seen }: ProblemSightings, key: string): Millis =>
   now - (seen.get(key)?.steadySince ?? now);
 
 /** True if a present problem has lasted long enough to be reported, or will have after `aheadMs`. Never true for a muted problem (rule U9). */
-export const isRipe = (state: State, sightings: Sightings, problem: Problem, aheadMs = 0): boolean =>
+export const isDueForAlert = (state: State, sightings: ProblemSightings, problem: Problem, aheadMs = 0): boolean =>
   problem.mutedUntil === undefined &&
-  steadyMs(state, sightings, problem.key) >= GATHER_MS &&
-  state.now + aheadMs - (sightings.seen.get(problem.key)?.since ?? state.now) >= waitOf(state, problem);
+  problemSteadyMs(state, sightings, problem.key) >= GATHER_EFFECTS_MS &&
+  state.now + aheadMs - (sightings.seen.get(problem.key)?.since ?? state.now) >= alertDelayMs(state, problem);

@@ -1,28 +1,28 @@
 /** Finds how many replicas a service can add without taking CPU or memory that a host cannot spare (rule U21). */
 
 import { candidatesOf } from '../../../auction/candidates/candidates.ts';
-import { whyUnwelcome } from '../../../auction/placement/balance.ts';
-import { nominateAmong, reserveExpected } from '../../../auction/placement/nominate.ts';
+import { whyNotMoveTarget } from '../../../auction/placement/balance.ts';
+import { nominateAmong, reserveOpenSlots } from '../../../auction/placement/nominate.ts';
 import type { State } from '../../../base/state.ts';
-import { fewOf } from '../../../base/text/few-of.ts';
+import { shortList } from '../../../base/text/few-of.ts';
 import { hostName } from '../../../membership/verdict/view.ts';
 import { numberedSlots, type Service } from '../../../model/services/read.ts';
-import type { Reports } from './use.ts';
+import type { LoadReports } from './use.ts';
 
 const MAX_NAMED_HOSTS = 3;
 
 /** Simulates the auctions of the new slots, with the loads that the hosts have just reported. `why` says what the first slot without room lacks. */
-export function roomToGrow(
+export function roomForReplicas(
   state: State,
   service: Service,
   wanted: number,
-  reports: Reports,
+  reports: LoadReports,
 ): { count: number; why: string | null } {
   const hosts = candidatesOf(state).flatMap((host) => {
     const report = reports[host.host];
     return report ? { ...host, idleNanoCpus: report.idleNanoCpus, headroomBytes: report.headroomBytes } : [];
   });
-  reserveExpected(state, hosts, new Set());
+  reserveOpenSlots(state, hosts, new Set());
   const grown = { ...service, slots: numberedSlots(service.id, wanted) };
   let count = service.slots.length;
   for (const slot of grown.slots.slice(count)) {
@@ -33,9 +33,9 @@ export function roomToGrow(
     if (!winner || lacksMemory || winner.idleNanoCpus < 0) {
       const reasons = before.map(
         (host) =>
-          `${hostName(state, host.host)}: ${whyUnwelcome(host, item) ?? 'its stack runs at another site'}`,
+          `${hostName(state, host.host)}: ${whyNotMoveTarget(host, item) ?? 'its stack runs at another site'}`,
       );
-      return { count, why: fewOf(reasons.sort(), MAX_NAMED_HOSTS) };
+      return { count, why: shortList(reasons.sort(), MAX_NAMED_HOSTS) };
     }
     count += 1;
   }

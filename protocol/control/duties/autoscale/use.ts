@@ -7,17 +7,17 @@ import { onceHealthyClaim, viewSlot } from '../../../auction/slots/slots.ts';
 import type { HostId } from '../../../base/identity.ts';
 import type { Slot } from '../../../base/slot.ts';
 import type { State } from '../../../base/state.ts';
-import { fromNanos } from '../../../base/time.ts';
+import { nanosToMs } from '../../../base/time.ts';
 import { conditionOf } from '../../../membership/verdict/condition.ts';
 import { hostState, presentHosts } from '../../../membership/verdict/view.ts';
 import { isAddedReplica } from '../../../model/services/autoscale.ts';
 import type { Service } from '../../../model/services/read.ts';
 import type { LoadReport } from '../../../reconcile/containers/used-cpu.ts';
 import { isHealthy } from '../../../rows/records/claim.ts';
-import { ageOf } from '../../../views/queries/update.ts';
+import { claimAgeMs } from '../../../views/queries/update.ts';
 
 /** The report of each host that has answered. */
-export type Reports = Record<HostId, LoadReport>;
+export type LoadReports = Record<HostId, LoadReport>;
 
 /** The figures show the effect of a new replica once it has served for two measurements. */
 const SETTLE_MS = 30_000;
@@ -26,7 +26,7 @@ const SATURATED_MILLE = 900;
 
 const sum = (amounts: readonly number[]): number => amounts.reduce((all, one) => all + one, 0);
 
-function replicaIn(state: State, slot: Slot, reports: Reports) {
+function replicaIn(state: State, slot: Slot, reports: LoadReports) {
   const claim = onceHealthyClaim(state, slot);
   const report = claim && reports[claim.row.origin];
   return { claim, report, rate: report?.replicas[claim?.body.containerId ?? ''] };
@@ -36,8 +36,8 @@ function replicaIn(state: State, slot: Slot, reports: Reports) {
  * Returns the cores that the service uses for its work; null while that is not known. A young replica counts
  * with no more than the mean of the older ones, and one without a figure with that mean.
  */
-export function provenUse(state: State, service: Service, reports: Reports): number | null {
-  const startPeriodMs = fromNanos(service.spec.TaskTemplate.ContainerSpec.Healthcheck?.StartPeriod);
+export function coresForScaleUp(state: State, service: Service, reports: LoadReports): number | null {
+  const startPeriodMs = nanosToMs(service.spec.TaskTemplate.ContainerSpec.Healthcheck?.StartPeriod);
   const warmUpMs = Math.max(state.config.tunables.autoscaleWarmUpMs, startPeriodMs);
   const warm: number[] = [];
   const young: number[] = [];
@@ -45,7 +45,7 @@ export function provenUse(state: State, service: Service, reports: Reports): num
     const { claim, rate } = replicaIn(state, slot, reports);
     if (!claim) return null;
     if (rate && rate.upMs >= warmUpMs) warm.push(rate.cpuMille);
-    else if (ageOf(state, claim) < (rate ? SETTLE_MS : 2 * SETTLE_MS)) return null;
+    else if (claimAgeMs(state, claim) < (rate ? SETTLE_MS : 2 * SETTLE_MS)) return null;
     else young.push(rate?.cpuMille ?? Number.POSITIVE_INFINITY);
   }
   if (warm.length === 0) return null;
@@ -54,7 +54,7 @@ export function provenUse(state: State, service: Service, reports: Reports): num
 }
 
 /** True if a replica's host is saturated, and has been for so long that no start-up explains it. */
-export const hasStarvedReplica = (state: State, service: Service, reports: Reports): boolean =>
+export const hasStarvedReplica = (state: State, service: Service, reports: LoadReports): boolean =>
   service.slots.some((slot) => {
     const { claim, report } = replicaIn(state, slot, reports);
     if (!claim || !report || report.cpuMille < SATURATED_MILLE) return false;
@@ -69,7 +69,7 @@ const lacksHost = (state: State, service: Service, slot: Slot): boolean =>
  * demand. An added replica that no host has room for counts with the mean of the others. Otherwise it would
  * keep the service from ever shrinking.
  */
-export function undoubtedUse(state: State, service: Service, reports: Reports): number | null {
+export function coresForScaleDown(state: State, service: Service, reports: LoadReports): number | null {
   const isAway = (host: HostId): boolean => hostState(state, host) !== 'alive' || !reports[host];
   if (presentHosts(state).some(isAway)) return null;
   const placed = service.slots.filter((slot) => !lacksHost(state, service, slot));

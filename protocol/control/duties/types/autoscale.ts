@@ -1,6 +1,6 @@
 /** One host adds and removes the replicas of all services with `autoscale`, by the CPU that they use (rules U20 to U23). */
 
-import { fallsBack } from '../../../auction/slots/rollout-rows.ts';
+import { isSlotFallingBack } from '../../../auction/slots/rollout-rows.ts';
 import { viewsOf } from '../../../auction/updates/watch.ts';
 import type { AutoscaleInfo } from '../../../base/contract/services.ts';
 import type { HostId } from '../../../base/identity.ts';
@@ -8,26 +8,26 @@ import { slotOf } from '../../../base/slot.ts';
 import type { State } from '../../../base/state.ts';
 import { shorten } from '../../../base/text/shorten.ts';
 import type { Millis } from '../../../base/time.ts';
-import { scalingCause, scalingText } from '../../../base/words/autoscale.ts';
-import { happened } from '../../../membership/verdict/happened.ts';
+import { describeScalingCause, describeScaling } from '../../../base/words/autoscale.ts';
+import { emitEvent } from '../../../membership/verdict/mesh-event.ts';
 import { meshLevel, SINCE_0_8 } from '../../../membership/verdict/level.ts';
 import { liveHosts } from '../../../membership/verdict/view.ts';
-import { isAtStop, type Service } from '../../../model/services/read.ts';
+import { isStopped, type Service } from '../../../model/services/read.ts';
 import { beginCommand } from '../../../model/services/write.ts';
-import type { Subject } from '../../../rows/records/duty.ts';
+import type { DutySubject } from '../../../rows/records/duty.ts';
 import {
-  MAX_UNMET,
-  UNMET_DEMAND,
-  UNMET_LENGTH,
-  type Unmet,
-  unmetAmong,
+  MAX_UNMET_DEMANDS,
+  AUTOSCALE_MEMORY,
+  MAX_UNMET_TEXT_LENGTH,
+  type UnmetDemand,
+  findUnmetDemand,
 } from '../../../views/problems/cannot-grow.ts';
-import { MESH } from '../../../views/problems/targets.ts';
+import { MESH_SUBJECT } from '../../../views/problems/targets.ts';
 import { updateInfo } from '../../../views/queries/update.ts';
-import { writeCount } from '../../change/count.ts';
-import { whyFixed } from '../../guards/autoscale.ts';
-import { roomToGrow } from '../autoscale/room.ts';
-import { hasStarvedReplica, provenUse, type Reports, undoubtedUse } from '../autoscale/use.ts';
+import { writeAutoscaleCount } from '../../change/count.ts';
+import { whyNotAutoscalable } from '../../guards/autoscale.ts';
+import { roomForReplicas } from '../autoscale/room.ts';
+import { hasStarvedReplica, coresForScaleUp, type LoadReports, coresForScaleDown } from '../autoscale/use.ts';
 import type { Duty } from '../duty.ts';
 
 /** Agents measure their containers at the same interval. */
@@ -58,23 +58,23 @@ interface Notes {
 
 /** What the services of one round share. */
 interface Round {
-  reports: Reports;
-  unmet: readonly Unmet[];
+  reports: LoadReports;
+  unmet: readonly UnmetDemand[];
   /** Only one service grows in a round, since the next one must see what room is left. */
   hasGrown: boolean;
 }
 
 const isAutoscaled = (service: Service): service is Autoscaled =>
-  service.autoscale !== undefined && service.autoscale.min > 0 && !isAtStop(service);
+  service.autoscale !== undefined && service.autoscale.min > 0 && !isStopped(service);
 
-export const autoscale: Duty<Subject, Unmet[], HostId[], Reports, Notes> = {
-  ...UNMET_DEMAND,
+export const autoscaleDuty: Duty<DutySubject, UnmetDemand[], HostId[], LoadReports, Notes> = {
+  ...AUTOSCALE_MEMORY,
   timeoutMs: MAX_GAP_MS,
   longestPauseMs: EVERY_MS,
   isForEachSide: true,
   subjects(state) {
     for (const service of state.services.values())
-      if (isAutoscaled(service)) return meshLevel(state) >= SINCE_0_8.level ? [MESH] : [];
+      if (isAutoscaled(service)) return meshLevel(state) >= SINCE_0_8.level ? [MESH_SUBJECT] : [];
     return [];
   },
   newNotes: () => ({ askedAt: Number.NEGATIVE_INFINITY, watches: new Map() }),
@@ -89,27 +89,27 @@ export const autoscale: Duty<Subject, Unmet[], HostId[], Reports, Notes> = {
     const round: Round = { reports, unmet: memory ?? [], hasGrown: false };
     const before = notes.watches;
     notes.watches = new Map();
-    const unmet: Unmet[] = [];
+    const unmet: UnmetDemand[] = [];
     for (const service of state.services.values()) {
-      if (!isAutoscaled(service) || whyFixed(service.spec) !== null) continue;
+      if (!isAutoscaled(service) || whyNotAutoscalable(service.spec) !== null) continue;
       const { count } = service.autoscale;
       const held = before.get(service.id);
       const watch = held?.count === count ? held : { count };
       notes.watches.set(service.id, watch);
       const { update } = updateInfo(state, service, viewsOf(state, service));
-      shrinkIfCalm(state, service, watch, update === null ? undoubtedUse(state, service, reports) : null);
-      const use = mayGrow(state, service, update) ? provenUse(state, service, reports) : null;
+      shrinkIfCalm(state, service, watch, update === null ? coresForScaleDown(state, service, reports) : null);
+      const use = mayGrow(state, service, update) ? coresForScaleUp(state, service, reports) : null;
       const lack = growIfBusy(state, service, watch, use, round);
       if (lack) unmet.push(lack);
     }
-    return unmet.length === 0 && !memory ? null : unmet.slice(0, MAX_UNMET);
+    return unmet.length === 0 && !memory ? null : unmet.slice(0, MAX_UNMET_DEMANDS);
   },
 };
 
 /** An update keeps the count. One that has failed may last for days, so the last version that worked may grow meanwhile. */
 function mayGrow(state: State, service: Service, update: 'updating' | 'paused' | null): boolean {
   if (update === null || (update === 'paused' && service.next?.spec)) return true;
-  return fallsBack(state, service, slotOf(service.id, service.slots.length + 1));
+  return isSlotFallingBack(state, service, slotOf(service.id, service.slots.length + 1));
 }
 
 function shrinkIfCalm(state: State, service: Autoscaled, watch: Watch, use: number | null): void {
@@ -124,7 +124,7 @@ function shrinkIfCalm(state: State, service: Autoscaled, watch: Watch, use: numb
 }
 
 /** Starved replicas cannot show how much more they need, so their service grows one by one. */
-function neededCount(state: State, service: Autoscaled, use: number, reports: Reports): number {
+function neededCount(state: State, service: Autoscaled, use: number, reports: LoadReports): number {
   const { count, cpus } = service.autoscale;
   if (use > BUSY * cpus * count) return Math.ceil(use / cpus);
   return use > WORKING * cpus * count && hasStarvedReplica(state, service, reports) ? count + 1 : count;
@@ -137,16 +137,16 @@ function growIfBusy(
   watch: Watch,
   use: number | null,
   round: Round,
-): Unmet | undefined {
+): UnmetDemand | undefined {
   const { count, max, cpus } = service.autoscale;
-  const known = unmetAmong(round.unmet, service);
+  const known = findUnmetDemand(round.unmet, service);
   const needed = use === null ? count : neededCount(state, service, use, round.reports);
   if (use === null || needed === count) {
     watch.shortSince = undefined;
     return use === null || use > cpus * count ? known : undefined;
   }
   if (round.hasGrown) return known;
-  const room = roomToGrow(state, service, Math.min(max, 2 * count, needed), round.reports);
+  const room = roomForReplicas(state, service, Math.min(max, 2 * count, needed), round.reports);
   if (room.count > count) {
     scale(state, service, room.count, use);
     round.hasGrown = true;
@@ -154,7 +154,7 @@ function growIfBusy(
   }
   watch.shortSince ??= state.now;
   if (known || state.now - watch.shortSince < UNMET_MS) return known;
-  return { service: service.id, count, max, why: room.why && shorten(room.why, UNMET_LENGTH) };
+  return { service: service.id, count, max, why: room.why && shorten(room.why, MAX_UNMET_TEXT_LENGTH) };
 }
 
 function scale(
@@ -165,14 +165,14 @@ function scale(
 ): void {
   const cpuMille = Math.round((1000 * use) / from);
   beginCommand(state);
-  writeCount(state, id, to, { from, cpuMille });
-  happened(state, {
+  writeAutoscaleCount(state, id, to, { from, cpuMille });
+  emitEvent(state, {
     kind: 'service.scaled',
     service: name,
     serviceId: id,
     host: null,
     detail: String(to),
-    change: scalingText(from, to),
-    cause: scalingCause({ usedCpus: cpuMille / 1000 }),
+    change: describeScaling(from, to),
+    cause: describeScalingCause({ usedCpus: cpuMille / 1000 }),
   });
 }

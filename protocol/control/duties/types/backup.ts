@@ -1,27 +1,27 @@
 /** Begins the backup of a stack or volume at each tick and at an operator's request, until one has succeeded (rule G1). */
 
-import { fewOf } from '../../../base/text/few-of.ts';
+import { shortList } from '../../../base/text/few-of.ts';
 import { shorten } from '../../../base/text/shorten.ts';
-import { secondText } from '../../../base/words/volume-info.ts';
-import { happened } from '../../../membership/verdict/happened.ts';
-import { whyHeld } from '../../../model/objects/mesh-backup.ts';
-import { jobTime } from '../../../model/schedules/ticks.ts';
-import { ERROR_LENGTH, readDuty } from '../../../rows/records/duty.ts';
-import { releaseChecksum } from '../../../views/backups/before-release.ts';
+import { formatUtc } from '../../../base/words/volume-info.ts';
+import { emitEvent } from '../../../membership/verdict/mesh-event.ts';
+import { whyBackupsPaused } from '../../../model/objects/mesh-backup.ts';
+import { scheduleNow } from '../../../model/schedules/ticks.ts';
+import { MAX_DUTY_ERROR_LENGTH, readDuty } from '../../../rows/records/duty.ts';
+import { stackReleaseChecksum } from '../../../views/backups/before-release.ts';
 import { type BackupPlan, backupPlans } from '../../../views/backups/plans.ts';
 import {
-  awaitsStacks,
-  BACKUPS,
+  awaitsStackBackups,
+  BACKUP_MEMORY,
   type BackupMemory,
-  demandOf,
-  firstSeen,
-  MAX_DELETED,
-  MAX_GONE,
-  MAX_LISTED,
-  SHORT_ID,
-} from '../../../views/backups/standing.ts';
-import { isBackInUse } from '../../../views/backups/superseded.ts';
-import { trialOf } from '../../../views/backups/trial.ts';
+  backupDemand,
+  planFirstSeenAt,
+  MAX_DELETED_BACKUPS,
+  MAX_GONE_BACKUP_IDS,
+  MAX_LISTED_BACKUPS,
+  SHORT_BACKUP_ID_LENGTH,
+} from '../../../views/backups/status.ts';
+import { isRevertedDataInUse } from '../../../views/backups/superseded.ts';
+import { repositoryTestStatus } from '../../../views/backups/repository-test.ts';
 import type { Duty } from '../duty.ts';
 
 export interface BackupAction {
@@ -64,27 +64,27 @@ const NOTHING_YET = {
   coveredAt: undefined,
 };
 
-export const backup: Duty<BackupPlan, BackupMemory, BackupAction, BackupResult> = {
-  ...BACKUPS,
+export const backupDuty: Duty<BackupPlan, BackupMemory, BackupAction, BackupResult> = {
+  ...BACKUP_MEMORY,
   timeoutMs: 86_400_000,
   longestPauseMs: 1_800_000,
   subjects: backupPlans,
   newNotes: () => null,
 
   look(state, { subject: plan, memory: held }) {
-    const memory = held ?? { ...NOTHING_YET, since: Math.floor(firstSeen(plan)), backups: [] };
-    const { request, isDue } = demandOf(state, plan);
-    const isUrgent = request !== null && (!request.isRenewal || isDue || isBackInUse(state, plan));
+    const memory = held ?? { ...NOTHING_YET, since: Math.floor(planFirstSeenAt(plan)), backups: [] };
+    const { request, isDue } = backupDemand(state, plan);
+    const isUrgent = request !== null && (!request.isRenewal || isDue || isRevertedDataInUse(state, plan));
     if (!isUrgent && !isDue && memory.begun === null) return { memory };
-    if (whyHeld(state, plan.settings.to) !== null || awaitsStacks(state, plan)) return { memory };
+    if (whyBackupsPaused(state, plan.settings.to) !== null || awaitsStackBackups(state, plan)) return { memory };
     // Wait for the test of the repository, since only that test creates it (rule U11).
-    if (trialOf(state, plan).state === 'running') return { memory };
-    const at = jobTime(state);
-    const begun = readDuty(state.table, BACKUPS, plan)?.tries ?? 0;
+    if (repositoryTestStatus(state, plan).state === 'running') return { memory };
+    const at = scheduleNow(state);
+    const begun = readDuty(state.table, BACKUP_MEMORY, plan)?.tries ?? 0;
     const { isForRelease } = isUrgent ? request : memory;
     const asked = isUrgent && { asked: request.id, mayInit: request.mayInit };
     const next = { ...memory, begun, isForRelease, ...asked };
-    const release = isForRelease ? releaseChecksum(state, plan) : undefined;
+    const release = isForRelease ? stackReleaseChecksum(state, plan) : undefined;
     const isScheduled = isDue && !isUrgent && !isForRelease;
     return { memory: next, isUrgent, action: { name: plan.name, at, isScheduled, release } };
   },
@@ -92,11 +92,11 @@ export const backup: Duty<BackupPlan, BackupMemory, BackupAction, BackupResult> 
   finish(state, { memory }, { name, at, isScheduled, release }, result) {
     if (!memory) return null;
     const { backups, warning, deleted = [], gone, ...figures } = result;
-    const cause = deleted.map((one) => `${one.id.slice(0, 8)} of ${secondText(one.dataAt ?? one.at)}`);
+    const cause = deleted.map((one) => `${one.id.slice(0, 8)} of ${formatUtc(one.dataAt ?? one.at)}`);
     if (deleted.length > 0)
-      happened(state, { kind: 'backup.deleted', detail: name, cause: fewOf(cause, MAX_DELETED) });
+      emitEvent(state, { kind: 'backup.deleted', detail: name, cause: shortList(cause, MAX_DELETED_BACKUPS) });
     const withMoment = ({ id, at, dataAt, isBeforeRelease }: Listed) => ({ id, at, dataAt, isBeforeRelease });
-    const tookMs = Math.max(0, jobTime(state) - at);
+    const tookMs = Math.max(0, scheduleNow(state) - at);
     return {
       ...memory,
       begun: null,
@@ -108,14 +108,14 @@ export const backup: Duty<BackupPlan, BackupMemory, BackupAction, BackupResult> 
         ...figures,
         at,
         tookMs,
-        warning: warning && shorten(warning, ERROR_LENGTH),
-        deleted: deleted.slice(-MAX_DELETED).map(withMoment),
+        warning: warning && shorten(warning, MAX_DUTY_ERROR_LENGTH),
+        deleted: deleted.slice(-MAX_DELETED_BACKUPS).map(withMoment),
       },
       warnings: !isScheduled ? memory.warnings : warning === null ? 0 : memory.warnings + 1,
       count: backups.length,
-      backups: backups.slice(-MAX_LISTED).toReversed().map(withMoment),
+      backups: backups.slice(-MAX_LISTED_BACKUPS).toReversed().map(withMoment),
       ...(gone && {
-        gone: [...(memory.gone ?? []), ...gone.map((id) => id.slice(0, SHORT_ID))].slice(-MAX_GONE),
+        gone: [...(memory.gone ?? []), ...gone.map((id) => id.slice(0, SHORT_BACKUP_ID_LENGTH))].slice(-MAX_GONE_BACKUP_IDS),
       }),
     };
   },

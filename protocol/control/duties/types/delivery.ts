@@ -3,30 +3,30 @@
 import type { AlertMessage } from '../../../base/contract/notify.ts';
 import { hashText } from '../../../base/random.ts';
 import type { State } from '../../../base/state.ts';
-import { type Hlc, hlcWall, LAST_DATE_MS, type Millis } from '../../../base/time.ts';
+import { type Hlc, hlcWall, MAX_DATE_MS, type Millis } from '../../../base/time.ts';
 import { flag, integer, list, object, text } from '../../../base/wire/shape.ts';
-import { pastTime } from '../../../membership/verdict/past.ts';
+import { clampToPast } from '../../../membership/verdict/past.ts';
 import { hostName } from '../../../membership/verdict/view.ts';
-import { hasKey } from '../../../model/objects/keys.ts';
-import { pausedUntil, pauseEndOf } from '../../../model/objects/pauses.ts';
-import { list as listObjects } from '../../../model/objects/store.ts';
-import type { ValueOf } from '../../../model/objects/type.ts';
-import { target } from '../../../model/objects/types/target.ts';
-import { readDuty, type Subject } from '../../../rows/records/duty.ts';
+import { hasObjectKey } from '../../../model/objects/keys.ts';
+import { alertsPausedUntil, alertPauseEndOf } from '../../../model/objects/pauses.ts';
+import { loadObjects as listObjects } from '../../../model/objects/store.ts';
+import type { ObjectValueOf } from '../../../model/objects/type.ts';
+import { alertTargetType } from '../../../model/objects/types/target.ts';
+import { readDuty, type DutySubject } from '../../../rows/records/duty.ts';
 import { listProblems } from '../../../views/problems/index.ts';
-import { DELIVERY, MESH } from '../../../views/problems/targets.ts';
-import { JOURNAL, type Journal, messageId, type Told } from '../alerts/journal.ts';
+import { DELIVERY_DUTY_TYPE, MESH_SUBJECT } from '../../../views/problems/targets.ts';
+import { ALERT_JOURNAL, type AlertJournal, alertMessageId, type JournalMessage } from '../alerts/journal.ts';
 import { isRecoveryInDoubt } from '../alerts/recoveries.ts';
 import type { Duty } from '../duty.ts';
 
-type Target = ValueOf<typeof target>;
+type Target = ObjectValueOf<typeof alertTargetType>;
 
-interface Receiver extends Subject {
+interface Receiver extends DutySubject {
   stamp: Hlc;
   value: Target | null;
 }
 
-export interface Parcel {
+export interface DeliveryAction {
   target: Target;
   message: AlertMessage;
   /** one for each incident in the message; none for the call to a watcher */
@@ -36,15 +36,15 @@ export interface Parcel {
 /** The last message of an incident that the target has received. */
 const receipt = object({ incident: text(40), number: integer(), isFiring: flag });
 type Receipt = ReturnType<typeof receipt>;
-const shape = object({ receipts: list(receipt, 10_000), sentAt: integer(0, LAST_DATE_MS) });
+const shape = object({ receipts: list(receipt, 10_000), sentAt: integer(0, MAX_DATE_MS) });
 type Sent = ReturnType<typeof shape>;
 
 /** This many receipts outlast their incidents, which the other side of a partition may bring back. */
 const RECEIPTS_KEPT = 50;
 const USUAL_EVERY_MS = 60_000;
 
-export const delivery: Duty<Receiver, Sent, Parcel, unknown, { calledAt: Millis | null }> = {
-  type: DELIVERY,
+export const deliveryDuty: Duty<Receiver, Sent, DeliveryAction, unknown, { calledAt: Millis | null }> = {
+  type: DELIVERY_DUTY_TYPE,
   shape,
   unite: (later, other) => ({
     receipts: newest([...other.receipts, ...later.receipts]),
@@ -52,8 +52,8 @@ export const delivery: Duty<Receiver, Sent, Parcel, unknown, { calledAt: Millis 
   }),
   timeoutMs: 100_000,
   longestPauseMs: 60_000,
-  subjects: (state) => listObjects(state, target),
-  isAble: (state, { id }, host) => hasKey(state, id, host),
+  subjects: (state) => listObjects(state, alertTargetType),
+  isAble: (state, { id }, host) => hasObjectKey(state, id, host),
   isForEachSide: true,
   newNotes: () => ({ calledAt: null }),
   look(state, { subject, memory, notes: { calledAt } }) {
@@ -63,7 +63,7 @@ export const delivery: Duty<Receiver, Sent, Parcel, unknown, { calledAt: Millis 
       if (calledAt !== null && state.now - calledAt < (value.everyMs ?? USUAL_EVERY_MS)) return null;
       return { action: { target: value, message: signOfLife(state), receipts: [] } };
     }
-    const waiting = pausedUntil(state, subject.name) === null ? waitingFor(state, subject, memory) : [];
+    const waiting = alertsPausedUntil(state, subject.name) === null ? waitingFor(state, subject, memory) : [];
     const [next] = waiting;
     if (!next) return null;
     const together = waiting.filter(
@@ -73,7 +73,7 @@ export const delivery: Duty<Receiver, Sent, Parcel, unknown, { calledAt: Millis 
       .toSorted((a, b) => Number(isCritical(b)) - Number(isCritical(a)))
       .flatMap(({ troubles }) => troubles.map((problem) => ({ ...problem, state: next.state })));
     const outages = [...new Set(together.flatMap((told) => told.outages ?? []))];
-    const message = { id: messageId(next), at: next.at, from: next.from, outages, items };
+    const message = { id: alertMessageId(next), at: next.at, from: next.from, outages, items };
     return { action: { target: value, message, receipts: together.map(receiptOf) } };
   },
   finish(state, { memory, notes }, parcel) {
@@ -88,9 +88,9 @@ export const delivery: Duty<Receiver, Sent, Parcel, unknown, { calledAt: Millis 
   },
 };
 
-const isCritical = ({ troubles }: Told): boolean => troubles[0]?.severity === 'critical';
+const isCritical = ({ troubles }: JournalMessage): boolean => troubles[0]?.severity === 'critical';
 
-const receiptOf = ({ incident, number, state }: Told): Receipt => ({
+const receiptOf = ({ incident, number, state }: JournalMessage): Receipt => ({
   incident,
   number,
   isFiring: state === 'firing',
@@ -104,8 +104,8 @@ function newest(receipts: Receipt[]): Receipt[] {
   return [...found.values()];
 }
 
-const journalOf = ({ table }: State): Journal =>
-  readDuty(table, JOURNAL, MESH)?.memory ?? { incidents: [], messages: [] };
+const journalOf = ({ table }: State): AlertJournal =>
+  readDuty(table, ALERT_JOURNAL, MESH_SUBJECT)?.memory ?? { incidents: [], messages: [] };
 
 const signOfLife = (state: State): AlertMessage => ({
   id: hashText(`${state.self} ${state.wall}`, 12),
@@ -115,12 +115,12 @@ const signOfLife = (state: State): AlertMessage => ({
 });
 
 /** Lists the messages that a target has yet to get. Of the messages from before it was added or resumed, it gets only those about problems that still exist. It gets the end of an incident only after its beginning, and nothing about its own failures. */
-function waitingFor(state: State, { id, name, stamp }: Receiver, sent: Sent | null): Told[] {
+function waitingFor(state: State, { id, name, stamp }: Receiver, sent: Sent | null): JournalMessage[] {
   const { incidents, messages } = journalOf(state);
-  const listensSince = Math.max(pastTime(state, hlcWall(stamp)), pauseEndOf(state, name));
+  const listensSince = Math.max(clampToPast(state, hlcWall(stamp)), alertPauseEndOf(state, name));
   const got = new Map(sent?.receipts.map((one) => [one.incident, one]));
   let wrong: Set<string> | undefined;
-  const isStillTrue = (told: Told): boolean => {
+  const isStillTrue = (told: JournalMessage): boolean => {
     if (messages.some(({ incident, number }) => incident === told.incident && number > told.number))
       return false;
     wrong ??= new Set(listProblems(state).map(({ key }) => key));
@@ -138,13 +138,13 @@ function waitingFor(state: State, { id, name, stamp }: Receiver, sent: Sent | nu
 }
 
 /** Returns the state of delivery to a target, or null if there is no such target. Successful calls to a watcher are not recorded. */
-export function deliveryOf(
+export function alertDeliveryStatus(
   state: State,
   name: string,
 ): { lastSentAt: Millis | null; error: string | null; tries: number; waiting: number } | null {
-  const subject = delivery.subjects(state).find((one) => one.name === name);
+  const subject = deliveryDuty.subjects(state).find((one) => one.name === name);
   if (!subject) return null;
-  const { memory = null, error = null, tries = 0 } = readDuty(state.table, delivery, subject) ?? {};
+  const { memory = null, error = null, tries = 0 } = readDuty(state.table, deliveryDuty, subject) ?? {};
   const waiting = subject.value?.kind === 'watcher' ? 0 : waitingFor(state, subject, memory).length;
   return { lastSentAt: memory?.sentAt ?? null, error, tries, waiting };
 }

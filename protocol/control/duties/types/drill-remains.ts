@@ -4,13 +4,13 @@ import type { State } from '../../../base/state.ts';
 import type { Millis } from '../../../base/time.ts';
 import { isDrillStack } from '../../../base/words/clones.ts';
 import { hostState, presentHosts } from '../../../membership/verdict/view.ts';
-import { cloneOf } from '../../../model/services/options/clone.ts';
-import { copiesOf, homeOf } from '../../../model/volumes/home.ts';
-import { namesOfVolumes } from '../../../model/volumes/known.ts';
-import { usersOf } from '../../../model/volumes/of-slot.ts';
+import { clonedFrom } from '../../../model/services/options/clone.ts';
+import { copiesOf, volumeHome } from '../../../model/volumes/home.ts';
+import { knownVolumeNames } from '../../../model/volumes/known.ts';
+import { volumeUsers } from '../../../model/volumes/of-slot.ts';
 import { isLostHost } from '../../../model/volumes/standbys.ts';
-import type { Subject } from '../../../rows/records/duty.ts';
-import { drillStackOf } from '../../../views/clone/drills.ts';
+import type { DutySubject } from '../../../rows/records/duty.ts';
+import { drillStackName } from '../../../views/clone/drills.ts';
 import type { Duty } from '../duty.ts';
 import type { DrillAction } from './drill.ts';
 
@@ -21,28 +21,28 @@ const stackOfVolume = (name: string): string => name.split('_')[0] ?? '';
 
 /** True for a volume that still exists and that no service mounts. A mounted one is removed with the drill's services, or a person has taken it over. */
 const isLeft = (state: State, volume: string): boolean =>
-  (homeOf(state, volume) !== null ||
+  (volumeHome(state, volume) !== null ||
     copiesOf(state, volume).some(({ row }) => !isLostHost(state, row.group))) &&
-  usersOf(state, volume).length === 0;
+  volumeUsers(state, volume).length === 0;
 
 /** Lists the stacks whose drill has services or volumes. */
-function drilledStacks(state: State): Subject[] {
+function drilledStacks(state: State): DutySubject[] {
   const services = [...state.services.values()];
   const drills = new Set([
-    ...services.flatMap(({ stack, spec }) => (isDrillStack(stack) && cloneOf(spec) ? stack : [])),
-    ...namesOfVolumes(state)
+    ...services.flatMap(({ stack, spec }) => (isDrillStack(stack) && clonedFrom(spec) ? stack : [])),
+    ...knownVolumeNames(state)
       .filter((name) => isDrillStack(stackOfVolume(name)) && isLeft(state, name))
       .map(stackOfVolume),
   ]);
   if (drills.size === 0) return [];
   // A drill's services name their original, which may have been removed.
-  const stacks = new Set(services.flatMap(({ stack, spec }) => [stack ?? [], cloneOf(spec) ?? []].flat()));
+  const stacks = new Set(services.flatMap(({ stack, spec }) => [stack ?? [], clonedFrom(spec) ?? []].flat()));
   return [...stacks]
-    .filter((name) => drills.has(drillStackOf(state.identity.mesh, name)))
+    .filter((name) => drills.has(drillStackName(state.identity.mesh, name)))
     .map((name) => ({ name, id: 'stack' }));
 }
 
-export const drillRemains: Duty<Subject, null, DrillAction, null, { since?: Millis }> = {
+export const drillCleanupDuty: Duty<DutySubject, null, DrillAction, null, { since?: Millis }> = {
   type: 'drill-remains',
   shape: () => null,
   timeoutMs: 600_000,

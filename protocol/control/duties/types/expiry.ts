@@ -1,28 +1,28 @@
 /** Removes a stack that has expired, deletes the volumes that it has created, and keeps the record of such volumes up to date (rule A9). */
 
-import { EXTERNAL_LABEL } from '../../../base/formats/labels.ts';
+import { EXTERNAL_VOLUMES_LABEL } from '../../../base/formats/labels.ts';
 import { slotService } from '../../../base/slot.ts';
 import type { State } from '../../../base/state.ts';
 import { type Hlc, hlcWall, type Millis } from '../../../base/time.ts';
 import { sameValue } from '../../../base/wire/same.ts';
 import { integer, object } from '../../../base/wire/shape.ts';
-import { happened } from '../../../membership/verdict/happened.ts';
-import { pastTime } from '../../../membership/verdict/past.ts';
+import { emitEvent } from '../../../membership/verdict/mesh-event.ts';
+import { clampToPast } from '../../../membership/verdict/past.ts';
 import { hostState, presentHosts } from '../../../membership/verdict/view.ts';
 import { isOperator } from '../../../model/objects/readers.ts';
-import { list, read, remove } from '../../../model/objects/store.ts';
-import { stackGrants } from '../../../model/objects/types/stack-grants.ts';
-import { MAX_VOLUMES, type StackVolumes, stackVolumes } from '../../../model/objects/types/stack-volumes.ts';
-import { jobTime } from '../../../model/schedules/ticks.ts';
+import { loadObjects, loadObject, deleteObject } from '../../../model/objects/store.ts';
+import { stackGrantsType } from '../../../model/objects/types/stack-grants.ts';
+import { MAX_STACK_VOLUMES, type StackVolumes, stackVolumesType } from '../../../model/objects/types/stack-volumes.ts';
+import { scheduleNow } from '../../../model/schedules/ticks.ts';
 import type { Service } from '../../../model/services/read.ts';
 import { beginCommand } from '../../../model/services/write.ts';
 import { recordedVolumes } from '../../../model/volumes/fresh.ts';
-import { namesOfVolumes } from '../../../model/volumes/known.ts';
-import { anonymousUseOf, nameOfReplica, sourcesOf, usersOf } from '../../../model/volumes/of-slot.ts';
-import type { Subject } from '../../../rows/records/duty.ts';
-import { NOTICE_MS } from '../../../views/problems/stack-expires.ts';
-import { minuteText } from '../../../views/queries/domains.ts';
-import { membersOf } from '../../../views/queries/stacks.ts';
+import { knownVolumeNames } from '../../../model/volumes/known.ts';
+import { anonymousUseOf, replicaVolumeName, volumeSources, volumeUsers } from '../../../model/volumes/of-slot.ts';
+import type { DutySubject } from '../../../rows/records/duty.ts';
+import { EXPIRY_NOTICE_MS } from '../../../views/problems/stack-expires.ts';
+import { utcMinuteText } from '../../../views/queries/domains.ts';
+import { stackServices } from '../../../views/queries/stacks.ts';
 import { storeStackVolumes } from '../../commands/deploy/expiry.ts';
 import { removeStack } from '../../commands/services/remove.ts';
 import type { Duty } from '../duty.ts';
@@ -31,32 +31,32 @@ const EVERY_MS = 5_000;
 /** Time for the rows of a deploy, and of a host that has come back, which may have renewed the stack. */
 const CATCH_UP_MS = 30_000;
 
-type Recorded = Subject & StackVolumes & { stamp: Hlc };
+type Recorded = DutySubject & StackVolumes & { stamp: Hlc };
 /** `of`: the time of expiry that was announced; `since`: when that happened */
 const shape = object({ of: integer(), since: integer() });
 
 /** Drops the volumes that are gone, are `external` by now, or that another stack has adopted. Adds the anonymous volumes of a stack that expires. */
 function trueVolumes(state: State, { name: stack, volumes, expiry }: Recorded): string[] {
-  const ids = expiry ? membersOf(state, stack).map(({ id }) => id) : [];
+  const ids = expiry ? stackServices(state, stack).map(({ id }) => id) : [];
   const isOfTask = (name: string): boolean =>
     ids.includes(slotService(anonymousUseOf(state, name)?.slot ?? ''));
-  return [...new Set([...volumes, ...namesOfVolumes(state).filter(isOfTask)])]
+  return [...new Set([...volumes, ...knownVolumeNames(state).filter(isOfTask)])]
     .filter((source) => {
       const recorded = recordedVolumes(state, source);
       const users = [
-        ...[nameOfReplica(source, 1), ...recorded].flatMap((name) => usersOf(state, name)),
+        ...[replicaVolumeName(source, 1), ...recorded].flatMap((name) => volumeUsers(state, name)),
         ...[...state.services.values()].filter(
-          ({ next }) => next?.spec && sourcesOf(next.spec).includes(source),
+          ({ next }) => next?.spec && volumeSources(next.spec).includes(source),
         ),
       ];
       const isOwn = (one: Service) =>
-        one.stack === stack && !one.spec.Labels?.[EXTERNAL_LABEL]?.split(',').includes(source);
+        one.stack === stack && !one.spec.Labels?.[EXTERNAL_VOLUMES_LABEL]?.split(',').includes(source);
       return recorded.length + users.length > 0 && users.every(isOwn);
     })
-    .slice(0, MAX_VOLUMES);
+    .slice(0, MAX_STACK_VOLUMES);
 }
 
-export const expiry: Duty<
+export const stackExpiryDuty: Duty<
   Recorded,
   ReturnType<typeof shape>,
   string[],
@@ -68,7 +68,7 @@ export const expiry: Duty<
   timeoutMs: 600_000,
   longestPauseMs: 600_000,
   subjects: (state) =>
-    list(state, stackVolumes).flatMap(({ name, id, stamp, value }) =>
+    loadObjects(state, stackVolumesType).flatMap(({ name, id, stamp, value }) =>
       value ? { name, id, stamp, ...value } : [],
     ),
   changesServices: true,
@@ -81,12 +81,12 @@ export const expiry: Duty<
     if (state.now - (notes.at ?? -EVERY_MS) < EVERY_MS || state.commands.readOnly !== null) return null;
     notes.at = state.now;
     const { name: stack } = subject;
-    const [volumes, now] = [trueVolumes(state, subject), jobTime(state)];
+    const [volumes, now] = [trueVolumes(state, subject), scheduleNow(state)];
     const isThere = [...state.services.values()].some((one) => one.stack === stack);
     const isSettled =
       Math.min(
         state.now - (notes.wholeSince ?? state.now),
-        now - pastTime(state, hlcWall(subject.stamp), now),
+        now - clampToPast(state, hlcWall(subject.stamp), now),
       ) >= CATCH_UP_MS;
     const due = isThere || volumes.length > 0 ? subject.expiry : null;
     if (isSettled && !sameValue([volumes, due], [subject.volumes, subject.expiry])) {
@@ -94,19 +94,19 @@ export const expiry: Duty<
       storeStackVolumes(state, stack, { volumes, expiry: due });
       return null;
     }
-    if (!due || now < due.at - NOTICE_MS) return null;
+    if (!due || now < due.at - EXPIRY_NOTICE_MS) return null;
     if (memory?.of !== due.at) {
-      const cause = `on ${minuteText(Math.max(due.at, now + Math.min(NOTICE_MS, due.forMs)))}`;
-      happened(state, { kind: 'stack.expiring', detail: stack, host: null, cause });
+      const cause = `on ${utcMinuteText(Math.max(due.at, now + Math.min(EXPIRY_NOTICE_MS, due.forMs)))}`;
+      emitEvent(state, { kind: 'stack.expiring', detail: stack, host: null, cause });
       return { memory: { of: due.at, since: now } };
     }
     // The notice period always runs in full, even if all hosts were off when the notice was due.
-    if (now < Math.max(due.at, memory.since + Math.min(NOTICE_MS, due.forMs)) || !isSettled) return null;
+    if (now < Math.max(due.at, memory.since + Math.min(EXPIRY_NOTICE_MS, due.forMs)) || !isSettled) return null;
     if (!isThere) return { action: volumes.flatMap((source) => recordedVolumes(state, source)) };
     beginCommand(state);
     removeStack(state, stack);
-    if (read(state, stackGrants, stack)?.grants.length === 0) remove(state, stackGrants, stack);
-    happened(state, { kind: 'stack.expired', detail: stack, host: null });
+    if (loadObject(state, stackGrantsType, stack)?.grants.length === 0) deleteObject(state, stackGrantsType, stack);
+    emitEvent(state, { kind: 'stack.expired', detail: stack, host: null });
     return null;
   },
 };

@@ -6,37 +6,37 @@ import { shorten } from '../../../base/text/shorten.ts';
 import type { Hlc } from '../../../base/time.ts';
 import { hostBody, hostName } from '../../../membership/verdict/view.ts';
 import {
-  CHECKS,
-  type LastCheck,
-  MAX_CHARACTERS,
-  MAX_LEFT,
-  MAX_UNFIT,
-  subjectOf,
+  IMAGE_CHECK_DUTY,
+  type LastImageCheck,
+  MAX_CHECK_ERROR_LENGTH,
+  MAX_SWITCHED_SERVICES,
+  MAX_UNFIT_SERVICES,
+  imageCheckSubject,
 } from '../../../model/autoupdate/checks.ts';
-import { hasDigest, refusalOf } from '../../../model/autoupdate/refused.ts';
-import { imageOf, type UpdateSet, updateSets } from '../../../model/autoupdate/sets.ts';
+import { hasImageDigest, whyDigestRefused } from '../../../model/autoupdate/refused.ts';
+import { serviceImage, type AutoUpdateSet, autoUpdateSets } from '../../../model/autoupdate/sets.ts';
 import { MAX_PLATFORMS } from '../../../model/services/platforms.ts';
-import { isAtStop } from '../../../model/services/read.ts';
-import { pendingBackup } from '../../../views/backups/before-release.ts';
-import { standingOf } from '../../../views/queries/auto-updates.ts';
+import { isStopped } from '../../../model/services/read.ts';
+import { pendingReleaseBackup } from '../../../views/backups/before-release.ts';
+import { autoUpdateStatus } from '../../../views/queries/auto-updates.ts';
 import type { TagQuery } from '../../../views/queries/tags.ts';
-import { lastStamp, releaseImage, whyUnfit } from '../../commands/services/auto-release.ts';
+import { lastContainerStamp, startAutoUpdate, whyImageRefused } from '../../commands/services/auto-release.ts';
 import type { Duty } from '../duty.ts';
 
 interface Tag {
   name: string;
   id: string;
   tag: string;
-  sets: UpdateSet[];
+  sets: AutoUpdateSet[];
 }
 
-export interface CheckAction {
+export interface ImageCheckAction {
   query: TagQuery;
   /** the stamp of each service's last change before the check, by id; a later deploy may have found a newer digest */
   read: Record<string, Hlc>;
 }
 
-export interface CheckResult {
+export interface ImageCheckResult {
   digest: string;
   platforms?: string[];
 }
@@ -44,18 +44,18 @@ export interface CheckResult {
 /** When an update to a digest is due, the next check comes early, but at least this long after the last one. */
 const MIN_PAUSE_MS = 10_000;
 
-export const imageCheck: Duty<Tag, LastCheck, CheckAction, CheckResult> = {
-  ...CHECKS,
+export const imageCheckDuty: Duty<Tag, LastImageCheck, ImageCheckAction, ImageCheckResult> = {
+  ...IMAGE_CHECK_DUTY,
   timeoutMs: 60_000,
   longestPauseMs: 600_000,
   subjects: (state) =>
     [
       ...Map.groupBy(
-        updateSets(state).filter(({ members }) => !members.some(isAtStop)),
+        autoUpdateSets(state).filter(({ members }) => !members.some(isStopped)),
         ({ tag }) => tag,
       ),
     ].map(([tag, sets]) => ({
-      ...subjectOf(tag),
+      ...imageCheckSubject(tag),
       tag,
       sets,
     })),
@@ -68,14 +68,14 @@ export const imageCheck: Duty<Tag, LastCheck, CheckAction, CheckResult> = {
     const memory = held && { ...held, backups: awaitedBackups(state, sets) };
     // The host of the last check may have had a clock that was ahead.
     const pauseMs = memory ? Math.abs(state.wall - memory.at) : Number.POSITIVE_INFINITY;
-    const isDue = (set: UpdateSet): boolean =>
-      pauseMs >= set.everyMs || (pauseMs >= MIN_PAUSE_MS && standingOf(state, set, memory).due !== undefined);
+    const isDue = (set: AutoUpdateSet): boolean =>
+      pauseMs >= set.everyMs || (pauseMs >= MIN_PAUSE_MS && autoUpdateStatus(state, set, memory).due !== undefined);
     if (!sets.some(isDue)) return memory && { memory };
     const members = sets.flatMap((set) => set.members);
     // The platforms of a known digest are not asked for, since Docker Hub would count that as a pull.
-    const [digest = null, ...others] = new Set(members.map((one) => digestOf(imageOf(one))));
+    const [digest = null, ...others] = new Set(members.map((one) => digestOf(serviceImage(one))));
     const known = memory?.digest ?? (others.length === 0 ? digest : null);
-    const read = Object.fromEntries(members.map((one) => [one.id, lastStamp(state, one)]));
+    const read = Object.fromEntries(members.map((one) => [one.id, lastContainerStamp(state, one)]));
     const query: TagQuery = { image: tag, need: 'always', ...(known && { known }) };
     return { memory: memory ?? undefined, action: { query, read } };
   },
@@ -84,39 +84,39 @@ export const imageCheck: Duty<Tag, LastCheck, CheckAction, CheckResult> = {
     const last = noteCheck(state, subject, memory, result);
     const found = { image: `${subject.tag}@${last.digest}`, platforms: last.platforms };
     for (const set of subject.sets) {
-      const { due } = standingOf(state, set, last);
-      if (due && set.members.every((one) => read[one.id] === lastStamp(state, one)))
-        releaseImage(state, due, found);
+      const { due } = autoUpdateStatus(state, set, last);
+      if (due && set.members.every((one) => read[one.id] === lastContainerStamp(state, one)))
+        startAutoUpdate(state, due, found);
     }
     return last;
   },
 };
 
-function awaitedBackups(state: State, sets: readonly UpdateSet[]): LastCheck['backups'] {
+function awaitedBackups(state: State, sets: readonly AutoUpdateSet[]): LastImageCheck['backups'] {
   const backups = sets.flatMap(({ stack }) => {
-    const pending = pendingBackup(state, stack);
-    return stack && pending ? { stack, error: pending.error && shorten(pending.error, MAX_CHARACTERS) } : [];
+    const pending = pendingReleaseBackup(state, stack);
+    return stack && pending ? { stack, error: pending.error && shorten(pending.error, MAX_CHECK_ERROR_LENGTH) } : [];
   });
-  return backups.length > 0 ? backups.slice(0, MAX_UNFIT) : undefined;
+  return backups.length > 0 ? backups.slice(0, MAX_UNFIT_SERVICES) : undefined;
 }
 
 function noteCheck(
   state: State,
   { tag, sets }: Tag,
-  before: LastCheck | null,
-  result: CheckResult,
-): LastCheck {
+  before: LastImageCheck | null,
+  result: ImageCheckResult,
+): LastImageCheck {
   const { digest } = result;
   const same = before?.digest === digest ? before : null;
   const listed = result.platforms ?? same?.platforms ?? [];
   const platforms =
     listed.length <= MAX_PLATFORMS && listed.every(({ length }) => length <= 40) ? listed : [];
-  const behind = sets.flatMap(({ members }) => members).filter((one) => !hasDigest(one, digest));
+  const behind = sets.flatMap(({ members }) => members).filter((one) => !hasImageDigest(one, digest));
   const unfit = behind.flatMap((one) => {
-    const why = whyUnfit(state, one, { image: `${tag}@${digest}`, platforms });
-    return why ? { id: one.id, why: shorten(why, MAX_CHARACTERS) } : [];
+    const why = whyImageRefused(state, one, { image: `${tag}@${digest}`, platforms });
+    return why ? { id: one.id, why: shorten(why, MAX_CHECK_ERROR_LENGTH) } : [];
   });
-  const left = behind.filter((one) => refusalOf(state, one, digest, same)).map(({ id }) => id);
+  const left = behind.filter((one) => whyDigestRefused(state, one, digest, same)).map(({ id }) => id);
   const at = Math.floor(state.wall);
   return {
     at,
@@ -124,8 +124,8 @@ function noteCheck(
     digest,
     since: Math.min(at, same?.since ?? at),
     platforms,
-    left: left.slice(0, MAX_LEFT),
-    unfit: unfit.slice(0, MAX_UNFIT),
+    left: left.slice(0, MAX_SWITCHED_SERVICES),
+    unfit: unfit.slice(0, MAX_UNFIT_SERVICES),
     backups: before?.backups,
   };
 }

@@ -5,21 +5,21 @@ import type { State } from '../../../base/state.ts';
 import type { Millis } from '../../../base/time.ts';
 import { sameValue } from '../../../base/wire/same.ts';
 import { liveHosts } from '../../../membership/verdict/view.ts';
-import { hasKey } from '../../../model/objects/keys.ts';
-import { read } from '../../../model/objects/store.ts';
-import { zoneCheck } from '../../../model/objects/types/dns-zone.ts';
-import { noteRemoval, type Reached } from '../../../network/domains/zones/addresses.ts';
-import { fitnessByAddress, publicAddressesOf } from '../../../network/domains/zones/hosts.ts';
-import { namesToRead, type Plan, planZone } from '../../../network/domains/zones/plan.ts';
+import { hasObjectKey } from '../../../model/objects/keys.ts';
+import { loadObject } from '../../../model/objects/store.ts';
+import { zoneCheckType } from '../../../model/objects/types/dns-zone.ts';
+import { withRemovalRecorded, type ReachedAddress } from '../../../network/domains/zones/addresses.ts';
+import { dnsFitnessByAddress, publicAddressesOf } from '../../../network/domains/zones/hosts.ts';
+import { publicNamesToRead, type PublicZonePlan, planPublicZone } from '../../../network/domains/zones/plan.ts';
 import {
-  type Change,
+  type DnsChange,
   type DnsRecord,
-  foundIn,
-  type Query,
-  queriesFor,
+  toFoundRecords,
+  type PublicDnsQuery,
+  ownershipQueries,
 } from '../../../network/domains/zones/records.ts';
-import type { OpenZone, Zone, ZoneMemory } from '../../../network/domains/zones/zone.ts';
-import { namesIn, PUBLIC_DNS, zonesOf } from '../../../network/domains/zones/zone.ts';
+import type { UnsealedZone, PublicZone, PublicZoneMemory } from '../../../network/domains/zones/zone.ts';
+import { domainsInZone, PUBLIC_DNS_DUTY, publicZones } from '../../../network/domains/zones/zone.ts';
 import type { Duty } from '../duty.ts';
 
 /** Pauses between two reads: while a verdict is open, while a host is missing, and at rest. */
@@ -29,21 +29,21 @@ const FRESH_MS = 3_000;
 /** This many hosts try all addresses. The other hosts try only their own. */
 const WITNESSES = 3;
 
-export interface ZoneAction {
-  zone: OpenZone;
-  changes: Change[];
+export interface PublicDnsAction {
+  zone: UnsealedZone;
+  changes: DnsChange[];
   /** the queries for each name */
-  queries: (readonly [name: string, queries: Query[]])[];
+  queries: (readonly [name: string, queries: PublicDnsQuery[]])[];
   probes: { host: HostId; addresses: string[] }[];
   leaving: string[];
   /** a fingerprint of the mesh's state at the time of this read */
   news: string;
 }
 
-export interface ZoneResult {
+export interface PublicDnsResult {
   /** in the order of `queries` */
   answers: DnsRecord[][][];
-  reached: Reached[];
+  reached: ReachedAddress[];
   /** the provider has refused a change, and still answers */
   refusal?: string | undefined;
 }
@@ -52,45 +52,45 @@ interface Notes {
   news: string;
   readAt: Millis;
   pauseMs: Millis;
-  plan: Plan | null;
+  plan: PublicZonePlan | null;
   silentSince: Map<string, Millis>;
 }
 
-function probesOf(state: State, all: string[]): ZoneAction['probes'] {
+function probesOf(state: State, all: string[]): PublicDnsAction['probes'] {
   const others = liveHosts(state).filter((host) => host !== state.self);
   return [state.self, ...others]
     .map((host, at) => ({ host, addresses: at < WITNESSES ? all : publicAddressesOf(state, host) }))
     .filter(({ addresses }) => addresses.length > 0);
 }
 
-function pauseAfter({ verdicts, changes, memory }: Plan): Millis {
+function pauseAfter({ verdicts, changes, memory }: PublicZonePlan): Millis {
   if (memory.names.length === 0) return REST_MS;
   if (verdicts.some(({ isOpen }) => isOpen)) return OPEN_MS;
   const isSettled = verdicts.every(({ is, fitness }) => is === 'add' || fitness === 'drained');
   return isSettled && changes.length === 0 ? REST_MS : MISSING_MS;
 }
 
-export const publicDns: Duty<Zone, ZoneMemory, ZoneAction, ZoneResult, Notes> = {
-  ...PUBLIC_DNS,
+export const publicDnsDuty: Duty<PublicZone, PublicZoneMemory, PublicDnsAction, PublicDnsResult, Notes> = {
+  ...PUBLIC_DNS_DUTY,
   timeoutMs: 60_000,
   longestPauseMs: 60_000,
-  subjects: (state) => zonesOf(state).filter(({ settings }) => !settings?.isCertificatesOnly),
-  isAble: (state, { objectId }, host) => hasKey(state, objectId, host),
+  subjects: (state) => publicZones(state).filter(({ settings }) => !settings?.isCertificatesOnly),
+  isAble: (state, { objectId }, host) => hasObjectKey(state, objectId, host),
   newNotes: () => ({ news: '', readAt: 0, pauseMs: 0, plan: null, silentSince: new Map() }),
 
   look(state, { subject, memory, notes }) {
     const { name, settings, objectId } = subject;
     if (!settings) return null;
-    const fitness = fitnessByAddress(state);
-    const asked = read(state, zoneCheck, name);
-    const news = JSON.stringify([objectId, asked, namesIn(state, subject), [...fitness]]);
+    const fitness = dnsFitnessByAddress(state);
+    const asked = loadObject(state, zoneCheckType, name);
+    const news = JSON.stringify([objectId, asked, domainsInZone(state, subject), [...fitness]]);
     const sinceMs = state.now - notes.readAt;
     const plan = news === notes.news && sinceMs < FRESH_MS ? notes.plan : null;
     notes.plan = null;
     if (!plan && news === notes.news && sinceMs < notes.pauseMs) return null;
     // The zone is read again if this action fails or is dropped.
     notes.pauseMs = 0;
-    const queries = namesToRead(state, subject, memory).map((one) => [one, queriesFor(one)] as const);
+    const queries = publicNamesToRead(state, subject, memory).map((one) => [one, ownershipQueries(one)] as const);
     const probes = queries.length > 0 ? probesOf(state, [...fitness.keys()]) : [];
     const { changes = [], leaving = [] } = plan ?? {};
     return { action: { zone: { ...settings, name }, changes, leaving, queries, probes, news } };
@@ -98,12 +98,12 @@ export const publicDns: Duty<Zone, ZoneMemory, ZoneAction, ZoneResult, Notes> = 
 
   finish(state, { subject, memory, notes }, action, { answers, reached, refusal }) {
     const addresses = (memory?.addresses ?? []).map((one) =>
-      !refusal && action.leaving.includes(one.address) ? noteRemoval(state, one) : one,
+      !refusal && action.leaving.includes(one.address) ? withRemovalRecorded(state, one) : one,
     );
     const lastRefusal = (action.changes.length > 0 ? refusal : memory?.refusal) ?? null;
     const before = { ttl: action.zone.ttl, refusal: lastRefusal, names: memory?.names ?? [], addresses };
-    const found = new Map(action.queries.map(([name], at) => [name, foundIn(answers[at] ?? [])]));
-    const plan = planZone(state, subject, before, found, { reached, silentSince: notes.silentSince });
+    const found = new Map(action.queries.map(([name], at) => [name, toFoundRecords(answers[at] ?? [])]));
+    const plan = planPublicZone(state, subject, before, found, { reached, silentSince: notes.silentSince });
     // No proxy runs without a domain, so a host's silence means nothing then.
     if (found.size === 0) notes.silentSince.clear();
     // A change without effect is not repeated at once.

@@ -2,28 +2,28 @@
 
 import type { State } from '../../../base/state.ts';
 import { shorten } from '../../../base/text/shorten.ts';
-import { pastTime } from '../../../membership/verdict/past.ts';
-import { jobTime } from '../../../model/schedules/ticks.ts';
-import { ERROR_LENGTH, type Subject } from '../../../rows/records/duty.ts';
+import { clampToPast } from '../../../membership/verdict/past.ts';
+import { scheduleNow } from '../../../model/schedules/ticks.ts';
+import { MAX_DUTY_ERROR_LENGTH, type DutySubject } from '../../../rows/records/duty.ts';
 import { type BackupPlan, backupPlans } from '../../../views/backups/plans.ts';
-import { demandOf } from '../../../views/backups/standing.ts';
+import { backupDemand } from '../../../views/backups/status.ts';
 import {
-  hostsToTry,
-  mayCreate,
-  REPOSITORIES,
+  repositoryTestHosts,
+  mayCreateRepository,
+  REPOSITORY_MEMORY,
   type RepositoryMemory,
-  subjectOf,
-  type Tried,
-  trialOf,
-} from '../../../views/backups/trial.ts';
+  repositorySubject,
+  type RepositoryTestRecord,
+  repositoryTestStatus,
+} from '../../../views/backups/repository-test.ts';
 import type { Duty } from '../duty.ts';
 
-export interface TrialAction extends Omit<Tried, 'at' | 'error'> {
+export interface RepoTestAction extends Omit<RepositoryTestRecord, 'at' | 'error'> {
   mayInit: boolean;
 }
 
 /** A repository that does not open is reported as a result, since a failed action would hold up the other backups with that address. */
-export interface TrialResult {
+export interface RepoTestResult {
   error: string | null;
 }
 
@@ -31,31 +31,31 @@ const FIRST_PAUSE_MS = 60_000;
 const MAX_PAUSE_MS = 1_800_000;
 const MAX_REMEMBERED_HOSTS = 200;
 
-const retryAt = (state: State, { at, tries }: Tried): number =>
-  pastTime(state, at, jobTime(state)) + Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** (tries - 1));
+const retryAt = (state: State, { at, tries }: RepositoryTestRecord): number =>
+  clampToPast(state, at, scheduleNow(state)) + Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** (tries - 1));
 
-export const repository: Duty<Subject & { plans: BackupPlan[] }, RepositoryMemory, TrialAction, TrialResult> =
+export const repositoryDuty: Duty<DutySubject & { plans: BackupPlan[] }, RepositoryMemory, RepoTestAction, RepoTestResult> =
   {
-    ...REPOSITORIES,
+    ...REPOSITORY_MEMORY,
     timeoutMs: 600_000,
     longestPauseMs: FIRST_PAUSE_MS,
     subjects(state) {
-      const byAddress = Map.groupBy(backupPlans(state), (plan) => subjectOf(plan).id);
-      return [...byAddress.values()].map((plans) => ({ ...subjectOf(plans[0]!), plans }));
+      const byAddress = Map.groupBy(backupPlans(state), (plan) => repositorySubject(plan).id);
+      return [...byAddress.values()].map((plans) => ({ ...repositorySubject(plans[0]!), plans }));
     },
     newNotes: () => null,
 
     look(state, { subject, memory }) {
-      const trials = subject.plans.map((plan) => ({ plan, ...trialOf(state, plan) }));
+      const trials = subject.plans.map((plan) => ({ plan, ...repositoryTestStatus(state, plan) }));
       const fresh = trials.filter((one) => one.state === 'running');
       const failed = trials.filter(
-        (one) => one.state === 'failed' && one.tried && jobTime(state) >= retryAt(state, one.tried),
+        (one) => one.state === 'failed' && one.tried && scheduleNow(state) >= retryAt(state, one.tried),
       );
       for (const { plan, id, tried } of [...fresh, ...failed]) {
-        const hosts = hostsToTry(state, plan) ?? [];
+        const hosts = repositoryTestHosts(state, plan) ?? [];
         if (hosts.length === 0) continue;
-        const asked = demandOf(state, plan).request?.id ?? null;
-        const mayInit = mayCreate(state, plan, hosts);
+        const asked = backupDemand(state, plan).request?.id ?? null;
+        const mayInit = mayCreateRepository(state, plan, hosts);
         const action = { name: plan.name, id, hosts, asked, tries: tried?.tries ?? 0, mayInit };
         // Storing a first memory keeps the duty on this host, even if another host joins while the repository is being created.
         return { memory: memory ?? { worked: [], tried: [] }, action };
@@ -68,11 +68,11 @@ export const repository: Duty<Subject & { plans: BackupPlan[] }, RepositoryMemor
       const others = tried.filter(
         (one) => one.name !== name && subject.plans.some((plan) => plan.name === one.name),
       );
-      const own = { name, id, hosts, asked, at: jobTime(state) };
+      const own = { name, id, hosts, asked, at: scheduleNow(state) };
       if (error !== null)
         return {
           worked,
-          tried: [...others, { ...own, error: shorten(error, ERROR_LENGTH), tries: tries + 1 }],
+          tried: [...others, { ...own, error: shorten(error, MAX_DUTY_ERROR_LENGTH), tries: tries + 1 }],
         };
       return {
         worked: [...new Set([...worked, ...hosts])].slice(-MAX_REMEMBERED_HOSTS),

@@ -1,17 +1,17 @@
 /** One host finds the tasks that would have no room after the loss of one more host. `problems/no-room.ts` shows them. */
 
-import type { WhatIf } from '../../../base/contract/whatif.ts';
+import type { WhatIfReport } from '../../../base/contract/whatif.ts';
 import type { State } from '../../../base/state.ts';
 import { shorten } from '../../../base/text/shorten.ts';
 import type { Millis } from '../../../base/time.ts';
 import { liveHosts, presentHosts } from '../../../membership/verdict/view.ts';
-import { describeHost } from '../../../model/services/constraints/describe.ts';
+import { hostAttributes } from '../../../model/services/constraints/describe.ts';
 import { isMet, parseConstraint } from '../../../model/services/constraints/parse.ts';
 import type { Service } from '../../../model/services/read.ts';
-import type { Subject } from '../../../rows/records/duty.ts';
-import { MAX_SHORTAGES, SHORTAGE_LENGTH, SHORTAGES, type Shortage } from '../../../views/problems/no-room.ts';
-import { meshWithTargets } from '../../../views/problems/targets.ts';
-import type { Question } from '../../whatif/trial.ts';
+import type { DutySubject } from '../../../rows/records/duty.ts';
+import { MAX_SHORTAGES, MAX_SHORTAGE_TEXT_LENGTH, SHORTAGE_MEMORY, type RoomShortage } from '../../../views/problems/no-room.ts';
+import { meshIfAlerting } from '../../../views/problems/targets.ts';
+import type { WhatIfScenario } from '../../whatif/scenario.ts';
 import type { Duty } from '../duty.ts';
 
 /** The simulations wait until services and hosts have not changed for this time. */
@@ -28,11 +28,11 @@ interface Notes {
   swept: { marks: string; at: Millis } | null;
 }
 
-export const room: Duty<Subject, Shortage[], Question[], WhatIf, Notes> = {
-  ...SHORTAGES,
+export const spareCapacityDuty: Duty<DutySubject, RoomShortage[], WhatIfScenario[], WhatIfReport, Notes> = {
+  ...SHORTAGE_MEMORY,
   timeoutMs: 600_000,
   longestPauseMs: MAX_MS,
-  subjects: meshWithTargets,
+  subjects: meshIfAlerting,
   newNotes: () => ({ marks: '', changedAt: 0, swept: null }),
   look(state, { memory, notes }) {
     const { now, table } = state;
@@ -50,8 +50,8 @@ export const room: Duty<Subject, Shortage[], Question[], WhatIf, Notes> = {
   finish(state, { memory, notes }, _questions, { cases }) {
     notes.swept = { marks: notes.marks, at: state.now };
     const services = new Map([...state.services.values()].map((one) => [one.name, one]));
-    const found = new Map<string, Shortage>();
-    const cut = (text: string): string => shorten(text, SHORTAGE_LENGTH);
+    const found = new Map<string, RoomShortage>();
+    const cut = (text: string): string => shorten(text, MAX_SHORTAGE_TEXT_LENGTH);
     for (const { lose, tasks } of cases) {
       for (const { service: name, task, outcome, why } of tasks) {
         const service = services.get(name);
@@ -72,7 +72,7 @@ export const room: Duty<Subject, Shortage[], Question[], WhatIf, Notes> = {
 function isPinned(state: State, { constraints }: Service): boolean {
   const expressions = constraints.map(parseConstraint);
   const allowed = presentHosts(state).filter((host) =>
-    expressions.every((one) => !('why' in one) && isMet(one, describeHost(state, host))),
+    expressions.every((one) => !('why' in one) && isMet(one, hostAttributes(state, host))),
   );
   return allowed.length < 2;
 }

@@ -2,21 +2,21 @@
 
 import type { Millis } from '../../../base/time.ts';
 import { presentHosts } from '../../../membership/verdict/view.ts';
-import { list } from '../../../model/objects/store.ts';
-import { access } from '../../../model/objects/types/access.ts';
-import { givenRoutes } from '../../../model/services/routes.ts';
-import { consoleOf } from '../../../network/domains/routes.ts';
-import { MAX_VISIT_FAULTS, VISIT, type VisitMemory } from '../../../network/domains/visits.ts';
-import type { Subject } from '../../../rows/records/duty.ts';
+import { loadObjects } from '../../../model/objects/store.ts';
+import { accessRuleType } from '../../../model/objects/types/access.ts';
+import { declaredRoutes } from '../../../model/services/routes.ts';
+import { consoleRoute } from '../../../network/domains/routes.ts';
+import { MAX_VISIT_FAULTS, TEST_VISIT_DUTY, type TestVisitMemory } from '../../../network/domains/visits.ts';
+import type { DutySubject } from '../../../rows/records/duty.ts';
 import {
-  hostsBehind,
-  type NameTarget,
-  nameTargets,
+  hostsBehindTimeouts,
+  type DomainVisitTarget,
+  domainVisitTargets,
   type SignInTarget,
   signInTargets,
-  type Timeout,
-  type Vantage,
-  vantageOf,
+  type AddressTimeout,
+  type VisitorVantage,
+  visitorVantage,
 } from '../../../views/queries/visits.ts';
 import type { Duty } from '../duty.ts';
 
@@ -27,17 +27,17 @@ const UNANSWERED_MS = 2_000;
 /** A domain must fail this often in a row, which gives DNS the time to drop a failed host. */
 const MIN_FAILURES = 4;
 
-export type VisitAction = { signIns: SignInTarget[] } | { names: NameTarget[]; vantage: Vantage };
+export type DomainVisitAction = { signIns: SignInTarget[] } | { names: DomainVisitTarget[]; vantage: VisitorVantage };
 
 /** `fault` is null if all is well, and undefined if this host cannot tell. `isForAnyName`: a sign-in service admits strangers at a made-up name too. */
-export type VisitResult = {
+export type DomainVisitResult = {
   name: string;
   fault: string | null | undefined;
   isForAnyName?: boolean;
   /** the fault will not pass by itself, so one try is enough */
   isLasting?: boolean;
   /** only if nothing but timeouts went wrong */
-  timeouts?: Timeout[] | undefined;
+  timeouts?: AddressTimeout[] | undefined;
 }[];
 
 interface Notes {
@@ -49,14 +49,14 @@ interface Notes {
   failures: Map<string, number>;
 }
 
-export const visit: Duty<Subject, VisitMemory, VisitAction, VisitResult, Notes> = {
-  ...VISIT,
+export const domainVisitDuty: Duty<DutySubject, TestVisitMemory, DomainVisitAction, DomainVisitResult, Notes> = {
+  ...TEST_VISIT_DUTY,
   timeoutMs: 600_000,
   longestPauseMs: REST_MS,
   subjects(state) {
-    const subjects: Subject[] = [];
-    if (list(state, access).some(({ value }) => value?.ask)) subjects.push({ name: 'sign-in', id: '' });
-    if (consoleOf(state) || [...state.services.values()].some(({ spec }) => givenRoutes(spec).length > 0))
+    const subjects: DutySubject[] = [];
+    if (loadObjects(state, accessRuleType).some(({ value }) => value?.ask)) subjects.push({ name: 'sign-in', id: '' });
+    if (consoleRoute(state) || [...state.services.values()].some(({ spec }) => declaredRoutes(spec).length > 0))
       subjects.push({ name: 'domains', id: '' });
     return subjects;
   },
@@ -69,7 +69,7 @@ export const visit: Duty<Subject, VisitMemory, VisitAction, VisitResult, Notes> 
     notes.hosts = hosts;
     const isDue = state.now >= notes.dueAt;
     if (subject.name === 'domains')
-      return isDue ? { action: { names: nameTargets(state), vantage: vantageOf(state) } } : null;
+      return isDue ? { action: { names: domainVisitTargets(state), vantage: visitorVantage(state) } } : null;
     const action = { signIns: signInTargets(state) };
     return isDue || JSON.stringify(action) !== notes.tried ? { action } : null;
   },
@@ -84,7 +84,7 @@ export const visit: Duty<Subject, VisitMemory, VisitAction, VisitResult, Notes> 
     const faults = result.flatMap(({ name, fault, isForAnyName, isLasting, timeouts }) => {
       if (fault === null) return [];
       if (fault && (isSignIn || isLasting || (notes.failures.get(name) ?? 0) >= MIN_FAILURES))
-        return { name, fault, isForAnyName, lateHosts: timeouts && hostsBehind(state, timeouts) };
+        return { name, fault, isForAnyName, lateHosts: timeouts && hostsBehindTimeouts(state, timeouts) };
       return memory?.faults.find((one) => one.name === name) ?? [];
     });
     return memory || faults.length > 0 ? { faults: faults.slice(0, MAX_VISIT_FAULTS) } : null;

@@ -2,14 +2,14 @@
 
 import { FILE_KINDS, type FileKind } from '../../../base/contract/files.ts';
 import { tryOr } from '../../../base/failures/try-or.ts';
-import { stampedAt } from '../../../base/time.ts';
+import { hlcOfStamp } from '../../../base/time.ts';
 import { flag, integer, nullable, object, oneOf, optional, text } from '../../../base/wire/shape.ts';
 import { FILE_GROUPS } from '../../../rows/records/object.ts';
-import { REMOVED } from '../../../rows/records/service.ts';
-import { hasEntry, idsOf, latest, type Table } from '../../../rows/records/table.ts';
+import { REMOVED_GROUP } from '../../../rows/records/service.ts';
+import { hasEntry, rowIds, latestEntry, type Table } from '../../../rows/records/table.ts';
 
 /** Each piece fits into one row. */
-export const PIECE_BYTES = 60 * 1024;
+export const FILE_PIECE_BYTES = 60 * 1024;
 const MAX_PIECES = 100;
 
 const shape = object({
@@ -20,7 +20,7 @@ const shape = object({
   /** the stack of an earlier version, if a command has set this one */
   formerStack: optional(text(100)),
   // A reader allocates all bytes at once, so no member may declare more than the pieces can hold.
-  bytes: integer(0, MAX_PIECES * PIECE_BYTES),
+  bytes: integer(0, MAX_PIECES * FILE_PIECE_BYTES),
   pieces: integer(0, MAX_PIECES),
   /** the content is a packed folder (`files/folder.ts`) */
   isFolder: flag,
@@ -28,7 +28,7 @@ const shape = object({
   origin: optional(object({ host: text(100), path: text(4_096), inode: text(100) })),
 });
 
-export interface Version extends ReturnType<typeof shape> {
+export interface FileVersion extends ReturnType<typeof shape> {
   id: string;
 }
 
@@ -36,32 +36,32 @@ export interface Version extends ReturnType<typeof shape> {
  * Cache of versions by table, since placement reads them constantly. `at`: when the table's services last
  * changed.
  */
-const known = new WeakMap<Table, { at: number; found: readonly Version[] }>();
+const known = new WeakMap<Table, { at: number; found: readonly FileVersion[] }>();
 
 /** All versions, the newest first. */
-export function versions(table: Table): readonly Version[] {
+export function allFileVersions(table: Table): readonly FileVersion[] {
   const held = known.get(table);
   if (held?.at === table.servicesChangedAt) return held.found;
-  const found = idsOf(table, 'service')
-    .flatMap((id) => readVersion(table, id) ?? [])
-    .sort((a, b) => stampedAt(b.id) - stampedAt(a.id) || (a.id < b.id ? 1 : -1));
+  const found = rowIds(table, 'service')
+    .flatMap((id) => readFileVersion(table, id) ?? [])
+    .sort((a, b) => hlcOfStamp(b.id) - hlcOfStamp(a.id) || (a.id < b.id ? 1 : -1));
   known.set(table, { at: table.servicesChangedAt, found });
   return found;
 }
 
 /** Undefined if there is no such version any more. Members may write anything, so an unreadable one counts as missing. */
-export function readVersion(table: Table, id: string): Version | undefined {
-  const about = latest(table, 'service', id, FILE_GROUPS.about);
-  if (!about || hasEntry(table, 'service', id, REMOVED)) return undefined;
+export function readFileVersion(table: Table, id: string): FileVersion | undefined {
+  const about = latestEntry(table, 'service', id, FILE_GROUPS.about);
+  if (!about || hasEntry(table, 'service', id, REMOVED_GROUP)) return undefined;
   return tryOr(undefined, () => ({ id, ...shape(about.body.value, '') }));
 }
 
 /** Returns the stack whose compose file declares this file, also after commands have set its content. */
 export const declaringStack = (table: Table, kind: FileKind, name: string): string | undefined =>
-  versionsOf(table, kind, name).flatMap(({ stack, formerStack }) => stack ?? formerStack ?? [])[0];
+  fileVersionsOf(table, kind, name).flatMap(({ stack, formerStack }) => stack ?? formerStack ?? [])[0];
 
-export const versionsOf = (table: Table, kind: FileKind, name: string): Version[] =>
-  versions(table).filter((version) => version.kind === kind && version.name === name);
+export const fileVersionsOf = (table: Table, kind: FileKind, name: string): FileVersion[] =>
+  allFileVersions(table).filter((version) => version.kind === kind && version.name === name);
 
-export const newestOf = (table: Table, kind: FileKind, name: string): Version | undefined =>
-  versions(table).find((version) => version.kind === kind && version.name === name);
+export const newestVersion = (table: Table, kind: FileKind, name: string): FileVersion | undefined =>
+  allFileVersions(table).find((version) => version.kind === kind && version.name === name);

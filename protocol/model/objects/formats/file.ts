@@ -2,29 +2,29 @@
 import type { FileKind } from '../../../base/contract/files.ts';
 import { decode, encode } from '../../../base/wire/codec.ts';
 import { FILE_GROUPS } from '../../../rows/records/object.ts';
-import { newId, removeService } from '../../services/write.ts';
-import { readContent, writeVersion } from '../files/content.ts';
-import { headersOf } from '../headers.ts';
-import { content } from '../types/shapes.ts';
-import type { Format } from './format.ts';
+import { newStampId, removeService } from '../../services/write.ts';
+import { readFileContent, writeFileVersion } from '../files/content.ts';
+import { objectHeadersOf } from '../headers.ts';
+import { fileContentShape } from '../types/shapes.ts';
+import type { StorageFormat } from './format.ts';
 
-export const fileFormat: Format = {
-  held: ({ table }, { type }) => headersOf(table, FILE_GROUPS.about, type),
-  open: (state, _type, { id }) => readContent(state, id) ?? undefined,
+export const fileStorageFormat: StorageFormat = {
+  held: ({ table }, { type }) => objectHeadersOf(table, FILE_GROUPS.about, type),
+  open: (state, _type, { id }) => readFileContent(state, id) ?? undefined,
   misfit: () => null,
   write: (state, { type }, name, value) =>
-    writeVersion(state, newId(state), { kind: type as FileKind, name, ...content(value, '') }, null),
+    writeFileVersion(state, newStampId(state), { kind: type as FileKind, name, ...fileContentShape(value, '') }, null),
   end: (state, { id }) => removeService(state, id),
 };
 
-export const documentFormat: Format = {
-  ...fileFormat,
+export const documentStorageFormat: StorageFormat = {
+  ...fileStorageFormat,
   open(state, _type, { id }) {
-    const bytes = readContent(state, id)?.bytes;
+    const bytes = readFileContent(state, id)?.bytes;
     return bytes && decode(bytes);
   },
   write(state, type, name, value, namesakes) {
-    fileFormat.write(state, type, name, { bytes: encode(value), isFolder: false }, namesakes);
+    fileStorageFormat.write(state, type, name, { bytes: encode(value), isFolder: false }, namesakes);
     // No rollback needs an old document. Only the previous one stays, so that it serves while the rows of the new one arrive.
     for (const { id } of namesakes.slice(1)) removeService(state, id);
   },

@@ -6,7 +6,7 @@ import type { Row } from '../../../rows/records/row.ts';
 import type { ObjectType } from '../type.ts';
 
 /** Identifies an object that this host stores, whether it can read the content or not. Several objects may have one name. */
-export interface Held {
+export interface ObjectHeader {
   id: string;
   name: string;
   /** when the content was written */
@@ -15,13 +15,13 @@ export interface Held {
   row: Row;
 }
 
-export interface Format {
-  held(state: State, type: ObjectType): readonly Held[];
+export interface StorageFormat {
+  held(state: State, type: ObjectType): readonly ObjectHeader[];
   /** Returns the unchecked content; undefined if a row or the key is missing. May throw for damaged content. */
-  open(state: State, type: ObjectType, held: Held): unknown;
+  open(state: State, type: ObjectType, held: ObjectHeader): unknown;
   /** Returns why other hosts would refuse the rows, or null. */
   misfit(state: State, type: ObjectType, name: string, value: unknown): string | null;
   /** `namesakes`: the objects that have this name now, beginning with the one in force */
-  write(state: State, type: ObjectType, name: string, value: unknown, namesakes: readonly Held[]): void;
-  end(state: State, held: Held): void;
+  write(state: State, type: ObjectType, name: string, value: unknown, namesakes: readonly ObjectHeader[]): void;
+  end(state: State, held: ObjectHeader): void;
 }

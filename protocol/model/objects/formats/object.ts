@@ -2,23 +2,23 @@
 
 import { decode, encode } from '../../../base/wire/codec.ts';
 import { OBJECT_GROUP } from '../../../rows/records/object.ts';
-import { latest } from '../../../rows/records/table.ts';
+import { latestEntry } from '../../../rows/records/table.ts';
 import { rowSizeFault } from '../../../rows/records/write.ts';
-import { newId, removeService, writeGroup } from '../../services/write.ts';
-import { headersOf } from '../headers.ts';
-import { newKey, openKey, writeKeys } from '../keys.ts';
-import { readersOf } from '../readers.ts';
-import type { Format } from './format.ts';
+import { newStampId, removeService, writeGroup } from '../../services/write.ts';
+import { objectHeadersOf } from '../headers.ts';
+import { deriveObjectKey, openObjectKey, writeObjectKeys } from '../keys.ts';
+import { objectReadersOf } from '../readers.ts';
+import type { StorageFormat } from './format.ts';
 
 /** Encryption makes the content longer by at most this. */
 const SEAL_BYTES = 32;
 
-export const objectFormat: Format = {
-  held: ({ table }, { type }) => headersOf(table, OBJECT_GROUP, type),
+export const objectStorageFormat: StorageFormat = {
+  held: ({ table }, { type }) => objectHeadersOf(table, OBJECT_GROUP, type),
   open(state, { sealedFor }, { id }) {
-    const { content } = Object(latest(state.table, 'service', id, OBJECT_GROUP)?.body.value);
+    const { content } = Object(latestEntry(state.table, 'service', id, OBJECT_GROUP)?.body.value);
     if (!sealedFor) return decode(content);
-    const key = openKey(state, id);
+    const key = openObjectKey(state, id);
     const bytes = key && state.crypto.decrypt(key, 0, content);
     return bytes ? decode(bytes) : undefined;
   },
@@ -31,10 +31,10 @@ export const objectFormat: Format = {
     // Sealed content gets a new id, and with it a new key: a former reader must not be able to read it.
     const kept = type.sealedFor ? undefined : namesakes[0]?.id;
     // Only a new id survives a removal that this host has not heard of. The old object stays, and serves until the new one arrives.
-    const id = (type.isAlwaysWritten ? undefined : kept) ?? newId(state);
+    const id = (type.isAlwaysWritten ? undefined : kept) ?? newStampId(state);
     const bytes = encode(value);
-    const key = type.sealedFor && newKey(state, id, bytes);
-    if (key) writeKeys(state, id, key, readersOf(state, type, id));
+    const key = type.sealedFor && deriveObjectKey(state, id, bytes);
+    if (key) writeObjectKeys(state, id, key, objectReadersOf(state, type, id));
     const content = key ? state.crypto.encrypt(key, 0, bytes) : bytes;
     writeGroup(state, id, OBJECT_GROUP, { type: type.type, name, content });
     for (const other of namesakes) if (other.id !== kept) removeService(state, other.id);

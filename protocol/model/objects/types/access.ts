@@ -2,11 +2,11 @@
 
 import { flag, integer, list, nullable, object, optional, text } from '../../../base/wire/shape.ts';
 import { hasProxy } from '../../../membership/verdict/proxies.ts';
-import { type ObjectType, PLAIN_NAMES } from '../type.ts';
-import { DOMAIN_NAMES } from './shapes.ts';
+import { type ObjectType, PLAIN_NAME_RULE } from '../type.ts';
+import { DOMAIN_NAME_RULE } from './shapes.ts';
 
-export const MAX_HEADERS = 30;
-export const MAX_OPEN_PATHS = 50;
+export const MAX_AUTH_HEADERS = 30;
+export const MAX_EXCEPTED_PATHS = 50;
 
 /** `hash`: the bcrypt hash of the password; `headers`: the headers that a task gets from the answer of the sign-in service in `ask` */
 const shape = object({
@@ -16,16 +16,16 @@ const shape = object({
   ask: nullable(
     object({ service: text(63), port: integer(1, 65_535), path: text(200), mustRefuse: optional(flag) }),
   ),
-  headers: list(text(100), MAX_HEADERS),
+  headers: list(text(100), MAX_AUTH_HEADERS),
 });
-export type Rule = ReturnType<typeof shape>;
+export type StoredAccessRule = ReturnType<typeof shape>;
 
-export const signsIn = ({ users, ask }: Rule): boolean => users.length > 0 || ask !== null;
+export const needsSignIn = ({ users, ask }: StoredAccessRule): boolean => users.length > 0 || ask !== null;
 
-export const access: ObjectType<Rule> = {
+export const accessRuleType: ObjectType<StoredAccessRule> = {
   type: 'access-rule',
   shape,
-  names: PLAIN_NAMES,
+  names: PLAIN_NAME_RULE,
   equalNames: 'newer',
   sealedFor: hasProxy,
   // The sign-in service in `ask` needs a backend.
@@ -36,10 +36,10 @@ export const access: ObjectType<Rule> = {
 };
 
 /** Attaches a rule to a name, or with `*.` to all names below one. It is not sealed, so a host without the rule still knows of it (rule E22). */
-export const domainRule: ObjectType<{ rule: string; except: string[] }> = {
+export const domainRuleType: ObjectType<{ rule: string; except: string[] }> = {
   type: 'domain-rule',
-  shape: object({ rule: text(100), except: list(text(200), MAX_OPEN_PATHS) }),
-  names: DOMAIN_NAMES,
+  shape: object({ rule: text(100), except: list(text(200), MAX_EXCEPTED_PATHS) }),
+  names: DOMAIN_NAME_RULE,
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'services',
@@ -49,12 +49,12 @@ export const domainRule: ObjectType<{ rule: string; except: string[] }> = {
 };
 
 /** The name of the only object of its type. */
-export const CONSOLE = 'console';
+export const CONSOLE_NAME = 'console';
 
-export const publishedConsole: ObjectType<{ domain: string; rule: string }> = {
+export const publishedConsoleType: ObjectType<{ domain: string; rule: string }> = {
   type: 'published-console',
   shape: object({ domain: text(253), rule: text(100) }),
-  names: PLAIN_NAMES,
+  names: PLAIN_NAME_RULE,
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'nothing',

@@ -1,19 +1,19 @@
 /** The ACME account of the mesh. */
-import { MAX_BYTES } from '../../../base/formats/files.ts';
+import { MAX_BYTES_BY_FILE_KIND } from '../../../base/formats/files.ts';
 import { object } from '../../../base/wire/shape.ts';
-import { type ObjectType, OPERATORS } from '../type.ts';
-import { DOMAIN_NAMES, moment, pem } from './shapes.ts';
+import { type ObjectType, SEALED_FOR_OPERATORS } from '../type.ts';
+import { DOMAIN_NAME_RULE, unixMsShape, pemShape } from './shapes.ts';
 
-const shape = object({ key: pem, at: moment });
+const shape = object({ key: pemShape, at: unixMsShape });
 
-export const account: ObjectType<ReturnType<typeof shape>> = {
+export const acmeAccountType: ObjectType<ReturnType<typeof shape>> = {
   type: 'account',
   shape,
-  names: DOMAIN_NAMES,
+  names: DOMAIN_NAME_RULE,
   equalNames: 'newer',
-  sealedFor: OPERATORS,
+  sealedFor: SEALED_FOR_OPERATORS,
   wakes: 'nothing',
   isInBackups: true,
-  mostBytes: MAX_BYTES.account,
+  mostBytes: MAX_BYTES_BY_FILE_KIND.account,
   format: 'document',
 };

@@ -1,16 +1,16 @@
 /** A file or folder that containers get. A service names the version that it uses. */
-import { MAX_BYTES } from '../../../base/formats/files.ts';
-import { type ObjectType, PLAIN_NAMES } from '../type.ts';
-import { content as shape } from './shapes.ts';
+import { MAX_BYTES_BY_FILE_KIND } from '../../../base/formats/files.ts';
+import { type ObjectType, PLAIN_NAME_RULE } from '../type.ts';
+import { fileContentShape as shape } from './shapes.ts';
 
-export const config: ObjectType<ReturnType<typeof shape>> = {
+export const configType: ObjectType<ReturnType<typeof shape>> = {
   type: 'config',
   shape,
-  names: PLAIN_NAMES,
+  names: PLAIN_NAME_RULE,
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'services',
   isInBackups: true,
-  mostBytes: MAX_BYTES.config,
+  mostBytes: MAX_BYTES_BY_FILE_KIND.config,
   format: 'file',
 };

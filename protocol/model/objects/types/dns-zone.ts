@@ -1,12 +1,12 @@
 /** A DNS zone with the key that changes it, and an operator's request to read the zone again. */
 import { flag, integer, object, oneOf, text } from '../../../base/wire/shape.ts';
-import { type ObjectType, OPERATORS } from '../type.ts';
-import { DOMAIN_NAMES, moment, url } from './shapes.ts';
+import { type ObjectType, SEALED_FOR_OPERATORS } from '../type.ts';
+import { DOMAIN_NAME_RULE, unixMsShape, urlShape } from './shapes.ts';
 
 /** `server`: `HOST:PORT`, or the zone's address in Cloudflare's API; `key`: `ALGORITHM:NAME:SECRET`, or an API token */
 const shape = object({
   provider: oneOf('cloudflare', 'rfc2136'),
-  server: url,
+  server: urlShape,
   key: text(2_000),
   ttl: integer(1),
   isCertificatesOnly: flag,
@@ -14,21 +14,21 @@ const shape = object({
 });
 export type ZoneSettings = ReturnType<typeof shape>;
 
-export const dnsZone: ObjectType<ZoneSettings> = {
+export const dnsZoneType: ObjectType<ZoneSettings> = {
   type: 'dns-zone',
   shape,
-  names: DOMAIN_NAMES,
+  names: DOMAIN_NAME_RULE,
   equalNames: 'newer',
-  sealedFor: OPERATORS,
+  sealedFor: SEALED_FOR_OPERATORS,
   wakes: 'nothing',
   isInBackups: true,
   most: 10,
 };
 
-export const zoneCheck: ObjectType<{ at: number }> = {
+export const zoneCheckType: ObjectType<{ at: number }> = {
   type: 'zone-check',
-  shape: object({ at: moment }),
-  names: DOMAIN_NAMES,
+  shape: object({ at: unixMsShape }),
+  names: DOMAIN_NAME_RULE,
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'nothing',

@@ -1,29 +1,29 @@
 /** The settings for all domains that operators have set. Unset values use the defaults of this version of shoal. */
-import { MAX_BYTES } from '../../../base/formats/files.ts';
+import { MAX_BYTES_BY_FILE_KIND } from '../../../base/formats/files.ts';
 import { list, nullable, object, optional, text } from '../../../base/wire/shape.ts';
 import type { ObjectType } from '../type.ts';
-import { DOMAIN_NAMES, pem, url } from './shapes.ts';
+import { DOMAIN_NAME_RULE, pemShape, urlShape } from './shapes.ts';
 
-export const MAX_TRUSTED = 500;
+export const MAX_TRUSTED_PROXIES = 500;
 export const MAX_KEPT_HEADERS = 50;
 
 const shape = object({
-  authority: optional(url),
-  root: nullable(pem),
+  authority: optional(urlShape),
+  root: nullable(pemShape),
   email: nullable(text()),
   image: optional(text()),
-  trustedProxies: optional(list(text(50), MAX_TRUSTED)),
+  trustedProxies: optional(list(text(50), MAX_TRUSTED_PROXIES)),
   keptHeaders: optional(list(text(100), MAX_KEPT_HEADERS)),
 });
 
-export const domainSettings: ObjectType<ReturnType<typeof shape>> = {
+export const domainSettingsType: ObjectType<ReturnType<typeof shape>> = {
   type: 'settings',
   shape,
-  names: DOMAIN_NAMES,
+  names: DOMAIN_NAME_RULE,
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'nothing',
   isInBackups: true,
-  mostBytes: MAX_BYTES.settings,
+  mostBytes: MAX_BYTES_BY_FILE_KIND.settings,
   format: 'document',
 };

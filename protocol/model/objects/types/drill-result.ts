@@ -1,19 +1,19 @@
 /** The last drill of a stack, under the stack's name. */
-import type { DrillFigures } from '../../../base/contract/clones.ts';
-import { LAST_DATE_MS } from '../../../base/time.ts';
+import type { DrillMetrics } from '../../../base/contract/clones.ts';
+import { MAX_DATE_MS } from '../../../base/time.ts';
 import { integer, nullable, object, text } from '../../../base/wire/shape.ts';
-import { type ObjectType, PLAIN_NAMES } from '../type.ts';
+import { type ObjectType, PLAIN_NAME_RULE } from '../type.ts';
 
-export const DRILL_ERROR_LENGTH = 1_000;
+export const MAX_DRILL_ERROR_LENGTH = 1_000;
 
-export const drillResult: ObjectType<{ at: number; figures: DrillFigures | null; error: string | null }> = {
+export const drillResultType: ObjectType<{ at: number; figures: DrillMetrics | null; error: string | null }> = {
   type: 'drill-result',
   shape: object({
-    at: integer(0, LAST_DATE_MS),
+    at: integer(0, MAX_DATE_MS),
     figures: nullable(object({ recoveredMs: integer(), dataAgeMs: integer(), checks: integer() })),
-    error: nullable(text(DRILL_ERROR_LENGTH)),
+    error: nullable(text(MAX_DRILL_ERROR_LENGTH)),
   }),
-  names: PLAIN_NAMES,
+  names: PLAIN_NAME_RULE,
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'nothing',

@@ -3,12 +3,12 @@ import { flag, object } from '../../../base/wire/shape.ts';
 import type { ObjectType } from '../type.ts';
 
 /** the name of the only object of this type */
-export const OVERLAY = 'overlay';
+export const ENCRYPTION_NAME = 'overlay';
 
-export const encryption: ObjectType<{ isOn: boolean }> = {
+export const encryptionType: ObjectType<{ isOn: boolean }> = {
   type: 'encryption',
   shape: object({ isOn: flag }),
-  names: { pattern: new RegExp(`^${OVERLAY}$`), advice: `the only valid name is '${OVERLAY}'` },
+  names: { pattern: new RegExp(`^${ENCRYPTION_NAME}$`), advice: `the only valid name is '${ENCRYPTION_NAME}'` },
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'hosts',

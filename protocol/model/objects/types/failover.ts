@@ -1,7 +1,7 @@
 /** One failover of a volume, and the writes that it gave up. The object is never removed, so that nothing is reported twice (rule F10). */
 import { flag, integer, nullable, object, optional, text } from '../../../base/wire/shape.ts';
-import { type ObjectType, PLAIN_NAMES } from '../type.ts';
-import { moment } from './shapes.ts';
+import { type ObjectType, PLAIN_NAME_RULE } from '../type.ts';
+import { unixMsShape } from './shapes.ts';
 
 const shape = object({
   volume: text(200),
@@ -11,8 +11,8 @@ const shape = object({
   from: text(300),
   fromId: text(40),
   /** the time of the standby's data, and the time at which the former primary was lost; null: not known */
-  since: nullable(moment),
-  until: nullable(moment),
+  since: nullable(unixMsShape),
+  until: nullable(unixMsShape),
   /** whether a person has accepted the lost writes, and whether also that the former primary's data stays unused */
   isLossAccepted: flag,
   isDataAccepted: flag,
@@ -25,10 +25,10 @@ const shape = object({
 });
 export type VolumeFailover = ReturnType<typeof shape>;
 
-export const failover: ObjectType<VolumeFailover> = {
+export const failoverType: ObjectType<VolumeFailover> = {
   type: 'takeover',
   shape,
-  names: PLAIN_NAMES,
+  names: PLAIN_NAME_RULE,
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'nothing',

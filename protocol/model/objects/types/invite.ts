@@ -1,6 +1,6 @@
 /** The invites that hosts have created, and those that operators have removed. No object has the key of an invite. */
 import { flag, integer, list, object, oneOf, optional, text } from '../../../base/wire/shape.ts';
-import { type ObjectType, PLAIN_NAMES } from '../type.ts';
+import { type ObjectType, PLAIN_NAME_RULE } from '../type.ts';
 
 /** So many invites fit into one row. */
 export const MAX_INVITES = 500;
@@ -15,11 +15,11 @@ const note = object({
   /** true for a join token of Docker's API */
   isToken: optional(flag),
 });
-export type InviteNote = Pick<ReturnType<typeof note>, 'id' | 'role' | 'expiresAt' | 'rotation'> &
+export type InviteRecord = Pick<ReturnType<typeof note>, 'id' | 'role' | 'expiresAt' | 'rotation'> &
   Partial<ReturnType<typeof note>>;
 
 const COMMON = {
-  names: PLAIN_NAMES,
+  names: PLAIN_NAME_RULE,
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'nothing',
@@ -27,14 +27,14 @@ const COMMON = {
 } as const;
 
 /** The invites of one host, the newest last, under that host's id. They share one row, so no client can pile up rows. */
-export const madeInvites: ObjectType<InviteNote[]> = {
+export const inviteListType: ObjectType<InviteRecord[]> = {
   ...COMMON,
   type: 'invite-list',
   shape: list(note, MAX_INVITES),
 };
 
 /** The name is the id of the invite. */
-export const removedInvite: ObjectType<{ expiresAt: number }> = {
+export const removedInviteType: ObjectType<{ expiresAt: number }> = {
   ...COMMON,
   type: 'removed-invite',
   shape: object({ expiresAt: integer() }),

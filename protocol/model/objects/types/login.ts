@@ -1,16 +1,16 @@
 /** The login for a registry, as JSON. Every host may have to pull an image. */
-import { MAX_BYTES, REGISTRY_NAME } from '../../../base/formats/files.ts';
-import { ALL_HOSTS, type ObjectType, PLAIN_NAMES } from '../type.ts';
-import { content as shape } from './shapes.ts';
+import { MAX_BYTES_BY_FILE_KIND, REGISTRY_NAME_PATTERN } from '../../../base/formats/files.ts';
+import { SEALED_FOR_ALL_HOSTS, type ObjectType, PLAIN_NAME_RULE } from '../type.ts';
+import { fileContentShape as shape } from './shapes.ts';
 
-export const login: ObjectType<ReturnType<typeof shape>> = {
+export const registryLoginType: ObjectType<ReturnType<typeof shape>> = {
   type: 'login',
   shape,
-  names: { ...PLAIN_NAMES, pattern: REGISTRY_NAME },
+  names: { ...PLAIN_NAME_RULE, pattern: REGISTRY_NAME_PATTERN },
   equalNames: 'newer',
-  sealedFor: ALL_HOSTS,
+  sealedFor: SEALED_FOR_ALL_HOSTS,
   wakes: 'nothing',
   isInBackups: true,
-  mostBytes: MAX_BYTES.login,
+  mostBytes: MAX_BYTES_BY_FILE_KIND.login,
   format: 'file',
 };

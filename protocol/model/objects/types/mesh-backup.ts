@@ -1,23 +1,23 @@
 /** The repository of the whole mesh. No file of `shoal backup` has these objects, so restoring one starts no backup into it. */
-import type { MeshBackupSettings, Repository } from '../../../base/contract/backups.ts';
+import type { MeshBackupSettings, ResticRepo } from '../../../base/contract/backups.ts';
 import { flag, integer, list, nullable, object, optional, pair, text } from '../../../base/wire/shape.ts';
-import { keepShape } from '../../services/backups.ts';
-import { type ObjectType, OPERATORS, PLAIN_NAMES } from '../type.ts';
+import { retentionShape } from '../../services/backups.ts';
+import { type ObjectType, SEALED_FOR_OPERATORS, PLAIN_NAME_RULE } from '../type.ts';
 
 /** the name of the only object of each of these types */
-export const OF_MESH = 'mesh';
+export const MESH_OBJECT_NAME = 'mesh';
 
-const COMMON = { names: PLAIN_NAMES, equalNames: 'newer', wakes: 'nothing', isInBackups: false } as const;
+const COMMON = { names: PLAIN_NAME_RULE, equalNames: 'newer', wakes: 'nothing', isInBackups: false } as const;
 
 /** Workers read this part too, so that they report the same problems and risks. */
-export const meshBackup: ObjectType<MeshBackupSettings> = {
+export const meshBackupType: ObjectType<MeshBackupSettings> = {
   ...COMMON,
   type: 'mesh-backup',
   shape: object({
     to: text(500),
     schedule: text(200),
     timezone: optional(text(100)),
-    keep: optional(keepShape),
+    keep: optional(retentionShape),
     exclude: optional(list(text(4_096), 100)),
     image: optional(text(500)),
     beforeRelease: optional(flag),
@@ -26,11 +26,11 @@ export const meshBackup: ObjectType<MeshBackupSettings> = {
 };
 
 /** This is no secret in the sense of `shoal secret`, so no compose file can name it (rule U13). */
-export const meshBackupKey: ObjectType<Omit<Repository, 'image'>> = {
+export const meshBackupKeyType: ObjectType<Omit<ResticRepo, 'image'>> = {
   ...COMMON,
   type: 'backup-password',
   shape: object({ to: text(500), password: text(4_096), credentials: nullable(text(40_000)) }),
-  sealedFor: OPERATORS,
+  sealedFor: SEALED_FOR_OPERATORS,
 };
 
 const hold = object({
@@ -41,10 +41,10 @@ const hold = object({
   /** each restored volume and `stack:NAME`, with the time of its backup */
   moments: list(pair(text(4_096), integer())),
 });
-export type Hold = ReturnType<typeof hold>;
+export type BackupHold = ReturnType<typeof hold>;
 
 /** The unfinished restores from other meshes. Each pauses the backups into its repositories (rules U14, D39). */
-export const backupHold: ObjectType<Hold[]> = {
+export const backupHoldType: ObjectType<BackupHold[]> = {
   ...COMMON,
   type: 'backup-hold',
   shape: list(hold),

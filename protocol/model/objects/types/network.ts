@@ -2,17 +2,17 @@
 import type { NetworkInput } from '../../../base/contract/backup.ts';
 import { flag, object, optional, text } from '../../../base/wire/shape.ts';
 import type { ObjectType } from '../type.ts';
-import { labelsCheck } from './shapes.ts';
+import { labelsShape } from './shapes.ts';
 
 const fields = object({
   name: text(200),
-  labels: labelsCheck,
+  labels: labelsShape,
   isInternal: flag,
   isAttachable: flag,
-  options: optional(labelsCheck),
+  options: optional(labelsShape),
 });
 
-export const network: ObjectType<NetworkInput> = {
+export const networkType: ObjectType<NetworkInput> = {
   type: 'network',
   shape: (value, path) => {
     const { options, ...rest } = fields(value, path);

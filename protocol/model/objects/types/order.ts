@@ -1,47 +1,47 @@
 /** An ACME order that is under way, by the name of its domain. After a restore, orders are placed again. */
 
-import { MAX_BYTES } from '../../../base/formats/files.ts';
+import { MAX_BYTES_BY_FILE_KIND } from '../../../base/formats/files.ts';
 import { flag, integer, nullable, object, optional, text } from '../../../base/wire/shape.ts';
 import { hasProxy } from '../../../membership/verdict/proxies.ts';
 import type { ObjectType } from '../type.ts';
-import { DOMAIN_NAMES, moment, pem, url } from './shapes.ts';
+import { DOMAIN_NAME_RULE, unixMsShape, pemShape, urlShape } from './shapes.ts';
 
 /** Characters of a CA's message that fit into an order. */
-export const MAX_FAULT = 16_000;
+export const MAX_ACME_FAULT_LENGTH = 16_000;
 
 const shape = object({
-  authority: url,
+  authority: urlShape,
   /** thumbprint of the account that can continue the order */
   account: text(100),
   /** private key of the ordered certificate */
-  key: pem,
+  key: pemShape,
   /** address of the order; null: the next try makes a new one */
-  url: nullable(url),
+  url: nullable(urlShape),
   /** the HTTP challenge of the order at `url`; `isPostponed`: the try goes on once late proxies have loaded the token */
-  challenge: optional(object({ token: text(), since: moment, isPostponed: flag })),
+  challenge: optional(object({ token: text(), since: unixMsShape, isPostponed: flag })),
   /** tries that were begun, tries that the CA refused, and tries that were interrupted */
   tries: integer(),
   refusals: integer(),
   breaks: integer(),
-  at: moment,
+  at: unixMsShape,
   /** why the last try failed; null: it is still going on. `text` is shortened, and `whole` is not. */
-  fault: nullable(object({ text: text(), whole: optional(text(MAX_FAULT)), isRefusal: flag })),
+  fault: nullable(object({ text: text(), whole: optional(text(MAX_ACME_FAULT_LENGTH)), isRefusal: flag })),
   /** when the first try failed; release 0.2 has not stored that */
-  failingSince: optional(moment),
+  failingSince: optional(unixMsShape),
   /** serial number of the certificate that an operator wants renewed now */
   replaces: optional(text()),
   /** the CA has asked for a pause until this time */
-  limitedUntil: moment,
+  limitedUntil: unixMsShape,
 });
 
-export const order: ObjectType<ReturnType<typeof shape>> = {
+export const acmeOrderType: ObjectType<ReturnType<typeof shape>> = {
   type: 'order',
   shape,
-  names: DOMAIN_NAMES,
+  names: DOMAIN_NAME_RULE,
   equalNames: 'newer',
   sealedFor: hasProxy,
   wakes: 'nothing',
   isInBackups: false,
-  mostBytes: MAX_BYTES.order,
+  mostBytes: MAX_BYTES_BY_FILE_KIND.order,
   format: 'document',
 };

@@ -8,15 +8,15 @@ import {
   object,
   oneOf,
   optional,
-  plain,
+  plainObject,
   text,
 } from '../../../base/wire/shape.ts';
-import { type ObjectType, PLAIN_NAMES } from '../type.ts';
-import { moment } from './shapes.ts';
+import { type ObjectType, PLAIN_NAME_RULE } from '../type.ts';
+import { unixMsShape } from './shapes.ts';
 
 const deploy = object({
   number: integer(),
-  at: moment,
+  at: unixMsShape,
   by: text(253),
   caller: nullable(text(300)),
   /** the stamp of its plan, if the client has asked for one before a build or a question */
@@ -43,7 +43,7 @@ const deploy = object({
       earlier: optional(
         object({
           /** only the settings that the deploy has changed */
-          settings: plain,
+          settings: plainObject,
           accessRule: optional(text(100_000)),
           /** true if it had rolled back automatically, and so had the settings of the failed deploy */
           wasBack: flag,
@@ -57,10 +57,10 @@ const deploy = object({
 
 export type StoredDeploy = ReturnType<typeof deploy>;
 
-export const stackDeploys: ObjectType<StoredDeploy[]> = {
+export const stackDeploysType: ObjectType<StoredDeploy[]> = {
   type: 'stack-deploys',
   shape: list(deploy),
-  names: PLAIN_NAMES,
+  names: PLAIN_NAME_RULE,
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'nothing',

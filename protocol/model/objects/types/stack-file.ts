@@ -1,6 +1,6 @@
 /** The compose file of a stack's last deploy, under the stack's name. It has the values of variables, but of no secret. */
 import { integer, list, object, optional, text } from '../../../base/wire/shape.ts';
-import { type ObjectType, OPERATORS, PLAIN_NAMES } from '../type.ts';
+import { type ObjectType, SEALED_FOR_OPERATORS, PLAIN_NAME_RULE } from '../type.ts';
 
 /** `stamp`: when it was stored; `services`: those that the stack had then; `deployer`: the user who has written it, unless that is an admin */
 const file = {
@@ -22,12 +22,12 @@ const shape = object({
   differing: optional(list(text(300))),
 });
 
-export const stackFile: ObjectType<ReturnType<typeof shape>> = {
+export const stackFileType: ObjectType<ReturnType<typeof shape>> = {
   type: 'stack-file',
   shape,
-  names: PLAIN_NAMES,
+  names: PLAIN_NAME_RULE,
   equalNames: 'newer',
-  sealedFor: OPERATORS,
+  sealedFor: SEALED_FOR_OPERATORS,
   wakes: 'nothing',
   isInBackups: false,
 };

@@ -20,7 +20,7 @@ const grant = object({
   isByHand: optional(flag),
 });
 
-export const stackGrants: ObjectType<{ grants: StoredGrant[] }> = {
+export const stackGrantsType: ObjectType<{ grants: StoredGrant[] }> = {
   type: 'stack-grants',
   shape: object({ grants: list(grant, MAX_STACK_GRANTS) }),
   names: { pattern: /^[a-zA-Z0-9][\w.-]{0,99}\*?$/, advice: "write a stack, or a pattern such as 'pr-*'" },

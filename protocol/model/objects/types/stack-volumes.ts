@@ -1,21 +1,21 @@
 /** The volumes that a stack has created for a deployer or with `--expires`, and its expiry, under the stack's name (rules A8, A9). */
 import { integer, list, nullable, object, text } from '../../../base/wire/shape.ts';
-import { type ObjectType, PLAIN_NAMES } from '../type.ts';
-import { moment } from './shapes.ts';
+import { type ObjectType, PLAIN_NAME_RULE } from '../type.ts';
+import { unixMsShape } from './shapes.ts';
 
-export const MAX_VOLUMES = 400;
+export const MAX_STACK_VOLUMES = 400;
 
 /** `volumes`: as specifications name them; `forMs`: the lifetime that each deploy gives the stack */
 const shape = object({
-  volumes: list(text(120), MAX_VOLUMES),
-  expiry: nullable(object({ at: moment, forMs: integer(1) })),
+  volumes: list(text(120), MAX_STACK_VOLUMES),
+  expiry: nullable(object({ at: unixMsShape, forMs: integer(1) })),
 });
 export type StackVolumes = ReturnType<typeof shape>;
 
-export const stackVolumes: ObjectType<StackVolumes> = {
+export const stackVolumesType: ObjectType<StackVolumes> = {
   type: 'stack-volumes',
   shape,
-  names: PLAIN_NAMES,
+  names: PLAIN_NAME_RULE,
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'services',

@@ -1,21 +1,21 @@
 /** A target of alerts. Its address is a password in itself, so only operator hosts can read it. */
-import { TARGET_KINDS, type Target } from '../../../base/contract/notify.ts';
+import { ALERT_TARGET_KINDS, type AlertTarget } from '../../../base/contract/notify.ts';
 import { integer, list, object, oneOf, optional, text } from '../../../base/wire/shape.ts';
-import { type ObjectType, OPERATORS, PLAIN_NAMES } from '../type.ts';
-import { url } from './shapes.ts';
+import { type ObjectType, SEALED_FOR_OPERATORS, PLAIN_NAME_RULE } from '../type.ts';
+import { urlShape } from './shapes.ts';
 
-export const target: ObjectType<Target> = {
+export const alertTargetType: ObjectType<AlertTarget> = {
   type: 'target',
   shape: object({
-    kind: oneOf(...TARGET_KINDS),
-    url,
+    kind: oneOf(...ALERT_TARGET_KINDS),
+    url: urlShape,
     to: optional(list(text(254), 20)),
     from: optional(text(254)),
     everyMs: optional(integer(1_000)),
   }),
-  names: PLAIN_NAMES,
+  names: PLAIN_NAME_RULE,
   equalNames: 'newer',
-  sealedFor: OPERATORS,
+  sealedFor: SEALED_FOR_OPERATORS,
   wakes: 'nothing',
   isInBackups: true,
   most: 10,

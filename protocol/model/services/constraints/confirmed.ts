@@ -1,62 +1,62 @@
 /** Checks a worker against constraints by what operators have confirmed, since its own record can say anything (rule S3). */
 
-import { CONFIRMED_PREFIX } from '../../../base/formats/labels.ts';
+import { CONFIRMED_LABEL_PREFIX } from '../../../base/formats/labels.ts';
 import type { HostId } from '../../../base/identity.ts';
 import type { State } from '../../../base/state.ts';
-import { shellWord } from '../../../base/text/shell-word.ts';
-import { confirmedLabels, confirmedOf, NODE_LABELS, under } from '../../../membership/verdict/confirmed.ts';
-import { hostWord, knownHosts } from '../../../membership/verdict/view.ts';
-import { describeHost, roleIn } from './describe.ts';
-import { ENGINE_LABELS } from './engine-label.ts';
-import { roleAskedBy } from './node-role.ts';
-import { attributeOf, type Described, type Expression, isMet, parseConstraint } from './parse.ts';
+import { shellQuote } from '../../../base/text/shell-word.ts';
+import { confirmedLabels, confirmedAttributes, NODE_LABELS_PREFIX, entriesUnder } from '../../../membership/verdict/confirmed.ts';
+import { hostArgument, knownHosts } from '../../../membership/verdict/view.ts';
+import { hostAttributes, roleFromLabels } from './describe.ts';
+import { ENGINE_LABEL_PREFIX } from './engine-label.ts';
+import { roleRequiredBy } from './node-role.ts';
+import { attributeOf, type HostAttributes, type Constraint, isMet, parseConstraint } from './parse.ts';
 
 /** Every host has these attributes. An unconfirmed one does not even meet `!=`, or a worker would only change its name. */
-export const ALWAYS_STATED = ['node.hostname', 'node.platform.os', 'node.platform.arch'];
+export const UNIVERSAL_ATTRIBUTES = ['node.hostname', 'node.platform.os', 'node.platform.arch'];
 
 /** Returns the constraints that a worker meets only according to its own record. Null: even by that record, the worker does not meet all constraints. */
-export function unconfirmed(state: State, host: HostId, constraints: readonly string[]): Expression[] | null {
+export function unconfirmedConstraints(state: State, host: HostId, constraints: readonly string[]): Constraint[] | null {
   if (constraints.length === 0) return [];
-  const stated = describeHost(state, host);
+  const stated = hostAttributes(state, host);
   const all = constraints.map(parseConstraint);
-  if (!all.every((one): one is Expression => !('why' in one) && isMet(one, stated))) return null;
-  const confirmed = confirmedOf(state, host);
-  const described: Described = {
+  if (!all.every((one): one is Constraint => !('why' in one) && isMet(one, stated))) return null;
+  const confirmed = confirmedAttributes(state, host);
+  const described: HostAttributes = {
     ...stated,
     name: confirmed['node.hostname'] ?? '',
     os: confirmed['node.platform.os'] ?? '',
     arch: confirmed['node.platform.arch'] ?? '',
     labels: confirmedLabels(state, host),
-    engineLabels: under(ENGINE_LABELS, confirmed),
+    engineLabels: entriesUnder(ENGINE_LABEL_PREFIX, confirmed),
     hasRole: (role) => confirmed['node.role'] === role || hasRole(state, host, role),
   };
-  const isUnknown = (subject: string): boolean => ALWAYS_STATED.includes(subject) && !confirmed[subject];
+  const isUnknown = (subject: string): boolean => UNIVERSAL_ATTRIBUTES.includes(subject) && !confirmed[subject];
   // Constraints that shoal derives only say whether the host can run the task, and limit no secret.
   return all.filter((one) => !one.isDerived && (isUnknown(one.subject) || !isMet(one, described)));
 }
 
 /** A worker is a manager only by a label. Its certificate makes it a `worker`, unless labels give that role to other hosts. */
 function hasRole(state: State, host: HostId, role: string): boolean {
-  const isLabelled = (one: HostId): boolean => roleIn(confirmedLabels(state, one)) === role;
+  const isLabelled = (one: HostId): boolean => roleFromLabels(confirmedLabels(state, one)) === role;
   return isLabelled(host) || (role === 'worker' && !knownHosts(state).some(isLabelled));
 }
 
 /** Returns the value of the attribute by which the host meets the constraint. */
-export const statedValue = (state: State, host: HostId, expression: Expression): string =>
+export const selfReportedValue = (state: State, host: HostId, expression: Constraint): string =>
   expression.subject === 'node.role'
-    ? roleAskedBy(expression.value, expression.operator === '==')
-    : (attributeOf(describeHost(state, host), expression.subject) ?? '');
+    ? roleRequiredBy(expression.value, expression.operator === '==')
+    : (attributeOf(hostAttributes(state, host), expression.subject) ?? '');
 
 /** Says what no operator has confirmed of a worker, and names the command that confirms it. */
-export function confirmAdvice(state: State, host: HostId, missing: readonly Expression[]): string {
+export function confirmAdvice(state: State, host: HostId, missing: readonly Constraint[]): string {
   const labels = missing.map((one) => {
     const { subject } = one;
-    const key = subject.startsWith(NODE_LABELS)
-      ? subject.slice(NODE_LABELS.length)
-      : CONFIRMED_PREFIX + subject;
-    return `${key}=${statedValue(state, host, one)}`;
+    const key = subject.startsWith(NODE_LABELS_PREFIX)
+      ? subject.slice(NODE_LABELS_PREFIX.length)
+      : CONFIRMED_LABEL_PREFIX + subject;
+    return `${key}=${selfReportedValue(state, host, one)}`;
   });
-  const words = [hostWord(state, host), ...[...new Set(labels)].map(shellWord)].join(' ');
+  const words = [hostArgument(state, host), ...[...new Set(labels)].map(shellQuote)].join(' ');
   const constraints = missing.map(({ subject, operator, value }) => subject + operator + value).join(', ');
   return `no operator has confirmed that it meets ${constraints}: if it does, run \`shoal host label ${words}\``;
 }

@@ -5,10 +5,10 @@ import type { HostId } from '../../../base/identity.ts';
 import type { State } from '../../../base/state.ts';
 import { confirmedLabels } from '../../../membership/verdict/confirmed.ts';
 import { hostBody, hostName, knownHosts, labelsOf } from '../../../membership/verdict/view.ts';
-import { CLONES } from '../options/clone.ts';
-import type { Described } from './parse.ts';
+import { CLONES_FEATURE } from '../options/clone.ts';
+import type { HostAttributes } from './parse.ts';
 
-export function describeHost(state: State, host: HostId): Described {
+export function hostAttributes(state: State, host: HostId): HostAttributes {
   const body = hostBody(state, host);
   const meets = body?.meets ?? [];
   return {
@@ -16,7 +16,7 @@ export function describeHost(state: State, host: HostId): Described {
     name: hostName(state, host),
     labels: labelsOf(state, host),
     // A host lists the needs that it meets at its start, before it knows whether its kernel accepts the firewall rules (rule Q2).
-    meets: body?.noOverlay === undefined ? meets : meets.filter((need) => need !== CLONES),
+    meets: body?.noOverlay === undefined ? meets : meets.filter((need) => need !== CLONES_FEATURE),
     os: body?.os ?? '',
     arch: body?.arch ?? '',
     engineLabels: body?.engineLabels ?? {},
@@ -34,12 +34,12 @@ const ROLES = ['manager', 'worker'];
  */
 function hasRole(state: State, host: HostId, role: string): boolean {
   if (labelsOf(state, host)[ROLE_LABEL] === 'worker') return role === 'worker';
-  const isLabelled = (one: HostId): boolean => roleIn(labelsOf(state, one)) === role;
+  const isLabelled = (one: HostId): boolean => roleFromLabels(labelsOf(state, one)) === role;
   // Otherwise a worker that calls itself a manager would keep the managers' tasks off all operator hosts (rule S3).
   const excludesOthers = (one: HostId): boolean =>
-    isLabelled(one) && (role === 'worker' || roleIn(confirmedLabels(state, one)) === role);
+    isLabelled(one) && (role === 'worker' || roleFromLabels(confirmedLabels(state, one)) === role);
   return ROLES.includes(role) && (isLabelled(host) || !knownHosts(state).some(excludesOthers));
 }
 
-export const roleIn = (labels: Record<string, string>): string | undefined =>
+export const roleFromLabels = (labels: Record<string, string>): string | undefined =>
   (labels[ROLE_LABEL] || labels['role'])?.toLowerCase();

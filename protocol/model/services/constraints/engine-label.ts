@@ -1,10 +1,10 @@
-import type { Subject } from './parse.ts';
+import type { ConstraintSubject } from './parse.ts';
 
-export const ENGINE_LABELS = 'engine.labels.';
+export const ENGINE_LABEL_PREFIX = 'engine.labels.';
 
-export const engineLabel: Subject = {
+export const engineLabelSubject: ConstraintSubject = {
   form: 'engine.labels.NAME',
-  matches: (subject) => subject.startsWith(ENGINE_LABELS) && subject.length > ENGINE_LABELS.length,
-  value: (host, subject) => host.engineLabels[subject.slice(ENGINE_LABELS.length)] ?? '',
-  words: (subject, value) => `the engine label ${subject.slice(ENGINE_LABELS.length)}=${value}`,
+  matches: (subject) => subject.startsWith(ENGINE_LABEL_PREFIX) && subject.length > ENGINE_LABEL_PREFIX.length,
+  value: (host, subject) => host.engineLabels[subject.slice(ENGINE_LABEL_PREFIX.length)] ?? '',
+  words: (subject, value) => `the engine label ${subject.slice(ENGINE_LABEL_PREFIX.length)}=${value}`,
 };

@@ -1,10 +1,10 @@
-import { NEEDS_LABEL } from '../../../base/formats/labels.ts';
-import type { Subject } from './parse.ts';
+import { NEEDED_FEATURE_LABEL } from '../../../base/formats/labels.ts';
+import type { ConstraintSubject } from './parse.ts';
 
 /** Only shoal itself writes this constraint (`services/needs.ts`), so error messages do not offer it. */
-export const needs: Subject = {
+export const neededFeatureSubject: ConstraintSubject = {
   form: null,
-  matches: (subject) => subject === `node.labels.${NEEDS_LABEL}`,
+  matches: (subject) => subject === `node.labels.${NEEDED_FEATURE_LABEL}`,
   value: (host, _, wanted) => (host.meets.includes(wanted) ? wanted : ''),
   words: (_, value) => `a version of shoal with ${value}`,
 };

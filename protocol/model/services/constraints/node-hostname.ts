@@ -1,6 +1,6 @@
-import type { Subject } from './parse.ts';
+import type { ConstraintSubject } from './parse.ts';
 
-export const nodeHostname: Subject = {
+export const nodeHostnameSubject: ConstraintSubject = {
   form: 'node.hostname',
   matches: (subject) => subject === 'node.hostname',
   value: (host) => host.name,

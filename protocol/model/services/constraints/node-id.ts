@@ -1,6 +1,6 @@
-import type { Subject } from './parse.ts';
+import type { ConstraintSubject } from './parse.ts';
 
-export const nodeId: Subject = {
+export const nodeIdSubject: ConstraintSubject = {
   form: 'node.id',
   matches: (subject) => subject === 'node.id',
   value: (host) => host.host,

@@ -1,7 +1,7 @@
-import { fits } from '../../../base/formats/platform.ts';
-import type { Subject } from './parse.ts';
+import { runsAnyPlatform } from '../../../base/formats/platform.ts';
+import type { ConstraintSubject } from './parse.ts';
 
-export const nodeOs: Subject = {
+export const nodeOsSubject: ConstraintSubject = {
   form: 'node.platform.os',
   matches: (subject) => subject === 'node.platform.os',
   value: (host) => host.os,
@@ -12,7 +12,7 @@ export const nodeOs: Subject = {
 const SAME: Record<string, string> = { x86_64: 'amd64', aarch64: 'arm64' };
 const usual = (arch: string): string => SAME[arch.toLowerCase()] ?? arch.toLowerCase();
 
-export const nodeArch: Subject = {
+export const nodeArchSubject: ConstraintSubject = {
   form: 'node.platform.arch',
   matches: (subject) => subject === 'node.platform.arch',
   value: (host, _, wanted) => (usual(host.arch) === usual(wanted) ? wanted : host.arch),
@@ -25,9 +25,9 @@ const IMAGE_PLATFORMS = 'image.platforms';
 export const platformConstraint = (platforms: readonly string[]): string =>
   `${IMAGE_PLATFORMS}==${platforms.join(', ')}`;
 
-export const imagePlatforms: Subject = {
+export const imagePlatformsSubject: ConstraintSubject = {
   form: null,
   matches: (subject) => subject === IMAGE_PLATFORMS,
-  value: (host, _, wanted) => (fits(wanted.split(', '), host) ? wanted : ''),
+  value: (host, _, wanted) => (runsAnyPlatform(wanted.split(', '), host) ? wanted : ''),
   words: (_, value) => `the CPU architecture of its image (${value})`,
 };

@@ -1,16 +1,16 @@
-import type { Subject } from './parse.ts';
+import type { ConstraintSubject } from './parse.ts';
 
 /** The opposite of each Swarm role. A host has both roles, unless some hosts have the label `role`. */
 const OTHER: Record<string, string> = { manager: 'worker', worker: 'manager' };
 
 /** With `!=`, the host must have the opposite role. */
-export const roleAskedBy = (wanted: string, isWanted: boolean): string =>
+export const roleRequiredBy = (wanted: string, isWanted: boolean): string =>
   isWanted ? wanted.toLowerCase() : (OTHER[wanted.toLowerCase()] ?? '');
 
-export const nodeRole: Subject = {
+export const nodeRoleSubject: ConstraintSubject = {
   form: 'node.role',
   matches: (subject) => subject === 'node.role',
   value: (host, _, wanted, isWanted) =>
-    host.hasRole(roleAskedBy(wanted, isWanted)) === isWanted ? wanted : '',
+    host.hasRole(roleRequiredBy(wanted, isWanted)) === isWanted ? wanted : '',
   words: (_, value) => `the role ${value}`,
 };

@@ -3,18 +3,18 @@
  * in the list below.
  */
 
-import { NEEDS_LABEL } from '../../../base/formats/labels.ts';
+import { NEEDED_FEATURE_LABEL } from '../../../base/formats/labels.ts';
 import type { HostId } from '../../../base/identity.ts';
-import { engineLabel } from './engine-label.ts';
-import { needs } from './needs.ts';
-import { nodeHostname } from './node-hostname.ts';
-import { nodeId } from './node-id.ts';
-import { nodeLabel } from './node-label.ts';
-import { imagePlatforms, nodeArch, nodeOs } from './node-platform.ts';
-import { nodeRole } from './node-role.ts';
+import { engineLabelSubject } from './engine-label.ts';
+import { neededFeatureSubject } from './needs.ts';
+import { nodeHostnameSubject } from './node-hostname.ts';
+import { nodeIdSubject } from './node-id.ts';
+import { nodeLabelSubject } from './node-label.ts';
+import { imagePlatformsSubject, nodeArchSubject, nodeOsSubject } from './node-platform.ts';
+import { nodeRoleSubject } from './node-role.ts';
 
 /** The facts about a host that expressions can compare. */
-export interface Described {
+export interface HostAttributes {
   host: HostId;
   name: string;
   labels: Record<string, string>;
@@ -28,33 +28,33 @@ export interface Described {
 }
 
 /** The left side of an expression. */
-export interface Subject {
+export interface ConstraintSubject {
   /** the subject as operators write it, for error messages; null: only shoal writes it */
   form: string | null;
   matches(subject: string): boolean;
   /** `isWanted`: true for `==`, false for `!=` */
-  value(host: Described, subject: string, wanted: string, isWanted: boolean): string;
+  value(host: HostAttributes, subject: string, wanted: string, isWanted: boolean): string;
   /** the compared value in words, as something that a host has: `the label disk=ssd` */
   words(subject: string, value: string): string;
 }
 
-const SUBJECTS: Subject[] = [
-  nodeHostname,
-  nodeId,
-  needs,
-  nodeLabel,
-  nodeRole,
-  nodeOs,
-  nodeArch,
-  imagePlatforms,
-  engineLabel,
+const SUBJECTS: ConstraintSubject[] = [
+  nodeHostnameSubject,
+  nodeIdSubject,
+  neededFeatureSubject,
+  nodeLabelSubject,
+  nodeRoleSubject,
+  nodeOsSubject,
+  nodeArchSubject,
+  imagePlatformsSubject,
+  engineLabelSubject,
 ];
 
-export interface Expression {
+export interface Constraint {
   subject: string;
   operator: '==' | '!=';
   value: string;
-  read: (host: Described) => string;
+  read: (host: HostAttributes) => string;
   words: string;
   /** true if shoal has added the constraint, and no operator */
   isDerived: boolean;
@@ -66,21 +66,21 @@ const withoutCapitals = (subject: string): string =>
   subject.replace(/^(node\.labels\.|engine\.labels\.|.*$)/i, (attribute) => attribute.toLowerCase());
 
 /** All but the simplest constraints are stored with this prefix. Hosts compare that form at each deploy (rule D10). */
-const STORED_PREFIX = `node.labels.${NEEDS_LABEL}==`;
+const STORED_PREFIX = `node.labels.${NEEDED_FEATURE_LABEL}==`;
 const STORED_AS_IS = /^\s*node\.(hostname|id|labels\.[\w.\-/]+)\s*(==|!=)/;
 
-export const storedConstraint = (text: string): string =>
+export const toStoredConstraint = (text: string): string =>
   STORED_AS_IS.test(text) ? text : `${STORED_PREFIX}${text}`;
 
 /** The constraint as people write it. */
-export const plainConstraint = (stored: string): string =>
+export const fromStoredConstraint = (stored: string): string =>
   stored.startsWith(STORED_PREFIX) && FORM.test(stored.slice(STORED_PREFIX.length))
     ? stored.slice(STORED_PREFIX.length)
     : stored;
 
 /** Returns the parsed expression, or one line that says what is wrong and what is allowed. */
-export function parseConstraint(text: string): Expression | { why: string } {
-  const match = FORM.exec(plainConstraint(text));
+export function parseConstraint(text: string): Constraint | { why: string } {
+  const match = FORM.exec(fromStoredConstraint(text));
   if (!match) return { why: `constraint '${text}' is not SUBJECT==VALUE or SUBJECT!=VALUE` };
   const [, written = '', operator = '', value = ''] = match;
   const subject = withoutCapitals(written);
@@ -99,27 +99,27 @@ export function parseConstraint(text: string): Expression | { why: string } {
   };
 }
 
-export const isMet = ({ read, value, operator }: Expression, host: Described): boolean =>
+export const isMet = ({ read, value, operator }: Constraint, host: HostAttributes): boolean =>
   (read(host).toLowerCase() === value.toLowerCase()) === (operator === '==');
 
-const findSubject = (subject: string): Subject | undefined =>
+const findSubject = (subject: string): ConstraintSubject | undefined =>
   SUBJECTS.find((candidate) => candidate.matches(subject));
 
 /** Returns the host's value of an attribute, such as `node.labels.zone`; undefined if there is no such attribute. */
-export function attributeOf(host: Described, attribute: string): string | undefined {
+export function attributeOf(host: HostAttributes, attribute: string): string | undefined {
   const subject = withoutCapitals(attribute);
   return findSubject(subject)?.value(host, subject, '', true);
 }
 
 /** Returns the first constraint that the host does not meet, in words. */
-export function unmetConstraint(candidate: Described, constraints: readonly string[]): string | null {
+export function unmetConstraint(candidate: HostAttributes, constraints: readonly string[]): string | null {
   for (const text of constraints) {
     const parsed = parseConstraint(text);
     if ('why' in parsed) return parsed.why;
-    if (!isMet(parsed, candidate)) return unmetText(parsed);
+    if (!isMet(parsed, candidate)) return unmetConstraintText(parsed);
   }
   return null;
 }
 
-export const unmetText = ({ operator, words }: Expression): string =>
+export const unmetConstraintText = ({ operator, words }: Constraint): string =>
   `${operator === '==' ? 'without' : 'with'} ${words}`;

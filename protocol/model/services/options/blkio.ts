@@ -1,14 +1,14 @@
 import { integer, list, object, text } from '../../../base/wire/shape.ts';
-import { created } from './created.ts';
-import type { Option } from './option.ts';
+import { labelOption } from './created.ts';
+import type { SpecOption } from './option.ts';
 
 interface OfDevice {
   Path: string;
 }
 const requirements = (devices: OfDevice[]) => devices.map(({ Path }) => `path:${Path}` as const);
 
-const rates = (name: string): Option<(OfDevice & { Rate: number })[]> =>
-  created<(OfDevice & { Rate: number })[]>(
+const rates = (name: string): SpecOption<(OfDevice & { Rate: number })[]> =>
+  labelOption<(OfDevice & { Rate: number })[]>(
     `HostConfig.${name}`,
     list(object({ Path: text(4_096), Rate: integer() })),
     'blkio_config',
@@ -21,9 +21,9 @@ const rates = (name: string): Option<(OfDevice & { Rate: number })[]> =>
 const weight = integer(0, 1_000);
 
 /** Shares and limits of the bandwidth of disks. */
-export const blkio = [
-  created('HostConfig.BlkioWeight', weight, 'blkio_config', { reach: 'stack' }),
-  created(
+export const blkioOptions = [
+  labelOption('HostConfig.BlkioWeight', weight, 'blkio_config', { reach: 'stack' }),
+  labelOption(
     'HostConfig.BlkioWeightDevice',
     list(object({ Path: text(4_096), Weight: weight })),
     'blkio_config',

@@ -1,13 +1,13 @@
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
-import { BUILT_ID_LABEL, SOURCES_LABEL } from '../../../base/formats/labels.ts';
+import { BUILT_ID_LABEL, BUILD_SOURCES_LABEL } from '../../../base/formats/labels.ts';
 import { text } from '../../../base/wire/shape.ts';
-import type { Option } from './option.ts';
+import type { SpecOption } from './option.ts';
 
 /**
  * Marks an image that a deploy has built and that is in no registry, so hosts get it from each other. The
  * value is the image id on the host that built it, or the digest of its configuration if a deployer has uploaded it.
  */
-export const built: Option<string> = {
+export const builtImageOption: SpecOption<string> = {
   key: `TaskTemplate.ContainerSpec.Labels.${BUILT_ID_LABEL}`,
   check: text(100),
   toDocker: () => ({}),
@@ -15,12 +15,12 @@ export const built: Option<string> = {
   reach: 'named',
 };
 
-export const isBuilt = ({ TaskTemplate }: ServiceSpec): boolean =>
+export const hasBuiltImage = ({ TaskTemplate }: ServiceSpec): boolean =>
   TaskTemplate.ContainerSpec.Labels?.[BUILT_ID_LABEL] !== undefined;
 
 /** Keeps the stored checksum of the build sources while the image stays the same. The deployed file may be that of `shoal stack config`, which has no `build`. */
-export function withHeldSources(held: ServiceSpec, given: ServiceSpec): ServiceSpec {
-  const sources = held.Labels?.[SOURCES_LABEL];
+export function withStoredBuildSources(held: ServiceSpec, given: ServiceSpec): ServiceSpec {
+  const sources = held.Labels?.[BUILD_SOURCES_LABEL];
   const isSame = held.TaskTemplate.ContainerSpec.Image === given.TaskTemplate.ContainerSpec.Image;
-  return sources && isSame ? { ...given, Labels: { [SOURCES_LABEL]: sources, ...given.Labels } } : given;
+  return sources && isSame ? { ...given, Labels: { [BUILD_SOURCES_LABEL]: sources, ...given.Labels } } : given;
 }

@@ -1,11 +1,11 @@
 import { list, text } from '../../../base/wire/shape.ts';
-import type { Option } from './option.ts';
+import type { SpecOption } from './option.ts';
 
 /** Docker gives these capabilities to every container, so adding one only undoes a part of `cap_drop`. */
 const BY_DEFAULT =
   /^(?:CAP_)?(?:AUDIT_WRITE|CHOWN|DAC_OVERRIDE|FOWNER|FSETID|KILL|MKNOD|NET_BIND_SERVICE|NET_RAW|SETFCAP|SETGID|SETPCAP|SETUID|SYS_CHROOT)$/i;
 
-export const capAdd: Option<string[]> = {
+export const capAddOption: SpecOption<string[]> = {
   key: 'TaskTemplate.ContainerSpec.CapabilityAdd',
   check: list(text(40)),
   toDocker: (CapAdd) => ({ HostConfig: { CapAdd } }),

@@ -1,7 +1,7 @@
 import { list, text } from '../../../base/wire/shape.ts';
-import type { Option } from './option.ts';
+import type { SpecOption } from './option.ts';
 
-export const capDrop: Option<string[]> = {
+export const capDropOption: SpecOption<string[]> = {
   key: 'TaskTemplate.ContainerSpec.CapabilityDrop',
   check: list(text(40)),
   toDocker: (CapDrop) => ({ HostConfig: { CapDrop } }),

@@ -1,4 +1,4 @@
 import { text } from '../../../base/wire/shape.ts';
-import { created } from './created.ts';
+import { labelOption } from './created.ts';
 
-export const cgroupParent = created('HostConfig.CgroupParent', text(), 'cgroup_parent');
+export const cgroupParentOption = labelOption('HostConfig.CgroupParent', text(), 'cgroup_parent');

@@ -33,5 +33,5 @@ const CONFLICTS: {
 ];
 
 /** Returns one line about options that exclude each other, or null. */
-export const conflictIn = (options: ContainerOptions): string | null =>
+export const containerOptionConflict = (options: ContainerOptions): string | null =>
   CONFLICTS.find(({ isIn }) => isIn(options, (options.HostConfig ?? {}) as Values))?.why ?? null;

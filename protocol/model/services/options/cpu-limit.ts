@@ -1,7 +1,7 @@
 import { integer } from '../../../base/wire/shape.ts';
-import type { Option } from './option.ts';
+import type { SpecOption } from './option.ts';
 
-export const cpuLimit: Option<number> = {
+export const cpuLimitOption: SpecOption<number> = {
   key: 'TaskTemplate.Resources.Limits.NanoCPUs',
   check: integer(),
   toDocker: (NanoCpus) => ({ HostConfig: { NanoCpus } }),

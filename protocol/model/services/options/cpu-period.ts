@@ -1,4 +1,4 @@
 import { integer } from '../../../base/wire/shape.ts';
-import { created } from './created.ts';
+import { labelOption } from './created.ts';
 
-export const cpuPeriod = created('HostConfig.CpuPeriod', integer(), 'cpu_period', { reach: 'stack' });
+export const cpuPeriodOption = labelOption('HostConfig.CpuPeriod', integer(), 'cpu_period', { reach: 'stack' });

@@ -1,5 +1,5 @@
 import { integer } from '../../../base/wire/shape.ts';
-import { created } from './created.ts';
+import { labelOption } from './created.ts';
 
 /** Microseconds of each `CpuPeriod`. */
-export const cpuQuota = created('HostConfig.CpuQuota', integer(-1), 'cpu_quota', { reach: 'stack' });
+export const cpuQuotaOption = labelOption('HostConfig.CpuQuota', integer(-1), 'cpu_quota', { reach: 'stack' });

@@ -1,4 +1,4 @@
 import { integer } from '../../../base/wire/shape.ts';
-import { created } from './created.ts';
+import { labelOption } from './created.ts';
 
-export const cpuRealtimePeriod = created('HostConfig.CpuRealtimePeriod', integer(), 'cpu_rt_period');
+export const cpuRealtimePeriodOption = labelOption('HostConfig.CpuRealtimePeriod', integer(), 'cpu_rt_period');

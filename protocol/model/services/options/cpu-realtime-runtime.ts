@@ -1,5 +1,5 @@
 import { integer } from '../../../base/wire/shape.ts';
-import { created } from './created.ts';
+import { labelOption } from './created.ts';
 
 /** Microseconds of each `CpuRealtimePeriod`. */
-export const cpuRealtimeRuntime = created('HostConfig.CpuRealtimeRuntime', integer(), 'cpu_rt_runtime');
+export const cpuRealtimeRuntimeOption = labelOption('HostConfig.CpuRealtimeRuntime', integer(), 'cpu_rt_runtime');

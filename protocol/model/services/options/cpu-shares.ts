@@ -1,4 +1,4 @@
 import { integer } from '../../../base/wire/shape.ts';
-import { created } from './created.ts';
+import { labelOption } from './created.ts';
 
-export const cpuShares = created('HostConfig.CpuShares', integer(), 'cpu_shares', { reach: 'stack' });
+export const cpuSharesOption = labelOption('HostConfig.CpuShares', integer(), 'cpu_shares', { reach: 'stack' });

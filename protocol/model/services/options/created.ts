@@ -1,22 +1,22 @@
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import type { ContainerOptions } from '../../../base/engine.ts';
 import { tryOr } from '../../../base/failures/try-or.ts';
-import { CREATE_LABEL } from '../../../base/formats/labels.ts';
-import { type Check, ShapeError } from '../../../base/wire/shape.ts';
+import { CREATE_OPTIONS_LABEL } from '../../../base/formats/labels.ts';
+import { type Validator, ShapeError } from '../../../base/wire/shape.ts';
 import { isObject } from '../parts.ts';
-import type { Option } from './option.ts';
+import type { SpecOption } from './option.ts';
 
 /**
  * An option that Docker's ServiceSpec has no key for. Its value is stored in the label `shoal.create`, at the
  * same place as in the body of Docker's create call: `HostConfig.CpuShares`.
  */
-export const created = <T>(
+export const labelOption = <T>(
   place: string,
-  check: Check<T>,
+  check: Validator<T>,
   needs: string,
-  more: Pick<Option<T>, 'requirements' | 'reach'> = {},
-): Option<T> => ({
-  key: `TaskTemplate.ContainerSpec.Labels.${CREATE_LABEL}.${place}`,
+  more: Pick<SpecOption<T>, 'requirements' | 'reach'> = {},
+): SpecOption<T> => ({
+  key: `TaskTemplate.ContainerSpec.Labels.${CREATE_OPTIONS_LABEL}.${place}`,
   check,
   toDocker: (value) => {
     const [first = '', second] = place.split('.');
@@ -30,22 +30,22 @@ export const created = <T>(
  * Returns the specification with the JSON of the label `shoal.create` parsed into an object, so that the key
  * paths of options can reach into it.
  */
-export function opened(spec: ServiceSpec): ServiceSpec {
+export function withParsedCreateLabel(spec: ServiceSpec): ServiceSpec {
   const { TaskTemplate } = spec;
   const { ContainerSpec } = TaskTemplate;
-  const text = ContainerSpec.Labels?.[CREATE_LABEL];
+  const text = ContainerSpec.Labels?.[CREATE_OPTIONS_LABEL];
   if (text === undefined) return spec;
-  const parts = createParts(text);
+  const parts = parseCreateLabel(text);
   if (parts === null) {
-    const path = `TaskTemplate.ContainerSpec.Labels.${CREATE_LABEL}`;
+    const path = `TaskTemplate.ContainerSpec.Labels.${CREATE_OPTIONS_LABEL}`;
     throw new ShapeError(`${path}: expected JSON, such as {"HostConfig":{"CpuShares":512}}`);
   }
-  const Labels = { ...ContainerSpec.Labels, [CREATE_LABEL]: parts as unknown as string };
+  const Labels = { ...ContainerSpec.Labels, [CREATE_OPTIONS_LABEL]: parts as unknown as string };
   return { ...spec, TaskTemplate: { ...TaskTemplate, ContainerSpec: { ...ContainerSpec, Labels } } };
 }
 
 /** The content of the label `shoal.create`; null if it cannot be read. */
-export function createParts(text = '{}'): Record<string, unknown> | null {
+export function parseCreateLabel(text = '{}'): Record<string, unknown> | null {
   const parts: unknown = tryOr(null, () => JSON.parse(text));
   return isObject(parts) ? parts : null;
 }

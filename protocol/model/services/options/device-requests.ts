@@ -1,8 +1,8 @@
 import { dictionary, integer, list, object, optional, text } from '../../../base/wire/shape.ts';
-import { created } from './created.ts';
+import { labelOption } from './created.ts';
 
 /** Devices that the engine chooses, mostly GPUs. */
-export const deviceRequests = created(
+export const deviceRequestsOption = labelOption(
   'HostConfig.DeviceRequests',
   list(
     object({

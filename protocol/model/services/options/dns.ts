@@ -1,6 +1,6 @@
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
-import { type Check, list, matching, object, optional, readStored, text } from '../../../base/wire/shape.ts';
-import type { Option } from './option.ts';
+import { type Validator, list, matching, object, optional, readIfValid, text } from '../../../base/wire/shape.ts';
+import type { SpecOption } from './option.ts';
 
 interface DnsConfig {
   Nameservers?: string[] | undefined;
@@ -12,7 +12,7 @@ const ADDRESS = /^(\d{1,3}(\.\d{1,3}){3}|[\da-f:]*:[\da-f:.]*)$/i;
 
 const address = matching(100, ADDRESS, 'the address of a DNS server');
 
-const check: Check<DnsConfig> = object({
+const check: Validator<DnsConfig> = object({
   Nameservers: optional(list(address, 20)),
   Search: optional(list(text(255), 20)),
   Options: optional(list(text(100), 20)),
@@ -22,7 +22,7 @@ const check: Check<DnsConfig> = object({
  * Containers query the mesh's DNS, which forwards all other names to these resolvers (`network/dns/publish.ts`).
  * So service names go on working. `reconcile/containers/plan.ts` puts the search domains after the mesh's own.
  */
-export const dns: Option<DnsConfig> = {
+export const dnsOption: SpecOption<DnsConfig> = {
   key: 'TaskTemplate.ContainerSpec.DNSConfig',
   check,
   toDocker: ({ Nameservers, Search, Options }) => ({
@@ -36,10 +36,10 @@ export const dns: Option<DnsConfig> = {
   reach: 'stack',
 };
 
-export function dnsOf({ TaskTemplate }: ServiceSpec): DnsConfig {
+export function dnsConfigOf({ TaskTemplate }: ServiceSpec): DnsConfig {
   const held = TaskTemplate.ContainerSpec['DNSConfig'];
   if (held === undefined || held === null) return {};
-  return readStored(check, held, dns.key) ?? {};
+  return readIfValid(check, held, dnsOption.key) ?? {};
 }
 
 /** True for a loopback address. It means the container itself, so the agent cannot forward queries to it. */

@@ -1,4 +1,4 @@
 import { text } from '../../../base/wire/shape.ts';
-import { created } from './created.ts';
+import { labelOption } from './created.ts';
 
-export const domainName = created('Domainname', text(), 'domainname', { reach: 'stack' });
+export const domainNameOption = labelOption('Domainname', text(), 'domainname', { reach: 'stack' });

@@ -1,10 +1,10 @@
 import { list, matching } from '../../../base/wire/shape.ts';
-import type { Option } from './option.ts';
+import type { SpecOption } from './option.ts';
 
 /** One line of `/etc/hosts`: an address and one or more names. */
 const line = matching(1024, /^\S+( +\S+)+$/, 'an address, a space and a name');
 
-export const extraHosts: Option<string[]> = {
+export const extraHostsOption: SpecOption<string[]> = {
   key: 'TaskTemplate.ContainerSpec.Hosts',
   check: list(line),
   toDocker: (lines) => {

@@ -1,7 +1,7 @@
 /** The configs and secrets of a service. `protocol/model/files/` finds their content, and the agent mounts it. */
-import { FILE_NAME } from '../../../base/formats/files.ts';
-import { integer, list, matching, object, only, optional, text } from '../../../base/wire/shape.ts';
-import type { Option } from './option.ts';
+import { FILE_NAME_PATTERN } from '../../../base/formats/files.ts';
+import { integer, list, matching, object, refine, optional, text } from '../../../base/wire/shape.ts';
+import type { SpecOption } from './option.ts';
 
 /** Place and owner of the file in the container. Docker has the numbers of the owner as text. */
 interface Place {
@@ -26,13 +26,13 @@ export interface SecretUse {
 
 const owner = matching(10, /^\d*$/, 'a numeric user or group id');
 
-const target = only(
+const target = refine(
   text(4_096),
   (read) => read !== '' && !read.endsWith('/') && !read.split('/').includes('..'),
   'the path of a file, such as /etc/app.conf',
 );
 
-const name = matching(100, FILE_NAME, "a name of letters, digits, '_', '.' or '-'");
+const name = matching(100, FILE_NAME_PATTERN, "a name of letters, digits, '_', '.' or '-'");
 
 const place = object({
   Name: target,
@@ -44,7 +44,7 @@ const place = object({
 /** Maximum number of configs, and of secrets, of one service. */
 const MAX_FILES = 200;
 
-export const configs: Option<ConfigUse[]> = {
+export const configsOption: SpecOption<ConfigUse[]> = {
   key: 'TaskTemplate.ContainerSpec.Configs',
   check: list(object({ File: place, ConfigID: optional(text(30)), ConfigName: name }), MAX_FILES),
   toDocker: () => ({}),
@@ -52,7 +52,7 @@ export const configs: Option<ConfigUse[]> = {
   reach: 'named',
 };
 
-export const secrets: Option<SecretUse[]> = {
+export const secretsOption: SpecOption<SecretUse[]> = {
   key: 'TaskTemplate.ContainerSpec.Secrets',
   check: list(object({ File: place, SecretID: optional(text(30)), SecretName: name }), MAX_FILES),
   toDocker: () => ({}),

@@ -1,7 +1,7 @@
 import { list, text } from '../../../base/wire/shape.ts';
-import type { Option } from './option.ts';
+import type { SpecOption } from './option.ts';
 
-export const groups: Option<string[]> = {
+export const groupAddOption: SpecOption<string[]> = {
   key: 'TaskTemplate.ContainerSpec.Groups',
   check: list(text()),
   toDocker: (GroupAdd) => ({ HostConfig: { GroupAdd } }),

@@ -1,8 +1,8 @@
 import type { Healthcheck } from '../../../base/contract/spec.ts';
 import { integer, list, object, optional, text } from '../../../base/wire/shape.ts';
-import type { Option } from './option.ts';
+import type { SpecOption } from './option.ts';
 
-export const healthCheck: Option<Healthcheck> = {
+export const healthCheckOption: SpecOption<Healthcheck> = {
   key: 'TaskTemplate.ContainerSpec.Healthcheck',
   check: object({
     Test: optional(list(text(32_768))),

@@ -1,153 +1,153 @@
 /** All options that containers can have. To add one, write its file and a line here. */
 
 import type { ServiceSpec, TaskTemplate } from '../../../base/contract/spec.ts';
-import type { ContainerOptions, Requirement } from '../../../base/engine.ts';
-import { isBelow } from '../../../base/formats/folder.ts';
-import { namesIn } from '../../../base/formats/spec.ts';
-import { readStored, ShapeError } from '../../../base/wire/shape.ts';
+import type { ContainerOptions, HostRequirement } from '../../../base/engine.ts';
+import { isWithin } from '../../../base/formats/folder.ts';
+import { splitKeyPath } from '../../../base/formats/spec.ts';
+import { readIfValid, ShapeError } from '../../../base/wire/shape.ts';
 import { dataFoldersOf } from '../data-folders.ts';
 import { isObject } from '../parts.ts';
-import { foldersCreatedBy, readOnlyBindsOf } from '../read-folders.ts';
-import { mountRequirement, sharedFoldersOf } from '../shared-folders.ts';
-import { isAbsent } from '../unapplied.ts';
-import { annotations } from './annotations.ts';
-import { blkio } from './blkio.ts';
-import { built } from './built.ts';
-import { capAdd } from './cap-add.ts';
-import { capDrop } from './cap-drop.ts';
-import { cgroupNamespace } from './cgroup-namespace.ts';
-import { cgroupParent } from './cgroup-parent.ts';
-import { clone } from './clone.ts';
-import { cpuLimit } from './cpu-limit.ts';
-import { cpuPeriod } from './cpu-period.ts';
-import { cpuQuota } from './cpu-quota.ts';
-import { cpuRealtimePeriod } from './cpu-realtime-period.ts';
-import { cpuRealtimeRuntime } from './cpu-realtime-runtime.ts';
-import { cpuSet } from './cpu-set.ts';
-import { cpuShares } from './cpu-shares.ts';
-import { opened } from './created.ts';
-import { deviceRequests } from './device-requests.ts';
-import { deviceRules } from './device-rules.ts';
-import { devices } from './devices.ts';
-import { dns } from './dns.ts';
-import { domainName } from './domain-name.ts';
-import { extraHosts } from './extra-hosts.ts';
-import { configs, secrets } from './files.ts';
-import { groups } from './groups.ts';
-import { healthCheck } from './health-check.ts';
-import { hostPids } from './host-pids.ts';
-import { hostname } from './hostname.ts';
-import { init } from './init.ts';
-import { ipcMode } from './ipc-mode.ts';
-import { joins } from './joins.ts';
-import { logDriver } from './log-driver.ts';
-import { macAddress } from './mac-address.ts';
-import { memoryLimit } from './memory-limit.ts';
-import { memoryReservation } from './memory-reservation.ts';
-import { memorySwap } from './memory-swap.ts';
-import { memorySwappiness } from './memory-swappiness.ts';
-import { meshSocket, readOnlySocket } from './mesh-socket.ts';
-import { allMountsIn, folderOf, mounts } from './mounts.ts';
-import { networkMode } from './network-mode.ts';
-import { oomKillDisable } from './oom-kill-disable.ts';
-import { oomScore } from './oom-score.ts';
-import { openStdin } from './open-stdin.ts';
-import type { Option } from './option.ts';
-import { pidsLimit } from './pids-limit.ts';
-import { platform } from './platform.ts';
-import { portAddresses } from './port-addresses.ts';
-import { privileged } from './privileged.ts';
-import { privileges } from './privileges.ts';
-import { readOnly } from './read-only.ts';
-import { runtime } from './runtime.ts';
-import { security } from './security.ts';
-import { shmSize } from './shm-size.ts';
-import { stopGrace } from './stop-grace.ts';
-import { stopSignal } from './stop-signal.ts';
-import { storage } from './storage.ts';
-import { sysctls } from './sysctls.ts';
-import { tty } from './tty.ts';
-import { ulimits } from './ulimits.ts';
-import { user } from './user.ts';
-import { userNamespace } from './user-namespace.ts';
-import { utsNamespace } from './uts-namespace.ts';
-import { workingDir } from './working-dir.ts';
+import { foldersCreatedByReader, readOnlyBindsOf } from '../read-folders.ts';
+import { sharedMountRequirement, sharedFoldersOf } from '../shared-folders.ts';
+import { isEmptyOrDefault } from '../unapplied.ts';
+import { annotationsOption } from './annotations.ts';
+import { blkioOptions } from './blkio.ts';
+import { builtImageOption } from './built.ts';
+import { capAddOption } from './cap-add.ts';
+import { capDropOption } from './cap-drop.ts';
+import { cgroupNamespaceOption } from './cgroup-namespace.ts';
+import { cgroupParentOption } from './cgroup-parent.ts';
+import { cloneOption } from './clone.ts';
+import { cpuLimitOption } from './cpu-limit.ts';
+import { cpuPeriodOption } from './cpu-period.ts';
+import { cpuQuotaOption } from './cpu-quota.ts';
+import { cpuRealtimePeriodOption } from './cpu-realtime-period.ts';
+import { cpuRealtimeRuntimeOption } from './cpu-realtime-runtime.ts';
+import { cpuSetOption } from './cpu-set.ts';
+import { cpuSharesOption } from './cpu-shares.ts';
+import { withParsedCreateLabel } from './created.ts';
+import { deviceRequestsOption } from './device-requests.ts';
+import { deviceRulesOption } from './device-rules.ts';
+import { devicesOption } from './devices.ts';
+import { dnsOption } from './dns.ts';
+import { domainNameOption } from './domain-name.ts';
+import { extraHostsOption } from './extra-hosts.ts';
+import { configsOption, secretsOption } from './files.ts';
+import { groupAddOption } from './groups.ts';
+import { healthCheckOption } from './health-check.ts';
+import { pidModeOption } from './host-pids.ts';
+import { hostnameOption } from './hostname.ts';
+import { initOption } from './init.ts';
+import { ipcModeOption } from './ipc-mode.ts';
+import { joinsOption } from './joins.ts';
+import { logDriverOption } from './log-driver.ts';
+import { macAddressOption } from './mac-address.ts';
+import { memoryLimitOption } from './memory-limit.ts';
+import { memoryReservationOption } from './memory-reservation.ts';
+import { memorySwapOption } from './memory-swap.ts';
+import { memorySwappinessOption } from './memory-swappiness.ts';
+import { meshSocketOption, readOnlySocketOption } from './mesh-socket.ts';
+import { checkedMountsOf, hostPathOf, mountsOption } from './mounts.ts';
+import { networkModeOption } from './network-mode.ts';
+import { oomKillDisableOption } from './oom-kill-disable.ts';
+import { oomScoreOption } from './oom-score.ts';
+import { openStdinOption } from './open-stdin.ts';
+import type { SpecOption } from './option.ts';
+import { pidsLimitOption } from './pids-limit.ts';
+import { platformOption } from './platform.ts';
+import { portAddressesOption } from './port-addresses.ts';
+import { privilegedOption } from './privileged.ts';
+import { privilegesOption } from './privileges.ts';
+import { readOnlyOption } from './read-only.ts';
+import { runtimeOption } from './runtime.ts';
+import { securityOptOption } from './security.ts';
+import { shmSizeOption } from './shm-size.ts';
+import { stopGraceOption } from './stop-grace.ts';
+import { stopSignalOption } from './stop-signal.ts';
+import { storageOptOption } from './storage.ts';
+import { sysctlsOption } from './sysctls.ts';
+import { ttyOption } from './tty.ts';
+import { ulimitsOption } from './ulimits.ts';
+import { userOption } from './user.ts';
+import { userNamespaceOption } from './user-namespace.ts';
+import { utsNamespaceOption } from './uts-namespace.ts';
+import { workingDirOption } from './working-dir.ts';
 
-export const OPTIONS: readonly Option<unknown>[] = [
-  annotations,
-  ...blkio,
-  built,
-  capAdd,
-  capDrop,
-  cgroupNamespace,
-  cgroupParent,
-  clone,
-  configs,
-  cpuLimit,
-  cpuPeriod,
-  cpuQuota,
-  cpuRealtimePeriod,
-  cpuRealtimeRuntime,
-  cpuSet,
-  cpuShares,
-  deviceRequests,
-  deviceRules,
-  devices,
-  dns,
-  domainName,
-  extraHosts,
-  groups,
-  healthCheck,
-  hostname,
-  hostPids,
-  init,
-  ipcMode,
-  joins,
-  logDriver,
-  macAddress,
-  memoryLimit,
-  memoryReservation,
-  memorySwap,
-  memorySwappiness,
-  meshSocket,
-  mounts,
-  networkMode,
-  oomKillDisable,
-  oomScore,
-  openStdin,
-  pidsLimit,
-  platform,
-  portAddresses,
-  privileged,
-  privileges,
-  readOnly,
-  readOnlySocket,
-  runtime,
-  secrets,
-  security,
-  shmSize,
-  stopGrace,
-  stopSignal,
-  storage,
-  sysctls,
-  tty,
-  ulimits,
-  user,
-  userNamespace,
-  utsNamespace,
-  workingDir,
+export const SPEC_OPTIONS: readonly SpecOption<unknown>[] = [
+  annotationsOption,
+  ...blkioOptions,
+  builtImageOption,
+  capAddOption,
+  capDropOption,
+  cgroupNamespaceOption,
+  cgroupParentOption,
+  cloneOption,
+  configsOption,
+  cpuLimitOption,
+  cpuPeriodOption,
+  cpuQuotaOption,
+  cpuRealtimePeriodOption,
+  cpuRealtimeRuntimeOption,
+  cpuSetOption,
+  cpuSharesOption,
+  deviceRequestsOption,
+  deviceRulesOption,
+  devicesOption,
+  dnsOption,
+  domainNameOption,
+  extraHostsOption,
+  groupAddOption,
+  healthCheckOption,
+  hostnameOption,
+  pidModeOption,
+  initOption,
+  ipcModeOption,
+  joinsOption,
+  logDriverOption,
+  macAddressOption,
+  memoryLimitOption,
+  memoryReservationOption,
+  memorySwapOption,
+  memorySwappinessOption,
+  meshSocketOption,
+  mountsOption,
+  networkModeOption,
+  oomKillDisableOption,
+  oomScoreOption,
+  openStdinOption,
+  pidsLimitOption,
+  platformOption,
+  portAddressesOption,
+  privilegedOption,
+  privilegesOption,
+  readOnlyOption,
+  readOnlySocketOption,
+  runtimeOption,
+  secretsOption,
+  securityOptOption,
+  shmSizeOption,
+  stopGraceOption,
+  stopSignalOption,
+  storageOptOption,
+  sysctlsOption,
+  ttyOption,
+  ulimitsOption,
+  userOption,
+  userNamespaceOption,
+  utsNamespaceOption,
+  workingDirOption,
 ];
 
 /** The features of shoal that any option may need on a host (`../needs.ts`). */
-export const OPTION_NEEDS = [...new Set(OPTIONS.flatMap(({ needs }) => needs ?? []))];
+export const OPTION_FEATURES = [...new Set(SPEC_OPTIONS.flatMap(({ needs }) => needs ?? []))];
 
 /** The features of shoal that the options in this task template need on a host. */
-export function optionNeedsOf(TaskTemplate: TaskTemplate): string[] {
+export function optionFeaturesOf(TaskTemplate: TaskTemplate): string[] {
   const spec = stored({ Name: '', TaskTemplate });
   return [
     ...new Set(
-      OPTIONS.flatMap(({ key, needs }) =>
-        needs === undefined || isAbsent(valueAt(spec, key), key) ? [] : needs,
+      SPEC_OPTIONS.flatMap(({ key, needs }) =>
+        needs === undefined || isEmptyOrDefault(valueAt(spec, key), key) ? [] : needs,
       ),
     ),
   ];
@@ -157,11 +157,11 @@ export function optionNeedsOf(TaskTemplate: TaskTemplate): string[] {
  * Checks all options of a new specification, and adds to `known` the parts that will be applied. Throws a ShapeError for a wrong
  * value.
  */
-export function readOptions(spec: unknown, known: Record<string, unknown>): void {
-  for (const { key, check } of OPTIONS) {
+export function checkSpecOptions(spec: unknown, known: Record<string, unknown>): void {
+  for (const { key, check } of SPEC_OPTIONS) {
     const value = valueAt(spec, key);
-    if (isAbsent(value, key)) continue;
-    const names = namesIn(key);
+    if (isEmptyOrDefault(value, key)) continue;
+    const names = splitKeyPath(key);
     const last = names.pop() ?? '';
     let parent = known;
     for (const name of names) {
@@ -174,19 +174,19 @@ export function readOptions(spec: unknown, known: Record<string, unknown>): void
 }
 
 /** Returns the requirements that a host must meet to run a task of this specification. */
-export function requirementsOf(spec: ServiceSpec): Requirement[] {
+export function hostRequirementsOf(spec: ServiceSpec): HostRequirement[] {
   const whole = stored(spec);
-  const requirements = OPTIONS.flatMap((option) => {
+  const requirements = SPEC_OPTIONS.flatMap((option) => {
     const value = option.requirements && readOption(option, whole);
     return value === undefined ? [] : (option.requirements?.(value) ?? []);
   });
   const shared = sharedFoldersOf(spec);
-  const mounted = shared.length > 0 ? allMountsIn(spec.TaskTemplate).map(folderOf) : [];
+  const mounted = shared.length > 0 ? checkedMountsOf(spec.TaskTemplate).map(hostPathOf) : [];
   const ofShared = shared
     .filter((path) => mounted.includes(path))
-    .map((path) => mountRequirement(spec, path));
-  const created = foldersCreatedBy(spec).flatMap((path) =>
-    readOnlyBindsOf(spec).flatMap(({ Source }) => (isBelow(path, Source) ? `path:${Source}` : [])),
+    .map((path) => sharedMountRequirement(spec, path));
+  const created = foldersCreatedByReader(spec).flatMap((path) =>
+    readOnlyBindsOf(spec).flatMap(({ Source }) => (isWithin(path, Source) ? `path:${Source}` : [])),
   );
   // Like any folder with data, a listed system path is created at its first use.
   const ofData = dataFoldersOf(spec)
@@ -200,7 +200,7 @@ export function requirementsOf(spec: ServiceSpec): Requirement[] {
 export function containerOptions(spec: ServiceSpec): ContainerOptions {
   const whole: ContainerOptions = {};
   const given = stored(spec);
-  for (const option of OPTIONS) {
+  for (const option of SPEC_OPTIONS) {
     const value = readOption(option, given);
     if (value === undefined) continue;
     const { HostConfig, ...rest } = option.toDocker(value);
@@ -215,11 +215,11 @@ export function containerOptions(spec: ServiceSpec): ContainerOptions {
 }
 
 /** Lists the options that a specification sets. `value` undefined: it cannot be read. An empty text counts, since it may have an effect. */
-export function optionsIn(spec: ServiceSpec): { option: Option<unknown>; value: unknown }[] {
+export function optionsSetIn(spec: ServiceSpec): { option: SpecOption<unknown>; value: unknown }[] {
   const given = stored(spec);
   const isSet = (value: unknown) =>
     typeof value === 'object' ? Object.keys(value ?? {}).length > 0 : value === '' || value;
-  return OPTIONS.filter(({ key }) => isSet(valueAt(given, key))).map((option) => ({
+  return SPEC_OPTIONS.filter(({ key }) => isSet(valueAt(given, key))).map((option) => ({
     option,
     value: readOption(option, given),
   }));
@@ -238,7 +238,7 @@ function join(first: Record<string, unknown>, second: Record<string, unknown>): 
 /** Other versions and hostile members may have stored a label that cannot be read. */
 function stored(spec: ServiceSpec): ServiceSpec {
   try {
-    return opened(spec);
+    return withParsedCreateLabel(spec);
   } catch (error) {
     if (error instanceof ShapeError) return spec;
     throw error;
@@ -246,10 +246,10 @@ function stored(spec: ServiceSpec): ServiceSpec {
 }
 
 /** Undefined if the option is absent or cannot be read. */
-function readOption({ key, check }: Option<unknown>, spec: ServiceSpec): unknown {
+function readOption({ key, check }: SpecOption<unknown>, spec: ServiceSpec): unknown {
   const value = valueAt(spec, key);
-  return value === undefined || value === null ? undefined : readStored(check, value, key);
+  return value === undefined || value === null ? undefined : readIfValid(check, value, key);
 }
 
 const valueAt = (spec: unknown, key: string): unknown =>
-  namesIn(key).reduce<unknown>((value, name) => Object(value)[name], spec);
+  splitKeyPath(key).reduce<unknown>((value, name) => Object(value)[name], spec);

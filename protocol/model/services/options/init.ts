@@ -1,7 +1,7 @@
 import { flag } from '../../../base/wire/shape.ts';
-import type { Option } from './option.ts';
+import type { SpecOption } from './option.ts';
 
-export const init: Option<boolean> = {
+export const initOption: SpecOption<boolean> = {
   key: 'TaskTemplate.ContainerSpec.Init',
   check: flag,
   toDocker: (Init) => ({ HostConfig: { Init } }),

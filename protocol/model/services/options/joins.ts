@@ -1,10 +1,10 @@
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
-import { JOINS_LABEL } from '../../../base/formats/labels.ts';
-import { type Check, readStored, ShapeError, text } from '../../../base/wire/shape.ts';
-import type { Option } from './option.ts';
+import { JOINED_SERVICES_LABEL } from '../../../base/formats/labels.ts';
+import { type Validator, readIfValid, ShapeError, text } from '../../../base/wire/shape.ts';
+import type { SpecOption } from './option.ts';
 
 /** A part of another service's container that containers of this service use as their own. */
-export interface Join {
+export interface ContainerJoin {
   part: 'network' | 'pid' | 'ipc' | 'volumes';
   /** full name of the other service */
   service: string;
@@ -14,13 +14,13 @@ export interface Join {
 
 const JOIN = /^(?<part>network|pid|ipc|volumes)=(?<service>[a-zA-Z0-9][\w.-]{0,62})(?<mode>:ro)?$/;
 
-const check: Check<Join[]> = (value, path) =>
+const check: Validator<ContainerJoin[]> = (value, path) =>
   text(4_096)(value, path)
     .split(' ')
     .map((word) => {
       const { part, service, mode } = JOIN.exec(word)?.groups ?? {};
       if (service !== undefined)
-        return { part: part as Join['part'], service, isReadOnly: mode !== undefined };
+        return { part: part as ContainerJoin['part'], service, isReadOnly: mode !== undefined };
       throw new ShapeError(`${path}: expected words such as network=shop_vpn or volumes=shop_app:ro`);
     });
 
@@ -28,17 +28,17 @@ const check: Check<Join[]> = (value, path) =>
  * This option adds nothing here: `reconcile/containers/joined.ts` gives Docker the container names, since they differ
  * from host to host.
  */
-export const joins: Option<Join[]> = {
-  key: `TaskTemplate.ContainerSpec.Labels.${JOINS_LABEL}`,
+export const joinsOption: SpecOption<ContainerJoin[]> = {
+  key: `TaskTemplate.ContainerSpec.Labels.${JOINED_SERVICES_LABEL}`,
   check,
   toDocker: () => ({}),
   needs: 'joins',
   reach: 'named',
 };
 
-const NONE: readonly Join[] = [];
+const NONE: readonly ContainerJoin[] = [];
 
-export function joinsOf({ TaskTemplate }: ServiceSpec): readonly Join[] {
-  const held = TaskTemplate.ContainerSpec.Labels?.[JOINS_LABEL];
-  return held === undefined ? NONE : (readStored(check, held, JOINS_LABEL) ?? NONE);
+export function containerJoins({ TaskTemplate }: ServiceSpec): readonly ContainerJoin[] {
+  const held = TaskTemplate.ContainerSpec.Labels?.[JOINED_SERVICES_LABEL];
+  return held === undefined ? NONE : (readIfValid(check, held, JOINED_SERVICES_LABEL) ?? NONE);
 }

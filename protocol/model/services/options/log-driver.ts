@@ -1,11 +1,11 @@
 import { dictionary, object, optional, text } from '../../../base/wire/shape.ts';
-import type { Option } from './option.ts';
+import type { SpecOption } from './option.ts';
 
 /** Other drivers and options make the engine open files and connections of the host. */
 const LOCAL = /^(?:json-file|local|none|)$/;
 const PLAIN = /^(?:max-size|max-file|max-buffer-size|compress|mode|tag|labels|env)$/;
 
-export const logDriver: Option<{ Name?: string | undefined; Options?: Record<string, string> | undefined }> =
+export const logDriverOption: SpecOption<{ Name?: string | undefined; Options?: Record<string, string> | undefined }> =
   {
     key: 'TaskTemplate.LogDriver',
     check: object({ Name: optional(text()), Options: optional(dictionary(text(4096))) }),

@@ -1,7 +1,7 @@
 import { integer } from '../../../base/wire/shape.ts';
-import type { Option } from './option.ts';
+import type { SpecOption } from './option.ts';
 
-export const memoryLimit: Option<number> = {
+export const memoryLimitOption: SpecOption<number> = {
   key: 'TaskTemplate.Resources.Limits.MemoryBytes',
   check: integer(),
   toDocker: (Memory) => ({ HostConfig: { Memory } }),

@@ -1,6 +1,6 @@
 import { integer } from '../../../base/wire/shape.ts';
-import { created } from './created.ts';
+import { labelOption } from './created.ts';
 
-export const memorySwappiness = created('HostConfig.MemorySwappiness', integer(0, 100), 'mem_swappiness', {
+export const memorySwappinessOption = labelOption('HostConfig.MemorySwappiness', integer(0, 100), 'mem_swappiness', {
   reach: 'stack',
 });

@@ -1,15 +1,15 @@
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
-import { ENGINE_SOCKET_LABEL, MESH_SOCKET_LABEL, SOCKET_LABEL } from '../../../base/formats/labels.ts';
-import { isSocketPath } from '../../../base/formats/socket.ts';
+import { ENGINE_SOCKET_LABEL, MESH_SOCKET_LABEL, SOCKET_ACCESS_LABEL } from '../../../base/formats/labels.ts';
+import { isDockerSocketPath } from '../../../base/formats/socket.ts';
 import { oneOf } from '../../../base/wire/shape.ts';
-import type { Mount } from './mounts.ts';
-import type { Option } from './option.ts';
+import type { SpecMount } from './mounts.ts';
+import type { SpecOption } from './option.ts';
 
 /**
  * The container gets the mesh's socket where it mounts Docker's. Each deploy writes this label, so a service that was stored without it
  * keeps the engine's socket (rule A1).
  */
-export const meshSocket: Option<'true' | 'read-only'> = {
+export const meshSocketOption: SpecOption<'true' | 'read-only'> = {
   key: `TaskTemplate.ContainerSpec.Labels.${MESH_SOCKET_LABEL}`,
   check: oneOf('true', 'read-only'),
   toDocker: () => ({}),
@@ -17,30 +17,30 @@ export const meshSocket: Option<'true' | 'read-only'> = {
 };
 
 /** Makes the socket read-only (rule A3). The label `shoal.mesh-socket` repeats the value `read-only`. Agents that do not know `shoal.socket` refuse that value, and so cannot store the service without its constraint. */
-export const readOnlySocket: Option<'read-only'> = {
-  key: `TaskTemplate.ContainerSpec.Labels.${SOCKET_LABEL}`,
+export const readOnlySocketOption: SpecOption<'read-only'> = {
+  key: `TaskTemplate.ContainerSpec.Labels.${SOCKET_ACCESS_LABEL}`,
   check: oneOf('read-only'),
   toDocker: () => ({}),
   needs: 'read_only_socket',
 };
 
-export const asksReadOnly = (labels: Record<string, string> | undefined): boolean =>
-  labels?.[SOCKET_LABEL] !== undefined;
+export const asksReadOnlySocket = (labels: Record<string, string> | undefined): boolean =>
+  labels?.[SOCKET_ACCESS_LABEL] !== undefined;
 
-export function mountsOf(spec: ServiceSpec): Mount[] {
+export function rawMountsOf(spec: ServiceSpec): SpecMount[] {
   // Nothing has checked the mounts of a specification from a backup.
   const given: unknown = Object(spec.TaskTemplate.ContainerSpec)['Mounts'];
   return Array.isArray(given) ? given.filter((mount) => typeof mount === 'object' && mount !== null) : [];
 }
 
-export const isDockerSocket = (mount: Mount): boolean => mount.Type === 'bind' && isSocketPath(mount.Source);
+export const isDockerSocket = (mount: SpecMount): boolean => mount.Type === 'bind' && isDockerSocketPath(mount.Source);
 
 /** Sets or removes the label in a checked specification. */
 export function withMeshSocket(spec: ServiceSpec): ServiceSpec {
   const container = spec.TaskTemplate.ContainerSpec;
   const { [MESH_SOCKET_LABEL]: held, ...others } = container.Labels ?? {};
-  const isWanted = mountsOf(spec).some(isDockerSocket) && others[ENGINE_SOCKET_LABEL] !== 'true';
-  const wanted = isWanted ? (others[SOCKET_LABEL] ?? 'true') : undefined;
+  const isWanted = rawMountsOf(spec).some(isDockerSocket) && others[ENGINE_SOCKET_LABEL] !== 'true';
+  const wanted = isWanted ? (others[SOCKET_ACCESS_LABEL] ?? 'true') : undefined;
   if (wanted === held) return spec;
   const Labels = wanted === undefined ? others : { ...others, [MESH_SOCKET_LABEL]: wanted };
   return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ContainerSpec: { ...container, Labels } } };

@@ -1,25 +1,25 @@
 import type { ServiceSpec, TaskTemplate } from '../../../base/contract/spec.ts';
-import type { ContainerPlan, Requirement, VolumePlan } from '../../../base/engine.ts';
-import { cleanPath, isOnServer, isSystemPath, PROPAGATIONS } from '../../../base/formats/folder.ts';
-import { VOLUME_NAME } from '../../../base/formats/spec.ts';
-import { hasTemplate, withSlot } from '../../../base/formats/templates.ts';
+import type { ContainerPlan, HostRequirement, VolumePlan } from '../../../base/engine.ts';
+import { cleanPath, isRemoteDriver, isSystemPath, BIND_PROPAGATIONS } from '../../../base/formats/folder.ts';
+import { VOLUME_NAME_PATTERN } from '../../../base/formats/spec.ts';
+import { hasTemplate, fillSlotTemplate } from '../../../base/formats/templates.ts';
 import {
-  type Check,
+  type Validator,
   dictionary,
   flag,
   integer,
   list,
   object,
   oneOf,
-  only,
+  refine,
   optional,
-  plain,
-  readStored,
+  plainObject,
+  readIfValid,
   ShapeError,
   text,
 } from '../../../base/wire/shape.ts';
 import { isVolumeName } from '../../../rows/records/volume.ts';
-import type { Option } from './option.ts';
+import type { SpecOption } from './option.ts';
 
 interface VolumeMount {
   Type: 'volume';
@@ -67,35 +67,35 @@ interface TmpfsOptions {
   Options?: string[][] | undefined;
 }
 
-export type Mount = VolumeMount | BindMount | MemoryMount;
+export type SpecMount = VolumeMount | BindMount | MemoryMount;
 
-type Propagation = (typeof PROPAGATIONS)[number];
+type Propagation = (typeof BIND_PROPAGATIONS)[number];
 
-const name: Check<string> = (value, path) => {
+const name: Validator<string> = (value, path) => {
   const read = text(100)(value ?? '', path);
-  if (read === '' || VOLUME_NAME.test(withSlot(read, '1'))) return read;
+  if (read === '' || VOLUME_NAME_PATTERN.test(fillSlotTemplate(read, '1'))) return read;
   throw new ShapeError(`${path}: expected the name of a volume: letters, digits, '_', '.' or '-'`);
 };
 
-const folder = only(text(4_096), (read) => read.startsWith('/'), 'a path that begins with /');
+const folder = refine(text(4_096), (read) => read.startsWith('/'), 'a path that begins with /');
 
-const source: Check<string> = (value, path) => {
+const source: Validator<string> = (value, path) => {
   const read = cleanPath(folder(value, path));
   if (isVolumeName(read)) return read;
   throw new ShapeError(`${path}: expected a shorter path, without control characters`);
 };
 
 /** The engine refuses a path that leaves the volume, but only once the task starts. */
-const subpath = only(
+const subpath = refine(
   text(4_096),
   (read) => !read.startsWith('/') && !read.split('/').includes('..'),
   'a folder in the volume, such as data/db',
 );
 
 /** Options are joined by commas for the engine. */
-const word = only(text(100), (read) => !read.includes(','), 'text without a comma');
+const word = refine(text(100), (read) => !read.includes(','), 'text without a comma');
 
-const KINDS: { [K in Mount['Type']]: Check<Extract<Mount, { Type: K }>> } = {
+const KINDS: { [K in SpecMount['Type']]: Validator<Extract<SpecMount, { Type: K }>> } = {
   volume: object({
     Type: oneOf('volume'),
     Source: name,
@@ -117,7 +117,7 @@ const KINDS: { [K in Mount['Type']]: Check<Extract<Mount, { Type: K }>> } = {
     Source: source,
     Target: folder,
     ReadOnly: optional(flag),
-    BindOptions: optional(object({ Propagation: optional(oneOf(...PROPAGATIONS)) })),
+    BindOptions: optional(object({ Propagation: optional(oneOf(...BIND_PROPAGATIONS)) })),
   }),
   tmpfs: object({
     Type: oneOf('tmpfs'),
@@ -132,18 +132,18 @@ const KINDS: { [K in Mount['Type']]: Check<Extract<Mount, { Type: K }>> } = {
   }),
 };
 
-export const isAnonymous = (mount: Partial<Mount> | null): boolean =>
+export const isAnonymousMount = (mount: Partial<SpecMount> | null): boolean =>
   mount?.Type === 'volume' && !mount.Source;
 
 export const hasAnonymousVolumes = ({ ContainerSpec: { Mounts } }: TaskTemplate): boolean =>
-  Array.isArray(Mounts) && Mounts.some(isAnonymous);
+  Array.isArray(Mounts) && Mounts.some(isAnonymousMount);
 
-const mount: Check<Mount> = (value, path) => {
-  const read = KINDS[oneOf('volume', 'bind', 'tmpfs')(plain(value, path)['Type'], `${path}.Type`)](
+const mount: Validator<SpecMount> = (value, path) => {
+  const read = KINDS[oneOf('volume', 'bind', 'tmpfs')(plainObject(value, path)['Type'], `${path}.Type`)](
     value,
     path,
   );
-  if (read.Type === 'volume' && isAnonymous(read) && (read.ReadOnly || read.VolumeOptions?.Subpath))
+  if (read.Type === 'volume' && isAnonymousMount(read) && (read.ReadOnly || read.VolumeOptions?.Subpath))
     throw new ShapeError(
       `${path}.Source: expected a name, since an anonymous volume starts empty and cannot be read-only or have a subpath`,
     );
@@ -158,57 +158,57 @@ const tmpfsText = ({ SizeBytes, Mode, Options = [] }: TmpfsOptions): string =>
   ].join(',');
 
 /** Driver and options of the volume that is mounted; undefined: it is a plain folder of the engine. */
-export function driverOf(mount: Mount): VolumePlan['made'] {
+export function driverOf(mount: SpecMount): VolumePlan['made'] {
   const { Name, Options = {} } = (mount.Type === 'volume' && mount.VolumeOptions?.DriverConfig) || {};
   const driver = Name || 'local';
   return driver === 'local' && Object.keys(Options).length === 0 ? undefined : { driver, options: Options };
 }
 
 /** Returns the folder of the host that a volume binds, as with `type: none, o: bind, device: /srv/data`. */
-export function deviceOf({ driver, options }: VolumePlan['made'] = NO_DRIVER): string | undefined {
+export function bindDeviceOf({ driver, options }: VolumePlan['made'] = NO_DRIVER): string | undefined {
   const { o = '', device = '' } = options;
   const isBind = driver === 'local' && o.split(',').some((word) => word === 'bind' || word === 'rbind');
   return isBind && device.startsWith('/') ? cleanPath(device) : undefined;
 }
 
 /** The file or folder of the host that a mount leads to: the source of a bind mount, or the `device` of a volume. */
-export const folderOf = (mount: Mount): string | undefined =>
-  mount.Type === 'bind' ? mount.Source : deviceOf(driverOf(mount));
+export const hostPathOf = (mount: SpecMount): string | undefined =>
+  mount.Type === 'bind' ? mount.Source : bindDeviceOf(driverOf(mount));
 
-export const allMountsIn = ({ ContainerSpec }: TaskTemplate): Mount[] =>
-  readStored(mounts.check, ContainerSpec['Mounts'], mounts.key) ?? [];
+export const checkedMountsOf = ({ ContainerSpec }: TaskTemplate): SpecMount[] =>
+  readIfValid(mountsOption.check, ContainerSpec['Mounts'], mountsOption.key) ?? [];
 
 export const bindsPath = ({ TaskTemplate }: ServiceSpec, path: string): boolean =>
-  allMountsIn(TaskTemplate).some((mount) => mount.Type === 'bind' && mount.Source === path);
+  checkedMountsOf(TaskTemplate).some((mount) => mount.Type === 'bind' && mount.Source === path);
 
-export function plannedMounts({ options }: ContainerPlan): Mount[] {
+export function mountsOfPlan({ options }: ContainerPlan): SpecMount[] {
   const given = options.HostConfig?.['Mounts'];
   return Array.isArray(given) ? given : [];
 }
 
 /** True if every host reaches the same files, since a file server or a plugin has them. */
-export const isRemote = (made: VolumePlan['made']): boolean =>
-  made !== undefined && isOnServer(made.driver, made.options['type']);
+export const hasRemoteDriver = (made: VolumePlan['made']): boolean =>
+  made !== undefined && isRemoteDriver(made.driver, made.options['type']);
 
 /** Lists paths that must already exist on the host: read-only bind mounts, system paths, and the `device` of a volume. */
-const pathsNeededBy = (mount: Mount): string[] => {
+const pathsNeededBy = (mount: SpecMount): string[] => {
   if (mount.Type === 'bind')
     return (mount.ReadOnly || isSystemPath(mount.Source)) && !hasTemplate(mount.Source) ? [mount.Source] : [];
-  return [deviceOf(driverOf(mount)) ?? []].flat();
+  return [bindDeviceOf(driverOf(mount)) ?? []].flat();
 };
 
 const NO_DRIVER = { driver: 'local', options: {} };
 
 /** Removes the driver and labels from a mount, since the agent creates a named volume with them before the container. */
-const withoutDriver = (mount: Mount): Mount => {
-  if (mount.Type !== 'volume' || !mount.VolumeOptions || isAnonymous(mount)) return mount;
+const withoutDriver = (mount: SpecMount): SpecMount => {
+  if (mount.Type !== 'volume' || !mount.VolumeOptions || isAnonymousMount(mount)) return mount;
   const { VolumeOptions, ...rest } = mount;
   const { NoCopy, Subpath } = VolumeOptions;
   const kept = { ...(NoCopy !== undefined && { NoCopy }), ...(Subpath && { Subpath }) };
   return Object.keys(kept).length > 0 ? { ...rest, VolumeOptions: kept } : rest;
 };
 
-export const mounts: Option<Mount[]> = {
+export const mountsOption: SpecOption<SpecMount[]> = {
   key: 'TaskTemplate.ContainerSpec.Mounts',
   check: list(mount),
   toDocker: (given) => {
@@ -225,6 +225,6 @@ export const mounts: Option<Mount[]> = {
     };
   },
   needs: 'volumes',
-  requirements: (given) => given.flatMap(pathsNeededBy).map((path): Requirement => `path:${path}`),
+  requirements: (given) => given.flatMap(pathsNeededBy).map((path): HostRequirement => `path:${path}`),
   reach: 'named',
 };

@@ -1,12 +1,12 @@
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
-import { NETWORK_LABEL } from '../../../base/formats/labels.ts';
+import { NETWORK_MODE_LABEL } from '../../../base/formats/labels.ts';
 import { oneOf } from '../../../base/wire/shape.ts';
-import { joinsOf } from './joins.ts';
-import type { Option } from './option.ts';
+import { containerJoins } from './joins.ts';
+import type { SpecOption } from './option.ts';
 
 /** Selects another network than the overlay network: the host's network, Docker's default bridge, or none. */
-export const networkMode: Option<'host' | 'bridge' | 'none'> = {
-  key: `TaskTemplate.ContainerSpec.Labels.${NETWORK_LABEL}`,
+export const networkModeOption: SpecOption<'host' | 'bridge' | 'none'> = {
+  key: `TaskTemplate.ContainerSpec.Labels.${NETWORK_MODE_LABEL}`,
   check: oneOf('host', 'bridge', 'none'),
   toDocker: (NetworkMode) => ({ HostConfig: { NetworkMode } }),
   needs: 'network_mode',
@@ -14,14 +14,14 @@ export const networkMode: Option<'host' | 'bridge' | 'none'> = {
 };
 
 const modeOf = ({ TaskTemplate }: ServiceSpec): string | undefined =>
-  TaskTemplate.ContainerSpec.Labels?.[NETWORK_LABEL];
+  TaskTemplate.ContainerSpec.Labels?.[NETWORK_MODE_LABEL];
 
 /** Returns true if containers of the service get an address of their own on the overlay network. */
 export const isOnMeshNetwork = (spec: ServiceSpec): boolean =>
-  modeOf(spec) === undefined && !joinsOf(spec).some(({ part }) => part === 'network');
+  modeOf(spec) === undefined && !containerJoins(spec).some(({ part }) => part === 'network');
 
 /** True for the networks `host`, `bridge` and `none`. */
-export const hasOtherNetwork = (spec: ServiceSpec): boolean => modeOf(spec) !== undefined;
+export const hasNetworkMode = (spec: ServiceSpec): boolean => modeOf(spec) !== undefined;
 
 export const hasNoNetwork = (spec: ServiceSpec): boolean => modeOf(spec) === 'none';
 

@@ -1,6 +1,6 @@
 import { flag } from '../../../base/wire/shape.ts';
-import { created } from './created.ts';
+import { labelOption } from './created.ts';
 
-export const oomKillDisable = created('HostConfig.OomKillDisable', flag, 'oom_kill_disable', {
+export const oomKillDisableOption = labelOption('HostConfig.OomKillDisable', flag, 'oom_kill_disable', {
   reach: 'mesh',
 });

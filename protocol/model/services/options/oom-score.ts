@@ -1,7 +1,7 @@
 import { integer } from '../../../base/wire/shape.ts';
-import type { Option } from './option.ts';
+import type { SpecOption } from './option.ts';
 
-export const oomScore: Option<number> = {
+export const oomScoreOption: SpecOption<number> = {
   key: 'TaskTemplate.ContainerSpec.OomScoreAdj',
   check: integer(-1_000, 1_000),
   toDocker: (OomScoreAdj) => ({ HostConfig: { OomScoreAdj } }),

@@ -1,7 +1,7 @@
 import { flag } from '../../../base/wire/shape.ts';
-import type { Option } from './option.ts';
+import type { SpecOption } from './option.ts';
 
-export const openStdin: Option<boolean> = {
+export const openStdinOption: SpecOption<boolean> = {
   key: 'TaskTemplate.ContainerSpec.OpenStdin',
   check: flag,
   toDocker: (OpenStdin) => ({ OpenStdin }),

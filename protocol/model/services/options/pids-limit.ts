@@ -1,7 +1,7 @@
 import { integer } from '../../../base/wire/shape.ts';
-import type { Option } from './option.ts';
+import type { SpecOption } from './option.ts';
 
-export const pidsLimit: Option<number> = {
+export const pidsLimitOption: SpecOption<number> = {
   key: 'TaskTemplate.Resources.Limits.Pids',
   check: integer(),
   toDocker: (PidsLimit) => ({ HostConfig: { PidsLimit } }),

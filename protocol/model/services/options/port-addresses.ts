@@ -1,11 +1,11 @@
 import { PORT_ADDRESSES_LABEL } from '../../../base/formats/labels.ts';
-import { type Check, ShapeError } from '../../../base/wire/shape.ts';
-import type { Option } from './option.ts';
+import { type Validator, ShapeError } from '../../../base/wire/shape.ts';
+import type { SpecOption } from './option.ts';
 
 /** `127.0.0.1:8080:80/tcp` or `[::1]::80/tcp`. Without a port of the host, the engine chooses one. */
 const FORM = /^(?:\[([\da-f:.]+)\]|(\d{1,3}(?:\.\d{1,3}){3})):(\d{0,5}):(\d{1,5}\/(?:tcp|udp))$/i;
 
-const check: Check<string> = (value, path) => {
+const check: Validator<string> = (value, path) => {
   if (typeof value === 'string' && value.split(',').every((one) => FORM.test(one))) return value;
   throw new ShapeError(`${path}: expected ADDRESS:PORT:PORT/tcp, with commas between several`);
 };
@@ -14,7 +14,7 @@ const check: Check<string> = (value, path) => {
  * Opens published ports at some addresses of the host only. `EndpointSpec.Ports` lists these ports too, and the engine opens none
  * that it does not list.
  */
-export const portAddresses: Option<string> = {
+export const portAddressesOption: SpecOption<string> = {
   key: `TaskTemplate.ContainerSpec.Labels.${PORT_ADDRESSES_LABEL}`,
   check,
   toDocker: (value) => {

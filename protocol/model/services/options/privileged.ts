@@ -1,8 +1,8 @@
 import { PRIVILEGED_LABEL } from '../../../base/formats/labels.ts';
 import { oneOf } from '../../../base/wire/shape.ts';
-import type { Option } from './option.ts';
+import type { SpecOption } from './option.ts';
 
-export const privileged: Option<'true' | 'false'> = {
+export const privilegedOption: SpecOption<'true' | 'false'> = {
   key: `TaskTemplate.ContainerSpec.Labels.${PRIVILEGED_LABEL}`,
   check: oneOf('true', 'false'),
   toDocker: (value) => ({ HostConfig: { Privileged: value === 'true' } }),

@@ -1,6 +1,6 @@
 import { fromBase64url } from '../../../base/wire/base64url.ts';
-import { flag, object, oneOf, only, optional, text } from '../../../base/wire/shape.ts';
-import type { Option } from './option.ts';
+import { flag, object, oneOf, refine, optional, text } from '../../../base/wire/shape.ts';
+import type { SpecOption } from './option.ts';
 
 interface Privileges {
   NoNewPrivileges?: boolean | undefined;
@@ -18,9 +18,9 @@ const textOf = (base64 = ''): string | undefined => {
   return bytes && Array.from(bytes, (byte) => String.fromCharCode(byte)).join('');
 };
 
-const profile = only(text(60_000), (read) => textOf(read)?.startsWith('{'), 'a profile as JSON in base64');
+const profile = refine(text(60_000), (read) => textOf(read)?.startsWith('{'), 'a profile as JSON in base64');
 
-export const NO_NEW_PRIVILEGES = /^no-new-privileges(?:[=:](?:true|false))?$/;
+export const NO_NEW_PRIVILEGES_PATTERN = /^no-new-privileges(?:[=:](?:true|false))?$/;
 
 const securityOptions = ({ NoNewPrivileges, SELinuxContext, Seccomp, AppArmor }: Privileges): string[] => [
   ...(NoNewPrivileges ? ['no-new-privileges=true'] : []),
@@ -30,7 +30,7 @@ const securityOptions = ({ NoNewPrivileges, SELinuxContext, Seccomp, AppArmor }:
   ...(AppArmor?.Mode === 'disabled' ? ['apparmor=unconfined'] : []),
 ];
 
-export const privileges: Option<Privileges> = {
+export const privilegesOption: SpecOption<Privileges> = {
   key: 'TaskTemplate.ContainerSpec.Privileges',
   check: object({
     NoNewPrivileges: optional(flag),
@@ -43,6 +43,6 @@ export const privileges: Option<Privileges> = {
   toDocker: (value) => ({ HostConfig: { SecurityOpt: securityOptions(value) } }),
   needs: 'security_opt',
   reach: {
-    of: (value) => (securityOptions(value).every((one) => NO_NEW_PRIVILEGES.test(one)) ? 'stack' : 'host'),
+    of: (value) => (securityOptions(value).every((one) => NO_NEW_PRIVILEGES_PATTERN.test(one)) ? 'stack' : 'host'),
   },
 };

@@ -1,7 +1,7 @@
 import { flag } from '../../../base/wire/shape.ts';
-import type { Option } from './option.ts';
+import type { SpecOption } from './option.ts';
 
-export const readOnly: Option<boolean> = {
+export const readOnlyOption: SpecOption<boolean> = {
   key: 'TaskTemplate.ContainerSpec.ReadOnly',
   check: flag,
   toDocker: (ReadonlyRootfs) => ({ HostConfig: { ReadonlyRootfs } }),

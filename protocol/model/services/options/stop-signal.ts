@@ -1,7 +1,7 @@
 import { text } from '../../../base/wire/shape.ts';
-import type { Option } from './option.ts';
+import type { SpecOption } from './option.ts';
 
-export const stopSignal: Option<string> = {
+export const stopSignalOption: SpecOption<string> = {
   key: 'TaskTemplate.ContainerSpec.StopSignal',
   check: text(),
   toDocker: (StopSignal) => ({ StopSignal }),

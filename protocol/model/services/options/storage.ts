@@ -1,4 +1,4 @@
 import { dictionary, text } from '../../../base/wire/shape.ts';
-import { created } from './created.ts';
+import { labelOption } from './created.ts';
 
-export const storage = created('HostConfig.StorageOpt', dictionary(text()), 'storage_opt', { reach: 'mesh' });
+export const storageOptOption = labelOption('HostConfig.StorageOpt', dictionary(text()), 'storage_opt', { reach: 'mesh' });

@@ -1,7 +1,7 @@
 import { dictionary, text } from '../../../base/wire/shape.ts';
-import type { Option } from './option.ts';
+import type { SpecOption } from './option.ts';
 
-export const sysctls: Option<Record<string, string>> = {
+export const sysctlsOption: SpecOption<Record<string, string>> = {
   key: 'TaskTemplate.ContainerSpec.Sysctls',
   check: dictionary(text()),
   toDocker: (Sysctls) => ({ HostConfig: { Sysctls } }),

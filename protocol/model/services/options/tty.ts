@@ -1,7 +1,7 @@
 import { flag } from '../../../base/wire/shape.ts';
-import type { Option } from './option.ts';
+import type { SpecOption } from './option.ts';
 
-export const tty: Option<boolean> = {
+export const ttyOption: SpecOption<boolean> = {
   key: 'TaskTemplate.ContainerSpec.TTY',
   check: flag,
   toDocker: (Tty) => ({ Tty }),

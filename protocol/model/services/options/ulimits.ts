@@ -1,6 +1,6 @@
 import { ULIMIT_NAMES } from '../../../base/formats/ulimit-names.ts';
-import { type Check, integer, list, object, oneOf, ShapeError } from '../../../base/wire/shape.ts';
-import type { Option } from './option.ts';
+import { type Validator, integer, list, object, oneOf, ShapeError } from '../../../base/wire/shape.ts';
+import type { SpecOption } from './option.ts';
 
 interface Ulimit {
   Name: string;
@@ -15,7 +15,7 @@ const shape = object({
   Hard: integer(-1),
 });
 
-const ulimit: Check<Ulimit> = (value, path) => {
+const ulimit: Validator<Ulimit> = (value, path) => {
   const checked = shape(value, path);
   const { Soft, Hard } = checked;
   if (Hard !== -1 && (Soft === -1 || Soft > Hard))
@@ -23,7 +23,7 @@ const ulimit: Check<Ulimit> = (value, path) => {
   return checked;
 };
 
-export const ulimits: Option<Ulimit[]> = {
+export const ulimitsOption: SpecOption<Ulimit[]> = {
   key: 'TaskTemplate.ContainerSpec.Ulimits',
   check: list(ulimit),
   toDocker: (Ulimits) => ({ HostConfig: { Ulimits } }),

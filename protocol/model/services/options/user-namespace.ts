@@ -1,4 +1,4 @@
 import { oneOf } from '../../../base/wire/shape.ts';
-import { created } from './created.ts';
+import { labelOption } from './created.ts';
 
-export const userNamespace = created('HostConfig.UsernsMode', oneOf('host'), 'userns_mode');
+export const userNamespaceOption = labelOption('HostConfig.UsernsMode', oneOf('host'), 'userns_mode');

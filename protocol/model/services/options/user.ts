@@ -1,7 +1,7 @@
 import { text } from '../../../base/wire/shape.ts';
-import type { Option } from './option.ts';
+import type { SpecOption } from './option.ts';
 
-export const user: Option<string> = {
+export const userOption: SpecOption<string> = {
   key: 'TaskTemplate.ContainerSpec.User',
   check: text(),
   toDocker: (User) => ({ User }),

@@ -1,4 +1,4 @@
 import { oneOf } from '../../../base/wire/shape.ts';
-import { created } from './created.ts';
+import { labelOption } from './created.ts';
 
-export const utsNamespace = created('HostConfig.UTSMode', oneOf('host'), 'uts');
+export const utsNamespaceOption = labelOption('HostConfig.UTSMode', oneOf('host'), 'uts');

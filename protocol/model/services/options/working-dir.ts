@@ -1,7 +1,7 @@
 import { text } from '../../../base/wire/shape.ts';
-import type { Option } from './option.ts';
+import type { SpecOption } from './option.ts';
 
-export const workingDir: Option<string> = {
+export const workingDirOption: SpecOption<string> = {
   key: 'TaskTemplate.ContainerSpec.Dir',
   check: text(4096),
   toDocker: (WorkingDir) => ({ WorkingDir }),

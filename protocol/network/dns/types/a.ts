@@ -1,12 +1,12 @@
 /** A: IPv4 addresses of services, single tasks and hosts. */
 
 import { ipv4Bytes, parseIpv4 } from '../../../base/addresses/subnet.ts';
-import { RELATION, type Relation, type Standpoint } from '../client.ts';
-import { answeredLeads, distanceTo, pickServing } from '../endpoint.ts';
-import { atThisSite } from '../leads.ts';
-import { type ServiceSubject, tasksOf } from '../owners.ts';
-import { DISTANCE, type Distance, type ZoneRecord } from '../record.ts';
-import type { Zone } from '../zone.ts';
+import { CLIENT_RELATION, type ClientRelation, type ClientLocation } from '../client.ts';
+import { answeredVips, distanceTo, mapServingTasks } from '../endpoint.ts';
+import { preferLocalSite } from '../vips.ts';
+import { type ServiceNameSubject, subjectTasks } from '../owners.ts';
+import { DNS_DISTANCE, type DnsDistance, type ZoneRecord } from '../record.ts';
+import type { MeshZone } from '../zone.ts';
 import type { ZoneTask } from '../zone-view.ts';
 import type { RecordType } from './record-type.ts';
 
@@ -16,37 +16,37 @@ export function addressBytes(address: string | undefined): Uint8Array[] {
   return number === undefined ? [] : [ipv4Bytes(number)];
 }
 
-export const addressRecords = (address: string | undefined, distance?: Distance): ZoneRecord[] =>
+export const addressRecords = (address: string | undefined, distance?: DnsDistance): ZoneRecord[] =>
   addressBytes(address).map((bytes) => ({ parts: [bytes], text: bytes.join('.'), distance }));
 
 /** Returns the addresses that outlive containers (rule L3). Undefined: this client gets those of the containers. */
-function lastingRecords(zone: Zone, subject: ServiceSubject, relation: Relation): ZoneRecord[] | undefined {
-  if (relation !== RELATION.translated || subject.kind !== 'service' || subject.isOfTasks) return undefined;
-  const leads = answeredLeads(zone, subject.entry.service);
+function lastingRecords(zone: MeshZone, subject: ServiceNameSubject, relation: ClientRelation): ZoneRecord[] | undefined {
+  if (relation !== CLIENT_RELATION.translated || subject.kind !== 'service' || subject.isOfTasks) return undefined;
+  const leads = answeredVips(zone, subject.entry.service);
   if (leads.length === 0) return undefined;
   return leads.flatMap(({ address, slot, tasks }) => {
     const own = tasks.find((task) => task.slot === slot);
-    return addressRecords(address, own ? distanceTo(zone, subject.entry.service, own) : DISTANCE.absent);
+    return addressRecords(address, own ? distanceTo(zone, subject.entry.service, own) : DNS_DISTANCE.absent);
   });
 }
 
 /** Returns the records of tasks, preferably of this site. Cluster members must find each other, and clients all shards, so those get the tasks of all sites (rule N26). */
 function taskRecords(
-  zone: Zone,
-  subject: ServiceSubject,
-  from: Standpoint,
-  relation: Relation,
+  zone: MeshZone,
+  subject: ServiceNameSubject,
+  from: ClientLocation,
+  relation: ClientRelation,
 ): ZoneRecord[] {
   const recordsOf = (tasks: readonly ZoneTask[]): ZoneRecord[] =>
-    pickServing(zone, subject.entry.service, tasks, from, (at) => addressRecords(at.address, at.distance));
-  const all = tasksOf(subject, relation);
+    mapServingTasks(zone, subject.entry.service, tasks, from, (at) => addressRecords(at.address, at.distance));
+  const all = subjectTasks(subject, relation);
   const isOfService = subject.kind === 'service' && !subject.isOfTasks;
-  const wantsAll = !isOfService || relation === RELATION.member || subject.entry.service.addresses?.isSharded;
-  const near = wantsAll ? [] : recordsOf(atThisSite([...all]));
+  const wantsAll = !isOfService || relation === CLIENT_RELATION.member || subject.entry.service.addresses?.isSharded;
+  const near = wantsAll ? [] : recordsOf(preferLocalSite([...all]));
   return near.length > 0 ? near : recordsOf(all);
 }
 
-export const a: RecordType = {
+export const aRecordType: RecordType = {
   code: 1,
   name: 'A',
   records(zone, subject, from, relation) {

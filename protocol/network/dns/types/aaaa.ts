@@ -3,7 +3,7 @@ import type { RecordType } from './record-type.ts';
 
 const LOOPBACK = { parts: [Uint8Array.of(...new Uint8Array(15), 1)], text: '::1' };
 
-export const aaaa: RecordType = {
+export const aaaaRecordType: RecordType = {
   code: 28,
   name: 'AAAA',
   records: (_zone, subject) => (subject.kind === 'loopback' ? [LOOPBACK] : []),

@@ -1,11 +1,11 @@
 /** NS of the zone: every agent answers for the whole zone, so each names itself. */
-import { encodePrefix } from '../name.ts';
+import { encodeNamePrefix } from '../name.ts';
 import { addressBytes } from './a.ts';
 import type { RecordType } from './record-type.ts';
 
-export const NAMESERVER = 'ns';
+export const NAMESERVER_LABEL = 'ns';
 
-export const ns: RecordType = {
+export const nsRecordType: RecordType = {
   code: 2,
   name: 'NS',
   records(zone, subject) {
@@ -13,8 +13,8 @@ export const ns: RecordType = {
     const addresses = addressBytes(zone.hosts.get(zone.self)?.address);
     return [
       {
-        parts: [{ prefix: encodePrefix(NAMESERVER) }],
-        text: `${NAMESERVER}.${zone.domain}.`,
+        parts: [{ prefix: encodeNamePrefix(NAMESERVER_LABEL) }],
+        text: `${NAMESERVER_LABEL}.${zone.domain}.`,
         glue: { at: 0, addresses },
       },
     ];

@@ -1,12 +1,12 @@
 /** PTR: the name of a host's address, and of a container's address if the client can reach it. */
-import { encodePrefix } from '../name.ts';
+import { encodeNamePrefix } from '../name.ts';
 import type { RecordType } from './record-type.ts';
 
-export const ptr: RecordType = {
+export const ptrRecordType: RecordType = {
   code: 12,
   name: 'PTR',
   records: (zone, subject) =>
     subject.kind === 'reverse'
-      ? [{ parts: [{ prefix: encodePrefix(subject.name) }], text: `${subject.name}.${zone.domain}.` }]
+      ? [{ parts: [{ prefix: encodeNamePrefix(subject.name) }], text: `${subject.name}.${zone.domain}.` }]
       : [],
 };

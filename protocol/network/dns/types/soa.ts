@@ -1,22 +1,22 @@
 /** SOA: part of every negative answer; limits how long a resolver may keep it. */
-import { encodePrefix } from '../name.ts';
+import { encodeNamePrefix } from '../name.ts';
 import { TTL_SECONDS } from '../record.ts';
-import { NAMESERVER } from './ns.ts';
+import { NAMESERVER_LABEL } from './ns.ts';
 import type { RecordType } from './record-type.ts';
 
 const MAILBOX = 'hostmaster';
 /** Only the last timer, the negative time to live, has an effect, since this zone is never transferred. */
 const TIMERS = [60, 10, 600, TTL_SECONDS];
 
-export const soa: RecordType = {
+export const soaRecordType: RecordType = {
   code: 6,
   name: 'SOA',
   records(zone, subject) {
     if (subject.kind !== 'apex') return [];
     const numbers = [zone.serial, ...TIMERS];
     const bytes = numbers.flatMap((number) => [number >>> 24, number >>> 16, number >>> 8, number]);
-    const names = [{ prefix: encodePrefix(NAMESERVER) }, { prefix: encodePrefix(MAILBOX) }];
-    const text = `${NAMESERVER}.${zone.domain}. ${MAILBOX}.${zone.domain}. ${numbers.join(' ')}`;
+    const names = [{ prefix: encodeNamePrefix(NAMESERVER_LABEL) }, { prefix: encodeNamePrefix(MAILBOX) }];
+    const text = `${NAMESERVER_LABEL}.${zone.domain}. ${MAILBOX}.${zone.domain}. ${numbers.join(' ')}`;
     return [{ parts: [...names, Uint8Array.from(bytes)], text }];
   },
 };

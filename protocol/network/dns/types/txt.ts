@@ -25,7 +25,7 @@ function textRecord(strings: readonly string[]): ZoneRecord {
   return { parts, text: strings.map((text) => JSON.stringify(text)).join(' ') };
 }
 
-export const txt: RecordType = {
+export const txtRecordType: RecordType = {
   code: 16,
   name: 'TXT',
   records(_zone, subject) {

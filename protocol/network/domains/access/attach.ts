@@ -1,55 +1,55 @@
 /** Attaches access rules to names, and detaches them (rule E22). */
 
-import type { RuleChange } from '../../../base/contract/access.ts';
+import type { AccessRuleChange } from '../../../base/contract/access.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { readAccessRule, textOfAccessRule } from '../../../base/formats/access.ts';
+import { readAccessRule, formatAccessRule } from '../../../base/formats/access.ts';
 import { ACCESS_LABEL } from '../../../base/formats/labels.ts';
-import { cleanName, nameFault } from '../../../base/formats/route.ts';
+import { normalizeDomain, domainNameFault } from '../../../base/formats/route.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
-import { hint } from '../../../base/text/nearest.ts';
-import { domainRule, type Rule } from '../../../model/objects/types/access.ts';
-import { misfitsUnder, type Policy, policyOf } from './fit.ts';
+import { didYouMean } from '../../../base/text/nearest.ts';
+import { domainRuleType, type StoredAccessRule } from '../../../model/objects/types/access.ts';
+import { domainRuleFaults, type AccessPolicy, currentAccessPolicy } from './fit.ts';
 import type { DomainAccessRule } from './names.ts';
 
-type Attaching = Pick<RuleChange, 'name' | 'domains' | 'removeDomains' | 'except'>;
+type Attaching = Pick<AccessRuleChange, 'name' | 'domains' | 'removeDomains' | 'except'>;
 type ObjectCommand = Extract<Command, { command: 'putObject' | 'removeObject' }>;
 
 function inputFault(
   held: DomainAccessRule[],
   { name, domains = [], removeDomains = [], except }: Attaching,
 ): string | null {
-  const wrong = domains.find((domain) => nameFault(domain) !== null);
+  const wrong = domains.find((domain) => domainNameFault(domain) !== null);
   if (wrong !== undefined)
     return `--domain ${wrong}: write only a name, such as staging.example.com or '*.example.com'; for one path, give its service the label \`${ACCESS_LABEL}: ${name}, only /PATH\``;
   if (except && domains.length === 0)
     return '--except opens a path of the names given with --domain: add --domain too';
-  const accessRule = readAccessRule(textOfAccessRule({ rule: 'any', except: except ?? [] }));
+  const accessRule = readAccessRule(formatAccessRule({ rule: 'any', except: except ?? [] }));
   if ('why' in accessRule) return `--except ${accessRule.why}`;
   const both = domains.find((domain) => removeDomains.includes(domain));
   if (both) return `${both} is given with both --domain and --rm-domain: keep one`;
   const own = held.filter(({ rule }) => rule === name).map(({ domain }) => domain);
   const stray = removeDomains.find((domain) => !own.includes(domain));
-  return stray === undefined ? null : `the rule ${name} is not attached to ${stray}${hint(stray, own)}`;
+  return stray === undefined ? null : `the rule ${name} is not attached to ${stray}${didYouMean(stray, own)}`;
 }
 
-function newMisfit(state: State, before: Policy, after: Policy): string | undefined {
-  const misfitsOf = (policy: Policy) =>
-    policy.locks.flatMap((accessRule) => misfitsUnder(state, policy, accessRule));
+function newMisfit(state: State, before: AccessPolicy, after: AccessPolicy): string | undefined {
+  const misfitsOf = (policy: AccessPolicy) =>
+    policy.locks.flatMap((accessRule) => domainRuleFaults(state, policy, accessRule));
   const old = misfitsOf(before);
   return misfitsOf(after).find((misfit) => !old.includes(misfit));
 }
 
 /** Returns the commands that attach and detach a rule, with the removals last. `value` is the rule as it will be. */
-export function attachingRule(
+export function attachRuleCommands(
   state: State,
   change: Attaching,
-  value: Rule | null,
+  value: StoredAccessRule | null,
 ): ObjectCommand[] | Failure {
-  const domains = [...new Set(change.domains?.map(cleanName))];
-  const removeDomains = [...new Set(change.removeDomains?.map(cleanName))];
-  const before = policyOf(state);
+  const domains = [...new Set(change.domains?.map(normalizeDomain))];
+  const removeDomains = [...new Set(change.removeDomains?.map(normalizeDomain))];
+  const before = currentAccessPolicy(state);
   const fault = inputFault(before.locks, { ...change, domains, removeDomains });
   if (fault) return failure('BAD_REQUEST', fault);
   const added = domains.map((domain): DomainAccessRule => {
@@ -60,7 +60,7 @@ export function attachingRule(
     ({ domain }) => !domains.includes(domain) && !removeDomains.includes(domain),
   );
   const accessRules = [...added, ...kept];
-  const { type, most = 0 } = domainRule;
+  const { type, most = 0 } = domainRuleType;
   if (added.length > 0 && accessRules.length > most)
     return failure('BAD_REQUEST', `at most ${most} domains can have an access rule: use a wildcard`);
   const ruleOf = (name: string) => (name === change.name ? value : before.ruleOf(name));

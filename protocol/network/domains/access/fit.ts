@@ -3,26 +3,26 @@
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { accessRuleOf } from '../../../base/formats/access.ts';
 import type { State } from '../../../base/state.ts';
-import { read } from '../../../model/objects/store.ts';
-import { access, type Rule, signsIn } from '../../../model/objects/types/access.ts';
+import { loadObject } from '../../../model/objects/store.ts';
+import { accessRuleType, type StoredAccessRule, needsSignIn } from '../../../model/objects/types/access.ts';
 import { isOnHostNetwork } from '../../../model/services/options/network-mode.ts';
 import { portsOf } from '../../../model/services/read.ts';
-import { consoleOf } from '../routes.ts';
-import { accessRulesOver, covers, type DomainAccessRule, domainAccessRules, routesUnder } from './names.ts';
+import { consoleRoute } from '../routes.ts';
+import { accessRulesCovering, domainCovers, type DomainAccessRule, domainAccessRules, routesUnder } from './names.ts';
 
 /** The rules as they are, or as a command would leave them. */
-export interface Policy {
+export interface AccessPolicy {
   locks: DomainAccessRule[];
-  ruleOf(name: string): Rule | null;
+  ruleOf(name: string): StoredAccessRule | null;
 }
 
-export const policyOf = (state: State): Policy => ({
+export const currentAccessPolicy = (state: State): AccessPolicy => ({
   locks: domainAccessRules(state),
-  ruleOf: (name) => read(state, access, name),
+  ruleOf: (name) => loadObject(state, accessRuleType, name),
 });
 
 /** Returns how visitors would reach these ports of a service without the proxy, or null. */
-export function wayRound(spec: ServiceSpec, ports: readonly number[]): string | null {
+export function portBypassFault(spec: ServiceSpec, ports: readonly number[]): string | null {
   if (isOnHostNetwork(spec)) return 'network_mode: host bypasses the access rule: remove it';
   const open = portsOf(spec).find((one) => one.Protocol !== 'udp' && ports.includes(one.TargetPort));
   return open
@@ -30,43 +30,43 @@ export function wayRound(spec: ServiceSpec, ports: readonly number[]): string | 
     : null;
 }
 
-export function passwordClash(
-  { locks, ruleOf }: Policy,
+export function passwordRuleConflict(
+  { locks, ruleOf }: AccessPolicy,
   name: string,
   own: string | undefined,
 ): string | null {
-  const rules = new Set([...accessRulesOver(locks, name).map(({ rule }) => rule), ...(own ? [own] : [])]);
+  const rules = new Set([...accessRulesCovering(locks, name).map(({ rule }) => rule), ...(own ? [own] : [])]);
   const asking = [...rules].filter((rule) => ruleOf(rule)?.users.length);
   if (asking.length < 2) return null;
   return `the access rules ${asking.join(' and ')} would each ask for a password at ${name}, but browsers send only one: use one of them`;
 }
 
-export function misfitOf(policy: Policy, accessRule: DomainAccessRule, spec: ServiceSpec): string | null {
+export function whyRuleUnsuitable(policy: AccessPolicy, accessRule: DomainAccessRule, spec: ServiceSpec): string | null {
   const routes = routesUnder(accessRule.domain, spec);
   const rule = policy.ruleOf(accessRule.rule);
   for (const route of routes) {
-    const name = covers(accessRule.domain, route.name) ? route.name : accessRule.domain;
-    if (rule && signsIn(rule) && route.isPlain)
+    const name = domainCovers(accessRule.domain, route.name) ? route.name : accessRule.domain;
+    if (rule && needsSignIn(rule) && route.isPlain)
       return `passwords and cookies for http://${name} would be sent unencrypted: use HTTPS, or a rule with only --allow`;
-    const inForce = accessRulesOver(policy.locks, name).find((one) => one.rule === accessRule.rule);
+    const inForce = accessRulesCovering(policy.locks, name).find((one) => one.rule === accessRule.rule);
     if (rule?.ask?.service === spec.Name && inForce?.except.length === 0)
       return `it signs visitors in for ${accessRule.rule}, which covers ${name} too, so nobody could sign in: give it another domain, or open its paths with --except`;
-    const fault = passwordClash(policy, name, accessRuleOf(spec)?.rule) ?? wayRound(spec, [route.port]);
+    const fault = passwordRuleConflict(policy, name, accessRuleOf(spec)?.rule) ?? portBypassFault(spec, [route.port]);
     if (fault) return fault;
   }
   return null;
 }
 
 /** Lists why the rule of a domain would not work for the services and the console under that domain. */
-export function misfitsUnder(state: State, policy: Policy, accessRule: DomainAccessRule): string[] {
+export function domainRuleFaults(state: State, policy: AccessPolicy, accessRule: DomainAccessRule): string[] {
   const ofServices = [...state.services.values()].flatMap(({ name, spec }) => {
-    const misfit = misfitOf(policy, accessRule, spec);
+    const misfit = whyRuleUnsuitable(policy, accessRule, spec);
     return misfit ? `service ${name}: ${misfit}` : [];
   });
-  const published = consoleOf(state);
+  const published = consoleRoute(state);
   const clash =
     published &&
-    covers(accessRule.domain, published.domain) &&
-    passwordClash(policy, published.domain, published.rule);
+    domainCovers(accessRule.domain, published.domain) &&
+    passwordRuleConflict(policy, published.domain, published.rule);
   return clash ? [...ofServices, clash] : ofServices;
 }

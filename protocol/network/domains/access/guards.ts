@@ -8,126 +8,126 @@ import { routeKey } from '../../../base/formats/route.ts';
 import type { HostId } from '../../../base/identity.ts';
 import { hash32 } from '../../../base/random.ts';
 import type { State } from '../../../base/state.ts';
-import { isTooOld, levelOf } from '../../../membership/verdict/level.ts';
+import { isTooOld, releaseLevelOf } from '../../../membership/verdict/level.ts';
 import { hasProxy } from '../../../membership/verdict/proxies.ts';
 import { hostBody, hostName, hostState, presentHosts } from '../../../membership/verdict/view.ts';
 import { isOperator } from '../../../model/objects/readers.ts';
-import { list } from '../../../model/objects/store.ts';
-import { access, type Rule } from '../../../model/objects/types/access.ts';
+import { loadObjects } from '../../../model/objects/store.ts';
+import { accessRuleType, type StoredAccessRule } from '../../../model/objects/types/access.ts';
 import { serviceNamed } from '../../../model/services/find.ts';
-import { versionOfGeneration, withMade } from '../../../model/services/history.ts';
-import { accessRuleStamp, hasOpenLabels } from '../../../model/services/private.ts';
-import { hostPortsOf, idOfName, isAtStop, type Service } from '../../../model/services/read.ts';
+import { versionOfGeneration, withSetup } from '../../../model/services/history.ts';
+import { accessRuleStamp, hasUnprotectedRoutes } from '../../../model/services/private.ts';
+import { hostPortsOf, serviceIdOf, isStopped, type Service } from '../../../model/services/read.ts';
 import { routedPorts } from '../../../model/services/routes.ts';
 import { type ClaimBody, isReleased } from '../../../rows/records/claim.ts';
 import { entriesOfService } from '../../../rows/records/table.ts';
-import { consoleOf, domainsOf } from '../routes.ts';
-import { admitsEverybody, askText, visitFault } from '../visits.ts';
-import { misfitsUnder, policyOf, wayRound } from './fit.ts';
+import { consoleRoute, domainsOf } from '../routes.ts';
+import { authAdmitsEverybody, authServiceText, testVisitFault } from '../visits.ts';
+import { domainRuleFaults, currentAccessPolicy, portBypassFault } from './fit.ts';
 import { type DomainAccessRule, domainAccessRules, routesUnder } from './names.ts';
 
 /** A service, a domain or the console, with its rule. */
-export interface Guard extends AccessRule {
+export interface RuleBinding extends AccessRule {
   /** the name of the service, or the domain */
   name: string;
   service?: Service;
   ofDomain?: DomainAccessRule;
   /** null: the rule is missing, or this host lacks its key */
-  value: Rule | null;
+  value: StoredAccessRule | null;
   /** changes with the rule, and with each change of its use or its routes. A host lists the marks that its proxy has. */
   mark: number;
 }
 
-function guardWith(state: State, accessRule: AccessRule, name: string, service?: Service): Guard {
-  const { id = '', value = null } = list(state, access).find((one) => one.name === accessRule.rule) ?? {};
+function guardWith(state: State, accessRule: AccessRule, name: string, service?: Service): RuleBinding {
+  const { id = '', value = null } = loadObjects(state, accessRuleType).find((one) => one.name === accessRule.rule) ?? {};
   const about = service ? `${service.id} ${accessRuleStamp(state.table, service.id)}` : name;
   return { ...accessRule, name, service, value, mark: hash32(`${about} ${id}`) };
 }
 
-export function guardOf(state: State, service: Service): Guard | undefined {
+export function serviceRuleBinding(state: State, service: Service): RuleBinding | undefined {
   const accessRule = accessRuleOf(service.spec);
   return accessRule && guardWith(state, accessRule, service.name, service);
 }
 
-export function consoleGuard(state: State): Guard | undefined {
-  const { domain = '', rule } = consoleOf(state) ?? {};
+export function consoleRuleBinding(state: State): RuleBinding | undefined {
+  const { domain = '', rule } = consoleRoute(state) ?? {};
   return rule === undefined ? undefined : guardWith(state, { rule, except: [] }, domain);
 }
 
-export function domainGuard(state: State, ofDomain: DomainAccessRule): Guard {
+export function domainRuleBinding(state: State, ofDomain: DomainAccessRule): RuleBinding {
   const { domain, rule, except, stamp } = ofDomain;
   const guard = guardWith(state, { rule, except }, domain);
   return { ...guard, ofDomain, mark: hash32(`${guard.mark} ${stamp}`) };
 }
 
-export const guardsOf = (state: State): Guard[] =>
+export const allRuleBindings = (state: State): RuleBinding[] =>
   [
-    consoleGuard(state),
-    ...domainAccessRules(state).map((accessRule) => domainGuard(state, accessRule)),
-    ...[...state.services.values()].map((one) => guardOf(state, one)),
+    consoleRuleBinding(state),
+    ...domainAccessRules(state).map((accessRule) => domainRuleBinding(state, accessRule)),
+    ...[...state.services.values()].map((one) => serviceRuleBinding(state, one)),
   ].flatMap((one) => one ?? []);
 
 export const servesConsole = (state: State, host: HostId): boolean =>
   hasProxy(state, host) && isOperator(state, host) && !isTooOld(state, host);
 
 /** Returns how visitors could bypass the access rule of a service, or null. */
-export function bypassOf(spec: ServiceSpec): string | null {
-  return accessRuleOf(spec) ? wayRound(spec, routedPorts(spec)) : null;
+export function ruleBypassFault(spec: ServiceSpec): string | null {
+  return accessRuleOf(spec) ? portBypassFault(spec, routedPorts(spec)) : null;
 }
 
-const servicesBehind = (state: State, { service, ofDomain }: Guard): Service[] => {
+const servicesBehind = (state: State, { service, ofDomain }: RuleBinding): Service[] => {
   if (!ofDomain) return service ? [service] : [];
   return [...state.services.values()].filter(({ spec }) => routesUnder(ofDomain.domain, spec).length > 0);
 };
 
-function bypasses({ ofDomain }: Guard, spec: ServiceSpec): boolean {
-  if (!ofDomain) return bypassOf(spec) !== null;
-  return routesUnder(ofDomain.domain, spec).some(({ port }) => wayRound(spec, [port]) !== null);
+function bypasses({ ofDomain }: RuleBinding, spec: ServiceSpec): boolean {
+  if (!ofDomain) return ruleBypassFault(spec) !== null;
+  return routesUnder(ofDomain.domain, spec).some(({ port }) => portBypassFault(spec, [port]) !== null);
 }
 
 /** Returns the hosts that still run a container of a former version which bypasses the rule. */
-const hostsWithBypass = ({ table }: State, guard: Guard, service: Service): HostId[] =>
+const hostsWithBypass = ({ table }: State, guard: RuleBinding, service: Service): HostId[] =>
   entriesOfService(table, service.id).flatMap(({ row, body }) => {
     const isFormer =
       row.kind === 'claim' && row.group !== service.generation && !isReleased(body as ClaimBody);
     const version = isFormer && versionOfGeneration(table, service.id, row.group);
-    const spec = version && withMade(service.spec, version);
+    const spec = version && withSetup(service.spec, version);
     return spec && bypasses(guard, { ...spec, EndpointSpec: { Ports: hostPortsOf(spec) } }) ? row.origin : [];
   });
 
-function faultOf(state: State, guard: Guard): string | null {
+function faultOf(state: State, guard: RuleBinding): string | null {
   const { rule, value, service, ofDomain } = guard;
   const lost = domainsOf(state)
     .flatMap((domain) => domain.lost)
     .find((route) => route.service === service);
   if (lost) return `another service still serves ${routeKey(lost)}: remove it from that service`;
-  if (!list(state, access).some(({ name }) => name === rule))
+  if (!loadObjects(state, accessRuleType).some(({ name }) => name === rule))
     return `the access rule ${rule} is missing, so all visitors get status 503: create it with \`shoal access set ${rule}\``;
-  if (value?.ask && idOfName(state.table, value.ask.service) === undefined)
+  if (value?.ask && serviceIdOf(state.table, value.ask.service) === undefined)
     return `the access rule ${rule} checks visitors with the service ${value.ask.service}, which is missing, so all visitors get status 503: deploy that service`;
   const asked = value?.ask && serviceNamed(state, value.ask.service);
-  const isNeeded = !(service || ofDomain) || !servicesBehind(state, guard).every(isAtStop);
-  if (asked && isAtStop(asked) && isNeeded)
+  const isNeeded = !(service || ofDomain) || !servicesBehind(state, guard).every(isStopped);
+  if (asked && isStopped(asked) && isNeeded)
     return `the access rule ${rule} checks visitors with the service ${asked.name}, which is stopped, so nobody can sign in: run \`shoal start ${asked.name}\``;
-  const admits = value?.ask && visitFault(state, 'sign-in', askText(value.ask));
-  if (value?.ask && admitsEverybody(state, value.ask)) return `all visitors get status 503, since ${admits}`;
+  const admits = value?.ask && testVisitFault(state, 'sign-in', authServiceText(value.ask));
+  if (value?.ask && authAdmitsEverybody(state, value.ask)) return `all visitors get status 503, since ${admits}`;
   if (admits) return admits;
-  return ofDomain ? (misfitsUnder(state, policyOf(state), ofDomain)[0] ?? null) : null;
+  return ofDomain ? (domainRuleFaults(state, currentAccessPolicy(state), ofDomain)[0] ?? null) : null;
 }
 
 /** The level of 0.4, the first release that serves the routes of a service with a rule. */
 const RULES_LEVEL = 9;
 
 /** True for a live host that is too old to confirm a rule, and that finds no route to the service or console (rule E17). */
-function servesNothing(state: State, host: HostId, guard: Guard): boolean {
+function servesNothing(state: State, host: HostId, guard: RuleBinding): boolean {
   const { service, ofDomain } = guard;
-  if (ofDomain || levelOf(state, host) >= RULES_LEVEL || hostState(state, host) !== 'alive') return false;
+  if (ofDomain || releaseLevelOf(state, host) >= RULES_LEVEL || hostState(state, host) !== 'alive') return false;
   if (!service) return true;
   const containerLabels = service.spec.TaskTemplate.ContainerSpec.Labels ?? {};
-  return !hasOpenLabels(state.table, service.id) && !(DOMAINS_LABEL in containerLabels);
+  return !hasUnprotectedRoutes(state.table, service.id) && !(DOMAINS_LABEL in containerLabels);
 }
 
-export function accessRuleInfo(state: State, guard: Guard): AccessRuleInfo {
+export function accessRuleInfo(state: State, guard: RuleBinding): AccessRuleInfo {
   const { name, rule, except, only, service, mark, ofDomain } = guard;
   const open = servicesBehind(state, guard).flatMap((one) => hostsWithBypass(state, guard, one));
   // Without a domain no proxy runs that could confirm anything.
@@ -138,7 +138,7 @@ export function accessRuleInfo(state: State, guard: Guard): AccessRuleInfo {
     .filter((host) => open.includes(host) || (isAwaited && hasProxy(state, host) && isBehind(host)))
     .map((host) => ({ host: hostName(state, host), state: hostState(state, host) }))
     .sort((a, b) => (a.host < b.host ? -1 : 1));
-  const fault = (service && bypassOf(service.spec)) ?? faultOf(state, guard);
+  const fault = (service && ruleBypassFault(service.spec)) ?? faultOf(state, guard);
   return {
     name,
     isConsole: !service && !ofDomain,

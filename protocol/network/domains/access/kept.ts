@@ -2,29 +2,29 @@
 
 import {
   type AccessRule,
-  accessOf,
+  accessLabelOf,
   accessRuleOf,
   accessRuleText,
-  textOfAccessRule,
+  formatAccessRule,
 } from '../../../base/formats/access.ts';
 import { ACCESS_LABEL } from '../../../base/formats/labels.ts';
-import type { Route } from '../../../base/formats/route.ts';
+import type { DomainRoute } from '../../../base/formats/route.ts';
 import type { State } from '../../../base/state.ts';
-import { put } from '../../../model/objects/store.ts';
-import { domainRule } from '../../../model/objects/types/access.ts';
+import { saveObject } from '../../../model/objects/store.ts';
+import { domainRuleType } from '../../../model/objects/types/access.ts';
 import type { Service } from '../../../model/services/read.ts';
-import { writtenRoutes } from '../../../model/services/routes.ts';
-import { consoleOf } from '../routes.ts';
-import { covers, hasDomainRule, routesUnder } from './names.ts';
+import { routesFromFile } from '../../../model/services/routes.ts';
+import { consoleRoute } from '../routes.ts';
+import { domainCovers, hasDomainRule, routesUnder } from './names.ts';
 
 /** Lists the routes that the compose file defines, but whose access rule was set by `shoal domain add`. */
-export const protectedByHand = ({ spec }: Service): Route[] =>
-  accessRuleText(spec) !== undefined && accessOf(spec) === undefined ? writtenRoutes(spec) : [];
+export const protectedByHand = ({ spec }: Service): DomainRoute[] =>
+  accessRuleText(spec) !== undefined && accessLabelOf(spec) === undefined ? routesFromFile(spec) : [];
 
 /** `canStay`: the rule can be attached to the name without covering anything else. */
-type EndingAccessRule = { route: Route; lock: AccessRule; canStay: boolean };
+type EndingAccessRule = { route: DomainRoute; lock: AccessRule; canStay: boolean };
 
-export function endingAccessRules(
+export function rulesEndingWithService(
   state: State,
   service: Service,
   removed: readonly Service[],
@@ -36,7 +36,7 @@ export function endingAccessRules(
     .map(({ id }) => id);
   const others = [...state.services.values()].filter(({ id }) => !alike.includes(id));
   const isShared = (name: string): boolean =>
-    covers(name, consoleOf(state)?.domain ?? '') ||
+    domainCovers(name, consoleRoute(state)?.domain ?? '') ||
     others.some(({ spec }) => routesUnder(name, spec).length > 0);
   return protectedByHand(service)
     .filter(({ name }) => !hasDomainRule(state, name))
@@ -44,13 +44,13 @@ export function endingAccessRules(
 }
 
 /** Attaches the rules to their names, and returns a note for each name. */
-export function keepAccessRules(state: State, ending: readonly EndingAccessRule[]): string[] {
+export function moveRulesToDomains(state: State, ending: readonly EndingAccessRule[]): string[] {
   const notes = ending.map(({ route: { name }, lock, canStay }) => {
     const { rule, except } = lock;
-    const isKept = canStay && !put(state, domainRule, name, { rule, except });
+    const isKept = canStay && !saveObject(state, domainRuleType, name, { rule, except });
     return isKept
       ? `${name} stays private: \`shoal access set ${rule} --rm-domain '${name}'\` removes its access rule`
-      : `the next deploy serves ${name} to everybody, unless you add the label \`${ACCESS_LABEL}: ${textOfAccessRule(lock)}\` to the compose file`;
+      : `the next deploy serves ${name} to everybody, unless you add the label \`${ACCESS_LABEL}: ${formatAccessRule(lock)}\` to the compose file`;
   });
   return [...new Set(notes)];
 }

@@ -3,18 +3,18 @@
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import {
   type AccessRule,
-  accessOf,
+  accessLabelOf,
   accessRuleOf,
   accessRuleText,
-  isWithinOnly,
-  PUBLIC,
-  readOptions,
+  isInRuleScope,
+  PUBLIC_ACCESS,
+  readProxyOptions,
 } from '../../../base/formats/access.ts';
-import { EXPOSED_OPTIONS_LABEL } from '../../../base/formats/labels.ts';
-import { isWildcard, type Route } from '../../../base/formats/route.ts';
+import { ADDED_PROXY_OPTIONS_LABEL } from '../../../base/formats/labels.ts';
+import { isWildcard, type DomainRoute } from '../../../base/formats/route.ts';
 import type { State } from '../../../base/state.ts';
-import { list } from '../../../model/objects/store.ts';
-import { domainRule } from '../../../model/objects/types/access.ts';
+import { loadObjects } from '../../../model/objects/store.ts';
+import { domainRuleType } from '../../../model/objects/types/access.ts';
 import { routesOf } from '../../../model/services/routes.ts';
 import { wildcardOver } from '../zones/records.ts';
 
@@ -29,7 +29,7 @@ const widthOf = ({ domain }: DomainAccessRule): number =>
 
 /** Lists the rules attached to domains. An attachment that cannot be read counts as one whose rule is missing. */
 export const domainAccessRules = (state: State): DomainAccessRule[] =>
-  list(state, domainRule)
+  loadObjects(state, domainRuleType)
     .map(({ name, stamp, value }) => ({
       domain: name,
       stamp,
@@ -38,49 +38,49 @@ export const domainAccessRules = (state: State): DomainAccessRule[] =>
     }))
     .sort((a, b) => (a.domain < b.domain ? -1 : 1));
 
-export const covers = (domain: string, name: string): boolean =>
+export const domainCovers = (domain: string, name: string): boolean =>
   domain === name || (isWildcard(domain) && name.endsWith(domain.slice(1)));
 
 /** True if `domain` covers `name`, or `name` is a wildcard that gets the requests for `domain`. */
-export const concerns = (domain: string, name: string): boolean =>
-  covers(domain, name) || wildcardOver(domain) === name;
+export const domainsOverlap = (domain: string, name: string): boolean =>
+  domainCovers(domain, name) || wildcardOver(domain) === name;
 
 /** Lists the rules that cover a name; visitors must pass all of them. If one rule is attached twice, the narrower domain says which paths are open. */
-export function accessRulesOver(all: readonly DomainAccessRule[], name: string): DomainAccessRule[] {
-  const over = all.filter(({ domain }) => covers(domain, name)).sort((a, b) => widthOf(a) - widthOf(b));
+export function accessRulesCovering(all: readonly DomainAccessRule[], name: string): DomainAccessRule[] {
+  const over = all.filter(({ domain }) => domainCovers(domain, name)).sort((a, b) => widthOf(a) - widthOf(b));
   return over.filter((accessRule) => over.find(({ rule }) => rule === accessRule.rule) === accessRule);
 }
 
 export const hasDomainRule = (state: State, name: string, rule?: string): boolean =>
-  accessRulesOver(domainAccessRules(state), name).some(
+  accessRulesCovering(domainAccessRules(state), name).some(
     (accessRule) => rule === undefined || accessRule.rule === rule,
   );
 
-export const servedRoutes = (spec: ServiceSpec) => routesOf(spec).filter(({ redirect }) => redirect === null);
+export const nonRedirectRoutes = (spec: ServiceSpec) => routesOf(spec).filter(({ redirect }) => redirect === null);
 
 export const routesUnder = (domain: string, spec: ServiceSpec) =>
-  servedRoutes(spec).filter(({ name }) => concerns(domain, name));
+  nonRedirectRoutes(spec).filter(({ name }) => domainsOverlap(domain, name));
 
 export const domainAccessRulesOf = (state: State, spec: ServiceSpec): DomainAccessRule[] =>
   domainAccessRules(state).filter(({ domain }) => routesUnder(domain, spec).length > 0);
 
-export const isPrivate = (state: State, spec: ServiceSpec): boolean =>
+export const hasAccessRule = (state: State, spec: ServiceSpec): boolean =>
   accessRuleText(spec) !== undefined || domainAccessRulesOf(state, spec).length > 0;
 
 /** Lists the routes that are open without saying so, on a name where one of `all` has a rule. A rule with `only` counts for its paths. */
-export function openBesidePrivate(state: State, spec: ServiceSpec, all: readonly ServiceSpec[]): Route[] {
-  const own = servedRoutes(spec);
-  if (own.length === 0 || accessRuleText(spec) !== undefined || accessOf(spec) !== undefined) return [];
-  const isCovered = ({ name, path }: Route): boolean =>
+export function implicitlyOpenRoutes(state: State, spec: ServiceSpec, all: readonly ServiceSpec[]): DomainRoute[] {
+  const own = nonRedirectRoutes(spec);
+  if (own.length === 0 || accessRuleText(spec) !== undefined || accessLabelOf(spec) !== undefined) return [];
+  const isCovered = ({ name, path }: DomainRoute): boolean =>
     all.some((other) => {
       const lock = accessRuleOf(other);
-      return lock && isWithinOnly(lock, path) && servedRoutes(other).some((one) => one.name === name);
+      return lock && isInRuleScope(lock, path) && nonRedirectRoutes(other).some((one) => one.name === name);
     });
   return own.filter((route) => isCovered(route) && !hasDomainRule(state, route.name));
 }
 
 /** Lists the routes of `shoal domain add --access public`. They are marked by an option, which proxies of all releases ignore. */
-export const exposedAsPublic = ({ Labels }: ServiceSpec): string[] =>
-  readOptions(Labels?.[EXPOSED_OPTIONS_LABEL]).flatMap(({ option, route }) =>
-    option === PUBLIC && route ? route : [],
+export const explicitlyPublicRoutes = ({ Labels }: ServiceSpec): string[] =>
+  readProxyOptions(Labels?.[ADDED_PROXY_OPTIONS_LABEL]).flatMap(({ option, route }) =>
+    option === PUBLIC_ACCESS && route ? route : [],
   );

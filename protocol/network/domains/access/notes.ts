@@ -1,37 +1,37 @@
 /** Says where a stack is more private, or less so, than its author may think. */
 
-import type { RuleChange } from '../../../base/contract/access.ts';
+import type { AccessRuleChange } from '../../../base/contract/access.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import {
-  accessOf,
+  accessLabelOf,
   accessRuleOf,
   accessRuleText,
-  PUBLIC,
+  PUBLIC_ACCESS,
   readAccessRule,
 } from '../../../base/formats/access.ts';
-import { cleanName, routeKey } from '../../../base/formats/route.ts';
+import { normalizeDomain, routeKey } from '../../../base/formats/route.ts';
 import { STACK_LABEL } from '../../../base/formats/spec.ts';
 import type { State } from '../../../base/state.ts';
-import { fewOf } from '../../../base/text/few-of.ts';
-import { hint } from '../../../base/text/nearest.ts';
+import { shortList } from '../../../base/text/few-of.ts';
+import { didYouMean } from '../../../base/text/nearest.ts';
 import { knownUsers } from '../../../model/objects/users.ts';
 import { portsOf } from '../../../model/services/read.ts';
 import {
-  covers,
+  domainCovers,
   domainAccessRules,
   domainAccessRulesOf,
   hasDomainRule,
-  isPrivate,
+  hasAccessRule,
   routesUnder,
 } from './names.ts';
 
 /** `written` is what a file or a command says about the service's own rule. */
-export function stillPrivateNotes(state: State, spec: ServiceSpec, written: string | undefined): string[] {
+export function stillProtectedNotes(state: State, spec: ServiceSpec, written: string | undefined): string[] {
   const own = readAccessRule(written ?? '');
   if ('why' in own) return [];
   return domainAccessRulesOf(state, spec)
     .filter(
-      ({ except }) => own.rule === PUBLIC || own.only || own.except.some((path) => !except.includes(path)),
+      ({ except }) => own.rule === PUBLIC_ACCESS || own.only || own.except.some((path) => !except.includes(path)),
     )
     .map(
       ({ domain, rule }) =>
@@ -46,15 +46,15 @@ export function openPortNotes(state: State, deployed: ServiceSpec[], others: Ser
   const ports = members.flatMap((spec) =>
     portsOf(spec).map(({ PublishedPort, TargetPort }) => `${PublishedPort || TargetPort} of ${spec.Name}`),
   );
-  if (ports.length === 0 || !members.some((spec) => isPrivate(state, spec))) return [];
+  if (ports.length === 0 || !members.some((spec) => hasAccessRule(state, spec))) return [];
   return [
     `access rules do not cover published ports (${[...new Set(ports)].join(', ')}): remove them from \`ports\` if they should be private too`,
   ];
 }
 
 /** Lists the open routes under the domains of users with `--access`. For a user created by 0.4, the rule is not attached to those domains. */
-export function openUnderUsers(state: State, spec: ServiceSpec) {
-  if (accessRuleText(spec) !== undefined || accessOf(spec) !== undefined) return [];
+export function openRoutesOfUserDomains(state: State, spec: ServiceSpec) {
+  if (accessRuleText(spec) !== undefined || accessLabelOf(spec) !== undefined) return [];
   const meant = knownUsers(state).flatMap(({ name: user, access: rule, domains }) =>
     rule === null ? [] : domains.map((domain) => ({ user, rule, domain })),
   );
@@ -63,37 +63,37 @@ export function openUnderUsers(state: State, spec: ServiceSpec) {
     .filter(({ route }) => !hasDomainRule(state, route.name));
 }
 
-export const userRuleNotes = (state: State, spec: ServiceSpec): string[] =>
-  openUnderUsers(state, spec).map(
+export const openUserRouteNotes = (state: State, spec: ServiceSpec): string[] =>
+  openRoutesOfUserDomains(state, spec).map(
     ({ user, rule, route }) =>
       `anyone can visit ${routeKey(route)}, since the access rule ${rule} only covers the new names that ${user} deploys: an admin can protect it with \`shoal access set ${rule} --domain '${route.name}'\``,
   );
 
 /** Warns of the rules that this change replaces at its domains. Call this before the change. */
-export const replacedRuleNotes = (state: State, { name, domains = [] }: RuleChange): string[] =>
+export const replacedRuleNotes = (state: State, { name, domains = [] }: AccessRuleChange): string[] =>
   domainAccessRules(state)
-    .filter(({ domain, rule }) => rule !== name && domains.map(cleanName).includes(domain))
+    .filter(({ domain, rule }) => rule !== name && domains.map(normalizeDomain).includes(domain))
     .map(
       ({ domain, rule }) =>
         `${name} replaces the access rule ${rule} at ${domain}, since only one can be attached there: to require both an address and a sign-in, put them into one rule`,
     );
 
 /** Names the routes that lose their last rule. Call this before the change. */
-export function openedNotes(state: State, { domains = [], removeDomains = [] }: RuleChange): string[] {
-  const removed = removeDomains.map(cleanName);
-  const all = [...domainAccessRules(state).map(({ domain }) => domain), ...domains.map(cleanName)];
+export function nowPublicNotes(state: State, { domains = [], removeDomains = [] }: AccessRuleChange): string[] {
+  const removed = removeDomains.map(normalizeDomain);
+  const all = [...domainAccessRules(state).map(({ domain }) => domain), ...domains.map(normalizeDomain)];
   const kept = all.filter((domain) => !removed.includes(domain));
   const opened = [...state.services.values()]
     .filter(({ spec }) => accessRuleText(spec) === undefined || accessRuleOf(spec)?.only)
     .flatMap(({ spec }) => removed.flatMap((domain) => routesUnder(domain, spec)))
-    .filter(({ name }) => !kept.some((domain) => covers(domain, name)))
+    .filter(({ name }) => !kept.some((domain) => domainCovers(domain, name)))
     .map(routeKey);
-  return opened.length > 0 ? [`anyone can now visit ${fewOf([...new Set(opened)])}`] : [];
+  return opened.length > 0 ? [`anyone can now visit ${shortList([...new Set(opened)])}`] : [];
 }
 
-export function untriedAskNote(state: State, service: string): string {
+export function uncheckedAuthServiceNote(state: State, service: string): string {
   const names = [...state.services.values()].map(({ name }) => name);
   return names.includes(service)
     ? `${service} does not answer yet, so shoal could not check that it turns strangers away: look at \`shoal status\` once it runs`
-    : `there is no service ${service}, so nobody can sign in until you deploy it${hint(service, names)}`;
+    : `there is no service ${service}, so nobody can sign in until you deploy it${didYouMean(service, names)}`;
 }

@@ -1,36 +1,36 @@
 /** Changes access rules and publishes the console. Each function returns the command, or why it is refused. */
 
-import type { AccessInfo, RuleChange } from '../../../base/contract/access.ts';
+import type { AccessInfo, AccessRuleChange } from '../../../base/contract/access.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { accessRuleOf, PUBLIC } from '../../../base/formats/access.ts';
+import { accessRuleOf, PUBLIC_ACCESS } from '../../../base/formats/access.ts';
 import { isPortText } from '../../../base/formats/route.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
-import { hint } from '../../../base/text/nearest.ts';
+import { didYouMean } from '../../../base/text/nearest.ts';
 import { sameValue } from '../../../base/wire/same.ts';
-import { list } from '../../../model/objects/store.ts';
+import { loadObjects } from '../../../model/objects/store.ts';
 import {
-  access,
-  CONSOLE,
-  publishedConsole,
-  type Rule,
-  signsIn,
+  accessRuleType,
+  CONSOLE_NAME,
+  publishedConsoleType,
+  type StoredAccessRule,
+  needsSignIn,
 } from '../../../model/objects/types/access.ts';
 import { routesOf } from '../../../model/services/routes.ts';
-import { portsFault } from '../ports.ts';
+import { proxyPortsFault } from '../ports.ts';
 import { domainsOf } from '../routes.ts';
-import { askText } from '../visits.ts';
-import { attachingRule } from './attach.ts';
-import { passwordClash, policyOf } from './fit.ts';
-import { accessRuleInfo, guardsOf } from './guards.ts';
+import { authServiceText } from '../visits.ts';
+import { attachRuleCommands } from './attach.ts';
+import { passwordRuleConflict, currentAccessPolicy } from './fit.ts';
+import { accessRuleInfo, allRuleBindings } from './guards.ts';
 
 const refused = (why: string): Failure => failure('BAD_REQUEST', why);
-const NO_RULE: Rule = { allow: [], users: [], ask: null, headers: [] };
+const NO_RULE: StoredAccessRule = { allow: [], users: [], ask: null, headers: [] };
 
 export const listAccess = (state: State): AccessInfo => ({
-  rules: list(state, access)
+  rules: loadObjects(state, accessRuleType)
     .sort((a, b) => (a.name < b.name ? -1 : 1))
     .map(({ name, value }) => {
       const { allow, users, ask, headers } = value ?? NO_RULE;
@@ -39,50 +39,50 @@ export const listAccess = (state: State): AccessInfo => ({
         allow,
         headers,
         users: users.map((user) => user.name),
-        ask: ask && askText(ask),
+        ask: ask && authServiceText(ask),
       };
     }),
-  locks: guardsOf(state).map((guard) => accessRuleInfo(state, guard)),
+  locks: allRuleBindings(state).map((guard) => accessRuleInfo(state, guard)),
 });
 
 /** Returns the rule, or why it cannot be used. */
-export function findRule(state: State, name: string): Rule | string {
-  const all = list(state, access);
+export function findAccessRule(state: State, name: string): StoredAccessRule | string {
+  const all = loadObjects(state, accessRuleType);
   const found = all.find((one) => one.name === name);
   if (found)
     return (
       found.value ??
       `this host has not received the key to decrypt the access rule ${name} yet: try again, or use another host`
     );
-  return `there is no access rule ${name}: create it with \`shoal access set ${name}\`${hint(
+  return `there is no access rule ${name}: create it with \`shoal access set ${name}\`${didYouMean(
     name,
     all.map((one) => one.name),
   )}`;
 }
 
 /** Returns why a rule does not suit a service, or null. */
-export function accessRuleFault(rule: Rule, spec: ServiceSpec): string | null {
+export function accessRuleFault(rule: StoredAccessRule, spec: ServiceSpec): string | null {
   if (rule.ask?.service === spec.Name && !accessRuleOf(spec)?.only)
     return 'its access rule checks visitors with this same service (--ask), so nobody could sign in: remove the rule from this service';
-  const plain = signsIn(rule) && routesOf(spec).find(({ isPlain, redirect }) => isPlain && redirect === null);
+  const plain = needsSignIn(rule) && routesOf(spec).find(({ isPlain, redirect }) => isPlain && redirect === null);
   return plain
     ? `passwords and cookies for http://${plain.name} would be sent unencrypted: use HTTPS, or a rule with only --allow`
     : null;
 }
 
-function faultOf(state: State, name: string, rule: Rule): string | null {
-  if (name === PUBLIC) return `'${PUBLIC}' is reserved and means no rule: choose another name`;
+function faultOf(state: State, name: string, rule: StoredAccessRule): string | null {
+  if (name === PUBLIC_ACCESS) return `'${PUBLIC_ACCESS}' is reserved and means no rule: choose another name`;
   if (rule.users.length > 0 && rule.ask)
     return "a rule cannot have both users and --ask: remove one of the two with --rm-user or --ask ''";
   if (rule.headers.length > 0 && !rule.ask)
     return '--header specifies a header in the response from the --ask service: add --ask too';
-  if (!signsIn(rule) && rule.allow.length === 0)
+  if (!needsSignIn(rule) && rule.allow.length === 0)
     return 'the rule would admit everybody: give it --allow, --user or --ask';
-  const faults = guardsOf(state)
+  const faults = allRuleBindings(state)
     .filter((guard) => guard.rule === name && !guard.ofDomain)
     .map(({ service }) => {
       if (!service)
-        return signsIn(rule)
+        return needsSignIn(rule)
           ? null
           : 'the published console needs a rule that signs people in: run `shoal console unpublish` first';
       const misfit = accessRuleFault(rule, service.spec);
@@ -94,18 +94,18 @@ function faultOf(state: State, name: string, rule: Rule): string | null {
 const ASKED = /^([a-z\d][\w.-]{0,62}):(\d+)((?:\/[\w.~@+=-]*){0,20})$/i;
 
 /** `user`: has the hash of the password */
-export function settingRule(
+export function setAccessRuleCommands(
   state: State,
-  change: Omit<RuleChange, 'user'>,
-  user?: Rule['users'][number],
-): { value: Rule; commands: Command[] } | Failure {
+  change: Omit<AccessRuleChange, 'user'>,
+  user?: StoredAccessRule['users'][number],
+): { value: StoredAccessRule; commands: Command[] } | Failure {
   const { name, removeUsers = [] } = change;
-  const held = list(state, access).some((one) => one.name === name) ? findRule(state, name) : NO_RULE;
+  const held = loadObjects(state, accessRuleType).some((one) => one.name === name) ? findAccessRule(state, name) : NO_RULE;
   if (typeof held === 'string') return refused(held);
   const names = held.users.map((one) => one.name);
   const stranger = removeUsers.find((one) => !names.includes(one));
   if (stranger !== undefined)
-    return refused(`the rule ${name} has no user ${stranger}${hint(stranger, names)}`);
+    return refused(`the rule ${name} has no user ${stranger}${didYouMean(stranger, names)}`);
   const [, service = '', port = '', path = ''] = ASKED.exec(change.ask ?? '') ?? [];
   if (change.ask && !isPortText(port))
     return refused('--ask: write SERVICE:PORT[/PATH], such as auth_proxy:4180');
@@ -121,7 +121,7 @@ export function settingRule(
     ask,
     headers: change.headers ?? (ask ? held.headers : []),
   };
-  if (signsIn(held) && !signsIn(value) && removeUsers.length > 0 && change.allow === undefined)
+  if (needsSignIn(held) && !needsSignIn(value) && removeUsers.length > 0 && change.allow === undefined)
     return refused(
       `${name} would lose its last user, and no longer ask for a password: add another user, or specify the address ranges with --allow`,
     );
@@ -134,38 +134,38 @@ export function settingRule(
     change.removeDomains &&
     !change.domains;
   if (fault && !isOnlyDetached) return refused(fault);
-  const ofDomains = attachingRule(state, change, value);
+  const ofDomains = attachRuleCommands(state, change, value);
   if (!Array.isArray(ofDomains)) return ofDomains;
   if (isOnlyDetached) return { value, commands: ofDomains };
-  return { value, commands: [{ command: 'putObject', type: access.type, name, value }, ...ofDomains] };
+  return { value, commands: [{ command: 'putObject', type: accessRuleType.type, name, value }, ...ofDomains] };
 }
 
-export function removingRule(state: State, name: string): Command | Failure {
-  const [guard] = guardsOf(state).filter(({ rule }) => rule === name);
-  if (!guard) return { command: 'removeObject', type: access.type, name };
+export function removeRuleCommand(state: State, name: string): Command | Failure {
+  const [guard] = allRuleBindings(state).filter(({ rule }) => rule === name);
+  if (!guard) return { command: 'removeObject', type: accessRuleType.type, name };
   if (guard.ofDomain)
     return refused(
       `${guard.name} has the access rule ${name}: first run \`shoal access set ${name} --rm-domain '${guard.name}'\``,
     );
   const advice = guard.service
-    ? `give it another rule, or \`${PUBLIC}\``
+    ? `give it another rule, or \`${PUBLIC_ACCESS}\``
     : 'run `shoal console unpublish` first';
   return refused(`${guard.name} has the access rule ${name}: ${advice}`);
 }
 
-export function publishingConsole(state: State, value: { domain: string; rule: string }): Command | Failure {
-  const rule = findRule(state, value.rule);
+export function publishConsoleCommand(state: State, value: { domain: string; rule: string }): Command | Failure {
+  const rule = findAccessRule(state, value.rule);
   if (typeof rule === 'string') return refused(rule);
-  if (!signsIn(rule))
+  if (!needsSignIn(rule))
     return refused(`the console needs a rule that signs people in: give ${value.rule} --user or --ask`);
-  const clash = passwordClash(policyOf(state), value.domain, value.rule);
+  const clash = passwordRuleConflict(currentAccessPolicy(state), value.domain, value.rule);
   if (clash) return refused(clash);
-  const taken = portsFault([...state.services.values()].map(({ spec }) => spec));
+  const taken = proxyPortsFault([...state.services.values()].map(({ spec }) => spec));
   if (taken) return refused(taken);
   const [route] = domainsOf(state).find(({ name }) => name === value.domain)?.routes ?? [];
   if (route)
     return refused(
       `${value.domain} belongs to service ${route.service.name}: the console needs a name of its own`,
     );
-  return { command: 'putObject', type: publishedConsole.type, name: CONSOLE, value };
+  return { command: 'putObject', type: publishedConsoleType.type, name: CONSOLE_NAME, value };
 }

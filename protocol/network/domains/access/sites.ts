@@ -1,15 +1,15 @@
 /** Adds the access rules of domains to a proxy's routes (rule E22). */
 
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
-import { type AccessRule, accessRuleOf, isWithinOnly } from '../../../base/formats/access.ts';
-import type { Route } from '../../../base/formats/route.ts';
+import { type AccessRule, accessRuleOf, isInRuleScope } from '../../../base/formats/access.ts';
+import type { DomainRoute } from '../../../base/formats/route.ts';
 import type { State } from '../../../base/state.ts';
-import { optionsOf, routesOf } from '../../../model/services/routes.ts';
-import type { Site, SiteRoute } from '../proxy.ts';
+import { proxyOptionsOf, routesOf } from '../../../model/services/routes.ts';
+import type { ProxySite, SiteRoute } from '../proxy.ts';
 import { wildcardOver } from '../zones/records.ts';
-import { accessRulesOver, domainAccessRules } from './names.ts';
+import { accessRulesCovering, domainAccessRules } from './names.ts';
 
-export function withDomainAccessRules(state: State, sites: Site[]): Site[] {
+export function withDomainAccessRules(state: State, sites: ProxySite[]): ProxySite[] {
   const all = domainAccessRules(state);
   const named = new Map(sites.map((site) => [site.name, site]));
   // A name that only a wildcard serves needs a site of its own for its rule.
@@ -18,7 +18,7 @@ export function withDomainAccessRules(state: State, sites: Site[]): Site[] {
     return wildcard ? { ...wildcard, name: domain, isOrdered: false } : [];
   });
   return [...sites, ...below].map((site) => {
-    const accessRules = accessRulesOver(all, site.name).map(({ rule, except }) => ({ rule, except }));
+    const accessRules = accessRulesCovering(all, site.name).map(({ rule, except }) => ({ rule, except }));
     if (accessRules.length === 0) return site;
     return { ...site, routes: site.routes.map((route) => ({ ...route, domainLocks: accessRules })) };
   });
@@ -27,15 +27,15 @@ export function withDomainAccessRules(state: State, sites: Site[]): Site[] {
 export const leavesOpen = ({ except }: AccessRule, path: string): boolean =>
   except.some((open) => open === path || (open.endsWith('/*') && `${path}/`.startsWith(open.slice(0, -1))));
 
-export const protects = (accessRule: AccessRule | undefined, path: string): boolean =>
-  accessRule !== undefined && isWithinOnly(accessRule, path) && !leavesOpen(accessRule, path);
+export const protectsPath = (accessRule: AccessRule | undefined, path: string): boolean =>
+  accessRule !== undefined && isInRuleScope(accessRule, path) && !leavesOpen(accessRule, path);
 
 /** Adds the paths of `only` as tasks get them after `strip-path`, since other routes to the same port lead to those pages too. */
-export function serviceRuleAt(spec: ServiceSpec, { port }: Route): AccessRule | undefined {
+export function serviceRuleAt(spec: ServiceSpec, { port }: DomainRoute): AccessRule | undefined {
   const lock = accessRuleOf(spec);
   if (!lock?.only) return lock;
   const stripping = routesOf(spec).filter(
-    (route) => route.port === port && optionsOf(spec, route).includes('strip-path'),
+    (route) => route.port === port && proxyOptionsOf(spec, route).includes('strip-path'),
   );
   const stripped = lock.only.flatMap((one) =>
     stripping
@@ -52,10 +52,10 @@ export function ownRuleOf({ path, lock }: Pick<SiteRoute, 'path' | 'lock'>): Acc
 }
 
 /** `also`: a second use of the same rule. A request needs the rule if either use covers it. */
-export type AppliedRule = AccessRule & { also?: AccessRule };
+export type AppliedAccessRule = AccessRule & { also?: AccessRule };
 
 /** Lists each rule of a route once, since the check of a password removes it from the request. */
-export function accessRulesOfRoute(route: SiteRoute): AppliedRule[] {
+export function accessRulesOfRoute(route: SiteRoute): AppliedAccessRule[] {
   const lock = ownRuleOf(route);
   const ofName = route.domainLocks ?? [];
   if (!lock) return ofName;

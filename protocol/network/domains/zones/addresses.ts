@@ -2,31 +2,31 @@
 import type { HostId } from '../../../base/identity.ts';
 import type { State } from '../../../base/state.ts';
 import type { Millis } from '../../../base/time.ts';
-import { type Fitness, fitnessByAddress, GONE_MS, publicAddressesOf } from './hosts.ts';
-import type { AddressMemory } from './zone.ts';
+import { type DnsFitness, dnsFitnessByAddress, DNS_REMOVE_AFTER_MS, publicAddressesOf } from './hosts.ts';
+import type { PublicAddressMemory } from './zone.ts';
 
 const HOUR_MS = 3_600_000;
 /** How long a host that has failed twice within an hour stays out of DNS. Also the first pause after the other side of a partition has undone a removal. */
 const PAUSE_MS = 600_000;
 
 /** The host `by` has reached `address`, which answered with this mesh's id. */
-export interface Reached {
+export interface ReachedAddress {
   by: HostId;
   address: string;
 }
 
-export interface Verdict {
-  memory: AddressMemory;
+export interface AddressVerdict {
+  memory: PublicAddressMemory;
   is: 'add' | 'keep' | 'remove';
   /** absent: no host has the address */
-  fitness: Fitness | undefined;
+  fitness: DnsFitness | undefined;
   /** the verdict may change within seconds */
   isOpen: boolean;
 }
 
-export interface Evidence {
-  remembered: readonly AddressMemory[];
-  reached: readonly Reached[];
+export interface AddressEvidence {
+  remembered: readonly PublicAddressMemory[];
+  reached: readonly ReachedAddress[];
   /** the addresses that the mesh's names have now */
   inDns: ReadonlySet<string>;
   /** since when each address has not answered; is changed in place */
@@ -34,7 +34,7 @@ export interface Evidence {
 }
 
 /** Lists the addresses that answer; null if no host reaches any. A host reaches its own address past any firewall, so that counts only if no other host can judge it. */
-function answering(state: State, reached: readonly Reached[], isSix: boolean): string[] | null {
+function answering(state: State, reached: readonly ReachedAddress[], isSix: boolean): string[] | null {
   const all = reached.filter(({ address }) => address.includes(':') === isSix);
   const byOthers = all.filter(({ by, address }) => !publicAddressesOf(state, by).includes(address));
   const isAlone = all.every(({ by }) => by === all[0]?.by);
@@ -42,17 +42,17 @@ function answering(state: State, reached: readonly Reached[], isSix: boolean): s
   return (byOthers.length > 0 && !isAlone ? byOthers : all).map(({ address }) => address);
 }
 
-function judge(state: State, evidence: Evidence, address: string, fitness: Fitness | undefined): Verdict {
+function judge(state: State, evidence: AddressEvidence, address: string, fitness: DnsFitness | undefined): AddressVerdict {
   const { remembered, reached, inDns, silentSince } = evidence;
   const heard = answering(state, reached, address.includes(':'));
   const answers = heard?.includes(address) ?? false;
   if (answers) silentSince.delete(address);
   else if (!silentSince.has(address)) silentSince.set(address, state.now);
-  const isSilent = state.now - (silentSince.get(address) ?? state.now) >= GONE_MS;
+  const isSilent = state.now - (silentSince.get(address) ?? state.now) >= DNS_REMOVE_AFTER_MS;
   const before = remembered.find((one) => one.address === address);
   const isBelieved = heard === null && (isSilent || before?.isBelieved === true);
   const memory = { address, outSince: 0, lostAt: 0, addAt: 0, removal: null, ...before, answers, isBelieved };
-  const verdict = (is: Verdict['is'], isOpen = false): Verdict => ({ memory, is, fitness, isOpen });
+  const verdict = (is: AddressVerdict['is'], isOpen = false): AddressVerdict => ({ memory, is, fitness, isOpen });
   if (fitness === undefined || fitness === 'drained' || fitness === 'renewing') return verdict('remove');
   if (!answers && fitness === 'lost') return verdict('remove');
   if (!answers && !isSilent && !isBelieved) return verdict('keep', true);
@@ -63,12 +63,12 @@ function judge(state: State, evidence: Evidence, address: string, fitness: Fitne
 }
 
 /** The other side of a partition has written the address again, so its host lives and reaches the internet. */
-const isContested = (state: State, { memory: { removal } }: Verdict): boolean =>
+const isContested = (state: State, { memory: { removal } }: AddressVerdict): boolean =>
   removal !== null && Math.abs(state.wall - removal.at) < removal.pauseMs;
 
-export function judgeAddresses(state: State, evidence: Evidence): Verdict[] {
+export function judgePublicAddresses(state: State, evidence: AddressEvidence): AddressVerdict[] {
   const { remembered, inDns } = evidence;
-  const fitness = fitnessByAddress(state);
+  const fitness = dnsFitnessByAddress(state);
   const former = remembered.map(({ address }) => address).filter((address) => inDns.has(address));
   const all = [...new Set([...fitness.keys(), ...former])].map((address) =>
     judge(state, evidence, address, fitness.get(address)),
@@ -85,11 +85,11 @@ export function judgeAddresses(state: State, evidence: Evidence): Verdict[] {
 }
 
 /** Notes that this host has removed an address from all names. */
-export function noteRemoval(state: State, memory: AddressMemory): AddressMemory {
+export function withRemovalRecorded(state: State, memory: PublicAddressMemory): PublicAddressMemory {
   const { removal, lostAt, answers } = memory;
   const at = Math.floor(state.wall);
   const pauseMs = removal ? Math.min(HOUR_MS, 2 * removal.pauseMs) : PAUSE_MS;
-  const fitness = fitnessByAddress(state).get(memory.address);
+  const fitness = dnsFitnessByAddress(state).get(memory.address);
   const isLoss = !removal && !answers && fitness !== 'drained' && fitness !== 'renewing';
   const loss = isLoss && { lostAt: at, addAt: at - lostAt < HOUR_MS ? at + PAUSE_MS : 0 };
   return { ...memory, ...loss, removal: { at, pauseMs } };

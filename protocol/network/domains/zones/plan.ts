@@ -3,58 +3,58 @@
 import { isWildcard } from '../../../base/formats/route.ts';
 import type { State } from '../../../base/state.ts';
 import { hostState, presentHosts } from '../../../membership/verdict/view.ts';
-import { mayName } from '../access/console.ts';
-import { settingsOf } from '../documents.ts';
-import { consoleOf } from '../routes.ts';
-import { type Evidence, judgeAddresses, type Verdict } from './addresses.ts';
-import { isDeepName } from './deep-names.ts';
-import { addressRecord, type Change, type Found, isMarked, markOf } from './records.ts';
-import { MAX_NAMES, type NameMemory, namesIn, type Zone, type ZoneMemory } from './zone.ts';
+import { mayResolveTo } from '../access/console.ts';
+import { domainSettings } from '../documents.ts';
+import { consoleRoute } from '../routes.ts';
+import { type AddressEvidence, judgePublicAddresses, type AddressVerdict } from './addresses.ts';
+import { isNestedSubdomain } from './deep-names.ts';
+import { addressRecord, type DnsChange, type FoundRecords, hasOwnershipMark, ownershipRecord } from './records.ts';
+import { MAX_ZONE_NAMES, type PublicNameMemory, domainsInZone, type PublicZone, type PublicZoneMemory } from './zone.ts';
 
 const UNUSED_MS = 3_600_000;
 
-export interface Plan {
-  memory: ZoneMemory;
-  changes: Change[];
+export interface PublicZonePlan {
+  memory: PublicZoneMemory;
+  changes: DnsChange[];
   /** the addresses that no name has after these changes */
   leaving: string[];
-  verdicts: Verdict[];
+  verdicts: AddressVerdict[];
 }
 
 const covers = (wildcard: string, name: string): boolean =>
   isWildcard(wildcard) && name !== wildcard && name.endsWith(wildcard.slice(1));
-const valuesOf = ({ records }: Found): string[] => records.map(({ value }) => value).sort();
+const valuesOf = ({ records }: FoundRecords): string[] => records.map(({ value }) => value).sort();
 
 /** Lists the names to read: those with shoal's records first, then wildcards. */
-export function namesToRead(state: State, zone: Zone, memory: ZoneMemory | null): string[] {
+export function publicNamesToRead(state: State, zone: PublicZone, memory: PublicZoneMemory | null): string[] {
   const own = (memory?.names ?? []).filter((one) => one.state === 'own').map(({ name }) => name);
-  const used = namesIn(state, zone).sort((a, b) => Number(isWildcard(b)) - Number(isWildcard(a)));
-  return [...new Set([...own, ...used])].slice(0, MAX_NAMES);
+  const used = domainsInZone(state, zone).sort((a, b) => Number(isWildcard(b)) - Number(isWildcard(a)));
+  return [...new Set([...own, ...used])].slice(0, MAX_ZONE_NAMES);
 }
 
-function stateOf(mesh: string, all: ReadonlyMap<string, Found>, name: string): NameMemory['state'] {
+function stateOf(mesh: string, all: ReadonlyMap<string, FoundRecords>, name: string): PublicNameMemory['state'] {
   const found = all.get(name)!;
   if (found.records.some(({ type }) => type !== 'A' && type !== 'AAAA')) return 'foreign';
-  if (found.marks.length > 0 && !found.isOfWildcard) return isMarked(found, mesh) ? 'own' : 'foreign';
+  if (found.marks.length > 0 && !found.isOfWildcard) return hasOwnershipMark(found, mesh) ? 'own' : 'foreign';
   const above = [...all].filter(([other]) => covers(other, name));
   // A wildcard that is about to get its records will answer the name.
   if (found.records.length === 0 && !found.isOfWildcard)
     return above.some(([, one]) => one.records.length + one.marks.length === 0) ? 'wildcard' : 'empty';
-  const isOfOwn = above.some(([, one]) => isMarked(one, mesh) && `${valuesOf(one)}` === `${valuesOf(found)}`);
+  const isOfOwn = above.some(([, one]) => hasOwnershipMark(one, mesh) && `${valuesOf(one)}` === `${valuesOf(found)}`);
   if (!found.isOfWildcard || !isOfOwn) return 'foreign';
   return isWildcard(name) ? 'empty' : 'wildcard';
 }
 
-export function isProxiedFor(state: State, name: string, { records, isOfWildcard }: Found): boolean {
+export function isCloudflareProxied(state: State, name: string, { records, isOfWildcard }: FoundRecords): boolean {
   const wasProxied = records.some(({ isProxied }) => isProxied);
-  if (isDeepName(state, name)) return wasProxied && !isOfWildcard;
-  return wasProxied || settingsOf(state).trustedProxies.includes('cloudflare');
+  if (isNestedSubdomain(state, name)) return wasProxied && !isOfWildcard;
+  return wasProxied || domainSettings(state).trustedProxies.includes('cloudflare');
 }
 
-function changeOf(state: State, entry: NameMemory, found: Found, all: readonly Verdict[]): Change {
+function changeOf(state: State, entry: PublicNameMemory, found: FoundRecords, all: readonly AddressVerdict[]): DnsChange {
   const { name, unusedSince } = entry;
   const verdicts = all.map((one) =>
-    mayName(state, name, one.memory.address) ? one : { ...one, is: 'remove' },
+    mayResolveTo(state, name, one.memory.address) ? one : { ...one, is: 'remove' },
   );
   const verdictOn = (value: string) => verdicts.find(({ memory }) => memory.address === value)?.is;
   const records = entry.state === 'own' ? found.records : [];
@@ -64,9 +64,9 @@ function changeOf(state: State, entry: NameMemory, found: Found, all: readonly V
     return { add: [], remove: [...records.filter(({ value }) => verdictOn(value)), ...found.marks] };
   const add = verdicts
     .filter(({ is, memory }) => is === 'add' && !records.some(({ value }) => value === memory.address))
-    .map(({ memory }) => addressRecord(name, memory.address, isProxiedFor(state, name, found)));
+    .map(({ memory }) => addressRecord(name, memory.address, isCloudflareProxied(state, name, found)));
   if (entry.state === 'empty')
-    return { add: add.length > 0 ? [...add, markOf(name, state.identity.mesh)] : [], remove: [] };
+    return { add: add.length > 0 ? [...add, ownershipRecord(name, state.identity.mesh)] : [], remove: [] };
   const { gone = [], kept = [] } = Object.groupBy(records, ({ value }) =>
     verdictOn(value) === 'remove' ? 'gone' : 'kept',
   );
@@ -77,25 +77,25 @@ function changeOf(state: State, entry: NameMemory, found: Found, all: readonly V
   return { add, remove: gone.filter((one) => !isLast(one)) };
 }
 
-export function planZone(
+export function planPublicZone(
   state: State,
-  zone: Zone,
-  before: ZoneMemory,
-  found: ReadonlyMap<string, Found>,
-  evidence: Pick<Evidence, 'reached' | 'silentSince'>,
-): Plan {
-  const [used, at] = [namesIn(state, zone), Math.floor(state.wall)];
+  zone: PublicZone,
+  before: PublicZoneMemory,
+  found: ReadonlyMap<string, FoundRecords>,
+  evidence: Pick<AddressEvidence, 'reached' | 'silentSince'>,
+): PublicZonePlan {
+  const [used, at] = [domainsInZone(state, zone), Math.floor(state.wall)];
   const all = [...found].flatMap(([name, one]) => {
     const usual = stateOf(state.identity.mesh, found, name);
-    const is = usual === 'wildcard' && name === consoleOf(state)?.domain ? 'empty' : usual;
+    const is = usual === 'wildcard' && name === consoleRoute(state)?.domain ? 'empty' : usual;
     const isUsed = used.includes(name) || (is === 'own' && used.some((other) => covers(name, other)));
     const unusedSince = isUsed ? null : (before.names.find((old) => old.name === name)?.unusedSince ?? at);
-    const entry: NameMemory = { name, state: is, others: [], unusedSince };
+    const entry: PublicNameMemory = { name, state: is, others: [], unusedSince };
     return isUsed || is === 'own' ? { entry, found: one } : [];
   });
   const own = all.filter(({ entry }) => entry.state === 'own').flatMap((one) => one.found.records);
   const inDns = new Set(own.map(({ value }) => value));
-  const verdicts = judgeAddresses(state, { ...evidence, remembered: before.addresses, inDns });
+  const verdicts = judgePublicAddresses(state, { ...evidence, remembered: before.addresses, inDns });
   const changes = all
     .filter(({ entry }) => entry.state === 'own' || entry.state === 'empty')
     .map((one) => changeOf(state, one.entry, one.found, verdicts))

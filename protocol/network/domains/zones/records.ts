@@ -1,7 +1,7 @@
 /** Public DNS records: the queries that show who owns a name, and how a name server answers them (RFC 4592). */
 import { isWildcard } from '../../../base/formats/route.ts';
 
-export interface Query {
+export interface PublicDnsQuery {
   name: string;
   type: 'A' | 'AAAA' | 'MX' | 'TXT';
 }
@@ -17,12 +17,12 @@ export interface DnsRecord {
 }
 
 /** The changes of one name, which a provider makes all at once or not at all. */
-export interface Change {
+export interface DnsChange {
   add: DnsRecord[];
   remove: DnsRecord[];
 }
 
-export interface Found {
+export interface FoundRecords {
   /** addresses, a CNAME or a delegation */
   records: DnsRecord[];
   /** the name does not exist, and these are the records of a wildcard above it */
@@ -33,12 +33,12 @@ export interface Found {
 const MARK = 'shoal-mesh=';
 
 /** Removes a leading `*.` from the name. */
-export const baseOf = (name: string): string => name.replace(/^\*\./, '');
-export const isBelow = (name: string, parent: string): boolean => `.${name}`.endsWith(`.${parent}`);
+export const withoutWildcard = (name: string): string => name.replace(/^\*\./, '');
+export const isWithinDomain = (name: string, parent: string): boolean => `.${name}`.endsWith(`.${parent}`);
 export const wildcardOver = (name: string): string => name.replace(/^[^.]+/, '*');
 
-export const markOf = (name: string, mesh: string): DnsRecord => ({
-  name: `${isWildcard(name) ? '_shoal-wildcard' : '_shoal'}.${baseOf(name)}`,
+export const ownershipRecord = (name: string, mesh: string): DnsRecord => ({
+  name: `${isWildcard(name) ? '_shoal-wildcard' : '_shoal'}.${withoutWildcard(name)}`,
   type: 'TXT',
   value: MARK + mesh,
 });
@@ -51,29 +51,29 @@ export const addressRecord = (name: string, value: string, isProxied: boolean): 
 });
 
 /** A name below `*.NAME` has an answer only if NAME does not exist, and a wildcard further up covers it. */
-export const queriesFor = (name: string): Query[] => [
+export const ownershipQueries = (name: string): PublicDnsQuery[] => [
   { name, type: 'A' },
   { name, type: 'AAAA' },
-  { name: markOf(name, '').name, type: 'TXT' },
-  ...(['A', 'AAAA', 'MX'] as const).map((type) => ({ name: `_.*.${baseOf(name)}`, type })),
+  { name: ownershipRecord(name, '').name, type: 'TXT' },
+  ...(['A', 'AAAA', 'MX'] as const).map((type) => ({ name: `_.*.${withoutWildcard(name)}`, type })),
 ];
 
-/** Reads the answers to `queriesFor`. */
-export const foundIn = ([four = [], six = [], texts = [], ...below]: DnsRecord[][]): Found => ({
+/** Reads the answers to `ownershipQueries`. */
+export const toFoundRecords = ([four = [], six = [], texts = [], ...below]: DnsRecord[][]): FoundRecords => ({
   records: [...four, ...six.filter(({ type }) => type === 'AAAA')],
   isOfWildcard: below.flat().some(({ type }) => type !== 'NS'),
   marks: texts.filter(({ type, value }) => type === 'TXT' && value.startsWith(MARK)),
 });
 
-export const isMarked = ({ marks }: Found, mesh: string): boolean =>
+export const hasOwnershipMark = ({ marks }: FoundRecords, mesh: string): boolean =>
   marks.length > 0 && marks.every(({ value }) => value === MARK + mesh);
 
 /** Answers as a name server with these records would. */
-export function answerFrom(zone: string, all: readonly DnsRecord[], { name, type }: Query): DnsRecord[] {
-  const cut = all.filter((one) => one.type === 'NS' && one.name !== zone && isBelow(name, one.name));
+export function resolveFromRecords(zone: string, all: readonly DnsRecord[], { name, type }: PublicDnsQuery): DnsRecord[] {
+  const cut = all.filter((one) => one.type === 'NS' && one.name !== zone && isWithinDomain(name, one.name));
   if (cut.length > 0) return cut;
   let closest = name;
-  while (closest.length > zone.length && !all.some((one) => isBelow(one.name, closest)))
+  while (closest.length > zone.length && !all.some((one) => isWithinDomain(one.name, closest)))
     closest = closest.slice(closest.indexOf('.') + 1);
   const source = closest === name ? name : `*.${closest}`;
   return all

@@ -2,100 +2,100 @@
 
 import type { State } from '../../../base/state.ts';
 import { flag, integer, list, nullable, object, oneOf, text } from '../../../base/wire/shape.ts';
-import { list as listObjects } from '../../../model/objects/store.ts';
-import { dnsZone, type ZoneSettings } from '../../../model/objects/types/dns-zone.ts';
-import { moment } from '../../../model/objects/types/shapes.ts';
-import { type Remembered, readDuty, type Subject } from '../../../rows/records/duty.ts';
+import { loadObjects as listObjects } from '../../../model/objects/store.ts';
+import { dnsZoneType, type ZoneSettings } from '../../../model/objects/types/dns-zone.ts';
+import { unixMsShape } from '../../../model/objects/types/shapes.ts';
+import { type DutyMemorySpec, readDuty, type DutySubject } from '../../../rows/records/duty.ts';
 import { domainsOf } from '../routes.ts';
-import { isBelow } from './records.ts';
+import { isWithinDomain } from './records.ts';
 
 /** With these limits the memory of a zone fits into one row. */
-export const MAX_NAMES = 100;
-export const MAX_ADDRESSES = 64;
+export const MAX_ZONE_NAMES = 100;
+export const MAX_ZONE_ADDRESSES = 64;
 
 /** A zone at a DNS provider, as the subject of the duty. Its `id` is always empty, so that the duty's memory outlives a change of the provider's key. */
-export interface Zone extends Subject {
+export interface PublicZone extends DutySubject {
   objectId: string;
   /** null: this host has no key */
   settings: ZoneSettings | null;
 }
 
-export type OpenZone = ZoneSettings & { name: string };
+export type UnsealedZone = ZoneSettings & { name: string };
 
 /** `others`: the records that shoal has not written */
 const name = object({
   name: text(253),
   state: oneOf('empty', 'own', 'wildcard', 'foreign'),
   others: list(text(253), 3),
-  unusedSince: nullable(moment),
+  unusedSince: nullable(unixMsShape),
 });
 
 const address = object({
   address: text(45),
   /** since when no name has the address; null: one has it */
-  outSince: nullable(moment),
+  outSince: nullable(unixMsShape),
   /** the mesh reaches the address; `isBelieved`: it reaches no address at all, so the label counts */
   answers: flag,
   isBelieved: flag,
   /** when the address was last removed for a fault, and the earliest time for adding it again (rule E13) */
-  lostAt: moment,
-  addAt: moment,
+  lostAt: unixMsShape,
+  addAt: unixMsShape,
   /** the last removal, and the pause before the next one if the address comes back (rule E14) */
-  removal: nullable(object({ at: moment, pauseMs: integer() })),
+  removal: nullable(object({ at: unixMsShape, pauseMs: integer() })),
 });
 
 const shape = object({
   ttl: integer(),
   /** why the provider has refused the change of a name */
   refusal: nullable(text(400)),
-  names: list(name, 2 * MAX_NAMES),
-  addresses: list(address, 4 * MAX_ADDRESSES),
+  names: list(name, 2 * MAX_ZONE_NAMES),
+  addresses: list(address, 4 * MAX_ZONE_ADDRESSES),
 });
-export type ZoneMemory = ReturnType<typeof shape>;
-export type NameMemory = ZoneMemory['names'][number];
-export type AddressMemory = ZoneMemory['addresses'][number];
+export type PublicZoneMemory = ReturnType<typeof shape>;
+export type PublicNameMemory = PublicZoneMemory['names'][number];
+export type PublicAddressMemory = PublicZoneMemory['addresses'][number];
 
 const distinct = <T>(all: T[], key: keyof T): T[] =>
   all.filter((one, at) => all.findIndex((other) => other[key] === one[key]) === at);
 
-export const PUBLIC_DNS: Remembered<ZoneMemory> = {
+export const PUBLIC_DNS_DUTY: DutyMemorySpec<PublicZoneMemory> = {
   type: 'public-dns',
   shape,
   unite: (later, other) => ({
     ...later,
-    names: distinct([...later.names, ...other.names], 'name').slice(0, 2 * MAX_NAMES),
-    addresses: distinct([...later.addresses, ...other.addresses], 'address').slice(0, 2 * MAX_ADDRESSES),
+    names: distinct([...later.names, ...other.names], 'name').slice(0, 2 * MAX_ZONE_NAMES),
+    addresses: distinct([...later.addresses, ...other.addresses], 'address').slice(0, 2 * MAX_ZONE_ADDRESSES),
   }),
 };
 
-export const zonesOf = (state: State): Zone[] =>
-  listObjects(state, dnsZone)
+export const publicZones = (state: State): PublicZone[] =>
+  listObjects(state, dnsZoneType)
     .map(({ name, id, value }) => ({ name, id: '', objectId: id, settings: value }))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 
 /** Returns the innermost zone that has the name. */
-export const zoneOf = (state: State, name: string): Zone | undefined =>
-  zonesOf(state)
-    .filter((zone) => isBelow(name, zone.name))
+export const publicZoneOf = (state: State, name: string): PublicZone | undefined =>
+  publicZones(state)
+    .filter((zone) => isWithinDomain(name, zone.name))
     .sort((a, b) => b.name.length - a.name.length)[0];
 
-export function openZoneOf(state: State, name: string): OpenZone | null {
-  const zone = zoneOf(state, name);
+export function unsealedZoneOf(state: State, name: string): UnsealedZone | null {
+  const zone = publicZoneOf(state, name);
   return zone?.settings ? { ...zone.settings, name: zone.name } : null;
 }
 
-export function namesIn(state: State, zone: Zone): string[] {
-  const inner = zonesOf(state).filter(({ name }) => name.endsWith(`.${zone.name}`));
+export function domainsInZone(state: State, zone: PublicZone): string[] {
+  const inner = publicZones(state).filter(({ name }) => name.endsWith(`.${zone.name}`));
   return domainsOf(state)
     .map(({ name }) => name)
-    .filter((name) => isBelow(name, zone.name) && !inner.some((one) => isBelow(name, one.name)));
+    .filter((name) => isWithinDomain(name, zone.name) && !inner.some((one) => isWithinDomain(name, one.name)));
 }
 
-export const standingOfZone = (state: State, zone: Zone) => readDuty(state.table, PUBLIC_DNS, zone);
+export const zoneDutyStatus = (state: State, zone: PublicZone) => readDuty(state.table, PUBLIC_DNS_DUTY, zone);
 
 /** Returns null for a zone whose records shoal does not keep. A worker knows that only from the memory. */
-export function memoryOfZone(state: State, zone: Zone): ZoneMemory | null {
-  const memory = standingOfZone(state, zone)?.memory ?? null;
+export function publicZoneMemory(state: State, zone: PublicZone): PublicZoneMemory | null {
+  const memory = zoneDutyStatus(state, zone)?.memory ?? null;
   if (!zone.settings) return memory;
   return zone.settings.isCertificatesOnly
     ? null

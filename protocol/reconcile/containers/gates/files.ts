@@ -1,8 +1,8 @@
-import { isHere } from '../../../model/objects/files/content.ts';
-import { type Gate, waitFor } from './gate.ts';
+import { isFileAvailable } from '../../../model/objects/files/content.ts';
+import { type StartGate, waitAtGate } from './gate.ts';
 
 /** Waits for configs and secrets, whose rows may come later than those of their service. */
-export const files: Gate = (state, { plan }) =>
-  (plan().files ?? []).every(({ version }) => isHere(state, version))
+export const configsAndSecretsGate: StartGate = (state, { plan }) =>
+  (plan().files ?? []).every(({ version }) => isFileAvailable(state, version))
     ? 'go'
-    : waitFor('its configs and secrets to reach this host');
+    : waitAtGate('its configs and secrets to reach this host');

@@ -5,12 +5,12 @@
  */
 
 import { hasTurnedUnhealthy } from '../../../auction/claims/unhealthy.ts';
-import type { Work } from '../../../auction/claims/work.ts';
+import type { ClaimWork } from '../../../auction/claims/work.ts';
 import { ownClaim, updateClaim } from '../../../auction/claims/write.ts';
-import { runsToEnd } from '../../../auction/jobs/former-runs.ts';
-import { release } from '../../../auction/placement/auction.ts';
+import { isDeployJob } from '../../../auction/jobs/former-runs.ts';
+import { releaseClaim } from '../../../auction/placement/auction.ts';
 import { replacementInSlot } from '../../../auction/slots/no-requests.ts';
-import { publishedClaim } from '../../../auction/slots/slots.ts';
+import { servingClaim } from '../../../auction/slots/slots.ts';
 import type { ObservedContainer } from '../../../base/engine.ts';
 import { claimId, type Slot, slotService, splitClaimId } from '../../../base/slot.ts';
 import type { State } from '../../../base/state.ts';
@@ -18,16 +18,16 @@ import type { Millis } from '../../../base/time.ts';
 import type { Service } from '../../../model/services/read.ts';
 import { specOfTask } from '../../../model/services/releases.ts';
 import { writtenVolumesOf } from '../../../model/volumes/of-slot.ts';
-import { isHealthy, NO_CONTAINER, RUN } from '../../../rows/records/claim.ts';
+import { isHealthy, NO_CONTAINER, CLAIM_PHASE } from '../../../rows/records/claim.ts';
 import { entriesOfService } from '../../../rows/records/table.ts';
-import { failWork } from '../failed.ts';
+import { handleTaskEnd } from '../failed.ts';
 import { stopGraceOf } from '../plan.ts';
-import { type Gate, waitFor } from './gate.ts';
+import { type StartGate, waitAtGate } from './gate.ts';
 
 /** Waits while the containers that block the new one are being stopped. */
-export const makeWay: Gate = (state, { service, work, plan }) => {
+export const stopBlockersGate: StartGate = (state, { service, work, plan }) => {
   const { needsData: writes, awaitsEnd } = replacementInSlot(state, service, work.slot, state.self);
-  if (writes && stopStarting(state, work)) return waitFor('its other container to stop');
+  if (writes && stopStarting(state, work)) return waitAtGate('its other container to stop');
   const wanted = new Set(
     plan()
       .ports.filter((p) => p.published > 0)
@@ -40,7 +40,7 @@ export const makeWay: Gate = (state, { service, work, plan }) => {
   const usesData = (seen: ObservedContainer): boolean =>
     seen.name !== work.container &&
     ((writes && slotOfContainer(seen) === work.slot) || anonymousIn(seen).some((one) => inherited.has(one)));
-  const endsFirst = awaitsEnd || (!writes && runsToEnd(state, service));
+  const endsFirst = awaitsEnd || (!writes && isDeployJob(state, service));
   // Both containers of a restart have one claim, so `stop-first.ts` does not see the former one.
   const isFormer = ({ name, claim }: ObservedContainer): boolean =>
     endsFirst && name !== work.container && claim === claimId(work.slot, work.generation);
@@ -55,7 +55,7 @@ export const makeWay: Gate = (state, { service, work, plan }) => {
   const why = blocking.every(isFormer)
     ? 'as stop-first requires'
     : `whose ${writes ? 'volumes' : 'port'} it needs`;
-  return waitFor(`the shutdown of ${blocking.map(({ name }) => name).join(', ')}, ${why}`);
+  return waitAtGate(`the shutdown of ${blocking.map(({ name }) => name).join(', ')}, ${why}`);
 };
 
 function writtenBy(state: State, service: Service, { claim }: ObservedContainer): string[] {
@@ -71,7 +71,7 @@ const slotOfContainer = ({ claim }: Pick<ObservedContainer, 'claim'>): Slot => s
  * Returns true while another container of the slot may be starting: the engine has not reported it yet, and
  * it could write the same volumes. Schedules the stop of such a container.
  */
-function stopStarting(state: State, work: Work): boolean {
+function stopStarting(state: State, work: ClaimWork): boolean {
   const { local, config, now } = state;
   for (const other of local.work.values()) {
     if (other === work || other.slot !== work.slot || other.phase !== 'starting') continue;
@@ -79,7 +79,7 @@ function stopStarting(state: State, work: Work): boolean {
     const graceMs = config.tunables.stopGraceMs;
     local.ending.set(other.container, { claim, stopAt: now, graceMs, asked: false });
     const entry = ownClaim(state, other);
-    if (entry) release(state, entry, { kind: 'outdated' });
+    if (entry) releaseClaim(state, entry, { kind: 'outdated' });
   }
   return [...local.ending].some(
     ([name, ending]) => slotOfContainer(ending) === work.slot && !local.containers.has(name),
@@ -92,41 +92,41 @@ function stopStarting(state: State, work: Work): boolean {
  */
 function stopBlocking(
   state: State,
-  work: Work,
+  work: ClaimWork,
   blocking: ObservedContainer[],
   kind: 'data-needed' | 'port-needed',
 ): void {
   const held = blocking.flatMap((container) => state.local.work.get(container.claim) ?? []);
   const entry = ownClaim(state, work);
   if (entry && held.some((other) => other.slot !== work.slot)) {
-    failWork(state, work, entry, { kind: 'port-held' }, 'no start');
+    handleTaskEnd(state, work, entry, { kind: 'port-held' }, 'no start');
     return;
   }
   // The old container stops before the new one starts, so remove it from the claim: DNS must not answer with
   // it.
-  if (entry && work.replaces !== undefined) updateClaim(state, entry, { run: RUN.started, ...NO_CONTAINER });
+  if (entry && work.replaces !== undefined) updateClaim(state, entry, { run: CLAIM_PHASE.started, ...NO_CONTAINER });
   work.replaces = undefined;
   for (const older of held) {
     const claim = ownClaim(state, older);
     if (!claim || older === work) continue;
     // Only a version that was healthy may return if the new one fails.
     const isSound = kind === 'port-needed' || isHealthy(claim.body) || hasTurnedUnhealthy(claim.body);
-    release(state, claim, { kind: isSound ? kind : 'outdated' });
+    releaseClaim(state, claim, { kind: isSound ? kind : 'outdated' });
   }
   // If other containers of the service serve, wait until clients have forgotten this one. Otherwise stop it
   // now, to keep the downtime short. A container of another service is already being stopped on its own
   // schedule.
   const service = slotService(work.slot);
   const names = blocking.filter(({ claim }) => slotService(claim) === service).map(({ name }) => name);
-  const isServed = isServedWithout(state, service, names);
+  const isServed = hasOtherServingTask(state, service, names);
   const stopAt = state.now + (isServed ? state.config.tunables.drainMs : 0);
   for (const name of names) stopBy(state, name, stopAt);
 }
 
 /** Returns true if DNS also answers for the service with containers outside the list, as of other slots. */
-export const isServedWithout = (state: State, service: string, containers: string[]): boolean =>
+export const hasOtherServingTask = (state: State, service: string, containers: string[]): boolean =>
   entriesOfService(state.table, service).some(({ row }) => {
-    const named = row.kind === 'claim' ? publishedClaim(state, row.id)?.body.container : undefined;
+    const named = row.kind === 'claim' ? servingClaim(state, row.id)?.body.container : undefined;
     return typeof named === 'string' && !containers.includes(named);
   });
 

@@ -1,12 +1,12 @@
-import { whyNoLease } from '../../../auction/standby/fence.ts';
+import { whyNoVolumeLease } from '../../../auction/standby/fence.ts';
 import { stopAllowanceMs } from '../../../auction/start-order/stopping.ts';
 import type { State } from '../../../base/state.ts';
 import { shorten } from '../../../base/text/shorten.ts';
-import { hostWord, liveHosts } from '../../../membership/verdict/view.ts';
-import { latestHome } from '../../../model/volumes/home-row.ts';
-import { usersOf, volumesOf } from '../../../model/volumes/of-slot.ts';
-import { formerPrimary, mustInstall } from '../../../model/volumes/volume-failover.ts';
-import { type Gate, waitFor } from './gate.ts';
+import { hostArgument, liveHosts } from '../../../membership/verdict/view.ts';
+import { latestHomeRow } from '../../../model/volumes/home-row.ts';
+import { volumeUsers, slotVolumes } from '../../../model/volumes/of-slot.ts';
+import { formerPrimary, mustInstallStandby } from '../../../model/volumes/volume-failover.ts';
+import { type StartGate, waitAtGate } from './gate.ts';
 
 const MAX_ERROR = 200;
 
@@ -15,28 +15,28 @@ const MAX_ERROR = 200;
  * The wait has a limit, since that host may be unable to rename its folder.
  */
 function isBeingGivenUp(state: State, volume: string): boolean {
-  const home = latestHome(state.table, volume);
+  const home = latestHomeRow(state.table, volume);
   if (!home?.fromAside || home.awaitsLease) return false;
   if (!liveHosts(state).includes(formerPrimary(state, volume) ?? '')) return false;
-  return Math.abs(state.wall - home.since) < stopAllowanceMs(state, usersOf(state, volume));
+  return Math.abs(state.wall - home.since) < stopAllowanceMs(state, volumeUsers(state, volume));
 }
 
 /** Waits after a failover until the standby is in the volume's place (rule F4), and for the lease on a fenced volume (rule F8). */
-export const standby: Gate = (state, { service, work }) => {
-  const volumes = volumesOf(state, service, work.slot).map(({ name }) => name);
-  const volume = volumes.find((name) => mustInstall(state, name));
+export const failoverGate: StartGate = (state, { service, work }) => {
+  const volumes = slotVolumes(state, service, work.slot).map(({ name }) => name);
+  const volume = volumes.find((name) => mustInstallStandby(state, name));
   if (volume === undefined) {
     const busy = volumes.find((name) => isBeingGivenUp(state, name));
-    if (busy !== undefined) return waitFor(`the previous primary of ${busy} to stop writing`);
-    const why = whyNoLease(state, volumes);
+    if (busy !== undefined) return waitAtGate(`the previous primary of ${busy} to stop writing`);
+    const why = whyNoVolumeLease(state, volumes);
     return why === null ? 'go' : { wait: { kind: 'other-writer', text: `waiting: ${why}` } };
   }
   const error = state.standbys.failures.get(volume)?.error;
-  if (error === undefined) return waitFor(`the standby copy of ${volume} to be installed`);
+  if (error === undefined) return waitAtGate(`the standby copy of ${volume} to be installed`);
   // The former primary does not resume by itself, but has its data until the standby is installed.
   const commands = volumes.flatMap((name) => {
     const former = formerPrimary(state, name);
-    return former ? `\`shoal volume use ${name} ${hostWord(state, former)}\`` : [];
+    return former ? `\`shoal volume use ${name} ${hostArgument(state, former)}\`` : [];
   });
   const back = commands.length > 0 ? `; to go back to the previous data, run ${commands.join(' and ')}` : '';
   const text = `the failover to the standby copy of ${volume} failed: ${shorten(error, MAX_ERROR)}${back}`;

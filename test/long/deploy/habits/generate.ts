@@ -1,6 +1,6 @@
 /** Generates a project of up to three services with eight commands or edits, and writes both as a script for observe.sh. */
 import { stringify } from 'yaml';
-import { createRandom, hash32, nextBelow } from '../../../../protocol/base/random.ts';
+import { createRandom, hash32, randomBelow } from '../../../../protocol/base/random.ts';
 
 const STEPS = 8;
 /** Some names suggest a purpose, which must not matter. */
@@ -97,7 +97,7 @@ function nextSteps(pick: Pick, services: Service[], at: number): string[] {
 
 export function generate(seed: number): Sequence {
   const random = createRandom(hash32(String(seed)));
-  const pick: Pick = (choices) => choices[nextBelow(random, choices.length)]!;
+  const pick: Pick = (choices) => choices[randomBelow(random, choices.length)]!;
   const services = servicesOf(pick);
   const steps = [does(`up -d ${pick(['', '', '', pick(services).name])}`)];
   while (steps.length < STEPS) steps.push(...nextSteps(pick, services, steps.length));

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { DEFAULTS } from '../../../../protocol/base/config.ts';
+import { DEFAULT_TUNABLES } from '../../../../protocol/base/config.ts';
 import type { PortConfig } from '../../../../protocol/base/contract/spec.ts';
 import { running } from '../../../../sim/engine/engine.ts';
 import { killAgent, startAgent } from '../../../../sim/machine/host.ts';
@@ -76,7 +76,7 @@ describe('a fixed host port', () => {
     const before = runningOn(host);
     commandOk(mesh, host, { command: 'scale', service: 'former', replicas: 0 });
     deploy(mesh, host, spec('next', 'web:1'));
-    runFor(mesh, DEFAULTS.drainMs - 500);
+    runFor(mesh, DEFAULT_TUNABLES.drainMs - 500);
     expect(runningOn(host)).toEqual(before);
     atRest(mesh, 10_000);
     expect(runningOn(host)).toHaveLength(1);

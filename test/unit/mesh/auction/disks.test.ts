@@ -2,9 +2,9 @@
 import { expect, it } from 'vitest';
 import { diskSpaces } from '../../../../agent/base/system/disks.ts';
 import { defaultConfig } from '../../../../protocol/base/config.ts';
-import { type DiskSpace, diskLoad } from '../../../../protocol/base/load.ts';
-import { freshness, listHosts } from '../../../../protocol/views/queries/hosts.ts';
-import { whyService } from '../../../../protocol/views/queries/why.ts';
+import { type DiskSpace, fullestDisk } from '../../../../protocol/base/load.ts';
+import { answerFreshness, listHosts } from '../../../../protocol/views/queries/hosts.ts';
+import { placementInfo } from '../../../../protocol/views/queries/why.ts';
 import { running } from '../../../../sim/engine/engine.ts';
 import type { Host } from '../../../../sim/machine/host.ts';
 import { commandOk, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../../sim/mesh/mesh.ts';
@@ -20,7 +20,7 @@ const tell = (host: Host, ...disks: DiskSpace[]): void =>
 const counts = (mesh: Mesh): number[] => mesh.hosts.map(({ engine }) => running(engine).length);
 
 it('the fullest disk counts, and a large disk is not full while it has much free space', () => {
-  const load = (...spaces: DiskSpace[]) => diskLoad(spaces, defaultConfig().tunables);
+  const load = (...spaces: DiskSpace[]) => fullestDisk(spaces, defaultConfig().tunables);
   expect(load()).toBeUndefined();
   expect(load(space(10, 90), space(1, 1))).toEqual({ usedMille: 500, isFull: false });
   expect(load(space(97, 3), space(98, 20))).toEqual({ usedMille: 970, isFull: true });
@@ -46,10 +46,10 @@ it('a nearly full host keeps its tasks but takes no new ones, and all hosts know
   expect(counts(mesh)).toEqual([4, 1, 4]);
   expect(idsOf(mesh)).toEqual(expect.arrayContaining(before));
   const state = stateOf(hostOf(mesh, 3));
-  const reasons = whyService(state, [...state.services.values()][0]!, '9').flatMap(({ refused }) => refused);
+  const reasons = placementInfo(state, [...state.services.values()][0]!, '9').flatMap(({ refused }) => refused);
   expect(reasons).toContainEqual({ host: second!.name, filter: 'disk', reason: 'disk is 97 % full' });
   expect(listHosts(state).map(({ load }) => load?.disk?.isFull)).toEqual([undefined, true, undefined]);
-  expect(freshness(state).warnings).toEqual([
+  expect(answerFreshness(state).warnings).toEqual([
     `the disk of ${second!.name} is 97 % full: the host accepts no new tasks`,
   ]);
   // With free space the host takes tasks again.

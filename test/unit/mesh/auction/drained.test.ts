@@ -1,7 +1,7 @@
 /** A host is about to stop containers because of an outdated view. They run on, and none is started beside them. */
 import { expect, it } from 'vitest';
 import { claimsOfHost } from '../../../../protocol/membership/verdict/endpoints.ts';
-import { RUN } from '../../../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE } from '../../../../protocol/rows/records/claim.ts';
 import { rename } from '../../../../sim/engine/engine.ts';
 import { keepSnapshot, restoreSnapshot, wipe } from '../../../../sim/machine/disk.ts';
 import { killAgent, startAgent } from '../../../../sim/machine/host.ts';
@@ -50,7 +50,7 @@ it('a host with an old store lets the newest version keep the host port', () => 
   update('web:2');
   const isTaken = (): boolean =>
     claimsOfHost(stateOf(host), host.id).some(
-      ({ body }) => body.image === 'web:2' && body.run === RUN.started && body.container === null,
+      ({ body }) => body.image === 'web:2' && body.run === CLAIM_PHASE.started && body.container === null,
     );
   for (let ms = 0; !isTaken() && ms < 10_000; ms++) runFor(mesh, 1);
   expect(isTaken()).toBe(true);
@@ -83,5 +83,5 @@ it('two containers of one claim both end with it', () => {
   runFor(mesh, 500);
   commandOk(mesh, host, { command: 'setAvailability', host: host.name, availability: 'drain' });
   runUntilTrue(mesh, 20_000, () => runningOn(host).length === 0);
-  expect(claimsOf(host)).toEqual([expect.objectContaining({ run: RUN.released, term: 0 })]);
+  expect(claimsOf(host)).toEqual([expect.objectContaining({ run: CLAIM_PHASE.released, term: 0 })]);
 });

@@ -6,7 +6,7 @@ import { areMovesPaused, pauseMoves } from '../../../../protocol/auction/placeme
 import type { ServiceSpec, TaskTemplate } from '../../../../protocol/base/contract/spec.ts';
 import { REBALANCE_LABEL, SAME_HOST_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { claimsOfHost } from '../../../../protocol/membership/verdict/endpoints.ts';
-import { whyService } from '../../../../protocol/views/queries/why.ts';
+import { placementInfo } from '../../../../protocol/views/queries/why.ts';
 import { listRisks } from '../../../../protocol/views/risks/index.ts';
 import { wipe } from '../../../../sim/machine/disk.ts';
 import { killAgent, startAgent } from '../../../../sim/machine/host.ts';
@@ -161,7 +161,7 @@ it.each([
   commandOk(mesh, hostOf(mesh, 1), { command: 'deploy', stack: 'shop', services });
   runFor(mesh, 5_000);
   const state = stateOf(hostOf(mesh, 1));
-  const infos = [...state.services.values()].flatMap((service) => whyService(state, service, null));
+  const infos = [...state.services.values()].flatMap((service) => placementInfo(state, service, null));
   expect(Object.fromEntries(infos.map(({ holder, decidedBy }) => [holder, decidedBy]))).toEqual({
     h1: { entry: 'score', text: 'h1 came before h2 because it had a better score' },
     h2: { entry, text: `h2 came before h1 because it had ${advantage}` },

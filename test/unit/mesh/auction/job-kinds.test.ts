@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { misplacedTasks } from '../../../../protocol/auction/placement/misplaced.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import { RUNS_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { RUN_POLICY_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { commandOk, deploy, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { AFTER_MIGRATION, releaseMesh, service } from '../releases.ts';
@@ -11,7 +11,7 @@ import { hostOf } from '../scenario.ts';
 
 const FORMS: Record<string, (spec: ServiceSpec) => ServiceSpec[]> = {
   'a job mode': (spec) => [{ ...spec, Mode: { ReplicatedJob: {} } }],
-  '`runs`': (spec) => [{ ...spec, Labels: { [RUNS_LABEL]: 'changed' } }],
+  '`runs`': (spec) => [{ ...spec, Labels: { [RUN_POLICY_LABEL]: 'changed' } }],
   'a service that waits for it': (spec) => [spec, service('app:1', 1, AFTER_MIGRATION)],
 };
 

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { hostState } from '../../../../protocol/membership/verdict/view.ts';
 import { serviceInfo } from '../../../../protocol/views/queries/services.ts';
-import { tasksOf } from '../../../../protocol/views/queries/tasks.ts';
+import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
 import { wipe } from '../../../../sim/machine/disk.ts';
 import { cutPower, type Host, killAgent, startAgent } from '../../../../sim/machine/host.ts';
 import {
@@ -28,7 +28,7 @@ const job = (over: Partial<ServiceSpec> = {}): ServiceSpec =>
 
 const states = (host: Host): string[] =>
   [...stateOf(host).services.values()].flatMap((service) =>
-    tasksOf(stateOf(host), service).map(({ state }) => state),
+    serviceTasks(stateOf(host), service).map(({ state }) => state),
   );
 
 /** Makes a mesh whose job has just finished, and returns the host that ran it and another one. */
@@ -64,7 +64,7 @@ describe('a finished job does not run again when its host', () => {
     expect(starts(mesh)).toBe(1);
     expect(states(other)).toEqual(['finished']);
     const [service] = stateOf(other).services.values();
-    expect(tasksOf(stateOf(other), service!)[0]?.message).toContain(`ran on ${ran.name}`);
+    expect(serviceTasks(stateOf(other), service!)[0]?.message).toContain(`ran on ${ran.name}`);
     // Another host has taken over the record. It must survive a drain of that host too.
     const next = mesh.hosts.find((host) => host !== ran && host !== other)!;
     commandOk(mesh, other, { command: 'setAvailability', host: next.name, availability: 'drain' });

@@ -2,8 +2,8 @@
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { hostState } from '../../../../protocol/membership/verdict/view.ts';
-import { backupServices } from '../../../../protocol/views/queries/backup.ts';
-import { tasksOf } from '../../../../protocol/views/queries/tasks.ts';
+import { servicesForBackup } from '../../../../protocol/views/queries/backup.ts';
+import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
 import { running } from '../../../../sim/engine/engine.ts';
 import { die } from '../../../../sim/engine/hands.ts';
 import { boot, cutPower, type Host } from '../../../../sim/machine/host.ts';
@@ -28,7 +28,7 @@ const oneOff = (over: Partial<ServiceSpec> = {}): ServiceSpec =>
 
 const shown = (host: Host, all = false): string[] =>
   [...stateOf(host).services.values()].flatMap((service) =>
-    tasksOf(stateOf(host), service, all).map(({ state, exitCode }) => `${state} ${exitCode}`),
+    serviceTasks(stateOf(host), service, all).map(({ state, exitCode }) => `${state} ${exitCode}`),
   );
 
 /** Starts a command that takes a minute, and returns its host and another one. */
@@ -74,7 +74,7 @@ it('each host tries once to pull a missing image for a command', () => {
   runUntilTrue(mesh, 30_000, () => mesh.hosts.every((host) => shown(host).join() === 'failed -1'));
   const state = stateOf(hostOf(mesh, 1));
   const [service] = state.services.values();
-  const tasks = tasksOf(state, service!, true);
+  const tasks = serviceTasks(state, service!, true);
   expect(tasks.map(({ host }) => host).sort()).toEqual(['h1', 'h2', 'h3']);
   expect(tasks.every(({ message }) => message?.startsWith('image cannot be pulled'))).toBe(true);
 });
@@ -84,5 +84,5 @@ it('`deploy --prune` and backups leave a command out', () => {
   const web = serviceSpec('web', 1, { Labels: { 'com.docker.stack.namespace': 'shop' } });
   commandOk(mesh, other, { command: 'deploy', stack: 'shop', services: [web], prune: true });
   expect([...stateOf(other).services.values()].map(({ name }) => name).sort()).toEqual(['web', 'web-run-1']);
-  expect(backupServices(stateOf(other)).map(({ name }) => name)).toEqual(['web']);
+  expect(servicesForBackup(stateOf(other)).map(({ name }) => name)).toEqual(['web']);
 });

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import type { DeployResult } from '../../../../protocol/base/contract/api.ts';
 import type { Placement, ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import { GROUPS } from '../../../../protocol/model/services/read.ts';
-import { latest } from '../../../../protocol/rows/records/table.ts';
+import { SERVICE_GROUPS } from '../../../../protocol/model/services/read.ts';
+import { latestEntry } from '../../../../protocol/rows/records/table.ts';
 import {
   type Answer,
   deploy,
@@ -87,7 +87,7 @@ it('constraints that hosts of 0.1.0 cannot read are stored so that these never m
   const wanted = placed(1, { Constraints, MaxReplicas: 2 });
   const id = resultOf(deploy(mesh, hostOf(mesh, 1), wanted))?.id ?? '';
   const { table, services } = stateOf(hostOf(mesh, 1));
-  expect(latest(table, 'service', id, GROUPS.task)?.body.value).toMatchObject({
+  expect(latestEntry(table, 'service', id, SERVICE_GROUPS.task)?.body.value).toMatchObject({
     Placement: {
       Constraints: [
         'node.id != x',

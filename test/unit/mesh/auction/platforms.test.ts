@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
-import { whyService } from '../../../../protocol/views/queries/why.ts';
+import { placementInfo } from '../../../../protocol/views/queries/why.ts';
 import { running } from '../../../../sim/engine/engine.ts';
 import {
   command,
@@ -57,7 +57,7 @@ it('tasks run where their image does, also after a rollback, and `why` says so',
   carryOut(mesh, deployOf('web:1', [ARM]));
   expect(hostsAtWork(mesh)).toEqual(['h3']);
   const state = stateOf(hostOf(mesh, 2));
-  expect(whyService(state, [...state.services.values()][0]!, null)[0]?.refused).toContainEqual({
+  expect(placementInfo(state, [...state.services.values()][0]!, null)[0]?.refused).toContainEqual({
     host: 'h1',
     filter: 'constraint',
     reason: 'without the CPU architecture of its image (linux/arm64)',

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { ServiceSpec, TaskTemplate } from '../../../../protocol/base/contract/spec.ts';
 import { REBALANCE_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { checkSpec } from '../../../../protocol/model/services/check.ts';
-import { whyService } from '../../../../protocol/views/queries/why.ts';
+import { placementInfo } from '../../../../protocol/views/queries/why.ts';
 import { running } from '../../../../sim/engine/engine.ts';
 import { wipe } from '../../../../sim/machine/disk.ts';
 import { cutPower, type Host, killAgent, startAgent } from '../../../../sim/machine/host.ts';
@@ -56,7 +56,7 @@ describe('a host that joins', () => {
       expect.stringMatching(/stops on h1: moved to h4 to balance the hosts$/),
     );
     const state = stateOf(hostOf(mesh, 2));
-    const why = whyService(state, [...state.services.values()][0]!, null).filter(
+    const why = placementInfo(state, [...state.services.values()][0]!, null).filter(
       ({ holder }) => holder === 'h4',
     );
     expect(why.map(({ message }) => message)).toEqual(

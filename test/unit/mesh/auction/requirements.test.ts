@@ -1,14 +1,14 @@
 /** Files, devices and other requirements: a task goes to a host that has what it needs, and `why` names what the others lack. */
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import type { Requirement } from '../../../../protocol/base/engine.ts';
-import { tasksOf } from '../../../../protocol/views/queries/tasks.ts';
-import { whyService } from '../../../../protocol/views/queries/why.ts';
+import type { HostRequirement } from '../../../../protocol/base/engine.ts';
+import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
+import { placementInfo } from '../../../../protocol/views/queries/why.ts';
 import { running } from '../../../../sim/engine/engine.ts';
 import { command, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from '../scenario.ts';
 
-const STICK: Requirement = 'path:/dev/ttyUSB0';
+const STICK: HostRequirement = 'path:/dev/ttyUSB0';
 const reading = (mounts: object[] = [], replicas = 1): ServiceSpec =>
   serviceSpec('web', replicas, {
     TaskTemplate: {
@@ -34,7 +34,7 @@ it('a task runs where its device is, and the host records name what the others l
   expect(holders(mesh)).toEqual(['h3']);
   expect([1, 2, 3, 4].map((host) => lacksOf(mesh, host))).toEqual([[STICK], [STICK], undefined, [STICK]]);
   const state = stateOf(hostOf(mesh, 2));
-  const [why] = whyService(state, [...state.services.values()][0]!, null);
+  const [why] = placementInfo(state, [...state.services.values()][0]!, null);
   expect(why?.refused).toContainEqual({ host: 'h2', filter: 'things', reason: 'has no /dev/ttyUSB0' });
   command(mesh, hostOf(mesh, 1), { command: 'removeServices', services: ['web'] });
   runFor(mesh, 15_000);
@@ -47,7 +47,7 @@ it('a task waits for its device, and starts once somebody has plugged it in', ()
   deploy(mesh, hostOf(mesh, 1), reading());
   runFor(mesh, 10_000);
   const state = stateOf(hostOf(mesh, 1));
-  const [task] = tasksOf(state, [...state.services.values()][0]!);
+  const [task] = serviceTasks(state, [...state.services.values()][0]!);
   expect(task).toMatchObject({ state: 'pending', message: 'no host has /dev/ttyUSB0' });
   hostOf(mesh, 2).engine.lacks.clear();
   runFor(mesh, 15_000);

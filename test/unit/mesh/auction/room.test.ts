@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { ObservedContainer } from '../../../../protocol/base/engine.ts';
 import { claimsOfHost } from '../../../../protocol/membership/verdict/endpoints.ts';
-import { RUN } from '../../../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE } from '../../../../protocol/rows/records/claim.ts';
 import { restart, running } from '../../../../sim/engine/engine.ts';
 import { keepSnapshot, restoreSnapshot } from '../../../../sim/machine/disk.ts';
 import { type Host, killAgent, startAgent } from '../../../../sim/machine/host.ts';
@@ -40,7 +40,7 @@ it('a host that has lost a claim takes it up again before it bids for other slot
   let most = 0;
   for (let ms = 0; ms < 30_000; ms += 50) {
     runFor(mesh, 50);
-    const taken = claimsOfHost(stateOf(victim), victim.id).filter(({ body }) => body.run >= RUN.started);
+    const taken = claimsOfHost(stateOf(victim), victim.id).filter(({ body }) => body.run >= CLAIM_PHASE.started);
     most = Math.max(most, taken.length);
   }
   expect(most).toBe(1);
@@ -104,7 +104,7 @@ it('a running container keeps its room against an old claim that had not started
   deploy(mesh, host, serviceSpec('first', 1, { TaskTemplate: TASK }));
   const isTaken = (): boolean =>
     claimsOfHost(stateOf(host), host.id).some(
-      ({ body }) => body.run === RUN.started && body.container === null,
+      ({ body }) => body.run === CLAIM_PHASE.started && body.container === null,
     );
   runUntilTrue(mesh, 1_000, isTaken);
   const old = [...host.disk.rows].filter(([, { kind }]) => kind === 'claim');

@@ -1,9 +1,9 @@
 /** A task starts one round trip after its bid, and only once (rules C6, C14). */
 import { describe, expect, it } from 'vitest';
-import { answeredBy, noteStored } from '../../../../protocol/gossip/bid-delay.ts';
-import { confirmStored } from '../../../../protocol/gossip/confirm.ts';
+import { earliestBidDelayEnd, onFloodConfirmed } from '../../../../protocol/gossip/bid-delay.ts';
+import { confirmStoredRows } from '../../../../protocol/gossip/confirm.ts';
 import { claimsOfHost } from '../../../../protocol/membership/verdict/endpoints.ts';
-import { RUN } from '../../../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE } from '../../../../protocol/rows/records/claim.ts';
 import { command, type Mesh, runFor, runUntilTrue, serviceSpec, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh, starts } from '../scenario.ts';
 
@@ -17,7 +17,7 @@ const order = (mesh: Mesh): void =>
 function takeSlot(mesh: Mesh): number {
   const from = mesh.world.now;
   order(mesh);
-  while (mesh.world.now - from < 2_000 && !ownClaims(mesh).some(({ body }) => body.run >= RUN.started))
+  while (mesh.world.now - from < 2_000 && !ownClaims(mesh).some(({ body }) => body.run >= CLAIM_PHASE.started))
     runFor(mesh, 1);
   return mesh.world.now - from;
 }
@@ -43,10 +43,10 @@ describe('a bid that nobody opposes', () => {
     const bid = { ...[...state.table.rows.values()][0]!, seq: 7 };
     state.gossip.floods = [{ seqs: new Set([7, 8]), at: state.now - 40, heard: new Map() }];
     const stored = { type: 'stored' as const, epoch: 1, seqs: [7, 8] };
-    noteStored(state, b, { ...stored, unopposed: [7, 8] });
-    expect(answeredBy(state, bid, [b, c])).toBe(Number.POSITIVE_INFINITY);
-    noteStored(state, c, { ...stored, ...(unopposed && { unopposed }) });
-    expect(answeredBy(state, bid, [b, c]) - state.now).toBeCloseTo(moreMs);
+    onFloodConfirmed(state, b, { ...stored, unopposed: [7, 8] });
+    expect(earliestBidDelayEnd(state, bid, [b, c])).toBe(Number.POSITIVE_INFINITY);
+    onFloodConfirmed(state, c, { ...stored, ...(unopposed && { unopposed }) });
+    expect(earliestBidDelayEnd(state, bid, [b, c]) - state.now).toBeCloseTo(moreMs);
   });
 });
 
@@ -55,12 +55,12 @@ it('a host that has taken a slot tells a later bidder before it confirms any oth
   command(mesh, hostOf(mesh, 1), { command: 'deploy', stack: null, services: [serviceSpec('web', 2)] });
   runFor(mesh, 15);
   const [own, bid] = ownClaims(mesh);
-  expect([own?.host, bid?.host, bid?.body.run]).toEqual([...mesh.hosts, RUN.bidding]);
+  expect([own?.host, bid?.host, bid?.body.run]).toEqual([...mesh.hosts, CLAIM_PHASE.bidding]);
   const state = stateOf(own!.host);
   const taken = claimsOfHost(state, state.self)[0]!;
-  taken.body.run = RUN.started;
+  taken.body.run = CLAIM_PHASE.started;
   // The bid on the slot that is taken is void, so the host does not hold it.
-  confirmStored(state, [{ ...bid!.row, id: taken.row.id, seq: bid!.row.seq + 1 }, bid!.row]);
+  confirmStoredRows(state, [{ ...bid!.row, id: taken.row.id, seq: bid!.row.seq + 1 }, bid!.row]);
   expect(state.out.effects).toEqual(
     [
       { type: 'rows', how: 'flood', rows: [taken.row] },

@@ -1,19 +1,19 @@
 import { expect, it } from 'vitest';
 import { encode } from '../../../../protocol/base/wire/codec.ts';
 import { hostState } from '../../../../protocol/membership/verdict/view.ts';
-import { type ClaimBody, RUN } from '../../../../protocol/rows/records/claim.ts';
-import type { Entry } from '../../../../protocol/rows/records/kind.ts';
+import { type ClaimBody, CLAIM_PHASE } from '../../../../protocol/rows/records/claim.ts';
+import type { RowEntry } from '../../../../protocol/rows/records/kind.ts';
 import { signRow } from '../../../../protocol/rows/records/sign.ts';
-import { entriesOf, entryOf, idsOf } from '../../../../protocol/rows/records/table.ts';
+import { entriesOf, entryOf, rowIds } from '../../../../protocol/rows/records/table.ts';
 import { createCrypto, MESH } from '../../../../sim/machine/crypto.ts';
 import { cutPower, type Host } from '../../../../sim/machine/host.ts';
 import { deploy, runFor, runUntilTrue, serviceSpec, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { receive } from '../../../../sim/network/fabric.ts';
 import { hostOf, readyMesh } from '../scenario.ts';
 
-const claimsOf = (host: Host): Entry<ClaimBody>[] => {
+const claimsOf = (host: Host): RowEntry<ClaimBody>[] => {
   const { table } = stateOf(host);
-  return idsOf(table, 'claim').flatMap((slot) => entriesOf(table, 'claim', slot));
+  return rowIds(table, 'claim').flatMap((slot) => entriesOf(table, 'claim', slot));
 };
 
 it('a bid rises to a higher term when it hears of a masked holder of the same term (rule C2)', () => {
@@ -24,8 +24,8 @@ it('a bid rises to a higher term when it hears of a masked holder of the same te
   runFor(mesh, 5_000);
   deploy(mesh, a, serviceSpec('web', 1));
   // Let each start fail, so that hosts bid again with claims that ran before.
-  const ownBid = (): Entry<ClaimBody> | undefined =>
-    claimsOf(a).find(({ row, body }) => row.origin === a.id && body.run === RUN.bidding && body.ran);
+  const ownBid = (): RowEntry<ClaimBody> | undefined =>
+    claimsOf(a).find(({ row, body }) => row.origin === a.id && body.run === CLAIM_PHASE.bidding && body.ran);
   runUntilTrue(mesh, 60_000, () => ownBid() !== undefined);
   const bid = ownBid()!;
   const { term } = bid.body;
@@ -34,14 +34,14 @@ it('a bid rises to a higher term when it hears of a masked holder of the same te
     ...bid.row,
     origin: b.id,
     seq: 1_000,
-    body: encode({ ...bid.body, run: RUN.healthy, boot, engineStart }),
+    body: encode({ ...bid.body, run: CLAIM_PHASE.healthy, boot, engineStart }),
   });
   receive(a, c.id, { type: 'rows', how: 'repair', rows: [held] });
-  const begun = (): Entry<ClaimBody>[] =>
+  const begun = (): RowEntry<ClaimBody>[] =>
     [a, c].flatMap((host) =>
       claimsOf(host).filter(
         // The claim may have failed already, since the image is missing.
-        ({ row, body }) => row.origin === host.id && body.run !== RUN.bidding && body.term >= term,
+        ({ row, body }) => row.origin === host.id && body.run !== CLAIM_PHASE.bidding && body.term >= term,
       ),
     );
   runUntilTrue(mesh, 20_000, () => begun().length > 0);

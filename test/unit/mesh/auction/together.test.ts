@@ -1,8 +1,8 @@
 /** Tasks that live together on one host (rule C40). */
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import { planDeploy } from '../../../../protocol/control/commands/dry-run.ts';
-import { tasksOf } from '../../../../protocol/views/queries/tasks.ts';
+import { dryRunDeploy } from '../../../../protocol/control/commands/dry-run.ts';
+import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
 import { running } from '../../../../sim/engine/engine.ts';
 import { cutPower, type Host } from '../../../../sim/machine/host.ts';
 import {
@@ -136,7 +136,7 @@ it('shows in a dry run that they would run on one host, and in `ps` what a task 
       TaskTemplate: { ContainerSpec: { Image: 'app' } },
     }),
   ];
-  const plans = planDeploy(state, { command: 'deploy', stack: null, services });
+  const plans = dryRunDeploy(state, { command: 'deploy', stack: null, services });
   if ('code' in plans) throw new Error(plans.message);
   const planned = plans.flatMap(({ tasks }) => tasks);
   expect(new Set(planned.map(({ to }) => to)).size).toBe(1);
@@ -144,7 +144,7 @@ it('shows in a dry run that they would run on one host, and in `ps` what a task 
   deploy(mesh, hostOf(mesh, 1), ...services);
   runFor(mesh, 5_000);
   const web = [...state.services.values()].find(({ name }) => name === 'web');
-  expect(tasksOf(state, web!).map(({ message }) => message)).toEqual(['waiting for app to start']);
+  expect(serviceTasks(state, web!).map(({ message }) => message)).toEqual(['waiting for app to start']);
 });
 
 it('lets a service that only brings files end, and run again where its tasks go', () => {

@@ -1,16 +1,16 @@
 /** Alerts in virtual time: what is told, when, and how often (rules U1 to U8). */
 
 import { expect, it } from 'vitest';
-import type { Target } from '../../../../protocol/base/contract/notify.ts';
+import type { AlertTarget } from '../../../../protocol/base/contract/notify.ts';
 import type { ServiceSpec, TaskTemplate } from '../../../../protocol/base/contract/spec.ts';
 import { DOMAINS_LABEL, SCHEDULE_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { FLAPPING_MS } from '../../../../protocol/control/duties/alerts/delays.ts';
 import { hostOfDuty } from '../../../../protocol/control/duties/host.ts';
-import { alerts } from '../../../../protocol/control/duties/types/alerts.ts';
-import { deliveryOf } from '../../../../protocol/control/duties/types/delivery.ts';
+import { alertsDuty } from '../../../../protocol/control/duties/types/alerts.ts';
+import { alertDeliveryStatus } from '../../../../protocol/control/duties/types/delivery.ts';
 import { writeRow } from '../../../../protocol/rows/records/write.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
-import { MESH } from '../../../../protocol/views/problems/targets.ts';
+import { MESH_SUBJECT } from '../../../../protocol/views/problems/targets.ts';
 import { boot, cutPower, type Host, killAgent, startAgent, stopAgent } from '../../../../sim/machine/host.ts';
 import {
   alive,
@@ -30,7 +30,7 @@ import { atRest, hostOf, runningOn } from '../scenario.ts';
 
 const urlOf = (name: string): string => `https://${name}.test/secret`;
 
-function addTarget(mesh: Mesh, name: string, more: Partial<Target> = {}): void {
+function addTarget(mesh: Mesh, name: string, more: Partial<AlertTarget> = {}): void {
   const value = { kind: 'webhook', url: urlOf(name), ...more };
   commandOk(mesh, alive(mesh)[0]!, { command: 'putObject', type: 'target', name, value });
 }
@@ -57,7 +57,7 @@ const awaitTold = (mesh: Mesh, count: number, limitMs: number): number =>
   );
 
 const tellerOf = (mesh: Mesh): Host =>
-  mesh.hosts.find(({ id }) => id === hostOfDuty(stateOf(alive(mesh)[0]!), alerts, MESH))!;
+  mesh.hosts.find(({ id }) => id === hostOfDuty(stateOf(alive(mesh)[0]!), alertsDuty, MESH_SUBJECT))!;
 const dutyRows = (host: Host) => [...stateOf(host).table.rows.values()].filter(({ kind }) => kind === 'duty');
 const withTask = (spec: ServiceSpec, more: Partial<TaskTemplate>): ServiceSpec => ({
   ...spec,
@@ -158,7 +158,7 @@ it('a receiver that is down gets its messages later and in order, and holds up n
   runFor(mesh, 130_000);
   const fails = 'messages are not reaching the alert target chat';
   expect(told(mesh)).toEqual([...FAILED, `firing: ${fails}`]);
-  const status = deliveryOf(stateOf(hostOf(mesh, 1)), 'chat');
+  const status = alertDeliveryStatus(stateOf(hostOf(mesh, 1)), 'chat');
   expect(status).toMatchObject({ error: 'connection refused', waiting: 2, lastSentAt: null });
   expect(status?.tries).toBeLessThan(9);
   runFor(mesh, 100_000);

@@ -3,8 +3,8 @@
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import {
-  JOINS_LABEL,
-  NETWORK_LABEL,
+  JOINED_SERVICES_LABEL,
+  NETWORK_MODE_LABEL,
   SHARED_FOLDERS_LABEL,
 } from '../../../../protocol/base/formats/labels.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
@@ -26,7 +26,7 @@ const limited = (setting: string): ServiceSpec => {
 const WEB = web(2, 'max=4');
 const DATA = { Type: 'volume', Source: 'data', Target: '/data' };
 const MEDIA = { Type: 'bind', Source: '/srv/media', Target: '/media' };
-const joining = (name: string): Container => ({ Labels: { [JOINS_LABEL]: `network=${name}` } });
+const joining = (name: string): Container => ({ Labels: { [JOINED_SERVICES_LABEL]: `network=${name}` } });
 
 function answerTo(mesh: Mesh, what: Command): string {
   const host = mesh.hosts[0]!;
@@ -57,7 +57,7 @@ it.each<[string, ServiceSpec[], RegExp]>([
   ],
   [
     'the network of the host',
-    [withContainer(WEB, { Labels: { [NETWORK_LABEL]: 'host' } })],
+    [withContainer(WEB, { Labels: { [NETWORK_MODE_LABEL]: 'host' } })],
     /a port of their host/,
   ],
   ['a sidecar', [service('vpn:1'), withContainer(WEB, joining('vpn'))], /web and vpn/],

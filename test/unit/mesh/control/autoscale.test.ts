@@ -5,13 +5,13 @@ import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { DEPENDS_ON_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { IMAGE_LABEL } from '../../../../protocol/base/formats/spec.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
-import { createRandom, nextFraction } from '../../../../protocol/base/random.ts';
+import { createRandom, randomFraction } from '../../../../protocol/base/random.ts';
 import { allowsDowntime } from '../../../../protocol/model/services/downtime.ts';
 import { replicasOf } from '../../../../protocol/model/services/parts.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
-import { whyService } from '../../../../protocol/views/queries/why.ts';
-import { isDisturbed } from '../../../../protocol/views/requests/disturbed.ts';
-import { editedSpec } from '../../../../protocol/views/swarm/given-spec.ts';
+import { placementInfo } from '../../../../protocol/views/queries/why.ts';
+import { isStackDisturbed } from '../../../../protocol/views/requests/disturbed.ts';
+import { mergeClientSpec } from '../../../../protocol/views/swarm/given-spec.ts';
 import { swarmService } from '../../../../protocol/views/swarm/services.ts';
 import type { Host } from '../../../../sim/machine/host.ts';
 import {
@@ -64,7 +64,7 @@ describe('the aims', () => {
     const random = createRandom(Number(process.env['SHOAL_TEST_SEED'] ?? 1));
     const counts = [2];
     for (let ms = 0; ms < hours * 60 * MINUTE; ms += 15_000) {
-      visit(2.4 * (0.7 + 0.6 * nextFraction(random)));
+      visit(2.4 * (0.7 + 0.6 * randomFraction(random)));
       runFor(mesh, 15_000);
       if (count() !== counts.at(-1)) counts.push(count());
     }
@@ -103,7 +103,7 @@ it('growth makes no new version, and every host tells its reason', () => {
   const autoscale = { min: 2, max: 8, cpus: 0.6, count: 4, lastChange: { from: 2, usedCpus: 1 } };
   expect(infoOf(mesh, 'web')).toMatchObject({ version, running: 4, desired: 4, autoscale });
   for (const state of mesh.hosts.map(stateOf))
-    expect(whyService(state, [...state.services.values()][0]!, null)[0]).toMatchObject({ autoscale });
+    expect(placementInfo(state, [...state.services.values()][0]!, null)[0]).toMatchObject({ autoscale });
   const events = mesh.hosts
     .flatMap(({ agent }) => agent!.process.events)
     .filter(({ kind }) => /^service\.(scaled|updated)/.test(kind));
@@ -195,7 +195,7 @@ it('added replicas that are still starting suspend no watch on requests, and an 
   visit(2.2);
   runUntilTrue(mesh, 5 * MINUTE, () => infoOf(mesh, 'web')?.desired === 4);
   expect(infoOf(mesh, 'web')?.running).toBe(2);
-  expect(isDisturbed(state, now(), [now()])).toBe(false);
+  expect(isStackDisturbed(state, now(), [now()])).toBe(false);
   expect(allowsDowntime(state, now())).toBe(false);
 });
 
@@ -245,7 +245,7 @@ it("Docker's clients read the count, which they wait for, and sending it back ke
   const held = [...state.services.values()][0]!;
   const { Spec } = swarmService(state, held);
   const minimumAfter = (changes: Partial<ServiceSpec>): number =>
-    replicasOf(editedSpec(state, held.spec, { ...Spec, ...changes }, 50));
+    replicasOf(mergeClientSpec(state, held.spec, { ...Spec, ...changes }, 50));
   expect(replicasOf(Spec)).toBe(4);
   expect(minimumAfter({})).toBe(2);
   expect(minimumAfter({ Mode: { Replicated: { Replicas: 3 } } })).toBe(3);

@@ -1,8 +1,8 @@
 /** Backups before automatic updates, beside the schedule and beside older hosts, in virtual time (rules G14, G15). */
 
 import { expect, it } from 'vitest';
-import { expiredBeforeReleases } from '../../../../agent/data/backups/displaced.ts';
-import type { Snapshot } from '../../../../agent/data/backups/layout.ts';
+import { expiredReleaseBackups } from '../../../../agent/data/backups/displaced.ts';
+import type { ResticSnapshot } from '../../../../agent/data/backups/layout.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { BACKUP_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
@@ -115,8 +115,8 @@ it('lets no backup before a release stand in for one of the schedule', () => {
 it('keeps all backups before releases for a day, and the ten newest of each stack for a week', () => {
   const HOUR = 3_600_000;
   const made = (name: string, hours: number[], isBeforeRelease = true) =>
-    hours.map((age) => ({ id: `${name} ${age}`, name, at: -age * HOUR, isBeforeRelease }) as Snapshot);
+    hours.map((age) => ({ id: `${name} ${age}`, name, at: -age * HOUR, isBeforeRelease }) as ResticSnapshot);
   const busy = made('busy', [25, 23, ...Array.from({ length: 12 }, (_, at) => 12 - at)]);
   const all = [...made('nightly', [900], false), ...made('calm', [169, 167, 30]), ...busy];
-  expect(expiredBeforeReleases(all, 0).sort()).toEqual(['busy 25', 'calm 169']);
+  expect(expiredReleaseBackups(all, 0).sort()).toEqual(['busy 25', 'calm 169']);
 });

@@ -1,12 +1,12 @@
 /** Deploys beside replaced and shared folders, and full disks with data (rules D25, D26, R11). */
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import type { FolderFindings, StaleFolder } from '../../../../protocol/base/engine.ts';
+import type { BindMountFindings, StaleBindMount } from '../../../../protocol/base/engine.ts';
 import { SHARED_FOLDERS_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
-import { copyOf } from '../../../../protocol/control/commands/copy-state.ts';
-import { carryOut } from '../../../../protocol/control/commands/execute.ts';
-import { dataOnHost } from '../../../../protocol/model/volumes/folders.ts';
+import { copyState } from '../../../../protocol/control/commands/copy-state.ts';
+import { executeCommand } from '../../../../protocol/control/commands/execute.ts';
+import { dataNamesOnThisHost } from '../../../../protocol/model/volumes/folders.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { running } from '../../../../sim/engine/engine.ts';
 import { cutPower } from '../../../../sim/machine/host.ts';
@@ -28,7 +28,7 @@ const SHARED = JSON.stringify([PATH]);
 const deploying = (
   mesh: Mesh,
   spec: ServiceSpec,
-  found: Partial<FolderFindings> = {},
+  found: Partial<BindMountFindings> = {},
 ): Extract<Command, { command: 'deploy' }> => ({
   ...{ command: 'deploy', stack: null, services: [spec] },
   volumes: {
@@ -38,11 +38,11 @@ const deploying = (
   },
 });
 const answerTo = (mesh: Mesh, command: ReturnType<typeof deploying>): string =>
-  JSON.stringify(carryOut(copyOf(stateOf(hostOf(mesh, 1))), command));
+  JSON.stringify(executeCommand(copyState(stateOf(hostOf(mesh, 1))), command));
 const counts = (mesh: Mesh): number[] => mesh.hosts.map(({ engine }) => running(engine).length);
 
 describe('a deploy beside a folder that has changed', () => {
-  it.each<[boolean, StaleFolder['change'], RegExp]>([
+  it.each<[boolean, StaleBindMount['change'], RegExp]>([
     [true, 'replaced', /BAD_SPEC.*on h1 was replaced.*`shoal volume accept \/srv\/nas\/uploads --host h1`/],
     [true, 'gone', /BAD_SPEC.*is gone/],
     [true, 'bare', /BAD_SPEC.*mount its disk again/],
@@ -107,7 +107,7 @@ it('a full disk with data is one problem with its path, and only that of the vol
   const mesh = readyMesh(2);
   deploy(mesh, hostOf(mesh, 2), web());
   runFor(mesh, 5_000);
-  expect(mesh.hosts.map((host) => dataOnHost(stateOf(host)))).toEqual([[], [PATH]]);
+  expect(mesh.hosts.map((host) => dataNamesOnThisHost(stateOf(host)))).toEqual([[], [PATH]]);
   const space = (usedBytes: number) => ({ usedBytes, freeBytes: 100 - usedBytes });
   const fill = (bytes: number, inodes: number, isOfVolumes = false) => {
     const dataDisks = [{ names: [PATH], isOfVolumes, bytes: space(bytes), inodes: space(inodes) }];

@@ -2,12 +2,12 @@
 
 import { describe, expect, it } from 'vitest';
 import { parseRange } from '../../../../protocol/base/addresses/range.ts';
-import type { CloneChoice } from '../../../../protocol/base/contract/clones.ts';
+import type { CloneOptions } from '../../../../protocol/base/contract/clones.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import { type Route, readRoutes } from '../../../../protocol/base/formats/route.ts';
+import { type DomainRoute, readRoutes } from '../../../../protocol/base/formats/route.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
-import { drillStackOf, listDrills } from '../../../../protocol/views/clone/drills.ts';
-import { breachesOf } from '../../../../protocol/views/clone/isolation.ts';
+import { drillStackName, listDrills } from '../../../../protocol/views/clone/drills.ts';
+import { isolationBreaches } from '../../../../protocol/views/clone/isolation.ts';
 import { type ClonePlan, planClone } from '../../../../protocol/views/clone/plan.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { cutPower } from '../../../../sim/machine/host.ts';
@@ -54,7 +54,7 @@ function shop(services: ServiceSpec[]) {
     runFor(mesh, 500);
     return answer.result?.ok === false ? told(answer.result) : undefined;
   };
-  const plan = (choice: CloneChoice = { from: 'live' }, as = 'try') => planClone(state(), 'shop', as, choice);
+  const plan = (choice: CloneOptions = { from: 'live' }, as = 'try') => planClone(state(), 'shop', as, choice);
   const files = [{ kind: 'secret' as const, name: 'pass', bytes: new Uint8Array(1), isFolder: false }];
   give({ command: 'deploy', stack: 'shop', services, files });
   runFor(mesh, 10_000);
@@ -92,10 +92,10 @@ describe('a clone', () => {
       'shop_mail is omitted, since it has a schedule',
       '/etc/localtime of the host is mounted read-only',
     ]);
-    expect(specs.map((spec) => breachesOf(spec, 'try'))).toEqual([[], []]);
+    expect(specs.map((spec) => isolationBreaches(spec, 'try'))).toEqual([[], []]);
     // All are listed, since a breach that a clone has already would otherwise hide a new one.
     const open = { ...specs[0]!, EndpointSpec: APP.EndpointSpec, Networks: [{ Target: 'shop_default' }] };
-    expect(breachesOf(open, 'try')).toEqual(['publishes a port', 'is on the network shop_default']);
+    expect(isolationBreaches(open, 'try')).toEqual(['publishes a port', 'is on the network shop_default']);
     // The check asks the clone's own container by the original's name, since an application may refuse any other.
     const origins = '"shoal.check-origins":"https://shop.test"';
     const text = JSON.stringify(specs);
@@ -123,7 +123,7 @@ describe('a clone', () => {
     );
     expect(deploy(container({ Mounts: [volume('shop_data')] }))).toContain('mounts shop_data');
     expect(deploy(container({ Mounts: [bind('/srv/uploads')] }))).toContain('mounts /srv/uploads');
-    const routes = readRoutes('try.example.test') as Route[];
+    const routes = readRoutes('try.example.test') as DomainRoute[];
     expect(refusalOf({ command: 'expose', service: 'try_app', routes })).toMatch(
       ofKind('isolation', 'domain'),
     );
@@ -175,7 +175,7 @@ describe('a clone', () => {
     const Mounts = [{ Type: 'volume', Target: '/data' }];
     const { mesh, give, plan } = shop([service('cache', { Mounts }, { Mode: { Global: {} } })]);
     expect(plan()).toMatchObject(refusal('the global service shop_cache has different data on each host'));
-    const choice: CloneChoice = { from: 'live', empty: ['cache:/data'] };
+    const choice: CloneOptions = { from: 'live', empty: ['cache:/data'] };
     expect(plan(choice)).toMatchObject({ copies: [], volumes: ['try_cache-data'] });
     const guest = { networks: ['try_default'], names: ['tool'], resolvers: [], isEnclosed: false };
     give({ command: 'setGuest', address: null, guest });
@@ -281,7 +281,7 @@ it('what a drill has left is removed once all hosts are alive, also if only a vo
     give({ command: 'deploy', stack, services: (plan({ from: 'live' }, stack) as ClonePlan).specs });
   copy('try');
   expect(askedWithin(70_000)).toEqual([]);
-  const stack = drillStackOf(state().identity.mesh, 'shop');
+  const stack = drillStackName(state().identity.mesh, 'shop');
   copy(stack);
   expect(askedWithin(70_000)).toEqual([{ stack: 'shop' }]);
   give({ command: 'removeStack', stack });
@@ -298,7 +298,7 @@ it('the services of a drill are removed also if their original is gone', () => {
     asked = action;
     return { ok: true, result: null };
   };
-  const stack = drillStackOf(state().identity.mesh, 'shop');
+  const stack = drillStackName(state().identity.mesh, 'shop');
   give({ command: 'deploy', stack, services: (plan({ from: 'live' }, stack) as ClonePlan).specs });
   give({ command: 'removeStack', stack: 'shop' });
   runFor(mesh, 70_000);

@@ -5,17 +5,17 @@ import type { User } from '../../../../protocol/base/contract/rights.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import type { DownRequest } from '../../../../protocol/base/contract/stacks.ts';
 import { BUILT_ID_LABEL, DOMAINS_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import { type Route, readRoutes } from '../../../../protocol/base/formats/route.ts';
-import { copyOf } from '../../../../protocol/control/commands/copy-state.ts';
-import { carryOut } from '../../../../protocol/control/commands/execute.ts';
-import { planDown } from '../../../../protocol/control/down/plan.ts';
+import { type DomainRoute, readRoutes } from '../../../../protocol/base/formats/route.ts';
+import { copyState } from '../../../../protocol/control/commands/copy-state.ts';
+import { executeCommand } from '../../../../protocol/control/commands/execute.ts';
+import { planComposeDown } from '../../../../protocol/control/down/plan.ts';
 import { isFailure } from '../../../../protocol/model/services/find.ts';
 import { CI, content, deploying, PRIVILEGED, secret, spec, usersMesh, volume } from '../users.ts';
 
 function scene() {
   const mesh = usersMesh(1);
   const plan = (request: Partial<DownRequest> = {}, user?: User) =>
-    planDown(mesh.state(), 'shop', { services: null, ...request }, user);
+    planComposeDown(mesh.state(), 'shop', { services: null, ...request }, user);
   const refusal = (request: Partial<DownRequest> = {}): string => {
     const result = plan(request, CI);
     return isFailure(result) ? result.message : '';
@@ -76,7 +76,7 @@ it('names the domains and the access rule that no file brings back, and changes 
   expect(plan()).toMatchObject({ removed: ['shop_web'], domains: [], unprotected: [] });
   const value = { allow: ['192.0.2.0/24'], users: [], ask: null, headers: [] };
   expect(tell({ command: 'putObject', type: 'access-rule', name: 'staff', value })).toBe('');
-  const routes = readRoutes('added.test') as Route[];
+  const routes = readRoutes('added.test') as DomainRoute[];
   expect(tell({ command: 'expose', service: 'shop_web', routes, access: 'staff' })).toBe('');
   expect(plan()).toMatchObject({ unprotected: [] });
   const Labels = { 'shoal.host': 'file.test/blog', 'shoal.access': 'public' };
@@ -85,7 +85,7 @@ it('names the domains and the access rule that no file brings back, and changes 
   expect(plan()).toMatchObject({ domains: ['added.test'], unprotected: ['file.test'] });
   expect(refusal()).toMatch(/could not undo.*the domain added.test/);
   expect([state().meta.seq, state().services.size]).toEqual([seq, 2]);
-  expect(carryOut(copyOf(state()), { command: 'removeStack', stack: 'shop' })).toMatchObject({
+  expect(executeCommand(copyState(state()), { command: 'removeStack', stack: 'shop' })).toMatchObject({
     domains: [{ domain: 'added.test', accessRule: 'staff' }],
     notes: [expect.stringContaining('file.test')],
   });

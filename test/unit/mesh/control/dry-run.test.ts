@@ -3,8 +3,8 @@ import type { DeployPlan } from '../../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { encode } from '../../../../protocol/base/wire/codec.ts';
 import {
-  type Lacks,
-  planDeploy,
+  type UnmetByHost,
+  dryRunDeploy,
   requirementsToCheck,
 } from '../../../../protocol/control/commands/dry-run.ts';
 import { hostName } from '../../../../protocol/membership/verdict/view.ts';
@@ -18,12 +18,12 @@ const MIB = 1024 * 1024;
 const web = (Image: string, replicas: number, Env: string[] = []): ServiceSpec =>
   serviceSpec('web', replicas, { TaskTemplate: { ContainerSpec: { Image, Env } } });
 
-function plan(host: Host, services: ServiceSpec[], prune = false, lacks?: Lacks): DeployPlan[] {
+function plan(host: Host, services: ServiceSpec[], prune = false, lacks?: UnmetByHost): DeployPlan[] {
   const state = stateOf(host);
   const held = (): Uint8Array =>
     encode([state.meta, state.random, state.table.digest, [...state.openSlots], [...state.services.keys()]]);
   const before = held();
-  const result = planDeploy(
+  const result = dryRunDeploy(
     state,
     {
       command: 'deploy',

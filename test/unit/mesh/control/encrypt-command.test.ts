@@ -1,12 +1,12 @@
 /** The setting for encryption is refused where it would not hold, and nothing says "encrypted" before every pair is. */
 import { expect, it } from 'vitest';
 import { parseRange } from '../../../../protocol/base/addresses/range.ts';
-import { ENCRYPTED_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { ENCRYPTED_NETWORKS_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
-import { mixedText } from '../../../../protocol/base/words/encryption.ts';
+import { describeMixedEncryption } from '../../../../protocol/base/words/encryption.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { encryptionInfo } from '../../../../protocol/views/queries/encryption.ts';
-import { freshness, listHosts } from '../../../../protocol/views/queries/hosts.ts';
+import { answerFreshness, listHosts } from '../../../../protocol/views/queries/hosts.ts';
 import { boot, cutPower, type Host, killAgent, startAgent } from '../../../../sim/machine/host.ts';
 import {
   addHost,
@@ -62,7 +62,7 @@ const DEPLOY: Command = {
   command: 'deploy',
   stack: null,
   services: [
-    { ...serviceSpec('db', 1), Labels: { [ENCRYPTED_LABEL]: 'back' }, Networks: [{ Target: 'back' }] },
+    { ...serviceSpec('db', 1), Labels: { [ENCRYPTED_NETWORKS_LABEL]: 'back' }, Networks: [{ Target: 'back' }] },
   ],
 };
 
@@ -81,11 +81,11 @@ it('a pair whose port is blocked is named, and takes no encrypted network', () =
   expect(refusal(mesh, turn(true))).toBeNull();
   runFor(mesh, 25_000);
   expect(info(mesh).traffic).toBe('mixed');
-  expect(mixedText(info(mesh))).toBe('h1 <-> h2 is not encrypted yet: allow UDP 7949 between these hosts');
+  expect(describeMixedEncryption(info(mesh))).toBe('h1 <-> h2 is not encrypted yet: allow UDP 7949 between these hosts');
   expect(problems(mesh).sort()).toEqual(['unencrypted h1', 'unencrypted h2']);
   for (const what of [NETWORK, DEPLOY]) expect(refusal(mesh, what)).toContain('h1 <-> h2');
   install(mesh, 'works', 'works');
-  expect([info(mesh).traffic, problems(mesh), freshness(first(mesh)).warnings]).toEqual([
+  expect([info(mesh).traffic, problems(mesh), answerFreshness(first(mesh)).warnings]).toEqual([
     'encrypted',
     [],
     [],
@@ -98,7 +98,7 @@ it('a failed host counts as not encrypted until it returns, and a new one withou
   runFor(mesh, 10_000);
   expect(refusal(mesh, turn(true))).toBeNull();
   runFor(mesh, 5_000);
-  expect(mixedText(info(mesh))).toMatch(
+  expect(describeMixedEncryption(info(mesh))).toMatch(
     /^h1 <-> h3, h2 <-> h3 are not .*: start or remove the failed hosts$/,
   );
   boot(hostOf(mesh, 3));
@@ -107,7 +107,7 @@ it('a failed host counts as not encrypted until it returns, and a new one withou
   runFor(mesh, 30_000);
   expect([info(mesh).traffic, problems(mesh)]).toEqual(['mixed', ['cut-off h4']]);
   expect(listHosts(first(mesh)).at(-1)?.encryption).toEqual({ wireGuard: null, traffic: 'cut-off' });
-  expect(freshness(first(mesh)).warnings).toEqual([expect.stringMatching(/cut off .* h4 has no WireGuard/)]);
+  expect(answerFreshness(first(mesh)).warnings).toEqual([expect.stringMatching(/cut off .* h4 has no WireGuard/)]);
 });
 
 it('a host that gives up its overlay network is cut off, and holds up no `off`', () => {
@@ -116,7 +116,7 @@ it('a host that gives up its overlay network is cut off, and holds up no `off`',
   runUntilTrue(mesh, 10_000, () => info(mesh).traffic === 'encrypted');
   Object.assign(hostOf(mesh, 2).config, { network: null });
   install(mesh, 'works', 'works');
-  expect(mixedText(info(mesh))).toMatch(/^the containers of h2 are cut off, since h2 has no overlay network/);
+  expect(describeMixedEncryption(info(mesh))).toMatch(/^the containers of h2 are cut off, since h2 has no overlay network/);
   expect(refusal(mesh, turn(false))).toBeNull();
   runUntilTrue(mesh, 10_000, () => info(mesh).traffic === 'plain');
   expect(refusal(mesh, turn(true))).toMatch(/^h2 has no overlay network/);
@@ -148,7 +148,7 @@ it('encrypted networks need the setting, and keep it on', () => {
   commandOk(mesh, hostOf(mesh, 2), DEPLOY);
   heal(mesh);
   runUntilTrue(mesh, 60_000, () => problems(mesh).includes('unencrypted db'));
-  expect(freshness(first(mesh)).warnings).toContainEqual(
+  expect(answerFreshness(first(mesh)).warnings).toContainEqual(
     expect.stringContaining('network back asks for encryption'),
   );
 });

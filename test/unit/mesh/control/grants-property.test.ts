@@ -3,10 +3,10 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { GRANT_KINDS, type Grant } from '../../../../protocol/base/contract/users.ts';
-import { covers, readGrant } from '../../../../protocol/base/formats/grants.ts';
+import { grantCovers, normalizeGrant } from '../../../../protocol/base/formats/grants.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
-import { createRandom, nextBelow } from '../../../../protocol/base/random.ts';
-import { membersOf } from '../../../../protocol/views/queries/stacks.ts';
+import { createRandom, randomBelow } from '../../../../protocol/base/random.ts';
+import { stackServices } from '../../../../protocol/views/queries/stacks.ts';
 import { CI, content, deploying, PRIVILEGED, secret, spec, usersMesh, volume } from '../users.ts';
 
 const STEPS = 20;
@@ -35,13 +35,13 @@ function serviceWith(name: string, things: readonly Grant[]): ServiceSpec {
 
 it.each(SEEDS)('a deployer can return, and gains nothing that no admin gave: seed %i', (seed) => {
   const random = createRandom(seed);
-  const pick = <T>(all: readonly T[]): T => all[nextBelow(random, all.length)]!;
+  const pick = <T>(all: readonly T[]): T => all[randomBelow(random, all.length)]!;
   const { tell, tried, state } = usersMesh(1);
   const roots = seed % 2 === 0 ? [VPN] : [];
   const release = (name: string, things: Grant[]) =>
     deploying('shop', [serviceWith(name, things), ...roots], { prune: true });
   const present = () => {
-    const service = membersOf(state(), 'shop').find(({ name }) => name !== VPN.Name);
+    const service = stackServices(state(), 'shop').find(({ name }) => name !== VPN.Name);
     const text = JSON.stringify(service?.spec ?? {});
     return { name: service?.name ?? 'shop_web', things: THINGS.filter(({ name }) => text.includes(name)) };
   };
@@ -109,9 +109,9 @@ it('a typed grant is refused, or has a stored form that can be typed again', () 
     fc.constantFrom(...GRANT_KINDS),
     fc.array(part, { maxLength: 4 }),
     (kind, parts) => {
-      const grant = readGrant({ kind, name: parts.join('') });
+      const grant = normalizeGrant({ kind, name: parts.join('') });
       if ('why' in grant) expect(grant.why).toContain(`--${kind}`);
-      else expect([readGrant(grant), covers(grant, grant)]).toEqual([grant, true]);
+      else expect([normalizeGrant(grant), grantCovers(grant, grant)]).toEqual([grant, true]);
     },
   );
   fc.assert(property, { seed: 1, numRuns: 1_000 });

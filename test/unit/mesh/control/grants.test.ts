@@ -4,11 +4,11 @@ import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import type { GrantKind } from '../../../../protocol/base/contract/users.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
-import { copyOf } from '../../../../protocol/control/commands/copy-state.ts';
-import { carryOut } from '../../../../protocol/control/commands/execute.ts';
+import { copyState } from '../../../../protocol/control/commands/copy-state.ts';
+import { executeCommand } from '../../../../protocol/control/commands/execute.ts';
 import { listGrants } from '../../../../protocol/control/users/grants.ts';
-import { read } from '../../../../protocol/model/objects/store.ts';
-import { stackGrants } from '../../../../protocol/model/objects/types/stack-grants.ts';
+import { loadObject } from '../../../../protocol/model/objects/store.ts';
+import { stackGrantsType } from '../../../../protocol/model/objects/types/stack-grants.ts';
 import { ofKind } from '../findings.ts';
 import { CI, content, deploying, PRIVILEGED, secret, spec, usersMesh, volume } from '../users.ts';
 
@@ -123,7 +123,7 @@ it('previews share a secret that they cannot set, and keep no grant once it is r
   const files = [content('mail_key', 'two')];
   expect(tried(deploying('pr-1', [spec('pr-1_web', KEY)], { files }))).toContain('may not');
   must(order('revoke', 'pr-*', 'secret', 'mail_key'));
-  expect(read(state(), stackGrants, 'pr-*')).toEqual({ grants: [] });
+  expect(loadObject(state(), stackGrantsType, 'pr-*')).toEqual({ grants: [] });
   must({ command: 'scale', service: 'pr-1_web', replicas: 2 });
   expect(listGrants(state(), null)).toEqual([]);
 });
@@ -153,7 +153,7 @@ it("a deployer takes no name from another stack's deeper wildcard", () => {
 
 it('a deployer hears of what it drops for good', () => {
   const { state } = scene(web(KEY, { Labels: { 'shoal.metrics': 'true' } }));
-  const results = carryOut(copyOf(state()), {
+  const results = executeCommand(copyState(state()), {
     command: 'deploy',
     stack: 'shop',
     services: [web()],

@@ -7,14 +7,14 @@ import {
   DEPENDS_ON_LABEL,
   PULL_POLICY_LABEL,
 } from '../../../../protocol/base/formats/labels.ts';
-import { planDeploy } from '../../../../protocol/control/commands/dry-run.ts';
-import { read } from '../../../../protocol/model/objects/store.ts';
-import { stackVolumes } from '../../../../protocol/model/objects/types/stack-volumes.ts';
-import { heldSharing } from '../../../../protocol/model/volumes/of-slot.ts';
-import { areStrangers } from '../../../../protocol/model/volumes/strangers.ts';
-import { succeededBy } from '../../../../protocol/model/volumes/writers.ts';
+import { dryRunDeploy } from '../../../../protocol/control/commands/dry-run.ts';
+import { loadObject } from '../../../../protocol/model/objects/store.ts';
+import { stackVolumesType } from '../../../../protocol/model/objects/types/stack-volumes.ts';
+import { storedSharing } from '../../../../protocol/model/volumes/of-slot.ts';
+import { areFromDifferentFiles } from '../../../../protocol/model/volumes/sharers.ts';
+import { predecessorIdsOf } from '../../../../protocol/model/volumes/writers.ts';
 import { stackHistory } from '../../../../protocol/views/queries/stacks.ts';
-import { tagsToRead } from '../../../../protocol/views/queries/tags.ts';
+import { tagsToResolve } from '../../../../protocol/views/queries/tags.ts';
 import { running } from '../../../../sim/engine/engine.ts';
 import { runFor } from '../../../../sim/mesh/mesh.ts';
 import { imagesOf } from '../releases.ts';
@@ -83,10 +83,10 @@ describe('a partial deploy', () => {
     const { done, held, state } = shop();
     const id = (name: string): string => held(name)!.id;
     expect(done(part([spec('shop_dump', DATA)]))).toBe('');
-    expect(succeededBy(state(), id('shop_dump'))).toEqual([]);
-    expect(areStrangers(state(), id('shop_dump'), id('shop_db'))).toBe(false);
+    expect(predecessorIdsOf(state(), id('shop_dump'))).toEqual([]);
+    expect(areFromDifferentFiles(state(), id('shop_dump'), id('shop_db'))).toBe(false);
     expect(done(part([spec('shop_store', DATA)], { alsoInFile: ['shop_dump'] }))).toBe('');
-    expect(succeededBy(state(), id('shop_store'))).toEqual([id('shop_db')]);
+    expect(predecessorIdsOf(state(), id('shop_store'))).toEqual([id('shop_db')]);
   });
 
   it('renews the named services, and all without names', () => {
@@ -153,7 +153,7 @@ describe('a partial deploy', () => {
     const { generation } = held('shop_job')!;
     const before = containers('shop_web');
     const command = deploying('shop', services, { checkout: { '/srv/migrations': written } });
-    expect(planDeploy(state(), command as never)).toMatchObject([
+    expect(dryRunDeploy(state(), command as never)).toMatchObject([
       { result: runsAgain ? 'updated' : 'unchanged' },
       { result: 'unchanged' },
     ]);
@@ -167,7 +167,7 @@ describe('a partial deploy', () => {
     const { state } = shop(services);
     const answerTo = (more: object) => {
       const command = deploying('shop', services, { checkout: { '/srv/migrations': '.' }, ...more });
-      return JSON.stringify(planDeploy(state(), command as never));
+      return JSON.stringify(dryRunDeploy(state(), command as never));
     };
     expect(answerTo({})).toMatch(/skipped-job.*runs: once/);
     expect(answerTo({ rerun: true })).toContain('updated');
@@ -180,7 +180,7 @@ describe('a partial deploy', () => {
     const services = (Image: string) => [follower, site!, spec('shop_db', { Image })];
     const { state } = shop(services('db:1'));
     const command = deploying('shop', services('db:2'), { checkout: { '/srv/migrations': '.' } });
-    const plan = planDeploy(state(), command as never);
+    const plan = dryRunDeploy(state(), command as never);
     expect(plan).toMatchObject([{ result: 'updated' }, {}, {}]);
     expect(JSON.stringify(plan)).not.toContain('skipped-job');
   });
@@ -188,7 +188,7 @@ describe('a partial deploy', () => {
   it('looks up no tag of a deployed dependency, unless the command or the file asks for that', () => {
     const { state } = shop();
     const tags = (services: ServiceSpec[], more = {}) =>
-      tagsToRead(state(), part(services, more)).map(({ image }) => image);
+      tagsToResolve(state(), part(services, more)).map(({ image }) => image);
     expect(tags([web(), db])).toEqual(['web:1']);
     expect(tags([web(), db], { pull: 'always' })).toEqual(['web:1', 'db:1']);
     expect(tags([web(), { ...db, Labels: { [PULL_POLICY_LABEL]: 'always' } }])).toEqual(['web:1', 'db:1']);
@@ -206,7 +206,7 @@ describe('a partial deploy', () => {
   it("keeps the stack's expiry, with the volumes of the other services", () => {
     const { done, state } = shop(undefined, { expiresMs: 3_600_000 });
     expect(done(part([mailer(2)]))).toBe('');
-    const record = read(state(), stackVolumes, 'shop');
+    const record = loadObject(state(), stackVolumesType, 'shop');
     expect(record).toMatchObject({ volumes: ['shop_data'], expiry: { forMs: 3_600_000 } });
   });
 
@@ -235,7 +235,7 @@ describe('a partial deploy', () => {
     const before = idsOf(mesh);
     const sharedVolumes = ['shop_data', 'blog_data'];
     expect(done(part([db], { sharedVolumes }), CI)).toBe('');
-    expect(sharedVolumes.map((name) => heldSharing(state(), name))).toEqual([true, null]);
+    expect(sharedVolumes.map((name) => storedSharing(state(), name))).toEqual([true, null]);
     expect(idsOf(mesh)).toEqual(before);
   });
 });

@@ -2,9 +2,9 @@
 import { describe, expect, it } from 'vitest';
 import { oneOffSpec } from '../../../../agent/features/run/spec.ts';
 import * as LABELS from '../../../../protocol/base/formats/labels.ts';
-import { namesIn } from '../../../../protocol/base/formats/spec.ts';
+import { splitKeyPath } from '../../../../protocol/base/formats/spec.ts';
 import { reachOfLabel } from '../../../../protocol/control/users/reach.ts';
-import { OPTIONS } from '../../../../protocol/model/services/options/index.ts';
+import { SPEC_OPTIONS } from '../../../../protocol/model/services/options/index.ts';
 import { MADE, specWith } from '../../services/option-values.ts';
 import { deploying, spec, usersMesh } from '../users.ts';
 
@@ -20,10 +20,10 @@ const OF_MESH =
   words(`shoal.clone shoal.network MacAddress OomKillDisable StorageOpt BlkioWeightDevice BlkioDeviceReadBps BlkioDeviceReadIOps
   BlkioDeviceWriteBps BlkioDeviceWriteIOps`);
 
-describe.each(OPTIONS.filter(({ reach }) => reach !== 'named').map(({ key }) => key))(
+describe.each(SPEC_OPTIONS.filter(({ reach }) => reach !== 'named').map(({ key }) => key))(
   'the option %s',
   (key) => {
-    const name = namesIn(key).at(-1)!;
+    const name = splitKeyPath(key).at(-1)!;
     const reach = OF_STACK.includes(name) ? 'stack' : OF_MESH.includes(name) ? 'mesh' : 'host';
     it(`reaches the ${reach}, by deploy, update, rollback and run`, () => {
       const { tell, tried, held } = usersMesh(1);

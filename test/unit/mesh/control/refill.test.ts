@@ -1,7 +1,7 @@
 /** A restore from a scheduled backup fills only volumes without data, on hosts where their tasks can run (rule G7). */
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import { type DataFindings, planRefill } from '../../../../protocol/control/commands/volumes/refill.ts';
+import { type RestoreFindings, planVolumeRestore } from '../../../../protocol/control/commands/volumes/refill.ts';
 import { bestStandby } from '../../../../protocol/model/volumes/standbys.ts';
 import { listVolumes } from '../../../../protocol/views/queries/volumes.ts';
 import { cutPower } from '../../../../sim/machine/host.ts';
@@ -35,12 +35,12 @@ function planned(
   mesh: Mesh,
   specs: ServiceSpec[],
   saved: Record<string, string>,
-  findings: Partial<DataFindings> = {},
+  findings: Partial<RestoreFindings> = {},
 ) {
   const all = mesh.hosts.map(({ id }) => id);
   const nameOf = (id: string) => mesh.hosts.find((host) => host.id === id)?.name;
   const volumes = Object.entries(saved).map(([name, hostName]) => ({ name, hostName }));
-  const plan = planRefill(stateOf(hostOf(mesh, 1)), specs, volumes, {
+  const plan = planVolumeRestore(stateOf(hostOf(mesh, 1)), specs, volumes, {
     filled: {},
     heard: all,
     able: Object.fromEntries(volumes.map(({ name }) => [name, all])),
@@ -96,7 +96,7 @@ it('a volume is kept while its host lives or is silent, and filled once it is em
     command(mesh, first, withFindings(mesh, first, { command: 'deploy', stack: null, services }));
     atRest(mesh, 30_000);
   }
-  const plan = (findings: Partial<DataFindings>) => planned(mesh, [], { data: 'h2' }, findings);
+  const plan = (findings: Partial<RestoreFindings>) => planned(mesh, [], { data: 'h2' }, findings);
   const others = [first.id, third.id];
   expect(plan({ filled: { data: [second.id] } })).toEqual(['keep h2']);
   expect(plan({ heard: others, able: { data: others } })).toEqual(['keep h2']);

@@ -4,12 +4,12 @@ import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { DEPENDS_ON_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import {
   planReplacement,
-  type ReplacePlan,
+  type ComposeReplacePlan,
 } from '../../../../protocol/control/commands/deploy/replace-compose.ts';
 import {
   type ComposeContainer,
-  namesOf,
-  runningInOrder,
+  containerNamesText,
+  runningInStartOrder,
 } from '../../../../protocol/model/volumes/compose-project.ts';
 import { serviceSpec, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from '../scenario.ts';
@@ -86,7 +86,7 @@ it('orders containers through a job that has ended, also by the file alone, and 
     [container('app'), container('migrate', { isRunning: false, needs: ['db'] }), container('db')],
   );
   expect(planned).not.toHaveProperty('message');
-  const { containers, notes } = planned as ReplacePlan;
-  expect(runningInOrder(containers).map(namesOf)).toEqual(['shop-db-1', 'shop-app-1']);
+  const { containers, notes } = planned as ComposeReplacePlan;
+  expect(runningInStartOrder(containers).map(containerNamesText)).toEqual(['shop-db-1', 'shop-app-1']);
   expect(notes).toEqual([expect.stringContaining('shop-db-1 stops')]);
 });

@@ -1,7 +1,7 @@
 /** `shoal restart`: one task gets a new container on its host, and nothing else changes. */
 import { expect, it } from 'vitest';
 import { slotOf } from '../../../../protocol/base/slot.ts';
-import { restartTask } from '../../../../protocol/control/commands/services/restart.ts';
+import { restartLocalTask } from '../../../../protocol/control/commands/services/restart.ts';
 import { running } from '../../../../sim/engine/engine.ts';
 import { killAgent, startAgent } from '../../../../sim/machine/host.ts';
 import { command, commandOk, deploy, runFor, serviceSpec, stateOf } from '../../../../sim/mesh/mesh.ts';
@@ -74,7 +74,7 @@ it('an agent that has just started says so until it has adopted the container, a
   const slot = running(host.engine)[0]!.claim.split('|')[0]!;
   killAgent(host);
   startAgent(host);
-  expect(restartTask(stateOf(host), slot)).toMatchObject({ code: 'BUSY', kind: 'still-starting' });
+  expect(restartLocalTask(stateOf(host), slot)).toMatchObject({ code: 'BUSY', kind: 'still-starting' });
   while (!stateOf(host).local.hasInventory) runFor(mesh, 1);
   commandOk(mesh, host, { command: 'restartTask', slot });
   runFor(mesh, 10_000);

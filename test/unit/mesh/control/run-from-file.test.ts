@@ -1,20 +1,20 @@
 /** A one-off command from a compose file passes the checks of a deploy, and leaves its stack as it is (rules D13, A8). */
 import { expect, it } from 'vitest';
-import { contentOf } from '../../../../agent/features/inputs/file-input.ts';
-import { deployFromFile } from '../../../../agent/features/run/from-file.ts';
+import { decodeFileInput } from '../../../../agent/features/inputs/file-input.ts';
+import { oneOffDeployFromFile } from '../../../../agent/features/run/from-file.ts';
 import type { FileInput } from '../../../../protocol/base/contract/files.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
-import { whyBarred } from '../../../../protocol/control/users/host-access.ts';
-import { usesOf } from '../../../../protocol/model/files/uses.ts';
-import { readContent } from '../../../../protocol/model/objects/files/content.ts';
-import { versions } from '../../../../protocol/model/objects/files/versions.ts';
-import { read } from '../../../../protocol/model/objects/store.ts';
-import { stackDeploys } from '../../../../protocol/model/objects/types/stack-deploys.ts';
-import { stackVolumes } from '../../../../protocol/model/objects/types/stack-volumes.ts';
-import { homeOf } from '../../../../protocol/model/volumes/home.ts';
-import { tagsToRead } from '../../../../protocol/views/queries/tags.ts';
-import { tasksOf } from '../../../../protocol/views/queries/tasks.ts';
+import { whyAdminOnly } from '../../../../protocol/control/users/host-access.ts';
+import { fileUses } from '../../../../protocol/model/files/uses.ts';
+import { readFileContent } from '../../../../protocol/model/objects/files/content.ts';
+import { allFileVersions } from '../../../../protocol/model/objects/files/versions.ts';
+import { loadObject } from '../../../../protocol/model/objects/store.ts';
+import { stackDeploysType } from '../../../../protocol/model/objects/types/stack-deploys.ts';
+import { stackVolumesType } from '../../../../protocol/model/objects/types/stack-volumes.ts';
+import { volumeHome } from '../../../../protocol/model/volumes/home.ts';
+import { tagsToResolve } from '../../../../protocol/views/queries/tags.ts';
+import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
 import { runUntilTrue } from '../../../../sim/mesh/mesh.ts';
 import { bind, CI, content, deploying, PRIVILEGED, secret, spec, usersMesh, volume } from '../users.ts';
 
@@ -24,25 +24,25 @@ const DATA = { Mounts: [volume('shop_data')] };
 const key = (name: string): FileInput => ({ kind: 'secret', name, content: btoa('two') });
 
 function running(service: ServiceSpec, given: FileInput[] = [], stack = 'shop', isByAdmin = false): Command {
-  const { services, files = [] } = deployFromFile(
+  const { services, files = [] } = oneOffDeployFromFile(
     { stack, spec: service, files: given },
     {},
     'abcd',
     isByAdmin,
   );
-  return deploying(null, services, { files: files.map(contentOf) });
+  return deploying(null, services, { files: files.map(decodeFileInput) });
 }
 
 it('the command has its own copy of an edited secret, which ends with it, and makes no step in the history', () => {
   const { mesh, tell, state, held } = usersMesh();
   const web = spec('shop_web', secret('shop_key'));
   tell(deploying('shop', [web], { files: [content('shop_key')] }));
-  const stack = () => [held('shop_web')!.spec, read(state(), stackDeploys, 'shop')];
-  const names = () => versions(state().table).map(({ name }) => name);
+  const stack = () => [held('shop_web')!.spec, loadObject(state(), stackDeploysType, 'shop')];
+  const names = () => allFileVersions(state().table).map(({ name }) => name);
   const before = stack();
   expect(tell(running(web, [key('shop_key'), key('shop_unused')]), CI)).toBe('');
-  const [use] = usesOf(held(RUN)!.spec);
-  expect(Buffer.from(readContent(state(), use!.id)!.bytes).toString()).toBe('two');
+  const [use] = fileUses(held(RUN)!.spec);
+  expect(Buffer.from(readFileContent(state(), use!.id)!.bytes).toString()).toBe('two');
   expect(names()).toEqual(['shop_run-abcd-1', 'shop_key']);
   expect(tell(REMOVAL, CI)).toBe('');
   runUntilTrue(mesh, 300_000, () => names().join() === 'shop_key');
@@ -52,19 +52,19 @@ it('the command has its own copy of an edited secret, which ends with it, and ma
 it("a deployer's first deploy gets the volume that its command has created", () => {
   const { tell, state, held } = usersMesh();
   expect(tell(running(spec('shop_web', DATA)), CI)).toBe('');
-  const home = homeOf(state(), 'shop_data');
+  const home = volumeHome(state(), 'shop_data');
   expect(tell(REMOVAL, CI)).toBe('');
   expect(tell(deploying('shop', [spec('shop_web', DATA), spec('shop_worker', DATA)]), CI)).toBe('');
-  const tasks = ['shop_web', 'shop_worker'].flatMap((name) => tasksOf(state(), held(name)!));
+  const tasks = ['shop_web', 'shop_worker'].flatMap((name) => serviceTasks(state(), held(name)!));
   expect(tasks.map(({ hostId }) => hostId)).toEqual([home, home]);
 });
 
 it('the volume of a command expires with its stack, whose expiry stays', () => {
   const { tell, state } = usersMesh(1);
   tell(deploying('shop', [spec('shop_db')], { expiresMs: 86_400_000 }));
-  const { expiry } = read(state(), stackVolumes, 'shop')!;
+  const { expiry } = loadObject(state(), stackVolumesType, 'shop')!;
   expect(tell(running(spec('shop_web', DATA)))).toBe('');
-  expect(read(state(), stackVolumes, 'shop')).toEqual({ volumes: ['shop_data'], expiry });
+  expect(loadObject(state(), stackVolumesType, 'shop')).toEqual({ volumes: ['shop_data'], expiry });
 });
 
 it('a deployer is refused what a deploy would refuse it, whether the service runs or not', () => {
@@ -106,7 +106,7 @@ it('a renamed volume is refused, since the command would work on an empty one', 
 
 it('the command waits for its dependency, and does not begin again when that is updated', () => {
   const { mesh, tell, state, held } = usersMesh(1);
-  const stateOfRun = () => tasksOf(state(), held(RUN)!)[0]?.state;
+  const stateOfRun = () => serviceTasks(state(), held(RUN)!)[0]?.state;
   tell(deploying('shop', [spec('shop_db')]));
   tell({ command: 'stop', names: ['shop_db'] });
   tell(running(spec('shop_web', {}, { Labels: { 'shoal.depends-on': 'shop_db:service_started:restart' } })));
@@ -128,10 +128,10 @@ it("a deployer can neither enter an admin's command, nor use its copies during o
   };
   tell(deploying('shop', [spec('shop_db')]));
   expect(tell(running(web, [key('shop_key')], 'shop', true))).toBe('');
-  expect(whyBarred(state(), CI, held(RUN)!)).toContain('only an admin');
+  expect(whyAdminOnly(state(), CI, held(RUN)!)).toContain('only an admin');
   expectRefusals();
   expect(tell(REMOVAL)).toBe('');
-  expect(versions(state().table).map(({ name }) => name)).toEqual(['shop_run-abcd-1']);
+  expect(allFileVersions(state().table).map(({ name }) => name)).toEqual(['shop_run-abcd-1']);
   expectRefusals();
 });
 
@@ -140,7 +140,7 @@ it('the command has the digest that a deploy would give its service', () => {
   const digest = `sha256:${'a'.repeat(64)}`;
   const web = spec('shop_web', {}, { Labels: { 'shoal.pull-policy': 'missing' } });
   expect(tell(deploying('shop', [web], { tags: { 'web:1': { digest } } }))).toBe('');
-  const lookups = (one: ServiceSpec, more = {}) => tagsToRead(state(), { ...running(one), ...more }).length;
+  const lookups = (one: ServiceSpec, more = {}) => tagsToResolve(state(), { ...running(one), ...more }).length;
   expect([lookups(web), lookups(spec('shop_web'), { pull: 'missing' })]).toEqual([0, 0]);
   expect([lookups(spec('shop_web')), lookups(web, { pull: 'always' })]).toEqual([1, 1]);
   expect(tell(running(web))).toBe('');

@@ -6,12 +6,12 @@ import { BACKUP_LABEL, STANDBY_LABEL } from '../../../../protocol/base/formats/l
 import type { Command } from '../../../../protocol/base/input.ts';
 import type { BackupAction } from '../../../../protocol/control/duties/types/backup.ts';
 import { unneededVersions } from '../../../../protocol/model/objects/files/needed.ts';
-import { partsOf } from '../../../../protocol/views/backups/contents.ts';
+import { backupParts } from '../../../../protocol/views/backups/contents.ts';
 import { backupInfo } from '../../../../protocol/views/backups/info.ts';
-import { backupPlans, repositoryOf } from '../../../../protocol/views/backups/plans.ts';
+import { backupPlans, checkedRepositoryOf } from '../../../../protocol/views/backups/plans.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
-import { exposureLines } from '../../../../protocol/views/queries/exposed.ts';
-import { tasksOf } from '../../../../protocol/views/queries/tasks.ts';
+import { exposedSecretWarnings } from '../../../../protocol/views/queries/exposed.ts';
+import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
 import { running, sicken } from '../../../../sim/engine/engine.ts';
 import type { Host } from '../../../../sim/machine/host.ts';
 import { cutPower } from '../../../../sim/machine/host.ts';
@@ -111,18 +111,18 @@ describe('backups on a schedule', () => {
     atRest(mesh, 30_000);
     expect([info().state, store.tries]).toEqual(['new', []]);
     expect(unneededVersions(state())).toEqual([]);
-    expect(repositoryOf(state(), plan())).toMatchObject({ password: 'häsh' });
+    expect(checkedRepositoryOf(state(), plan())).toMatchObject({ password: 'häsh' });
     const refused = refusalOf(mesh, { command: 'removeFile', kind: 'secret', name: 'shop_pass' });
     expect(refused).toContain('shop_db uses secret shop_pass');
     ask('1');
     until(() => info().state === 'ok');
     atRest(mesh, 30_000);
     expect(store.tries).toHaveLength(1);
-    const parts = partsOf(state(), plan());
+    const parts = backupParts(state(), plan());
     const one = (name: string) => ({ volumes: [name], commands: [{ before: 'sync' }] });
     expect(parts).toMatchObject([one('shop_data'), one('shop_data.2')]);
     cutPower(mesh.hosts.find((host) => stateOf(host).self === Object(parts[1]).host)!);
-    until(() => /^shop_data\.2 is on \S+, whose state is/.test(String(partsOf(state(), plan()))));
+    until(() => /^shop_data\.2 is on \S+, whose state is/.test(String(backupParts(state(), plan()))));
   });
 
   it('read a standby, unless it is rare, the repository is a folder, or commands must enclose the pause', () => {
@@ -138,7 +138,7 @@ describe('backups on a schedule', () => {
       );
       runFor(mesh, 10_000);
     };
-    const standbyHosts = () => [partsOf(state(), plan())].flat().map((part) => Object(part).standby?.host);
+    const standbyHosts = () => [backupParts(state(), plan())].flat().map((part) => Object(part).standby?.host);
     deploy(s3);
     until(() => standbyHosts().every(Boolean));
     for (const [settings, every] of [[{}], [{ ...s3, before: 'sync' }], [s3, '1h']] as const) {
@@ -184,17 +184,17 @@ it('runs the commands of a backup in a task that has turned unhealthy', () => {
   runFor(mesh, 5_000);
   const state = stateOf(host);
   const plan = backupPlans(state)[0]!;
-  expect(tasksOf(state, plan.members[0]!.service).map((task) => task.state)).toEqual([
+  expect(serviceTasks(state, plan.members[0]!.service).map((task) => task.state)).toEqual([
     'unhealthy',
     'unhealthy',
   ]);
-  expect(partsOf(state, plan)).toMatchObject([{ commands: [{ before: 'dump' }, { before: 'dump' }] }]);
+  expect(backupParts(state, plan)).toMatchObject([{ commands: [{ before: 'dump' }, { before: 'dump' }] }]);
 });
 
 it('advises to change an exposed backup password in the repository first', () => {
   const { state, give } = shop();
   give({ command: 'removeHost', host: 'h3', force: true });
-  expect(exposureLines(state())).toEqual([
+  expect(exposedSecretWarnings(state())).toEqual([
     expect.stringMatching(/restic key passwd.*then run `shoal secret set shop_pass`/),
   ]);
 });

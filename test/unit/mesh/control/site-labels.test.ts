@@ -1,7 +1,7 @@
 /** The label of a site is checked as `--site` is, and the advice for a host behind NAT leads to a working mesh. */
 
 import { expect, it } from 'vitest';
-import { memberAddresses } from '../../../../agent/features/joining/invited.ts';
+import { addressesForInvite } from '../../../../agent/features/joining/invited.ts';
 import { parseRange } from '../../../../protocol/base/addresses/range.ts';
 import { SITE_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
@@ -78,7 +78,7 @@ it('advises a host that nobody can call back to drop the address of its router t
 it('lists public addresses in invites, and no private one of another site', () => {
   const mesh = meshOf(3, { home: ['h2', 'h3'] });
   const invited = (index: number) =>
-    memberAddresses(stateOf(hostOf(mesh, index)), [hostOf(mesh, index).address]);
+    addressesForInvite(stateOf(hostOf(mesh, index)), [hostOf(mesh, index).address]);
   expect(invited(1)).toEqual(['203.0.113.1:7946']);
   expect(invited(2)).toEqual(['10.0.0.2:7946', '10.0.0.3:7946', '203.0.113.1:7946']);
 });

@@ -3,9 +3,9 @@
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import type { StackRollback } from '../../../../protocol/base/contract/stacks.ts';
-import { CHECK_LABEL, SCHEDULE_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { HTTP_CHECK_LABEL, SCHEDULE_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
-import { statusOf } from '../../../../protocol/views/overview/status.ts';
+import { overallStatus } from '../../../../protocol/views/overview/status.ts';
 import { stackConfig, stackHistory } from '../../../../protocol/views/queries/stacks.ts';
 import { cutPower } from '../../../../sim/machine/host.ts';
 import {
@@ -79,7 +79,7 @@ describe('a stop', () => {
     stop(mesh);
     expect(infoOf(mesh, 'db')?.stopped).toBe('stopping');
     expect(watch(mesh, 30_000)).toEqual(['web:1 app:1 db:1', 'app:1 db:1', 'db:1', '']);
-    expect(statusOf(first(mesh))).toMatchObject({ isWell: true, stopped: ['app', 'db', 'web'] });
+    expect(overallStatus(first(mesh))).toMatchObject({ isWell: true, stopped: ['app', 'db', 'web'] });
     expect(infoOf(mesh, 'db')).toMatchObject({ stopped: 'stopped', desired: 0 });
     start(mesh, 0, 'web');
     expect(watch(mesh, 10_000)).toEqual(['', 'db:1', 'app:1 db:1', 'web:1 app:1 db:1']);
@@ -147,7 +147,7 @@ describe('a stop', () => {
     deploy(mesh, job);
     runUntilTrue(mesh, 700_000, () => images(mesh).length > 0);
     stop(mesh, 900_000);
-    expect([images(mesh), starts(mesh), statusOf(first(mesh)).isWell]).toEqual([[], 1, true]);
+    expect([images(mesh), starts(mesh), overallStatus(first(mesh)).isWell]).toEqual([[], 1, true]);
     expect(refusal(mesh, { command: 'runJob', service: 'app' })).toContain('`shoal start app`');
     start(mesh, 60_000);
     expect(starts(mesh)).toBe(1);
@@ -158,7 +158,7 @@ describe('a stop', () => {
     const mesh = releaseMesh();
     deploy(mesh, withVolume(on('h2', service('db:1'))));
     expect(stop(mesh, 15_000)[0]?.result.findings).toEqual([finding('prunable-volume', /h2.* rows/)]);
-    const causes = () => statusOf(first(mesh), 'shop').troubles.map(({ cause }) => cause);
+    const causes = () => overallStatus(first(mesh), 'shop').troubles.map(({ cause }) => cause);
     expect(causes()).toEqual([]);
     hostOf(mesh, 2).agent?.loop.post({ kind: 'missing', names: ['rows'] });
     runFor(mesh, 2_000);
@@ -243,7 +243,7 @@ describe('the rollback of a stack', () => {
       deploy(mesh, {
         ...service(Image),
         TaskTemplate: {
-          ContainerSpec: { Image, Labels: { [CHECK_LABEL]: '80/health' } },
+          ContainerSpec: { Image, Labels: { [HTTP_CHECK_LABEL]: '80/health' } },
           RestartPolicy: { Condition: 'none' },
         },
       });

@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest';
 import { DATA_FOLDERS_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import { planRefill } from '../../../../protocol/control/commands/volumes/refill.ts';
+import { planVolumeRestore } from '../../../../protocol/control/commands/volumes/refill.ts';
 import { renew } from '../../../../sim/faults/upgrade.ts';
 import { type Mesh, runFor } from '../../../../sim/mesh/mesh.ts';
 import { DATABASE, foldersMesh, hostsOf, mounting } from './system-folders.ts';
@@ -35,7 +35,7 @@ it.each([0, 1, 2])('a restore brings the data to the host that the constraint na
   const { mesh, state } = foldersMesh(3, {}, PROJECT);
   const ids = mesh.hosts.map(({ id }) => id);
   const findings = { filled: {}, heard: ids, able: { [DATA]: ids } };
-  const plan = planRefill(state(), [databaseOn(ALL[at]!)], [{ name: DATA, hostName: 'old' }], findings);
+  const plan = planVolumeRestore(state(), [databaseOn(ALL[at]!)], [{ name: DATA, hostName: 'old' }], findings);
   expect(plan).toEqual([{ action: 'fill', host: ids[at] }]);
 });
 

@@ -3,8 +3,8 @@
 import { describe, expect, it } from 'vitest';
 import { oneOffSpec } from '../../../../agent/features/run/spec.ts';
 import { DATA_FOLDERS_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import { homeOf } from '../../../../protocol/model/volumes/home.ts';
-import { refuseFolders } from '../../../../protocol/model/volumes/movable.ts';
+import { volumeHome } from '../../../../protocol/model/volumes/home.ts';
+import { refuseUnmovable } from '../../../../protocol/model/volumes/movable.ts';
 import { listVolumes } from '../../../../protocol/views/queries/volumes.ts';
 import { listRisks } from '../../../../protocol/views/risks/index.ts';
 import { renew } from '../../../../sim/faults/upgrade.ts';
@@ -47,7 +47,7 @@ describe('a writable system path', () => {
     const { refusal, results } = folders.deploy([mounting('app', [mount], settings)], { via: 2 });
     expect([refusal, ...volumesIn(folders), ...risksIn(folders)]).toEqual(['', `${path} on h2`]);
     expect(JSON.stringify(results)).not.toContain('system-folder');
-    expect(refuseFolders(folders.state(), [path], [])).toBeNull();
+    expect(refuseUnmovable(folders.state(), [path], [])).toBeNull();
     expect(hostsOf(folders.mesh, 'app')).toEqual(['h2']);
     cutPower(hostOf(folders.mesh, 2));
     runFor(folders.mesh, 60_000);
@@ -166,7 +166,7 @@ describe('after an upgrade', () => {
     expect(spec.Labels).toMatchObject(marked(DATA).Labels);
     folders.deploy([oneOffSpec(spec, { command: ['ls'] }, 'abcd')], { stack: null, checkout: {} });
     expect(folders.held('app-run-abcd')?.spec.Labels).toMatchObject(marked(DATA).Labels);
-    expect(homeOf(folders.state(), DATA)).toBe(hostOf(folders.mesh, 3).id);
+    expect(volumeHome(folders.state(), DATA)).toBe(hostOf(folders.mesh, 3).id);
   });
 });
 

@@ -2,9 +2,9 @@
 
 import type { DeployResult } from '../../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import { SERVICE_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { SERVICE_NAME_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import type { Deploy } from '../../../../protocol/base/input.ts';
-import { allMountsIn, folderOf } from '../../../../protocol/model/services/options/mounts.ts';
+import { checkedMountsOf, hostPathOf } from '../../../../protocol/model/services/options/mounts.ts';
 import { runningPlans } from '../../../../sim/engine/writers.ts';
 import { command, type Mesh, type MeshOptions, runFor, runUntilTrue } from '../../../../sim/mesh/mesh.ts';
 import { withFindings } from '../../../../sim/workload/search.ts';
@@ -37,7 +37,7 @@ export function mounting(name: string, mounts: string[], settings: Settings = {}
 /** The host of each running container of a service. */
 export const hostsOf = ({ hosts }: Mesh, service: string): string[] =>
   hosts.flatMap(({ name: host, engine }) =>
-    runningPlans(engine).flatMap(({ labels }) => (labels[SERVICE_LABEL] === service ? host : [])),
+    runningPlans(engine).flatMap(({ labels }) => (labels[SERVICE_NAME_LABEL] === service ? host : [])),
   );
 
 export function foldersMesh(hosts: number, options: Partial<MeshOptions> = {}, project = '/srv/wiki') {
@@ -53,7 +53,7 @@ export function foldersMesh(hosts: number, options: Partial<MeshOptions> = {}, p
     },
   };
   function deploy(services: ServiceSpec[], { via = 1, ...more }: Partial<Deploy> & { via?: number } = {}) {
-    const paths = services.flatMap(({ TaskTemplate }) => allMountsIn(TaskTemplate).map(folderOf));
+    const paths = services.flatMap(({ TaskTemplate }) => checkedMountsOf(TaskTemplate).map(hostPathOf));
     const own = paths.filter((path) => path?.startsWith(`${project}/`));
     const checkout = Object.fromEntries(own.map((path) => [path, path?.replace(project, '.')]));
     const asked: Deploy = { command: 'deploy', stack: 'wiki', services, checkout, ...more };

@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest';
 import { candidatesOf } from '../../../../protocol/auction/candidates/candidates.ts';
 import { type Nomination, nominate, nominateAmong } from '../../../../protocol/auction/placement/nominate.ts';
 import type { HostId } from '../../../../protocol/base/identity.ts';
-import { createRandom, hash32, nextBelow } from '../../../../protocol/base/random.ts';
+import { createRandom, hash32, randomBelow } from '../../../../protocol/base/random.ts';
 import { slotOf } from '../../../../protocol/base/slot.ts';
-import { createRings, mayBeObservedBy, observersOf } from '../../../../protocol/membership/verdict/rings.ts';
+import { createRings, possibleSubjects, ringObservers } from '../../../../protocol/membership/verdict/rings.ts';
 import { stateOf } from '../../../../sim/mesh/mesh.ts';
 import type { Fleet } from '../../../bench/scale/fleet.ts';
 import { createLight } from '../../../bench/scale/light.ts';
@@ -121,16 +121,16 @@ describe('the rings', () => {
     let rings = createRings([]);
     for (let round = 0; round < 60; round++) {
       const hosts = Array.from({ length: 1 + (round % 20) }, (_, at) => `h${at}`).filter(() =>
-        nextBelow(random, 5),
+        randomBelow(random, 5),
       );
-      const members = hosts.filter(() => nextBelow(random, 4));
+      const members = hosts.filter(() => randomBelow(random, 4));
       const isMember = (host: HostId): boolean => members.includes(host);
       rings = createRings(hosts, rings);
       for (const host of [...hosts, 'stranger']) {
-        const observers = observersOf(rings, host, 4, isMember);
+        const observers = ringObservers(rings, host, 4, isMember);
         expect(observers).toEqual(byDefinition(host, members));
         if (isMember(host))
-          for (const by of observers) expect(mayBeObservedBy(rings, by, 4, isMember)).toContain(host);
+          for (const by of observers) expect(possibleSubjects(rings, by, 4, isMember)).toContain(host);
       }
     }
   });

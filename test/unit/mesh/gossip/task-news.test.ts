@@ -1,6 +1,6 @@
 /** How the news of started tasks travels (rule R10). */
 import { describe, expect, it } from 'vitest';
-import { RUN } from '../../../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE } from '../../../../protocol/rows/records/claim.ts';
 import { deploy, type Mesh, runFor, runUntilTrue, serviceSpec } from '../../../../sim/mesh/mesh.ts';
 import { cutBothWays } from '../../../../sim/network/paths.ts';
 import { claimsOf, hostOf, readyMesh } from '../scenario.ts';
@@ -14,7 +14,7 @@ const knowsRun = (mesh: Mesh, index: number, run: number) => (): boolean =>
 /** Deploys a task on h1, and runs until all hosts know that it is being started. */
 function starting(mesh: Mesh): void {
   deploy(mesh, hostOf(mesh, 1), ON_H1);
-  runUntilTrue(mesh, 1_000, knowsRun(mesh, 2, RUN.started));
+  runUntilTrue(mesh, 1_000, knowsRun(mesh, 2, CLAIM_PHASE.started));
 }
 
 describe('that a task is healthy', () => {
@@ -24,7 +24,7 @@ describe('that a task is healthy', () => {
     const before = mesh.net.sent.get('rows') ?? 0;
     runFor(mesh, 2_000);
     expect(mesh.net.sent.get('rows')).toBe(before + 4);
-    for (const index of [2, 3, 4, 5]) expect(knowsRun(mesh, index, RUN.healthy)()).toBe(true);
+    for (const index of [2, 3, 4, 5]) expect(knowsRun(mesh, index, CLAIM_PHASE.healthy)()).toBe(true);
   });
 
   it('is passed on at once to a host that only others reach', () => {
@@ -32,16 +32,16 @@ describe('that a task is healthy', () => {
     cutBothWays(mesh.net.paths, hostOf(mesh, 1).id, hostOf(mesh, 2).id);
     runFor(mesh, 2_500);
     starting(mesh);
-    runUntilTrue(mesh, 2_000, knowsRun(mesh, 1, RUN.healthy));
-    runUntilTrue(mesh, 100, knowsRun(mesh, 2, RUN.healthy));
+    runUntilTrue(mesh, 2_000, knowsRun(mesh, 1, CLAIM_PHASE.healthy));
+    runUntilTrue(mesh, 100, knowsRun(mesh, 2, CLAIM_PHASE.healthy));
   });
 
   it('comes by repair if a link has just been cut', () => {
     const mesh = readyMesh(5);
     starting(mesh);
     cutBothWays(mesh.net.paths, hostOf(mesh, 1).id, hostOf(mesh, 2).id);
-    runUntilTrue(mesh, 2_000, knowsRun(mesh, 3, RUN.healthy));
-    expect(knowsRun(mesh, 2, RUN.healthy)()).toBe(false);
-    runUntilTrue(mesh, 3_000, knowsRun(mesh, 2, RUN.healthy));
+    runUntilTrue(mesh, 2_000, knowsRun(mesh, 3, CLAIM_PHASE.healthy));
+    expect(knowsRun(mesh, 2, CLAIM_PHASE.healthy)()).toBe(false);
+    runUntilTrue(mesh, 3_000, knowsRun(mesh, 2, CLAIM_PHASE.healthy));
   });
 });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { claimsOfHost } from '../../../../protocol/membership/verdict/endpoints.ts';
-import { observersIn } from '../../../../protocol/membership/verdict/observers.ts';
+import { currentObservers } from '../../../../protocol/membership/verdict/observers.ts';
 import { hostState } from '../../../../protocol/membership/verdict/view.ts';
 import { listHosts } from '../../../../protocol/views/queries/hosts.ts';
 import { answered } from '../../../../sim/checks/truth.ts';
@@ -78,7 +78,7 @@ describe('containers of an agent that is down', () => {
   it('do not hide live hosts from a restarted agent, even if most observers are frozen', () => {
     const { hosts } = readyMesh(7);
     const isWatchedBy = (subject: Host, by: Host): boolean =>
-      observersIn(stateOf(subject), subject.id).includes(by.id);
+      currentObservers(stateOf(subject), subject.id).includes(by.id);
     const apart = hosts.map((viewer) => ({
       viewer: viewer.name,
       unwatched: hosts

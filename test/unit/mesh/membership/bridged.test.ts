@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { observersIn } from '../../../../protocol/membership/verdict/observers.ts';
+import { currentObservers } from '../../../../protocol/membership/verdict/observers.ts';
 import { hostState } from '../../../../protocol/membership/verdict/view.ts';
 import { killAgent, startAgent } from '../../../../sim/machine/host.ts';
 import { heal, runFor, runUntilTrue, stateOf } from '../../../../sim/mesh/mesh.ts';
@@ -9,7 +9,7 @@ import { hostOf, readyMesh } from '../scenario.ts';
 it('a host refutes accusations more and more rarely while only a host that does not observe it can reach it', () => {
   const mesh = readyMesh(8);
   const far = hostOf(mesh, 1);
-  const watchers = observersIn(stateOf(far), far.id);
+  const watchers = currentObservers(stateOf(far), far.id);
   const bridge = mesh.hosts.find((host) => host !== far && !watchers.includes(host.id));
   for (const host of mesh.hosts)
     if (host !== far && host !== bridge) cutBothWays(mesh.net.paths, far.id, host.id);

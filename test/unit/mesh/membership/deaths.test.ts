@@ -2,20 +2,20 @@ import { describe, expect, it } from 'vitest';
 import { step } from '../../../../protocol/agent.ts';
 import type { HostId } from '../../../../protocol/base/identity.ts';
 import type { State } from '../../../../protocol/base/state.ts';
-import { observersIn } from '../../../../protocol/membership/verdict/observers.ts';
-import { refreshView } from '../../../../protocol/membership/verdict/refresh.ts';
-import { createRings, observersOf } from '../../../../protocol/membership/verdict/rings.ts';
-import { judge } from '../../../../protocol/membership/verdict/verdict.ts';
+import { currentObservers } from '../../../../protocol/membership/verdict/observers.ts';
+import { refreshVerdicts } from '../../../../protocol/membership/verdict/refresh.ts';
+import { createRings, ringObservers } from '../../../../protocol/membership/verdict/rings.ts';
+import { judgeHost } from '../../../../protocol/membership/verdict/verdict.ts';
 import {
   hostBody,
   hostState,
   knownHosts,
-  noteChanged,
+  noteHostChanged,
   peerOf,
 } from '../../../../protocol/membership/verdict/view.ts';
 import { entriesOf } from '../../../../protocol/rows/records/table.ts';
 import { writeRow } from '../../../../protocol/rows/records/write.ts';
-import { tasksOf } from '../../../../protocol/views/queries/tasks.ts';
+import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
 import { boot, cutPower, type Host, killAgent, stallMain, startAgent } from '../../../../sim/machine/host.ts';
 import {
   alive,
@@ -35,7 +35,7 @@ const ONE_OF_FIVE_MS = 6_500;
 
 /** Finds a host that `judging` does not observe. */
 const unwatchedBy = (judging: Host, { hosts }: Mesh): Host =>
-  hosts.find(({ id }) => id !== judging.id && !observersIn(stateOf(judging), id).includes(judging.id))!;
+  hosts.find(({ id }) => id !== judging.id && !currentObservers(stateOf(judging), id).includes(judging.id))!;
 
 describe('a lost host', () => {
   it('among five is replaced in time, and other containers are not touched', () => {
@@ -81,7 +81,7 @@ describe('a lost host', () => {
     const asked = hostOf(mesh, 1);
     const told = (): (string | null)[] => {
       const state = stateOf(asked);
-      const tasks = [...state.services.values()].flatMap((service) => tasksOf(state, service));
+      const tasks = [...state.services.values()].flatMap((service) => serviceTasks(state, service));
       return tasks.filter(({ state: standing }) => standing === 'lost').map(({ message }) => message);
     };
     killAgent(asked);
@@ -151,11 +151,11 @@ describe('a lost host', () => {
   it('stays failed in spite of an old objection by a host that no longer observes it (rule V2)', () => {
     const mesh = readyMesh(7);
     const [dead] = mesh.hosts;
-    const watchers = observersIn(stateOf(hostOf(mesh, 2)), dead!.id);
+    const watchers = currentObservers(stateOf(hostOf(mesh, 2)), dead!.id);
     const objector = mesh.hosts.find(({ id }) => id !== dead!.id && !watchers.includes(id))!;
     const rings = createRings(mesh.hosts.map(({ id }) => id));
     const next = mesh.hosts.find(({ id }) => {
-      const left = observersOf(rings, dead!.id, 4, (other) => other !== id);
+      const left = ringObservers(rings, dead!.id, 4, (other) => other !== id);
       return watchers.includes(id) && left.includes(objector.id);
     })!;
     const { incarnation } = stateOf(dead!).membership;
@@ -175,7 +175,7 @@ describe('a lost host', () => {
     // The judge must no longer have heartbeats from the time when the rings formed.
     runFor(mesh, 5_000);
     const [victim] = mesh.hosts;
-    const watchers = observersIn(stateOf(hostOf(mesh, 2)), victim!.id);
+    const watchers = currentObservers(stateOf(hostOf(mesh, 2)), victim!.id);
     const judge = mesh.hosts.find((host) => host !== victim && !watchers.includes(host.id))!;
     const [first, ...others] = mesh.hosts.filter(({ id }) => watchers.includes(id)).slice(0, 3);
     const seen = (): string => hostState(stateOf(judge), victim!.id);
@@ -204,7 +204,7 @@ describe('a lost host', () => {
     const mesh = readyMesh(9);
     const [judging] = mesh.hosts;
     const accused = unwatchedBy(judging!, mesh);
-    const accuser = mesh.hosts.find(({ id }) => observersIn(stateOf(judging!), accused.id).includes(id))!;
+    const accuser = mesh.hosts.find(({ id }) => currentObservers(stateOf(judging!), accused.id).includes(id))!;
     const state = stateOf(judging!);
     accuse(mesh, accuser, accused, state);
     const peer = {
@@ -212,16 +212,16 @@ describe('a lost host', () => {
       accusedSince: state.now - 8_000,
       accusedAt: state.now - 2_000,
     };
-    expect(judge(state, accused.id, { ...peer, heardAt: null })).toBe('failed');
-    expect(judge(state, accused.id, { ...peer, heardAt: state.now - 500 })).not.toBe('failed');
+    expect(judgeHost(state, accused.id, { ...peer, heardAt: null })).toBe('failed');
+    expect(judgeHost(state, accused.id, { ...peer, heardAt: state.now - 500 })).not.toBe('failed');
   });
 
   it('does not fail by its only healthy observer while another host hears it (rule V2)', () => {
     const { state, accused, others } = accusedByOne();
     for (const other of others) peerOf(state, other).state = 'stalled';
     const peer = peerOf(state, accused);
-    expect(judge(state, accused, { ...peer, heardAt: state.now - 10_000 })).toBe('failed');
-    expect(judge(state, accused, { ...peer, heardAt: state.now - 500 })).toBe('suspect');
+    expect(judgeHost(state, accused, { ...peer, heardAt: state.now - 10_000 })).toBe('failed');
+    expect(judgeHost(state, accused, { ...peer, heardAt: state.now - 500 })).toBe('suspect');
   });
 
   it.each(['unknown', 'suspect'] as const)(
@@ -234,8 +234,8 @@ describe('a lost host', () => {
         peerOf(state, other).state = standing;
       }
       const peer = { ...peerOf(state, accused), heardAt: state.now - 10_000 };
-      expect(judge(state, accused, peer)).toBe('suspect');
-      expect(judge(state, accused, { ...peer, accusedAt: state.now - 2_000 })).toBe('failed');
+      expect(judgeHost(state, accused, peer)).toBe('suspect');
+      expect(judgeHost(state, accused, { ...peer, accusedAt: state.now - 2_000 })).toBe('failed');
     },
   );
 
@@ -243,10 +243,10 @@ describe('a lost host', () => {
     const { state, accused, others } = accusedByOne();
     for (const other of others) {
       peerOf(state, other).state = 'stalled';
-      noteChanged(state, other);
+      noteHostChanged(state, other);
     }
     peerOf(state, accused).heardAt = state.now - 10_000;
-    refreshView(state);
+    refreshVerdicts(state);
     expect(hostState(state, accused)).toBe('suspect');
   });
 
@@ -255,7 +255,7 @@ describe('a lost host', () => {
     const [judging] = mesh.hosts;
     const state = stateOf(judging!);
     const accused = unwatchedBy(judging!, mesh);
-    const [accuser] = observersIn(state, accused.id);
+    const [accuser] = currentObservers(state, accused.id);
     cutBothWays(mesh.net.paths, accuser!, accused.id);
     runFor(mesh, 10_000);
     expect(hostState(state, accused.id)).toBe('alive');
@@ -304,8 +304,8 @@ describe('a lost host', () => {
     const state = stateOf(judging!);
     const { incarnation = 0 } = hostBody(state, victim!.id) ?? {};
     const peer = { ...peerOf(state, victim!.id), failedIncarnation: incarnation - 1 };
-    expect(judge(state, victim!.id, { ...peer, heardIncarnation: incarnation + 1 })).toBe('failed');
-    expect(judge(state, victim!.id, { ...peer, heardIncarnation: incarnation })).toBe('alive');
+    expect(judgeHost(state, victim!.id, { ...peer, heardIncarnation: incarnation + 1 })).toBe('failed');
+    expect(judgeHost(state, victim!.id, { ...peer, heardIncarnation: incarnation })).toBe('alive');
   });
 
   it('is not brought back by an objection about the start that failed', () => {
@@ -330,7 +330,7 @@ describe('a lost host', () => {
 function accusedByOne(): { state: State; accused: HostId; others: HostId[] } {
   const mesh = readyMesh(9);
   const accused = byId(mesh, knownHosts(stateOf(mesh.hosts[0]!))[0]!);
-  const [accuser, ...others] = observersIn(stateOf(accused), accused.id);
+  const [accuser, ...others] = currentObservers(stateOf(accused), accused.id);
   const state = stateOf(mesh.hosts.find(({ id }) => ![accused.id, accuser, ...others].includes(id))!);
   accuse(mesh, byId(mesh, accuser!), accused, state);
   return { state, accused: accused.id, others };

@@ -5,9 +5,9 @@ import type { State } from '../../../../protocol/base/state.ts';
 import { decode, encode } from '../../../../protocol/base/wire/codec.ts';
 import {
   ANNOUNCE_MS,
-  discoveryText,
+  discoveryWarning,
   hearAnnouncement,
-  seekMissing,
+  seekMissingHosts,
 } from '../../../../protocol/membership/verdict/discovery.ts';
 import { cutPower } from '../../../../sim/machine/host.ts';
 import { type Mesh, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
@@ -31,7 +31,7 @@ beforeEach(() => {
   mesh = readyMesh(3);
   const state = stateOf(hostOf(mesh, 3));
   state.membership.discovery.announcedAt = Number.NEGATIVE_INFINITY;
-  seekMissing(state);
+  seekMissingHosts(state);
   const seek = state.out.effects.splice(0).find((effect) => effect.kind === 'seek');
   said = seek!.announcement;
 });
@@ -51,7 +51,7 @@ it('a host keeps its turn however often one other host has announced itself', ()
   const state = stateOf(hostOf(mesh, 1));
   for (let i = 0; i < 100; i++) heardBy(state, said);
   state.membership.discovery.announcedAt -= ANNOUNCE_MS;
-  seekMissing(state);
+  seekMissingHosts(state);
   expect(state.out.effects.map(({ kind }) => kind)).toContain('seek');
 });
 
@@ -74,8 +74,8 @@ it('an announcement of a stranger is ignored', () => {
 it('a host warns in advance if it hears no announcements and has no seeds', () => {
   const state = stateOf(hostOf(mesh, 1));
   runFor(mesh, 25 * 60_000);
-  expect(discoveryText(state)).toBeNull();
+  expect(discoveryWarning(state)).toBeNull();
   state.membership.discovery.heardAny = false;
-  expect(discoveryText(state)).toMatch(/--seed NAME/);
+  expect(discoveryWarning(state)).toMatch(/--seed NAME/);
   cutPower(hostOf(mesh, 2));
 });

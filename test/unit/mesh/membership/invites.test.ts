@@ -1,15 +1,15 @@
 /** Members judge invites by their own rows and clock (rules T10, T11). The simulator's links ask nobody, so these tests ask the core. */
 import { expect, it } from 'vitest';
 import { signAdmission } from '../../../../protocol/control/invites/admission.ts';
-import { refuseStranger } from '../../../../protocol/control/invites/judge.ts';
-import { listInvites, overuseTexts, surplusText } from '../../../../protocol/control/invites/list.ts';
-import { noteOf, usesIn } from '../../../../protocol/control/invites/uses.ts';
+import { whyNotAdmitted } from '../../../../protocol/control/invites/judge.ts';
+import { listInvites, overusedInviteWarnings, inviteUsedUpMessage } from '../../../../protocol/control/invites/list.ts';
+import { inviteFromCertificate, inviteUsesIn } from '../../../../protocol/control/invites/uses.ts';
 import { restsOnRevoked } from '../../../../protocol/membership/verdict/revoked.ts';
 import { hostState } from '../../../../protocol/membership/verdict/view.ts';
-import { list } from '../../../../protocol/model/objects/store.ts';
-import { madeInvites, removedInvite } from '../../../../protocol/model/objects/types/invite.ts';
+import { loadObjects } from '../../../../protocol/model/objects/store.ts';
+import { inviteListType, removedInviteType } from '../../../../protocol/model/objects/types/invite.ts';
 import {
-  type Certificate,
+  type MeshCertificate,
   decodeChain,
   encodeChain,
   signCertificate,
@@ -33,44 +33,44 @@ import { hostOf, readyMesh } from '../scenario.ts';
 
 const DAY_MS = 86_400_000;
 const { hash } = createCrypto('anybody');
-const chainOn = (host: Host): Certificate[] => decodeChain(stateOf(host).identity.chain);
+const chainOn = (host: Host): MeshCertificate[] => decodeChain(stateOf(host).identity.chain);
 const wallOf = (host: Host): number => stateOf(host).wall;
 
 /** Returns a chain in which `issuer` has signed a certificate for the key of `name`. */
 function signed(
   name: string,
   issuer: string,
-  above: Certificate[],
-  own: Partial<Certificate>,
-): Certificate[] {
+  above: MeshCertificate[],
+  own: Partial<MeshCertificate>,
+): MeshCertificate[] {
   const { signature: _, dh: __, uses: ___, ...common } = above[0]!;
   const { publicKey, sign } = createCrypto(issuer);
   const body = { ...common, subject: createCrypto(name).publicKey, issuer: publicKey, serial: name, ...own };
   return [signCertificate(body, sign), ...above];
 }
 
-const inviteBy = (host: Host, name: string, own: Partial<Certificate> = {}): Certificate[] =>
+const inviteBy = (host: Host, name: string, own: Partial<MeshCertificate> = {}): MeshCertificate[] =>
   signed(name, host.name, chainOn(host), { kind: 'invite', notAfter: wallOf(host) + 60_000, ...own });
 
 /** The host dates its certificate at the start of the invite, as one with a slow clock would. */
-const hostBy = (invite: Certificate[], name: string): Certificate[] =>
+const hostBy = (invite: MeshCertificate[], name: string): MeshCertificate[] =>
   signed(name, invite[0]!.serial, invite, {
     kind: 'host',
     dh: createCrypto(`${name} sealing`).publicKey,
     notAfter: invite[0]!.notAfter + 999 * DAY_MS,
   });
 
-const refusal = (host: Host, chain: Certificate[], evidence = {}): string | null =>
-  refuseStranger(stateOf(host), chain, wallOf(host), evidence);
+const refusal = (host: Host, chain: MeshCertificate[], evidence = {}): string | null =>
+  whyNotAdmitted(stateOf(host), chain, wallOf(host), evidence);
 
-function record(mesh: Mesh, host: Host, [invite]: Certificate[]): string {
-  const note = noteOf(invite!, hash);
+function record(mesh: Mesh, host: Host, [invite]: MeshCertificate[]): string {
+  const note = inviteFromCertificate(invite!, hash);
   commandOk(mesh, host, { command: 'recordInvite', invite: note });
   return note.id;
 }
 
 const nextName = (mesh: Mesh): string => `h${mesh.hosts.length + 1}`;
-const joinBy = (mesh: Mesh, invite: Certificate[]): Host =>
+const joinBy = (mesh: Mesh, invite: MeshCertificate[]): Host =>
   addHost(mesh, undefined, encodeChain(hostBy(invite, nextName(mesh))));
 const hears = (mesh: Mesh, host: Host, other: Host): number =>
   runUntilTrue(mesh, 60_000, () => stateOf(host).gossip.members.has(other.id));
@@ -81,7 +81,7 @@ it('one use admits one host, at every member and for good; an invite without a l
   const [once, open] = [inviteBy(one, 'once', { uses: 1 }), inviteBy(one, 'open')];
   record(mesh, one, once);
   expect(refusal(two, hostBy(once, 'x'))).toBeNull();
-  expect(refusal(two, hostBy(once, 'x'), { admitted: usesIn(hostBy(once, 'y'), hash) })).toMatch(/used up/);
+  expect(refusal(two, hostBy(once, 'x'), { admitted: inviteUsesIn(hostBy(once, 'y'), hash) })).toMatch(/used up/);
   const [third, fourth] = [joinBy(mesh, once), joinBy(mesh, open)];
   for (const host of [third, fourth]) hears(mesh, two, host);
   expect(refusal(two, hostBy(once, 'x'))).toMatch(/^its invite was for 1 host, and is used up/);
@@ -118,16 +118,16 @@ it('both sides of a cut admit a host: both stay and are named, unless one gives 
   split(mesh, [one, third], [two, fourth]);
   hears(mesh, one, third);
   hears(mesh, two, fourth);
-  expect(overuseTexts(stateOf(one))).toEqual([]);
+  expect(overusedInviteWarnings(stateOf(one))).toEqual([]);
   heal(mesh);
-  runUntilTrue(mesh, 60_000, () => mesh.hosts.every((host) => overuseTexts(stateOf(host)).length > 0));
-  expect(overuseTexts(stateOf(two))[0]).toContain(`the invite ${id} was for 1 host, but has admitted h3, h4`);
+  runUntilTrue(mesh, 60_000, () => mesh.hosts.every((host) => overusedInviteWarnings(stateOf(host)).length > 0));
+  expect(overusedInviteWarnings(stateOf(two))[0]).toContain(`the invite ${id} was for 1 host, but has admitted h3, h4`);
   for (const host of [third, fourth]) expect(refusal(one, chainOn(host))).toBeNull();
-  const surplus = [third, fourth].filter((host) => surplusText(stateOf(host)) !== null);
+  const surplus = [third, fourth].filter((host) => inviteUsedUpMessage(stateOf(host)) !== null);
   expect(surplus).toHaveLength(1);
   commandOk(mesh, surplus[0]!, { command: 'leave', withdrawn: true });
   runFor(mesh, 1_000);
-  expect(overuseTexts(stateOf(one))).toEqual([]);
+  expect(overusedInviteWarnings(stateOf(one))).toEqual([]);
   expect(listInvites(stateOf(one)).find((invite) => invite.id === id)?.hosts).toHaveLength(1);
 });
 
@@ -218,7 +218,7 @@ it('the root key cannot pass off the key of the first host as an invite', () => 
   const first = chainOn(one).slice(0, 1);
   const state = { ...stateOf(one), identity: { ...stateOf(one).identity, chain: encodeChain(first) } };
   const asInvite = signed('h1', 'root', first, { kind: 'invite' }).slice(0, 1);
-  expect(refuseStranger(state, hostBy(asInvite, 'x'), state.wall)).toMatch(/does not chain to/);
+  expect(whyNotAdmitted(state, hostBy(asInvite, 'x'), state.wall)).toMatch(/does not chain to/);
 });
 
 it("a host's invites share one row, and go a day after their end", () => {
@@ -230,10 +230,10 @@ it("a host's invites share one row, and go a day after their end", () => {
   const rows = stateOf(one).table.rows.size;
   for (let n = 0; n < 20; n++) record(mesh, one, inviteBy(one, `token ${n}`));
   expect(stateOf(one).table.rows.size).toBe(rows + 1);
-  expect(list(stateOf(one), removedInvite)).toHaveLength(1);
+  expect(loadObjects(stateOf(one), removedInviteType)).toHaveLength(1);
   runFor(mesh, 12_000);
-  expect(list(stateOf(one), removedInvite)).toEqual([]);
-  expect(list(stateOf(one), madeInvites).map(({ name }) => name)).toEqual([one.id]);
+  expect(loadObjects(stateOf(one), removedInviteType)).toEqual([]);
+  expect(loadObjects(stateOf(one), inviteListType).map(({ name }) => name)).toEqual([one.id]);
 });
 
 it('an invite names a host that is too old to judge it', () => {
@@ -241,7 +241,7 @@ it('an invite names a host that is too old to judge it', () => {
   const one = hostOf(mesh, 1);
   const { result } = commandOk(mesh, one, {
     command: 'recordInvite',
-    invite: noteOf(inviteBy(one, 'i')[0]!, hash),
+    invite: inviteFromCertificate(inviteBy(one, 'i')[0]!, hash),
   });
   expect(result).toMatchObject({
     data: { notes: [expect.stringMatching(/^h2 runs .* limits of invites\): .* upgrade h2`$/)] },

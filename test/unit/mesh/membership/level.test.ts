@@ -1,27 +1,27 @@
 /** A mesh mixes a release only with the one before it (rule K6). */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { oneOffSpec } from '../../../../agent/features/run/spec.ts';
-import { type Admitting, askAccounts, usersCall } from '../../../../agent/features/users/hosts.ts';
-import { OWN } from '../../../../cli/base/process/own-version.ts';
-import { oldestPartnerOf, PREVIOUS_RELEASE, RELEASE } from '../../../../protocol/base/formats/releases.ts';
+import { type SshAccountContext, askAdmittedUsers, admittedUsersCall } from '../../../../agent/features/users/hosts.ts';
+import { OWN_VERSION } from '../../../../cli/base/process/own-version.ts';
+import { oldestCompatibleRelease, PREVIOUS_RELEASE, CURRENT_RELEASE } from '../../../../protocol/base/formats/releases.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import type { State } from '../../../../protocol/base/state.ts';
-import { copyOf } from '../../../../protocol/control/commands/copy-state.ts';
-import { carryOut } from '../../../../protocol/control/commands/execute.ts';
+import { copyState } from '../../../../protocol/control/commands/copy-state.ts';
+import { executeCommand } from '../../../../protocol/control/commands/execute.ts';
 import { hostOfDuty } from '../../../../protocol/control/duties/host.ts';
-import { alerts } from '../../../../protocol/control/duties/types/alerts.ts';
+import { alertsDuty } from '../../../../protocol/control/duties/types/alerts.ts';
 import {
-  LEVEL,
+  RELEASE_LEVEL,
   meshLevel,
   refuseUntilUpgraded,
   SINCE_0_8,
-  tooOldNotes,
+  tooOldHostWarnings,
 } from '../../../../protocol/membership/verdict/level.ts';
 import { hostBody } from '../../../../protocol/membership/verdict/view.ts';
 import { isFailure } from '../../../../protocol/model/services/find.ts';
-import { settingRule } from '../../../../protocol/network/domains/access/rules.ts';
+import { setAccessRuleCommands } from '../../../../protocol/network/domains/access/rules.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
-import { MESH } from '../../../../protocol/views/problems/targets.ts';
+import { MESH_SUBJECT } from '../../../../protocol/views/problems/targets.ts';
 import { listHosts } from '../../../../protocol/views/queries/hosts.ts';
 import { running } from '../../../../sim/engine/engine.ts';
 import { renew } from '../../../../sim/faults/upgrade.ts';
@@ -49,7 +49,7 @@ const SCALE: Command = { command: 'scale', service: 'web', replicas: 4 };
 
 /** Tries a command on a copy of the first host's state. Returns its refusal, or null. */
 function refusalOf(mesh: Mesh, command: Command): string | null {
-  const result = carryOut(copyOf(first(mesh)), command as never);
+  const result = executeCommand(copyState(first(mesh)), command as never);
   return isFailure(result) ? result.message : null;
 }
 
@@ -67,8 +67,8 @@ function downgraded(): Mesh {
 }
 
 it('the numbers of the releases fit the version of the package', () => {
-  expect(OWN.version.startsWith(`${RELEASE}.`)).toBe(true);
-  expect(oldestPartnerOf(OWN.version)).toBe(PREVIOUS_RELEASE);
+  expect(OWN_VERSION.version.startsWith(`${CURRENT_RELEASE}.`)).toBe(true);
+  expect(oldestCompatibleRelease(OWN_VERSION.version)).toBe(PREVIOUS_RELEASE);
 });
 
 describe('a host of the previous release', () => {
@@ -83,7 +83,7 @@ describe('a host of the previous release', () => {
     expect(listProblems(first(mesh))).toEqual([]);
     for (const host of mesh.hosts.slice(1)) renew(host);
     atRest(mesh, 20_000);
-    expect(meshLevel(first(mesh))).toBe(LEVEL);
+    expect(meshLevel(first(mesh))).toBe(RELEASE_LEVEL);
     expect(refusal()).toBeUndefined();
   });
 
@@ -136,13 +136,13 @@ describe('a host of the previous release', () => {
     ];
     for (const command of commands) expect(refusalOf(mesh, command)).toBeNull();
     const rule = { name: 'office', allow: ['192.0.2.0/24'], domains: ['a.test'] };
-    expect(settingRule(first(mesh), rule, undefined)).toHaveProperty('commands');
+    expect(setAccessRuleCommands(first(mesh), rule, undefined)).toHaveProperty('commands');
   });
 
   it('or of a later one does not raise the level above that of this host', () => {
     const mesh = readyMesh(2);
-    Object.assign(hostBody(first(mesh), hostOf(mesh, 2).id)!, { level: LEVEL + 1 });
-    expect(meshLevel(first(mesh))).toBe(LEVEL);
+    Object.assign(hostBody(first(mesh), hostOf(mesh, 2).id)!, { level: RELEASE_LEVEL + 1 });
+    expect(meshLevel(first(mesh))).toBe(RELEASE_LEVEL);
   });
 });
 
@@ -202,12 +202,12 @@ describe('a member that is too old', () => {
   it('is not waited for by the commands for users, if it admits none', async () => {
     const mesh = downgraded();
     const loop = { read: <T>(reader: (state: State) => T) => reader(first(mesh)) };
-    const ask = vi.spyOn(usersCall, 'ask').mockResolvedValue([]);
+    const ask = vi.spyOn(admittedUsersCall, 'ask').mockResolvedValue([]);
     onTestFinished(() => ask.mockRestore());
-    await askAccounts({ loop } as unknown as Admitting);
+    await askAdmittedUsers({ loop } as unknown as SshAccountContext);
     expect(ask.mock.calls[0]?.[1].toSorted()).toEqual([hostOf(mesh, 1).id, hostOf(mesh, 2).id].sort());
     hostBody(first(mesh), hostOf(mesh, 3).id)!.level = 9;
-    await askAccounts({ loop } as unknown as Admitting);
+    await askAdmittedUsers({ loop } as unknown as SshAccountContext);
     expect(ask.mock.calls[1]?.[1]).toHaveLength(3);
   });
 
@@ -245,7 +245,7 @@ describe('a member that is too old', () => {
     const mesh = readyMesh(4, { older: ['h1', 'h3', 'h4'] });
     const value = { kind: 'webhook', url: 'https://ops.test/hook' };
     commandOk(mesh, hostOf(mesh, 1), { command: 'putObject', type: 'target', name: 'ops', value });
-    const teller = () => hostOfDuty(stateOf(hostOf(mesh, 2)), alerts, MESH);
+    const teller = () => hostOfDuty(stateOf(hostOf(mesh, 2)), alertsDuty, MESH_SUBJECT);
     expect(teller()).toBe(hostOf(mesh, 1).id);
     const old = addTooOldHost(mesh);
     expect(teller()).toBe(hostOf(mesh, 1).id);
@@ -288,7 +288,7 @@ describe('a member that is too old', () => {
     const mesh = createMesh({ hosts: 10 });
     runFor(mesh, 5_000);
     for (const { id } of mesh.hosts.slice(1)) Object.assign(hostBody(first(mesh), id)!, { level: undefined });
-    expect(tooOldNotes(first(mesh))).toEqual([
+    expect(tooOldHostWarnings(first(mesh))).toEqual([
       expect.stringMatching(/h8 and 1 more run a version .*: run `shoal host upgrade --all`$/),
     ]);
   });

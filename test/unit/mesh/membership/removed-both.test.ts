@@ -1,6 +1,6 @@
 /** Removals that were made in ignorance of each other stop no container, and none is taken back (rules T7, T9). */
 import { expect, it } from 'vitest';
-import { disputes, removedTargets } from '../../../../protocol/gossip/removed.ts';
+import { removalDisputes, removedHostsToDial } from '../../../../protocol/gossip/removed.ts';
 import { hostState, knownHosts } from '../../../../protocol/membership/verdict/view.ts';
 import { entriesOfOrigin } from '../../../../protocol/rows/records/table.ts';
 import { agentFaults } from '../../../../protocol/views/queries/hosts.ts';
@@ -80,7 +80,7 @@ it('a removal stays when its writer is removed later', () => {
 /** Dials as the agent does once a minute. */
 function seekRemoved(mesh: Mesh): void {
   for (const host of mesh.hosts.filter(({ agent }) => agent))
-    for (const target of removedTargets(stateOf(host))) dial(mesh.net, host, target, () => undefined);
+    for (const target of removedHostsToDial(stateOf(host))) dial(mesh.net, host, target, () => undefined);
   runFor(mesh, 10_000);
 }
 
@@ -104,7 +104,7 @@ it('in a ring of three removals no container stops, and each host tells the disp
   remove(mesh, h2, h3);
   remove(mesh, h3, h1);
   expectNoStop(mesh);
-  expect(disputes(stateOf(h1))).toEqual([{ by: h3.id, removed: h1.id }]);
+  expect(removalDisputes(stateOf(h1))).toEqual([{ by: h3.id, removed: h1.id }]);
   for (const host of [h2, h3]) expect(agentFaults(stateOf(host)).join()).toContain('two meshes');
 });
 
@@ -118,7 +118,7 @@ it('bystanders follow their own side, and the dispute ends when one side leaves'
   remove(mesh, h2, h1, h4);
   expectNoStop(mesh);
   expect([h4, h3].map((host) => membersAt(mesh, host).join())).toEqual(['h1,h4', 'h2,h3']);
-  for (const host of mesh.hosts) expect(disputes(stateOf(host))).not.toEqual([]);
+  for (const host of mesh.hosts) expect(removalDisputes(stateOf(host))).not.toEqual([]);
   for (const host of [h2, h3]) cutPower(host);
   runFor(mesh, 151_000);
   expect(agentFaults(stateOf(h1))).toEqual([]);

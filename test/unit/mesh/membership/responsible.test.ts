@@ -1,11 +1,11 @@
 /** Today's hosts choose the same host for each duty as hosts of 0.4 do (rule K5). The formulas here are those of that release. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { keepsCopy } from '../../../../protocol/auction/images/copies.ts';
-import { recordHeirOf } from '../../../../protocol/auction/jobs/finished.ts';
+import { keepsSpareImage } from '../../../../protocol/auction/images/copies.ts';
+import { jobRecordSuccessor } from '../../../../protocol/auction/jobs/finished.ts';
 import { hash32 } from '../../../../protocol/base/random.ts';
 import type { State } from '../../../../protocol/base/state.ts';
-import { collectorOf } from '../../../../protocol/gossip/collect.ts';
+import { tombstoneCollector } from '../../../../protocol/gossip/collect.ts';
 import { responsibleFor } from '../../../../protocol/membership/verdict/responsible.ts';
 import {
   hostBody,
@@ -13,12 +13,12 @@ import {
   isDrained,
   knownHosts,
   liveHosts,
-  noteChanged,
+  noteHostChanged,
   peerOf,
-  viewOf,
+  membershipView,
 } from '../../../../protocol/membership/verdict/view.ts';
 import { maintainerOf } from '../../../../protocol/model/objects/readers.ts';
-import { ordererOf } from '../../../../protocol/network/domains/orders.ts';
+import { acmeHostFor } from '../../../../protocol/network/domains/orders.ts';
 import { stewardOf } from '../../../../protocol/reconcile/containers/rollout.ts';
 import { stateOf } from '../../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from '../scenario.ts';
@@ -43,9 +43,9 @@ function arrange(state: State, standings: Standing[]): void {
     Object.assign(hostBody(state, host)!, { left: hostState(state, host) === 'left' });
     if (hasEngine) state.membership.engineGone.delete(host);
     else state.membership.engineGone.set(host, 0);
-    noteChanged(state, host);
+    noteHostChanged(state, host);
   }
-  for (const { host, drained } of hosts) viewOf(state).availabilities.set(host, drained ? 'drain' : 'active');
+  for (const { host, drained } of hosts) membershipView(state).availabilities.set(host, drained ? 'drain' : 'active');
 }
 
 function choicesOfRelease(state: State, key: string): object {
@@ -86,11 +86,11 @@ it('each duty goes to the host that 0.2 chooses', () => {
     arrange(state, all);
     expect({
       steward: stewardOf(state, key),
-      collector: collectorOf(state),
+      collector: tombstoneCollector(state),
       maintainer: maintainerOf(state),
-      heir: recordHeirOf(state, key),
-      keepsCopy: keepsCopy(state, key),
-      orderer: ordererOf(state, key),
+      heir: jobRecordSuccessor(state, key),
+      keepsCopy: keepsSpareImage(state, key),
+      orderer: acmeHostFor(state, key),
     }).toEqual(choicesOfRelease(state, key));
   });
   fc.assert(same, RUNS);

@@ -2,9 +2,9 @@
 
 import { expect, it } from 'vitest';
 import { encode } from '../../../../protocol/base/wire/codec.ts';
-import { disputes } from '../../../../protocol/gossip/removed.ts';
-import { versions } from '../../../../protocol/model/objects/files/versions.ts';
-import { openKey } from '../../../../protocol/model/objects/keys.ts';
+import { removalDisputes } from '../../../../protocol/gossip/removed.ts';
+import { allFileVersions } from '../../../../protocol/model/objects/files/versions.ts';
+import { openObjectKey } from '../../../../protocol/model/objects/keys.ts';
 import { type Row, rowKey } from '../../../../protocol/rows/records/row.ts';
 import { signRow } from '../../../../protocol/rows/records/sign.ts';
 import { chainOf, createCrypto, hostIdOf, MESH } from '../../../../sim/machine/crypto.ts';
@@ -64,7 +64,7 @@ it('a host that an older version has removed changes nothing while its revocatio
   const { table } = stateOf(h1);
   expect(table.kinds.has('revocation')).toBe(false);
   expect(rows.map(rowKey).filter((key) => table.rows.has(key))).toEqual([]);
-  expect(disputes(stateOf(h1))).toEqual([{ by: h3.id, removed: h2.id }]);
+  expect(removalDisputes(stateOf(h1))).toEqual([{ by: h3.id, removed: h2.id }]);
 });
 
 it("another certificate for a member's key counts only if that member has signed the row", () => {
@@ -100,7 +100,7 @@ it('a secret that the removed host has set stays readable, also on a later host'
   putOut(mesh, h1, h2);
   const later = addHost(mesh);
   const keysAt = (host: Host): unknown[] =>
-    versions(stateOf(host).table).flatMap(({ id }) => openKey(stateOf(host), id)?.join() ?? []);
+    allFileVersions(stateOf(host).table).flatMap(({ id }) => openObjectKey(stateOf(host), id)?.join() ?? []);
   runUntilTrue(mesh, 20_000, () => keysAt(later).length === 1);
   expect(keysAt(later)).toEqual(keysAt(h1));
 });

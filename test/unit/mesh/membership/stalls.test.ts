@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { noteStall } from '../../../../protocol/membership/verdict/news.ts';
+import { discountOwnStall } from '../../../../protocol/membership/verdict/news.ts';
 import { isHeard } from '../../../../protocol/membership/verdict/verdict.ts';
 import { peerOf } from '../../../../protocol/membership/verdict/view.ts';
 import { stateOf } from '../../../../sim/mesh/mesh.ts';
@@ -10,7 +10,7 @@ it("a host's silence is noticed even if the own main loop stalls again and again
   const state = stateOf(hostOf(mesh, 1));
   const peer = peerOf(state, hostOf(mesh, 2).id);
   const stall = (ms: number): void => {
-    noteStall(state, state.now + ms);
+    discountOwnStall(state, state.now + ms);
     state.now += ms;
   };
   stall(25_000);

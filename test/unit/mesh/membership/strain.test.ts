@@ -1,13 +1,13 @@
 /** A host judges its own strain, and all hosts show it (rules V37, C66). */
 import { expect, it } from 'vitest';
-import { memoryMilleIn } from '../../../../agent/drivers/engine/host-usage.ts';
-import { timeoutsIn } from '../../../../agent/features/domains/visit.ts';
-import { bareCandidate } from '../../../../protocol/auction/candidates/candidates.ts';
-import type { Reading } from '../../../../protocol/base/load.ts';
+import { parseMemoryMille } from '../../../../agent/drivers/engine/host-usage.ts';
+import { visitTimeouts } from '../../../../agent/features/domains/visit.ts';
+import { emptyCandidate } from '../../../../protocol/auction/candidates/candidates.ts';
+import type { LoadReading } from '../../../../protocol/base/load.ts';
 import { whatIf } from '../../../../protocol/control/whatif/answer.ts';
-import { statusOf } from '../../../../protocol/views/overview/status.ts';
+import { overallStatus } from '../../../../protocol/views/overview/status.ts';
 import { hostInfo } from '../../../../protocol/views/queries/hosts.ts';
-import { whyService } from '../../../../protocol/views/queries/why.ts';
+import { placementInfo } from '../../../../protocol/views/queries/why.ts';
 import { boot, cutPower, killAgent, startAgent } from '../../../../sim/machine/host.ts';
 import { measureLoads } from '../../../../sim/mesh/loads.ts';
 import { deploy, runFor, serviceSpec, stateOf } from '../../../../sim/mesh/mesh.ts';
@@ -20,14 +20,14 @@ const FULL = { memoryMille: 990 };
 function twoHosts() {
   const mesh = readyMesh(2, { memoryBytes: 1024 * MIB });
   const [asked, ill] = [hostOf(mesh, 1), hostOf(mesh, 2)];
-  let reading: Partial<Reading> = {};
+  let reading: Partial<LoadReading> = {};
   measureLoads(mesh, {
     ofHost: (host) => (host === ill ? { oomKills: 3, ...reading } : {}),
     bytesOf: ({ name }) => (name.startsWith('db') ? 200 : 10) * MIB,
   });
-  const status = () => statusOf(stateOf(asked));
+  const status = () => overallStatus(stateOf(asked));
   /** Returns what is shown about h2 after these minutes. */
-  function after(minutes: number, next: Partial<Reading>): string {
+  function after(minutes: number, next: Partial<LoadReading>): string {
     reading = next;
     runFor(mesh, minutes * 60_000);
     const { troubles, risks } = status();
@@ -56,7 +56,7 @@ it('a lack of memory is a risk, then a problem that names the largest tasks, and
 
 const RISK = 'strained, risk low-memory';
 
-it.each<[string, [number, Partial<Reading>][], string]>([
+it.each<[string, [number, Partial<LoadReading>][], string]>([
   [
     'a kill during a shortage',
     [
@@ -128,7 +128,7 @@ it.each([
   deploy(mesh, asked, serviceSpec('web', 1));
   expect(after(6, {})).toBe('well');
   const state = stateOf(asked);
-  expect([...state.services.values()].flatMap((one) => whyService(state, one, null))).toMatchObject([
+  expect([...state.services.values()].flatMap((one) => placementInfo(state, one, null))).toMatchObject([
     {
       holder: 'h1',
       decidedBy: { entry },
@@ -159,7 +159,7 @@ it('whatif warns of a host without memory, and still fits', () => {
 
 it('a load that is older than a minute counts as half used, unless the host has recorded a lack of memory', () => {
   const { asked, ill, after } = twoHosts();
-  const later = () => bareCandidate({ ...stateOf(asked), now: stateOf(asked).now + 61_000 }, ill.id);
+  const later = () => emptyCandidate({ ...stateOf(asked), now: stateOf(asked).now + 61_000 }, ill.id);
   expect(later()).toMatchObject({ cpuMille: 500, memoryMille: 500 });
   after(2, FULL);
   expect(later().headroomBytes).toBeLessThan(0);
@@ -176,7 +176,7 @@ it('timeouts at a host are one problem, and other faults stay', () => {
   const result = visits.map(([name, address, code]) => ({
     name,
     fault: 'no answer',
-    timeouts: timeoutsIn({ name, hasCertificate: false }, [{ address, http: code, https: code }], new Set()),
+    timeouts: visitTimeouts({ name, hasCertificate: false }, [{ address, http: code, https: code }], new Set()),
   }));
   mesh.world.outside.acts['visit'] = () => ({ ok: true, result });
   const Labels = { 'shoal.host': visits.map(([name]) => `http://${name}`).join(',') };
@@ -197,5 +197,5 @@ it.each([
   ['its cache', `c_min   4    ${100 * MIB}\nsize    4    ${600 * MIB}\nhdr_size 4 1\n`, 480],
   ['the cache of a larger machine', `c_min 4 ${100 * MIB}\nsize 4 ${9000 * MIB}\n`, 980],
 ])('memory in use with %s', (_, arcstats, mille) => {
-  expect(memoryMilleIn('MemTotal:  1024000 kB\nMemAvailable:  20480 kB\n', arcstats)).toBe(mille);
+  expect(parseMemoryMille('MemTotal:  1024000 kB\nMemAvailable:  20480 kB\n', arcstats)).toBe(mille);
 });

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { hlcTick } from '../../../../protocol/base/time.ts';
 import { encode } from '../../../../protocol/base/wire/codec.ts';
-import { nonceAt, nonceOf } from '../../../../protocol/membership/verdict/twin.ts';
-import { listedAddress } from '../../../../protocol/membership/verdict/view.ts';
+import { createStartNonce, ownStartNonce } from '../../../../protocol/membership/verdict/duplicate-key.ts';
+import { displayedAddress } from '../../../../protocol/membership/verdict/view.ts';
 import { signRow } from '../../../../protocol/rows/records/sign.ts';
-import { ownerBody } from '../../../../protocol/rows/records/table.ts';
-import { freshness } from '../../../../protocol/views/queries/hosts.ts';
+import { bodyByOrigin } from '../../../../protocol/rows/records/table.ts';
+import { answerFreshness } from '../../../../protocol/views/queries/hosts.ts';
 import { createCrypto, MESH } from '../../../../sim/machine/crypto.ts';
 import { wipe } from '../../../../sim/machine/disk.ts';
 import { killAgent, startAgent } from '../../../../sim/machine/host.ts';
@@ -35,7 +35,7 @@ describe('two live hosts with one key (rule V6)', () => {
     expect(lastWords).toContain('run `shoal join INVITE`');
     expect(hostOf(mesh, 2)).toBe(original);
     expect(runningOn(original)).toEqual(before);
-    expect(freshness(stateOf(original)).warnings.join()).toContain(PLACE);
+    expect(answerFreshness(stateOf(original)).warnings.join()).toContain(PLACE);
   });
 
   it('are listed with the address in their record when both are down, on every host', () => {
@@ -49,15 +49,15 @@ describe('two live hosts with one key (rule V6)', () => {
     });
     runFor(mesh, 5_000);
     for (const asked of [1, 3])
-      expect(listedAddress(stateOf(hostOf(mesh, asked)), id)?.address).toBe(address);
+      expect(displayedAddress(stateOf(hostOf(mesh, asked)), id)?.address).toBe(address);
   });
 
   /** Delivers a host record of a copy of h2, by way of h1. */
   function hearCopy(mesh: Mesh, wroteAt: number, starts: number | undefined): void {
     const original = hostOf(mesh, 2);
     const state = stateOf(original);
-    const body = ownerBody(state.table, 'host', state.self, 'self')!;
-    const copys = { ...body, nonce: nonceAt(wroteAt, 1), twin: nonceOf(state), starts };
+    const body = bodyByOrigin(state.table, 'host', state.self, 'self')!;
+    const copys = { ...body, nonce: createStartNonce(wroteAt, 1), twin: ownStartNonce(state), starts };
     const row = signRow(createCrypto('h2'), MESH, {
       ...{ kind: 'host', id: state.self, group: 'self', body: encode(copys) },
       ...{ origin: state.self, hlc: hlcTick(0, wroteAt), epoch: state.meta.epoch + 1, seq: 1 },

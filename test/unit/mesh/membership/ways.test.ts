@@ -1,15 +1,15 @@
 /** How hosts of two sites reach and judge each other. */
 
 import { describe, expect, it } from 'vitest';
-import { tryEntry } from '../../../../agent/features/domains/checkup.ts';
+import { checkIngress } from '../../../../agent/features/domains/checkup.ts';
 import { addressIn, parseRange } from '../../../../protocol/base/addresses/range.ts';
 import { SITE_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import { removedTargets } from '../../../../protocol/gossip/removed.ts';
+import { removedHostsToDial } from '../../../../protocol/gossip/removed.ts';
 import { neighboursOf } from '../../../../protocol/membership/verdict/observers.ts';
-import { addressOf, hostState } from '../../../../protocol/membership/verdict/view.ts';
-import { dialAddressOf, wayTo } from '../../../../protocol/membership/verdict/way.ts';
-import { overlayFault } from '../../../../protocol/views/problems/overlay-fault.ts';
-import { entryTargets } from '../../../../protocol/views/queries/entry.ts';
+import { hostAddressOf, hostState } from '../../../../protocol/membership/verdict/view.ts';
+import { dialAddressOf, reachabilityOf } from '../../../../protocol/membership/verdict/reachability.ts';
+import { overlayFaultCheck } from '../../../../protocol/views/problems/overlay-fault.ts';
+import { ingressTests } from '../../../../protocol/views/queries/entry.ts';
 import { cutPower, type Host, killAgent, startAgent } from '../../../../sim/machine/host.ts';
 import {
   command,
@@ -50,13 +50,13 @@ describe('a host behind NAT', () => {
   it('is dialled inside WireGuard, listed at its own address, and not sought after its removal (rule V32)', () => {
     const { mesh, rented, nas } = twoSites();
     expect(dialledBy(rented)).toEqual([addressIn(nas.net.block!, 0)]);
-    expect(addressOf(stateOf(rented), nas.id)?.address).toBe(stateOf(nas).facts.address);
+    expect(hostAddressOf(stateOf(rented), nas.id)?.address).toBe(stateOf(nas).facts.address);
     expect([rented.net.plan?.isBehindNat, nas.net.plan?.isBehindNat]).toEqual([undefined, true]);
-    expect(entryTargets(stateOf(rented)).hosts).toMatchObject([{ name: 'h1' }]);
+    expect(ingressTests(stateOf(rented)).hosts).toMatchObject([{ name: 'h1' }]);
     cutPower(nas);
     runFor(mesh, 10_000);
     commandOk(mesh, rented, { command: 'removeHost', host: 'h2', force: true });
-    expect(removedTargets(stateOf(rented))).toEqual([]);
+    expect(removedHostsToDial(stateOf(rented))).toEqual([]);
   });
 
   it('sends heartbeats also to the hosts that it only watches (rule V33)', () => {
@@ -147,16 +147,16 @@ it('blames a tunnel that is down for the ports and domains behind it', async () 
   spec.TaskTemplate.Placement = { Constraints: ['node.hostname==h2'] };
   deploy(mesh, rented, spec);
   runFor(mesh, 10_000);
-  expect(entryTargets(stateOf(rented))).toMatchObject({ cutOff: [], ports: [{ port: 8080 }] });
+  expect(ingressTests(stateOf(rented))).toMatchObject({ cutOff: [], ports: [{ port: 8080 }] });
   rented.net.lost = [nas.net.block!];
   const up = { ...stateOf(rented).network.up!, lost: rented.net.lost };
   rented.agent?.loop.post({ kind: 'network', up, failure: null });
   runFor(mesh, 18_000);
   for (const state of [rented, nas].map(stateOf))
-    expect(overlayFault(state)(state, nas.id)?.text).toContain('h1 cannot serve web.test');
-  const { cutOff, ports, backends } = entryTargets(stateOf(rented));
+    expect(overlayFaultCheck(state)(state, nas.id)?.text).toContain('h1 cannot serve web.test');
+  const { cutOff, ports, backends } = ingressTests(stateOf(rented));
   expect([ports, backends]).toEqual([[], []]);
-  expect(await tryEntry({ hosts: [], names: [], ports: [], backends: [], cutOff })).toEqual([
+  expect(await checkIngress({ hosts: [], names: [], ports: [], backends: [], cutOff })).toEqual([
     'port 8080 leads to h2, and the tunnel to that host is down',
     'web.test leads to h2, and the tunnel to that host is down',
   ]);
@@ -167,5 +167,5 @@ it('keeps its ways while it leaves the mesh (rule V32)', () => {
   const state = stateOf(nas);
   command(mesh, nas, { command: 'leave', force: true });
   runUntilTrue(mesh, 10_000, () => hostState(stateOf(rented), nas.id) === 'left');
-  expect(wayTo(state, rented.id)).toBe('public');
+  expect(reachabilityOf(state, rented.id)).toBe('public');
 });

@@ -1,16 +1,16 @@
 /** Services follow their tag as one release, a failed release goes back, and operators always win (rules I1 to I4). */
 
 import { describe, expect, it } from 'vitest';
-import type { BackupService } from '../../../../protocol/base/contract/backup.ts';
+import type { ServiceInBackup } from '../../../../protocol/base/contract/backup.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import { UPDATE_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { AUTO_UPDATE_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
-import { planDeploy } from '../../../../protocol/control/commands/dry-run.ts';
+import { dryRunDeploy } from '../../../../protocol/control/commands/dry-run.ts';
 import { historyOf } from '../../../../protocol/model/services/history.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
-import { backupServices } from '../../../../protocol/views/queries/backup.ts';
+import { servicesForBackup } from '../../../../protocol/views/queries/backup.ts';
 import { listServices } from '../../../../protocol/views/queries/services.ts';
-import { tagsToRead } from '../../../../protocol/views/queries/tags.ts';
+import { tagsToResolve } from '../../../../protocol/views/queries/tags.ts';
 import { cutPower, type Host } from '../../../../sim/machine/host.ts';
 import { commandOk, heal, runFor, split, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { app, deployOf, digest, Healthcheck, service, shop, stack, TAG } from '../following.ts';
@@ -110,7 +110,7 @@ it('a deploy is refused where an update could do harm, or could never come', () 
   const state = stateOf(hostOf(readyMesh(1), 1));
   const Mounts = [{ Type: 'volume', Source: 'data', Target: '/data' }];
   const plan = (services: ServiceSpec[], more = {}) =>
-    Object(planDeploy(state, { ...deployOf(services, '1'), ...more })).message ?? 'accepted';
+    Object(dryRunDeploy(state, { ...deployOf(services, '1'), ...more })).message ?? 'accepted';
   const withData = (labels = {}) => service('db', { Mounts, labels });
   for (const Healthcheck of [undefined, { Test: ['NONE'] }, { Retries: 1 }])
     expect(plan([app(undefined, {}, { Healthcheck })])).toMatch(/shop_app cannot be .* no health check/);
@@ -131,14 +131,14 @@ it('a deploy is refused where an update could do harm, or could never come', () 
   expect(plan([app(undefined, { 'shoal.pull-policy': 'never' })])).toMatch(/pull_policy: never/);
   expect(plan([app('every=soon')])).toMatch(/label shoal.update: expected/);
   expect(plan([app('with_volumes', {}, { Mounts })])).toBe('accepted');
-  expect(plan([app(), withData({ [UPDATE_LABEL]: 'false' })])).toBe('accepted');
+  expect(plan([app(), withData({ [AUTO_UPDATE_LABEL]: 'false' })])).toBe('accepted');
   expect(plan([app(undefined, {}, { Mounts: [{ ...Mounts[0], ReadOnly: true }] })])).toBe('accepted');
 });
 
 it('the first deploy of a service that follows its tag waits for a slow registry', () => {
   const state = stateOf(readyMesh(1).hosts[0]!);
-  expect(tagsToRead(state, deployOf([app()], '1'))).toEqual([{ image: TAG, need: 'always' }]);
-  expect(tagsToRead(state, deployOf([service('worker')], '1'))).toEqual([{ image: TAG }]);
+  expect(tagsToResolve(state, deployOf([app()], '1'))).toEqual([{ image: TAG, need: 'always' }]);
+  expect(tagsToResolve(state, deployOf([service('worker')], '1'))).toEqual([{ image: TAG }]);
 });
 
 it('a service that is restored into a new mesh refuses the digest that was taken back, and takes the next one', () => {
@@ -147,7 +147,7 @@ it('a service that is restored into a new mesh refuses the digest that was taken
   old.settled('22');
   commandOk(old.mesh, hostOf(old.mesh, 1), { command: 'rollback', service: 'shop_app' });
   old.settled('11');
-  const [{ spec, refused = [] }] = backupServices(old.state()) as [BackupService];
+  const [{ spec, refused = [] }] = servicesForBackup(old.state()) as [ServiceInBackup];
   expect(refused).toEqual([digest('2')]);
   const { mesh, registry, settled, rests, state } = shop([app()], 1);
   commandOk(mesh, hostOf(mesh, 1), { command: 'removeServices', services: ['shop_app'] });
@@ -157,7 +157,7 @@ it('a service that is restored into a new mesh refuses the digest that was taken
   runFor(mesh, 10_000);
   settled('11');
   rests();
-  expect(backupServices(state())[0]?.refused).toEqual(refused);
+  expect(servicesForBackup(state())[0]?.refused).toEqual(refused);
   registry.has = '3';
   settled('33');
 });

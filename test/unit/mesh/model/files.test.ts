@@ -3,12 +3,12 @@ import { describe, expect, it } from 'vitest';
 import { createAgent, step } from '../../../../protocol/agent.ts';
 import { defaultConfig } from '../../../../protocol/base/config.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import { MAX_BYTES, MAX_STACK_BYTES } from '../../../../protocol/base/formats/files.ts';
+import { MAX_BYTES_BY_FILE_KIND, MAX_STACK_FILE_BYTES } from '../../../../protocol/base/formats/files.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import { hostState } from '../../../../protocol/membership/verdict/view.ts';
-import { type Content, readContent } from '../../../../protocol/model/objects/files/content.ts';
-import { versions } from '../../../../protocol/model/objects/files/versions.ts';
-import { hasKey, removedReaders } from '../../../../protocol/model/objects/keys.ts';
+import { type StoredFileContent, readFileContent } from '../../../../protocol/model/objects/files/content.ts';
+import { allFileVersions } from '../../../../protocol/model/objects/files/versions.ts';
+import { hasObjectKey, removedKeyHolders } from '../../../../protocol/model/objects/keys.ts';
 import { createCrypto } from '../../../../sim/machine/crypto.ts';
 import { cutPower, type Host } from '../../../../sim/machine/host.ts';
 import {
@@ -25,10 +25,10 @@ import { atRest, hostOf, idsOf, readyMesh, runningOn } from '../scenario.ts';
 
 const bytesOf = (text: string): Uint8Array => Uint8Array.from(text, (letter) => letter.charCodeAt(0));
 const textOf = (bytes: Uint8Array): string => String.fromCharCode(...bytes);
-const file = (kind: Content['kind'], name: string, text: string): Content => ({
+const file = (kind: StoredFileContent['kind'], name: string, text: string): StoredFileContent => ({
   ...{ kind, name, bytes: bytesOf(text), isFolder: false },
 });
-const set = (kind: Content['kind'], name: string, text: string): Command => ({
+const set = (kind: StoredFileContent['kind'], name: string, text: string): Command => ({
   ...{ command: 'setFile', file: file(kind, name, text), stack: null },
 });
 
@@ -46,25 +46,25 @@ const withFiles = (name: string, replicas: number, secrets: string[], configs: s
       },
     },
   });
-const deploy = (spec: ServiceSpec, files: Content[] = [], stack: string | null = null): Command => ({
+const deploy = (spec: ServiceSpec, files: StoredFileContent[] = [], stack: string | null = null): Command => ({
   ...{ command: 'deploy', stack, services: [spec], files },
 });
 
 const refusal = (mesh: Mesh, wanted: Command): string => {
-  const before = versions(stateOf(hostOf(mesh, 1)).table).length;
+  const before = allFileVersions(stateOf(hostOf(mesh, 1)).table).length;
   const answer = command(mesh, hostOf(mesh, 1), wanted);
   runUntilTrue(mesh, 2_000, () => answer.result !== null);
-  expect(versions(stateOf(hostOf(mesh, 1)).table)).toHaveLength(before);
+  expect(allFileVersions(stateOf(hostOf(mesh, 1)).table)).toHaveLength(before);
   return answer.result?.ok === false ? answer.result.failure.message : 'accepted';
 };
 
 /** Contents that the host can read, by name; null: it lacks the key or a part. */
 const readOn = (host: Host): Record<string, string | null> =>
   Object.fromEntries(
-    versions(stateOf(host).table)
+    allFileVersions(stateOf(host).table)
       .toReversed()
       .map(({ id, name }) => {
-        const content = readContent(stateOf(host), id);
+        const content = readFileContent(stateOf(host), id);
         return [name, content && textOf(content.bytes)];
       }),
   );
@@ -135,7 +135,7 @@ describe('a secret', () => {
     const readWith = (owner: string): string | null => {
       const state = createAgent(defaultConfig(), restored, createCrypto(owner));
       step(state, { kind: 'start', now: 0, wall: stateOf(stolen).wall });
-      const content = readContent(state, versions(state.table)[0]!.id);
+      const content = readFileContent(state, allFileVersions(state.table)[0]!.id);
       return content && textOf(content.bytes);
     };
     expect(readWith('thief')).toBe(null);
@@ -166,9 +166,9 @@ describe('the row with the keys of a secret', () => {
     gone.isGone = true;
     const joiner = addHost(mesh);
     runUntilTrue(mesh, 15_000, () => readOn(joiner)['key'] === 'a');
-    const { id } = versions(stateOf(joiner).table)[0]!;
-    expect(hasKey(stateOf(joiner), id, gone.id)).toBe(false);
-    expect(removedReaders(stateOf(joiner), id)).toContain(gone.id);
+    const { id } = allFileVersions(stateOf(joiner).table)[0]!;
+    expect(hasObjectKey(stateOf(joiner), id, gone.id)).toBe(false);
+    expect(removedKeyHolders(stateOf(joiner), id)).toContain(gone.id);
   });
 
   it('is not written again and again for a host with an unsound key', () => {
@@ -196,7 +196,7 @@ describe('new content', () => {
     const used = (): string => {
       const [service] = [...stateOf(first).services.values()].filter(({ name }) => name === 'web');
       const [config] = service!.spec.TaskTemplate.ContainerSpec['Configs'] as { ConfigID: string }[];
-      return textOf(readContent(stateOf(hostOf(mesh, 2)), config!.ConfigID)!.bytes);
+      return textOf(readFileContent(stateOf(hostOf(mesh, 2)), config!.ConfigID)!.bytes);
     };
     const before = idsOf(mesh);
     const changed = commandOk(mesh, hostOf(mesh, 2), set('config', 'conf', 'two'));
@@ -252,7 +252,7 @@ describe('new content', () => {
   it('ends the versions that nothing can return to, also on hosts of the previous release (rule D12)', () => {
     const mesh = readyMesh(3, { older: ['h3'] });
     const first = hostOf(mesh, 1);
-    const held = (): string[] => versions(stateOf(first).table).map(({ name }) => name);
+    const held = (): string[] => allFileVersions(stateOf(first).table).map(({ name }) => name);
     commandOk(mesh, first, deploy(withFiles('web', 1, ['key']), [file('secret', 'key', 'a')], 'shop'));
     commandOk(mesh, first, set('config', 'loose', 'x'));
     commandOk(mesh, first, set('config', 'loose', 'y'));
@@ -267,29 +267,29 @@ describe('new content', () => {
 describe('a command is refused, and stores nothing,', () => {
   it.each(['config', 'secret'] as const)('for a %s above its limit, but not at the limit', (kind) => {
     const mesh = readyMesh(1);
-    const content = (bytes: number): Content => ({ ...file(kind, 'big', ''), bytes: new Uint8Array(bytes) });
-    const most = MAX_BYTES[kind];
+    const content = (bytes: number): StoredFileContent => ({ ...file(kind, 'big', ''), bytes: new Uint8Array(bytes) });
+    const most = MAX_BYTES_BY_FILE_KIND[kind];
     expect(refusal(mesh, { command: 'setFile', file: content(most + 1), stack: null })).toMatch(
       `${kind} big has ${most + 1} bytes, but the limit is ${most}`,
     );
     commandOk(mesh, hostOf(mesh, 1), { command: 'setFile', file: content(most), stack: null });
-    const [version] = versions(stateOf(hostOf(mesh, 1)).table);
-    expect(readContent(stateOf(hostOf(mesh, 1)), version!.id)?.bytes).toHaveLength(most);
+    const [version] = allFileVersions(stateOf(hostOf(mesh, 1)).table);
+    expect(readFileContent(stateOf(hostOf(mesh, 1)), version!.id)?.bytes).toHaveLength(most);
   });
 
   it('for a stack whose files are too large together', () => {
     const mesh = readyMesh(1);
-    const sized = (name: string, bytes: number): Content => ({
+    const sized = (name: string, bytes: number): StoredFileContent => ({
       ...{ ...file('config', name, ''), bytes: new Uint8Array(bytes) },
     });
-    const rest = MAX_STACK_BYTES - MAX_BYTES.config;
+    const rest = MAX_STACK_FILE_BYTES - MAX_BYTES_BY_FILE_KIND.config;
     const wanted = (more: number): Command =>
       deploy(
         withFiles('web', 1, [], ['a', 'b', 'c']),
-        [sized('a', MAX_BYTES.config), sized('b', rest - 10), sized('c', 10 + more)],
+        [sized('a', MAX_BYTES_BY_FILE_KIND.config), sized('b', rest - 10), sized('c', 10 + more)],
         'shop',
       );
-    expect(refusal(mesh, wanted(1))).toContain(`but the limit is ${MAX_STACK_BYTES}`);
+    expect(refusal(mesh, wanted(1))).toContain(`but the limit is ${MAX_STACK_FILE_BYTES}`);
     commandOk(mesh, hostOf(mesh, 1), wanted(0));
   });
 

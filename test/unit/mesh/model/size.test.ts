@@ -2,14 +2,14 @@ import { expect, it } from 'vitest';
 import { defaultConfig } from '../../../../protocol/base/config.ts';
 import { MAX_REPLICAS } from '../../../../protocol/base/formats/spec.ts';
 import { slotOf } from '../../../../protocol/base/slot.ts';
-import { hlcFromWall, stampText } from '../../../../protocol/base/time.ts';
+import { hlcFromWall, formatStamp } from '../../../../protocol/base/time.ts';
 import { checkSpec } from '../../../../protocol/model/services/check.ts';
 import { rowSizeFault } from '../../../../protocol/rows/records/write.ts';
 import { command, runFor, serviceSpec, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from '../scenario.ts';
 
 it('the number of replicas is limited to what one row of an update can list', () => {
-  const id = stampText(hlcFromWall(Date.UTC(2026, 0)), 'a'.repeat(52));
+  const id = formatStamp(hlcFromWall(Date.UTC(2026, 0)), 'a'.repeat(52));
   const slots = Array.from({ length: MAX_REPLICAS }, (_, index) => slotOf(id, index + 1));
   expect(
     rowSizeFault(defaultConfig().tunables, 'update', { generation: id + id, slots, floor: id + id }),

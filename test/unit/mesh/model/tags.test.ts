@@ -5,8 +5,8 @@ import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import type { Service } from '../../../../protocol/model/services/read.ts';
 import { serviceDetail } from '../../../../protocol/views/queries/services.ts';
-import type { TagFinding } from '../../../../protocol/views/queries/tags.ts';
-import { tagsToRead } from '../../../../protocol/views/queries/tags.ts';
+import type { TagLookup } from '../../../../protocol/views/queries/tags.ts';
+import { tagsToResolve } from '../../../../protocol/views/queries/tags.ts';
 import {
   command,
   commandOk,
@@ -20,7 +20,7 @@ import { atRest, hostOf, idsOf, readyMesh, starts } from '../scenario.ts';
 
 const digest = (letter: string): string => `sha256:${letter.repeat(64)}`;
 const [ONE, TWO] = [digest('1'), digest('2')];
-const SILENT: TagFinding = { why: 'connection refused', isLocal: false };
+const SILENT: TagLookup = { why: 'connection refused', isLocal: false };
 
 const app = (over: Partial<ServiceSpec> = {}, image = 'reg.test/app'): ServiceSpec =>
   serviceSpec('app', 3, { TaskTemplate: { ContainerSpec: { Image: image } }, ...over });
@@ -32,7 +32,7 @@ function meshWith(means: { id: string; digests: string[] } | null = null) {
   return { mesh, world };
 }
 
-function deployed(mesh: Mesh, finding: TagFinding | null, spec = app()) {
+function deployed(mesh: Mesh, finding: TagLookup | null, spec = app()) {
   const image = spec.TaskTemplate.ContainerSpec.Image;
   const tags = finding === null ? {} : { [image]: finding };
   const { result } = commandOk(mesh, hostOf(mesh, 1), {
@@ -106,7 +106,7 @@ describe('a registry that gives no digest', () => {
     const { result } = answered;
     return result?.ok ? 'stored' : (result?.failure.message ?? '');
   };
-  const deploying = (image: string, finding: TagFinding, more = {}): Command => ({
+  const deploying = (image: string, finding: TagLookup, more = {}): Command => ({
     command: 'deploy',
     stack: null,
     services: [serviceSpec('other', 1), app({}, image)],
@@ -237,7 +237,7 @@ describe('a service without a digest, as 0.1.0 stored them', () => {
 it('only commands with a new image ask a registry, and `pull_policy` can forbid it', () => {
   const { mesh } = meshWith();
   const asked = (what: Command): string[] =>
-    tagsToRead(stateOf(hostOf(mesh, 1)), what).map(({ image }) => image);
+    tagsToResolve(stateOf(hostOf(mesh, 1)), what).map(({ image }) => image);
   const deploying = (policy: string, image?: string): Command => ({
     command: 'deploy',
     stack: null,

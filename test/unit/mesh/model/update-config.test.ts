@@ -1,15 +1,15 @@
 import { describe, expect, it } from 'vitest';
-import { allowedSlots } from '../../../../protocol/auction/slots/rollout-rows.ts';
-import { DEFAULTS } from '../../../../protocol/base/config.ts';
+import { rolloutAllowedSlots } from '../../../../protocol/auction/slots/rollout-rows.ts';
+import { DEFAULT_TUNABLES } from '../../../../protocol/base/config.ts';
 import type { DeployResult, ServiceInfo } from '../../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { splitClaimId } from '../../../../protocol/base/slot.ts';
-import { publishSelf } from '../../../../protocol/membership/verdict/self.ts';
+import { publishCertAndHost } from '../../../../protocol/membership/verdict/self.ts';
 import { historyOf } from '../../../../protocol/model/services/history.ts';
 import type { Service } from '../../../../protocol/model/services/read.ts';
 import { stewardOf } from '../../../../protocol/reconcile/containers/rollout.ts';
 import { serviceInfo } from '../../../../protocol/views/queries/services.ts';
-import { tasksOf } from '../../../../protocol/views/queries/tasks.ts';
+import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
 import { type ImageModel, running } from '../../../../sim/engine/engine.ts';
 import { killAgent } from '../../../../sim/machine/host.ts';
 import {
@@ -27,7 +27,7 @@ import { atRest, claimsOf, hostOf, idsOf, readyMesh, starts } from '../scenario.
 
 const SECOND = 1e9;
 /** The whole watch, for versions that fail some seconds after their start. */
-const tunables = { firstTaskMs: DEFAULTS.firstTaskMs, laterTaskMs: DEFAULTS.laterTaskMs };
+const tunables = { firstTaskMs: DEFAULT_TUNABLES.firstTaskMs, laterTaskMs: DEFAULT_TUNABLES.laterTaskMs };
 
 const image = (name: string): Partial<ImageModel> =>
   name === 'web:sick' ? { healthyMs: null } : name === 'web:bad' ? { exitMs: 2_000, exitCode: 3 } : {};
@@ -139,7 +139,7 @@ describe('an update', () => {
     deploy(mesh, hostOf(mesh, 1), version('web:2'));
     runUntilTrue(mesh, 60_000, () => infoOf(mesh).update === 'paused');
     runFor(mesh, 20_000);
-    expect(allowedSlots(stateOf(hostOf(mesh, 1)), onlyService(mesh)).size).toBe(1);
+    expect(rolloutAllowedSlots(stateOf(hostOf(mesh, 1)), onlyService(mesh)).size).toBe(1);
   });
 
   it('stops too if the failure takes many words', () => {
@@ -147,7 +147,7 @@ describe('an update', () => {
     const mesh = readyMesh(1, { image: refuses });
     const host = hostOf(mesh, 1);
     stateOf(host).facts.name = `${'h'.repeat(60)}.example.org`;
-    publishSelf(stateOf(host));
+    publishCertAndHost(stateOf(host));
     const named = (Image: string): ServiceSpec => ({
       ...web(Image, 1, { UpdateConfig: { FailureAction: 'pause' } }),
       Name: 'w'.repeat(60),
@@ -164,7 +164,7 @@ describe('an update', () => {
       deploy(mesh, hostOf(mesh, 1), web('web:1', 3, { UpdateConfig }));
       atRest(mesh, 10_000);
       deploy(mesh, hostOf(mesh, 1), web('web:sick', 3, { UpdateConfig }));
-      runUntilTrue(mesh, 60_000, () => allowedSlots(stateOf(hostOf(mesh, 1)), onlyService(mesh)).size === 3);
+      runUntilTrue(mesh, 60_000, () => rolloutAllowedSlots(stateOf(hostOf(mesh, 1)), onlyService(mesh)).size === 3);
       expect(endpoints(mesh)).toBe(3);
     }
   });
@@ -185,7 +185,7 @@ describe('an update', () => {
     killAgent(mesh.hosts.find(({ id }) => id === steward)!);
     runFor(mesh, 9_000);
     const updated = (): number =>
-      tasksOf(stateOf(other!), [...stateOf(other!).services.values()][0]!).filter(
+      serviceTasks(stateOf(other!), [...stateOf(other!).services.values()][0]!).filter(
         (task) => task.image === 'web:2' && task.state === 'running',
       ).length;
     expect(updated()).toBe(1);

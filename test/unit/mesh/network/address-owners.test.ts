@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { addressIn, parseRange } from '../../../../protocol/base/addresses/range.ts';
-import { blockOf } from '../../../../protocol/model/leases.ts';
+import { blockOfHost } from '../../../../protocol/model/leases.ts';
 import { takeAddress } from '../../../../protocol/network/overlay/address-owners.ts';
 import { running } from '../../../../sim/engine/engine.ts';
 import { boot, cutPower, type Host, killAgent, startAgent } from '../../../../sim/machine/host.ts';
@@ -84,7 +84,7 @@ describe('the block of a host that is gone (rule L9)', () => {
     const blocks = Array.from({ length: 7 }, () => {
       const added = addHost(mesh);
       runFor(mesh, 5_000);
-      return blockOf(stateOf(host), added.id);
+      return blockOfHost(stateOf(host), added.id);
     });
     expect(blocks.indexOf(former ?? -1)).toBe(6);
   });

@@ -1,16 +1,16 @@
 /** An address that the name of a service has given goes on leading to that service, and names answer before tasks are healthy. */
 
 import { describe, expect, it } from 'vitest';
-import { blockWith, parseRange } from '../../../../protocol/base/addresses/range.ts';
-import { chooseBlock } from '../../../../protocol/base/addresses/service-block.ts';
+import { ipBlockOf, parseRange } from '../../../../protocol/base/addresses/range.ts';
+import { chooseServiceBlock } from '../../../../protocol/base/addresses/service-block.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { ADDRESSES_GROUP } from '../../../../protocol/model/services/addresses.ts';
 import { beginCommand, writeGroup } from '../../../../protocol/model/services/write.ts';
-import { explain } from '../../../../protocol/network/dns/explain.ts';
-import { applyDelta, createZone } from '../../../../protocol/network/dns/zone.ts';
-import { translationsFor } from '../../../../protocol/network/overlay/translations.ts';
-import { tasksOf } from '../../../../protocol/views/queries/tasks.ts';
-import { editedSpec } from '../../../../protocol/views/swarm/given-spec.ts';
+import { explainDns } from '../../../../protocol/network/dns/explain.ts';
+import { applyDelta, createMeshZone } from '../../../../protocol/network/dns/zone.ts';
+import { vipTranslationsFor } from '../../../../protocol/network/overlay/translations.ts';
+import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
+import { mergeClientSpec } from '../../../../protocol/views/swarm/given-spec.ts';
 import { swarmService } from '../../../../protocol/views/swarm/services.ts';
 import { cutPower, type Host, startAgent, stopAgent } from '../../../../sim/machine/host.ts';
 import { commandOk, type Mesh, runFor, runUntilTrue, stateOf } from '../../../../sim/mesh/mesh.ts';
@@ -62,11 +62,11 @@ const containersOf = (hosts: readonly Host[], image: string): string[] =>
 
 /** Asks the DNS of the container's own host, or that of `host`. */
 function resolve(mesh: Mesh, container: string, name: string, type = 'A', host?: Host): string[] {
-  const { id, agent } = host ?? mesh.hosts.find(({ net }) => net.block === blockWith(container))!;
-  const zone = createZone('shoal.internal', id);
+  const { id, agent } = host ?? mesh.hosts.find(({ net }) => net.block === ipBlockOf(container))!;
+  const zone = createMeshZone('shoal.internal', id);
   const { services, hosts, flat } = agent!.process.zone;
   applyDelta(zone, { serial: 1, services: [...services], hosts, flat });
-  return explain(zone, name, type, container).answers.map(({ data }) => data);
+  return explainDns(zone, name, type, container).answers.map(({ data }) => data);
 }
 const frontOf = (mesh: Mesh): string => containersOf(mesh.hosts, 'front')[0]!;
 const byFront = (mesh: Mesh, name: string, type?: string): string[] =>
@@ -75,13 +75,13 @@ const byFront = (mesh: Mesh, name: string, type?: string): string[] =>
 /** Lists the containers to which the kernel of h1 leads these addresses. An address that is refused gives `refused`. */
 function behind(mesh: Mesh, addresses: readonly string[]): string[] {
   const host = hostOf(mesh, 1);
-  const translations = translationsFor(stateOf(host), host.net.block!);
+  const translations = vipTranslationsFor(stateOf(host), host.net.block!);
   const led = addresses.flatMap((address) => {
     const {
       slots = [],
       to = [],
       isSharded,
-    } = translations.find(({ block }) => block === blockWith(address)) ?? {};
+    } = translations.find(({ block }) => block === ipBlockOf(address)) ?? {};
     const number = Number(address.split('.')[3]);
     const own = slots.filter(([slot]) => slot === number).map(([, container]) => container);
     const tasks = own.length > 0 || (isSharded && number !== 254) ? own : to;
@@ -182,7 +182,7 @@ describe('the addresses that a name has given', () => {
     deploy(mesh, spec('db', 2, 'db', { hasVolume: true, on: '!=h1' }));
     atRest(mesh, 20_000);
     expect(behind(mesh, given)).toEqual(first);
-    cutPower(mesh.hosts.find(({ net }) => net.block === blockWith(first[0]!))!);
+    cutPower(mesh.hosts.find(({ net }) => net.block === ipBlockOf(first[0]!))!);
     runFor(mesh, 15_000);
     expect(behind(mesh, given)).toEqual(['refused']);
     expect(behind(mesh, byFront(mesh, 'db'))).toEqual([expect.stringMatching(/^10\./)]);
@@ -222,8 +222,8 @@ describe('the addresses that a name has given', () => {
   });
 
   it('are passed over by a service whose name has the same hash', () => {
-    const block = chooseBlock('shop_app', new Set());
-    expect(chooseBlock('shop_app', new Set([block]))).not.toBe(block);
+    const block = chooseServiceBlock('shop_app', new Set());
+    expect(chooseServiceBlock('shop_app', new Set([block]))).not.toBe(block);
   });
 });
 
@@ -263,7 +263,7 @@ describe('a service of an older version', () => {
         Networks: undefined,
         Mode: { Replicated: { Replicas: 2 } },
       };
-      const services = [editedSpec(state, held.spec, read, 50)];
+      const services = [mergeClientSpec(state, held.spec, read, 50)];
       const edit = { id: held.id, version: held.version, isRollback: false };
       commandOk(mesh, hostOf(mesh, 1), { command: 'deploy', stack: null, services, edit });
       expect(serviceOf(mesh, 'app')).toMatchObject({ block: null, slots: { length: 2 } });
@@ -319,7 +319,7 @@ describe('a task that no other host can replace, while its agent is down', () =>
       runFor(mesh, 1_000);
       expect([byFront(mesh, '1.db'), behind(mesh, given)], `${what} for ${seconds} s`).toEqual([db, db]);
     }
-    expect(tasksOf(stateOf(hostOf(mesh, 1)), serviceOf(mesh, 'db'))).toMatchObject([
+    expect(serviceTasks(stateOf(hostOf(mesh, 1)), serviceOf(mesh, 'db'))).toMatchObject([
       { state: 'running', message: expect.stringContaining('no agent is managing it') },
     ]);
     for (const { seen } of host.engine.containers.values()) seen.state = 'exited';
@@ -344,7 +344,7 @@ it('Prometheus finds every agent by one name', () => {
   const mesh = started();
   const targets = byFront(mesh, '_metrics._tcp.hosts', 'SRV').sort();
   expect(targets).toEqual([1, 2, 3].map((at) => `0 1 7081 agent.h${at}.hosts.shoal.internal.`));
-  expect(blockWith(byFront(mesh, 'agent.h2.hosts')[0]!)).toBe(hostOf(mesh, 2).net.block);
+  expect(ipBlockOf(byFront(mesh, 'agent.h2.hosts')[0]!)).toBe(hostOf(mesh, 2).net.block);
 });
 
 it("only tasks that are global or have their own volumes keep the client's host first", () => {

@@ -1,8 +1,8 @@
 /** DNS recognises containers that ask while no answer names them: starting ones, and those about to end. */
 import { expect, it } from 'vitest';
 import { parseRange } from '../../../../protocol/base/addresses/range.ts';
-import { explain } from '../../../../protocol/network/dns/explain.ts';
-import { applyDelta, createZone } from '../../../../protocol/network/dns/zone.ts';
+import { explainDns } from '../../../../protocol/network/dns/explain.ts';
+import { applyDelta, createMeshZone } from '../../../../protocol/network/dns/zone.ts';
 import { running } from '../../../../sim/engine/engine.ts';
 import { commandOk, deploy, runUntilTrue, serviceSpec, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from '../scenario.ts';
@@ -21,10 +21,10 @@ it('a container resolves the names of its stack before it is healthy, and until 
       .filter(({ plan, seen }) => plan.image === image && seen.state === 'running')
       .flatMap(({ seen }) => seen.address ?? []);
   const told = (name: string, client: string): string[] => {
-    const zone = createZone(stateOf(host).config.domain, host.id, ['172.17.0.0/16']);
+    const zone = createMeshZone(stateOf(host).config.domain, host.id, ['172.17.0.0/16']);
     const { services = [], hosts = [] } = host.agent?.process.zone ?? {};
     applyDelta(zone, { serial: 1, services: [...services], hosts });
-    return explain(zone, name, 'A', client).answers.map(({ data }) => data);
+    return explainDns(zone, name, 'A', client).answers.map(({ data }) => data);
   };
 
   deployTo('shop', 'db', 'shop');

@@ -1,9 +1,9 @@
 /** The proxy closes what an access rule can no longer protect (rules E17, E24). */
 
 import { expect, it } from 'vitest';
-import { copyOf } from '../../../../protocol/control/commands/copy-state.ts';
-import { carryOut } from '../../../../protocol/control/commands/execute.ts';
-import { settingRule } from '../../../../protocol/network/domains/access/rules.ts';
+import { copyState } from '../../../../protocol/control/commands/copy-state.ts';
+import { executeCommand } from '../../../../protocol/control/commands/execute.ts';
+import { setAccessRuleCommands } from '../../../../protocol/network/domains/access/rules.ts';
 import { accessRulesOfRoute } from '../../../../protocol/network/domains/access/sites.ts';
 import { proxyPlan } from '../../../../protocol/network/domains/proxy.ts';
 import { heal, runFor, split } from '../../../../sim/mesh/mesh.ts';
@@ -16,7 +16,7 @@ function privatePathOfOpenSite() {
   world.tell(
     deploying('www', [spec('www_auth'), spec('www_web', {}, { Labels: { 'shoal.host': 'a.test' } })]),
   );
-  const plan = settingRule(world.state(), { name: 'sso', ask: 'www_auth:80' }, undefined);
+  const plan = setAccessRuleCommands(world.state(), { name: 'sso', ask: 'www_auth:80' }, undefined);
   for (const command of 'commands' in plan ? plan.commands : []) world.tell(command);
   world.tell(deploying('shop', [OFFICE]));
   return { ...world, plan: () => proxyPlan(world.state(2))! };
@@ -25,7 +25,7 @@ function privatePathOfOpenSite() {
 it("a private path that a deployer drops does not fall to another stack's open service", () => {
   const { tell, state, plan } = privatePathOfOpenSite();
   const dropping = deploying('shop', [spec('shop_db')], { prune: true });
-  const answer = (user?: object) => JSON.stringify(carryOut(copyOf(state()), { ...dropping, user } as never));
+  const answer = (user?: object) => JSON.stringify(executeCommand(copyState(state()), { ...dropping, user } as never));
   expect(answer()).toContain('www_web now answers a.test/admin for everybody');
   expect(answer(CI)).toContain('a.test/admin answers with status 503');
   expect(tell(dropping, CI)).toBe('');
@@ -66,7 +66,7 @@ it.each(['service', 'domain'])(
     const { mesh, tell, state, plan } = privatePathOfOpenSite();
     function setPrivate(isPrivate: boolean, host: number): void {
       const change = { name: 'sso', [isPrivate ? 'domains' : 'removeDomains']: ['a.test'] };
-      const planned = settingRule(state(host), change, undefined);
+      const planned = setAccessRuleCommands(state(host), change, undefined);
       const access = isPrivate ? 'sso' : 'public';
       if (kind === 'service')
         tell({ command: 'expose', service: 'www_web', routes: [], access }, undefined, host);

@@ -2,10 +2,10 @@
 
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { routesIn } from '../../../../protocol/model/services/routes.ts';
+import { routesInLabel } from '../../../../protocol/model/services/routes.ts';
 import { domainsOf } from '../../../../protocol/network/domains/routes.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
-import { awaitedProbe, domainStanding } from '../../../../protocol/views/release/front-page.ts';
+import { whyAwaitingProbe, domainReadiness } from '../../../../protocol/views/release/front-page.ts';
 import { probedMesh } from '../probed.ts';
 import { deploying, spec } from '../users.ts';
 
@@ -21,11 +21,11 @@ it.each([
   const { tell, state, run } = probedMesh(1, () => ({ status: 200 }));
   tell(deploying('s', [spec('s_web', { Image: `web:listen-1-${ports}` })]));
   await run(60);
-  expect(tell({ command: 'expose', service: 's_web', routes: routesIn(`http://${name}`) })).toBe('');
+  expect(tell({ command: 'expose', service: 's_web', routes: routesInLabel(`http://${name}`) })).toBe('');
   const domain = domainsOf(state())[0]!;
-  expect([domain.routes[0]?.port, domainStanding(state(), domain)]).toEqual([port, 'waiting']);
+  expect([domain.routes[0]?.port, domainReadiness(state(), domain)]).toEqual([port, 'waiting']);
   await run(1);
-  expect(domainStanding(state(), domain)).toBe(standing);
+  expect(domainReadiness(state(), domain)).toBe(standing);
   expect(listProblems(state()).map(({ kind }) => kind)).toEqual(
     standing === 'ready' ? [] : ['not-listening'],
   );
@@ -38,7 +38,7 @@ it.each([0, 60])(
     const Healthcheck = { Test: ['NONE'], StartPeriod: seconds * 1e9 };
     tell(deploying('s', [spec('s_web', { Image: 'web:listen-1-3000', Healthcheck }, { Labels })]));
     await run(seconds + 35);
-    expect([listProblems(state()), awaitedProbe(state(), held('s_web')!)]).toEqual([[], expect.any(String)]);
+    expect([listProblems(state()), whyAwaitingProbe(state(), held('s_web')!)]).toEqual([[], expect.any(String)]);
     await run(20);
     const cause = expect.stringContaining('shoal.host: http://a.test:3000');
     expect(listProblems(state())).toMatchObject([{ kind: 'not-listening', severity: 'critical', cause }]);
@@ -62,7 +62,7 @@ it('law: a good release never has a problem, however it starts', () => {
         await run(1);
         expect(listProblems(state()).filter(({ severity }) => severity === 'critical')).toEqual([]);
       }
-      for (const host of [1, 2]) expect(awaitedProbe(state(host), held('s_web', host)!)).toBeNull();
+      for (const host of [1, 2]) expect(whyAwaitingProbe(state(host), held('s_web', host)!)).toBeNull();
     }
   });
   return fc.assert(law, {

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { parseRange } from '../../../../protocol/base/addresses/range.ts';
 import type { PortConfig, ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { checkSpec } from '../../../../protocol/model/services/check.ts';
-import { entriesHere } from '../../../../protocol/network/overlay/entries.ts';
+import { ingressPortsToOpen } from '../../../../protocol/network/overlay/ingress-ports.ts';
 import { serviceInfo } from '../../../../protocol/views/queries/services.ts';
 import { running } from '../../../../sim/engine/engine.ts';
 import {
@@ -33,7 +33,7 @@ const serviceIn = (mesh: Mesh, name: string) => {
 
 /** Returns the tasks behind the first port, as each host knows them. */
 const behind = (mesh: Mesh): (string[] | undefined)[] =>
-  mesh.hosts.map((host) => entriesHere(stateOf(host))?.[0]?.to);
+  mesh.hosts.map((host) => ingressPortsToOpen(stateOf(host))?.[0]?.to);
 
 /** Deploys a service, and returns the answer. */
 function answerTo(mesh: Mesh, index: number, spec: ServiceSpec, stack: string | null = null, prune = false) {

@@ -2,10 +2,10 @@
 
 import { describe, expect, it } from 'vitest';
 import { WATCH_REQUESTS_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import type { PageAnswer } from '../../../../protocol/base/formats/probed.ts';
+import type { PageResponse } from '../../../../protocol/base/formats/probed.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
-import { pagesWithPorts } from '../../../../protocol/views/queries/front-pages.ts';
-import { awaitedProbe, frontPageDifferences } from '../../../../protocol/views/release/front-page.ts';
+import { findServedPages } from '../../../../protocol/views/queries/front-pages.ts';
+import { whyAwaitingProbe, frontPageDifferences } from '../../../../protocol/views/release/front-page.ts';
 import { runFor } from '../../../../sim/mesh/mesh.ts';
 import { probedMesh } from '../probed.ts';
 import { deploying, spec, usersMesh } from '../users.ts';
@@ -15,7 +15,7 @@ const site = (Image: string, more = {}) =>
   deploying('www', [spec('www_web', { Image }, { Labels: { 'shoal.host': 'http://a.test' }, ...more })]);
 
 it('finds that an application rejects its domain after ten minutes without an answer', async () => {
-  let answer: Partial<PageAnswer> = {};
+  let answer: Partial<PageResponse> = {};
   const { tell, state, run } = probedMesh(1, () => answer);
   async function problemsAfter(next: typeof answer, minutes: number) {
     answer = next;
@@ -34,7 +34,7 @@ it('awaits the probe until a rejection is a problem, which ends with its version
   );
   tell(site('web:1'));
   await run(2);
-  for (let second = 0; second < 20 && awaitedProbe(state(), held('www_web')!); second++) await run(1);
+  for (let second = 0; second < 20 && whyAwaitingProbe(state(), held('www_web')!); second++) await run(1);
   expect(listProblems(state())).toMatchObject([{ kind: 'domain-fault' }]);
   tell(site('web:2'));
   expect(listProblems(state())).toEqual([]);
@@ -75,7 +75,7 @@ it.each([
   const EndpointSpec = { Ports: [{ TargetPort, PublishedPort: 8088 }] };
   expect(tell(deploying('www', [spec('www_web', {}, { Labels, EndpointSpec })]))).toBe('');
   runFor(mesh, 20_000);
-  expect(pagesWithPorts(state(), 'stack:www')).toMatchObject(urls.map((url) => ({ url })));
+  expect(findServedPages(state(), 'stack:www')).toMatchObject(urls.map((url) => ({ url })));
 });
 
 describe('a front page behind a published proxy', () => {

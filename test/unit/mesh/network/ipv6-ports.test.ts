@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { parseRange } from '../../../../protocol/base/addresses/range.ts';
 import type { PortConfig } from '../../../../protocol/base/contract/spec.ts';
-import { tasksOf } from '../../../../protocol/views/queries/tasks.ts';
+import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
 import { deploy, runFor, serviceSpec, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { ofKind, told } from '../findings.ts';
 import { atRest, hostOf, readyMesh } from '../scenario.ts';
@@ -41,5 +41,5 @@ it.each([
   deploy(mesh, hostOf(mesh, 1), spec);
   atRest(mesh, 10_000);
   const state = stateOf(hostOf(mesh, 1));
-  expect(tasksOf(state, [...state.services.values()][0]!)).toMatchObject([{ ports: [shown] }]);
+  expect(serviceTasks(state, [...state.services.values()][0]!)).toMatchObject([{ ports: [shown] }]);
 });

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { addressIn, blockWith, parseRange } from '../../../../protocol/base/addresses/range.ts';
-import { DEFAULTS } from '../../../../protocol/base/config.ts';
-import type { Event } from '../../../../protocol/base/input.ts';
-import { blockOf, leasesOf } from '../../../../protocol/model/leases.ts';
-import { spareResolver } from '../../../../protocol/network/overlay/spare-resolver.ts';
+import { addressIn, ipBlockOf, parseRange } from '../../../../protocol/base/addresses/range.ts';
+import { DEFAULT_TUNABLES } from '../../../../protocol/base/config.ts';
+import type { CoreEvent } from '../../../../protocol/base/input.ts';
+import { blockOfHost, blockLeasesOf } from '../../../../protocol/model/leases.ts';
+import { secondaryResolver } from '../../../../protocol/network/overlay/spare-resolver.ts';
 import { die, running, takeAway } from '../../../../sim/engine/engine.ts';
 import { hostIdOf } from '../../../../sim/machine/crypto.ts';
 import { type Host, killAgent, startAgent } from '../../../../sim/machine/host.ts';
@@ -28,14 +28,14 @@ const RANGE = parseRange('10.208.0.0/21')!;
 
 /** True if each host has a block of its own with a network, and all hosts agree. */
 function isSettled(mesh: Mesh): boolean {
-  const views = mesh.hosts.map((host) => mesh.hosts.map(({ id }) => blockOf(stateOf(host), id)));
+  const views = mesh.hosts.map((host) => mesh.hosts.map(({ id }) => blockOfHost(stateOf(host), id)));
   const own = mesh.hosts.map((host) => stateOf(host).network.up?.block);
   const isKnown = own.every((block) => block !== undefined) && new Set(own).size === own.length;
   return isKnown && views.every((view) => view.join() === own.join());
 }
 
 const addressesOf = (host: Host): (number | undefined)[] =>
-  running(host.engine).map(({ address }) => blockWith(address ?? ''));
+  running(host.engine).map(({ address }) => ipBlockOf(address ?? ''));
 
 describe('addresses of the overlay network', () => {
   it('carry the new MTU of a host to the others', () => {
@@ -48,7 +48,7 @@ describe('addresses of the overlay network', () => {
       failure: null,
     });
     runFor(mesh, 2_000);
-    expect(leasesOf(stateOf(other)).of.get(host.id)?.mtu).toBe(1_280);
+    expect(blockLeasesOf(stateOf(other)).of.get(host.id)?.mtu).toBe(1_280);
   });
 
   it('come in one block for each host, which all hosts know', () => {
@@ -66,7 +66,7 @@ describe('addresses of the overlay network', () => {
       startAgent(host);
       const { loop, process } = host.agent!;
       const { post } = loop;
-      const held: Event[] = [];
+      const held: CoreEvent[] = [];
       loop.post = (event) => void (event.kind === 'network' ? held.push(event) : post(event));
       runFor(mesh, 8_000);
       expect(process.zone.services.size).toBe(0);
@@ -81,26 +81,26 @@ describe('addresses of the overlay network', () => {
     const gateways = mesh.hosts.map(({ net }) => addressIn(net.block!, 1));
     for (const [at, host] of mesh.hosts.entries()) {
       const state = stateOf(host);
-      const [first = ''] = spareResolver(state);
+      const [first = ''] = secondaryResolver(state);
       expect(gateways.toSpliced(at, 1)).toContain(first);
-      state.network.up!.lost = [blockWith(first)!];
-      const [second = ''] = spareResolver(state);
+      state.network.up!.lost = [ipBlockOf(first)!];
+      const [second = ''] = secondaryResolver(state);
       expect(gateways.toSpliced(at, 1).filter((other) => other !== first)).toEqual([second]);
       state.network.up!.lost = mesh.hosts.flatMap(({ net }) => net.block ?? []);
-      expect(spareResolver(state)).toEqual([]);
+      expect(secondaryResolver(state)).toEqual([]);
     }
   });
 
   it('never come from a block that contains the address of a member', () => {
     const mesh = readyMesh(3, { range: parseRange('10.0.0.0/22')! });
     const taken = mesh.hosts.map(({ net }) => net.block).toSorted();
-    expect(taken).toEqual(['10.0.1.0', '10.0.2.0', '10.0.3.0'].map(blockWith));
+    expect(taken).toEqual(['10.0.1.0', '10.0.2.0', '10.0.3.0'].map(ipBlockOf));
   });
 
   it('go to a waiting host as soon as another one gives up its block', () => {
     const mesh = createMesh({ hosts: 3, range: parseRange('10.208.0.0/23')! });
     runFor(mesh, 10_000);
-    const ownBlock = (host: Host) => blockOf(stateOf(host), host.id);
+    const ownBlock = (host: Host) => blockOfHost(stateOf(host), host.id);
     const late = mesh.hosts.find((host) => ownBlock(host) === undefined)!;
     expect(stateOf(late).network.failure).toContain('10.208.0.0/23 is free for this host');
     commandOk(mesh, mesh.hosts.find((host) => host !== late)!, { command: 'leave' });
@@ -123,9 +123,9 @@ describe('addresses of the overlay network', () => {
     runUntilTrue(mesh, 5_000, () => named().length === 1);
     const [left = ''] = before.filter((address) => !named().includes(address));
     // Leave out the container's own host, which knows when it has ended.
-    const others = mesh.hosts.filter(({ net }) => net.block !== blockWith(left));
+    const others = mesh.hosts.filter(({ net }) => net.block !== ipBlockOf(left));
     const letThrough = () => others.map((host) => stateOf(host).network.told.includes(`"${left}"`));
-    const { drainMs, stopGraceMs } = DEFAULTS;
+    const { drainMs, stopGraceMs } = DEFAULT_TUNABLES;
     runFor(mesh, drainMs + stopGraceMs - 500);
     expect(letThrough()).toEqual([true, true]);
     runFor(mesh, 2_000);
@@ -165,8 +165,8 @@ describe('addresses of the overlay network', () => {
     addHost(mesh);
     runFor(mesh, 5_000);
     const [older, younger] = [hostOf(mesh, 4), hostOf(mesh, 5)];
-    const taken = blockOf(stateOf(older), older.id);
-    expect(blockOf(stateOf(younger), younger.id)).toBe(taken);
+    const taken = blockOfHost(stateOf(older), older.id);
+    expect(blockOfHost(stateOf(younger), younger.id)).toBe(taken);
     const before = runningOn(older);
     expect(before).toHaveLength(1);
     expect(runningOn(younger)).toHaveLength(1);
@@ -177,7 +177,7 @@ describe('addresses of the overlay network', () => {
       return isSettled(mesh) && addressesOf(younger).every((block) => block === younger.net.block);
     });
     expect(fewest).toBe(1);
-    expect(blockOf(stateOf(younger), older.id)).toBe(taken);
+    expect(blockOfHost(stateOf(younger), older.id)).toBe(taken);
     expect(runningOn(older)).toEqual(expect.arrayContaining(before));
     atRest(mesh, 30_000);
   });

@@ -1,7 +1,7 @@
 /** A port that is open at 127.0.0.1 only takes up its number on the host, but other hosts neither ask it nor name it. */
 import { expect, it } from 'vitest';
 import { entriesOf } from '../../../../protocol/rows/records/table.ts';
-import { tasksOf } from '../../../../protocol/views/queries/tasks.ts';
+import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
 import { command, deploy, type Mesh, serviceSpec, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from '../scenario.ts';
 
@@ -17,7 +17,7 @@ const atHome = (name: string, replicas: number) =>
 const tasksAt = (mesh: Mesh, name: string) => {
   const state = stateOf(hostOf(mesh, 1));
   const service = [...state.services.values()].find((one) => one.name === name)!;
-  return tasksOf(state, service);
+  return serviceTasks(state, service);
 };
 
 it('its claim has no port for others, and ps shows the address', () => {

@@ -1,26 +1,26 @@
 /** A name with an access rule is never served openly, in virtual time (rules E22 to E24). */
 
 import { expect, it } from 'vitest';
-import { definitionOf } from '../../../../agent/data/backups/definition.ts';
+import { stackDefinition } from '../../../../agent/data/backups/definition.ts';
 import { desiredStateOf } from '../../../../agent/data/backups/desired-state.ts';
-import { carryOut as restore } from '../../../../agent/data/mesh-backup/carry-out.ts';
+import { applyRestore as restore } from '../../../../agent/data/mesh-backup/carry-out.ts';
 import { backupShape } from '../../../../agent/data/mesh-backup/request.ts';
-import { changesOf, expiryNotes, readDefinition } from '../../../../agent/data/restore/definition.ts';
-import type { RuleChange } from '../../../../protocol/base/contract/access.ts';
-import { textOfAccessRule } from '../../../../protocol/base/formats/access.ts';
+import { planStackChanges, expiryNotes, readSavedStack } from '../../../../agent/data/restore/definition.ts';
+import type { AccessRuleChange } from '../../../../protocol/base/contract/access.ts';
+import { formatAccessRule } from '../../../../protocol/base/formats/access.ts';
 import { readRoutes } from '../../../../protocol/base/formats/route.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import { hash32 } from '../../../../protocol/base/random.ts';
 import { decode } from '../../../../protocol/base/wire/codec.ts';
 import { applyChange } from '../../../../protocol/control/change/apply.ts';
-import { copyOf } from '../../../../protocol/control/commands/copy-state.ts';
-import { carryOut } from '../../../../protocol/control/commands/execute.ts';
-import { planDown } from '../../../../protocol/control/down/plan.ts';
+import { copyState } from '../../../../protocol/control/commands/copy-state.ts';
+import { executeCommand } from '../../../../protocol/control/commands/execute.ts';
+import { planComposeDown } from '../../../../protocol/control/down/plan.ts';
 import { hostBody } from '../../../../protocol/membership/verdict/view.ts';
-import { beginCommand, withLabels } from '../../../../protocol/model/services/write.ts';
-import { accessRuleInfo, guardsOf } from '../../../../protocol/network/domains/access/guards.ts';
-import { openedNotes } from '../../../../protocol/network/domains/access/notes.ts';
-import { listAccess, settingRule } from '../../../../protocol/network/domains/access/rules.ts';
+import { beginCommand, withSpecLabels } from '../../../../protocol/model/services/write.ts';
+import { accessRuleInfo, allRuleBindings } from '../../../../protocol/network/domains/access/guards.ts';
+import { nowPublicNotes } from '../../../../protocol/network/domains/access/notes.ts';
+import { listAccess, setAccessRuleCommands } from '../../../../protocol/network/domains/access/rules.ts';
 import { accessRulesOfRoute } from '../../../../protocol/network/domains/access/sites.ts';
 import { proxyPlan } from '../../../../protocol/network/domains/proxy.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
@@ -39,8 +39,8 @@ const site = (name: string, host: string, access?: string, rest = {}) =>
 
 function withRules() {
   const world = usersMesh(2);
-  function set(name: string, change: Partial<RuleChange>, user?: string): string {
-    const plan = settingRule(
+  function set(name: string, change: Partial<AccessRuleChange>, user?: string): string {
+    const plan = setAccessRuleCommands(
       world.state(),
       { name, ...change },
       user ? { name: user, hash: 'x' } : undefined,
@@ -51,14 +51,14 @@ function withRules() {
   return {
     ...world,
     set,
-    answer: (command: Command) => JSON.stringify(carryOut(copyOf(world.state()), command as never)),
-    down: () => JSON.stringify(planDown(world.state(), 'shop', { services: null }, CI)),
+    answer: (command: Command) => JSON.stringify(executeCommand(copyState(world.state()), command as never)),
+    down: () => JSON.stringify(planComposeDown(world.state(), 'shop', { services: null }, CI)),
     deploy: (...services: ReturnType<typeof spec>[]) => world.tell(deploying('shop', services)),
     served: () =>
       proxyPlan(world.state(2))!.sites.flatMap(({ name, routes }) =>
         routes.map(
           (route) =>
-            `${name}${route.path} ${accessRulesOfRoute(route).map(textOfAccessRule).join(' + ') || 'open'}`,
+            `${name}${route.path} ${accessRulesOfRoute(route).map(formatAccessRule).join(' + ') || 'open'}`,
         ),
       ),
     causes: () =>
@@ -81,8 +81,8 @@ it('a rule from `domain add` still protects a stack that is removed and deployed
 it('the restore of a preview says that it no longer expires', () => {
   const { tell, state } = usersMesh(1);
   tell(deploying('pr-1', [spec('pr-1_web')], { expiresMs: 86_400_000 }));
-  const manifest = { name: 'pr-1', stack: definitionOf(state(), 'pr-1'), volumes: [] };
-  const definition = readDefinition(manifest as never);
+  const manifest = { name: 'pr-1', stack: stackDefinition(state(), 'pr-1'), volumes: [] };
+  const definition = readSavedStack(manifest as never);
   expect(expiryNotes(state(), definition, [])).toEqual([]);
   expect(expiryNotes(state(), definition, ['pr-1_data']).join()).toContain('pr-1 no longer expires');
 });
@@ -174,7 +174,7 @@ it("a deployer's `down` is refused if `up` could not bring back a path or a rule
   expect(down()).not.toContain('could not undo');
   tell(deploying('shop', [site('shop_api', 'b.preview.test/api')]), CI);
   tell(deploying('shop', [site('shop_all', 'b.preview.test', 'office')]), CI);
-  const plan = planDown(state(), 'shop', { services: ['shop_api'] }, CI);
+  const plan = planComposeDown(state(), 'shop', { services: ['shop_api'] }, CI);
   expect(JSON.stringify(plan)).toContain('open b.preview.test/api');
   deploy(site('shop_web', 'a.test'));
   tell({ command: 'expose', service: 'shop_web', routes: [], access: 'staff' });
@@ -239,7 +239,7 @@ it('a rule that could not work is refused, whichever comes first', () => {
 
 it('a deploy names the published ports of a private stack', () => {
   const command = deploying('shop', [site('shop_web', 'a.test', 'office'), spec('shop_db', {}, PORT)]);
-  const results = carryOut(copyOf(withRules().state()), command as never);
+  const results = executeCommand(copyState(withRules().state()), command as never);
   expect(JSON.stringify(results)).toContain('published ports (81 of shop_db)');
 });
 
@@ -247,7 +247,7 @@ it("a stack's backup keeps its names closed in a mesh without their rule", () =>
   const [old, next] = [withRules(), withRules()];
   old.set('testers', { allow: ['192.0.2.1'], domains: [BELOW, 'other.test'] });
   old.deploy(site('shop_web', 'a.preview.test'));
-  const { objects = [], services } = definitionOf(old.state(), 'shop');
+  const { objects = [], services } = stackDefinition(old.state(), 'shop');
   expect(objects.map(({ name }) => name)).toEqual([BELOW]);
   for (const { type, name, content } of objects)
     next.tell({
@@ -266,7 +266,7 @@ it("a stack's backup keeps its names closed in a mesh without their rule", () =>
   expect([next.served(), proxyPlan(next.state())?.rules.size]).toEqual([['a.preview.test testers'], 0]);
   expect(listAccess(next.state()).locks).toMatchObject([{ name: BELOW, services: ['shop_web'] }]);
   expect(next.causes()).toContain('critical the access rule testers is missing');
-  expect(openedNotes(next.state(), { name: 'testers', removeDomains: [BELOW] })).toEqual([
+  expect(nowPublicNotes(next.state(), { name: 'testers', removeDomains: [BELOW] })).toEqual([
     'anyone can now visit a.preview.test',
   ]);
   expect(next.set('testers', { removeDomains: [BELOW] })).toBe('');
@@ -278,7 +278,7 @@ async function restoreBeside(host: string, failing?: string) {
   const { set, deploy, tell, state } = withRules();
   set('office', { domains: [BELOW] });
   deploy(site('shop_web', 'a.preview.test'), spec('shop_db'));
-  const stored = backupShape.parse(definitionOf(state(), 'shop'));
+  const stored = backupShape.parse(stackDefinition(state(), 'shop'));
   tell({ command: 'removeServices', services: ['shop_web', 'shop_db'] });
   set('office', { removeDomains: [BELOW] });
   tell(deploying('bank', [site('bank_web', host)]));
@@ -289,7 +289,7 @@ async function restoreBeside(host: string, failing?: string) {
     return { data: route === 'GET /backup' ? desiredStateOf(state(), true) : [] };
   }
   const routes = { call } as never;
-  const changes = await changesOf(routes, { stack: 'shop', stored, saved: [], isEncrypted: false });
+  const changes = await planStackChanges(routes, { stack: 'shop', stored, saved: [], isEncrypted: false });
   const { results } = await restore(routes, stored, changes, false, () => undefined);
   return { attached, failed: results.flatMap(({ name, error }) => (error ? name : [])) };
 }
@@ -314,7 +314,7 @@ it('a mark that 0.5 has stored for a host of 0.4 changes no rule, and replaces n
   const services = Object.entries({ shop_a: '(domain)', shop_b: '(domain)staff' }).map(
     ([name, accessRule]) => ({
       held: held(name)!,
-      spec: withLabels(held(name)!.spec, { 'shoal.locked': accessRule }),
+      spec: withSpecLabels(held(name)!.spec, { 'shoal.locked': accessRule }),
       part: 'labels' as const,
     }),
   );
@@ -335,7 +335,7 @@ it('no rule counts as confirmed by a host of 0.4 only because that host is too o
   set('office', { domains: [BELOW] });
   deploy(site('shop_b', 'b.preview.test', 'staff'));
   Object.assign(hostBody(state(), state(2).self)!, { level: 9, locks: [] });
-  const waiting = guardsOf(state()).map((guard) => accessRuleInfo(state(), guard).unconfirmed);
+  const waiting = allRuleBindings(state()).map((guard) => accessRuleInfo(state(), guard).unconfirmed);
   expect(waiting.map((hosts) => hosts.some(({ host }) => host === 'h2'))).toEqual([true, true]);
 });
 

@@ -5,16 +5,16 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 import { visitSignIn } from '../../../../agent/features/domains/visit.ts';
-import { accessOf, accessRuleText } from '../../../../protocol/base/formats/access.ts';
-import { DEPENDS_ON_LABEL, OPTIONS_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { accessLabelOf, accessRuleText } from '../../../../protocol/base/formats/access.ts';
+import { DEPENDS_ON_LABEL, PROXY_OPTIONS_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { readRoutes } from '../../../../protocol/base/formats/route.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import type { State } from '../../../../protocol/base/state.ts';
-import { copyOf } from '../../../../protocol/control/commands/copy-state.ts';
-import { carryOut } from '../../../../protocol/control/commands/execute.ts';
-import { withLabels } from '../../../../protocol/model/services/write.ts';
+import { copyState } from '../../../../protocol/control/commands/copy-state.ts';
+import { executeCommand } from '../../../../protocol/control/commands/execute.ts';
+import { withSpecLabels } from '../../../../protocol/model/services/write.ts';
 import { listAccess } from '../../../../protocol/network/domains/access/rules.ts';
-import { accessRulesOfRoute, protects } from '../../../../protocol/network/domains/access/sites.ts';
+import { accessRulesOfRoute, protectsPath } from '../../../../protocol/network/domains/access/sites.ts';
 import { proxyPlan } from '../../../../protocol/network/domains/proxy.ts';
 import { domainsOf } from '../../../../protocol/network/domains/routes.ts';
 import { listDomains } from '../../../../protocol/views/queries/domains.ts';
@@ -35,7 +35,7 @@ function withStaff(hosts = 1) {
   world.tell(STAFF);
   return {
     ...world,
-    answer: (command: Command) => JSON.stringify(carryOut(copyOf(world.state()), command as never)),
+    answer: (command: Command) => JSON.stringify(executeCommand(copyState(world.state()), command as never)),
     risks: () => listRisks(world.state()).find(({ kind }) => kind === 'open-path')?.subjects ?? [],
   };
 }
@@ -70,7 +70,7 @@ it.each([1, 2, 3])('no change opens a path without a word, a refusal or a note (
       if (!opener || !before[at]?.isPrivate) continue;
       openings++;
       const written = command.command === 'expose' ? command.access : undefined;
-      const word = written ?? accessOf(opener.spec) ?? '';
+      const word = written ?? accessLabelOf(opener.spec) ?? '';
       if (asked.includes(opener.name) && /public|except/.test(word)) continue;
       const noted = [...said.matchAll(/now answers ([^\s/]+)(\S*)/g)].some(
         ([, host, start = '']) => [name, '*.preview.test'].includes(host!) && path.startsWith(start),
@@ -140,11 +140,11 @@ it('`only` does not pass for the rule of a whole name', () => {
 function isPrivateAt(state: State, name: string, path: string): boolean {
   const { routes } = proxyPlan(state)!.sites.find((one) => one.name === name)!;
   const route = routes.find((one) => path.startsWith(one.path))!;
-  return accessRulesOfRoute(route).some((one) => protects(one, path));
+  return accessRulesOfRoute(route).some((one) => protectsPath(one, path));
 }
 
 const stripped = (host: string, access: string) =>
-  deploying('shop', [withLabels(site('shop_web', host, access), { [OPTIONS_LABEL]: 'strip-path' })]);
+  deploying('shop', [withSpecLabels(site('shop_web', host, access), { [PROXY_OPTIONS_LABEL]: 'strip-path' })]);
 
 it('a deployer does not open a path by dropping `strip-path`', () => {
   const { tell, state } = withStaff();
@@ -184,7 +184,7 @@ it.each([
 ])('a release that waits opens no path of the running one, which has %s', (before, meanwhile) => {
   const { tell, held, mesh } = withStaff();
   function release(Image: string, access?: string) {
-    const { Labels } = withLabels(site('shop_web', 'a.test', access), {
+    const { Labels } = withSpecLabels(site('shop_web', 'a.test', access), {
       [DEPENDS_ON_LABEL]: 'shop_db:service_healthy',
     });
     return tell(deploying('shop', [spec('shop_db', { Image }), spec('shop_web', { Image }, { Labels })]));
@@ -200,7 +200,7 @@ it.each([
 
 it('`only` does not silence the note on the protection of Traefik', () => {
   const labels = { 'traefik.http.middlewares.a.basicauth.users': 'a:b' };
-  const web = withLabels(site('shop_web', 'a.test', ONLY), labels);
+  const web = withSpecLabels(site('shop_web', 'a.test', ONLY), labels);
   expect(withStaff().answer(deploying('shop', [web]))).toContain('"ignored-protection"');
 });
 

@@ -2,12 +2,12 @@
 import { expect, it } from 'vitest';
 import { DOMAINS_LABEL, PUBLIC_ADDRESS_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { hostBody } from '../../../../protocol/membership/verdict/view.ts';
-import { changingSettings } from '../../../../protocol/network/domains/documents.ts';
-import { dueNames } from '../../../../protocol/network/domains/orders.ts';
+import { domainSettingsCommand } from '../../../../protocol/network/domains/documents.ts';
+import { dueCertificateNames } from '../../../../protocol/network/domains/orders.ts';
 import { proxyPlan } from '../../../../protocol/network/domains/proxy.ts';
-import { answerFrom, type DnsRecord } from '../../../../protocol/network/domains/zones/records.ts';
+import { resolveFromRecords, type DnsRecord } from '../../../../protocol/network/domains/zones/records.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
-import { exposureLines } from '../../../../protocol/views/queries/exposed.ts';
+import { exposedSecretWarnings } from '../../../../protocol/views/queries/exposed.ts';
 import { listZones } from '../../../../protocol/views/queries/zones.ts';
 import { boot, cutPower, killAgent } from '../../../../sim/machine/host.ts';
 import {
@@ -62,7 +62,7 @@ function withZone(domains = 'shop.z.test', records: DnsRecord[] = [], seed = 1) 
   tell({ command: 'putObject', type: 'dns-zone', name: 'z.test', value: SETTINGS });
   runFor(mesh, 40_000);
   const at = (name = 'shop.z.test'): string =>
-    answerFrom('z.test', zone.records, { name, type: 'A' })
+    resolveFromRecords('z.test', zone.records, { name, type: 'A' })
       .map(({ value }) => value.split('.')[3])
       .sort()
       .join('');
@@ -154,7 +154,7 @@ it("names under the mesh's wildcard get no record and no order, unless another r
   const { mesh, zone, at } = withZone('*.s.z.test, a.s.z.test, b.s.z.test', [mail]);
   expect([at('a.s.z.test'), at('b.s.z.test')]).toEqual(['123', '123']);
   expect(zone.records.filter(({ name }) => name.endsWith('a.s.z.test'))).toEqual([]);
-  expect(mesh.hosts.flatMap((host) => dueNames(stateOf(host)))).toEqual(['*.s.z.test']);
+  expect(mesh.hosts.flatMap((host) => dueCertificateNames(stateOf(host)))).toEqual(['*.s.z.test']);
 });
 
 it('records go an hour after their domain', () => {
@@ -228,7 +228,7 @@ it('hosts replace their proxies one at a time, each after it has left DNS for th
   const delays = () => mesh.hosts.map((host) => proxyPlan(stateOf(host))?.patienceMs);
   for (const index of [1, 2, 3]) serve(index, 'caddy:1');
   runFor(mesh, 1_000);
-  tell(changingSettings(stateOf(hostOf(mesh, 1)), { image: 'caddy:2' }));
+  tell(domainSettingsCommand(stateOf(hostOf(mesh, 1)), { image: 'caddy:2' }));
   for (let turn = 0; turn < 3; turn++) {
     expect(runUntilTrue(mesh, 15_000, () => delays().includes(0))).toBeGreaterThan(5_000);
     const index = delays().indexOf(0) + 1;
@@ -276,7 +276,7 @@ it('new records are proxied if the name has a proxied one, and all with Cloudfla
   raise(3);
   until('123', MINUTE);
   runFor(mesh, 2_000);
-  tell(changingSettings(stateOf(hostOf(mesh, 1)), { trustedProxies: ['cloudflare'] }));
+  tell(domainSettingsCommand(stateOf(hostOf(mesh, 1)), { trustedProxies: ['cloudflare'] }));
   expose('shop.z.test, plain.z.test, new.z.test, pr.deep.z.test');
   runFor(mesh, 5_000);
   // Cloudflare's free certificate would not cover this name.
@@ -294,7 +294,7 @@ it('a removed host leaves DNS, and the key that it could read is named', () => {
   runFor(mesh, 6_000);
   tell({ command: 'removeHost', host: 'h3' });
   until('12', 3_000);
-  expect(exposureLines(stateOf(hostOf(mesh, 1)))).toEqual([
+  expect(exposedSecretWarnings(stateOf(hostOf(mesh, 1)))).toEqual([
     expect.stringContaining('h3 could read the key of the zone z.test'),
   ]);
 });

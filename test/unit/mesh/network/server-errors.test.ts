@@ -2,8 +2,8 @@
 
 import { expect, it } from 'vitest';
 import { warningsOf } from '../../../../cli/base/words/end-words.ts';
-import { judge } from '../../../../protocol/base/wait/standing.ts';
-import { firstVisitOf } from '../../../../protocol/views/queries/first-visit.ts';
+import { assessProgress } from '../../../../protocol/base/wait/standing.ts';
+import { preTrafficCheckOf } from '../../../../protocol/views/queries/pre-traffic-check.ts';
 import { listRisks } from '../../../../protocol/views/risks/index.ts';
 import { observe } from '../../../../sim/engine/driver.ts';
 import { boot, cutPower } from '../../../../sim/machine/host.ts';
@@ -41,7 +41,7 @@ it.each<[string, boolean, (at: number) => object, ((at: number) => number)?]>([
     await run(at === 1 ? 40 : 10);
   }
   const containers = [...state().local.containers.values()].filter((one) => one.state === 'running');
-  expect(containers.map((one) => firstVisitOf(state(), one))).toMatchObject([
+  expect(containers.map((one) => preTrafficCheckOf(state(), one))).toMatchObject([
     null,
     { warmUpMs: isBlamed ? 30_000 : undefined, pages: [{ port: 80, serving: [expect.any(String)] }] },
   ]);
@@ -55,7 +55,7 @@ it('the warning about status 500 names the rollback and the check', async () => 
   }
   const { services, tasks } = lookAt(state());
   const web = held('s_web')!;
-  const standing = judge(
+  const standing = assessProgress(
     { result: { id: web.id, service: web.name, result: 'updated', changed: [] }, spec: web.spec },
     services[0],
     tasks,
@@ -96,11 +96,11 @@ it('after a reboot, only the rejected version is visited, though no old task ser
   boot(host);
   const again = () => containers().find(({ seen }) => seen.claim === bad.claim);
   runUntilTrue(mesh, 60_000, () => again() !== undefined);
-  expect(firstVisitOf(state(), again()!.seen)).toMatchObject({
+  expect(preTrafficCheckOf(state(), again()!.seen)).toMatchObject({
     isRetry: true,
     warmUpMs: 30_000,
     pages: [{ port: 80 }],
   });
   runUntilTrue(mesh, 60_000, () => containers().length === 2);
-  expect(containers().filter(({ seen }) => firstVisitOf(state(), seen))).toEqual([again()]);
+  expect(containers().filter(({ seen }) => preTrafficCheckOf(state(), seen))).toEqual([again()]);
 });

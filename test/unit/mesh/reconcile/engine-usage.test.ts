@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { usageIn } from '../../../../agent/drivers/engine/docker/usage.ts';
+import { usageFromStats } from '../../../../agent/drivers/engine/docker/usage.ts';
 
 const MIB = 1024 * 1024;
 
@@ -11,15 +11,15 @@ describe("the use of a container, from a Docker engine's figures,", () => {
   };
 
   it('has CPU in thousandths of one core, and memory without the cache that can be dropped', () => {
-    expect(usageIn(stats)).toEqual({ cpuMille: 500, memoryBytes: 20 * MIB });
+    expect(usageFromStats(stats)).toEqual({ cpuMille: 500, memoryBytes: 20 * MIB });
   });
 
   it('leaves out the cache with control groups of version 1 too', () => {
     const old = { ...stats, memory_stats: { usage: 30 * MIB, stats: { total_inactive_file: 5 * MIB } } };
-    expect(usageIn(old).memoryBytes).toBe(25 * MIB);
+    expect(usageFromStats(old).memoryBytes).toBe(25 * MIB);
   });
 
   it('is zero for a container that has just ended', () => {
-    expect(usageIn({ cpu_stats: {}, memory_stats: {} })).toEqual({ cpuMille: 0, memoryBytes: 0 });
+    expect(usageFromStats({ cpu_stats: {}, memory_stats: {} })).toEqual({ cpuMille: 0, memoryBytes: 0 });
   });
 });

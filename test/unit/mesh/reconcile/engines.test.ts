@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { containerName } from '../../../../protocol/auction/placement/bid.ts';
-import { UNHEALTHY_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { UNHEALTHY_POLICY_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { slotOf } from '../../../../protocol/base/slot.ts';
 import { watch } from '../../../../sim/checks/index.ts';
 import { answered } from '../../../../sim/checks/truth.ts';
@@ -165,7 +165,7 @@ describe('engines with faults', () => {
       ...spec.TaskTemplate,
       ContainerSpec: { ...spec.TaskTemplate.ContainerSpec, ...checked },
     };
-    deploy(mesh, hostOf(mesh, 1), { ...spec, TaskTemplate, Labels: { [UNHEALTHY_LABEL]: 'restart' } });
+    deploy(mesh, hostOf(mesh, 1), { ...spec, TaskTemplate, Labels: { [UNHEALTHY_POLICY_LABEL]: 'restart' } });
     atRest(mesh, 10_000);
     const [first] = running(engine);
     rename(engine, first!.name, 'mine');

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import type { ImageStore } from '../../../../agent/drivers/engine/docker/image-store.ts';
-import { noteArrivals } from '../../../../agent/features/images/arrivals.ts';
-import { openCleanup } from '../../../../agent/features/images/cleanup.ts';
-import { openLedger } from '../../../../agent/features/images/ledger.ts';
+import { trackImageArrivals } from '../../../../agent/features/images/arrivals.ts';
+import { openImageCleanup } from '../../../../agent/features/images/cleanup.ts';
+import { openImageLedger } from '../../../../agent/features/images/ledger.ts';
 import type { StoredImage } from '../../../../protocol/reconcile/images/removal.ts';
 import {
   commandOk,
@@ -43,9 +43,9 @@ function hostIn(mesh: Mesh, stored = new Map<string, StoredImage>()) {
     remove: async ({ id }) => void stored.delete(id),
   };
   const log = () => undefined;
-  const ledger = openLedger(join(folder, 'images.json'), log);
-  const cleanup = openCleanup(store, ledger, (query) => query(stateOf(hostOf(mesh, 1))), log);
-  const arrivals = noteArrivals(store, ledger, cleanup.review);
+  const ledger = openImageLedger(join(folder, 'images.json'), log);
+  const cleanup = openImageCleanup(store, ledger, (query) => query(stateOf(hostOf(mesh, 1))), log);
+  const arrivals = trackImageArrivals(store, ledger, cleanup.review);
   const put = (name: string) => stored.set(name, { id: name, names: [name], bytes: 1, hasContainer: false });
   const bring = (name: string, origin: 'pulled' | 'built') =>
     arrivals.watch(name, origin, async () => void put(name));

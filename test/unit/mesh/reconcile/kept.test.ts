@@ -1,10 +1,10 @@
 /** The last ended containers of each slot stay on their host, so that their output can be read. */
 import { describe, expect, it } from 'vitest';
-import { ownEnded } from '../../../../agent/between/calls/ended.ts';
+import { ownEndedContainers } from '../../../../agent/between/calls/ended.ts';
 import type { ObservedContainer } from '../../../../protocol/base/engine.ts';
 import { claimsOfHost } from '../../../../protocol/membership/verdict/endpoints.ts';
-import { awayWithTasks, endedContainers } from '../../../../protocol/views/queries/ended.ts';
-import { tasksOf } from '../../../../protocol/views/queries/tasks.ts';
+import { unreachableTaskHosts, endedContainers } from '../../../../protocol/views/queries/ended.ts';
+import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
 import { die, restart, running } from '../../../../sim/engine/engine.ts';
 import { cutPower, type Host, killAgent, startAgent } from '../../../../sim/machine/host.ts';
 import {
@@ -83,7 +83,7 @@ it('an agent that is asked before its engine has listed the containers still nam
   killAgent(host);
   startAgent(host);
   expect(stateOf(host).local.hasInventory).toBe(false);
-  const asked = ownEnded((query) => query(stateOf(host)), service, new AbortController().signal);
+  const asked = ownEndedContainers((query) => query(stateOf(host)), service, new AbortController().signal);
   atRest(mesh, 30_000);
   expect(await asked).toMatchObject([{ container: first }]);
 });
@@ -159,7 +159,7 @@ it.each([
   const messages = () =>
     mesh.hosts.map((host) => {
       const state = stateOf(host);
-      return [...state.services.values()].flatMap((service) => tasksOf(state, service))[0]?.message ?? '';
+      return [...state.services.values()].flatMap((service) => serviceTasks(state, service))[0]?.message ?? '';
     });
   runUntilTrue(mesh, 60_000, () => messages().every((message) => message.includes(`: ${output}`)));
 });
@@ -172,13 +172,13 @@ it("a failed host counts as the holder of its own tasks' output, and of no other
   const state = stateOf(host);
   const [service = ''] = state.services.keys();
   const slots = ['1', '2', '3'];
-  const away = (): string[] => slots.filter((slot) => awayWithTasks(state, service, slot).length > 0);
+  const away = (): string[] => slots.filter((slot) => unreachableTaskHosts(state, service, slot).length > 0);
   expect(away()).toEqual([]);
   const lost = hostOf(mesh, 3);
   const { self } = stateOf(lost);
   const [{ claim } = { claim: '' }] = running(lost.engine);
   cutPower(lost);
   atRest(mesh, 30_000);
-  expect(awayWithTasks(state, service, null)).toEqual([self]);
+  expect(unreachableTaskHosts(state, service, null)).toEqual([self]);
   expect(slots.filter((slot) => claim.startsWith(`${service}.${slot}`))).toEqual(away());
 });

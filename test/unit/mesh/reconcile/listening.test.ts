@@ -1,13 +1,13 @@
 /** A release must listen if the one before it did (rule C57). */
 
 import { expect, it } from 'vitest';
-import { publishedClaim } from '../../../../protocol/auction/slots/slots.ts';
+import { servingClaim } from '../../../../protocol/auction/slots/slots.ts';
 import { parseRange } from '../../../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import { DOMAINS_LABEL, LISTENS_LABEL, UNHEALTHY_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { DOMAINS_LABEL, LISTEN_PORTS_LABEL, UNHEALTHY_POLICY_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { slotOf } from '../../../../protocol/base/slot.ts';
 import { backendOf } from '../../../../protocol/network/overlay/backends.ts';
-import { statusOf } from '../../../../protocol/views/overview/status.ts';
+import { overallStatus } from '../../../../protocol/views/overview/status.ts';
 import { commandOk, type Mesh, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { deployAndWait } from '../deploy-and-wait.ts';
 import { imagesOf, infoOf, release, releaseMesh, service } from '../releases.ts';
@@ -18,7 +18,7 @@ type More = Partial<ServiceSpec>;
 const GOOD = 'app:listen-1-80-81';
 const DEAF = 'app:listen-0';
 const ROLLBACK: More = { UpdateConfig: { FailureAction: 'rollback' } };
-const exposing = (ports: string): More => ({ Labels: { [LISTENS_LABEL]: ports } });
+const exposing = (ports: string): More => ({ Labels: { [LISTEN_PORTS_LABEL]: ports } });
 const first = (mesh: Mesh) => stateOf(hostOf(mesh, 1));
 
 function app(Image: string, more: More = {}, container: object = {}, replicas = 2): ServiceSpec[] {
@@ -75,9 +75,9 @@ it('the old tasks get all requests during a slow start, which is no problem', ()
   runFor(mesh, 115_000);
   expect(backend()).toEqual(before);
   expect(infoOf(mesh, 'app')?.progress).toBe('waiting until the new app.1 is listening');
-  expect(statusOf(first(mesh)).troubles).toEqual([]);
+  expect(overallStatus(first(mesh)).troubles).toEqual([]);
   runFor(mesh, 60_000);
-  expect(statusOf(first(mesh)).isWell).toBe(false);
+  expect(overallStatus(first(mesh)).isWell).toBe(false);
 });
 
 it('a worker need not listen, nor does a rollback to it', () => {
@@ -110,7 +110,7 @@ it.each<More>([{}, ROLLBACK, { UpdateConfig: { FailureAction: 'pause' } }])(
   },
 );
 
-it.each<Record<string, string>>([{}, { [UNHEALTHY_LABEL]: 'restart' }])(
+it.each<Record<string, string>>([{}, { [UNHEALTHY_POLICY_LABEL]: 'restart' }])(
   'a task that writes a volume is left running: %j',
   (Labels) => {
     const Mounts = [{ Type: 'volume', Source: 'data', Target: '/data' }];
@@ -119,7 +119,7 @@ it.each<Record<string, string>>([{}, { [UNHEALTHY_LABEL]: 'restart' }])(
     const { isGood, text } = deployAndWait(mesh, db('app:listen-300-80'));
     expect([isGood, text]).toEqual([false, expect.stringContaining('did not listen')]);
     runFor(mesh, 60_000);
-    expect(statusOf(first(mesh)).troubles.map((one) => one.text)).toContain('app.1 is not listening');
+    expect(overallStatus(first(mesh)).troubles.map((one) => one.text)).toContain('app.1 is not listening');
     runFor(mesh, 220_000);
     expect(mesh.hosts.flatMap(({ engine }) => engine.started)).toHaveLength(2);
     expect(infoOf(mesh, 'app')).toMatchObject({ update: null, running: 1, wentBack: false });
@@ -128,7 +128,7 @@ it.each<Record<string, string>>([{}, { [UNHEALTHY_LABEL]: 'restart' }])(
 
 it('a task that lacks one of its ports serves the other one if no old task is left', () => {
   const more: More = {
-    Labels: { [DOMAINS_LABEL]: 'http://a.test', [LISTENS_LABEL]: '81' },
+    Labels: { [DOMAINS_LABEL]: 'http://a.test', [LISTEN_PORTS_LABEL]: '81' },
     UpdateConfig: { Order: 'stop-first' },
   };
   const mesh = running(app(GOOD, more, {}, 1));
@@ -143,7 +143,7 @@ it('a slow start is no problem either if the old task has stopped first', () => 
   const mesh = running(app(GOOD, more));
   release(mesh, hostOf(mesh, 1), app(DEAF, more));
   runFor(mesh, 100_000);
-  expect(statusOf(first(mesh)).troubles).toEqual([]);
+  expect(overallStatus(first(mesh)).troubles).toEqual([]);
 });
 
 it('replicas that a release adds must listen too', () => {
@@ -158,7 +158,7 @@ it('a rollback gets no requests before it listens', () => {
   const mesh = running(app(slow, {}, {}, 1));
   runFor(mesh, 120_000);
   expect(deployAndWait(mesh, app(GOOD, {}, {}, 1)).isGood).toBe(true);
-  const serving = () => publishedClaim(first(mesh), slotOf(infoOf(mesh, 'app')!.id, '1'))?.body.image;
+  const serving = () => servingClaim(first(mesh), slotOf(infoOf(mesh, 'app')!.id, '1'))?.body.image;
   commandOk(mesh, hostOf(mesh, 1), { command: 'rollback', service: 'app' });
   runFor(mesh, 70_000);
   expect([serving(), infoOf(mesh, 'app')?.isWatched]).toEqual([GOOD, true]);

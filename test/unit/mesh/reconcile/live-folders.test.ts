@@ -2,11 +2,11 @@
 
 import { expect, it } from 'vitest';
 import { CLONE_LABEL, ONE_OFF_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import { copyOf } from '../../../../protocol/control/commands/copy-state.ts';
-import { judgeFolder } from '../../../../protocol/control/commands/deploy/live-folders.ts';
-import { carryOut } from '../../../../protocol/control/commands/execute.ts';
-import { livePathOf } from '../../../../protocol/model/objects/files/live-path.ts';
-import { versions } from '../../../../protocol/model/objects/files/versions.ts';
+import { copyState } from '../../../../protocol/control/commands/copy-state.ts';
+import { liveFolderStatus } from '../../../../protocol/control/commands/deploy/live-folders.ts';
+import { executeCommand } from '../../../../protocol/control/commands/execute.ts';
+import { liveMountPathOf } from '../../../../protocol/model/objects/files/live-path.ts';
+import { allFileVersions } from '../../../../protocol/model/objects/files/versions.ts';
 import { beginCommand, writeGroup } from '../../../../protocol/model/services/write.ts';
 import { addHost, runFor } from '../../../../sim/mesh/mesh.ts';
 import { CI, deploying, spec } from '../users.ts';
@@ -21,7 +21,7 @@ it.each([
   change('edit', 'new');
   expect(seen()).toEqual(expected);
   // A private file turns the copy into a secret.
-  const judged = judgeFolder(state(), { key: `secret ${NAME}`, path: PATH, inode: '8:1' });
+  const judged = liveFolderStatus(state(), { key: `secret ${NAME}`, path: PATH, inode: '8:1' });
   expect(judged).toMatchObject({ isLive: true, isSeenByAll: hosts === 1 });
 });
 
@@ -97,7 +97,7 @@ it('a deploy says when it ends a mount', () => {
   const { order, release, state } = pathsMesh(1);
   order(release('up'));
   for (const way of ['up', 'deploy', 'laptop'] as const) {
-    const answer = JSON.stringify(carryOut(copyOf(state()), release(way) as never));
+    const answer = JSON.stringify(executeCommand(copyState(state()), release(way) as never));
     expect(answer.includes('"live-folder"')).toBe(way !== 'up');
   }
 });
@@ -110,23 +110,23 @@ it('a one-off command gets the path of its service', () => {
     id: 'run',
     spec: spec('run', {}, { Labels: { [ONE_OFF_LABEL]: 'x' } }),
   };
-  expect(livePathOf(state(), run, versions(state().table)[0]!.id)).toBe(PATH);
+  expect(liveMountPathOf(state(), run, allFileVersions(state().table)[0]!.id)).toBe(PATH);
 });
 
 it('a folder that 0.5 has mounted stays so, except in a clone', () => {
   const { order, release, state, held } = pathsMesh(1);
   order(release('laptop'));
-  const old = copyOf(state());
-  const { id, ...about } = versions(old.table)[0]!;
+  const old = copyState(state());
+  const { id, ...about } = allFileVersions(old.table)[0]!;
   beginCommand(old);
   writeGroup(old, id, 'File', { ...about, origin: { host: old.self, path: PATH, inode: '1' } });
   const web = held('shop_web')!;
-  expect(livePathOf(old, web, id)).toBe(PATH);
+  expect(liveMountPathOf(old, web, id)).toBe(PATH);
   const cloned = spec('copy_web', {
     ...web.spec.TaskTemplate.ContainerSpec,
     Labels: { [CLONE_LABEL]: 'copy' },
   });
-  expect(livePathOf(old, { ...web, spec: cloned }, id)).toBeUndefined();
+  expect(liveMountPathOf(old, { ...web, spec: cloned }, id)).toBeUndefined();
 });
 
 it('a deployer cannot choose a path, but can deploy after an admin has', () => {

@@ -2,8 +2,8 @@
 import { expect, it } from 'vitest';
 import { listTasks } from '../../../../agent/serve/api/endpoints/tasks.ts';
 import { notesOnOld } from '../../../../cli/actions/deploy/old-task-notes.ts';
-import { wantedOf } from '../../../../protocol/base/wait/standing.ts';
-import { oldTask, ownOldContainers } from '../../../../protocol/views/queries/old-tasks.ts';
+import { pairResults } from '../../../../protocol/base/wait/standing.ts';
+import { stoppingTask, ownStoppingContainers } from '../../../../protocol/views/queries/old-tasks.ts';
 import { commandOk, type Mesh, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { release, releaseMesh, service } from '../releases.ts';
 import { hostOf } from '../scenario.ts';
@@ -11,7 +11,7 @@ import { hostOf } from '../scenario.ts';
 function tasksIn(mesh: Mesh, all: boolean) {
   const state = stateOf(hostOf(mesh, 2));
   const old = mesh.hosts.flatMap((host) =>
-    ownOldContainers(stateOf(host)).flatMap((one) => oldTask(state, host.id, one) ?? []),
+    ownStoppingContainers(stateOf(host)).flatMap((one) => stoppingTask(state, host.id, one) ?? []),
   );
   return listTasks(state, null, null, all, old);
 }
@@ -24,7 +24,7 @@ function deploy(mesh: Mesh, version: number, graceSeconds?: number): string[] {
   runFor(mesh, 60_000);
   const spec = service(`worker:${version}`);
   if (graceSeconds !== undefined) spec.TaskTemplate.ContainerSpec.StopGracePeriod = graceSeconds * 1e9;
-  const wanted = wantedOf([spec], release(mesh, hostOf(mesh, 1), [spec]));
+  const wanted = pairResults([spec], release(mesh, hostOf(mesh, 1), [spec]));
   runFor(mesh, 12_000);
   return notesOnOld(wanted, tasksIn(mesh, true));
 }

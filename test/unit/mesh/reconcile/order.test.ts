@@ -4,8 +4,8 @@ import { expect, it } from 'vitest';
 import { refreshDependencyStatus } from '../../../../protocol/auction/start-order/dependency-status.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { listServices } from '../../../../protocol/views/queries/services.ts';
-import { tasksOf } from '../../../../protocol/views/queries/tasks.ts';
-import { whyService } from '../../../../protocol/views/queries/why.ts';
+import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
+import { placementInfo } from '../../../../protocol/views/queries/why.ts';
 import { running as containers, die } from '../../../../sim/engine/engine.ts';
 import { boot, cutPower, type Host, killAgent, startAgent } from '../../../../sim/machine/host.ts';
 import {
@@ -48,7 +48,7 @@ const running = (name: string, imageName: string, host: string, over: object = {
 /** Lists the tasks as `db.1 running`, with their message. */
 const tasks = (host: Host): string[] =>
   [...stateOf(host).services.values()]
-    .flatMap((service) => tasksOf(stateOf(host), service))
+    .flatMap((service) => serviceTasks(stateOf(host), service))
     .map(({ name, state, message }) => `${name} ${state}${message ? `: ${message}` : ''}`)
     .sort();
 
@@ -100,7 +100,7 @@ it('services start in their order again after all hosts have lost power', () => 
   runUntilTrue(mesh, 20_000, () => tasks(h1).includes('web.1 pending: waiting for db to become healthy'));
   expect(startsOf(mesh, 'web')).toBe(1);
   const web = [...stateOf(h1).services.values()].find(({ name }) => name === 'web')!;
-  expect(whyService(stateOf(h1), web, null)).toMatchObject([{ message: 'waiting for db to become healthy' }]);
+  expect(placementInfo(stateOf(h1), web, null)).toMatchObject([{ message: 'waiting for db to become healthy' }]);
   // A new agent keeps to the order too.
   for (const host of mesh.hosts) {
     killAgent(host);

@@ -1,9 +1,9 @@
 /** A stack whose read-only project path lies on the first host, with a model of that path and of the agent's watch. */
 
 import { expect } from 'vitest';
-import { usesOf } from '../../../../protocol/model/files/uses.ts';
-import { readContent } from '../../../../protocol/model/objects/files/content.ts';
-import { versions } from '../../../../protocol/model/objects/files/versions.ts';
+import { fileUses } from '../../../../protocol/model/files/uses.ts';
+import { readFileContent } from '../../../../protocol/model/objects/files/content.ts';
+import { allFileVersions } from '../../../../protocol/model/objects/files/versions.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { listRisks } from '../../../../protocol/views/risks/index.ts';
 import { runFor } from '../../../../sim/mesh/mesh.ts';
@@ -23,7 +23,7 @@ export function pathsMesh(hosts: number, Replicas = hosts, isFolder = true) {
   const contents = new Map([['1', 'first']]);
   const inodeNow = () => first.engine.inodes.get(PATH) ?? null;
   const onDisk = () => contents.get(inodeNow() ?? '');
-  const stored = (id: string) => Buffer.from(readContent(state(), id)?.bytes ?? []).toString();
+  const stored = (id: string) => Buffer.from(readFileContent(state(), id)?.bytes ?? []).toString();
   const containers = () =>
     mesh.hosts
       .flatMap(({ engine }) => [...engine.containers.values()])
@@ -31,7 +31,7 @@ export function pathsMesh(hosts: number, Replicas = hosts, isFolder = true) {
   first.engine.inodes.set(PATH, '1');
 
   function settle(): void {
-    const differsFrom = versions(state().table).flatMap(({ id }) => (stored(id) === onDisk() ? [] : id));
+    const differsFrom = allFileVersions(state().table).flatMap(({ id }) => (stored(id) === onDisk() ? [] : id));
     first.agent?.loop.post({ kind: 'paths', looks: [{ path: PATH, inode: inodeNow(), differsFrom }] });
     runFor(mesh, 60_000);
   }
@@ -68,7 +68,7 @@ export function pathsMesh(hosts: number, Replicas = hosts, isFolder = true) {
       containers().map(
         ({ plan, seen }) => contents.get(seen.livePaths?.[0]?.inode ?? '') ?? stored(plan.files![0]!.version),
       ),
-    released: () => stored(usesOf(held('shop_web')!.spec)[0]!.id),
+    released: () => stored(fileUses(held('shop_web')!.spec)[0]!.id),
     /** What the last host's status says about outdated files. */
     told: () => [
       ...listProblems(state(hosts)).flatMap(({ kind }) => (kind === 'outdated-files' ? 'problem' : [])),

@@ -2,10 +2,10 @@
 
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import { planDeploy } from '../../../../protocol/control/commands/dry-run.ts';
-import { usesOf } from '../../../../protocol/model/files/uses.ts';
-import { newestOf } from '../../../../protocol/model/objects/files/versions.ts';
-import { fileInfo } from '../../../../protocol/views/queries/files.ts';
+import { dryRunDeploy } from '../../../../protocol/control/commands/dry-run.ts';
+import { fileUses } from '../../../../protocol/model/files/uses.ts';
+import { newestVersion } from '../../../../protocol/model/objects/files/versions.ts';
+import { storedFileInfo } from '../../../../protocol/views/queries/files.ts';
 import { volumeInfo } from '../../../../protocol/views/queries/volumes.ts';
 import { running } from '../../../../sim/engine/engine.ts';
 import { boot, cutPower } from '../../../../sim/machine/host.ts';
@@ -188,7 +188,7 @@ it('a dry run shows the release that would wait', () => {
   const mesh = releaseMesh();
   release(mesh, hostOf(mesh, 1), shop('ok-1', '1'));
   until(mesh, 'app', ['app:1', 'app:1']);
-  const plans = planDeploy(stateOf(hostOf(mesh, 1)), {
+  const plans = dryRunDeploy(stateOf(hostOf(mesh, 1)), {
     command: 'deploy',
     stack: null,
     services: shop('ok-2', '2'),
@@ -267,10 +267,10 @@ it('a secret that only the waiting release has is in use, and that release gets 
   release(mesh, host, [app, service('migrate:ok-20')]);
   commandOk(mesh, host, { command: 'scale', service: 'app', replicas: 2 });
   set('right');
-  const newest = newestOf(stateOf(host).table, 'secret', 'pw')!;
-  expect(fileInfo(stateOf(host), newest).services).toEqual(['app']);
+  const newest = newestVersion(stateOf(host).table, 'secret', 'pw')!;
+  expect(storedFileInfo(stateOf(host), newest).services).toEqual(['app']);
   until(mesh, 'app', ['app:2', 'app:2']);
-  const used = [...stateOf(host).services.values()].flatMap(({ spec }) => usesOf(spec));
+  const used = [...stateOf(host).services.values()].flatMap(({ spec }) => fileUses(spec));
   expect(used.map(({ id }) => id)).toEqual([newest.id]);
 });
 

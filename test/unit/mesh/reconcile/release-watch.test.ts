@@ -4,9 +4,9 @@ import { viewsOf } from '../../../../protocol/auction/updates/watch.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { entriesOf } from '../../../../protocol/rows/records/table.ts';
 import {
-  isTooEarlyToVerify,
-  type UpdateStatus,
-  updateStatus,
+  mustDelayDockerVerify,
+  type SwarmUpdateStatus,
+  swarmUpdateStatus,
 } from '../../../../protocol/views/swarm/update-status.ts';
 import { commandOk, type Mesh, runFor, runUntilTrue, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { imagesOf, infoOf, release, releaseMesh, service } from '../releases.ts';
@@ -21,10 +21,10 @@ function serving(replicas: number, over: Partial<ServiceSpec> = {}): Mesh {
 
 const oldOnes = (mesh: Mesh): number => imagesOf(mesh, 'web').filter((image) => image === 'web:1').length;
 
-function dockerStatus(mesh: Mesh): UpdateStatus | undefined {
+function dockerStatus(mesh: Mesh): SwarmUpdateStatus | undefined {
   const state = stateOf(hostOf(mesh, 2));
   const [web] = state.services.values();
-  return web && updateStatus(state, web, viewsOf(state, web));
+  return web && swarmUpdateStatus(state, web, viewsOf(state, web));
 }
 
 const dockerState = (mesh: Mesh): string | undefined => dockerStatus(mesh)?.State;
@@ -59,7 +59,7 @@ it.each<[string, number, Partial<ServiceSpec>, boolean]>([
 ])('the docker command begins its own 5 s of verifying %s', (_, replicas, over, isLater) => {
   const mesh = serving(replicas, over);
   const state = stateOf(hostOf(mesh, 2));
-  const isEarly = (): boolean => [...state.services.values()].some((web) => isTooEarlyToVerify(state, web));
+  const isEarly = (): boolean => [...state.services.values()].some((web) => mustDelayDockerVerify(state, web));
   release(mesh, hostOf(mesh, 1), [{ ...service('web:2', replicas), ...over }]);
   runUntilTrue(mesh, 5_000, () => imagesOf(mesh, 'web').includes('web:2'));
   runFor(mesh, 4_000);

@@ -1,10 +1,10 @@
 /** A release that fails requests fails its update, and nothing else does (rules C29, E11). */
 import { expect, it } from 'vitest';
-import { publishedClaim } from '../../../../protocol/auction/slots/slots.ts';
+import { servingClaim } from '../../../../protocol/auction/slots/slots.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { DOMAINS_LABEL, WATCH_REQUESTS_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import { createRandom, nextBelow } from '../../../../protocol/base/random.ts';
-import { noAnswers, WHOLE_DOMAIN } from '../../../../protocol/network/domains/answers.ts';
+import { createRandom, randomBelow } from '../../../../protocol/base/random.ts';
+import { emptyResponseCounts, ALL_PATHS_KEY } from '../../../../protocol/network/domains/answers.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { commandOk, type Mesh, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { imagesOf, infoOf, release, releaseMesh, service } from '../releases.ts';
@@ -23,15 +23,15 @@ function load(mesh: Mesh, seconds: number, scans = 0): number {
   let errors = 0;
   for (let second = 0; second < seconds; second++) {
     const state = stateOf(hostOf(mesh, 2));
-    const tasks = [...state.services.values()][0]!.slots.flatMap((slot) => publishedClaim(state, slot) ?? []);
+    const tasks = [...state.services.values()][0]!.slots.flatMap((slot) => servingClaim(state, slot) ?? []);
     const fails = (): boolean =>
-      nextBelow(random, 100) <
-      Number(/fails-(\d+)/.exec(tasks[nextBelow(random, 3)]?.body.image ?? '')?.[1] ?? 0);
+      randomBelow(random, 100) <
+      Number(/fails-(\d+)/.exec(tasks[randomBelow(random, 3)]?.body.image ?? '')?.[1] ?? 0);
     const regressions = Array.from({ length: 10 }, fails).filter(Boolean).length;
-    const count = { ...noAnswers(), ok: 10 - regressions, error: regressions, stray: scans };
+    const count = { ...emptyResponseCounts(), ok: 10 - regressions, error: regressions, stray: scans };
     hostOf(mesh, 2).agent?.loop.post({
       kind: 'requests',
-      counts: { 'a.test': { [WHOLE_DOMAIN]: count } },
+      counts: { 'a.test': { [ALL_PATHS_KEY]: count } },
     });
     runFor(mesh, 1_000);
     errors += regressions;

@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { parseRange } from '../../../../protocol/base/addresses/range.ts';
 import type { RestartPolicy, ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { startAllowanceMs } from '../../../../protocol/reconcile/containers/plan.ts';
-import { tasksOf } from '../../../../protocol/views/queries/tasks.ts';
-import { whyService } from '../../../../protocol/views/queries/why.ts';
+import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
+import { placementInfo } from '../../../../protocol/views/queries/why.ts';
 import { type ImageModel, running } from '../../../../sim/engine/engine.ts';
 import { type Host, killAgent, startAgent } from '../../../../sim/machine/host.ts';
 import {
@@ -46,7 +46,7 @@ const job = (
 function told(host: Host): string[] {
   const state = stateOf(host);
   return [...state.services.values()]
-    .flatMap((service) => tasksOf(state, service))
+    .flatMap((service) => serviceTasks(state, service))
     .map((task) => `${task.host} ${task.state}: ${task.message}`);
 }
 
@@ -181,7 +181,7 @@ describe('a crash loop', () => {
     // Two tasks fail in turn, so neither of them fails five times.
     expect(startedBy(bad!)).toBeLessThanOrEqual(6);
     const reasons = others.flatMap((host) =>
-      whyService(stateOf(host), [...stateOf(host).services.values()][0]!, null),
+      placementInfo(stateOf(host), [...stateOf(host).services.values()][0]!, null),
     );
     expect(reasons.flatMap(({ refused }) => refused)).toContainEqual({
       host: bad!.name,

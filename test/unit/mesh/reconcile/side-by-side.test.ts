@@ -1,8 +1,8 @@
 /** Two tasks run side by side only where they can (rule C58). */
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import { CREATE_LABEL, NETWORK_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import { statusOf } from '../../../../protocol/views/overview/status.ts';
+import { CREATE_OPTIONS_LABEL, NETWORK_MODE_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { overallStatus } from '../../../../protocol/views/overview/status.ts';
 import { commandOk, type Mesh, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { deployAndWait } from '../deploy-and-wait.ts';
 import { imagesOf, infoOf, release, releaseMesh, service, shop } from '../releases.ts';
@@ -107,7 +107,7 @@ it('a deploy that renews all containers waits for a migration, which is no probl
   });
   runFor(mesh, 70_000);
   expect([infoOf(mesh, 'migrate')?.awaitsFormerRun, stoppedRuns(mesh)]).toEqual([true, []]);
-  expect(statusOf(stateOf(hostOf(mesh, 1))).troubles).toEqual([]);
+  expect(overallStatus(stateOf(hostOf(mesh, 1))).troubles).toEqual([]);
 });
 
 it('a migration that fails lets the next one run', () => {
@@ -124,14 +124,14 @@ it('a server that becomes a job is not waited for', () => {
   expect(deployAndWait(mesh, job('ok-2'), { timeoutMs: 30_000 }).isGood).toBe(true);
 });
 
-const HOST = { [NETWORK_LABEL]: 'host' };
+const HOST = { [NETWORK_MODE_LABEL]: 'host' };
 const DEVICE = { PathOnHost: '/dev/ttyUSB0', PathInContainer: '/dev/ttyUSB0', CgroupPermissions: 'rw' };
 const START_FIRST = { UpdateConfig: { Order: 'start-first' } } as const;
 
 it.each<[string, object, Partial<ServiceSpec>, boolean]>([
   ['only `restart: "no"`', {}, {}, true],
   ["the host's network", HOST, {}, false],
-  ['a device', { [CREATE_LABEL]: JSON.stringify({ HostConfig: { Devices: [DEVICE] } }) }, {}, false],
+  ['a device', { [CREATE_OPTIONS_LABEL]: JSON.stringify({ HostConfig: { Devices: [DEVICE] } }) }, {}, false],
   ["the host's network and `start-first`", HOST, START_FIRST, true],
 ])('the order for a server with %s', (_, Labels, more, overlaps) => {
   const specsOf = (tag: string) => [{ ...withContainer(service(`migrate:${tag}`), { Labels }), ...more }];

@@ -1,7 +1,7 @@
 /** No image depends on one host without a risk that says so (rule N30). */
 import { expect, it } from 'vitest';
 import { BUILT_ID_LABEL, PULL_POLICY_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import { imagesToFind } from '../../../../protocol/control/whatif/images.ts';
+import { possiblyLocalImages } from '../../../../protocol/control/whatif/images.ts';
 import { hostBody } from '../../../../protocol/membership/verdict/view.ts';
 import { listRisks } from '../../../../protocol/views/risks/index.ts';
 import { boot, cutPower, startAgent } from '../../../../sim/machine/host.ts';
@@ -59,7 +59,7 @@ it('whatif knows of a failed pull, which outlasts a reboot and ends when the reg
   startAgent(other);
   runFor(mesh, 20_000);
   const copies = new Map(
-    imagesToFind(stateOf(holder)).map((image) => [image, [{ host: holder.id, hasDigest: true }]]),
+    possiblyLocalImages(stateOf(holder)).map((image) => [image, [{ host: holder.id, hasDigest: true }]]),
   );
   const lost = { outcome: 'no-host', why: expect.stringContaining('h2 has failed to get') };
   expect(ask(holder, { lose: ['h1'] }, copies).cases[0]?.tasks).toMatchObject([lost, lost]);

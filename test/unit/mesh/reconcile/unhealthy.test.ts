@@ -3,13 +3,13 @@ import { describe, expect, it } from 'vitest';
 import { viewsOf } from '../../../../protocol/auction/updates/watch.ts';
 import { parseRange } from '../../../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import { DOMAINS_LABEL, UNHEALTHY_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import { translationOf } from '../../../../protocol/network/dns/addresses.ts';
-import { drainOf } from '../../../../protocol/network/domains/drain.ts';
+import { DOMAINS_LABEL, UNHEALTHY_POLICY_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { vipTranslationOf } from '../../../../protocol/network/dns/addresses.ts';
+import { endpointsToDrain } from '../../../../protocol/network/domains/drain.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { listServices } from '../../../../protocol/views/queries/services.ts';
-import { tasksOf } from '../../../../protocol/views/queries/tasks.ts';
-import { updateStatus } from '../../../../protocol/views/swarm/update-status.ts';
+import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
+import { swarmUpdateStatus } from '../../../../protocol/views/swarm/update-status.ts';
 import { cure, die, running, sicken } from '../../../../sim/engine/engine.ts';
 import { boot, cutPower, killAgent, startAgent } from '../../../../sim/machine/host.ts';
 import { commandOk, deploy, type Mesh, runFor, runUntilTrue, stateOf } from '../../../../sim/mesh/mesh.ts';
@@ -27,7 +27,7 @@ interface Options extends Partial<ServiceSpec> {
 
 const app = (Image: string, Replicas: number, { mount, setting, ...over }: Options = {}): ServiceSpec => ({
   Name: 'app',
-  Labels: { [DOMAINS_LABEL]: 'http://a.test', ...(setting && { [UNHEALTHY_LABEL]: setting }) },
+  Labels: { [DOMAINS_LABEL]: 'http://a.test', ...(setting && { [UNHEALTHY_POLICY_LABEL]: setting }) },
   Mode: { Replicated: { Replicas } },
   TaskTemplate: { ContainerSpec: { Image, Healthcheck: CHECK, ...(mount && { Mounts: [mount] }) } },
   EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort: 8080 }] },
@@ -58,7 +58,7 @@ function change(mesh: Mesh, act: typeof sicken, ...replicas: number[]): void {
 
 function tasks(mesh: Mesh) {
   const state = stateOf(hostOf(mesh, 2));
-  return [...state.services.values()].flatMap((service) => tasksOf(state, service));
+  return [...state.services.values()].flatMap((service) => serviceTasks(state, service));
 }
 
 const statesOf = (mesh: Mesh): string =>
@@ -74,7 +74,7 @@ function expectInService(mesh: Mesh, ...replicas: number[]): void {
     const { zone, ports } = agent!.process;
     const [service] = zone.services.values();
     expect(service?.tasks.map(({ containerAddress }) => containerAddress).sort()).toEqual(addresses);
-    expect(translationOf(service!)?.to.toSorted()).toEqual(addresses);
+    expect(vipTranslationOf(service!)?.to.toSorted()).toEqual(addresses);
     expect(ports?.entries?.flatMap(({ to }) => to)).toEqual(addresses);
     expect(ports?.backends?.flatMap(({ to }) => to.map((one) => one.split(':')[0])).sort()).toEqual(
       addresses,
@@ -104,7 +104,7 @@ it('a replica that is stopped for its check does not wait for the connections of
   const state = stateOf(mesh.hosts.find((host) => host.engine === engine)!);
   sicken(engine, name);
   runUntilTrue(mesh, 30_000, () => {
-    expect(drainOf(state, name)).toBeNull();
+    expect(endpointsToDrain(state, name)).toBeNull();
     return running(engine).every((container) => container.name !== name);
   });
   expect(running(engine).map((container) => container.name)).not.toContain(name);
@@ -227,7 +227,7 @@ describe('an update whose new task has a volume and fails its check', () => {
   it('counts as paused for the docker command, which would wait for a rollback', () => {
     const state = stateOf(hostOf(updated(ROLLBACK), 2));
     const [service] = state.services.values();
-    expect(updateStatus(state, service!, viewsOf(state, service!))?.State).toBe('paused');
+    expect(swarmUpdateStatus(state, service!, viewsOf(state, service!))?.State).toBe('paused');
   });
 
   it('does not roll back after a reboot of its host', () => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { reasonToRelease } from '../../../../protocol/auction/placement/release-claim.ts';
-import { allowedSlots } from '../../../../protocol/auction/slots/rollout-rows.ts';
+import { rolloutAllowedSlots } from '../../../../protocol/auction/slots/rollout-rows.ts';
 import { viewSlot } from '../../../../protocol/auction/slots/slots.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { hostBody, hostState, peerOf } from '../../../../protocol/membership/verdict/view.ts';
@@ -229,7 +229,7 @@ describe('an update', () => {
     runFor(mesh, 30_000);
     const state = stateOf(hostOf(mesh, 1));
     const [service] = state.services.values();
-    expect(allowedSlots(state, service!).size).toBe(1);
+    expect(rolloutAllowedSlots(state, service!).size).toBe(1);
   });
 
   it('to a version that ends soon after each start ends no old task, also without a health check', () => {

@@ -1,10 +1,10 @@
 /** A task does not start beside another container that writes its volume, unless they share it by design (rule D16). */
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import type { SoleWriter } from '../../../../protocol/base/engine.ts';
+import type { SoleWriterPlan } from '../../../../protocol/base/engine.ts';
 import { OTHER_WRITERS_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import { whyBlocked, writerOf } from '../../../../protocol/model/volumes/writers.ts';
-import { tasksOf } from '../../../../protocol/views/queries/tasks.ts';
+import { whyBlockedByWriter, volumeWriterFromLabels } from '../../../../protocol/model/volumes/writers.ts';
+import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
 import { running } from '../../../../sim/engine/engine.ts';
 import { command, commandOk, heal, type Mesh, runFor, split, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { ofKind, told } from '../findings.ts';
@@ -39,7 +39,7 @@ function mostWriters(mesh: Mesh, seconds: number): number {
 function tasks(mesh: Mesh): string[] {
   const state = stateOf(hostOf(mesh, 1));
   return [...state.services.values()]
-    .flatMap((one) => tasksOf(state, one))
+    .flatMap((one) => serviceTasks(state, one))
     .map((task) => `${task.name} ${task.state}: ${task.message}`)
     .sort();
 }
@@ -121,12 +121,12 @@ it('a deploy that names a service of another stack is refused', () => {
 });
 
 describe('a container that shoal has not started', () => {
-  const task: SoleWriter = {
+  const task: SoleWriterPlan = {
     ...{ volumes: ['data'], slot: 's1.1', service: 's1', name: 'shop_db', stack: 'shop' },
     ...{ image: 'postgres:15@sha256:0a', partners: [], living: {} },
   };
   const why = (image: string, labels = {}, volumes = ['data']) =>
-    whyBlocked(task, [writerOf('other', image, labels, volumes)]);
+    whyBlockedByWriter(task, [volumeWriterFromLabels('other', image, labels, volumes)]);
 
   it('blocks a task if it belongs to a project of the same name, or runs the same repository', () => {
     expect(why('backup', { 'com.docker.compose.project': 'shop' })).toContain('Compose project');

@@ -1,11 +1,11 @@
 /** The mesh goes on after clocks that were ahead are corrected (rules R18, R19, J11). */
 import { describe, expect, it } from 'vitest';
-import { placesTaken } from '../../../../agent/data/backups/ahead.ts';
-import { refuseUnknownOrder } from '../../../../agent/data/restore/find.ts';
+import { futureDatedCount } from '../../../../agent/data/backups/ahead.ts';
+import { refuseFutureBackups } from '../../../../agent/data/restore/find.ts';
 import { BACKUP_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import { hlcWall, isOfOneCommand } from '../../../../protocol/base/time.ts';
-import { acceptedUpTo } from '../../../../protocol/membership/verdict/set-back.ts';
-import { crashesOf } from '../../../../protocol/views/trial/crashes.ts';
+import { hlcWall, isFromSameCommand } from '../../../../protocol/base/time.ts';
+import { stampsAcceptedUpTo } from '../../../../protocol/membership/verdict/set-back.ts';
+import { repeatedCrashes } from '../../../../protocol/views/trial/crashes.ts';
 import { trialEndOf } from '../../../../protocol/views/trial/period.ts';
 import { boot, cutPower, type Host, killAgent, startAgent } from '../../../../sim/machine/host.ts';
 import {
@@ -104,7 +104,7 @@ describe('commands', () => {
     const before = serviceOn(h1)!.generation;
     setClocks(mesh, 0);
     expectEachToDeploy(mesh, [h1]);
-    expect(isOfOneCommand(before, serviceOn(h1)!.generation)).toBe(false);
+    expect(isFromSameCommand(before, serviceOn(h1)!.generation)).toBe(false);
     expect(hlcWall(stateOf(h1).lastEvent)).toBeLessThanOrEqual(stateOf(h1).wall);
   });
 
@@ -188,7 +188,7 @@ it('a first deploy after the correction is on trial', () => {
 it('crashes from before the correction do not count for hours', () => {
   const [mesh, h1] = meshAhead(1);
   deploy(mesh, h1, serviceSpec('web', 1, { TaskTemplate: { ContainerSpec: { Image: 'bad:2' } } }));
-  const crashes = () => crashesOf(stateOf(h1), serviceOn(h1)!);
+  const crashes = () => repeatedCrashes(stateOf(h1), serviceOn(h1)!);
   runUntilTrue(mesh, 90_000, () => crashes() !== undefined);
   setClocks(mesh, 0);
   expect(crashes()?.until).toBeLessThan(stateOf(h1).wall + 700_000);
@@ -209,8 +209,8 @@ it.each([2, 3])('one of %i hosts cannot raise what the others accept', (hosts) =
   setClocks(mesh, 0);
   heal(mesh);
   runFor(mesh, 30_000);
-  expect(acceptedUpTo(stateOf(h1), h1.id)).toBeGreaterThan(stateOf(h1).wall + 2 * AHEAD_MS);
-  expect(acceptedUpTo(stateOf(h2), h2.id)).toBeLessThan(stateOf(h2).wall + 2 * AHEAD_MS);
+  expect(stampsAcceptedUpTo(stateOf(h1), h1.id)).toBeGreaterThan(stateOf(h1).wall + 2 * AHEAD_MS);
+  expect(stampsAcceptedUpTo(stateOf(h2), h2.id)).toBeLessThan(stateOf(h2).wall + 2 * AHEAD_MS);
 });
 
 it('a requested run waits for its host to boot', () => {
@@ -229,9 +229,9 @@ it('a requested run waits for its host to boot', () => {
 
 it('a backup from the future takes no place in `keep`, and is not restored unasked', () => {
   const all = [0, AHEAD_MS].map((at) => ({ at, name: 'shop', isManifest: true }));
-  expect([placesTaken(all, 0), placesTaken(all, AHEAD_MS)]).toEqual([1, 0]);
-  expect(() => refuseUnknownOrder(all, 0)).toThrow(/--at 1970-01-01T02:00:00Z.*--at 1970-01-01T00:00:00Z/);
-  expect(() => refuseUnknownOrder(all, AHEAD_MS)).not.toThrow();
+  expect([futureDatedCount(all, 0), futureDatedCount(all, AHEAD_MS)]).toEqual([1, 0]);
+  expect(() => refuseFutureBackups(all, 0)).toThrow(/--at 1970-01-01T02:00:00Z.*--at 1970-01-01T00:00:00Z/);
+  expect(() => refuseFutureBackups(all, AHEAD_MS)).not.toThrow();
 });
 
 it('backups come once for each tick, and alerts are sent', () => {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { observersIn } from '../../../../protocol/membership/verdict/observers.ts';
-import { hostState, listedAddress } from '../../../../protocol/membership/verdict/view.ts';
-import { ownProblems } from '../../../../protocol/views/queries/hosts.ts';
+import { currentObservers } from '../../../../protocol/membership/verdict/observers.ts';
+import { hostState, displayedAddress } from '../../../../protocol/membership/verdict/view.ts';
+import { ownHostFaults } from '../../../../protocol/views/queries/hosts.ts';
 import { stopEngine } from '../../../../sim/engine/engine.ts';
 import { boot, cutPower, type Host, killAgent, stallMain, startAgent } from '../../../../sim/machine/host.ts';
 import {
@@ -49,7 +49,7 @@ describe('a full disk', () => {
     moved.address = '10.0.9.9';
     startAgent(moved);
     runFor(mesh, 20_000);
-    expect(listedAddress(stateOf(hostOf(mesh, 1)), moved.id)?.address).toBe('10.0.9.9');
+    expect(displayedAddress(stateOf(hostOf(mesh, 1)), moved.id)?.address).toBe('10.0.9.9');
   });
 
   it('never causes two containers of the same name', () => {
@@ -71,7 +71,7 @@ describe('a full disk', () => {
   it('on all observers of a dead host does not hide its failure', () => {
     const mesh = readyMesh(7);
     const dead = hostOf(mesh, 1);
-    const watchers = observersIn(stateOf(dead), dead.id).map(
+    const watchers = currentObservers(stateOf(dead), dead.id).map(
       (id) => mesh.hosts.find((host) => host.id === id)!,
     );
     expect(watchers).toHaveLength(4);
@@ -151,7 +151,7 @@ describe('a full disk', () => {
     const mesh = readyMesh(1);
     const host = hostOf(mesh, 1);
     const isShown = (): boolean =>
-      ownProblems(stateOf(host)).some((line) => line.startsWith('container engine'));
+      ownHostFaults(stateOf(host)).some((line) => line.startsWith('container engine'));
     stopEngine(host.engine, 'stopped');
     runFor(mesh, 5_000);
     fillDisk(mesh);

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { encode } from '../../../../protocol/base/wire/codec.ts';
-import { RUN } from '../../../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE } from '../../../../protocol/rows/records/claim.ts';
 import type { Row } from '../../../../protocol/rows/records/row.ts';
 import { signRow } from '../../../../protocol/rows/records/sign.ts';
 import { createCrypto, MESH } from '../../../../sim/machine/crypto.ts';
@@ -37,7 +37,7 @@ function expectNoFailedStep(mesh: Mesh): void {
 }
 
 const claim = (over: object): object => ({
-  ...{ run: RUN.healthy, ran: true, finished: false, term: 0, score: 0, boot: 'none', engineStart: '' },
+  ...{ run: CLAIM_PHASE.healthy, ran: true, finished: false, term: 0, score: 0, boot: 'none', engineStart: '' },
   ...{ memoryBytes: 0, nanoCpus: 0, image: 'x', container: 'x', containerId: 'x', address: null, ports: [] },
   ...{ since: 0, note: '' },
   ...over,

@@ -1,11 +1,11 @@
 /** Alive means making progress (rules V19, R8). */
 import { expect, it, vi } from 'vitest';
 import type { CommandResult } from '../../../../protocol/base/effect.ts';
-import { createRandom, nextBelow } from '../../../../protocol/base/random.ts';
+import { createRandom, randomBelow } from '../../../../protocol/base/random.ts';
 import { hostOfDuty } from '../../../../protocol/control/duties/host.ts';
-import { alerts } from '../../../../protocol/control/duties/types/alerts.ts';
+import { alertsDuty } from '../../../../protocol/control/duties/types/alerts.ts';
 import { hostState, loadOf } from '../../../../protocol/membership/verdict/view.ts';
-import { MESH } from '../../../../protocol/views/problems/targets.ts';
+import { MESH_SUBJECT } from '../../../../protocol/views/problems/targets.ts';
 import { watch } from '../../../../sim/checks/index.ts';
 import { running } from '../../../../sim/engine/engine.ts';
 import { endHang, hang } from '../../../../sim/machine/disk.ts';
@@ -42,13 +42,13 @@ it.each([1, 2, 3, 4, 5, 6])(
   'a host whose write hangs is stalled and told, and the late write breaks nothing: seed %i',
   (seed) => {
     const random = createRandom(seed);
-    const mesh = readyMesh(3 + nextBelow(random, 5), { seed });
+    const mesh = readyMesh(3 + randomBelow(random, 5), { seed });
     const watcher = watch(mesh);
     const first = hostOf(mesh, 1);
     deploy(mesh, first, serviceSpec('web', mesh.hosts.length));
     commandOk(mesh, first, { command: 'putObject', type: 'target', name: 'ops', value: WEBHOOK });
-    runFor(mesh, 10_000 + nextBelow(random, 20_000));
-    const hung = mesh.hosts.find(({ id }) => id === hostOfDuty(stateOf(first), alerts, MESH))!;
+    runFor(mesh, 10_000 + randomBelow(random, 20_000));
+    const hung = mesh.hosts.find(({ id }) => id === hostOfDuty(stateOf(first), alertsDuty, MESH_SUBJECT))!;
     const [witness, victim] = mesh.hosts.filter((host) => host !== hung) as [Host, Host];
 
     hang(hung.disk);
@@ -65,7 +65,7 @@ it.each([1, 2, 3, 4, 5, 6])(
     cutPower(victim);
     runUntilTrue(mesh, 120_000, () => isTold(mesh, hung) && isTold(mesh, victim) && !isNamedBy(hung, victim));
     deploy(mesh, witness, serviceSpec('api', 1));
-    runFor(mesh, nextBelow(random, 5_000));
+    runFor(mesh, randomBelow(random, 5_000));
 
     endHang(hung.disk);
     // The late write is taken back, unless the agent ends before it can do that.

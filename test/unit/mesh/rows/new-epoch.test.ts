@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { confirmStored } from '../../../../protocol/gossip/confirm.ts';
+import { confirmStoredRows } from '../../../../protocol/gossip/confirm.ts';
 import { claimsOfHost } from '../../../../protocol/membership/verdict/endpoints.ts';
-import { republishOwn } from '../../../../protocol/membership/verdict/self.ts';
+import { republishInNewEpoch } from '../../../../protocol/membership/verdict/self.ts';
 import { entriesOfOrigin } from '../../../../protocol/rows/records/table.ts';
 import { createMesh, deploy, runFor, serviceSpec, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { cutBothWays } from '../../../../sim/network/paths.ts';
@@ -17,7 +17,7 @@ test('a host writes its claims again in a new epoch, so that no slot opens (rule
   const before = claimsOfHost(state, host!.id);
   expect(before.length).toBeGreaterThan(0);
   const epoch = state.meta.epoch + 1;
-  republishOwn(state, epoch);
+  republishInNewEpoch(state, epoch);
   const after = claimsOfHost(state, host!.id);
   expect(after.map(({ row }) => row.epoch)).toEqual(before.map(() => epoch));
   expect(after.map(({ body }) => body)).toEqual(before.map(({ body }) => body));
@@ -47,9 +47,9 @@ test('rows of an earlier epoch are not confirmed, since their numbers are used a
   const rows = entriesOfOrigin(state.table, origin.id).map(({ row }) => row);
   const old = rows.filter(({ epoch }) => epoch === 1);
   expect(old).not.toEqual([]);
-  confirmStored(state, old);
+  confirmStoredRows(state, old);
   expect(state.out.effects).toEqual([]);
-  confirmStored(
+  confirmStoredRows(
     state,
     rows.filter(({ kind }) => kind === 'host'),
   );

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { encode } from '../../../../protocol/base/wire/codec.ts';
 import { hostState } from '../../../../protocol/membership/verdict/view.ts';
-import { RUN } from '../../../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE } from '../../../../protocol/rows/records/claim.ts';
 import { type Row, rowKey } from '../../../../protocol/rows/records/row.ts';
 import { signRow } from '../../../../protocol/rows/records/sign.ts';
 import { running } from '../../../../sim/engine/engine.ts';
@@ -114,7 +114,7 @@ describe('a store', () => {
       const [a, b] = mesh.hosts;
       command(mesh, a!, { command: 'deploy', stack: null, services: [serviceSpec('web', 6)] });
       runFor(mesh, 15);
-      expect(ownClaims(b!).map(({ run }) => run)).toEqual([RUN.bidding, RUN.bidding]);
+      expect(ownClaims(b!).map(({ run }) => run)).toEqual([CLAIM_PHASE.bidding, CLAIM_PHASE.bidding]);
       keepSnapshot(b!.disk);
       atRest(mesh, 5_000);
       const before = idsOf(mesh);

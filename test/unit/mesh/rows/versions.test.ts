@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest';
 import { hostBody } from '../../../../protocol/membership/verdict/view.ts';
-import { KINDS } from '../../../../protocol/rows/records/index.ts';
+import { RECORD_KINDS } from '../../../../protocol/rows/records/index.ts';
 import { running } from '../../../../sim/engine/engine.ts';
 import { killAgent, startAgent } from '../../../../sim/machine/host.ts';
 import { commandOk, deploy, runFor, serviceSpec, stateOf } from '../../../../sim/mesh/mesh.ts';
@@ -25,7 +25,7 @@ const ADDED = [
 
 it('the simulator hides every kind of row that 0.7 cannot read from its older hosts', () => {
   expect(new Set([...Object.keys(frozen.bodies), ...ADDED, ...NEWER_KINDS])).toEqual(
-    new Set(Object.keys(KINDS)),
+    new Set(Object.keys(RECORD_KINDS)),
   );
 });
 

@@ -2,13 +2,13 @@
 
 import { expect, it } from 'vitest';
 import { STACK_LABEL } from '../../../../protocol/base/formats/spec.ts';
-import { statusOf } from '../../../../protocol/views/overview/status.ts';
+import { overallStatus } from '../../../../protocol/views/overview/status.ts';
 import { type Mesh, runFor, runUntilTrue, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { deployAndWait } from '../deploy-and-wait.ts';
 import { release, releaseMesh, service } from '../releases.ts';
 import { hostOf } from '../scenario.ts';
 
-const kindsOf = (mesh: Mesh) => statusOf(stateOf(hostOf(mesh, 1))).troubles.map(({ kind }) => kind);
+const kindsOf = (mesh: Mesh) => overallStatus(stateOf(hostOf(mesh, 1))).troubles.map(({ kind }) => kind);
 const deathsIn = ({ hosts }: Mesh): number => hosts.reduce((sum, { engine }) => sum + engine.died, 0);
 
 it.each([
@@ -64,7 +64,7 @@ it('a worker that keeps exiting with 0 gets a warning, and has no problem while 
   const mesh = releaseMesh(1);
   release(mesh, hostOf(mesh, 1), [service('worker:ok-20')]);
   runFor(mesh, 55_000);
-  expect(statusOf(stateOf(hostOf(mesh, 1)))).toMatchObject({
+  expect(overallStatus(stateOf(hostOf(mesh, 1)))).toMatchObject({
     isWell: true,
     differences: [{ kind: 'clean-exits' }],
   });
@@ -96,6 +96,6 @@ it.each([
   runFor(mesh, 3_000);
   release(mesh, hostOf(mesh, 1), [service('app:fail-20')]);
   runFor(mesh, 70_000);
-  const [problem] = statusOf(stateOf(hostOf(mesh, 1))).troubles;
+  const [problem] = overallStatus(stateOf(hostOf(mesh, 1))).troubles;
   expect(problem?.fixes?.[0]?.command).toBe(`shoal rollback app${to ? ` --to ${to}` : ''}`);
 });

@@ -1,11 +1,11 @@
 /** How long the first deploy of a crashing service waits, and how much it prints, in virtual time. */
 import { expect, it } from 'vitest';
 import { plainLines } from '../../../../cli/follow/wait/wait-display.ts';
-import { wantedOf } from '../../../../protocol/base/wait/standing.ts';
-import { rowsOf } from '../../../../protocol/base/wait/wait-rows.ts';
-import { createWait, type WaitLimits } from '../../../../protocol/base/wait/waiting.ts';
+import { pairResults } from '../../../../protocol/base/wait/standing.ts';
+import { progressRowsOf } from '../../../../protocol/base/wait/wait-rows.ts';
+import { createDeployWait, type WaitLimits } from '../../../../protocol/base/wait/waiting.ts';
 import { listServices } from '../../../../protocol/views/queries/services.ts';
-import { tasksOf } from '../../../../protocol/views/queries/tasks.ts';
+import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
 import { runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { release, releaseMesh, service } from '../releases.ts';
 import { hostOf } from '../scenario.ts';
@@ -18,19 +18,19 @@ function deploy(images: string[], mendedAt = Infinity, limits: WaitLimits = {}) 
   const mesh = releaseMesh(3, { image });
   const host = hostOf(mesh, 1);
   const specs = images.map((name) => service(name));
-  const judgeNow = createWait(wantedOf(specs, release(mesh, host, specs)), limits);
+  const judgeNow = createDeployWait(pairResults(specs, release(mesh, host, specs)), limits);
   const due = plainLines();
   const lines: string[] = [];
   for (; ; seconds += 0.25) {
     const state = stateOf(host);
-    const tasks = [...state.services.values()].flatMap((one) => tasksOf(state, one));
+    const tasks = [...state.services.values()].flatMap((one) => serviceTasks(state, one));
     const { standings, isOver } = judgeNow(mesh.world.now, {
       services: listServices(state),
       tasks,
       ageOf: () => 0,
     });
     if (isOver) return { isGood: standings.every(({ isDone }) => isDone), seconds, lines };
-    lines.push(...due(mesh.world.now, standings.flatMap(rowsOf)));
+    lines.push(...due(mesh.world.now, standings.flatMap(progressRowsOf)));
     runFor(mesh, 250);
   }
 }

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { parseRange } from '../../../../protocol/base/addresses/range.ts';
 import { createRandom } from '../../../../protocol/base/random.ts';
-import { observersIn } from '../../../../protocol/membership/verdict/observers.ts';
+import { currentObservers } from '../../../../protocol/membership/verdict/observers.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { type Host, killAgent, startAgent } from '../../../../sim/machine/host.ts';
 import { createMesh, heal, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
@@ -35,7 +35,7 @@ it.each(SEEDS)('all hosts list the same problems with any one pair cut (seed %i)
   const to = pick(random, others);
   const cut = pick(random, [cutBothWays, cutOneWay, null]);
   cut?.(mesh.net.paths, from.id, to.id);
-  const missesHeartbeats = cut !== null && observersIn(stateOf(to), from.id).includes(to.id);
+  const missesHeartbeats = cut !== null && currentObservers(stateOf(to), from.id).includes(to.id);
   if (!missesHeartbeats || pick(random, [true, false])) loseOverlay(to, [from]);
   if (pick(random, [true, false])) {
     killAgent(to);

@@ -5,13 +5,13 @@ import type { TaskInfo } from '../../../../protocol/base/contract/api.ts';
 import { shorten } from '../../../../protocol/base/text/shorten.ts';
 import { decode, encode } from '../../../../protocol/base/wire/codec.ts';
 import { ShapeError } from '../../../../protocol/base/wire/shape.ts';
-import { whySentences } from '../../../../protocol/base/words/why.ts';
-import { type ClaimBody, RUN } from '../../../../protocol/rows/records/claim.ts';
-import { KINDS } from '../../../../protocol/rows/records/index.ts';
+import { explainPlacement } from '../../../../protocol/base/words/why.ts';
+import { type ClaimBody, CLAIM_PHASE } from '../../../../protocol/rows/records/claim.ts';
+import { RECORD_KINDS } from '../../../../protocol/rows/records/index.ts';
 import { entriesOf } from '../../../../protocol/rows/records/table.ts';
 import { serviceInfo } from '../../../../protocol/views/queries/services.ts';
-import { tasksOf } from '../../../../protocol/views/queries/tasks.ts';
-import { whyService } from '../../../../protocol/views/queries/why.ts';
+import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
+import { placementInfo } from '../../../../protocol/views/queries/why.ts';
 import { boot, cutPower } from '../../../../sim/machine/host.ts';
 import {
   commandOk,
@@ -28,13 +28,13 @@ import { atRest, hostOf, readyMesh } from '../scenario.ts';
 const shown = (mesh: Mesh, all = false): string[] => {
   const state = stateOf(hostOf(mesh, 1));
   return [...state.services.values()]
-    .flatMap((service) => tasksOf(state, service, all))
+    .flatMap((service) => serviceTasks(state, service, all))
     .map(({ name, state: is, message }) => `${name} ${is}: ${message}`);
 };
 
 const tasksIn = (mesh: Mesh): TaskInfo[] => {
   const state = stateOf(hostOf(mesh, 1));
-  return [...state.services.values()].flatMap((service) => tasksOf(state, service));
+  return [...state.services.values()].flatMap((service) => serviceTasks(state, service));
 };
 
 /** Claims as the first host holds them. */
@@ -51,11 +51,11 @@ describe('a host of 0.1.0', () => {
     deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 1));
     atRest(mesh, 5_000);
     const { reason, lastFailure, crashLoop, ...body } = claims(mesh)[0]!;
-    return KINDS.claim.parse(decode(encode({ ...body, ...over })), '');
+    return RECORD_KINDS.claim.parse(decode(encode({ ...body, ...over })), '');
   };
 
   it('writes sentences, which are shown unchanged', () => {
-    const body = older({ run: RUN.released, note: 'yielded to h2, which outranks this claim' });
+    const body = older({ run: CLAIM_PHASE.released, note: 'yielded to h2, which outranks this claim' });
     expect(body.reason).toEqual({
       kind: 'told',
       text: 'yielded to h2, which outranks this claim',
@@ -66,7 +66,7 @@ describe('a host of 0.1.0', () => {
 
   it('writes a failure as two lines', () => {
     const note = 'exited with code 1; starts again in 0.5 s';
-    const body = older({ run: RUN.started, note, failure: 'h2: exited with code 1' });
+    const body = older({ run: CLAIM_PHASE.started, note, failure: 'h2: exited with code 1' });
     expect(body.reason).toEqual({ kind: 'told', text: note, isFailure: true });
     expect(body.lastFailure?.reason).toEqual({ kind: 'told', text: 'h2: exited with code 1' });
   });
@@ -88,7 +88,7 @@ it('a reason of a later version is shown by its sentence, and a wrong one is ref
   atRest(mesh, 5_000);
   const [body] = claims(mesh);
   const parse = (reason: unknown): ClaimBody =>
-    KINDS.claim.parse({ ...body, run: RUN.released, note: 'gone to the moon', reason }, '');
+    RECORD_KINDS.claim.parse({ ...body, run: CLAIM_PHASE.released, note: 'gone to the moon', reason }, '');
   expect(parse({ kind: 'moon', phase: 3 }).reason).toMatchObject({ kind: 'told', text: 'gone to the moon' });
   for (const wrong of ['yielded', { kind: 'yielded' }, { kind: 'told', text: 'x'.repeat(501) }, { kind: 7 }])
     expect(() => parse(wrong)).toThrow(ShapeError);
@@ -135,7 +135,7 @@ describe('an update to an image that no engine can pull', () => {
       update: 'paused',
       message: expect.stringMatching(why),
     });
-    const tried = whyService(state, service!, null).filter(({ message }) => message !== null);
+    const tried = placementInfo(state, service!, null).filter(({ message }) => message !== null);
     expect(tried).toMatchObject([{ state: 'running', message: expect.stringMatching(why) }]);
   });
 });
@@ -150,7 +150,7 @@ it('a new task is listed below the one that still serves, and `why` describes bo
   runUntilTrue(mesh, 10_000, () => tasksIn(mesh).some(({ state }) => state === 'starting'));
   expect(tasksIn(mesh).map(({ state }) => state)).toEqual(['running', 'starting']);
   const state = stateOf(hostOf(mesh, 1));
-  expect(whyService(state, [...state.services.values()][0]!, null)).toMatchObject([
+  expect(placementInfo(state, [...state.services.values()][0]!, null)).toMatchObject([
     { holder: host, state: 'running', message: 'the new task with image web:2 is starting' },
   ]);
 });
@@ -165,8 +165,8 @@ it('`why` begins with the error of a crashing release, also while its task start
   runUntilTrue(mesh, 10_000, () => tasksIn(mesh).some(({ state }) => state === 'failed'));
   const state = stateOf(hostOf(mesh, 1));
   for (let look = 0; look < 100; look++) {
-    const [why] = whyService(state, [...state.services.values()][0]!, null);
-    expect(whySentences(why!)).toEqual([
+    const [why] = placementInfo(state, [...state.services.values()][0]!, null);
+    expect(explainPlacement(why!)).toEqual([
       expect.stringMatching(/^web\.1 fails in its new version: .*no such column/),
       expect.stringMatching(/^The former version is running on h/),
     ]);

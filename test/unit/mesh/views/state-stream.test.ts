@@ -1,31 +1,31 @@
 /** The stream of the state: its changes add up to a fresh snapshot, and its feed spares the agent. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { createStateFeed } from '../../../../agent/serve/api/state-feed.ts';
-import type { MeshState, StateLine } from '../../../../protocol/base/contract/state.ts';
-import { applyChange } from '../../../../protocol/base/formats/state.ts';
+import type { MeshState, StateStreamLine } from '../../../../protocol/base/contract/state.ts';
+import { applyStateChange } from '../../../../protocol/base/formats/state.ts';
 import type { State } from '../../../../protocol/base/state.ts';
-import { changeBetween } from '../../../../protocol/views/overview/change.ts';
-import { NO_OVERVIEW, nextOverview } from '../../../../protocol/views/overview/overview.ts';
-import { freshness } from '../../../../protocol/views/queries/hosts.ts';
-import { whyService } from '../../../../protocol/views/queries/why.ts';
+import { diffMeshStates } from '../../../../protocol/views/overview/change.ts';
+import { EMPTY_OVERVIEW, nextOverview } from '../../../../protocol/views/overview/overview.ts';
+import { answerFreshness } from '../../../../protocol/views/queries/hosts.ts';
+import { placementInfo } from '../../../../protocol/views/queries/why.ts';
 import { commandOk, deploy, runFor, serviceSpec, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { play } from '../../../../sim/run/run.ts';
 import { after } from '../../../../sim/world/world.ts';
 import { atRest, hostOf, readyMesh } from '../scenario.ts';
 
 const asSent = <T>(value: T): T => JSON.parse(JSON.stringify(value));
-const snapshotOf = (state: State): MeshState => nextOverview(state, NO_OVERVIEW, 'exact').mesh;
+const snapshotOf = (state: State): MeshState => nextOverview(state, EMPTY_OVERVIEW, 'exact').mesh;
 
 it.each([1, 2, 3])('a snapshot with its changes equals a fresh snapshot in the random run %i', (seed) => {
-  let [overview, shown, changes] = [NO_OVERVIEW, NO_OVERVIEW.mesh, 0];
+  let [overview, shown, changes] = [EMPTY_OVERVIEW, EMPTY_OVERVIEW.mesh, 0];
   play(seed, { hosts: 4, chaosMs: 40_000, commandEveryMs: 1_500 }, (mesh) => {
     const look = (): void => {
       after(mesh.world, 330, look);
       if (!hostOf(mesh, 1).agent) return;
       const [state, before] = [stateOf(hostOf(mesh, 1)), overview.mesh];
       overview = nextOverview(state, overview, 'exact');
-      const change = changeBetween(before, overview.mesh);
-      if (change) shown = applyChange(shown, asSent(change));
+      const change = diffMeshStates(before, overview.mesh);
+      if (change) shown = applyStateChange(shown, asSent(change));
       if (change?.tasks) changes += 1;
       const fresh = snapshotOf(state);
       if (JSON.stringify(shown) !== JSON.stringify(fresh)) expect(shown).toEqual(asSent(fresh));
@@ -65,7 +65,7 @@ it('why divides the scores of the best bids into their parts, on every host', ()
   deploy(mesh, hostOf(mesh, 1), serviceSpec('web', 1));
   atRest(mesh, 5_000);
   for (const state of mesh.hosts.map(stateOf)) {
-    const { bids } = whyService(state, [...state.services.values()][0]!, null)[0]!;
+    const { bids } = placementInfo(state, [...state.services.values()][0]!, null)[0]!;
     expect(bids.map(({ parts }) => parts?.length)).toEqual([5, 5, 5, undefined]);
     expect(bids[0]?.parts).toContainEqual({ name: 'rank', score: 900_000 });
     expect(bids[0]?.parts).toContainEqual({ name: 'spread', score: 50_000 });
@@ -87,11 +87,11 @@ describe('the feed', () => {
         source.reads += 1;
         return query(stateOf(host));
       },
-      freshness: () => (source.hasLeft ? null : freshness(stateOf(host))),
+      freshness: () => (source.hasLeft ? null : answerFreshness(stateOf(host))),
     });
     const connect = (written: Promise<void> = Promise.resolve()) => {
-      const [lines, gone] = [[] as StateLine[], new AbortController()];
-      const write = (line: StateLine) => {
+      const [lines, gone] = [[] as StateStreamLine[], new AbortController()];
+      const write = (line: StateStreamLine) => {
         lines.push(asSent(line));
         return written;
       };
@@ -148,7 +148,7 @@ describe('the feed', () => {
     reading.resolve();
     await vi.advanceTimersByTimeAsync(0);
     expect(slow.lines).toHaveLength(2);
-    const { tasks } = applyChange(slow.lines[0]!.snapshot!, slow.lines[1]!.change!);
+    const { tasks } = applyStateChange(slow.lines[0]!.snapshot!, slow.lines[1]!.change!);
     expect(tasks).toEqual(asSent(snapshotOf(stateOf(host)).tasks));
   });
 });

@@ -2,18 +2,18 @@
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { DOMAINS_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import { changingSettings } from '../../../../protocol/network/domains/documents.ts';
+import { domainSettingsCommand } from '../../../../protocol/network/domains/documents.ts';
 import { domainsOf } from '../../../../protocol/network/domains/routes.ts';
 import { backendOf } from '../../../../protocol/network/overlay/backends.ts';
-import { statusOf } from '../../../../protocol/views/overview/status.ts';
-import { tasksOf } from '../../../../protocol/views/queries/tasks.ts';
+import { overallStatus } from '../../../../protocol/views/overview/status.ts';
+import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
 import { commandOk, deploy, type Mesh, runFor, runUntilTrue, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { imagesOf, infoOf, releaseMesh, service } from '../releases.ts';
 import { atRest, hostOf, runningOn } from '../scenario.ts';
 
 const first = (mesh: Mesh) => stateOf(hostOf(mesh, 1));
-const status = (mesh: Mesh) => statusOf(first(mesh));
-const tasks = (mesh: Mesh) => [...first(mesh).services.values()].flatMap((one) => tasksOf(first(mesh), one));
+const status = (mesh: Mesh) => overallStatus(first(mesh));
+const tasks = (mesh: Mesh) => [...first(mesh).services.values()].flatMap((one) => serviceTasks(first(mesh), one));
 const risks = (mesh: Mesh) =>
   status(mesh).risks.flatMap(({ kind, isDismissed }) => (isDismissed ? [] : kind));
 const withDomain = (spec: ServiceSpec): ServiceSpec => ({
@@ -51,7 +51,7 @@ it('a service that crashes every 75 s is a problem, which can be muted and ends 
 
 const oldProxyRisk = (mesh: Mesh) => status(mesh).risks.find(({ kind }) => kind === 'old-proxy');
 const setProxyImage = (mesh: Mesh, image: string) =>
-  commandOk(mesh, hostOf(mesh, 1), changingSettings(first(mesh), { image }));
+  commandOk(mesh, hostOf(mesh, 1), domainSettingsCommand(first(mesh), { image }));
 
 it('an old proxy is a risk, also if the mesh has never stored its image', () => {
   const mesh = running(withDomain(service('app:1')));

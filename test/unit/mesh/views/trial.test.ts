@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest';
 import { WATCH_REQUESTS_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import { createTrialWait } from '../../../../protocol/base/wait/trial.ts';
+import { createReleaseTrialWait } from '../../../../protocol/base/wait/trial.ts';
 import { listServices } from '../../../../protocol/views/queries/services.ts';
 import { die } from '../../../../sim/engine/hands.ts';
 import { commandOk } from '../../../../sim/mesh/mesh.ts';
@@ -133,7 +133,7 @@ it('the problem ends after ten good minutes', () => {
 it('a wait for the trial lasts until its end, and later failures are not held against the release', () => {
   const shop = new Shop();
   shop.deploy({ answer: (request, { seconds }) => (request === ORDER && seconds > 640 ? 500 : 200) });
-  const isOver = createTrialWait();
+  const isOver = createReleaseTrialWait();
   shop.visit(570);
   expect(isOver(shop.mesh.world.now, shop.status)).toBe(false);
   shop.visit(40);

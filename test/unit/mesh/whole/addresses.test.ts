@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { ACCESS_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import { statusOf } from '../../../../protocol/views/overview/status.ts';
+import { overallStatus } from '../../../../protocol/views/overview/status.ts';
 import { listDomains } from '../../../../protocol/views/queries/domains.ts';
 import { type Mesh, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { infoOf } from '../releases.ts';
@@ -128,7 +128,7 @@ it('status and the list of domains show what only the earlier release has', () =
     { kind: 'port', name: '8080/tcp' },
     { kind: 'domain', name: 'a.test' },
   ];
-  expect(statusOf(state, 's').kept).toEqual([{ service: 's_web', parts }]);
+  expect(overallStatus(state, 's').kept).toEqual([{ service: 's_web', parts }]);
   expect(listDomains(state).map(({ name, routes }) => [name, routes[0]?.isKept])).toEqual([
     ['a.test', true],
     ['b.test', undefined],

@@ -3,8 +3,8 @@
 import { expect, it } from 'vitest';
 import type { DeployPlan } from '../../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import { RUNS_LABEL, SCHEDULE_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import { planDeploy } from '../../../../protocol/control/commands/dry-run.ts';
+import { RUN_POLICY_LABEL, SCHEDULE_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { dryRunDeploy } from '../../../../protocol/control/commands/dry-run.ts';
 import { cutPower, type Host } from '../../../../sim/machine/host.ts';
 import { heal, type Mesh, runFor, split, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { imagesOf, infoOf } from '../releases.ts';
@@ -169,7 +169,7 @@ it.each([
 );
 
 it.each([false, true])('a deploy that keeps something runs each job once (renew: %s)', (renew) => {
-  const job = service('migrate:good', undefined, { Labels: { [RUNS_LABEL]: 'always' } });
+  const job = service('migrate:good', undefined, { Labels: { [RUN_POLICY_LABEL]: 'always' } });
   const mesh = start(job, service('web:good-80', 8080, MIGRATED));
   const runs = new Set<unknown>();
   const eachLook = () => {
@@ -249,7 +249,7 @@ it('the dry run names what goes only after a success', () => {
   const mesh = start(...migrating('good', 'one', 'first'), service('old:good-80', 9000));
   const services = [...migrating('next', 'two', 'second'), service('new:good-80', 9000)];
   services[2]!.EndpointSpec = { Ports: [{ PublishedPort: 8081, TargetPort: 80 }] };
-  const plans = planDeploy(stateOf(mesh.hosts[0]!), {
+  const plans = dryRunDeploy(stateOf(mesh.hosts[0]!), {
     command: 'deploy',
     stack: 's',
     services,

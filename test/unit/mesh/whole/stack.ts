@@ -5,8 +5,8 @@ import type { DeployResult } from '../../../../protocol/base/contract/results.ts
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { ACCESS_LABEL, DEPENDS_ON_LABEL, DOMAINS_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import type { Command, Deploy } from '../../../../protocol/base/input.ts';
-import { wantedOf } from '../../../../protocol/base/wait/standing.ts';
-import { createWait } from '../../../../protocol/base/wait/waiting.ts';
+import { pairResults } from '../../../../protocol/base/wait/standing.ts';
+import { createDeployWait } from '../../../../protocol/base/wait/waiting.ts';
 import { proxyPlan } from '../../../../protocol/network/domains/proxy.ts';
 import { running } from '../../../../sim/engine/engine.ts';
 import { boot, cutPower, type Host } from '../../../../sim/machine/host.ts';
@@ -77,7 +77,7 @@ export function finish(mesh: Mesh, [first]: DeployResult[], host = alive(mesh)[0
 export function deployFile(mesh: Mesh, services: ServiceSpec[], options: Options = {}): boolean {
   const { host = alive(mesh)[0]!, eachLook } = options;
   const results = begin(mesh, services, options);
-  const judge = createWait(wantedOf(services, results), {});
+  const judge = createDeployWait(pairResults(services, results), {});
   for (;;) {
     const { standings, isOver } = judge(mesh.world.now, lookAt(stateOf(host)));
     const works = (name: string): boolean => standings.some((one) => one.name === name && one.isDone);

@@ -1,7 +1,7 @@
 /** Of two concurrent deploys, one wins as a whole (rules R2, C93). */
 
 import { expect, it } from 'vitest';
-import { RUNS_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { RUN_POLICY_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { hlcTick } from '../../../../protocol/base/time.ts';
 import type { Host } from '../../../../sim/machine/host.ts';
 import { heal, type Mesh, runFor, split, stateOf } from '../../../../sim/mesh/mesh.ts';
@@ -70,7 +70,7 @@ it('a deploy passes if the other one was planned earlier', () => {
 });
 
 it('parallel deploys of single services pass, although both run one job again', () => {
-  const job = service('migrate:good', undefined, { Labels: { [RUNS_LABEL]: 'always' } });
+  const job = service('migrate:good', undefined, { Labels: { [RUN_POLICY_LABEL]: 'always' } });
   const mesh = start(job, service('web:one-80', 8080, MIGRATED), service('api:one-80', 8081, MIGRATED));
   const [older, newer] = [planNow(mesh), planNow(mesh)];
   expect(deployFile(mesh, [job, service('api:two-80', 8081, MIGRATED)], { ...newer, prune: false })).toBe(

@@ -1,8 +1,8 @@
 /** A fallback and an automatic rollback return a whole release (rule C90). */
 
 import { expect, it } from 'vitest';
-import { DOMAINS_LABEL, INTERNAL_OPTION } from '../../../../protocol/base/formats/labels.ts';
-import { specBeforeStop } from '../../../../protocol/views/backups/version.ts';
+import { DOMAINS_LABEL, INTERNAL_NETWORK_OPTION } from '../../../../protocol/base/formats/labels.ts';
+import { specToBackUp } from '../../../../protocol/views/backups/version.ts';
 import { runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
 import {
   addressesOfImage,
@@ -94,7 +94,7 @@ it.each([{}, RETURNS])(
 );
 
 it('old tasks still reach the internet after a failed release that is internal', () => {
-  const internal = { Networks: [{ Target: 'back', DriverOpts: { [INTERNAL_OPTION]: 'true' } }] };
+  const internal = { Networks: [{ Target: 'back', DriverOpts: { [INTERNAL_NETWORK_OPTION]: 'true' } }] };
   const mesh = start(service('web:good-80', undefined, on('front')));
   deployChecking(mesh, [service('web:bad-80', undefined, internal)], () => {
     const residents = mesh.hosts.flatMap(({ net }) => net.plan?.residents ?? []);
@@ -110,7 +110,7 @@ it('old tasks still reach the internet after a failed release that is internal',
 it('a backup after a failed release has the old web and the database on one network', () => {
   const mesh = start(db('back'), service('web:good-80', 8080, on('back')));
   deployFile(mesh, [db('other'), service('web:bad-80', 8081, on('other'))]);
-  const [savedDb, savedWeb] = servicesIn(mesh).map((one) => specBeforeStop(stateOf(mesh.hosts[0]!), one));
+  const [savedDb, savedWeb] = servicesIn(mesh).map((one) => specToBackUp(stateOf(mesh.hosts[0]!), one));
   expect(savedWeb).toMatchObject({
     TaskTemplate: { ContainerSpec: { Image: 'web:good-80' } },
     EndpointSpec: { Ports: [{ PublishedPort: 8080 }] },
@@ -120,7 +120,7 @@ it('a backup after a failed release has the old web and the database on one netw
 
 it('an automatic rollback takes `internal` off a network again', () => {
   const mesh = start(service('web:good-80', undefined, { ...on('back'), ...RETURNS }));
-  const Networks = [{ Target: 'back', DriverOpts: { [INTERNAL_OPTION]: 'true' } }];
+  const Networks = [{ Target: 'back', DriverOpts: { [INTERNAL_NETWORK_OPTION]: 'true' } }];
   deployFile(mesh, [service('web:bad-80', undefined, { Networks, ...RETURNS })]);
   runFor(mesh, 30_000);
   const residents = mesh.hosts.flatMap(({ net }) => net.plan?.residents ?? []);
@@ -133,7 +133,7 @@ it.each([
 ])('a backup after a failed %s restores to a site that answers', (_, file) => {
   const mesh = start(service('web:good-80', 8080, at('a.test')));
   deployFile(mesh, file);
-  const saved = servicesIn(mesh).map((one) => specBeforeStop(stateOf(mesh.hosts[0]!), one) ?? one.spec);
+  const saved = servicesIn(mesh).map((one) => specToBackUp(stateOf(mesh.hosts[0]!), one) ?? one.spec);
   const fresh = overlayMesh();
   order(fresh, { command: 'deploy', stack: null, exact: true, services: saved.toReversed() });
   runFor(fresh, 60_000);

@@ -5,11 +5,11 @@ import { fixLines } from '../../../../cli/follow/problem-text.ts';
 import type { DeployPlan } from '../../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import type { StackRollback } from '../../../../protocol/base/contract/stacks.ts';
-import { DOMAINS_LABEL, EXPOSED_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import { planDeploy } from '../../../../protocol/control/commands/dry-run.ts';
-import { usesOf } from '../../../../protocol/model/files/uses.ts';
-import { statusOf } from '../../../../protocol/views/overview/status.ts';
-import { rollbackOffer } from '../../../../protocol/views/problems/way-back.ts';
+import { DOMAINS_LABEL, ADDED_ROUTES_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { dryRunDeploy } from '../../../../protocol/control/commands/dry-run.ts';
+import { fileUses } from '../../../../protocol/model/files/uses.ts';
+import { overallStatus } from '../../../../protocol/views/overview/status.ts';
+import { rollbackOffer } from '../../../../protocol/views/problems/rollback-offer.ts';
 import { stackConfig } from '../../../../protocol/views/queries/stacks.ts';
 import { type Mesh, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { lookAt } from '../deploy-and-wait.ts';
@@ -42,14 +42,14 @@ function withSecret(spec: ServiceSpec, name = 's_password'): ServiceSpec {
 }
 
 const secretsIn = (mesh: Mesh): string[] =>
-  servicesIn(mesh).flatMap(({ spec }) => usesOf(spec).map(({ id }) => id));
+  servicesIn(mesh).flatMap(({ spec }) => fileUses(spec).map(({ id }) => id));
 const STACK = { type: 'stack', name: 's' };
 
 it('the command and status advise the rollback of a service if the deploy has changed only that', () => {
   const db = service('db:good-5432');
   const mesh = start(db, service('web:good-80', 8080));
   deployFile(mesh, [db, service('web:bad-80', 8081)]);
-  const stopped = statusOf(stateOf(mesh.hosts[0]!)).troubles.find(({ kind }) => kind === 'update-stopped');
+  const stopped = overallStatus(stateOf(mesh.hosts[0]!)).troubles.find(({ kind }) => kind === 'update-stopped');
   expect([adviceFor(mesh, 's_web'), stopped?.rollback]).toEqual(
     Array(2).fill({ type: 'service', name: 's_web' }),
   );
@@ -72,8 +72,8 @@ it.each([{}, RETURNS])(
     expect(servicesIn(mesh).map(({ name }) => infoOf(mesh, name))).toMatchObject(
       Array(2).fill({ networks: ['back'] }),
     );
-    expect(statusOf(stateOf(mesh.hosts[0]!))).toMatchObject({ isWell: true });
-    expect(statusOf(stateOf(mesh.hosts[0]!)).kept).toBeUndefined();
+    expect(overallStatus(stateOf(mesh.hosts[0]!))).toMatchObject({ isWell: true });
+    expect(overallStatus(stateOf(mesh.hosts[0]!)).kept).toBeUndefined();
   },
 );
 
@@ -86,7 +86,7 @@ it.each([
   const mesh = start(...file('good'));
   deployFile(mesh, file('bad'));
   runFor(mesh, 30_000);
-  const { troubles } = statusOf(stateOf(mesh.hosts[0]!));
+  const { troubles } = overallStatus(stateOf(mesh.hosts[0]!));
   expect(troubles.map(({ kind }) => kind)).toContain('rolled-back');
   expect(troubles.flatMap(({ rollback }) => rollback ?? [])).toEqual([]);
 });
@@ -202,7 +202,7 @@ it('the dry run warns once when a shared secret changes', () => {
   const services = [withSecret(service('db:good-5432')), withSecret(service('web:good-80'))];
   deployFile(mesh, services, { files: [content('s_password')] });
   const warningsFor = (value: string) => {
-    const plans = planDeploy(stateOf(mesh.hosts[0]!), {
+    const plans = dryRunDeploy(stateOf(mesh.hosts[0]!), {
       command: 'deploy',
       stack: 's',
       services,
@@ -236,7 +236,7 @@ it('an external secret keeps its value, unless the rollback undoes only its chan
 
 function startExposed(): Mesh {
   return start(
-    service('web:good-80', undefined, { Labels: { [EXPOSED_LABEL]: 'a.test:80' } }),
+    service('web:good-80', undefined, { Labels: { [ADDED_ROUTES_LABEL]: 'a.test:80' } }),
     service('db:good-5432'),
   );
 }
@@ -265,7 +265,7 @@ it('a deploy whose migration fails gives each piece of advice once', () => {
   ];
   const mesh = start(...file('good', 'one'));
   deployFile(mesh, file('bad', 'two'));
-  const lists = statusOf(stateOf(mesh.hosts[0]!)).troubles.map(({ fixes = [] }) => fixes);
+  const lists = overallStatus(stateOf(mesh.hosts[0]!)).troubles.map(({ fixes = [] }) => fixes);
   const text = fixLines(lists).join('\n');
   expect(text).toContain('shoal update --force s_migrate');
   expect(text.match(/deploy again/g), text).toHaveLength(1);

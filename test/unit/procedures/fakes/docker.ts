@@ -1,7 +1,7 @@
 /** Docker's API as far as procedures use it beside the engine: the containers of Compose, and those of restic. */
 import { Duplex, PassThrough } from 'node:stream';
 import type { EngineCall } from '../../../../agent/drivers/engine/docker/client.ts';
-import type { Connection } from '../../../../agent/drivers/engine/docker/connection.ts';
+import type { DockerApi } from '../../../../agent/drivers/engine/docker/connection.ts';
 import { CLAIM_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { after, type World } from '../../../../sim/world/world.ts';
 import { addContainer, type Container, type Dockerd, endContainer } from './engine.ts';
@@ -119,7 +119,7 @@ function containerOf(life: Life, docker: Docker, name: string): object {
   };
 }
 
-export function fakeDocker(life: Life, docker: Docker): Connection {
+export function fakeDocker(life: Life, docker: Docker): DockerApi {
   const dockerode = {
     getImage: () => ({ inspect: () => ask(life, () => ({})) }),
     getContainer: (name: string) => containerOf(life, docker, name),

@@ -1,22 +1,22 @@
 /** A container engine whose volumes are real folders, and whose containers are entries of a map. It outlives its agents. */
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { type FreezeMeans, StartBlocked, VolumeFrozen } from '../../../../agent/drivers/engine/contract.ts';
+import { type FreezeMethod, StartBlocked, VolumeFrozen } from '../../../../agent/drivers/engine/contract.ts';
 import { type Engine, VolumeInUse } from '../../../../agent/drivers/engine/engine.ts';
-import { emptiness } from '../../../../agent/drivers/engine/folders.ts';
-import { missingVolume } from '../../../../agent/drivers/engine/missing-volume.ts';
-import { openNone } from '../../../../agent/drivers/engine/none.ts';
-import { type Driver, operations } from '../../../../agent/drivers/engine/operations.ts';
-import { mendFolder, useFolder } from '../../../../agent/drivers/engine/replace-folder.ts';
-import { reporter } from '../../../../agent/drivers/engine/reporter.ts';
-import { TIMING } from '../../../../agent/drivers/engine/timing.ts';
+import { emptyFolderFlag } from '../../../../agent/drivers/engine/folders.ts';
+import { missingVolumeError } from '../../../../agent/drivers/engine/missing-volume.ts';
+import { openNullEngine } from '../../../../agent/drivers/engine/none.ts';
+import { type EngineDriver, createEngineOpRunner } from '../../../../agent/drivers/engine/operations.ts';
+import { recoverFolderSwap, prepareTaskFolder } from '../../../../agent/drivers/engine/replace-folder.ts';
+import { createEventReporter } from '../../../../agent/drivers/engine/reporter.ts';
+import { ENGINE_TIMING } from '../../../../agent/drivers/engine/timing.ts';
 import type {
   ContainerPlan,
   EngineEvent,
   EngineInfo,
   ObservedContainer,
 } from '../../../../protocol/base/engine.ts';
-import { isFolder } from '../../../../protocol/base/formats/folder.ts';
+import { isBindPath } from '../../../../protocol/base/formats/folder.ts';
 import { ask, type Life, later } from './life.ts';
 
 export interface Container {
@@ -24,7 +24,7 @@ export interface Container {
   labels: Record<string, string>;
   volumes: string[];
   /** an agent has listed it as paused or stopped for a copy */
-  held?: FreezeMeans | undefined;
+  held?: FreezeMethod | undefined;
   isFenced?: boolean;
 }
 
@@ -41,7 +41,7 @@ export interface Dockerd {
 
 /** Each host has its bind mounts below its own root. */
 export const folderOf = ({ root }: Dockerd, volume: string): string =>
-  isFolder(volume) ? join(root, volume) : join(root, volume, '_data');
+  isBindPath(volume) ? join(root, volume) : join(root, volume, '_data');
 export const hasVolume = ({ root }: Dockerd, volume: string): boolean => existsSync(join(root, volume));
 export const runningOn = ({ containers }: Dockerd): Container[] =>
   [...containers.values()].filter(({ seen }) => seen.state === 'running');
@@ -57,9 +57,9 @@ export function addContainer(
 ) {
   const { name, claim, labels, volumes = [] } = plan;
   for (const { name: volume, mayCreate } of volumes)
-    if (hasVolume(dockerd, volume)) useFolder(folderOf(dockerd, volume));
+    if (hasVolume(dockerd, volume)) prepareTaskFolder(folderOf(dockerd, volume));
     else if (mayCreate) mkdirSync(folderOf(dockerd, volume), { recursive: true });
-    else throw new Error(missingVolume(volume));
+    else throw new Error(missingVolumeError(volume));
   const seen: ObservedContainer = {
     id: `c${++ids}`,
     name,
@@ -82,7 +82,7 @@ export function endContainer(container: Container): void {
   container.seen = { ...container.seen, state: 'exited', exitCode: 0, endedAt: Date.now() };
 }
 
-function driverOf(life: Life, dockerd: Dockerd, frozen: ReadonlySet<string>): Driver {
+function driverOf(life: Life, dockerd: Dockerd, frozen: ReadonlySet<string>): EngineDriver {
   const { containers } = dockerd;
   return {
     outage: () => null,
@@ -120,18 +120,18 @@ function driverOf(life: Life, dockerd: Dockerd, frozen: ReadonlySet<string>): Dr
 export function fakeEngine(life: Life, dockerd: Dockerd, info: EngineInfo): Engine & { frozen: Set<string> } {
   const frozen = new Set<string>();
   let listener: (event: EngineEvent) => void = () => undefined;
-  const events = reporter((event) => listener(event));
+  const events = createEventReporter((event) => listener(event));
   const driver = driverOf(life, dockerd, frozen);
-  const { perform, observe } = operations(
+  const { perform, observe } = createEngineOpRunner(
     driver,
     events,
     () => undefined,
-    TIMING,
+    ENGINE_TIMING,
     new AbortController().signal,
   );
   dockerd.report = observe;
 
-  async function freezeVolume(volume: string, means: FreezeMeans = 'pause') {
+  async function freezeVolume(volume: string, means: FreezeMethod = 'pause') {
     const hold = (): Container[] => {
       if (frozen.has(volume)) throw new VolumeFrozen(volume);
       frozen.add(volume);
@@ -155,7 +155,7 @@ export function fakeEngine(life: Life, dockerd: Dockerd, info: EngineInfo): Engi
   }
 
   return {
-    ...openNone(),
+    ...openNullEngine(),
     ...{ frozen, perform, freezeVolume },
     start(report) {
       listener = report;
@@ -173,12 +173,12 @@ export function fakeEngine(life: Life, dockerd: Dockerd, info: EngineInfo): Engi
       ask(life, () =>
         names
           .filter((name) => hasVolume(dockerd, name))
-          .map((name) => ({ name, bytes: null, ...emptiness(folderOf(dockerd, name)) })),
+          .map((name) => ({ name, bytes: null, ...emptyFolderFlag(folderOf(dockerd, name)) })),
       ),
     volumeFolder(name) {
       const [folder, isNew] = [folderOf(dockerd, name), !hasVolume(dockerd, name)];
       const find = (): string => {
-        mendFolder(folder);
+        recoverFolderSwap(folder);
         if (!hasVolume(dockerd, name)) mkdirSync(folder, { recursive: true });
         if (!existsSync(folder)) throw new Error(`the agent cannot see ${folder}`);
         return folder;
@@ -188,7 +188,7 @@ export function fakeEngine(life: Life, dockerd: Dockerd, info: EngineInfo): Engi
     removeVolume(name) {
       const remove = (): void => {
         if (usersOf(dockerd, name).length > 0) throw new VolumeInUse(`volume ${name} is in use`);
-        if (!isFolder(name)) rmSync(join(dockerd.root, name), { recursive: true, force: true });
+        if (!isBindPath(name)) rmSync(join(dockerd.root, name), { recursive: true, force: true });
       };
       return ask(life, remove, `remove ${name}`);
     },

@@ -2,19 +2,19 @@
 import { EventEmitter } from 'node:events';
 import { Duplex } from 'node:stream';
 import {
-  type Calls,
-  connectCalls,
-  type Message,
-  type Remote,
+  type RpcEndpoint,
+  createRpcEndpoint,
+  type RpcMessage,
+  type RpcProxy,
 } from '../../../../agent/between/bulk/remote.ts';
-import type { Catalog, ReceiverOptions } from '../../../../agent/data/mirror/blocks/receiver.ts';
-import type { Progress, SenderOptions } from '../../../../agent/data/mirror/blocks/sender.ts';
-import { dataIn, journalIn } from '../../../../agent/data/mirror/home.ts';
-import type { Program } from '../../../../agent/data/mirror/program.ts';
+import type { CatalogWriter, ReceiverOptions } from '../../../../agent/data/mirror/blocks/receiver.ts';
+import type { SyncProgress, SenderOptions } from '../../../../agent/data/mirror/blocks/sender.ts';
+import { mirrorDataPath, mirrorJournalFile } from '../../../../agent/data/mirror/paths.ts';
+import type { MirrorProgram } from '../../../../agent/data/mirror/program.ts';
 import { type Files, firstHalf, readFiles, writeFiles } from './files.ts';
 import { ask, type Life, later } from './life.ts';
 
-type Agent = Remote<Catalog & { progress(progress: Progress): void }>;
+type Agent = RpcProxy<CatalogWriter & { progress(progress: SyncProgress): void }>;
 interface Receiver {
   take(all: Files[], takenAtMs: number | null): Promise<void>;
 }
@@ -28,8 +28,8 @@ function receiver(options: ReceiverOptions, catalog: Agent, write: Write): Recei
     async take(all, takenAtMs) {
       await catalog.begin();
       for (const [at, { home, number }] of options.targets.entries())
-        if (!options.hasJournal || number === null) await write(dataIn(home), all[at]!);
-        else if (takenAtMs !== null) writeFiles(journalIn(home, number + 1), all[at]!);
+        if (!options.hasJournal || number === null) await write(mirrorDataPath(home), all[at]!);
+        else if (takenAtMs !== null) writeFiles(mirrorJournalFile(home, number + 1), all[at]!);
       if (takenAtMs === null) return;
       await catalog.commit(takenAtMs);
       for (const target of options.targets) target.number = (target.number ?? 0) + 1;
@@ -37,7 +37,7 @@ function receiver(options: ReceiverOptions, catalog: Agent, write: Write): Recei
   };
 }
 
-function program(life: Life, agent: Agent, peer: Remote<Receiver>, write: Write) {
+function program(life: Life, agent: Agent, peer: RpcProxy<Receiver>, write: Write) {
   const receiving = Promise.withResolvers<Receiver>();
   let [folders, all, bytes]: [string[], Files[], number] = [[], [], 0];
   const read = (): Promise<boolean> =>
@@ -45,7 +45,7 @@ function program(life: Life, agent: Agent, peer: Remote<Receiver>, write: Write)
       all = folders.map(readFiles);
       return true;
     });
-  const methods: Record<keyof Program, unknown> = {
+  const methods: Record<keyof MirrorProgram, unknown> = {
     open(options: SenderOptions) {
       folders = options.folders;
       return 1;
@@ -58,14 +58,14 @@ function program(life: Life, agent: Agent, peer: Remote<Receiver>, write: Write)
       return bytes;
     },
     receive: (options: ReceiverOptions) => receiving.resolve(receiver(options, agent, write)),
-    applyJournal: (home: string, number: number) => write(dataIn(home), readFiles(journalIn(home, number))),
+    applyJournal: (home: string, number: number) => write(mirrorDataPath(home), readFiles(mirrorJournalFile(home, number))),
   };
   return { methods, receiving: receiving.promise };
 }
 
 interface End {
-  link: Calls<Receiver>;
-  send(message: Message): void;
+  link: RpcEndpoint<Receiver>;
+  send(message: RpcMessage): void;
 }
 
 /** The child behind each socket that an agent holds. */
@@ -87,9 +87,9 @@ export function forkMirror(life: Life, _program: URL, { stdio }: { stdio: unknow
     },
   });
   const [own, receiving] = [Promise.withResolvers<object>(), Promise.withResolvers<object>()];
-  const agent = connectCalls<Agent>((message) => pass(() => child.emit('message', message)), own.promise);
+  const agent = createRpcEndpoint<Agent>((message) => pass(() => child.emit('message', message)), own.promise);
   const end: End = {
-    link: connectCalls((message) => pass(() => end.send(message)), receiving.promise),
+    link: createRpcEndpoint((message) => pass(() => end.send(message)), receiving.promise),
     send: (message) => socket.push(Buffer.from(JSON.stringify(message))),
   };
   const made = program(life, agent.remote, end.link.remote, write);
@@ -100,7 +100,7 @@ export function forkMirror(life: Life, _program: URL, { stdio }: { stdio: unknow
   if (other) [other.send, end.send] = [end.link.receive, other.link.receive];
   return Object.assign(child, {
     stdio: [null, null, null, null, socket],
-    send: (message: Message | object) => 'id' in message && pass(() => agent.receive(message)),
+    send: (message: RpcMessage | object) => 'id' in message && pass(() => agent.receive(message)),
     disconnect() {
       child.connected = false;
       later(life, 2, () => child.emit('exit', 0));

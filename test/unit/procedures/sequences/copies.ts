@@ -5,7 +5,7 @@
  * 3. Hosts that hear each other never write one volume at once.
  */
 import { isoText } from '../../../../protocol/base/time.ts';
-import { statusOf } from '../../../../protocol/views/overview/status.ts';
+import { overallStatus } from '../../../../protocol/views/overview/status.ts';
 import { stateOf } from '../../../../sim/mesh/mesh.ts';
 import { ask, type Order } from '../ask.ts';
 import { type Bed, type Machine, play } from '../mesh.ts';
@@ -75,7 +75,7 @@ export async function remove(scene: Scene, asker: Machine, holder: Machine): Pro
   await settle(scene);
 }
 
-export const problemsOn = ({ host }: Machine): string => JSON.stringify(statusOf(stateOf(host)).troubles);
+export const problemsOn = ({ host }: Machine): string => JSON.stringify(overallStatus(stateOf(host)).troubles);
 
 function faultOf(law: string, writes: Write[]): string[] {
   if (writes.length === 0) return [];

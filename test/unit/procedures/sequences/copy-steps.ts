@@ -1,5 +1,5 @@
 /** What people and networks may do to the copies of one volume. */
-import { isFolder } from '../../../../protocol/base/formats/folder.ts';
+import { isBindPath } from '../../../../protocol/base/formats/folder.ts';
 import { heal, split } from '../../../../sim/mesh/mesh.ts';
 import { service } from '../crm.ts';
 import { type Machine, play } from '../mesh.ts';
@@ -54,7 +54,7 @@ async function moveOntoOutsider(scene: Scene): Promise<void> {
 export async function deploy(scene: Scene, asker: Machine): Promise<void> {
   const { volume, protection, hasReader } = scene;
   const image = scene.pick(RELEASES);
-  const checkout = isFolder(volume) ? { [volume]: './data' } : {};
+  const checkout = isBindPath(volume) ? { [volume]: './data' } : {};
   const body = { ...stackOf(image, protection, [volume]), checkout };
   if (hasReader) {
     const reader = service('shop_dump', image, [`${volume}:ro`]);
@@ -92,7 +92,7 @@ const useAmong = (weight: number, hosts: (scene: Scene) => Machine[]): Step => (
 
 /** `volume rm` leaves the files of a folder, which would then be no copy that the mesh knows. */
 const removeAmong = (weight: number, hosts: (scene: Scene) => Machine[]): Step => ({
-  weight: (scene) => (hosts(scene).length > 0 && !isFolder(scene.volume) ? weight : 0),
+  weight: (scene) => (hosts(scene).length > 0 && !isBindPath(scene.volume) ? weight : 0),
   take(scene) {
     const holder = scene.pick(hosts(scene));
     return remove(scene, near(scene, holder), holder);

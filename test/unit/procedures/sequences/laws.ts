@@ -7,7 +7,7 @@
  * 4. Every advised command is accepted, and every announced failover happens. On hosts that are well, the task runs.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { pathOf } from '../../../../agent/data/backups/layout.ts';
+import { pathInRepository } from '../../../../agent/data/backups/layout.ts';
 import type { FailoverPlan } from '../../../../protocol/base/contract/failovers.ts';
 import type { RestoredStack } from '../../../../protocol/base/contract/recover.ts';
 import type { DeployPlan } from '../../../../protocol/base/contract/results.ts';
@@ -43,7 +43,7 @@ function backupsIn({ bed }: Week, volume: string): number[][] {
   const all = bed.repository.snapshots ?? [];
   const manifests = all.flatMap(({ tags, files }) => (tags.includes('manifest') ? Object.values(files) : []));
   return all
-    .filter(({ id, paths }) => paths.includes(pathOf(volume)) && manifests.join().includes(id))
+    .filter(({ id, paths }) => paths.includes(pathInRepository(volume)) && manifests.join().includes(id))
     .map(({ files }) => writesIn(files));
 }
 

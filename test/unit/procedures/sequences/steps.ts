@@ -1,7 +1,7 @@
 /** What an operator may do, and what may happen to a host. */
 import type { Problem } from '../../../../protocol/base/contract/problems.ts';
 import { isoText } from '../../../../protocol/base/time.ts';
-import { allAside, allFailovers } from '../../../../protocol/model/volumes/aside.ts';
+import { setAsideVolumes, allVolumeFailovers } from '../../../../protocol/model/volumes/aside.ts';
 import { boot } from '../../../../sim/machine/host.ts';
 import { ask } from '../ask.ts';
 import { type Machine, play, pullPlug } from '../mesh.ts';
@@ -32,7 +32,7 @@ interface Step {
 const NOTICE_MS = 15_000;
 
 const brokenIn = (week: Week): Machine | undefined => machinesOf(week).find((one) => !isWell(one));
-const asidesIn = (week: Week) => allAside(stateIn(week)).filter(({ isGone }) => !isGone);
+const asidesIn = (week: Week) => setAsideVolumes(stateIn(week)).filter(({ isGone }) => !isGone);
 const anyHost = (week: Week): string => week.pick(machinesOf(week).filter(isWell)).host.name;
 const ifBroken =
   (weight: number, otherwise = 0) =>
@@ -42,7 +42,7 @@ const ifSaved = (weight: number) => (week: Week) => (week.backups.length > 0 ? w
 const ifUnrenewed = (weight: number) => (week: Week) =>
   week.hasBadRepository && week.backups.length > 1 ? weight : 0;
 const ifFailedOver = (weight: number) => (week: Week) =>
-  allFailovers(stateIn(week)).length > 0 ? weight : 0;
+  allVolumeFailovers(stateIn(week)).length > 0 ? weight : 0;
 const command = (weight: Step['weight'], line: (week: Week) => string): Step => ({
   weight,
   take: (week) => run(week, line(week)),

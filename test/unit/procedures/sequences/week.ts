@@ -2,10 +2,10 @@
 
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { BACKUP_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import { withShownFixes } from '../../../../protocol/base/formats/problem-groups.ts';
+import { withoutRedundantFixes } from '../../../../protocol/base/formats/problem-groups.ts';
 import { standbyLabels } from '../../../../protocol/base/formats/standby.ts';
-import { homeOf } from '../../../../protocol/model/volumes/home.ts';
-import { statusOf } from '../../../../protocol/views/overview/status.ts';
+import { volumeHome } from '../../../../protocol/model/volumes/home.ts';
+import { overallStatus } from '../../../../protocol/views/overview/status.ts';
 import { stateOf } from '../../../../sim/mesh/mesh.ts';
 import { ask, type Order } from '../ask.ts';
 import { type Bed, type Machine, play } from '../mesh.ts';
@@ -43,9 +43,9 @@ const askerOf = (week: Week): Machine => machinesOf(week).find(isWell)!;
 export const stateIn = (week: Week) => stateOf(askerOf(week).host);
 export const specIn = (week: Week): ServiceSpec => [...stateIn(week).services.values()][0]!.spec;
 export const problemsIn = (week: Week): string =>
-  JSON.stringify(withShownFixes(statusOf(stateIn(week)).troubles));
+  JSON.stringify(withoutRedundantFixes(overallStatus(stateIn(week)).troubles));
 export const primaryOf = (week: Week, volume = DB): Machine | undefined =>
-  machinesOf(week).find(({ host }) => host.id === homeOf(stateIn(week), volume));
+  machinesOf(week).find(({ host }) => host.id === volumeHome(stateIn(week), volume));
 
 export function stackOf(image: string, protection: Protection, volumes = [DB, UPLOADS]) {
   const isFenced = protection === 'fenced';

@@ -1,14 +1,14 @@
 /** Starts the relay so that it outlives the agent. */
 import { fileURLToPath } from 'node:url';
-import { launchApart } from '../apart.ts';
-import type { Connection } from '../connection.ts';
-import type { SocketPaths } from './paths.ts';
+import { launchDetached } from '../detached.ts';
+import type { DockerApi } from '../connection.ts';
+import type { RelaySocketPaths } from './paths.ts';
 
 const RELAY = fileURLToPath(new URL('./relay.ts', import.meta.url));
 
 export const launchRelay = (
-  connection: Connection,
-  { mounted, agent }: SocketPaths,
+  connection: DockerApi,
+  { mounted, agent }: RelaySocketPaths,
   ms: number,
 ): Promise<void> =>
-  launchApart(connection, 'shoal-socket', ['--max-semi-space-size=1', RELAY, mounted, agent], ms);
+  launchDetached(connection, 'shoal-socket', ['--max-semi-space-size=1', RELAY, mounted, agent], ms);

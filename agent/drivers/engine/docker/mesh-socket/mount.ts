@@ -4,27 +4,27 @@ import { chmodSync, chownSync, rmSync, statSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ContainerPlan } from '../../../../../protocol/base/engine.ts';
-import { HOST_LABEL, MESH_SOCKET_LABEL } from '../../../../../protocol/base/formats/labels.ts';
-import { asksReadOnly, isDockerSocket } from '../../../../../protocol/model/services/options/mesh-socket.ts';
+import { HOST_ID_LABEL, MESH_SOCKET_LABEL } from '../../../../../protocol/base/formats/labels.ts';
+import { asksReadOnlySocket, isDockerSocket } from '../../../../../protocol/model/services/options/mesh-socket.ts';
 import { until } from '../../../../base/waiting.ts';
 import type { EngineSetup } from '../../contract.ts';
-import { CallFailed, type Connection, text } from '../connection.ts';
+import { CallFailed, type DockerApi, stringField } from '../connection.ts';
 import { launchRelay } from './launch.ts';
-import { addressOf, type SocketPaths, socketPaths } from './paths.ts';
+import { unixSocketAddress, type RelaySocketPaths, relaySocketPaths } from './paths.ts';
 
 const WATCH_MS = 5_000;
 const LOOK_MS = 50;
 
 /** Returns a function that prepares a plan. The relay starts with the first container that needs it. */
-export function meshSocket(
-  connection: Connection,
+export function meshSocketMounter(
+  connection: DockerApi,
   engineSocket: string | undefined,
   { agentSocket, owner, log, timing }: EngineSetup,
   closing: AbortSignal,
 ): (plan: ContainerPlan) => Promise<ContainerPlan> {
   // An engine on another machine cannot mount a socket of this machine.
   if (engineSocket === undefined || agentSocket === undefined) return withEngineSocket;
-  const [full, reading] = [socketPaths(agentSocket), socketPaths(agentSocket, true)];
+  const [full, reading] = [relaySocketPaths(agentSocket), relaySocketPaths(agentSocket, true)];
   let last: Promise<unknown> = Promise.resolve();
   const inTurn = (step: () => Promise<void>): Promise<void> => {
     const done = last.then(step);
@@ -36,10 +36,10 @@ export function meshSocket(
    * A running container cannot mount a new socket. So if the relay has died, this kills the containers that mount
    * its socket, and their tasks restart.
    */
-  async function clearDead(paths: SocketPaths): Promise<void> {
+  async function clearDead(paths: RelaySocketPaths): Promise<void> {
     if ((await faultOf(paths.mounted)) !== 'ECONNREFUSED') return;
     const query = {
-      filters: JSON.stringify({ volume: [paths.mounted], label: [`${HOST_LABEL}=${owner.host}`] }),
+      filters: JSON.stringify({ volume: [paths.mounted], label: [`${HOST_ID_LABEL}=${owner.host}`] }),
     };
     const users = await connection.call<{ Id: string }[]>('list containers', timing.callMs, (docker) =>
       docker.listContainers(query),
@@ -51,7 +51,7 @@ export function meshSocket(
     rmSync(paths.mounted, { force: true });
   }
 
-  const provide = async (paths: SocketPaths): Promise<void> => {
+  const provide = async (paths: RelaySocketPaths): Promise<void> => {
     await clearDead(paths);
     if ((await faultOf(paths.mounted)) === 'ENOENT') await launchRelay(connection, paths, timing.createMs);
     const isOpen = async () => !(await faultOf(paths.mounted));
@@ -71,7 +71,7 @@ export function meshSocket(
 
   return async (plan) => {
     const given = plan.options.HostConfig?.['Mounts'];
-    const paths = asksReadOnly(plan.labels) ? reading : plan.labels[MESH_SOCKET_LABEL] && full;
+    const paths = asksReadOnlySocket(plan.labels) ? reading : plan.labels[MESH_SOCKET_LABEL] && full;
     if (!paths || !Array.isArray(given)) return plan;
     await inTurn(() => provide(paths));
     const Mounts = given.map((mount) =>
@@ -82,7 +82,7 @@ export function meshSocket(
 }
 
 async function withEngineSocket(plan: ContainerPlan): Promise<ContainerPlan> {
-  if (!asksReadOnly(plan.labels)) return plan;
+  if (!asksReadOnlySocket(plan.labels)) return plan;
   throw new CallFailed(
     'a read-only docker.sock needs an engine on the same machine as the agent (--engine unix://...)',
   );
@@ -92,11 +92,11 @@ async function withEngineSocket(plan: ContainerPlan): Promise<ContainerPlan> {
 async function faultOf(path: string): Promise<string | undefined> {
   let probe: Socket | undefined;
   try {
-    probe = connect(addressOf(path));
+    probe = connect(unixSocketAddress(path));
     await once(probe, 'connect');
     return undefined;
   } catch (error) {
-    return text(error, 'code');
+    return stringField(error, 'code');
   } finally {
     probe?.destroy();
   }

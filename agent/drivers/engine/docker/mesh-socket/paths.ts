@@ -2,7 +2,7 @@
 import { openSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
 
-export interface SocketPaths {
+export interface RelaySocketPaths {
   folder: string;
   /** the relay listens here, and containers mount this file */
   mounted: string;
@@ -10,7 +10,7 @@ export interface SocketPaths {
   agent: string;
 }
 
-export function socketPaths(agentSocket: string, isReadOnly = false): SocketPaths {
+export function relaySocketPaths(agentSocket: string, isReadOnly = false): RelaySocketPaths {
   const folder = resolve(`${agentSocket}.d`);
   const end = isReadOnly ? '-ro.sock' : '.sock';
   return { folder, mounted: `${folder}/docker${end}`, agent: `${folder}/shoal${end}` };
@@ -23,7 +23,7 @@ const openFolders = new Map<string, number>();
  * Returns the address of a socket file. The kernel limits socket paths to 107 bytes, so a longer path goes through
  * a file descriptor of its folder.
  */
-export function addressOf(path: string): string {
+export function unixSocketAddress(path: string): string {
   if (Buffer.byteLength(path) <= MAX_ADDRESS_LENGTH) return path;
   const folder = dirname(path);
   if (!openFolders.has(folder)) openFolders.set(folder, openSync(folder, 'r'));

@@ -1,6 +1,6 @@
 /** Shows the current problems and the targets of alerts. The console never gets the address of a target. */
 import { useState } from 'preact/hooks';
-import type { ListedTarget, TestedTarget } from '../../../../../protocol/base/contract/notify.ts';
+import type { ListedAlertTarget, TargetTestResult } from '../../../../../protocol/base/contract/notify.ts';
 import { call } from '../../connection/index.ts';
 import {
   Age,
@@ -36,7 +36,7 @@ const EFFECTS = {
 };
 type Verb = keyof typeof EFFECTS;
 
-function Status({ pausedUntil, error, waiting, exposedTo }: ListedTarget) {
+function Status({ pausedUntil, error, waiting, exposedTo }: ListedAlertTarget) {
   return (
     <div>
       {pausedUntil !== null && <State tone="warn">paused for {duration(pausedUntil - now.value)}</State>}
@@ -54,7 +54,7 @@ function Status({ pausedUntil, error, waiting, exposedTo }: ListedTarget) {
   );
 }
 
-const COLUMNS: Column<ListedTarget>[] = [
+const COLUMNS: Column<ListedAlertTarget>[] = [
   { title: 'Name', cell: ({ name }) => <strong>{name}</strong> },
   {
     title: 'Kind',
@@ -65,19 +65,19 @@ const COLUMNS: Column<ListedTarget>[] = [
   { title: 'Last alert', isMinor: true, cell: ({ lastSentAt }) => lastSentAt && <Age at={lastSentAt} /> },
 ];
 
-const verbsOf = ({ kind, pausedUntil }: ListedTarget): Verb[] =>
+const verbsOf = ({ kind, pausedUntil }: ListedAlertTarget): Verb[] =>
   kind === 'watcher' ? ['Test'] : ['Test', pausedUntil === null ? 'Pause' : 'Resume'];
 
 function Targets() {
   const { data, error, reload } = useCall('GET /notify', {}, [Math.floor(now.value / REFRESH_MS)]);
   const [asked, setAsked] = useState<{ verb: Verb; name: string } | null>(null);
-  const [tested, setTested] = useState<TestedTarget[]>([]);
+  const [tested, setTested] = useState<TargetTestResult[]>([]);
   const run = async (verb: Verb, names: string[]) => {
     if (verb === 'Test') setTested((await call('POST /notify/test', { body: { names } })).data);
     else await call('POST /notify/pause', { body: { names, forMs: verb === 'Pause' ? PAUSE_MS : 0 } });
     reload();
   };
-  const buttons = (target: ListedTarget) => (
+  const buttons = (target: ListedAlertTarget) => (
     <div class="row">
       {verbsOf(target).map((verb) => (
         <Button

@@ -1,7 +1,7 @@
 /** The buttons that drain, pause and activate a host, each with its confirmation. */
 import { useState } from 'preact/hooks';
 import type { HostInfo } from '../../../../../protocol/base/contract/api.ts';
-import { lossLines, movedByDrain } from '../../../../../protocol/base/words/moves.ts';
+import { drainLossLines, volumesMovedByDrain } from '../../../../../protocol/base/words/moves.ts';
 import { call, mesh } from '../../connection/index.ts';
 import { Button, Confirm, listed, Notice } from '../../parts/index.ts';
 import { WhatIfResult } from '../map/whatif.tsx';
@@ -63,8 +63,8 @@ function ConfirmDrain({ host: { id, name }, onClose }: Asked) {
   const [withData, setWithData] = useState(false);
   const [chosen, setChosen] = useState(0);
   const limit = withData ? chosen : 0;
-  const volumes = movedByDrain(mesh.value!.volumes, id);
-  const losses = lossLines(mesh.value!.volumes, id, withData);
+  const volumes = volumesMovedByDrain(mesh.value!.volumes, id);
+  const losses = drainLossLines(mesh.value!.volumes, id, withData);
   return (
     <Confirm
       title={`Drain ${name}?`}

@@ -2,9 +2,9 @@
 import { Hosts } from './list.tsx';
 import './host.css';
 import type { HostInfo, TaskInfo } from '../../../../../protocol/base/contract/api.ts';
-import type { Keyed, MeshState } from '../../../../../protocol/base/contract/state.ts';
-import { bytes } from '../../../../../protocol/base/text/bytes.ts';
-import { reachedText } from '../../../../../protocol/base/words/sites.ts';
+import type { WithListKey, MeshState } from '../../../../../protocol/base/contract/state.ts';
+import { formatBytes } from '../../../../../protocol/base/text/bytes.ts';
+import { describeReachability } from '../../../../../protocol/base/words/sites.ts';
 import { strainText } from '../../../../../protocol/base/words/strain.ts';
 import { UsageCharts } from '../../charts/index.tsx';
 import { mesh } from '../../connection/index.ts';
@@ -139,7 +139,7 @@ const HostFacts = ({ host }: { host: HostInfo }) => (
       ['Address', host.address && `${host.address}:${host.port}`],
       ['Strain', strainText(host.strain)],
       ['Site', host.site],
-      ['Reached', reachedText({ ...host, rttMs: null })],
+      ['Reached', describeReachability({ ...host, rttMs: null })],
       ['Engine', host.engine],
       ['Overlay network', encryptionText(host)],
       ['shoal', [host.version, host.build && `(${host.build})`].join(' ').trim()],
@@ -166,11 +166,11 @@ const HostFacts = ({ host }: { host: HostInfo }) => (
 );
 
 const reservedText = ({ reserved }: TaskInfo): string =>
-  [reserved?.nanoCpus && cores(reserved.nanoCpus), reserved?.memoryBytes && bytes(reserved.memoryBytes)]
+  [reserved?.nanoCpus && cores(reserved.nanoCpus), reserved?.memoryBytes && formatBytes(reserved.memoryBytes)]
     .filter(Boolean)
     .join(', ') || '–';
 
-const TASK_COLUMNS: Column<Keyed<TaskInfo>>[] = [
+const TASK_COLUMNS: Column<WithListKey<TaskInfo>>[] = [
   { title: 'Task', cell: ({ name, service }) => <a href={links.service(service)}>{name}</a> },
   {
     title: 'State',

@@ -1,7 +1,7 @@
 /** The list of all hosts. */
 
 import type { HostInfo } from '../../../../../protocol/base/contract/api.ts';
-import { reachedText } from '../../../../../protocol/base/words/sites.ts';
+import { describeReachability } from '../../../../../protocol/base/words/sites.ts';
 import { byName, type Column, count, HostStatus, links, Page, Section, Table } from '../../parts/index.ts';
 import { LastHeard, LoadBars } from './load.tsx';
 
@@ -24,7 +24,7 @@ const COLUMNS: Column<HostInfo>[] = [
 
 const SITE_COLUMNS: Column<HostInfo>[] = [
   { title: 'Site', cell: ({ site }) => site ?? '–' },
-  { title: 'Reached', cell: (host) => reachedText(host) || '–', isMinor: true },
+  { title: 'Reached', cell: (host) => describeReachability(host) || '–', isMinor: true },
 ];
 
 export function Hosts({ hosts }: { hosts: HostInfo[] }) {

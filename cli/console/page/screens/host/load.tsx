@@ -1,7 +1,7 @@
 /** The load of a host beside what its tasks have reserved, and its last sign of life. */
 
 import type { HostInfo } from '../../../../../protocol/base/contract/api.ts';
-import { bytes } from '../../../../../protocol/base/text/bytes.ts';
+import { formatBytes } from '../../../../../protocol/base/text/bytes.ts';
 import { freshness, heardAtMs } from '../../connection/index.ts';
 import { Age, Bar, count, percent } from '../../parts/index.ts';
 
@@ -29,7 +29,7 @@ export function LoadBars({ host, isBrief }: { host: HostInfo; isBrief?: boolean 
         label="Memory"
         share={load.memoryMille / 1000}
         reserved={reserved.memoryBytes / memoryBytes}
-        text={text(load.memoryMille, bytes(memoryBytes), bytes(reserved.memoryBytes))}
+        text={text(load.memoryMille, formatBytes(memoryBytes), formatBytes(reserved.memoryBytes))}
       />
       {!isBrief && load.disk && (
         <Bar

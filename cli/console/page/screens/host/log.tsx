@@ -1,7 +1,7 @@
 /** The log of a host's agent or proxy, which only admins may read. */
 import { useState } from 'preact/hooks';
 import type { HostInfo } from '../../../../../protocol/base/contract/api.ts';
-import { limited } from '../../../../../protocol/base/formats/rights.ts';
+import { restrictedUser } from '../../../../../protocol/base/formats/rights.ts';
 import { link } from '../../connection/index.ts';
 import { Section } from '../../parts/index.ts';
 import { Logs } from '../logs/logs.tsx';
@@ -10,7 +10,7 @@ import { Choice } from '../streams/controls.tsx';
 export function HostLog({ host }: { host: HostInfo }) {
   const [source, setSource] = useState('');
   const { isReadOnly, user } = link.value;
-  if (isReadOnly || limited(user) || host.state === 'left') return null;
+  if (isReadOnly || restrictedUser(user) || host.state === 'left') return null;
   const choice = (
     <Choice
       label="Log of"

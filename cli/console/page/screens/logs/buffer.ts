@@ -15,7 +15,7 @@ export interface Line {
   text: string;
 }
 
-export interface Kept {
+export interface BufferedLines {
   lines: readonly Line[];
   /** number of older lines that were dropped */
   dropped: number;
@@ -42,12 +42,12 @@ const byTime = (a: Line, b: Line): number => (a.at === b.at ? a.id - b.id : a.at
 /** With `only`, other lines of tasks are not kept, so that a search can read logs of any length. */
 export function logBuffer(only: RegExp | null = null) {
   const positions = new Map<string, Position>();
-  let kept: Kept = { lines: [], dropped: 0 };
+  let kept: BufferedLines = { lines: [], dropped: 0 };
   let fresh: Line[] = [];
   let lastId = 0;
   let newest = '';
 
-  function take(): Kept {
+  function take(): BufferedLines {
     if (fresh.length === 0) return kept;
     const all = [...kept.lines, ...fresh].sort(byTime);
     fresh = [];

@@ -8,7 +8,7 @@ import {
   compareNames,
   Empty,
   Facts,
-  go,
+  navigate,
   Loading,
   links,
   Page,
@@ -65,7 +65,7 @@ export function Screen({ query }: ScreenProps) {
     <Page
       title="Logs"
       fills
-      actions={<Sources names={names} onChange={(next) => go(addressOf(next, filter))} />}
+      actions={<Sources names={names} onChange={(next) => navigate(addressOf(next, filter))} />}
     >
       <LogView
         of={names.join()}

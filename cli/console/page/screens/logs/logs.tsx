@@ -5,7 +5,7 @@ import { Button, count, Empty, Failed, Loading, Notice } from '../../parts/index
 import { Choice, PauseButton, ReadingStatus, SearchField } from '../streams/controls.tsx';
 import type { Reading } from '../streams/keep-open.ts';
 import { PERIODS, periodMs } from '../streams/time.ts';
-import { type Kept, type Line, MAX_LINES } from './buffer.ts';
+import { type BufferedLines, type Line, MAX_LINES } from './buffer.ts';
 import { Lines } from './lines.tsx';
 import { patternOf } from './plain.ts';
 import { FIRST_LINES, type LogFilter, type LogSource, useLogs } from './read.ts';
@@ -27,7 +27,7 @@ export function LogView({ of, filter, onFilter }: ViewProps) {
   const { reading, ...latest } = useLogs(of, filter);
   const { search, since, isEnded, isDeep } = filter;
   const source = JSON.stringify([of, since, isEnded, isDeep && search]);
-  const [held, setHeld] = useState<(Kept & { source: string }) | null>(null);
+  const [held, setHeld] = useState<(BufferedLines & { source: string }) | null>(null);
   if (held && held.source !== source) setHeld(null);
   const hasTasks = typeof of === 'string';
   const isPaused = held !== null;
@@ -71,13 +71,13 @@ export function LogView({ of, filter, onFilter }: ViewProps) {
   );
 }
 
-const totalOf = ({ lines, dropped }: Kept): number => lines.length + dropped;
+const totalOf = ({ lines, dropped }: BufferedLines): number => lines.length + dropped;
 
 /** Remarks of shoal pass every search, since they say that lines are missing. */
 const isFound = ({ stream, text }: Line, pattern: RegExp): boolean =>
   stream === 'shoal' || pattern.test(text);
 
-function summaryOf(kept: Kept, shown: readonly Line[], { search, since, isDeep }: LogFilter): string {
+function summaryOf(kept: BufferedLines, shown: readonly Line[], { search, since, isDeep }: LogFilter): string {
   const written = (lines: readonly Line[]): number => lines.filter(({ stream }) => stream !== 'shoal').length;
   const all = count(written(kept.lines), isDeep ? 'matching line' : 'line');
   const found = search === '' || isDeep ? all : `${written(shown)} of ${all}`;

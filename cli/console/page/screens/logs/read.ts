@@ -4,7 +4,7 @@ import type { LogLine } from '../../../../../protocol/base/contract/api.ts';
 import { stream } from '../../connection/index.ts';
 import { keepOpen, type Reading } from '../streams/keep-open.ts';
 import { periodMs } from '../streams/time.ts';
-import { type Kept, logBuffer, MAX_LINES } from './buffer.ts';
+import { type BufferedLines, logBuffer, MAX_LINES } from './buffer.ts';
 import { patternOf } from './plain.ts';
 
 /** Names as `shoal logs` takes them, separated by commas, or the agent or proxy of a host. */
@@ -26,7 +26,7 @@ export const FIRST_LINES = 200;
 const AGAIN_LINES = 2_000;
 
 export function useLogs(of: LogSource, { search, since, isEnded, isDeep }: LogFilter) {
-  const [read, setRead] = useState<Kept & { reading: Reading }>({
+  const [read, setRead] = useState<BufferedLines & { reading: Reading }>({
     lines: [],
     dropped: 0,
     reading: { is: 'opening' },

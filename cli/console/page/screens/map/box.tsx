@@ -1,11 +1,11 @@
 /** The box of a host on the map. */
 
 import { useState } from 'preact/hooks';
-import { reachedText } from '../../../../../protocol/base/words/sites.ts';
+import { describeReachability } from '../../../../../protocol/base/words/sites.ts';
 import { link, powerOn, pullPlug } from '../../connection/index.ts';
-import { Button, count, go, HostStatus, Icon, links, messageOf, Notice, State } from '../../parts/index.ts';
+import { Button, count, navigate, HostStatus, Icon, links, messageOf, Notice, State } from '../../parts/index.ts';
 import { LastHeard, LoadBars } from '../host/load.tsx';
-import { keyOf } from './flight.ts';
+import { boxKey } from './flight.ts';
 import type { Box } from './layout.ts';
 import { Tiles } from './tiles.tsx';
 
@@ -15,7 +15,7 @@ export function HostBox({ box, isDense }: { box: Box; isDense: boolean }) {
   const content = <Tiles tiles={tiles} isSilent={isSilent} isDense={isDense} />;
   if (!host)
     return (
-      <article class="box is-open" data-box={keyOf(box)} aria-label="Without a host">
+      <article class="box is-open" data-box={boxKey(box)} aria-label="Without a host">
         <header>
           <h2>Without a host</h2>
           <State tone="warn">{count(tiles.length, 'task')}</State>
@@ -24,7 +24,7 @@ export function HostBox({ box, isDense }: { box: Box; isDense: boolean }) {
       </article>
     );
   return (
-    <article class={isLost ? 'box is-lost' : 'box'} data-box={keyOf(box)} aria-label={host.name}>
+    <article class={isLost ? 'box is-lost' : 'box'} data-box={boxKey(box)} aria-label={host.name}>
       <header>
         <Icon name="host" />
         <h2>
@@ -38,14 +38,14 @@ export function HostBox({ box, isDense }: { box: Box; isDense: boolean }) {
         <span>
           {host.address}
           {host.encryption?.traffic === 'encrypted' && ' · encrypted'}
-          {reachedText(host) && ` · reached ${reachedText(host)}`}
+          {describeReachability(host) && ` · reached ${describeReachability(host)}`}
         </span>
         {!isLost && (
           <Button
             kind="quiet"
             icon="fork"
             aria-label={`What if ${host.name} is lost`}
-            onClick={() => go(links.map({ whatif: host.name }))}
+            onClick={() => navigate(links.map({ whatif: host.name }))}
           >
             What if
           </Button>

@@ -10,9 +10,9 @@ const SPREAD_MS = 300;
 /** the keys of the boxes that show a task, by its name: two while one container replaces another */
 type Places = Map<string, string[]>;
 
-export const keyOf = ({ host }: Box): string => host?.id ?? 'none';
+export const boxKey = ({ host }: Box): string => host?.id ?? 'none';
 
-export function useFlights(grid: RefObject<HTMLElement | null>, boxes: Box[]): void {
+export function useTileAnimation(grid: RefObject<HTMLElement | null>, boxes: Box[]): void {
   const before = useRef<Places>(new Map());
   useLayoutEffect(() => {
     const places: Places = new Map();
@@ -20,7 +20,7 @@ export function useFlights(grid: RefObject<HTMLElement | null>, boxes: Box[]): v
     for (const box of boxes)
       for (const { task, wentTo } of box.tiles) {
         if (wentTo !== undefined) continue;
-        const [to, old] = [keyOf(box), before.current.get(task.name)];
+        const [to, old] = [boxKey(box), before.current.get(task.name)];
         places.set(task.name, [...(places.get(task.name) ?? []), to]);
         if (old?.[0] && box.host && !old.includes(to)) moves.push({ name: task.name, from: old[0], to });
       }

@@ -5,7 +5,7 @@ import { useState } from 'preact/hooks';
 import type { TaskInfo } from '../../../../../protocol/base/contract/api.ts';
 import type { Problem } from '../../../../../protocol/base/contract/problems.ts';
 import type { MeshState } from '../../../../../protocol/base/contract/state.ts';
-import { furtherCommand, type ProblemGroup } from '../../../../../protocol/base/formats/problem-groups.ts';
+import { detailsCommand, type ProblemGroup } from '../../../../../protocol/base/formats/problem-groups.ts';
 import { link } from '../../connection/index.ts';
 import { isChangingHost } from '../../frame/view.ts';
 import {
@@ -32,7 +32,7 @@ import {
   screenOf,
   toneOf,
 } from '../../parts/problem.tsx';
-import { isAllServed, type Story } from './losses.ts';
+import { isAllServed, type LossSummary } from './losses.ts';
 import { story } from './watch.ts';
 
 /** On a phone the hosts must still be in the first screen. */
@@ -54,7 +54,7 @@ const Since = ({ at }: { at: number }) => <span aria-hidden="true"> · {duration
 const obstacleOf = ({ state, message, obstacle }: TaskInfo): string =>
   TASK_TONES[state] === 'busy' ? '' : (obstacle ?? message ?? '');
 
-function ofStory({ hosts, startAt, tasks, waiting, took }: Story, mesh: MeshState): Said {
+function ofStory({ hosts, startAt, tasks, waiting, took }: LossSummary, mesh: MeshState): Said {
   const away = mesh.hosts.find(({ name, state }) => name === hosts[0] && state !== 'alive');
   const [lost, its] = [
     `${listed(hosts)} ${away ? hostTone(away)[1] : 'failed'}`,
@@ -104,7 +104,7 @@ const ofGroup = (group: ProblemGroup): Said => ({
     </a>
   ),
   detail: <ProblemLines problem={group.cause} />,
-  command: furtherCommand(group),
+  command: detailsCommand(group),
   effects: group.effects,
   groups: [group],
 });
@@ -142,7 +142,7 @@ const ofOldView = ({ title }: Said): Said => ({
 });
 
 /** True if the summary of a loss already covers this problem: it is about one of its hosts or waiting tasks. */
-const isTold = ({ kind, subject }: Problem, { hosts, waiting }: Story): boolean =>
+const isTold = ({ kind, subject }: Problem, { hosts, waiting }: LossSummary): boolean =>
   subject.type === 'host'
     ? hosts.includes(subject.name)
     : ['tasks-missing', 'waits-for-data'].includes(kind) &&

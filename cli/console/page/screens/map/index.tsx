@@ -5,7 +5,7 @@ import { useEffect, useMemo, useRef } from 'preact/hooks';
 import { mesh } from '../../connection/index.ts';
 import { links, OnDemand, replaceAddress, type ScreenProps } from '../../parts/index.ts';
 import { HostBox } from './box.tsx';
-import { keyOf, useFlights } from './flight.ts';
+import { boxKey, useTileAnimation } from './flight.ts';
 import { Headline } from './headline.tsx';
 import { boxesOf } from './layout.ts';
 import { Risks } from './risks.tsx';
@@ -31,7 +31,7 @@ export function Screen({ query }: ScreenProps) {
   const isDense = state.tasks.length > MAX_NAMED;
   const hasSites = state.hosts.some(({ site }) => site !== undefined);
   const sites = [...Map.groupBy(boxes, ({ host }) => host && (host.site ?? ''))];
-  useFlights(grid, boxes);
+  useTileAnimation(grid, boxes);
   useEffect(() => {
     document.title = 'Map · shoal';
   }, []);
@@ -42,7 +42,7 @@ export function Screen({ query }: ScreenProps) {
       <Addresses addresses={state.addresses} />
       <section ref={grid} class={isDense ? 'boxes is-dense' : 'boxes'} aria-label="Hosts">
         {sites.map(([site, own]) => {
-          const shown = own.map((box) => <HostBox key={keyOf(box)} box={box} isDense={isDense} />);
+          const shown = own.map((box) => <HostBox key={boxKey(box)} box={box} isDense={isDense} />);
           return hasSites && site !== null ? (
             <Site key={site} name={site} boxes={own}>
               {shown}

@@ -1,6 +1,6 @@
 /** Sorts the tasks into the boxes of their hosts. */
 import type { HostInfo, TaskInfo } from '../../../../../protocol/base/contract/api.ts';
-import type { Keyed, MeshState } from '../../../../../protocol/base/contract/state.ts';
+import type { WithListKey, MeshState } from '../../../../../protocol/base/contract/state.ts';
 import { byName, hueOf } from '../../parts/index.ts';
 import type { Loss } from './losses.ts';
 
@@ -16,7 +16,7 @@ export interface Tile {
 
 export interface Box {
   /** null: the box of the tasks that have no host */
-  host: Keyed<HostInfo> | null;
+  host: WithListKey<HostInfo> | null;
   tiles: Tile[];
   isLost: boolean;
 }

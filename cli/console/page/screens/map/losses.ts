@@ -2,7 +2,7 @@
  * Follows the loss of a host, from its last sign of life until all of its tasks run again. All times are those of the
  * browser's clock, so the clocks of the hosts do not matter.
  */
-import type { Freshness, HostInfo, TaskInfo } from '../../../../../protocol/base/contract/api.ts';
+import type { AnswerFreshness, HostInfo, TaskInfo } from '../../../../../protocol/base/contract/api.ts';
 import type { MeshState } from '../../../../../protocol/base/contract/state.ts';
 
 /** After a longer pause between two lines of the stream, the page has not seen when something happened. */
@@ -42,7 +42,7 @@ export interface Watch {
 export const NO_WATCH: Watch = { at: 0, via: '', lives: new Map(), losses: [] };
 
 /** Returns the watch after one more line of the stream, which has arrived at the time `at`. */
-export function watched(before: Watch, mesh: MeshState, freshness: Freshness, at: number): Watch {
+export function updateWatch(before: Watch, mesh: MeshState, freshness: AnswerFreshness, at: number): Watch {
   const isSeen = at - before.at <= MAX_PAUSE_MS && before.via === freshness.host;
   const heard = new Map(freshness.hosts.map(({ id, heardMsAgo }) => [id, heardMsAgo]));
   const lives = new Map<string, Life>();
@@ -115,7 +115,7 @@ export function isAllServed({ hosts, services, tasks, troubles }: MeshState): bo
   );
 }
 
-export interface Story {
+export interface LossSummary {
   hosts: string[];
   startAt: number;
   tasks: number;
@@ -125,7 +125,7 @@ export interface Story {
 }
 
 /** Summarises the latest losses as one if they overlap in time. Otherwise one loss would show as recovered while another host's tasks still wait. */
-export function storyOf(losses: Loss[]): Story | null {
+export function summarizeLosses(losses: Loss[]): LossSummary | null {
   const endOf = ({ end }: Loss) => end?.at ?? Number.MAX_SAFE_INTEGER;
   const told: Loss[] = [];
   for (const loss of losses.toSorted((a, b) => endOf(b) - endOf(a)))

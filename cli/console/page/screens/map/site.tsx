@@ -1,6 +1,6 @@
 /** The frame around the hosts of one site on the map. */
 import type { ComponentChildren } from 'preact';
-import { Button, count, go, links } from '../../parts/index.ts';
+import { Button, count, navigate, links } from '../../parts/index.ts';
 import type { Box } from './layout.ts';
 
 export function Site({ name, boxes, children }: { name: string; boxes: Box[]; children: ComponentChildren }) {
@@ -15,7 +15,7 @@ export function Site({ name, boxes, children }: { name: string; boxes: Box[]; ch
             kind="quiet"
             icon="fork"
             aria-label={`What if site ${name} is lost`}
-            onClick={() => go(links.map({ whatif: `site:${name}` }))}
+            onClick={() => navigate(links.map({ whatif: `site:${name}` }))}
           >
             What if
           </Button>

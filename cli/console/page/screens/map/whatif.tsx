@@ -1,7 +1,7 @@
 /** Shows what the loss or the drain of hosts would do: as a panel of the map, and in the confirmation of a drain. */
 import { useMemo, useState } from 'preact/hooks';
-import type { Dark, WhatIf, WhatIfCase, WhatIfTask } from '../../../../../protocol/base/contract/whatif.ts';
-import { HEADINGS, notesOf, supposing, verdictOf } from '../../../../base/words/whatif-words.ts';
+import type { Outage, WhatIfReport, WhatIfCase, WhatIfTask } from '../../../../../protocol/base/contract/whatif.ts';
+import { WHATIF_HEADINGS, notesOf, scenarioText, caseSummary } from '../../../../base/words/whatif-words.ts';
 import { mesh } from '../../connection/index.ts';
 import {
   Button,
@@ -98,7 +98,7 @@ export function WhatIfResult({ lose = [], drain = [] }: Question) {
   return data && one ? <Answer answer={data} one={one} /> : <Loading />;
 }
 
-function toneOf({ fits, today, notes }: WhatIf, { tasks, dark, isTight }: WhatIfCase): Tone {
+function toneOf({ fits, today, notes }: WhatIfReport, { tasks, dark, isTight }: WhatIfCase): Tone {
   if (!fits) return 'bad';
   const isTroubled = [...tasks, ...today.tasks].some(
     ({ outcome, why }) => TONES[outcome] === 'warn' || (outcome === 'moves' && why),
@@ -108,13 +108,13 @@ function toneOf({ fits, today, notes }: WhatIf, { tasks, dark, isTight }: WhatIf
     : 'ok';
 }
 
-function Answer({ answer, one }: { answer: WhatIf; one: WhatIfCase }) {
+function Answer({ answer, one }: { answer: WhatIfReport; one: WhatIfCase }) {
   const notes = [...notesOf(one), ...answer.notes];
-  const groups = Object.entries(HEADINGS) as [WhatIfTask['outcome'], string][];
+  const groups = Object.entries(WHATIF_HEADINGS) as [WhatIfTask['outcome'], string][];
   return (
     <div class="whatif">
       <Notice tone={toneOf(answer, one)}>
-        {supposing(one)}, {verdictOf(one, answer)}.{!isLive.value && ' This answer may be out of date.'}
+        {scenarioText(one)}, {caseSummary(one, answer)}.{!isLive.value && ' This answer may be out of date.'}
       </Notice>
       <Darkness title="Would be unavailable" dark={one.dark} />
       {groups.map(([outcome, title]) => (
@@ -159,7 +159,7 @@ const Tasks = ({ title, tone, tasks }: { title: string; tone: Tone; tasks: WhatI
     </section>
   );
 
-const Darkness = ({ title, dark }: { title: string; dark: Dark[] }) =>
+const Darkness = ({ title, dark }: { title: string; dark: Outage[] }) =>
   dark.length === 0 ? null : (
     <section aria-label={title}>
       <h3>

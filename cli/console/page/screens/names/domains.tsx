@@ -3,7 +3,7 @@
 import { useState } from 'preact/hooks';
 import type { DomainInfo } from '../../../../../protocol/base/contract/domains.ts';
 import type { KnownDomain } from '../../../../../protocol/base/contract/state.ts';
-import { faultLines, NO_PORT, shownRoutes } from '../../../../../protocol/base/formats/domains.ts';
+import { faultLines, NO_ROUTE_PORT, domainTableRoutes } from '../../../../../protocol/base/formats/domains.ts';
 import { HEALTH_WORDS } from '../../../../../protocol/base/words/address-health.ts';
 import { mesh } from '../../connection/index.ts';
 import {
@@ -33,7 +33,7 @@ interface Row {
 
 function RouteState({ domain, route, checked }: Row) {
   if (domain.isStuck) return <State tone="bad">no certificate</State>;
-  if (route.redirect === null && route.tasks === 0 && route.port !== NO_PORT)
+  if (route.redirect === null && route.tasks === 0 && route.port !== NO_ROUTE_PORT)
     return <State tone="bad">no running task</State>;
   if (checked?.state === 'failed') return <State tone="bad">failed</State>;
   const address = mesh.value?.addresses?.find(({ name }) => name === domain.name + route.path);
@@ -76,7 +76,7 @@ const COLUMNS: Column<Row>[] = [
     title: 'Routes to',
     cell: ({ route: { service, port, redirect, isKept } }) =>
       service === '' ? (
-        port === NO_PORT ? (
+        port === NO_ROUTE_PORT ? (
           'subdomains that users deploy'
         ) : (
           'the console'
@@ -103,7 +103,7 @@ export function Domains({ domains }: { domains: KnownDomain[] }) {
   const check = useCall('GET /domains', checkedAt === null ? null : {}, [checkedAt, JSON.stringify(domains)]);
   const checked = new Map(check.data?.map((domain) => [domain.name, domain]));
   const rows = domains.flatMap((domain) =>
-    shownRoutes(domain).map((route) => ({ domain, route, checked: checked.get(domain.name) })),
+    domainTableRoutes(domain).map((route) => ({ domain, route, checked: checked.get(domain.name) })),
   );
   const faults = faultLines(domains.map((domain) => checked.get(domain.name) ?? domain));
   const notes = faultLines(

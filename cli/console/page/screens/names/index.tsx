@@ -1,7 +1,7 @@
 /** Domains, secrets and configs by name. The console never gets the content of a secret or config. */
 
 import type { StoredFile } from '../../../../../protocol/base/contract/files.ts';
-import { bytes } from '../../../../../protocol/base/text/bytes.ts';
+import { formatBytes } from '../../../../../protocol/base/text/bytes.ts';
 import { mesh } from '../../connection/index.ts';
 import { address } from '../../frame/links.ts';
 import {
@@ -44,7 +44,7 @@ const SIZE: Column<StoredFile> = {
   title: 'Size',
   isNumber: true,
   isMinor: true,
-  cell: (file) => bytes(file.bytes),
+  cell: (file) => formatBytes(file.bytes),
 };
 
 const NEW_PASSWORD =

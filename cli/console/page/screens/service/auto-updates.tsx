@@ -1,8 +1,8 @@
 /** The automatic updates of some services: when their tags were checked, and what becomes of the newest digests. */
 import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
 import type { AutoUpdateInfo } from '../../../../../protocol/base/contract/auto-update.ts';
-import { timeWord } from '../../../../../protocol/base/formats/auto-update.ts';
-import { pinnedText } from '../../../../../protocol/base/formats/image-name.ts';
+import { formatInterval } from '../../../../../protocol/base/formats/auto-update.ts';
+import { imageWithShortDigest } from '../../../../../protocol/base/formats/image-name.ts';
 import { Age, now, Section, Sentence, State, Table, type Tone, useCall } from '../../parts/index.ts';
 
 const REFRESH_MS = 5_000;
@@ -37,11 +37,11 @@ export function AutoUpdatesOf({ services }: { services: readonly ServiceInfo[] }
           {
             title: 'Newest image',
             cell: ({ image, digest }) => (
-              <code class="service-text">{pinnedText(digest ? `${image}@${digest}` : image)}</code>
+              <code class="service-text">{imageWithShortDigest(digest ? `${image}@${digest}` : image)}</code>
             ),
           },
           { title: 'Services', cell: (one) => one.services.join(', ') },
-          { title: 'Every', cell: ({ everyMs }) => timeWord(everyMs) },
+          { title: 'Every', cell: ({ everyMs }) => formatInterval(everyMs) },
           {
             title: 'Checked',
             cell: ({ checkedAt, error }) => (

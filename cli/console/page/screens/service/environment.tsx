@@ -2,8 +2,8 @@
 
 import { useState } from 'preact/hooks';
 import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
-import { HIDDEN } from '../../../../../protocol/base/formats/passwords.ts';
-import { limited } from '../../../../../protocol/base/formats/rights.ts';
+import { REDACTED_TEXT } from '../../../../../protocol/base/formats/passwords.ts';
+import { restrictedUser } from '../../../../../protocol/base/formats/rights.ts';
 import { ChangeVariable } from '../../actions/variable.tsx';
 import { link } from '../../connection/index.ts';
 import { Button, Section } from '../../parts/index.ts';
@@ -15,12 +15,12 @@ export function Environment({ service, variables }: { service: ServiceInfo; vari
   const values = new Map(
     variables.map((variable) => {
       const [name = '', ...value] = variable.split('=');
-      return [name, isShown ? value.join('=') : HIDDEN];
+      return [name, isShown ? value.join('=') : REDACTED_TEXT];
     }),
   );
   const actions = (
     <>
-      {!isReadOnly && !limited(user) && values.size > 0 && (
+      {!isReadOnly && !restrictedUser(user) && values.size > 0 && (
         <Button onClick={() => setShown(!isShown)}>{isShown ? 'Hide values' : 'Show values'}</Button>
       )}
       <Button changes onClick={() => choose('')}>
@@ -28,7 +28,7 @@ export function Environment({ service, variables }: { service: ServiceInfo; vari
       </Button>
     </>
   );
-  const note = limited(user)
+  const note = restrictedUser(user)
     ? 'Only an admin sees the values'
     : isReadOnly
       ? 'A read-only console shows no values'

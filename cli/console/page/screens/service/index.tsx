@@ -3,7 +3,7 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
-import { isGlobal, isJob } from '../../actions/effects.ts';
+import { isGlobal, hasJobMode } from '../../actions/effects.ts';
 import { ChangeImage } from '../../actions/image.tsx';
 import { OutcomeOf } from '../../actions/outcome.tsx';
 import { Restart, RunAgain } from '../../actions/restart.tsx';
@@ -115,7 +115,7 @@ function Buttons({ service, begin }: { service: ServiceInfo; begin: (action: Act
       {!isGlobal(service) && service.schedule === undefined && button('scale', 'Scale')}
       {service.schedule !== undefined && button('now', 'Run now')}
       {service.schedule === undefined &&
-        (isJob(service) ? button('again', 'Run again') : button('restart', 'Restart'))}
+        (hasJobMode(service) ? button('again', 'Run again') : button('restart', 'Restart'))}
       {button('rollback', 'Roll back')}
       {button('image', 'Change image')}
       <StopButtons id={service.id} name={service.name} services={[service]} />

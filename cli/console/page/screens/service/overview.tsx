@@ -2,9 +2,9 @@
 
 import { Fragment } from 'preact';
 import type { ServiceInfo, VolumeInfo } from '../../../../../protocol/base/contract/api.ts';
-import { pinnedText } from '../../../../../protocol/base/formats/image-name.ts';
+import { imageWithShortDigest } from '../../../../../protocol/base/formats/image-name.ts';
 import { autoscaleText } from '../../../../../protocol/base/words/autoscale.ts';
-import { copyText } from '../../../../../protocol/base/words/volume-info.ts';
+import { describeVolumeCopy } from '../../../../../protocol/base/words/volume-info.ts';
 import { mesh } from '../../connection/index.ts';
 import { type Column, Facts, links, Section, State, Table } from '../../parts/index.ts';
 import { AutoUpdatesOf } from './auto-updates.tsx';
@@ -53,7 +53,7 @@ export function Overview({
               [
                 'Image',
                 <code key="image">
-                  {pinnedText(digest && !image.includes('@') ? `${image}@${digest}` : image)}
+                  {imageWithShortDigest(digest && !image.includes('@') ? `${image}@${digest}` : image)}
                 </code>,
               ],
               ['Mode', MODES[mode]],
@@ -94,7 +94,7 @@ function VolumeState({ volume }: { volume: VolumeInfo }) {
   if (volume.lostOn !== undefined) return <State tone="bad">lost: waiting for a restore</State>;
   const used = volume.copies.filter(({ isUsed }) => isUsed);
   const away = used.find(({ state, isMissing }) => state !== 'alive' || isMissing);
-  if (away) return <State tone="bad">{copyText(volume, away)}</State>;
+  if (away) return <State tone="bad">{describeVolumeCopy(volume, away)}</State>;
   return volume.usedBy.length > 0 ? <State tone="ok">in use</State> : <State tone="idle">unused</State>;
 }
 

@@ -1,9 +1,9 @@
 /** Why each task has its host, or has none, as in `shoal why`. */
 
 import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
-import type { WhyInfo } from '../../../../../protocol/base/contract/why.ts';
+import type { PlacementInfo } from '../../../../../protocol/base/contract/why.ts';
 import { strainText } from '../../../../../protocol/base/words/strain.ts';
-import { comparedHosts, whySentences } from '../../../../../protocol/base/words/why.ts';
+import { candidateHostsOf, explainPlacement } from '../../../../../protocol/base/words/why.ts';
 import { mesh } from '../../connection/index.ts';
 import {
   byName,
@@ -70,17 +70,17 @@ export function Placement({ service, task }: { service: ServiceInfo; task: strin
   );
 }
 
-function Why({ why }: { why: WhyInfo }) {
+function Why({ why }: { why: PlacementInfo }) {
   const { task, holder, state, refused } = why;
   const reasons = Map.groupBy(refused, ({ reason }) => reason);
   return (
     <Section title={task} actions={<TaskStatus state={state} host={holder} />}>
-      {whySentences(why).map((sentence) => (
+      {explainPlacement(why).map((sentence) => (
         <p key={sentence} class="service-text">
           <Sentence text={sentence} />
         </p>
       ))}
-      {comparedHosts(why).map((compared) => (
+      {candidateHostsOf(why).map((compared) => (
         <Compared key={compared.host} {...compared} />
       ))}
       {[...reasons].map(([reason, hosts]) => (
@@ -101,7 +101,7 @@ function Why({ why }: { why: WhyInfo }) {
   );
 }
 
-function Compared({ host, isChosen, tasks, load, strain }: ReturnType<typeof comparedHosts>[number]) {
+function Compared({ host, isChosen, tasks, load, strain }: ReturnType<typeof candidateHostsOf>[number]) {
   const facts = [
     tasks !== undefined && count(tasks, 'task'),
     load && `${percent(load.cpuMille)} CPU`,

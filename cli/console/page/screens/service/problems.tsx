@@ -2,7 +2,7 @@
 
 import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
 import type { Problem } from '../../../../../protocol/base/contract/problems.ts';
-import { keptLine } from '../../../../../protocol/base/words/kept.ts';
+import { deferredRemovalMessage } from '../../../../../protocol/base/words/kept.ts';
 import { trialText } from '../../../../base/words/trial.ts';
 import { mesh } from '../../connection/index.ts';
 import { Bar, Notice, now, Problems, Section, Sentence, State, useCall } from '../../parts/index.ts';
@@ -33,7 +33,7 @@ export function ProblemsOf({ services }: { services: readonly ServiceInfo[] }) {
         ({ name, kept }) =>
           kept && (
             <Notice key={name} tone="warn">
-              {keptLine(name, kept)}
+              {deferredRemovalMessage(name, kept)}
             </Notice>
           ),
       )}

@@ -2,11 +2,11 @@
 
 import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
 import type { ResourceAmount, ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
-import { FINISHES_LABEL, RUNS_LABEL } from '../../../../../protocol/base/formats/labels.ts';
-import { HIDDEN } from '../../../../../protocol/base/formats/passwords.ts';
-import { bytes } from '../../../../../protocol/base/text/bytes.ts';
+import { MAY_FINISH_LABEL, RUN_POLICY_LABEL } from '../../../../../protocol/base/formats/labels.ts';
+import { REDACTED_TEXT } from '../../../../../protocol/base/formats/passwords.ts';
+import { formatBytes } from '../../../../../protocol/base/text/bytes.ts';
 import { useVersions } from '../../actions/change.tsx';
-import { isJob, ON_FAILURE, orderText } from '../../actions/effects.ts';
+import { hasJobMode, ON_FAILURE, orderText } from '../../actions/effects.ts';
 import { Age, commandLine, Facts, Failed, Loading, Section, useCall } from '../../parts/index.ts';
 import { Environment } from './environment.tsx';
 
@@ -23,8 +23,8 @@ export function Settings({ service }: { service: ServiceInfo }) {
   if (!data) return <Loading />;
   const { spec } = data;
   const { ContainerSpec: container, Resources, RestartPolicy, Placement } = spec.TaskTemplate;
-  const runs = spec.Labels?.[RUNS_LABEL];
-  const mayFinish = runs !== undefined || isJob(service) || spec.Labels?.[FINISHES_LABEL] === 'true';
+  const runs = spec.Labels?.[RUN_POLICY_LABEL];
+  const mayFinish = runs !== undefined || hasJobMode(service) || spec.Labels?.[MAY_FINISH_LABEL] === 'true';
   return (
     <>
       <div class="columns">
@@ -74,12 +74,12 @@ export function Settings({ service }: { service: ServiceInfo }) {
 const code = (text: string | undefined) => (text ? <code>{text}</code> : null);
 
 const words = (list: string[] | undefined): string | undefined =>
-  list?.[0] === HIDDEN ? HIDDEN : commandLine(list ?? []);
+  list?.[0] === REDACTED_TEXT ? REDACTED_TEXT : commandLine(list ?? []);
 
 const amountText = ({ NanoCPUs, MemoryBytes, Pids }: ResourceAmount = {}): string =>
   [
     NanoCPUs && `${NanoCPUs / 1e9} CPU`,
-    MemoryBytes && `${bytes(MemoryBytes)} memory`,
+    MemoryBytes && `${formatBytes(MemoryBytes)} memory`,
     Pids && `${Pids} processes`,
   ]
     .filter((part) => part)

@@ -2,9 +2,9 @@
 
 import { useState } from 'preact/hooks';
 import type { ServiceInfo, TaskInfo } from '../../../../../protocol/base/contract/api.ts';
-import { limited } from '../../../../../protocol/base/formats/rights.ts';
+import { restrictedUser } from '../../../../../protocol/base/formats/rights.ts';
 import { isRestartable } from '../../../../base/words/restarting.ts';
-import { pastOf } from '../../../../base/words/restarts.ts';
+import { restartHistory } from '../../../../base/words/restarts.ts';
 import { isGlobal } from '../../actions/effects.ts';
 import { link } from '../../connection/index.ts';
 import { whyNoChange } from '../../frame/view.ts';
@@ -22,7 +22,7 @@ import {
   Section,
   Table,
   TaskStatus,
-  Unbroken,
+  NoWrapWords,
 } from '../../parts/index.ts';
 import { useTasks } from './use-tasks.ts';
 
@@ -89,7 +89,7 @@ function columnsOf(services: readonly ServiceInfo[], onRestart: TasksProps['onRe
   // The agent repeats the progress of an update at one task, and the page shows it above the table.
   const said = new Set(services.map(({ progress }) => progress));
   const reasonOf = (task: TaskInfo): string =>
-    [task.message && !said.has(task.message) ? task.message : [], pastOf(task, ago)].flat().join('; ');
+    [task.message && !said.has(task.message) ? task.message : [], restartHistory(task, ago)].flat().join('; ');
   return [
     {
       title: 'Task',
@@ -136,7 +136,7 @@ function columnsOf(services: readonly ServiceInfo[], onRestart: TasksProps['onRe
       isMinor: true,
       cell: ({ address, ports }) => (
         <code class="muted">
-          <Unbroken text={[address, ...ports].filter((part) => part).join(', ')} />
+          <NoWrapWords text={[address, ...ports].filter((part) => part).join(', ')} />
         </code>
       ),
     },
@@ -153,7 +153,7 @@ const TaskActions = ({ task, onRestart }: Pick<TasksProps, 'onRestart'> & { task
     >
       Logs
     </a>
-    {isRestartable(task) && !(limited(link.value.user) && whyNoChange.value) && (
+    {isRestartable(task) && !(restrictedUser(link.value.user) && whyNoChange.value) && (
       <a class="button quiet" href={links.shell(task.name)} aria-label={`Shell in ${task.name}`}>
         Shell
       </a>

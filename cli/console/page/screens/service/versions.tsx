@@ -1,7 +1,7 @@
 /** The versions of a service, each with what it changed. */
 
 import type { ServiceInfo, VersionInfo } from '../../../../../protocol/base/contract/api.ts';
-import { pinnedText } from '../../../../../protocol/base/formats/image-name.ts';
+import { imageWithShortDigest } from '../../../../../protocol/base/formats/image-name.ts';
 import { RestoreCommand } from '../../actions/backup-first.tsx';
 import { useVersions } from '../../actions/change.tsx';
 import { Differences } from '../../actions/differences.tsx';
@@ -43,7 +43,7 @@ function Version({ version, service, onRollback }: VersionsProps & { version: Ve
           {current && <span class="version-current">current</span>}
           {failed !== undefined && <State tone="bad">failed</State>}
         </div>
-        <code class="service-text">{pinnedText(image)}</code>
+        <code class="service-text">{imageWithShortDigest(image)}</code>
         <span class="muted">
           {at && <Age at={at} />}
           {by && ` on ${by}`}

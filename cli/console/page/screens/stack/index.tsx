@@ -1,7 +1,7 @@
 /** The list of all stacks and services, and the screen of one stack. */
 
 import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
-import { imageText } from '../../../../../protocol/base/formats/image-name.ts';
+import { shortImageName } from '../../../../../protocol/base/formats/image-name.ts';
 import { OutcomeOf } from '../../actions/outcome.tsx';
 import { StackRollback } from '../../actions/stack-rollback.tsx';
 import { StopButtons } from '../../actions/stop.tsx';
@@ -20,7 +20,7 @@ import {
   Section,
   ServiceStatus,
   Table,
-  Unbroken,
+  NoWrapWords,
 } from '../../parts/index.ts';
 import { tasksByService } from '../../parts/state.tsx';
 import { Risks } from '../map/risks.tsx';
@@ -192,17 +192,17 @@ function Services({ label, services }: { label: string; services: ServiceInfo[] 
             isMinor: true,
             cell: ({ image }) => (
               <code>
-                <Unbroken text={imageText(image)} />
+                <NoWrapWords text={shortImageName(image)} />
               </code>
             ),
           },
-          { title: 'Hosts', isMinor: true, cell: ({ id }) => <Unbroken text={listed(hostsOf(id))} /> },
+          { title: 'Hosts', isMinor: true, cell: ({ id }) => <NoWrapWords text={listed(hostsOf(id))} /> },
           {
             title: 'Ports',
             isMinor: true,
             cell: ({ ports }) => (
               <code class="muted">
-                <Unbroken text={ports.join(', ')} />
+                <NoWrapWords text={ports.join(', ')} />
               </code>
             ),
           },

@@ -2,7 +2,7 @@
 
 import { useState } from 'preact/hooks';
 import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
-import type { StackDeploy } from '../../../../../protocol/base/contract/stacks.ts';
+import type { StackDeployInfo } from '../../../../../protocol/base/contract/stacks.ts';
 import { RestoreCommand } from '../../actions/backup-first.tsx';
 import {
   Age,
@@ -26,7 +26,7 @@ interface Props {
 
 const versionsOf = (services: ServiceInfo[]): string => services.map(({ version }) => version).join();
 
-const COLUMNS: Column<StackDeploy>[] = [
+const COLUMNS: Column<StackDeployInfo>[] = [
   { title: 'Deploy', cell: ({ number }) => number },
   { title: 'When', cell: ({ at }) => <Age at={at} /> },
   { title: 'By', cell: ({ by, caller }) => (caller ? `${caller} on ${by}` : by), isMinor: true },

@@ -5,7 +5,7 @@ import { VOLUME_COLUMNS } from '../service/overview.tsx';
 import { BackupState, FailoverState, useProtection } from '../volumes/protection.tsx';
 import { RecoverButton } from '../volumes/recover.tsx';
 import { RestoreNotices } from '../volumes/restore.tsx';
-import { StandbyState, standbysOf, useAsked } from '../volumes/standby.tsx';
+import { StandbyState, standbysOf, useStandbyDetails } from '../volumes/standby.tsx';
 
 function Standbys({ volume }: { volume: VolumeInfo }) {
   const lines = standbysOf(volume);
@@ -25,7 +25,7 @@ function Standbys({ volume }: { volume: VolumeInfo }) {
 }
 
 export function StackProtection({ volumes }: { volumes: readonly VolumeInfo[] }) {
-  const asked = useAsked(volumes);
+  const asked = useStandbyDetails(volumes);
   const protectionOf = useProtection();
   const columns: Column<VolumeInfo>[] = [
     ...VOLUME_COLUMNS,

@@ -30,7 +30,7 @@ function isOfKind(event: EventInfo, kind: string): boolean {
   return kind === '' || `${event.kind}.`.startsWith(`${kind}.`);
 }
 
-export const passes = (event: EventInfo, { q, host, service, kind }: EventFilter): boolean =>
+export const passesEventFilter = (event: EventInfo, { q, host, service, kind }: EventFilter): boolean =>
   (host === '' || event.host === host || event.from === host) &&
   (service === '' || event.service === service) &&
   isOfKind(event, kind) &&

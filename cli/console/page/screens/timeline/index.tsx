@@ -17,14 +17,14 @@ import {
 import { PauseButton, ReadingStatus } from '../streams/controls.tsx';
 import { keepOpen, type Reading } from '../streams/keep-open.ts';
 import { periodMs, timeOfDay } from '../streams/time.ts';
-import { Filters, filterOf, passes } from './filters.tsx';
+import { Filters, filterOf, passesEventFilter } from './filters.tsx';
 import { Lanes, Legend, type Picked } from './lanes.tsx';
 import { laneOf } from './layout.ts';
 import { EventList } from './list.tsx';
-import { eventStory, MAX_EVENTS, type Told } from './story.ts';
+import { eventBuffer, MAX_EVENTS, type BufferedEvents } from './buffer.ts';
 import './timeline.css';
 
-type Read = Told & { reading: Reading };
+type Read = BufferedEvents & { reading: Reading };
 
 function useEvents(since: string): Read {
   const [read, setRead] = useState<Read>({
@@ -34,7 +34,7 @@ function useEvents(since: string): Read {
     reading: { is: 'opening' },
   });
   useEffect(() => {
-    const story = eventStory();
+    const story = eventBuffer();
     const query = { follow: true, sinceMs: Math.max(0, Date.now() - (periodMs(since) ?? 0)) };
     return keepOpen<EventInfo | EventGap>({
       open(handlers) {
@@ -56,12 +56,12 @@ function isIn(event: EventInfo, { lane, fromMs, toMs }: Picked): boolean {
 export function Screen({ query }: ScreenProps) {
   const filter = filterOf(query);
   const read = useEvents(filter.since);
-  const [held, setHeld] = useState<{ events: Told['events']; atMs: number } | null>(null);
+  const [held, setHeld] = useState<{ events: BufferedEvents['events']; atMs: number } | null>(null);
   const [picked, setPicked] = useState<Picked | null>(null);
   useEffect(() => setHeld(null), [filter.since]);
   useEffect(() => setPicked(null), [query.toString()]);
   const all = held?.events ?? read.events;
-  const shown = useMemo(() => all.filter((event) => passes(event, filter)), [all, query.toString()]);
+  const shown = useMemo(() => all.filter((event) => passesEventFilter(event, filter)), [all, query.toString()]);
   const listed = picked ? shown.filter((event) => isIn(event, picked)) : shown;
   const toggle = (): void => setHeld(held ? null : { events: all, atMs: Date.now() });
   const where = picked

@@ -1,7 +1,7 @@
 /** Lists what is granted to stacks, and revokes a grant. */
 import { useState } from 'preact/hooks';
 import type { GrantInfo } from '../../../../../protocol/base/contract/users.ts';
-import { grantText, grantWords } from '../../../../../protocol/base/formats/grants.ts';
+import { grantText, grantArgs } from '../../../../../protocol/base/formats/grants.ts';
 import { call } from '../../connection/index.ts';
 import {
   Button,
@@ -24,7 +24,7 @@ const COLUMNS: Column<GrantInfo>[] = [
   { title: 'Name', cell: ({ name, access }) => (access ? `${name} (${access})` : name) },
   { title: 'Used by', isMinor: true, cell: ({ usedBy }) => listed(usedBy) || 'no service' },
 ];
-const EXAMPLE = grantWords('grant', 'shop', [{ kind: 'secret', name: 'mail_key' }]);
+const EXAMPLE = grantArgs('grant', 'shop', [{ kind: 'secret', name: 'mail_key' }]);
 
 const titleOf = (grant: GrantInfo): string => `Revoke ${grantText(grant)} from ${grant.stack}`;
 
@@ -65,7 +65,7 @@ export function Grants() {
           title={`${titleOf(asked)}?`}
           verb="Revoke the grant"
           isDanger
-          command={grantWords('revoke', asked.stack, [asked])}
+          command={grantArgs('revoke', asked.stack, [asked])}
           run={() => revoke(asked)}
           onClose={() => setAsked(null)}
         >

@@ -2,9 +2,9 @@
 
 import { useState } from 'preact/hooks';
 import type { BackupInfo } from '../../../../../protocol/base/contract/backups.ts';
-import { deletedText, secondOf } from '../../../../../protocol/base/formats/backups.ts';
-import { bytes } from '../../../../../protocol/base/text/bytes.ts';
-import { fewOf } from '../../../../../protocol/base/text/few-of.ts';
+import { describeBackups, truncateToSeconds } from '../../../../../protocol/base/formats/backups.ts';
+import { formatBytes } from '../../../../../protocol/base/text/bytes.ts';
+import { shortList } from '../../../../../protocol/base/text/few-of.ts';
 import { stream } from '../../connection/index.ts';
 import {
   Age,
@@ -38,16 +38,16 @@ const begin = (name: string): Promise<void> =>
 
 function supersededRemarks(backups: BackupInfo['backups']): string[] {
   const times = backups.flatMap(({ at, dataAt = at, isSuperseded, supersededFor }) =>
-    isSuperseded ? secondOf(dataAt) + (supersededFor ? ` (only ${supersededFor.join(', ')})` : '') : [],
+    isSuperseded ? truncateToSeconds(dataAt) + (supersededFor ? ` (only ${supersededFor.join(', ')})` : '') : [],
   );
-  return times.length > 0 ? [`Superseded, since you went back to other data: ${fewOf(times)}`] : [];
+  return times.length > 0 ? [`Superseded, since you went back to other data: ${shortList(times)}`] : [];
 }
 
 const remarksOf = ({ error, last, leftOut, isHeld, backups, beforeRelease }: BackupInfo): string[] => [
   ...(beforeRelease ? ['Also backed up before each release'] : []),
   ...(error === null ? [] : [isHeld ? error : `The last attempt failed: ${error}`]),
   ...(last?.warning ? [`Old backups were not deleted: ${last.warning}`] : []),
-  ...(last?.deleted?.length ? [`The last backup has deleted ${deletedText(last.deleted)}`] : []),
+  ...(last?.deleted?.length ? [`The last backup has deleted ${describeBackups(last.deleted)}`] : []),
   ...supersededRemarks(backups),
   ...leftOut.map(({ name, why }) => `${name} is skipped, since ${why}`),
 ];
@@ -79,7 +79,7 @@ const columnsOf = (ask: (name: string) => void): Column<BackupInfo>[] => [
     title: 'Last',
     cell: ({ last, backups }) => (last ? <Age at={backups[0]?.dataAt ?? last.at} /> : 'never'),
   },
-  { title: 'Size', isNumber: true, isMinor: true, cell: ({ last }) => last && bytes(last.bytes) },
+  { title: 'Size', isNumber: true, isMinor: true, cell: ({ last }) => last && formatBytes(last.bytes) },
   { title: 'Kept', isNumber: true, isMinor: true, cell: ({ count }) => count },
   { title: 'Next', isMinor: true, cell: ({ next }) => next && new Date(next).toLocaleString() },
   {

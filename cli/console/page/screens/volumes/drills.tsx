@@ -2,7 +2,7 @@
 import { signal } from '@preact/signals';
 import { useState } from 'preact/hooks';
 import type { DrillInfo } from '../../../../../protocol/base/contract/clones.ts';
-import { figuresText } from '../../../../../protocol/base/words/clones.ts';
+import { describeDrill } from '../../../../../protocol/base/words/clones.ts';
 import { stream } from '../../connection/index.ts';
 import {
   Age,
@@ -42,7 +42,7 @@ function Result({ stack, last }: DrillInfo) {
     <>
       <State tone={last.figures ? 'ok' : 'bad'}>{last.figures ? 'ok' : 'failed'}</State>
       <p class="muted">
-        <Sentence text={last.figures ? figuresText(last.figures) : (last.error ?? '')} />
+        <Sentence text={last.figures ? describeDrill(last.figures) : (last.error ?? '')} />
       </p>
     </>
   );

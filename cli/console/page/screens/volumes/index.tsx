@@ -6,8 +6,8 @@ import type {
   VolumeCopy,
   VolumeInfo,
 } from '../../../../../protocol/base/contract/volume-info.ts';
-import { bytes } from '../../../../../protocol/base/text/bytes.ts';
-import { copyText, pauseWarning } from '../../../../../protocol/base/words/volume-info.ts';
+import { formatBytes } from '../../../../../protocol/base/text/bytes.ts';
+import { describeVolumeCopy, longPauseWarning } from '../../../../../protocol/base/words/volume-info.ts';
 import { mesh } from '../../connection/index.ts';
 import {
   Age,
@@ -32,7 +32,7 @@ import { moves } from './moves.ts';
 import { BackupState, type Protection, useProtection } from './protection.tsx';
 import { RecoverButton } from './recover.tsx';
 import { RestoreNotices } from './restore.tsx';
-import { StandbyState, standbysOf, useAsked } from './standby.tsx';
+import { StandbyState, standbysOf, useStandbyDetails } from './standby.tsx';
 
 /** A volume without a copy has one row too. */
 interface Row {
@@ -69,11 +69,11 @@ function CopyState({ volume, copy, standby }: Row) {
   if (copy.isUsed && moves.value[volume.name]?.outcome === null) return <State tone="busy">moving</State>;
   const isNeeded = copy.isUsed && volume.usedBy.length > 0;
   const isAway = copy.state !== 'alive' || copy.isMissing;
-  const warning = copy.isUsed && pauseWarning(volume);
+  const warning = copy.isUsed && longPauseWarning(volume);
   const tone = isAway && isNeeded ? 'bad' : isAway || warning ? 'warn' : isNeeded ? 'ok' : 'idle';
   return (
     <>
-      <State tone={tone}>{copyText(volume, copy) || 'in use'}</State>
+      <State tone={tone}>{describeVolumeCopy(volume, copy) || 'in use'}</State>
       {warning && <div class="muted">{warning}</div>}
     </>
   );
@@ -123,7 +123,7 @@ const columnsOf = (
           title: 'Size',
           isNumber: true,
           cell: ({ size, standby }: Row) =>
-            size == null ? !standby && <span class="muted">unknown</span> : bytes(size),
+            size == null ? !standby && <span class="muted">unknown</span> : formatBytes(size),
         },
       ]
     : []),
@@ -156,7 +156,7 @@ export function Screen({ query }: ScreenProps) {
   const all = mesh.value?.volumes ?? [];
   const volumes = all.filter((volume) => name === null || volume.name === name);
   const measured = new Map(sizes.data?.map((volume) => [volume.name, volume]));
-  const asked = useAsked(volumes);
+  const asked = useStandbyDetails(volumes);
   const protectionOf = useProtection();
   const toMove = all.find((volume) => volume.name === moved);
   const measure = (

@@ -2,8 +2,8 @@
 
 import { useState } from 'preact/hooks';
 import type { ListedBackup } from '../../../../../protocol/base/contract/backups.ts';
-import type { Recovery, VolumeInfo } from '../../../../../protocol/base/contract/volume-info.ts';
-import { isOffered, recoveryName } from '../../../../../protocol/base/words/volume-info.ts';
+import type { RecoveryOption, VolumeInfo } from '../../../../../protocol/base/contract/volume-info.ts';
+import { isRecoveryOffered, describeRecovery } from '../../../../../protocol/base/words/volume-info.ts';
 import { mesh } from '../../connection/index.ts';
 import { FailoverButton } from '../../parts/failover.tsx';
 import { Fixes } from '../../parts/fixes.tsx';
@@ -40,14 +40,14 @@ function Advice({ volume, onClose }: { volume: VolumeInfo; onClose: () => void }
   );
 }
 
-function RecoveryLine({ recovery }: { recovery: Recovery }) {
+function RecoveryLine({ recovery }: { recovery: RecoveryOption }) {
   const { host, obstacle, isRejected, command } = recovery;
   const name = mesh.value?.hosts.find(({ id }) => id === host)?.name ?? 'a lost host';
   const why = obstacle ?? (isRejected ? 'a restore or an undo has replaced this data' : null);
   return (
     <li>
       <p>
-        <Sentence text={`${recoveryName(recovery, name)}${why === null ? '' : `, but ${why}`}`} />
+        <Sentence text={`${describeRecovery(recovery, name)}${why === null ? '' : `, but ${why}`}`} />
       </p>
       {obstacle === null && <Command words={command} />}
     </li>
@@ -77,7 +77,7 @@ function Recoveries({ volume, onClose }: { volume: VolumeInfo; onClose: () => vo
 export function RecoverButton({ volume, protection }: ProtectionProps) {
   const [isOpen, setOpen] = useState(false);
   if (!isLost(volume)) return null;
-  const newest = volume.recoveries?.find((one) => isOffered(one) && one.until !== null);
+  const newest = volume.recoveries?.find((one) => isRecoveryOffered(one) && one.until !== null);
   const isStandby = (newest?.kind ?? 'standby') === 'standby' && volume.standby?.copies.some(isUsable);
   if (isStandby) return <FailoverButton stack={stackOf(volume)} />;
   if (!protection) return null;

@@ -1,7 +1,7 @@
 /** Asks before a lost volume is restored from its backup, and shows how far that is. */
 import { signal } from '@preact/signals';
 import type { VolumeInfo } from '../../../../../protocol/base/contract/volume-info.ts';
-import { secondText } from '../../../../../protocol/base/words/volume-info.ts';
+import { formatUtc } from '../../../../../protocol/base/words/volume-info.ts';
 import { mesh, stream } from '../../connection/index.ts';
 import { Button, Confirm, listed, Notice, Sentence, type Tone } from '../../parts/index.ts';
 import { homeState } from './protection.tsx';
@@ -41,7 +41,7 @@ async function beginRestore(volume: string, body: ReturnType<typeof targetOf>): 
         else if ('error' in line) fail(line.error.message);
         else if ('result' in line) {
           const { host, at, notes } = line.result.data;
-          note('ok', `Restored ${volume} on ${host}, as it was at ${secondText(at)}.`, ...notes);
+          note('ok', `Restored ${volume} on ${host}, as it was at ${formatUtc(at)}.`, ...notes);
         }
       },
       end(error) {
@@ -73,7 +73,7 @@ export function RestoreDialog({ volume, at, onClose }: RestoreProps) {
     >
       <p>
         The newest backup is restored on {target.host ?? 'another host'}, and the tasks of {listed(services)}{' '}
-        start there. <strong>You lose the writes since {at ? secondText(at) : 'that backup'}.</strong> Other
+        start there. <strong>You lose the writes since {at ? formatUtc(at) : 'that backup'}.</strong> Other
         volumes do not go back in time.
       </p>
       {target.overwrite && <p>The older copy on that host is set aside.</p>}

@@ -1,6 +1,6 @@
 /** A move of a named volume says which anonymous volumes stay behind (rule D20). */
 import { expect, it } from 'vitest';
-import { leftByMove } from '../../../../../agent/serve/api/endpoints/move-volume.ts';
+import { leftBehindNotes } from '../../../../../agent/serve/api/endpoints/move-volume.ts';
 import { listVolumes } from '../../../../../protocol/views/queries/volumes.ts';
 import { deploy, stateOf } from '../../../../../sim/mesh/mesh.ts';
 import { atRest, hostOf, readyMesh } from '../../scenario.ts';
@@ -15,7 +15,7 @@ it('a move names the anonymous volumes of its own services only', () => {
     deploy(mesh, hostOf(mesh, 1), { Name, TaskTemplate: { ContainerSpec: { Image: 'db:1', Mounts } } });
   }
   atRest(mesh, 20_000);
-  expect(leftByMove(listVolumes(stateOf(hostOf(mesh, 1))), 'db_data')).toEqual([
+  expect(leftBehindNotes(listVolumes(stateOf(hostOf(mesh, 1))), 'db_data')).toEqual([
     expect.stringMatching(/^db\.1 starts with an empty \/keys .* on h1$/),
   ]);
 });

@@ -3,8 +3,8 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec, TaskTemplate } from '../../../../../protocol/base/contract/spec.ts';
 import { DEPENDS_ON_LABEL, REBALANCE_LABEL } from '../../../../../protocol/base/formats/labels.ts';
-import { planMove } from '../../../../../protocol/control/commands/volumes/move.ts';
-import { allAnonymous } from '../../../../../protocol/model/volumes/anonymous.ts';
+import { checkVolumeMove } from '../../../../../protocol/control/commands/volumes/move.ts';
+import { allAnonymousVolumes } from '../../../../../protocol/model/volumes/anonymous.ts';
 import { die, running } from '../../../../../sim/engine/engine.ts';
 import { boot, cutPower, type Host, killAgent, startAgent } from '../../../../../sim/machine/host.ts';
 import { addHost, commandOk, deploy, type Mesh, runFor, stateOf } from '../../../../../sim/mesh/mesh.ts';
@@ -41,7 +41,7 @@ const emptied = (mesh: Mesh): string[] =>
     .flatMap(({ kind, text }) => (kind === 'task.emptied' ? text : []));
 
 const former = (host: Host): string[] =>
-  allAnonymous(stateOf(host)).flatMap(({ volume, isFormer }) => (isFormer ? volume : []));
+  allAnonymousVolumes(stateOf(host)).flatMap(({ volume, isFormer }) => (isFormer ? volume : []));
 
 /** Lets the time pass, and returns the most containers that ran at once. */
 function mostRunning(mesh: Mesh, seconds: number): number {
@@ -185,7 +185,7 @@ describe('a slot keeps its anonymous volume', () => {
     deploy(mesh, home, cache('v2', wish));
     expect(mostRunning(mesh, 10)).toBe(2);
     expect(places(mesh)).toEqual([expect.not.stringContaining(volume)]);
-    expect([...emptied(mesh), ...allAnonymous(stateOf(home))]).toEqual([]);
+    expect([...emptied(mesh), ...allAnonymousVolumes(stateOf(home))]).toEqual([]);
   });
 
   it('when an update that starts first fails and is rolled back', () => {
@@ -211,8 +211,8 @@ describe('a task with a named volume too', () => {
     atRest(mesh, 10_000);
     const [other, home] = mesh.hosts.toSorted((a, b) => running(a.engine).length - running(b.engine).length);
     const state = stateOf(home!);
-    expect(planMove(state, 'named', other!.id)).toMatchObject({ volumes: ['named'] });
-    expect(planMove(state, allAnonymous(state)[0]!.volume, other!.id)).toMatchObject({ code: 'BAD_REQUEST' });
+    expect(checkVolumeMove(state, 'named', other!.id)).toMatchObject({ volumes: ['named'] });
+    expect(checkVolumeMove(state, allAnonymousVolumes(state)[0]!.volume, other!.id)).toMatchObject({ code: 'BAD_REQUEST' });
   });
 });
 

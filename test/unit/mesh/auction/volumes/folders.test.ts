@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
 import { volumesToFind } from '../../../../../protocol/model/volumes/search.ts';
-import { tasksOf } from '../../../../../protocol/views/queries/tasks.ts';
+import { serviceTasks } from '../../../../../protocol/views/queries/tasks.ts';
 import { listVolumes } from '../../../../../protocol/views/queries/volumes.ts';
 import { running } from '../../../../../sim/engine/engine.ts';
 import { boot, cutPower, type Host } from '../../../../../sim/machine/host.ts';
@@ -46,7 +46,7 @@ it('a folder stays with the host that used it first, also when all hosts have on
   runFor(mesh, 60_000);
   expect(holders(mesh)).toEqual([]);
   const [service] = stateOf(second).services.values();
-  expect(tasksOf(stateOf(second), service!)[0]?.message).toContain('waiting for h1, which has its data');
+  expect(serviceTasks(stateOf(second), service!)[0]?.message).toContain('waiting for h1, which has its data');
   boot(first);
   atRest(mesh, 60_000);
   expect(holders(mesh)).toEqual([first]);

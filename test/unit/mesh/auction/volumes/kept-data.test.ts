@@ -2,10 +2,10 @@
 
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
-import { lossLines, stayingLines } from '../../../../../protocol/base/words/moves.ts';
+import { drainLossLines, pinnedTaskLines } from '../../../../../protocol/base/words/moves.ts';
 import { quorumNotes } from '../../../../../protocol/control/whatif/quorum.ts';
-import { allAnonymous } from '../../../../../protocol/model/volumes/anonymous.ts';
-import { hostnamesOf } from '../../../../../protocol/model/volumes/hostnames.ts';
+import { allAnonymousVolumes } from '../../../../../protocol/model/volumes/anonymous.ts';
+import { volumeHostnames } from '../../../../../protocol/model/volumes/hostnames.ts';
 import { hostInfo } from '../../../../../protocol/views/queries/hosts.ts';
 import { listVolumes } from '../../../../../protocol/views/queries/volumes.ts';
 import { inventory } from '../../../../../sim/engine/driver.ts';
@@ -58,7 +58,7 @@ describe('the hostname of a task with a volume', () => {
     expect(hostnames(mesh)).toEqual([expect.stringMatching(/^[0-9a-f]{12}$/)]);
     show(mesh, primary, ({ id }) => ({ hostname: id }));
     const adopted = hostnames(mesh);
-    expect(hostnamesOf(stateOf(standbyHost), 'data')).toEqual([['db.1', adopted[0]]]);
+    expect(volumeHostnames(stateOf(standbyHost), 'data')).toEqual([['db.1', adopted[0]]]);
     for (const mishap of [
       () => die(primary.engine, running(primary.engine)[0]!.name, 1),
       () => [cutPower(primary), boot(primary)],
@@ -110,7 +110,7 @@ describe('an anonymous volume', () => {
     show(mesh, home, holding(holds));
     cutPower(home);
     runFor(mesh, 70_000);
-    const { volume } = allAnonymous(stateOf(other))[0]!;
+    const { volume } = allAnonymousVolumes(stateOf(other))[0]!;
     expect(dataAdviceAt(other)).toContain(`\`shoal volume forget ${volume} --host ${home.name}\``);
     expect(problemsAt(other, 'waits-for-data')).toHaveLength(1);
     commandOk(mesh, other, { command: 'forgetVolume', volume, host: home.name });
@@ -122,9 +122,9 @@ describe('an anonymous volume', () => {
     const { mesh, home, other } = started(at('/var/lib/mysql'));
     const before = running(home.engine)[0]?.unnamed;
     const state = stateOf(other);
-    const [advice] = stayingLines(listVolumes(state), hostInfo(state, home.id));
+    const [advice] = pinnedTaskLines(listVolumes(state), hostInfo(state, home.id));
     expect(advice).toContain(`\`shoal deploy --detach\` and \`shoal host drain ${home.name} --with-data\``);
-    expect(stayingLines(listVolumes(state), hostInfo(state, home.id))).toEqual([
+    expect(pinnedTaskLines(listVolumes(state), hostInfo(state, home.id))).toEqual([
       expect.stringMatching(/^db.1 stops, .*external: true/),
     ]);
     commandOk(mesh, other, { command: 'setAvailability', host: home.name, availability: 'drain' });
@@ -152,7 +152,7 @@ describe('an anonymous volume', () => {
     runFor(mesh, 15_000);
   };
   const lossesOf = (by: Host, host: Host, withData = false): string[] =>
-    lossLines(listVolumes(stateOf(by)), host.id, withData);
+    drainLossLines(listVolumes(stateOf(by)), host.id, withData);
 
   it("with a snapshot of Redis stays through a drain and its host's reboot", () => {
     const { mesh, home, other } = started(at('/data'));
@@ -294,7 +294,7 @@ it.each([
   boot(home);
   runFor(mesh, 20_000);
   expect(runners(mesh).map((host) => host === home)).toEqual([waits]);
-  expect(allAnonymous(stateOf(home))).toHaveLength(waits ? 1 : 2);
+  expect(allAnonymousVolumes(stateOf(home))).toHaveLength(waits ? 1 : 2);
 });
 
 it.each([

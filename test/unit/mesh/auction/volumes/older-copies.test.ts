@@ -4,10 +4,10 @@ import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
 import { BACKUP_LABEL } from '../../../../../protocol/base/formats/labels.ts';
 import type { Command } from '../../../../../protocol/base/input.ts';
-import { planDeploy } from '../../../../../protocol/control/commands/dry-run.ts';
-import { withMissingAdvice } from '../../../../../protocol/model/volumes/advice.ts';
+import { dryRunDeploy } from '../../../../../protocol/control/commands/dry-run.ts';
+import { withMissingVolumeAdvice } from '../../../../../protocol/model/volumes/advice.ts';
 import type { VolumeFindings } from '../../../../../protocol/model/volumes/search.ts';
-import { tasksOf } from '../../../../../protocol/views/queries/tasks.ts';
+import { serviceTasks } from '../../../../../protocol/views/queries/tasks.ts';
 import { boot, cutPower } from '../../../../../sim/machine/host.ts';
 import { command, type Mesh, runFor, serviceSpec, stateOf } from '../../../../../sim/mesh/mesh.ts';
 import { withFindings } from '../../../../../sim/workload/search.ts';
@@ -74,7 +74,7 @@ it('a renamed volume is refused, and a renamed stack or service names the data t
   );
   const planned = (stack: string, spec: ServiceSpec): string => {
     const wanted = withFindings(mesh, hostOf(mesh, 1), { command: 'deploy', stack, services: [spec] });
-    return wanted.command === 'deploy' ? told(planDeploy(stateOf(hostOf(mesh, 1)), wanted)) : '';
+    return wanted.command === 'deploy' ? told(dryRunDeploy(stateOf(hostOf(mesh, 1)), wanted)) : '';
   };
   const note = ofKind('empty-start', 'shop_data on h1', '`name: shop_data`');
   const renames = () => [
@@ -122,14 +122,14 @@ it('the advice on a lost volume names the older copy, and no command that delete
   boot(third);
   runFor(mesh, 30_000);
   const message = () =>
-    [...stateOf(first).services.values()].map((one) => tasksOf(stateOf(first), one)[0]?.message)[0];
+    [...stateOf(first).services.values()].map((one) => serviceTasks(stateOf(first), one)[0]?.message)[0];
   const older =
     /`shoal volume use data h2` goes back to the copy on h2, which is missing all writes since \d{4}-.* UTC, or `shoal volume restore data .*< FILE`/;
   expect(message()).toMatch(older);
   expect(message()).not.toContain('volume rm');
   const ofOlderHost =
     'start failed: volume data is missing: is its disk mounted? If its data is lost, `shoal volume rm data` lets the task begin anew';
-  expect(withMissingAdvice(stateOf(first), ofOlderHost, third.id)).not.toContain('volume rm');
+  expect(withMissingVolumeAdvice(stateOf(first), ofOlderHost, third.id)).not.toContain('volume rm');
 
   cutPower(third);
   runFor(mesh, 30_000);

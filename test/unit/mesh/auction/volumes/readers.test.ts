@@ -2,13 +2,13 @@
 import { describe, expect, it } from 'vitest';
 import { oneOffSpec } from '../../../../../agent/features/run/spec.ts';
 import type { ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
-import { copyOf } from '../../../../../protocol/control/commands/copy-state.ts';
+import { copyState } from '../../../../../protocol/control/commands/copy-state.ts';
 import {
-  type Compared,
+  type ComparedLocalFile,
   checkLocalFiles,
 } from '../../../../../protocol/control/commands/deploy/local-files.ts';
-import { carryOut } from '../../../../../protocol/control/commands/execute.ts';
-import { homeOf } from '../../../../../protocol/model/volumes/home.ts';
+import { executeCommand } from '../../../../../protocol/control/commands/execute.ts';
+import { volumeHome } from '../../../../../protocol/model/volumes/home.ts';
 import { running } from '../../../../../sim/engine/engine.ts';
 import { commandOk, deploy, type Mesh, stateOf } from '../../../../../sim/mesh/mesh.ts';
 import { load } from '../../../compose/load-text.ts';
@@ -28,7 +28,7 @@ function countsAfter(mesh: Mesh, services: ServiceSpec[]): number[] {
 }
 
 const answerTo = (mesh: Mesh, services: ServiceSpec[]): string =>
-  JSON.stringify(carryOut(copyOf(stateOf(hostOf(mesh, 1))), deploying(services)));
+  JSON.stringify(executeCommand(copyState(stateOf(hostOf(mesh, 1))), deploying(services)));
 
 describe('a reader', () => {
   it.each([
@@ -96,7 +96,7 @@ describe('a reader', () => {
     expect(countsAfter(mesh, services)).toEqual([1, 0]);
     const command = oneOffSpec(services[0]!, { host: hostOf(mesh, 2).id }, 'abcd');
     commandOk(mesh, hostOf(mesh, 1), { command: 'deploy', stack: null, services: [command] });
-    expect(homeOf(stateOf(hostOf(mesh, 1)), '/srv/a')).toBe(hostOf(mesh, 1).id);
+    expect(volumeHome(stateOf(hostOf(mesh, 1)), '/srv/a')).toBe(hostOf(mesh, 1).id);
   });
 
   it("above a writer is refused while the writer's host lacks its other files", () => {
@@ -141,7 +141,7 @@ describe('a reader that has had a copy so far', () => {
   const corrected = stack(reader('/srv/media'), app);
   const [first, second] = [hostOf(mesh, 1).id, hostOf(mesh, 2).id];
 
-  function check(logo: Partial<Compared>, services = corrected): string {
+  function check(logo: Partial<ComparedLocalFile>, services = corrected): string {
     const about = {
       isOfProject: true,
       inode: '',

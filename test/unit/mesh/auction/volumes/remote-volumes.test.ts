@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
-import { tasksOf } from '../../../../../protocol/views/queries/tasks.ts';
+import { serviceTasks } from '../../../../../protocol/views/queries/tasks.ts';
 import { listVolumes } from '../../../../../protocol/views/queries/volumes.ts';
 import { running } from '../../../../../sim/engine/engine.ts';
 import { cutPower, type Host } from '../../../../../sim/machine/host.ts';
@@ -63,7 +63,7 @@ it('one replica waits for its lost host until an operator says that this host is
   expect(holders(mesh)).toEqual([]);
   const other = mesh.hosts.find((host) => host !== lost)!;
   const [service] = stateOf(other).services.values();
-  expect(tasksOf(stateOf(other), service!)[0]?.message).toContain(
+  expect(serviceTasks(stateOf(other), service!)[0]?.message).toContain(
     `waiting for ${lost!.name}, which has its data`,
   );
   commandOk(mesh, other, { command: 'removeHost', host: lost!.name });

@@ -1,9 +1,9 @@
 /** A command that chooses no host never changes the home of a volume (rule D23). */
 import { expect, it } from 'vitest';
 import type { Command } from '../../../../../protocol/base/input.ts';
-import { homeOf } from '../../../../../protocol/model/volumes/home.ts';
+import { volumeHome } from '../../../../../protocol/model/volumes/home.ts';
 import { homeRows } from '../../../../../protocol/model/volumes/home-row.ts';
-import { heldSharing } from '../../../../../protocol/model/volumes/of-slot.ts';
+import { storedSharing } from '../../../../../protocol/model/volumes/of-slot.ts';
 import type { Host } from '../../../../../sim/machine/host.ts';
 import {
   commandOk,
@@ -44,7 +44,7 @@ function meshWith(older: string[] = []) {
 it('a cut-off host shares a volume without taking it back, and the next choice keeps it shared', () => {
   const { mesh, h1, h2, h3, use } = meshWith();
   const seen = () =>
-    mesh.hosts.map(stateOf).map((state) => [homeOf(state, 'data'), heldSharing(state, 'data')]);
+    mesh.hosts.map(stateOf).map((state) => [volumeHome(state, 'data'), storedSharing(state, 'data')]);
   split(mesh, [h3], [h1, h2]);
   use(h2);
   deploy(mesh, h3, specOf('dump', true));

@@ -3,18 +3,18 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { standbyOf } from '../../../../../protocol/auction/standby/info.ts';
 import type { ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
-import type { GivenStandby } from '../../../../../protocol/base/contract/standby.ts';
+import type { StandbyInput } from '../../../../../protocol/base/contract/standby.ts';
 import { STANDBY_LABEL } from '../../../../../protocol/base/formats/labels.ts';
 import {
-  isSetAside,
+  isSetAsideName,
   readStandbyLabels,
   standbyFault,
   standbyLabels,
 } from '../../../../../protocol/base/formats/standby.ts';
 import type { Command } from '../../../../../protocol/base/input.ts';
-import { planDeploy } from '../../../../../protocol/control/commands/dry-run.ts';
-import { homeOf } from '../../../../../protocol/model/volumes/home.ts';
-import { tasksOf } from '../../../../../protocol/views/queries/tasks.ts';
+import { dryRunDeploy } from '../../../../../protocol/control/commands/dry-run.ts';
+import { volumeHome } from '../../../../../protocol/model/volumes/home.ts';
+import { serviceTasks } from '../../../../../protocol/views/queries/tasks.ts';
 import { listVolumes } from '../../../../../protocol/views/queries/volumes.ts';
 import { noWriteLost } from '../../../../../sim/checks/anytime-no-write-lost.ts';
 import { type Watcher, watchWith } from '../../../../../sim/checks/watch.ts';
@@ -40,18 +40,18 @@ import { atRest, readyMesh } from '../../scenario.ts';
 
 const MANUAL = { copies: 1, everyMs: 2_000 };
 const AUTO = { ...MANUAL, isAuto: true, afterMs: 10_000 };
-const db = (given: GivenStandby | null): ServiceSpec => withStandbys('db', ['data', 'logs'], given);
+const db = (given: StandbyInput | null): ServiceSpec => withStandbys('db', ['data', 'logs'], given);
 
 let watcher: Watcher | undefined;
 afterEach(() => expect(watcher?.violations ?? []).toEqual([]));
 
-function story(hosts: number, given: GivenStandby, options: Partial<MeshOptions> = {}) {
+function story(hosts: number, given: StandbyInput, options: Partial<MeshOptions> = {}) {
   const mesh = readyMesh(hosts, options);
   watcher = watchWith(mesh, [noWriteLost]);
   deploy(mesh, mesh.hosts[0]!, db(given));
   runUntilTrue(mesh, 20_000, () => standbyHostsIn(mesh).length === given.copies);
   runFor(mesh, 3_000);
-  const primary = mesh.hosts.find(({ id }) => id === homeOf(stateOf(mesh.hosts[0]!), 'data'))!;
+  const primary = mesh.hosts.find(({ id }) => id === volumeHome(stateOf(mesh.hosts[0]!), 'data'))!;
   const standbyHosts = standbyHostsIn(mesh);
   const others = mesh.hosts.filter((host) => host !== primary && !standbyHosts.includes(host));
   return { mesh, primary, standbyHost: standbyHosts[0]!, standbyHosts, other: others[0]!, others };
@@ -62,10 +62,10 @@ const runners = (mesh: Mesh): string[] =>
   mesh.hosts.filter(({ engine }) => running(engine).length > 0).map(({ name }) => name);
 const runsOn = (mesh: Mesh, host: Host, limitMs = 10_000): number =>
   runUntilTrue(mesh, limitMs, () => running(host.engine).length > 0);
-const asideOn = ({ engine }: Host): string[] => [...engine.volumes.keys()].filter(isSetAside).sort();
+const asideOn = ({ engine }: Host): string[] => [...engine.volumes.keys()].filter(isSetAsideName).sort();
 const ps = (host: Host): string | null | undefined => {
   const state = stateOf(host);
-  return tasksOf(state, [...state.services.values()][0]!)[0]?.message;
+  return serviceTasks(state, [...state.services.values()][0]!)[0]?.message;
 };
 const failOver = ({ name }: Host): Command => ({ command: 'takeOver', volume: 'data', host: name });
 
@@ -293,7 +293,7 @@ describe('failover: auto', () => {
 describe('a deploy', () => {
   const mesh = readyMesh(2, { labels: (index) => ({ disk: index === 1 ? 'ssd' : 'hdd' }) });
   const plan = (spec: ServiceSpec) =>
-    planDeploy(stateOf(mesh.hosts[0]!), { command: 'deploy', stack: null, services: [spec] });
+    dryRunDeploy(stateOf(mesh.hosts[0]!), { command: 'deploy', stack: null, services: [spec] });
   const { TaskTemplate } = db(MANUAL);
   const mounting = (mount: object): Partial<ServiceSpec> => ({
     TaskTemplate: {
@@ -330,7 +330,7 @@ describe('a deploy', () => {
     ]);
   });
 
-  it.each<[GivenStandby, string]>([
+  it.each<[StandbyInput, string]>([
     [{ copies: 1, everyMs: 1_500 }, 'every must be whole seconds'],
     [{ copies: 1, everyMs: 0 }, 'every must be 1s or more'],
     [{ copies: 1, afterMs: 9_000 }, 'after must be 10s or more'],

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
 import type { Command } from '../../../../../protocol/base/input.ts';
-import { bestHostFor, planMove } from '../../../../../protocol/control/commands/volumes/move.ts';
+import { bestMoveTarget, checkVolumeMove } from '../../../../../protocol/control/commands/volumes/move.ts';
 import { listVolumes } from '../../../../../protocol/views/queries/volumes.ts';
 import { die, running } from '../../../../../sim/engine/engine.ts';
 import { boot, cutPower, type Host } from '../../../../../sim/machine/host.ts';
@@ -113,9 +113,9 @@ it('a task moves with its data once its host has decided so, and never runs on b
 it('a move names what keeps the task from the other host', () => {
   const { mesh, primary, others } = meshWithData();
   const [target] = others;
-  const plan = (): unknown => planMove(stateOf(primary), 'data', target!.id);
+  const plan = (): unknown => checkVolumeMove(stateOf(primary), 'data', target!.id);
   expect(plan()).toEqual({ volumes: ['data'], filled: ['data'] });
-  expect(others.map(({ id }) => id)).toContain(bestHostFor(stateOf(primary), 'data'));
+  expect(others.map(({ id }) => id)).toContain(bestMoveTarget(stateOf(primary), 'data'));
   const second = { Type: 'volume', Source: 'more', Target: '/more' } as const;
   const mounts = [{ Type: 'volume', Source: 'data', Target: '/data' } as const, second];
   const changed = (Constraints: string[]): ServiceSpec =>
@@ -128,5 +128,5 @@ it('a move names what keeps the task from the other host', () => {
   deploy(mesh, primary, changed([`node.hostname==${primary.name}`]));
   atRest(mesh, 30_000);
   expect(plan()).toMatchObject({ message: expect.stringContaining(`db cannot run on ${target!.name}: `) });
-  expect(planMove(stateOf(primary), 'data', primary.id)).toMatchObject({ code: 'BAD_REQUEST' });
+  expect(checkVolumeMove(stateOf(primary), 'data', primary.id)).toMatchObject({ code: 'BAD_REQUEST' });
 });

@@ -1,8 +1,8 @@
 /** Data moves only to a host that may run its task, and a stop for a copy is no end of the task (rule D21). */
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
-import { bestHostFor, planMove } from '../../../../../protocol/control/commands/volumes/move.ts';
-import { homeOf } from '../../../../../protocol/model/volumes/home.ts';
+import { bestMoveTarget, checkVolumeMove } from '../../../../../protocol/control/commands/volumes/move.ts';
+import { volumeHome } from '../../../../../protocol/model/volumes/home.ts';
 import { listVolumes } from '../../../../../protocol/views/queries/volumes.ts';
 import type { Host } from '../../../../../sim/machine/host.ts';
 import { command, deploy, type Mesh, runFor, serviceSpec, stateOf } from '../../../../../sim/mesh/mesh.ts';
@@ -28,17 +28,17 @@ function meshWith(...specs: ServiceSpec[]): Mesh {
 }
 
 const primaryOf = ({ hosts }: Mesh, volume: string): Host =>
-  hosts.find(({ id }) => id === homeOf(stateOf(hosts[0]!), volume))!;
+  hosts.find(({ id }) => id === volumeHome(stateOf(hosts[0]!), volume))!;
 
 it('data stays if max_replicas_per_node keeps its task from every other host', () => {
   const mesh = meshWith(withVolume('ring', 3, { Placement: { MaxReplicas: 1 } }));
   const state = stateOf(primaryOf(mesh, 'ring'));
   const why =
     "ring cannot run on \\w+: already runs 1 of this service's tasks, and max_replicas_per_node is 1";
-  expect(planMove(state, 'ring', primaryOf(mesh, 'ring.2').id)).toMatchObject({
+  expect(checkVolumeMove(state, 'ring', primaryOf(mesh, 'ring.2').id)).toMatchObject({
     message: expect.stringMatching(why),
   });
-  expect(bestHostFor(state, 'ring')).toMatchObject({
+  expect(bestMoveTarget(state, 'ring')).toMatchObject({
     message: expect.stringMatching(`^no other host can take ring, so it stays: ${why}; ${why}$`),
   });
 });
@@ -50,23 +50,23 @@ it('data goes to the one host that has room for the reservations of its task', (
     withVolume('db', 2, { Resources: { Reservations: { MemoryBytes: Math.ceil(memoryBytes * 0.6) } } }),
   );
   const [primary, full] = [primaryOf(mesh, 'db'), primaryOf(mesh, 'db.2')];
-  expect(planMove(stateOf(primary), 'db', full.id)).toMatchObject({
+  expect(checkVolumeMove(stateOf(primary), 'db', full.id)).toMatchObject({
     message: expect.stringContaining('of memory are free'),
   });
   const free = mesh.hosts.find((host) => host !== primary && host !== full)!;
-  expect(bestHostFor(stateOf(primary), 'db')).toBe(free.id);
+  expect(bestMoveTarget(stateOf(primary), 'db')).toBe(free.id);
 });
 
 it('a task whose data has just moved takes its place before it has started there', () => {
   const mesh = meshWith(withVolume('ring', 2, { Placement: { MaxReplicas: 1 } }));
   const [first, second] = [primaryOf(mesh, 'ring'), primaryOf(mesh, 'ring.2')];
   const free = mesh.hosts.find((host) => host !== first && host !== second)!;
-  expect(planMove(stateOf(first), 'ring', free.id)).toEqual({ volumes: ['ring'], filled: ['ring'] });
+  expect(checkVolumeMove(stateOf(first), 'ring', free.id)).toEqual({ volumes: ['ring'], filled: ['ring'] });
   // The target lacks the files, so the second task gets no further than its first try there.
   command(mesh, second, { command: 'moveVolumes', moved: ['ring.2'], host: free.id });
   runFor(mesh, 5_000);
   const state = stateOf(first);
-  expect(planMove(state, 'ring', free.id)).toMatchObject({
+  expect(checkVolumeMove(state, 'ring', free.id)).toMatchObject({
     message: expect.stringContaining('max_replicas_per_node'),
   });
 });

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
 import {
-  EXTERNAL_LABEL,
+  EXTERNAL_VOLUMES_LABEL,
   ONE_OFF_LABEL,
   SAME_HOST_LABEL,
 } from '../../../../../protocol/base/formats/labels.ts';
@@ -78,7 +78,7 @@ it('replicas go on sharing a volume when the other service is removed', () => {
 
 it('replicas share an external volume, and the label that says so replaces no container', () => {
   const mesh = readyMesh(3);
-  const Labels = { [EXTERNAL_LABEL]: 'data' };
+  const Labels = { [EXTERNAL_VOLUMES_LABEL]: 'data' };
   deploy(mesh, hostOf(mesh, 1), using('db', 1));
   atRest(mesh, 10_000);
   const before = idsOf(mesh);

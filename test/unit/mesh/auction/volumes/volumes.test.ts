@@ -3,7 +3,7 @@ import type { ServiceSpec } from '../../../../../protocol/base/contract/spec.ts'
 import { splitClaimId } from '../../../../../protocol/base/slot.ts';
 import { listProblems } from '../../../../../protocol/views/problems/index.ts';
 import { listServices } from '../../../../../protocol/views/queries/services.ts';
-import { tasksOf } from '../../../../../protocol/views/queries/tasks.ts';
+import { serviceTasks } from '../../../../../protocol/views/queries/tasks.ts';
 import { watch } from '../../../../../sim/checks/index.ts';
 import { die, restart, running } from '../../../../../sim/engine/engine.ts';
 import { wipe } from '../../../../../sim/machine/disk.ts';
@@ -56,7 +56,7 @@ describe('a task with a volume', () => {
     expect(tasks(mesh, holder)).toBe(0);
     const state = stateOf(other);
     const [service] = state.services.values();
-    expect(tasksOf(state, service!)[0]?.message).toContain(`waiting for ${holder.name}, which has its data`);
+    expect(serviceTasks(state, service!)[0]?.message).toContain(`waiting for ${holder.name}, which has its data`);
     boot(holder);
     atRest(mesh, 60_000);
     expect(running(holder.engine)).toHaveLength(1);
@@ -123,7 +123,7 @@ describe('a task with a volume', () => {
     expect(mesh.hosts.flatMap(({ engine }) => running(engine))).toEqual([]);
     const state = stateOf(holder);
     const [service] = state.services.values();
-    expect(tasksOf(state, service!)[0]?.message).toContain('volume data is missing');
+    expect(serviceTasks(state, service!)[0]?.message).toContain('volume data is missing');
     const [fix] = listProblems(state).find(({ kind }) => kind === 'crashing')?.fixes ?? [];
     expect(fix?.does).toBe(`bring the files of data back on ${holder.name}`);
   });
@@ -332,7 +332,7 @@ describe('an update of a task with a volume', () => {
     expect(result?.ok).toBe(true);
     runFor(mesh, 30_000);
     const [service] = stateOf(hostOf(mesh, 1)).services.values();
-    expect(tasksOf(stateOf(hostOf(mesh, 1)), service!)).toMatchObject([{ state: 'finished', image: 'db:2' }]);
+    expect(serviceTasks(stateOf(hostOf(mesh, 1)), service!)).toMatchObject([{ state: 'finished', image: 'db:2' }]);
   });
 
   it('may add a volume: each replica gets one more', () => {

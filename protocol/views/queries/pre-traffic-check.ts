@@ -1,0 +1,76 @@
+/** Lists the requests that the agent sends to a new version's container before the container gets any traffic (rule C57). */
+
+import { ownClaim } from '../../auction/claims/write.ts';
+import { isOfFallback, updateFailures } from '../../auction/slots/rollout-rows.ts';
+import { desiredSlots } from '../../auction/slots/slots.ts';
+import type { ObservedContainer } from '../../base/engine.ts';
+import { isPageWorking } from '../../base/formats/probed.ts';
+import { slotService, splitClaimId } from '../../base/slot.ts';
+import type { State } from '../../base/state.ts';
+import { nanosToMs, type Millis } from '../../base/time.ts';
+import type { Service } from '../../model/services/read.ts';
+import { portsThatMustKeepWorking } from '../../reconcile/containers/listening.ts';
+import { entriesOf } from '../../rows/records/table.ts';
+import { areRequestsWatched } from '../trial/failing-path.ts';
+import { containerCheckPlan } from './checks.ts';
+import { type ServedPage, frontPagesOf, servedPages, withAllRoutes } from './front-pages.ts';
+import { mayAwaitMigration } from './migration.ts';
+import { type SignInTarget, signInTargets } from './visits.ts';
+
+export interface PreTrafficCheck {
+  address: string | null;
+  pages: ServedPage[];
+  signIns: SignInTarget[];
+  /** how long its pages may answer with status 500; absent: for ever, since a migration may be due */
+  warmUpMs?: Millis | undefined;
+  /** how long its pages may leave requests unanswered */
+  silentMs: Millis;
+  /** the container ports of the addresses that worked before; the check waits until they are open */
+  workingPorts: number[];
+  /** this check or a health check has already failed the update, so status 500 counts even if no old task works */
+  isRetry?: boolean;
+}
+
+const MIN_WARM_UP_MS = 30_000;
+
+/** A published port may be unused or speak another protocol, and must then delay no update. */
+const hasWorked = (state: State, service: Service, page: ServedPage): boolean =>
+  desiredSlots(state, service)
+    .flatMap((slot) => entriesOf(state.table, 'claim', slot))
+    .some(({ body }) => body.probed?.pages.some(({ url, answer }) => url === page.url && isPageWorking(answer)));
+
+/** A claim records a failed pre-traffic check as a failed health check. */
+const hasFailedCheck = (state: State, service: Service): boolean =>
+  [...updateFailures(state, service).slots]
+    .flatMap((slot) => entriesOf(state.table, 'claim', slot))
+    .some(
+      ({ row, body }) =>
+        row.group === service.generation && body.lastFailure?.reason.kind === 'never-healthy',
+    );
+
+const unservedPages = (state: State, service: Service, ports: number[]): ServedPage[] =>
+  withAllRoutes(state, frontPagesOf(service))
+    .filter(({ route, port }) => route || ports.includes(port))
+    .map((page) => ({ ...page, service: service.name, serving: [] }));
+
+/** Returns null if there is nothing to ask, as in a first deploy or a rollback. */
+export function preTrafficCheckOf(state: State, container: ObservedContainer): PreTrafficCheck | null {
+  const service = state.services.get(slotService(container.claim));
+  const checked = containerCheckPlan(state, container);
+  if (!service || !checked?.mustListen || !areRequestsWatched(service)) return null;
+  const claim = splitClaimId(container.claim);
+  if (isOfFallback(service, claim.generation)) return null;
+  const wasRejected = hasFailedCheck(state, service);
+  const isExcused = mayAwaitMigration(state, service, container, wasRejected);
+  const isRetry = wasRejected && !isExcused;
+  const served = servedPages(state, service).filter((page) => page.route || hasWorked(state, service, page));
+  const ports = ownClaim(state, claim)?.body.listenedBefore ?? [];
+  const pages = isRetry && served.length === 0 ? unservedPages(state, service, ports) : served;
+  const check = container.healthcheck ?? service.spec.TaskTemplate.ContainerSpec.Healthcheck;
+  const warmUpMs = isExcused ? undefined : Math.max(MIN_WARM_UP_MS, nanosToMs(check?.StartPeriod));
+  const signIns = signInTargets(state).filter(({ ask }) => ask.mustRefuse && ask.service === service.name);
+  if (pages.length + signIns.length === 0) return null;
+  const silentMs = state.config.tunables.startDeadlineMs + nanosToMs(check?.StartPeriod);
+  const workingPorts = portsThatMustKeepWorking(state, service, claim.slot, ports);
+  return { address: checked.address, pages, signIns, warmUpMs, silentMs, workingPorts, isRetry };
+}
