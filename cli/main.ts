@@ -10,7 +10,6 @@ import { watchSilence } from './base/output/silence.ts';
 import { endNow } from './base/process/ending.ts';
 import { warnOnInterrupt } from './base/process/interrupt.ts';
 import { OWN_VERSION, versionText } from './base/process/own-version.ts';
-import { writeWhole } from './base/process/whole-writes.ts';
 import { shortHelp, fullHelp } from './commands/arguments/first-help.ts';
 import { addSynonyms, COMMAND_HINTS, expandAlias } from './commands/arguments/other-words.ts';
 import { resolveShortNames } from './commands/arguments/service-names.ts';
@@ -20,6 +19,9 @@ import { type CommandEntry, exampleText, type Job } from './commands/command.ts'
 import { COMMANDS } from './commands/index.ts';
 import { type Context, createContext, type GlobalOptions, type Reach } from './connection/context.ts';
 import { endLogins } from './connection/ssh/logins.ts';
+import { fstatSync, writeFileSync } from 'node:fs';
+import type { Writable } from 'node:stream';
+import { tryOr } from '../protocol/base/failures/try-or.ts';
 
 let unheardCode: CommandEntry['whenUnheard'];
 
@@ -211,4 +213,17 @@ if (import.meta.main) {
   void run(args, io).then((code) => {
     process.exitCode = code;
   });
+}
+
+/** Makes a stream that leads to a file write all bytes, or fail. Node ignores a short write, so a disk that fills during the last write would silently cut the output. */
+function writeWhole(stream: Writable & { fd: number }): void {
+  if (!tryOr(false, () => fstatSync(stream.fd).isFile())) return;
+  stream._write = (chunk, _encoding, done) => {
+    try {
+      writeFileSync(stream.fd, chunk);
+    } catch (error) {
+      return done(error as Error);
+    }
+    done();
+  };
 }

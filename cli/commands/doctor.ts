@@ -4,10 +4,10 @@ import type { ApiEnvelope, AnswerFreshness, NetworkCheckInfo } from '../../proto
 import type { EntryCheckInfo } from '../../protocol/base/contract/domains.ts';
 import { EXIT } from '../base/failure.ts';
 import { count, oneLine } from '../base/output/output.ts';
-import { encryptionLines } from '../base/output/pairs.ts';
 import { type Cell, table } from '../base/output/table.ts';
 import { type Context, show } from '../connection/context.ts';
 import type { CommandModule } from './command.ts';
+import type { Style } from '../base/output/output.ts';
 
 /** longer than usual: hosts have five seconds for each of two checks */
 const DEADLINE_MS = 15_000;
@@ -107,3 +107,32 @@ export const define: CommandModule['define'] = (command, act) => {
     .option('--network', 'check only the network between hosts and containers')
     .action(({ network = false }: { network?: boolean }) => act((context) => doctor(context, network)));
 };
+
+/** Eight hosts have 28 pairs. With more, only the unencrypted pairs are listed. */
+const MAX_LISTED = 28;
+
+const WORDS = { encrypted: 'encrypted', changing: 'switching over', down: 'down', 'cut-off': 'cut off' };
+
+/** The part of `shoal doctor` that shows the encryption of each pair of hosts. Empty while encryption is off. A pair counts as encrypted only if both directions are. */
+export function encryptionLines({ hosts, pairs }: NetworkCheckInfo, style: Style): string[] {
+  const found = new Map<string, { ends: string[]; word: string }>();
+  for (const { from, to, encryption } of pairs) {
+    const ends = [from, to].sort();
+    const key = ends.join(' <-> ');
+    if (encryption && (encryption !== 'encrypted' || !found.has(key)))
+      found.set(key, { ends, word: WORDS[encryption] });
+  }
+  if (found.size === 0) return [];
+  const kindOf = (name: string): string => hosts.find(({ host }) => host === name)?.wireGuard ?? 'none';
+  const all = [...found].sort(([a], [b]) => (a < b ? -1 : 1));
+  const open = all.filter(([, { word }]) => word !== WORDS.encrypted);
+  const rows = (all.length > MAX_LISTED ? open : all).map(([key, { ends, word }]) => [
+    key,
+    { text: word, paint: word === WORDS.encrypted ? style.good : style.bad },
+    ends.map(kindOf).join(', '),
+  ]);
+  return [
+    ...(rows.length > 0 ? [table(['pair', 'encryption', 'wireguard'], rows, style), ''] : []),
+    `encrypted: ${all.length - open.length} of ${all.length} pairs`,
+  ];
+}

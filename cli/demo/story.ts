@@ -2,7 +2,6 @@
 
 import { durationText } from '../base/output/output.ts';
 import { createClient } from '../connection/client/client.ts';
-import { checkCountPersists } from './count.ts';
 import { cutPower } from './power.ts';
 import type { Host, Run } from './run.ts';
 import {
@@ -16,6 +15,8 @@ import {
 } from './service.ts';
 import type { Step } from './steps.ts';
 import { until } from './wait.ts';
+import { shoalOn } from './command.ts';
+import { COUNTER } from './service.ts';
 
 const REPLICAS = 3;
 const SERVE_MS = 30_000;
@@ -111,3 +112,24 @@ const checkNames = async (host: Host, left: readonly Host[]): Promise<number> =>
   }
   return endpoints.length;
 };
+
+const VISITS = 3;
+const COUNTER_SERVE_MS = 30_000;
+
+/** Shows that the data of a service outlives its containers. Visits the counter, gives its task a new container, and visits it again. Throws if the count has not gone on. */
+const checkCountPersists = async (run: Run, signal: AbortSignal): Promise<string> => {
+  let before = 0;
+  for (let visit = 0; visit < VISITS; visit++) before = (await visitCounter(run, signal)).visit;
+  await shoalOn(run, ['restart', 'demo_counter']);
+  const { task, host, visit: after } = await visitCounter(run, signal);
+  if (after !== before + 1)
+    throw new Error(`${task} counted ${before} visits, and ${after} after its restart`);
+  return `${task} on ${host} counted ${before} visits; its new container found them in the volume and counts ${after}`;
+};
+
+const visitCounter = (run: Run, signal: AbortSignal): Promise<Required<Reply>> =>
+  until('the counter answers over HTTP', COUNTER_SERVE_MS, signal, async () => {
+    const [endpoint] = await resolveTasks(run.hosts[0]?.dnsPort ?? 0, COUNTER);
+    const reply = endpoint && (await fetchTask(endpoint));
+    return reply?.visit === undefined ? undefined : { ...reply, visit: reply.visit };
+  });

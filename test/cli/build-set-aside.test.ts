@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { refuseSetAside } from '../../cli/actions/build/set-aside.ts';
+import { refuseSetAside } from '../../cli/actions/build/local.ts';
 
 let folder: string;
 beforeEach(() => {

@@ -7,8 +7,8 @@ import { createMesh, joinMesh } from '../../cli/setup/provision/enter.ts';
 import type { Facts } from '../../cli/setup/provision/facts.ts';
 import { mergeFlags, natAddress } from '../../cli/setup/provision/flags.ts';
 import { checkMachine, checkConflicts, firewallAdvice, missingPackages } from '../../cli/setup/provision/needs.ts';
-import { showProgress } from '../../cli/setup/provision/progress.ts';
-import { labelPublicAddress } from '../../cli/setup/provision/public-address.ts';
+import { showProgress } from '../../cli/setup/provision/job.ts';
+import { labelPublicAddress } from '../../cli/setup/provision/enter.ts';
 import { quote } from '../../cli/setup/provision/shell.ts';
 import { shoal } from './run.ts';
 

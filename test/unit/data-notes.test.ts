@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest';
 import { resticErrorMessage } from '../../agent/data/backups/failure.ts';
 import { snapMountError } from '../../agent/drivers/engine/docker/confinement.ts';
-import { foreignBackupNotes } from '../../cli/actions/deploy/foreign-backups.ts';
+import { foreignBackupNotes } from '../../cli/actions/deploy/follow.ts';
 import type { Context } from '../../cli/connection/context.ts';
 import type { DeployResult } from '../../protocol/base/contract/api.ts';
 import { BACKUP_LABEL } from '../../protocol/base/formats/labels.ts';

@@ -8,7 +8,7 @@ import { isLinkDead } from '../../agent/drivers/mesh/dead-links.ts';
 import type { MeshLink } from '../../agent/drivers/mesh/links.ts';
 import type { CallStream } from '../../agent/drivers/mesh/mesh.ts';
 import { loadTcpInfoBinding, type TcpInfo, tcpInfo } from '../../agent/drivers/mesh/tcp-info.ts';
-import { sendFullPacket } from '../../agent/drivers/network/full-packet.ts';
+import { sendFullPacket } from '../../agent/drivers/network/paths.ts';
 import { hostOf, readyMesh } from './mesh/scenario.ts';
 
 afterEach(() => void vi.useRealTimers());

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { demuxStream } from '../../agent/drivers/engine/docker/frames.ts';
 import { DockerError, forAdmins } from '../../agent/serve/docker-api/handler.ts';
 import { filtersOf, hasLabels, queryTimeMs } from '../../agent/serve/docker-api/input.ts';
-import { dockerRouter } from '../../agent/serve/docker-api/router.ts';
+import { dockerRouter } from '../../agent/serve/docker-api/serve.ts';
 import { dockerStreamFrame } from '../../agent/serve/docker-api/streams.ts';
 import { splitVersion } from '../../agent/serve/docker-api/version.ts';
 

@@ -4,10 +4,11 @@ import type { HostId } from '../../../protocol/base/identity.ts';
 import { hostState, knownHosts } from '../../../protocol/membership/verdict/view.ts';
 import { errorText } from '../../base/system/error-text.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import { rejectIfUnreachable } from './hurry.ts';
 import type { CalledHost } from './opening.ts';
 import { calledHostOf, type CallerContext, openCallTo } from './reach.ts';
 import { withHostTimeout } from './timeouts.ts';
+import { isLinkMissing } from '../../../protocol/gossip/unlinked.ts';
+import { until, withTimeout } from '../../base/waiting.ts';
 
 /** The answer of a host, or the reason why there is none. */
 export type HostAnswer<T> = { host: HostId; answer: T } | { host: HostId; reason: string };
@@ -58,4 +59,18 @@ async function ask<T>(member: AskContext, host: HostId, ms: number, ways: Ways<T
     // The call ends in any case, but its last messages get some time.
     setTimeout(() => over.abort(), ms).unref();
   }
+}
+
+/** Long enough for the kernel to repeat one lost packet. */
+const OVERDUE_MS = 300;
+const LOOK_MS = 25;
+
+/** Stops waiting for a host whose kernel no longer acknowledges packets, seconds before any verdict (rule N24). Settles as `answer` does, or rejects once nothing gets through to the host. */
+function rejectIfUnreachable<T>({ mesh, loop }: CallerContext, host: HostId, answer: Promise<T>): Promise<T> {
+  const over = new AbortController();
+  const isSilent = (): boolean =>
+    (mesh.overdueMs?.(host) ?? 0) >= OVERDUE_MS || loop.read((state) => isLinkMissing(state, host));
+  const end = (): void => over.abort(new Error('it is unreachable'));
+  until(isSilent, { everyMs: LOOK_MS, signal: over.signal }).then(end, end);
+  return withTimeout(answer, over.signal).finally(end);
 }

@@ -6,8 +6,10 @@ import { readFileContent } from '../../../protocol/model/objects/files/content.t
 import { loadObject } from '../../../protocol/model/objects/store.ts';
 import { registryLoginType } from '../../../protocol/model/objects/types/login.ts';
 import type { Settings } from '../../base/settings.ts';
-import { secretsTmpfsFolder } from './memory.ts';
 import type { ConfigFileStorage } from './with-files.ts';
+import { statfsSync } from 'node:fs';
+import { join } from 'node:path';
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 
 /** `read` is null until the loop runs. No container starts before that. */
 interface Core {
@@ -31,3 +33,16 @@ export const loginReader =
     const held = core.read?.((state) => loadObject(state, registryLoginType, registry)?.bytes);
     return held ? Buffer.from(held).toString() : null;
   };
+
+const TMPFS = 0x01021994;
+const RAMFS = 0x858458f6;
+
+const isMemory = (folder: string): boolean =>
+  tryOr(false, () => [TMPFS, RAMFS].includes(statfsSync(folder).type));
+
+/** Finds a folder on a tmpfs or ramfs for secrets in plain text. Throws one line if there is none: secrets are never written to a disk. */
+function secretsTmpfsFolder(runDir: string, host: string): string {
+  if (isMemory(runDir)) return join(runDir, 'secrets');
+  if (isMemory('/dev/shm')) return join('/dev/shm', `shoal-${host}`);
+  throw new Error(`secrets need a tmpfs, and neither ${runDir} nor /dev/shm is one: mount one of them`);
+}

@@ -8,9 +8,10 @@ import type { HeartbeatInput, HeartbeatPeer } from '../../../protocol/membership
 import { decryptHeartbeat, encryptHeartbeat } from './encryption.ts';
 import { createPairKeys } from './keys.ts';
 import type { FromHeartbeatWorker, ToHeartbeatWorker, HeartbeatWorkerData } from './messages.ts';
-import { raiseThreadPriority } from './priority.ts';
 import { addCounters, loadDigest, loadLastCounter, mainLoopStallMs, storeLastCounter } from './shared.ts';
 import { openDatagramSocket } from './socket.ts';
+import { readlinkSync } from 'node:fs';
+import { constants, setPriority } from 'node:os';
 
 const { listen, identity, dhPrivateKey, tunables, words }: HeartbeatWorkerData = workerData;
 const tell = (message: FromHeartbeatWorker): void => parentPort?.postMessage(message);
@@ -98,4 +99,14 @@ function forPeer(host: HostId, datagram: Uint8Array): Uint8Array {
 
 function clocks(): { now: number; wall: number } {
   return { now: performance.now(), wall: Date.now() };
+}
+
+/** Raises the priority of the calling thread alone. Needs Linux and root or CAP_SYS_NICE; otherwise nothing changes. */
+function raiseThreadPriority(): void {
+  try {
+    const thread = Number(readlinkSync('/proc/thread-self').split('/').at(-1));
+    if (Number.isInteger(thread)) setPriority(thread, constants.priority.PRIORITY_HIGH);
+  } catch {
+    // Heartbeats are still sent, but may be late on a busy machine.
+  }
 }

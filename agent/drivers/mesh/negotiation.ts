@@ -7,9 +7,8 @@ import { noise } from '@chainsafe/libp2p-noise';
 import { yamux } from '@chainsafe/libp2p-yamux';
 import type { ConnectionEncrypter, ConnectionProtector, StreamMuxerFactory } from '@libp2p/interface';
 import { interceptMethod } from './before.ts';
-import { dropFramesAfterClose } from './closed.ts';
-import { coalesceWrites } from './packets.ts';
-import { batchWindowUpdates } from './window.ts';
+import type { MessageStream, StreamMuxer } from '@libp2p/interface';
+import { Socket } from 'node:net';
 
 type Encryption = ReturnType<typeof noise>;
 type Multiplexing = ReturnType<typeof yamux>;
@@ -121,4 +120,49 @@ function createLineCheck(isLast: (line: string) => boolean): (bytes: Uint8Array)
     }
     return true;
   };
+}
+
+/** Drops the frames that yamux sends by itself after the connection has closed: when a paused reader resumes, in a microtask after it has opened a stream, and when it is aborted. Nobody catches the error there, so it would end the agent. Streams still get their `close` event, and a writer of data still gets its error. Checking first would not work: Noise only learns by a write that its socket is closing. */
+function dropFramesAfterClose(muxer: StreamMuxer, connection: MessageStream): void {
+  const sendFrame: unknown = Reflect.get(muxer, 'sendFrame');
+  if (typeof sendFrame !== 'function') throw new Error('libp2p has changed: it has no sendFrame');
+  Reflect.set(muxer, 'sendFrame', (header: unknown, data?: unknown): unknown => {
+    try {
+      return Reflect.apply(sendFrame, muxer, [header, data]);
+    } catch (error) {
+      const isOfState = error instanceof Error && error.name === 'StreamStateError';
+      if (isOfState && data === undefined && connection.status !== 'open') return false;
+      throw error;
+    }
+  });
+}
+
+/** Corks the socket, so that all writes of one tick are sent with one system call. libp2p writes a message's length, body and tag separately, and each packet would wake the other host. */
+function coalesceWrites(connection: object): void {
+  const socket: unknown = Reflect.get(connection, 'socket');
+  if (!(socket instanceof Socket)) throw new Error('libp2p has changed: its connection has no socket');
+  const flush = (): true => {
+    socket.uncork();
+    return true;
+  };
+  interceptMethod(connection, 'sendData', () => {
+    if (socket.writableCorked === 0) {
+      socket.cork();
+      process.nextTick(flush);
+    }
+    return true;
+  });
+  // Flush before a reset: the pending data may tell the peer why it is refused.
+  interceptMethod(connection, 'sendReset', flush);
+}
+
+/** A small part of the smallest window, 256 KiB, so that a sender never waits for an update that is held back. */
+const HELD_BACK_BYTES = 16 * 1024;
+
+/** Lets an open stream update its window only when it has received some kilobytes. libp2p's yamux would answer each piece of data with an update, which doubles the packets of small messages. */
+function batchWindowUpdates(stream: { protocol?: string }): void {
+  interceptMethod(stream, 'sendWindowUpdate', () => {
+    const receivedBytes = Reflect.get(stream, 'recvWindow') - Reflect.get(stream, 'recvWindowCapacity');
+    return !(stream.protocol && receivedBytes < HELD_BACK_BYTES);
+  });
 }

@@ -14,7 +14,6 @@ import type { Loop } from '../../loop/loop.ts';
 import type { RequestCounter, RequestTotals } from '../domains/requests.ts';
 import { DOMAIN_SERIES, OWN_HOST_SERIES, REPLICAS_SERIES, SEEN_HOST_SERIES, SERVICE_SERIES } from './names.ts';
 import { FIGURE_INDEXES, type UsageFigures, USAGE_TICK_MS } from './point.ts';
-import { containerFigures, perSecond, sumOrNull } from './rates.ts';
 
 /** Limits the series of observed hosts, which must not take the room of services. */
 const MAX_SEEN = 10;
@@ -118,3 +117,31 @@ function hostTraffic(): Map<string, DeviceTraffic> {
   const cards = outer.filter(([name]) => existsSync(`/sys/class/net/${name}/device`));
   return new Map(cards.length > 0 ? cards : outer);
 }
+
+const AT_START = { cpuMs: 0, receivedBytes: 0, sentBytes: 0 };
+
+/** The figures of a container between two readings. `tookMs` is by the monotonic clock, and `nowMs` is Unix time. */
+export function containerFigures(
+  before: ContainerCounters | undefined,
+  now: ContainerCounters | undefined,
+  tookMs: number,
+  nowMs: number,
+): UsageFigures {
+  if (!now) return FIGURE_INDEXES.map(() => null);
+  const ageMs = nowMs - now.startedMs;
+  const isNew = ageMs >= 0 && ageMs <= tookMs;
+  const base = before?.startedMs === now.startedMs ? before : isNew ? AT_START : undefined;
+  const rate = (key: keyof typeof AT_START) => perSecond(base?.[key], now[key], tookMs);
+  return [rate('cpuMs'), now.memoryBytes, rate('receivedBytes'), rate('sentBytes')];
+}
+
+/** Null if a reading is missing, or if the counter has fallen: it was reset at an unknown time. */
+function perSecond(before: number | null | undefined, now: number | null, ms: number): number | null {
+  return before === undefined || before === null || now === null || now < before
+    ? null
+    : ((now - before) * 1_000) / ms;
+}
+
+/** A sum that lacks a part would be too low, so it is null. */
+const sumOrNull = (parts: (number | null)[]): number | null =>
+  parts.length === 0 || parts.includes(null) ? null : parts.reduce<number>((sum, part) => sum + part!, 0);

@@ -38,8 +38,8 @@ import { type ApiParts, API_HANDLERS, OPERATION_HANDLERS, STREAM_HANDLERS, UPGRA
 import { streamOperation } from './endpoints/operations.ts';
 import { checkScope, recordRefusal } from './scope.ts';
 import { pipeSession } from './session.ts';
-import { shareSocketWithGroup } from './socket-group.ts';
 import { type Authenticator, openAuthenticator } from './user-authenticator.ts';
+import { chownSync, statSync } from 'node:fs';
 
 /**
  * Connection limits for all clients of the socket together. Streams may take only half, so that commands still
@@ -332,4 +332,28 @@ function fail(response: ServerResponse, error: Failure): void {
   const ofDocker = !response.req.url?.startsWith('/shoal/') && { message: error.message };
   if (response.headersSent) response.end();
   else reply(response, httpStatus(error.code), `${JSON.stringify({ error, ...ofDocker })}\n`);
+}
+
+const GROUP_MAY_USE = 0o060;
+/** Docker may start after the agent. */
+const LOOK_MS = 2_000;
+
+/** Opens the agent's socket to the group that may use Docker's socket. Its members already have root access. */
+function shareSocketWithGroup(server: Server, socket: string, dockerSocket: string, log: Log): void {
+  const share = (): void => {
+    try {
+      const docker = statSync(dockerSocket, { throwIfNoEntry: false });
+      if (!docker) return;
+      if ((docker.mode & GROUP_MAY_USE) === GROUP_MAY_USE) {
+        chownSync(socket, -1, docker.gid);
+        chmodSync(socket, 0o660);
+      }
+    } catch (error) {
+      log('warn', `only this user may use ${socket}: ${error instanceof Error ? error.message : error}`);
+    }
+    clearInterval(timer);
+  };
+  const timer = setInterval(share, LOOK_MS).unref();
+  server.once('close', () => clearInterval(timer));
+  share();
 }

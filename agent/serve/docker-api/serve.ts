@@ -17,10 +17,11 @@ import { readUpgradeBody } from '../requests/upgrade.ts';
 import { restrictToHost } from './fleet/engines.ts';
 import type { DockerParts } from './handler.ts';
 import { DockerError, type DockerHandler, type DockerRequest, type DockerReply } from './handler.ts';
-import { withoutEnvValues } from './read-only.ts';
-import { dockerRouter } from './router.ts';
 import { DOCKER_ROUTES } from './routes.ts';
 import { NEWEST_DOCKER_API, splitVersion } from './version.ts';
+import { jsonForCaller } from '../requests/caller.ts';
+import { unescape as decode } from 'node:querystring';
+import type { DockerRoute, DockerRoutes } from './handler.ts';
 
 /** The context that request handlers work with. */
 export interface ServerContext {
@@ -37,6 +38,32 @@ export interface ServerContext {
 }
 
 const PROBE_MS = 1_000;
+
+interface Found extends DockerRoute {
+  params: Record<string, string>;
+}
+
+/** Returns the function that finds the route of a request. The first route that matches wins. */
+export function dockerRouter(routes: DockerRoutes): (method: string, path: string) => Found | null {
+  const table = Object.entries(routes).map(([key, route]) => ({ pattern: patternOf(key), route }));
+  return (method, path) => {
+    const line = `${method} ${decode(path)}`;
+    for (const { pattern, route } of table) {
+      const match = pattern.exec(line);
+      if (match) return { ...route, params: { ...match.groups } };
+    }
+    return null;
+  };
+}
+
+function patternOf(route: string): RegExp {
+  const source = route
+    .replace(/^\*/, '\\w+')
+    .replace(/:(\w+)/g, '(?<$1>[^/]+)')
+    .replace(/\*(\w+)/g, '(?<$1>.+)');
+  return new RegExp(`^${source}/?$`, 's');
+}
+
 const findRoute = dockerRouter(DOCKER_ROUTES);
 
 /** `bytes`: the body of a request that asks for an upgrade. */
@@ -177,3 +204,16 @@ function reply(response: ServerResponse, { status = 200, body }: DockerReply): v
   if (body !== undefined) response.setHeader('Content-Type', 'application/json');
   response.end(body === undefined || Buffer.isBuffer(body) ? body : `${JSON.stringify(body)}\n`);
 }
+
+/** Answers a caller that may only read: no values of environment variables (rule A3). */
+const withoutEnvValues =
+  (handler: DockerHandler): DockerHandler =>
+  async (request) => {
+    const { path, query, caller } = request;
+    // The details of a container's log lines may be values of its variables.
+    if (/^\/(services|tasks)\//.exec(path) === null) query.delete('details');
+    const reply = await handler(request);
+    if (!reply || reply.body === undefined) return reply ?? undefined;
+    const body = Buffer.isBuffer(reply.body) ? JSON.parse(String(reply.body)) : reply.body;
+    return { ...reply, body: Buffer.from(jsonForCaller(caller, body)) };
+  };

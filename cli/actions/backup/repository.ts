@@ -4,7 +4,9 @@ import { repositoryKind } from '../../../protocol/base/formats/backups.ts';
 import { UsageError } from '../../base/failure.ts';
 import type { Context } from '../../connection/context.ts';
 import { askHidden } from '../files/read.ts';
-import { readSecretText } from './secret-text.ts';
+import { decodeSecretText } from '../../../protocol/base/formats/secret-text.ts';
+import { badRequest } from '../../base/failure.ts';
+import { readContent } from '../files/read.ts';
 
 export interface RepositoryOptions {
   passwordFile?: string;
@@ -35,4 +37,11 @@ export async function readRepository(
       : await readSecretText(context, '--password-file', passwordFile);
   if (password.trim() === '') throw new UsageError('the password is empty');
   return { to, password, credentials, ...(image !== undefined && { image }) };
+}
+
+/** Reads the file with a repository's password or credentials, in the same way as an agent reads such a secret. */
+async function readSecretText(context: Context, flag: string, file: string): Promise<string> {
+  const text = decodeSecretText(await readContent(context, { kind: 'secret', name: flag, file }));
+  if (text === null) throw badRequest(`${flag}: ${file} is not a text file: save it as UTF-8`);
+  return text;
 }

@@ -7,12 +7,12 @@ import type { RestartedTask } from '../../../protocol/base/contract/sessions.ts'
 import { DEFAULT_WAIT_TIMEOUT_MS } from '../../../protocol/base/wait/waiting.ts';
 import { EXIT } from '../../base/failure.ts';
 import { durationText } from '../../base/output/output.ts';
-import { taskLine } from '../../base/output/task-line.ts';
 import { type Context, sayJson, show } from '../../connection/context.ts';
 import { taskTable } from '../../follow/task-table.ts';
 import { detachable } from '../../follow/wait/detachable.ts';
 import { orSilence } from '../../follow/wait/look.ts';
 import { parseTimeout, type WaitOptions } from '../../follow/wait/settle.ts';
+import { oneLine } from '../../base/output/output.ts';
 
 const POLL_MS = 250;
 /** The same containers must run for this long. A program that cannot read its files often ends just after its start. */
@@ -95,3 +95,7 @@ const isSame = (task: TaskInfo, { serviceId, slot }: RestartedTask): boolean =>
 const runsAnew = (task: TaskInfo, before: RestartedTask): boolean =>
   isSame(task, before) &&
   (task.state === 'finished' || (task.state === 'running' && task.containerId !== before.containerId));
+
+/** Formats a task as one line of the progress display. */
+const taskLine = ({ name, host, state, message }: TaskInfo): string =>
+  `  ${oneLine([name, host, state, message].filter((word) => word).join('  '))}`;

@@ -7,7 +7,9 @@ import { readReservedDevices } from './devices.ts';
 import { field, honoured, type Keys, readKeys, refused } from './key.ts';
 import { readServiceLabels } from './labels.ts';
 import { RESTART_POLICY } from './restart.ts';
-import { ROLLBACK_KEYS, readUpdates, UPDATE_KEYS } from './updates.ts';
+import type { UpdateConfig } from '../../../protocol/base/contract/spec.ts';
+import type { Value } from '../read/tree.ts';
+import { readNanos, readParsed, type Scope } from '../read/values.ts';
 
 const AMOUNT_KEYS: Keys<ResourceAmount> = {
   cpus: field('NanoCPUs', readNanoCpus),
@@ -45,6 +47,41 @@ export const PLACEMENT_KEYS: Keys<Placement> = {
   max_replicas_per_node: field('maxReplicas', readCount),
   preferences: field('spreadOver', (value, scope) => readList(value, scope, 'preferences', readPreference)),
 };
+
+const readShare = (value: Value, scope: Scope): number | undefined =>
+  readParsed(value, scope, 'a ratio from 0 to 1, such as 0.3', (text) =>
+    /^(0|1|[01]?\.\d+)$/.test(text) && Number(text) <= 1 ? Number(text) : undefined,
+  );
+
+const COMMON: Keys<UpdateConfig> = {
+  delay: field('Delay', readNanos),
+  max_failure_ratio: field('MaxFailureRatio', readShare),
+  monitor: field('Monitor', readNanos),
+  order: field('Order', (value, scope) => readChoice(value, scope, ['stop-first', 'start-first'])),
+  parallelism: field('Parallelism', readCount),
+};
+
+export const UPDATE_KEYS: Keys<UpdateConfig> = {
+  ...COMMON,
+  failure_action: field('FailureAction', (value, scope) =>
+    readChoice(value, scope, ['pause', 'continue', 'rollback']),
+  ),
+};
+
+export const ROLLBACK_KEYS: Keys<UpdateConfig> = {
+  ...COMMON,
+  failure_action: field('FailureAction', (value, scope) => readChoice(value, scope, ['pause', 'continue'])),
+};
+
+/** Reads `deploy.update_config` and `deploy.rollback_config`. */
+const readUpdates =
+  (keys: Keys<UpdateConfig>) =>
+  (value: Value, scope: Scope): UpdateConfig => {
+    const draft: UpdateConfig = {};
+    readKeys(keys, value, draft, scope);
+    return draft;
+  };
+
 
 export const DEPLOY_KEYS: Keys<DeployDraft> = {
   endpoint_mode: field('endpointMode', (value, scope) => readChoice(value, scope, ['vip', 'dnsrr'])),

@@ -1,4 +1,4 @@
-/** Reads `include` of a file, which names other projects. `merge/include.ts` reads their files. */
+/** Reads `include` of a file, which names other projects. `merge/layers.ts` reads their files. */
 import type { Position } from '../read/position.ts';
 import type { Value } from '../read/tree.ts';
 import { readList, readText, reject, type Scope } from '../read/values.ts';

@@ -19,7 +19,7 @@ import { note, problem } from '../report.ts';
 import { readAutoUpdate } from './auto-update.ts';
 import { readAutoscale } from './autoscale.ts';
 import { addOption, honoured, type Key } from './key.ts';
-import { readSchedule, readTimeout, readTimezone } from './schedule.ts';
+import { parseMillis } from '../../base/text/duration.ts';
 
 interface Setting {
   /** text for docs/reference/labels.md */
@@ -46,6 +46,26 @@ function checkText(value: Value, scope: Scope): string {
   const [port, path] = ['port', 'path'].map((key) => value.entries.get(key)?.value);
   return [port, path].map((part) => (part ? (readText(part, scope) ?? '') : '')).join('');
 }
+
+const someText = (text: string): string | undefined => text.trim().replace(/\s+/g, ' ') || undefined;
+
+const wholeSeconds = (text: string): string | undefined => {
+  const ms = parseMillis(text) ?? 0;
+  return ms >= 1_000 ? String(Math.round(ms / 1_000)) : undefined;
+};
+
+const reader =
+  (name: 'schedule' | 'timezone' | 'timeout', what: string, parse: (text: string) => string | undefined) =>
+  (value: Value, draft: ServiceDraft, scope: Scope): void => {
+    const text = readParsed(value, scope, what, parse);
+    if (text !== undefined) draft[name] = { text, at: value.at };
+  };
+
+/** `resolve/schedules.ts` checks these three against the other keys. An empty schedule is a mistake, since an unset variable would otherwise turn the job into a service that runs all the time. */
+const readSchedule = reader('schedule', 'a cron expression in quotes, such as "30 2 * * *"', someText);
+const readTimezone = reader('timezone', 'a time zone, such as Europe/Berlin', someText);
+const readTimeout = reader('timeout', 'a duration of 1s or more, such as 30m or 2h', wholeSeconds);
+
 
 /** Run `npm run docs` after a change. */
 export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {

@@ -21,7 +21,6 @@ import {
 } from '../read/values.ts';
 import { SERVICE_BLKIO } from './blkio.ts';
 import { SERVICE_BUILD } from './build.ts';
-import { readCapabilities } from './capabilities.ts';
 import { SERVICE_DEPENDS_ON } from './depends-on.ts';
 import { DEPLOY_KEYS } from './deploy.ts';
 import { DEVICE_RULES, SERVICE_DEVICES, SERVICE_GPUS } from './devices.ts';
@@ -31,13 +30,9 @@ import { readEnvironment } from './environment.ts';
 import { readExtraHosts } from './extra-hosts.ts';
 import { serviceFiles } from './files.ts';
 import { HEALTHCHECK_KEYS } from './healthcheck.ts';
-import { readImage, readPullPolicy } from './image.ts';
 import { createOption, field, honoured, type Keys, needless, option, readKeys, refused } from './key.ts';
 import { readServiceLabels } from './labels.ts';
-import { SERVICE_LINKS } from './links.ts';
-import { readLogging } from './logging.ts';
 import { SERVICE_TMPFS, SERVICE_VOLUMES } from './mounts.ts';
-import { readContainerName, readHostname } from './names.ts';
 import { SERVICE_NETWORKS } from './networks.ts';
 import { SERVICE_X_SHOAL } from './own.ts';
 import {
@@ -55,6 +50,13 @@ import { readRestart } from './restart.ts';
 import { SERVICE_SECURITY } from './security.ts';
 import { SERVICE_IPC, SERVICE_NETWORK_MODE, SERVICE_PID, SERVICE_VOLUMES_FROM } from './shares.ts';
 import { readUlimits } from './ulimits.ts';
+import { expected } from '../read/values.ts';
+import { imageNameFault } from '../../../protocol/base/formats/image-name.ts';
+import type { LinkDraft } from '../draft.ts';
+import { type Key } from './key.ts';
+import { readLabels } from '../read/values.ts';
+import { refuseTemplate } from '../read/template.ts';
+import { readOptional } from '../read/values.ts';
 
 /** -1 and 0 mean no limit. */
 const readPidsLimit = (value: Value, scope: Scope): number | undefined =>
@@ -74,6 +76,99 @@ const readSysctls = (value: Value, scope: Scope): object | undefined => {
   if (empty) return reject(value, scope, `expected a value for ${empty[0]}`);
   return pairs && Object.fromEntries(pairs);
 };
+
+/** Adds Docker's prefix: `CAP_NET_ADMIN`. `ALL` has none. */
+const readCapability = (value: Value, scope: Scope): string | undefined => {
+  const text = readText(value, scope)?.toUpperCase();
+  if (text === undefined) return undefined;
+  if (!/^[A-Z][A-Z_]+$/.test(text)) return expected(value, scope, 'a capability such as NET_ADMIN');
+  return text === 'ALL' || text.startsWith('CAP_') ? text : `CAP_${text}`;
+};
+
+/** Reads `cap_add` and `cap_drop` of a service. */
+const readCapabilities = (value: Value, scope: Scope): string[] | undefined => {
+  const names = readList(value, scope, 'capabilities', readCapability);
+  return names && [...new Set(names)].sort();
+};
+
+const readImage = honoured<ServiceDraft>((value, draft, scope) => {
+  const text = readText(value, scope);
+  const fault = text === undefined ? null : imageNameFault(text);
+  if (fault) reject(value, scope, fault);
+  // A wrong image was reported already, so it must not count as missing too.
+  draft.image = text ?? '';
+});
+
+const PULL_POLICIES = new Map([
+  ['always', 'always'],
+  ['missing', 'missing'],
+  ['if_not_present', 'missing'],
+  ['never', 'never'],
+  ['build', 'build'],
+]);
+
+const readPullPolicy = honoured<ServiceDraft>((value, draft, scope) => {
+  const text = readText(value, scope);
+  if (text === undefined) return;
+  const policy = PULL_POLICIES.get(text);
+  if (policy !== undefined) draft.pullPolicy = policy;
+  else if (/^(daily|weekly|every_\w+)$/.test(text))
+    reject(value, scope, `${text} is not supported; use always: each deploy then checks for a new image`);
+  else reject(value, scope, `expected always, missing, if_not_present or never, found '${text}'`);
+});
+
+const readLink = (value: Value, scope: Scope): LinkDraft | undefined => {
+  const text = readText(value, scope);
+  if (text === undefined) return undefined;
+  const [service = '', alias = service, ...rest] = text.split(':');
+  return service && alias && rest.length === 0
+    ? { at: value.at, service, alias }
+    : expected(value, scope, 'SERVICE or SERVICE:NAME');
+};
+
+/**
+ * Reads `links` of a service: other services, each with an optional alias. `resolve/container-names.ts` adds the
+ * aliases to DNS.
+ */
+const SERVICE_LINKS: Key<ServiceDraft> = field('links', (value, scope) =>
+  readList(value, scope, 'services', readLink),
+);
+
+interface Logging {
+  driver?: string;
+  options?: Map<string, string>;
+}
+
+export const LOGGING_KEYS: Keys<Logging> = {
+  driver: field('driver', readText),
+  options: field('options', readLabels),
+};
+
+/** Reads `logging` of a service. Without a driver, the options are for the engine's default driver. */
+const readLogging = (value: Value, scope: Scope): object => {
+  const draft: Logging = {};
+  readKeys(LOGGING_KEYS, value, draft, scope);
+  const { driver: Name = '', options } = draft;
+  return { Name, ...(options && { Options: Object.fromEntries(options) }) };
+};
+
+const readContainerName = honoured<ServiceDraft>((value, draft, scope) => {
+  const name = readOptional(value, scope, "a name of letters, digits, '_', '.' and '-'", (text) =>
+    /^[a-zA-Z0-9][a-zA-Z0-9_.-]*$/.test(text) ? text : undefined,
+  );
+  if (name !== undefined) draft.containerName = { name, at: value.at };
+});
+
+const readHostname = (value: Value, scope: Scope): string | undefined => {
+  const text = readText(value, scope);
+  refuseTemplate(text ?? null, value, scope);
+  return text;
+};
+
+
+
+
+
 
 export const SERVICE_KEYS: Keys<ServiceDraft> = {
   annotations: createOption('HostConfig.Annotations', readStringMap),

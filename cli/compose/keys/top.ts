@@ -66,7 +66,7 @@ export const TOP_KEYS: Keys<ProjectDraft> = {
     readParsed(value, scope, 'a name of lowercase letters, digits, - and _', parse);
   }),
   services: honoured(readServices),
-  // `merge/include.ts` has read these files already.
+  // `merge/layers.ts` has read these files already.
   include: honoured(() => {}),
   jobs: refused('move the job to `services`, and set `x-shoal.schedule` to run it on a schedule'),
   models: refused('run the model as a service with its own image'),

@@ -17,7 +17,9 @@ import {
 import { readBackup } from './backup.ts';
 import { readExternal } from './external.ts';
 import { field, honoured, type Key, type Keys, readKeys } from './key.ts';
-import { STANDBY_SETTINGS } from './standby.ts';
+import type { StandbySettings } from '../../../protocol/base/contract/standby.ts';
+import { parseMillis } from '../../base/text/duration.ts';
+import { readChoice, readCount } from '../read/values.ts';
 
 const readName = (value: Value, scope: Scope): string | undefined => {
   const fault = value.kind === 'scalar' ? mountTemplateFault(value.text) : undefined;
@@ -26,6 +28,40 @@ const readName = (value: Value, scope: Scope): string | undefined => {
     VOLUME_NAME_PATTERN.test(fillSlotTemplate(text, '1')) ? text : undefined,
   );
 };
+
+const setting = <Name extends keyof StandbySettings>(
+  name: Name,
+  read: (value: Value, scope: Scope) => StandbySettings[Name] | undefined,
+): Key<VolumeDraft> =>
+  honoured((value, draft, scope) => {
+    const result = read(value, scope);
+    if (result !== undefined) draft.standby = { ...draft.standby, [name]: result, at: value.at };
+  });
+
+const readTime = (value: Value, scope: Scope): number | undefined =>
+  readParsed(value, scope, 'a duration with its unit, such as 30s, 5m or 1h', parseMillis);
+
+const failover: Key<VolumeDraft> = honoured((value, draft, scope) => {
+  const choice = readChoice(value, scope, ['manual', 'fenced', 'auto']);
+  if (choice)
+    draft.standby = {
+      ...draft.standby,
+      isAuto: choice !== 'manual',
+      isFenced: choice === 'fenced',
+      at: value.at,
+    };
+});
+
+/** Reads the settings of standby copies in `x-shoal` of a volume. `resolve/volumes.ts` checks them once all files are merged. */
+const STANDBY_SETTINGS: Keys<VolumeDraft> = {
+  copies: setting('copies', readCount),
+  every: setting('everyMs', readTime),
+  failover,
+  after: setting('afterMs', readTime),
+  max_age: setting('maxAgeMs', readTime),
+  max_pause: setting('maxPauseMs', readTime),
+};
+
 
 /** Settings that only shoal knows. */
 const OWN_KEYS: Keys<VolumeDraft> = {

@@ -1,11 +1,13 @@
 /** A file, or a part of one, as it is merged with others. Later layers win. */
 import { dirname, relative, resolve } from 'node:path';
-import { SERVICE_KEY_PATHS } from '../keys/places.ts';
 import type { Source } from '../read/files.ts';
 import type { Lookup } from '../read/interpolate.ts';
 import type { MapValue, Value } from '../read/tree.ts';
 import type { Scope } from '../read/values.ts';
 import type { Report } from '../report.ts';
+import { DEPLOY_KEYS, LIMIT_KEYS, PLACEMENT_KEYS, RESOURCE_KEYS } from '../keys/deploy.ts';
+import { HEALTHCHECK_KEYS } from '../keys/healthcheck.ts';
+import { SERVICE_KEYS } from '../keys/service.ts';
 
 /** Everything that the values of a file depend on. */
 export interface Origin {
@@ -23,6 +25,24 @@ export interface Layer {
   tree: Value;
   origin: Origin;
 }
+
+/** If several levels know a key, the first one counts. */
+const LEVELS: [path: string, keys: object][] = [
+  ['', SERVICE_KEYS],
+  ['deploy.', DEPLOY_KEYS],
+  ['deploy.placement.', PLACEMENT_KEYS],
+  ['deploy.resources.', RESOURCE_KEYS],
+  ['deploy.resources.limits.', LIMIT_KEYS],
+  ['healthcheck.', HEALTHCHECK_KEYS],
+];
+
+/** The path of each key below a service, for messages about keys on a wrong level: `replicas` -> `deploy.replicas`. */
+const SERVICE_KEY_PATHS: ReadonlyMap<string, string> = new Map(
+  LEVELS.toReversed().flatMap(([path, keys]) =>
+    Object.keys(keys).map((name): [string, string] => [name, `${path}${name}`]),
+  ),
+);
+
 
 export const scopeOf = ({ report, lookup, folder }: Origin, key = ''): Scope => ({
   report,

@@ -16,7 +16,7 @@ import { problem, type Report } from '../report.ts';
 import { type Parsed, parseYaml } from './document.ts';
 import { countSize, MAX_LEVELS, refuseProject, TOO_DEEP } from './limits.ts';
 import type { Position } from './position.ts';
-import { yamlFault } from './yaml-fault.ts';
+import type { YAMLParseError } from 'yaml';
 
 export type Value = (MapValue | ListValue | ScalarValue) & {
   /** the file wants this value instead of that of earlier files (`!override`), or none at all (`!reset`) */
@@ -193,4 +193,44 @@ export const countUse = (value: Value, report: Report): void => {
       countSize(report.size, entry.keyAt, 1, key.length);
       countUse(entry.value, report);
     }
+};
+
+const SHOWN_LETTERS = 40;
+
+/** The rest of the line from `offset` on. */
+const textAt = (source: string, offset: number): string =>
+  source
+    .slice(offset, offset + 1_000)
+    .split('\n', 1)[0]!
+    .trim()
+    .slice(0, SHOWN_LETTERS);
+
+/** Leaves out what follows a name, since it may be a password: `DB_PASSWORD:…`. */
+const withoutValue = (text: string): string => text.replace(/([:=]).+$/, '$1…');
+
+/** The parser's message without the excerpt of the file. */
+const firstLine = (message: string): string => message.split(/ at line \d+|\n/)[0]!;
+
+/** Unicode spaces that YAML does not treat as white space. They come from text that was copied from web pages. */
+const OTHER_BLANK = /[\u00a0\u2000-\u200b\u202f\u3000]/;
+
+/** Explains syntax errors of YAML to people who do not know the parser's words. */
+const yamlFault = ({ code, pos, message }: YAMLParseError, source: string): string => {
+  const line = textAt(source, pos[0]);
+  const found = withoutValue(line);
+  const blank = OTHER_BLANK.exec(line)?.index;
+  if (blank !== undefined)
+    return `'${withoutValue(line.slice(0, blank))}' is followed by a non-breaking or other Unicode space; replace it with a plain space`;
+  switch (code) {
+    case 'DUPLICATE_KEY':
+      return `'${found.split(':')[0]}' is written twice here; keep one`;
+    case 'MULTILINE_IMPLICIT_KEY':
+      return `expected KEY: VALUE, found '${found}'; a colon or an indent is missing`;
+    case 'TAB_AS_INDENT':
+      return 'YAML allows no tabs here; indent with spaces';
+    case 'BAD_INDENT':
+      return `'${found}' is not indented like the lines around it`;
+    default:
+      return `not valid YAML: ${firstLine(message)}`;
+  }
 };

@@ -5,8 +5,6 @@ import { lostCharsWarning } from '../../base/text/text-file.ts';
 import { note, noteUnset, problem, type Report, unsupported } from '../report.ts';
 import { parseBytes, parseNanoCpus } from './amount.ts';
 import { InterpolationError, interpolate, type Lookup } from './interpolate.ts';
-import { numberText } from './number.ts';
-import { timeText } from './time.ts';
 import { type MapValue, placeIn, type ScalarValue, type Value } from './tree.ts';
 import { splitWords, WordsError } from './words.ts';
 
@@ -244,4 +242,59 @@ export const readLabels = (value: Value, scope: Scope): Map<string, string> | un
 export const isMap = (value: Value, scope: Scope, what: string): value is Extract<Value, { kind: 'map' }> => {
   if (value.kind !== 'map' && !isNull(value)) expected(value, scope, what);
   return value.kind === 'map';
+};
+
+const FLOAT = /^[-+]?(\.\d+|\d+(\.\d*)?)([eE][-+]?\d+)?$/;
+const INTEGER = /^([-+]?)(0[xX][\da-fA-F]+|0[bB][01]+|0[oO]?[0-7]+|0|[1-9]\d*)$/;
+
+/** The shortest form. It has an exponent below 10^-4 and from 10^6 on: Go's `%v` of a float64. */
+const floatText = (value: number): string => {
+  const [mantissa = '', exponentText = '0'] = value.toExponential().split('e');
+  const exponent = Number(exponentText);
+  if (exponent >= -4 && exponent < 6) return value.toString();
+  const digits = Math.abs(exponent).toString().padStart(2, '0');
+  return `${mantissa}e${exponent < 0 ? '-' : '+'}${digits}`;
+};
+
+/** Undefined for numbers beyond 64 bits. Docker reads decimal ones as floats and keeps others as text. */
+const integerText = (text: string): string | undefined => {
+  const [, sign, digits = ''] = INTEGER.exec(text) ?? [];
+  if (digits === '') return undefined;
+  const size = BigInt(digits.replace(/^0(?=\d)/, '0o'));
+  const value = sign === '-' ? -size : size;
+  return BigInt.asIntN(64, value) === value || BigInt.asUintN(64, value) === value
+    ? String(value)
+    : undefined;
+};
+
+/**
+ * Returns Docker's text for an unquoted number (`1.10` -> `1.1`, `0755` -> `493`), or undefined if YAML sees no number. Infinite
+ * numbers stay text: `12e4567` may be a commit.
+ */
+export const numberText = (plain: string): string | undefined => {
+  const text = /^[-+\d]/.test(plain) ? plain.replaceAll('_', '') : plain;
+  const integer = integerText(text);
+  if (integer !== undefined || !FLOAT.test(text)) return integer;
+  return Number.isFinite(Number(text)) ? floatText(Number(text)) : undefined;
+};
+
+const TIME = /^(\d{4})-(\d\d?)-(\d\d?)(?:([Tt ])(\d\d?):(\d\d?):(\d\d?)(?:\.(\d{1,9}))?(Z|[-+]\d\d:\d\d)?)?$/;
+
+const two = (digits = '0'): string => digits.padStart(2, '0');
+
+/** Converts plain YAML dates and times into text exactly like Docker. Returns `2026-12-21 00:00:00 +0000 UTC` for `2026-12-21`. Undefined if YAML sees no time. */
+export const timeText = (plain: string): string | undefined => {
+  const match = TIME.exec(plain);
+  if (!match) return undefined;
+  const [, year, month, day, separator, hours, minutes, seconds, fraction = '', zone] = match;
+  // After a T the time zone is required; after a blank it is not.
+  if (separator !== undefined && (separator === ' ') === (zone !== undefined)) return undefined;
+  const date = `${year}-${two(month)}-${two(day)}`;
+  const clock = `${two(hours)}:${two(minutes)}:${two(seconds)}`;
+  const parsed = Date.parse(`${date}T${clock}Z`);
+  const isReal = !Number.isNaN(parsed) && new Date(parsed).toISOString().startsWith(`${date}T${clock}`);
+  if (!isReal) return undefined;
+  const digits = fraction.replace(/0+$/, '');
+  const offset = zone === undefined || /^Z|00:00$/.test(zone) ? '+0000 UTC' : zone.replace(':', '');
+  return `${date} ${clock}${digits && `.${digits}`} ${offset.includes('UTC') ? offset : `${offset} ${offset}`}`;
 };

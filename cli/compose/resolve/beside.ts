@@ -13,9 +13,10 @@ import type { FileDraft, MountDraft, ProjectDraft } from '../draft.ts';
 import type { LoadOptions } from '../names.ts';
 import { MAX_FILES, type Packed, packPath, TooLarge } from '../read/folder.ts';
 import { note, type Report } from '../report.ts';
-import { hasDumps } from './dumps.ts';
 import type { BindSource } from './folders.ts';
 import { type Writer, writersOf } from './writers.ts';
+import { spawnSync } from 'node:child_process';
+import { DUMP_FILE_PATTERN, DUMP_FOLDER_PATTERN } from '../../../protocol/base/formats/word-lists.ts';
 
 /** Size limit for all such files of a stack. The rest of the stack's limit is left for declared configs and secrets. */
 const MAX_BYTES = 1000 * 1024;
@@ -140,3 +141,18 @@ const freeName = (configs: ReadonlyMap<string, unknown>, written: string): strin
     if (!configs.has(name)) return name;
   }
 };
+
+/** A database reads the files here only to fill a new volume, on whichever host that is. */
+const FIRST_DATA = '/docker-entrypoint-initdb.d';
+
+/** A dump in git belongs to a release, like the data of a preview. */
+const areInGit = (paths: string[], cwd: string): boolean =>
+  spawnSync('git', ['ls-files', '--error-unmatch', '--', ...paths], { cwd, stdio: 'ignore' }).status === 0;
+
+/** Recognizes a mount of database dumps. They change between deploys, so a copy would let a restore read an old one. `filesIn` lists the mount's content. A folder `./backup` may have only scripts, which are copied as usual. */
+function hasDumps({ source, target, folder }: MountDraft, filesIn: () => { path: string }[]): boolean {
+  if (!DUMP_FOLDER_PATTERN.test(source) || target.startsWith(FIRST_DATA)) return false;
+  const paths = [source, ...filesIn().map(({ path }) => join(source, path))];
+  const dumps = paths.filter((path) => DUMP_FILE_PATTERN.test(path));
+  return dumps.length > 0 && !areInGit(dumps, folder);
+}

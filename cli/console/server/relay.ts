@@ -7,8 +7,9 @@ import type { Client } from '../../connection/client/client.ts';
 import { UNKNOWN_OUTCOME_TEXT, type Request } from '../messages.ts';
 import type { ActiveAgent } from './follow.ts';
 import { fileWithoutPasswords, withoutPasswords } from './passwords.ts';
-import { type Channel, relayShell } from './shell.ts';
 import type { Settings, Uplink } from './uplink.ts';
+import { addAbortSignal, type Duplex, type Readable } from 'node:stream';
+import { EXEC_FRAME, execFrameReader, readExitFrame } from '../../../protocol/base/formats/exec-frames.ts';
 
 /** Long, since measuring volumes takes minutes. Requests to a silent host end much sooner, when the console switches to another. */
 const DEADLINE_MS = 300_000;
@@ -86,4 +87,30 @@ function explained(error: unknown, { agent, lost }: ActiveAgent, isInDoubt: bool
   if (error instanceof CommandError && !['UNREACHABLE', 'TIMED_OUT'].includes(error.code)) return error;
   const reason = lost.aborted ? `The connection to ${agent.name} is lost` : messageOf(error);
   return new CommandError({ code: 'UNREACHABLE', message: isInDoubt ? `${reason}. ${UNKNOWN_OUTCOME_TEXT}` : reason });
+}
+
+/** The tab's side of one request. */
+interface Channel {
+  /** Resolves when the tab can take more. */
+  line(value: unknown): Promise<void> | undefined;
+  /** frames for a shell, which wait here until it has started */
+  input: Readable;
+  /** aborts when the request has ended, or the tab has closed it */
+  closed: AbortSignal;
+}
+
+/** Connects a tab to a command in a task. Returns the command's exit code. */
+async function relayShell(connection: Duplex, channel: Channel, over: AbortSignal): Promise<number> {
+  // The loop below reports a broken connection; an unhandled event would end the process.
+  connection.on('error', () => {});
+  channel.input.pipe(addAbortSignal(over, connection));
+  const read = execFrameReader();
+  for await (const chunk of connection) {
+    for (const frame of read(chunk)) {
+      if (frame.type === EXEC_FRAME.exit) return readExitFrame(frame);
+      if (frame.type === EXEC_FRAME.error) throw new Error(Buffer.from(frame.payload).toString());
+      await channel.line(Buffer.from(frame.payload).toString('base64'));
+    }
+  }
+  throw new Error('the agent closed the connection before the command exited; it may still be running');
 }

@@ -12,7 +12,6 @@ import { readContexts, rememberHost } from '../../connection/contexts/store.ts';
 import { stopUsersSharing } from '../../connection/ssh/sharing.ts';
 import type { Package, Processor } from '../../install/archive.ts';
 import type { Addition, AddOptions } from './addition.ts';
-import { confirmWorker } from './confirm.ts';
 import { encryptionAt, publicAddressOf } from './encrypt.ts';
 import { createMesh, joinMesh, outerAddress, tellFirewall } from './enter.ts';
 import { dataOf, readFacts, runWithAgent } from './facts.ts';
@@ -27,6 +26,8 @@ import { doctorOn, tryPaths } from './paths.ts';
 import { quote, reasonOf } from './shell.ts';
 import { moveToSite, prepareMembers } from './site.ts';
 import { placeVolumes, planVolumes, parseVolumeStorage } from './volumes.ts';
+import { CONFIRMED_LABEL_PREFIX } from '../../../protocol/base/formats/labels.ts';
+import { labelsIn } from './flags.ts';
 
 async function supply(host: Addition): Promise<void> {
   const { context, shell, options } = host;
@@ -320,4 +321,25 @@ export function addHost(
     const isWay = options.role !== 'worker' && (await admitUser(host));
     return report(host, agent, mesh, isWay ? remember(context, agent.mesh, urlOf(address)) : null);
   });
+}
+
+/** Confirms the name and labels that `shoal host add` has given to a worker, so that they count for secrets (rule S3). `given` has the agent's flags from the command line. Returns true if something new was confirmed. */
+async function confirmWorker(
+  context: Context,
+  agent: Pick<PingInfo, 'id' | 'host'>,
+  given: readonly string[],
+  hasJoined: boolean,
+): Promise<boolean> {
+  // A member may have changed its name since it joined.
+  const name = flagValue('--name', given) ?? (hasJoined ? agent.host : undefined);
+  const facts = labelsIn(given).map(([key, value]): [string, string] => [`node.labels.${key}`, value]);
+  if (name !== undefined) facts.push(['node.hostname', name]);
+  if (facts.length === 0) return false;
+  const params = { host: agent.id ?? '' };
+  const { confirmed } = (await context.call('GET /hosts/:host', { params })).data;
+  const news = facts.filter(([subject, value]) => confirmed && confirmed[subject] !== value);
+  if (news.length === 0) return false;
+  const set = Object.fromEntries(news.map(([subject, value]) => [CONFIRMED_LABEL_PREFIX + subject, value]));
+  await context.call('POST /hosts/:host/labels', { params, body: { set } });
+  return true;
 }

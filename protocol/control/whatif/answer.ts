@@ -24,13 +24,15 @@ import { type Domain, domainsOf } from '../../network/domains/routes.ts';
 import { whyJobCannotRun } from '../../views/queries/job-room.ts';
 import { outagesIn } from './outages.ts';
 import type { ImageCopies } from './images.ts';
-import { otherPlacementOrders } from './orders.ts';
 import { fencedTaskFates } from './paused.ts';
 import { simulateAuctions, type Pausable, type VacantSlot, listVacantSlots } from './place.ts';
 import { quorumNotes } from './quorum.ts';
 import { whatIfStandbyNotes } from './standbys.ts';
 import { type TaskFate, fateOfSlot, globalTaskFates } from './tasks.ts';
 import { type WhatIfScenario, whatIfSnapshot, stateForScenario } from './scenario.ts';
+import { taskRequest } from '../../auction/candidates/candidates.ts';
+import { hasReservations } from '../../auction/placement/score.ts';
+import { entriesOf } from '../../rows/records/table.ts';
 
 interface Mesh {
   snapshot: State;
@@ -226,4 +228,29 @@ function dependantNotes(trial: State, dark: readonly Outage[]): string[] {
       ? []
       : `${name} depends on ${missing.join(' and ')}, which would have no task`;
   });
+}
+
+/** For up to this many hosts, one order is tried in which that host's tasks come first. */
+const MAX_FIRSTS = 4;
+/** With more vacancies than this, only one other order is tried, since each takes as long as the usual one. */
+const MAX_VACANCIES = 200;
+
+/** Lists other orders in which tasks may take the free capacity. The verdicts on several hosts come one after the other, and a busy host may bid late. Returns no order unless tasks compete for reservations or host ports. */
+function otherPlacementOrders(
+  { table }: State,
+  hosts: readonly HostId[],
+  vacancies: readonly VacantSlot[],
+): VacantSlot[][] {
+  const items = new Map(vacancies.map((one) => [one, taskRequest(one.service, one.view.slot)]));
+  if ([...items.values()].filter((item) => hasReservations(item) || item.ports.length > 0).length < 2)
+    return [];
+  const by = (rank: (vacancy: VacantSlot) => number): VacantSlot[] =>
+    vacancies.toSorted((a, b) => rank(a) - rank(b));
+  // Small tasks that come first leave gaps that are too small for the large ones.
+  const smallFirst = by((one) => items.get(one)!.memoryBytes + items.get(one)!.nanoCpus);
+  if (hosts.length < 2 || vacancies.length > MAX_VACANCIES) return [smallFirst];
+  const ranOn = (host: HostId, { view }: VacantSlot): boolean =>
+    entriesOf(table, 'claim', view.slot).some(({ row }) => row.origin === host);
+  const firsts = hosts.slice(0, MAX_FIRSTS).map((host) => by((one) => (ranOn(host, one) ? 0 : 1)));
+  return [...firsts, smallFirst, vacancies.toReversed()];
 }

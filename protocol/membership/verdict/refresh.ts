@@ -5,7 +5,6 @@ import { emit, log, type State } from '../../base/state.ts';
 import { accuseFailed } from './accuse.ts';
 import { hostsToRejudge } from './doubtful.ts';
 import { noteDeadEndpoints } from './endpoints.ts';
-import { reportHostState } from './events.ts';
 import { GRACE_OVER, type PeerState } from './state.ts';
 import { alertsAbout, judgeHost } from './verdict.ts';
 import {
@@ -18,6 +17,11 @@ import {
   peerOf,
   membershipView,
 } from './view.ts';
+import type { EventKind } from '../../base/event-kinds.ts';
+import { emitEvent } from './mesh-event.ts';
+import { isShuttingDown } from './shutdown.ts';
+import { votersOn } from './verdict.ts';
+import { sortedNames } from './view.ts';
 
 /**
  * Limit of rounds per judgement. Chains of verdicts that depend on each other are shorter, so a verdict that
@@ -209,4 +213,36 @@ function countFailing(state: State): number {
     ([host, peer]) => peer.state === 'alive' && peer.silentMs > 0 && isKnownHost(state, host),
   );
   return suspects.length + silent.length;
+}
+
+const KINDS: Partial<Record<HostState, EventKind>> = {
+  suspect: 'host.suspect',
+  stalled: 'host.stalled',
+  'agent-down': 'host.agent-down',
+  failed: 'host.failed',
+  left: 'host.left',
+};
+
+/** Writes the event for a new verdict, and returns its cause in words, or null. Every observer writes its own event, and the reader merges events with the same topic. */
+function reportHostState(state: State, host: HostId, from: HostState, to: HostState): string | null {
+  // A host that is heard for the first time since this agent's start is no news. Its
+  // certificate reports that it joined.
+  const kind = to === 'alive' && from !== 'unknown' ? 'host.back' : KINDS[to];
+  const cause = causeOf(state, host, from, to);
+  if (kind) emitEvent(state, { kind, host, cause, topic: `${kind}/${host}` });
+  return cause;
+}
+
+function causeOf(state: State, host: HostId, from: HostState, to: HostState): string | null {
+  if (to === 'alive') return from === 'suspect' ? 'it is reachable again' : `it was ${from}`;
+  if (to === 'left') return null;
+  if (to === 'failed' && isShuttingDown(state, host)) return 'it was shut down cleanly';
+  if (to === 'agent-down' && hostBody(state, host)?.away) return 'its agent was stopped cleanly';
+  const alerts = alertsAbout(state, host);
+  const accusers = [...alerts].filter(([, alert]) => alert.says !== 'alive').map(([by]) => by);
+  if (accusers.length === 0) return null;
+  const voters = votersOn(state, host).length;
+  const says = [...new Set(accusers.map((by) => alerts.get(by)?.says))].join(', ');
+  const names = sortedNames(state, accusers);
+  return `${says}, as reported by ${names.join(' and ')} (of ${voters} hosts that monitor it)`;
 }

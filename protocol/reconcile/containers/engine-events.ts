@@ -9,10 +9,12 @@ import { emitEvent } from '../../membership/verdict/mesh-event.ts';
 import { publishHost } from '../../membership/verdict/self.ts';
 import { adoptInventory } from './adopt.ts';
 import { deferClaimToBatch, staysInClaimBatch, flushClaimBatch } from './claim-batch.ts';
-import { noteKillAfterGrace } from './killed.ts';
 import { onContainerChanged, onContainerGone, onPullFailed, onStartFailed } from './observe.ts';
-import { onOom } from './oom.ts';
 import { onPulled } from './work.ts';
+import { taskFields } from '../../auction/slots/task-name.ts';
+import type { ObservedContainer } from '../../base/engine.ts';
+import { killedMessage } from '../../base/words/old-tasks.ts';
+import { ownClaim, updateClaim } from '../../auction/claims/write.ts';
 
 export function onEngineEvent(state: State, event: EngineEvent): void {
   state.dirty.works = true;
@@ -112,4 +114,33 @@ export function onReadOnlyEngineEvent({ local, dirty }: State, event: EngineEven
       return;
   }
   dirty.all = true;
+}
+
+const SIGKILL_CODE = 137;
+/** The engine measures the grace period by its own timer. */
+const MIN_SHARE_OF_GRACE = 0.9;
+
+/** Notes that a container had to be killed, since it has not ended within its grace period. Kills that were asked for do not count: a grace period of 0, or `stop_signal: SIGKILL`, which ends the container early. Neither do containers that are removed at once, as with a removed service or a nearly full disk. */
+function noteKillAfterGrace(state: State, { name, claim, exitCode, oomKilled }: ObservedContainer): void {
+  const { containers, ending, killed } = state.local;
+  const stop = ending.get(name);
+  if (!stop?.asked || containers.get(name)?.state !== 'running') return;
+  if (exitCode !== SIGKILL_CODE || oomKilled || stop.graceMs <= 0) return;
+  if (state.now - stop.stopAt < stop.graceMs * MIN_SHARE_OF_GRACE) return;
+  for (const other of killed) if (!containers.has(other)) killed.delete(other);
+  killed.add(name);
+  const { slot } = splitClaimId(claim);
+  emitEvent(state, { kind: 'task.killed', ...taskFields(state, slot), cause: killedMessage(stop.graceMs) });
+}
+
+/** Limits how often a kill is noted: a server may lose a worker each second, and each note goes to all hosts. */
+const NOTED_EVERY_MS = 60_000;
+
+/** Notes that the kernel has killed a process for lack of memory, in a container that keeps running. */
+function onOom(state: State, name: string): void {
+  const container = state.local.containers.get(name);
+  const claim = container?.state === 'running' ? ownClaim(state, splitClaimId(container.claim)) : undefined;
+  if (!claim || Math.abs(state.wall - (claim.body.oomAt ?? 0)) < NOTED_EVERY_MS) return;
+  updateClaim(state, claim, { oomAt: Math.floor(state.wall) });
+  emitEvent(state, { kind: 'task.out-of-memory', ...taskFields(state, claim.row.id) });
 }

@@ -25,11 +25,12 @@ import { isOneOff, type Service } from '../../model/services/read.ts';
 import { declineHomes } from '../../model/volumes/home.ts';
 import { type ClaimBody, MAX_RESTART_ATTEMPTS, NO_CONTAINER, CLAIM_PHASE } from '../../rows/records/claim.ts';
 import { backOffMs, type TaskEndKind, noteTaskFailure } from './failures.ts';
-import { revertToOldContainer } from './former.ts';
 import { lastExitRecord, volumeInitCrashOf } from './last-exit.ts';
 import { commitNewVersion, rollBackTask } from './put-back.ts';
 import { countedRestarts, mayRestart, restartDelayMs, restartPolicyOf } from './restart-policy.ts';
 import { endScheduledRun } from './runs.ts';
+import { reasonText } from '../../auction/claims/texts.ts';
+import { log } from '../../base/state.ts';
 
 /**
  * Handles the end or failure of a container. The restart policy may say that the task is over. Other hosts get a task that
@@ -152,4 +153,19 @@ function finish(
   });
   setPhase(work, 'up');
   if (!ended) state.local.work.delete(claimId(work.slot, work.generation));
+}
+
+/** Pause before the next move to another address, since the cause of the failure may pass. */
+const PAUSE_MS = 30_000;
+
+/** Switches the task back to its old container if that still runs, and returns true in that case. A task has two containers for a moment when it gets another address, and after `shoal restart`. */
+function revertToOldContainer(state: State, work: ClaimWork, reason: FailureReason): boolean {
+  const { replaces } = work;
+  work.replaces = undefined;
+  if (replaces === undefined || state.local.containers.get(replaces)?.state !== 'running') return false;
+  log(state, 'warn', `${replaces} keeps running, its replacement failed: ${reasonText(state, reason)}`);
+  work.container = replaces;
+  setPhase(work, 'up');
+  state.network.movesAt = state.now + PAUSE_MS;
+  return true;
 }

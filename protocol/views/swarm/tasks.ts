@@ -19,7 +19,8 @@ import { meshNetworksOf } from './networks.ts';
 import { swarmDateText, swarmIdFromName, type Labels, type SwarmObject, swarmObjectMeta } from './objects.ts';
 import { jobIterationOf } from './services.ts';
 import { swarmSpec } from './shown-spec.ts';
-import { slotTaskReader } from './slot-reader.ts';
+import { volumeSources } from '../../model/volumes/of-slot.ts';
+import { slotTasksWithClaims } from '../queries/tasks.ts';
 
 interface TaskStatus {
   Timestamp: string;
@@ -194,4 +195,20 @@ export function findFormerTask(state: State, service: Service, id: string): List
     DesiredState: 'shutdown',
   };
   return { task, slot, name: id, isUpToDate: false };
+}
+
+type Tasks = ReturnType<typeof slotTasksWithClaims>;
+
+/** Returns a function that reads the tasks of many slots of one service. Explaining why a slot is pending takes an auction, so equivalent pending slots share one result, which has the name and number of the first such slot. */
+function slotTaskReader(state: State, service: Service): (slot: Slot, isDesired: boolean) => Tasks {
+  const areAlike = !isGlobal(service.spec) && volumeSources(service.spec).length === 0;
+  let shared: Tasks | undefined;
+  return (slot, isDesired) => {
+    const read = (): Tasks => slotTasksWithClaims(state, service, slot, isDesired, true);
+    const isRefused =
+      state.openSlots.get(slot)?.expected === null && entriesOf(state.table, 'claim', slot).length === 0;
+    if (!areAlike || !isRefused || state.groups.has(slot)) return read();
+    shared ??= read();
+    return shared;
+  };
 }

@@ -14,7 +14,7 @@ import { FILE_KEYS, FILE_USE_KEYS } from '../../../cli/compose/keys/files.ts';
 import { HEALTHCHECK_KEYS } from '../../../cli/compose/keys/healthcheck.ts';
 import { INCLUDE_KEYS } from '../../../cli/compose/keys/include.ts';
 import type { Key, Keys } from '../../../cli/compose/keys/key.ts';
-import { LOGGING_KEYS } from '../../../cli/compose/keys/logging.ts';
+import { LOGGING_KEYS } from '../../../cli/compose/keys/service.ts';
 import {
   LONG_MOUNT_KEYS,
   TMPFS_KEYS,
@@ -26,7 +26,7 @@ import { LONG_PORT_KEYS } from '../../../cli/compose/keys/ports.ts';
 import { RESTART_POLICY_KEYS } from '../../../cli/compose/keys/restart.ts';
 import { SERVICE_KEYS } from '../../../cli/compose/keys/service.ts';
 import { TOP_KEYS } from '../../../cli/compose/keys/top.ts';
-import { ROLLBACK_KEYS, UPDATE_KEYS } from '../../../cli/compose/keys/updates.ts';
+import { ROLLBACK_KEYS, UPDATE_KEYS } from '../../../cli/compose/keys/deploy.ts';
 import { VOLUME_KEYS } from '../../../cli/compose/keys/volumes.ts';
 import { type Blocks, code, linkTo, sentence, table } from '../markdown.ts';
 import { REMARKS } from './compose-remarks.ts';

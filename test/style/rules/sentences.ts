@@ -20,7 +20,7 @@ const FOREIGN: string[] = [
   'cli/actions/build/local.ts',
   'cli/actions/deploy/client-proxies.ts',
   'cli/commands/arguments/usage.ts',
-  'cli/compose/read/yaml-fault.ts',
+  'cli/compose/read/tree.ts',
   'cli/connection/ssh/explain.ts',
   'cli/connection/ssh/sharing.ts',
   'cli/setup/provision/needs.ts',

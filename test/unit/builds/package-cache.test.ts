@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { NODE, readPackage, writePackage } from '../../../cli/install/archive.ts';
-import { cachedPackage, cachePackage } from '../../../cli/setup/provision/package-cache.ts';
+import { cachedPackage, cachePackage } from '../../../cli/setup/provision/packages.ts';
 
 vi.mock('../../../cli/base/process/own-version.ts', async (original) => ({
   ...(await original<object>()),

@@ -1,6 +1,6 @@
 /** Which host orders a certificate and when, and which hosts can read its key. */
 import { describe, expect, it } from 'vitest';
-import { newAcmeKey } from '../../../agent/features/domains/acme/keys.ts';
+import { newAcmeKey } from '../../../agent/features/domains/acme/orderer.ts';
 import { classifyAcmeError, AcmeRateLimit, AcmeRefusal } from '../../../agent/features/domains/acme/problem.ts';
 import { orderForRetry } from '../../../agent/features/domains/acme/retry.ts';
 import { obtainInThread } from '../../../agent/features/domains/acme/thread.ts';

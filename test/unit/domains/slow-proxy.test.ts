@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { isCaddyOnlySlow, MAX_ADMIN_SILENCES } from '../../../agent/features/domains/proxy/silence.ts';
+import { isCaddyOnlySlow, MAX_ADMIN_SILENCES } from '../../../agent/features/domains/proxy/proxy.ts';
 
 const BROKEN = { hasSocket: true, serves: false, isOverloaded: false, silences: MAX_ADMIN_SILENCES };
 

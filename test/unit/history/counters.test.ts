@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import type { ContainerCounters } from '../../../agent/drivers/engine/counters.ts';
 import { readCgroup } from '../../../agent/drivers/engine/docker/cgroup.ts';
-import { containerFigures } from '../../../agent/features/history/rates.ts';
+import { containerFigures } from '../../../agent/features/history/measure.ts';
 
 const ID = 'ab'.repeat(32);
 const MAIN = { pid: 42, startedMs: 1, hasOwnNetwork: true };

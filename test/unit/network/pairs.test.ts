@@ -1,7 +1,7 @@
 /** The lines of `shoal doctor` about the encryption of each pair of hosts. */
 import { expect, it } from 'vitest';
 import type { Style } from '../../../cli/base/output/output.ts';
-import { encryptionLines } from '../../../cli/base/output/pairs.ts';
+import { encryptionLines } from '../../../cli/commands/doctor.ts';
 import type { NetworkCheckInfo } from '../../../protocol/base/contract/api.ts';
 
 type Encryption = NetworkCheckInfo['pairs'][number]['encryption'];

@@ -4,7 +4,7 @@ import { delay } from '../../../base/waiting.ts';
 import type { ContainerUsage } from '../contract.ts';
 import { type ContainerCounters, readKernelFile } from '../counters.ts';
 import type { ProcessTable } from './host.ts';
-import { readPageSize } from './page-size.ts';
+import { readFile } from 'node:fs/promises';
 
 const WINDOW_MS = 500;
 /** One tick of /proc/PID/stat, on every Linux that Node runs on. */
@@ -78,4 +78,23 @@ async function groups(): Promise<Map<number, GroupUse>> {
     found.set(group, { ticks: held.ticks + user + system, endedTicks, pages: held.pages + pages });
   }
   return found;
+}
+
+/** The page size to assume if the kernel does not report it. Some kernels for arm64 use 16 or 64 KiB. */
+const USUAL = 4_096;
+/** size of an entry in the auxiliary vector: a key and a value of 64 bits each */
+const PAIR_BYTES = 16;
+const PAGE_SIZE_KEY = 6n;
+
+let known: number | undefined;
+
+export async function readPageSize(): Promise<number> {
+  known ??= parsePageSize(await readFile('/proc/self/auxv').catch(() => Buffer.alloc(0)));
+  return known;
+}
+
+export function parsePageSize(notes: Buffer): number {
+  for (let at = 0; at + PAIR_BYTES <= notes.length; at += PAIR_BYTES)
+    if (notes.readBigUInt64LE(at) === PAGE_SIZE_KEY) return Number(notes.readBigUInt64LE(at + 8));
+  return USUAL;
 }

@@ -42,9 +42,9 @@ import { readCertificate } from '../certificate.ts';
 import type { ProxyStatus } from '../proxy/proxy.ts';
 import { challengeRecord, propagationMs, publishTxtRecord, removeTxtRecord, chooseChallenge } from '../zones/proof.ts';
 import type { AcmeHooks } from './authority.ts';
-import { newAcmeKey, thumbprintOf } from './keys.ts';
 import { AcmeRateLimit, AcmeRefusal } from './problem.ts';
 import type { obtainInThread } from './thread.ts';
+import { createPublicKey, generateKeyPairSync, hash } from 'node:crypto';
 
 const LOOK_MS = 500;
 /** Pause after this host could not store a step, as with a wrong clock. */
@@ -296,4 +296,15 @@ async function orderFor(orderer: CertificateOrderer, name: string): Promise<void
     await store(failed(order, error));
     log('warn', `no new certificate for ${name}: ${describeOrderFault(order)}`);
   }
+}
+
+export const newAcmeKey = (): string =>
+  String(
+    generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({ type: 'pkcs8', format: 'pem' }),
+  );
+
+/** The hash of the public key by RFC 7638. */
+function thumbprintOf(key: string): string {
+  const { crv, kty, x, y } = createPublicKey(key).export({ format: 'jwk' });
+  return hash('sha256', JSON.stringify({ crv, kty, x, y }), 'base64url');
 }

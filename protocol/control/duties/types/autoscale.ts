@@ -26,9 +26,14 @@ import { MESH_SUBJECT } from '../../../views/problems/targets.ts';
 import { updateInfo } from '../../../views/queries/update.ts';
 import { writeAutoscaleCount } from '../../change/count.ts';
 import { whyNotAutoscalable } from '../../guards/autoscale.ts';
-import { roomForReplicas } from '../autoscale/room.ts';
 import { hasStarvedReplica, coresForScaleUp, type LoadReports, coresForScaleDown } from '../autoscale/use.ts';
 import type { Duty } from '../duty.ts';
+import { candidatesOf } from '../../../auction/candidates/candidates.ts';
+import { whyNotMoveTarget } from '../../../auction/placement/balance.ts';
+import { nominateAmong, reserveOpenSlots } from '../../../auction/placement/nominate.ts';
+import { shortList } from '../../../base/text/few-of.ts';
+import { hostName } from '../../../membership/verdict/view.ts';
+import { numberedSlots } from '../../../model/services/read.ts';
 
 /** Agents measure their containers at the same interval. */
 const EVERY_MS = 15_000;
@@ -175,4 +180,37 @@ function scale(
     change: describeScaling(from, to),
     cause: describeScalingCause({ usedCpus: cpuMille / 1000 }),
   });
+}
+
+const MAX_NAMED_HOSTS = 3;
+
+/** Finds how many replicas a service can add without taking CPU or memory that a host cannot spare (rule U21). Simulates the auctions of the new slots, with the loads that the hosts have just reported. `why` says what the first slot without room lacks. */
+function roomForReplicas(
+  state: State,
+  service: Service,
+  wanted: number,
+  reports: LoadReports,
+): { count: number; why: string | null } {
+  const hosts = candidatesOf(state).flatMap((host) => {
+    const report = reports[host.host];
+    return report ? { ...host, idleNanoCpus: report.idleNanoCpus, headroomBytes: report.headroomBytes } : [];
+  });
+  reserveOpenSlots(state, hosts, new Set());
+  const grown = { ...service, slots: numberedSlots(service.id, wanted) };
+  let count = service.slots.length;
+  for (const slot of grown.slots.slice(count)) {
+    const before = hosts.map((host) => ({ ...host, slots: new Set(host.slots) }));
+    const { expected, item, lacksMemory } = nominateAmong(state, hosts, grown, slot);
+    // The winner's load has the new replica in it by now.
+    const winner = hosts.find(({ host }) => host === expected);
+    if (!winner || lacksMemory || winner.idleNanoCpus < 0) {
+      const reasons = before.map(
+        (host) =>
+          `${hostName(state, host.host)}: ${whyNotMoveTarget(host, item) ?? 'its stack runs at another site'}`,
+      );
+      return { count, why: shortList(reasons.sort(), MAX_NAMED_HOSTS) };
+    }
+    count += 1;
+  }
+  return { count, why: null };
 }

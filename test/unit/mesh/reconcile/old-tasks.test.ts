@@ -1,7 +1,7 @@
 /** Old tasks are listed while they stop, and a kill is noted. */
 import { expect, it } from 'vitest';
 import { listTasks } from '../../../../agent/serve/api/endpoints/tasks.ts';
-import { notesOnOld } from '../../../../cli/actions/deploy/old-task-notes.ts';
+import { notesOnOld } from '../../../../cli/actions/deploy/follow.ts';
 import { pairResults } from '../../../../protocol/base/wait/standing.ts';
 import { stoppingTask, ownStoppingContainers } from '../../../../protocol/views/queries/old-tasks.ts';
 import { commandOk, type Mesh, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';

@@ -1,5 +1,4 @@
 /** One host: its facts, load, tasks and observers. */
-import { Hosts } from './list.tsx';
 import './host.css';
 import type { HostInfo, TaskInfo } from '../../../../../protocol/base/contract/api.ts';
 import type { WithListKey, MeshState } from '../../../../../protocol/base/contract/state.ts';
@@ -29,7 +28,12 @@ import {
 import { HostActions } from './actions.tsx';
 import { DrainProgress } from './drain.tsx';
 import { cores, LastHeard, LoadBars } from './load.tsx';
-import { HostLog } from './log.tsx';
+import { count } from '../../parts/index.ts';
+import { useState } from 'preact/hooks';
+import { restrictedUser } from '../../../../../protocol/base/formats/rights.ts';
+import { link } from '../../connection/index.ts';
+import { Logs } from '../logs/logs.tsx';
+import { Choice } from '../streams/controls.tsx';
 
 const CRUMBS = [{ label: 'Hosts', href: links.host('') }];
 
@@ -205,3 +209,61 @@ const Observers = ({ host }: { host: HostInfo }) => (
     />
   </Section>
 );
+
+const COLUMNS: Column<HostInfo>[] = [
+  { title: 'Host', cell: ({ name }) => <a href={links.host(name)}>{name}</a> },
+  { title: 'State', cell: (host) => <HostStatus host={host} /> },
+  { title: 'Tasks', cell: ({ tasks }) => tasks, isNumber: true },
+  {
+    title: 'Load',
+    cell: (host) => (
+      <div class="box-load">
+        {host.state === 'alive' ? <LoadBars host={host} isBrief /> : <LastHeard host={host} />}
+      </div>
+    ),
+    isMinor: true,
+  },
+  { title: 'Address', cell: ({ address }) => address, isMinor: true },
+  { title: 'shoal', cell: ({ version }) => version, isMinor: true },
+];
+
+const SITE_COLUMNS: Column<HostInfo>[] = [
+  { title: 'Site', cell: ({ site }) => site ?? '–' },
+  { title: 'Reached', cell: (host) => describeReachability(host) || '–', isMinor: true },
+];
+
+/** The list of all hosts. */
+function Hosts({ hosts }: { hosts: HostInfo[] }) {
+  const present = hosts.filter(({ state }) => state !== 'left').sort(byName);
+  const columns = present.some(({ site }) => site) ? [...COLUMNS, ...SITE_COLUMNS] : COLUMNS;
+  return (
+    <Page title="Hosts">
+      <Section title={count(present.length, 'host')}>
+        <Table label="Hosts" rows={present} keyOf={({ id }) => id} columns={columns} />
+      </Section>
+    </Page>
+  );
+}
+
+/** The log of a host's agent or proxy, which only admins may read. */
+function HostLog({ host }: { host: HostInfo }) {
+  const [source, setSource] = useState('');
+  const { isReadOnly, user } = link.value;
+  if (isReadOnly || restrictedUser(user) || host.state === 'left') return null;
+  const choice = (
+    <Choice
+      label="Log of"
+      value={source}
+      options={[
+        ['', 'Agent'],
+        ['proxy', 'Proxy'],
+      ]}
+      onChange={setSource}
+    />
+  );
+  return (
+    <Section title="Log" actions={choice}>
+      <Logs of={{ host: host.id, proxy: source === 'proxy' }} />
+    </Section>
+  );
+}

@@ -3,7 +3,6 @@ import { FitAddon } from '@xterm/addon-fit';
 import { Terminal } from '@xterm/xterm';
 import '@xterm/xterm/css/xterm.css';
 import { shell } from '../../connection/index.ts';
-import { typedLines } from './typed-lines.ts';
 
 export type ShellState =
   | { is: 'opening' | 'no-shell' }
@@ -14,7 +13,7 @@ export type ShellState =
 const WITH_TERMINAL = ['sh', '-c', 'if command -v bash >/dev/null; then exec bash; else exec sh; fi'];
 /** Without a terminal there is no job control, and `+m` keeps the shell from complaining about that. */
 const WITHOUT_TERMINAL = ['sh', '-i', '+m'];
-/** The first output of a command that could not start, as agent/drivers/engine/docker/exec-fault.ts words it. */
+/** The first output of a command that could not start, as agent/drivers/engine/docker/exec.ts words it. */
 const NO_SHELL = /^sh: there is no such command/;
 const NO_TERMINALS = /engine has no terminals/;
 /** Output beyond this many bytes that the terminal has not drawn yet is left out. */
@@ -126,5 +125,36 @@ function terminalIn(box: HTMLElement): { terminal: Terminal; dispose(): void } {
       scheme.removeEventListener('change', paint);
       terminal.dispose();
     },
+  };
+}
+
+const BACKSPACE = '\u007f';
+const INTERRUPT = '\u0003';
+const END = '\u0004';
+
+/** Edits a line as a terminal's driver would, for a shell that runs without a terminal. Returns a function that takes typed text. `echo` shows it, and `send` gets each finished line. */
+function typedLines(
+  echo: (text: string) => void,
+  send: (line: string) => void,
+): (typed: string) => void {
+  let line: string[] = [];
+  const finish = (text: string): void => {
+    echo('\r\n');
+    send(`${text}\n`);
+    line = [];
+  };
+  return (typed) => {
+    // Arrows and function keys come as escape sequences, which mean nothing here.
+    if (typed.startsWith('\u001b')) return;
+    for (const character of typed) {
+      if (character === '\r') finish(line.join(''));
+      else if (character === INTERRUPT) finish('');
+      else if (character === END && line.length === 0) finish('exit');
+      else if (character === BACKSPACE) echo(line.pop() ? '\b \b' : '');
+      else if (character >= ' ') {
+        line.push(character);
+        echo(character);
+      }
+    }
   };
 }
