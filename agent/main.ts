@@ -4,7 +4,7 @@
  */
 
 import type { Settings } from './base/settings.ts';
-import { defaultRouteDevice, ownAddress } from './base/system/address.ts';
+import { addressToAdvertise, defaultRouteDevice } from './base/system/address.ts';
 import { errorText } from './base/system/error-text.ts';
 import { createLog, type Log } from './base/system/log.ts';
 import { protectFromOomKiller } from './base/system/oom.ts';
@@ -86,7 +86,7 @@ function awaitAddress({ listen, advertise, dataDir }: Settings, log: Log, restar
   const timer = setInterval(() => {
     if (defaultRouteDevice() === undefined) return;
     clearInterval(timer);
-    const address = ownAddress(listen.address);
+    const address = addressToAdvertise(listen.address);
     if (address === advertise || isAddressStored(dataDir)) return;
     log(
       'warn',

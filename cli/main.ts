@@ -1,7 +1,10 @@
 /** Runs a command line: loads only the module of its command and turns the result into an exit code. */
 
+import { fstatSync, writeFileSync } from 'node:fs';
+import type { Writable } from 'node:stream';
 import { debuglog } from 'node:util';
 import { Command, CommanderError, Help } from 'commander';
+import { tryOr } from '../protocol/base/failures/try-or.ts';
 import { didYouMeanCommand } from '../protocol/base/text/nearest.ts';
 import { agentTooOld, CommandError, EXIT, isUnknownRoute, messageOf, UsageError } from './base/failure.ts';
 import type { Io } from './base/io.ts';
@@ -10,7 +13,7 @@ import { watchSilence } from './base/output/silence.ts';
 import { endNow } from './base/process/ending.ts';
 import { warnOnInterrupt } from './base/process/interrupt.ts';
 import { OWN_VERSION, versionText } from './base/process/own-version.ts';
-import { shortHelp, fullHelp } from './commands/arguments/first-help.ts';
+import { fullHelp, shortHelp } from './commands/arguments/first-help.ts';
 import { addSynonyms, COMMAND_HINTS, expandAlias } from './commands/arguments/other-words.ts';
 import { resolveShortNames } from './commands/arguments/service-names.ts';
 import { acceptSwitchValues } from './commands/arguments/switches.ts';
@@ -19,9 +22,6 @@ import { type CommandEntry, exampleText, type Job } from './commands/command.ts'
 import { COMMANDS } from './commands/index.ts';
 import { type Context, createContext, type GlobalOptions, type Reach } from './connection/context.ts';
 import { endLogins } from './connection/ssh/logins.ts';
-import { fstatSync, writeFileSync } from 'node:fs';
-import type { Writable } from 'node:stream';
-import { tryOr } from '../protocol/base/failures/try-or.ts';
 
 let unheardCode: CommandEntry['whenUnheard'];
 

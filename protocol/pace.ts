@@ -11,7 +11,7 @@ import { msUntilAlignedTick } from './base/time.ts';
 import { isInGossipBurst } from './gossip/burst.ts';
 import { isFloodTimer } from './gossip/spread.ts';
 import { mayVerdictsTimeOut } from './membership/verdict/doubtful.ts';
-import { isServiceRow } from './model/services/rows.ts';
+import { isServiceOrObjectRow } from './model/services/rows.ts';
 
 /**
  * The core goes idle after this time without news. Waits that must be exact are shorter, or have timers of
@@ -21,7 +21,7 @@ const QUIET_MS = 3_000;
 const BURST_REVIEW_MS = 5_000;
 
 /** Marks all services for evaluation while a timeout alone may change a claim. In a burst, this happens less often (rule R22). */
-export function reviewIfUnsettled(state: State): void {
+export function markDirtyForTimeouts(state: State): void {
   const waitMs = isInGossipBurst(state) ? BURST_REVIEW_MS : 0;
   if (mayVerdictsTimeOut(state)) state.fullReviewAt = Math.min(state.fullReviewAt, state.now + waitMs);
   if (state.now < state.fullReviewAt) return;
@@ -68,7 +68,8 @@ function isOfTasks(input: Input): boolean {
       const { message } = input;
       if (message.type !== 'rows') return message.type === 'stored';
       return (
-        message.how === 'flood' && message.rows.every((row) => row.kind === 'claim' || isServiceRow(row))
+        message.how === 'flood' &&
+        message.rows.every((row) => row.kind === 'claim' || isServiceOrObjectRow(row))
       );
     }
     default:

@@ -14,14 +14,14 @@ import { startDueRepairs } from './gossip/repair.ts';
 import { floodOutbox, isFloodTimer } from './gossip/spread.ts';
 import { handleObservation } from './hear.ts';
 import { pingUnknownHosts } from './membership/verdict/accuse.ts';
-import { nextIncarnation } from './membership/verdict/self.ts';
 import { ownStartNonce } from './membership/verdict/duplicate-key.ts';
+import { nextIncarnation } from './membership/verdict/self.ts';
 import { hostBody } from './membership/verdict/view.ts';
 import { updateHostReadiness } from './reconcile/containers/adopt.ts';
 import { onReadOnlyEngineEvent } from './reconcile/containers/engine-events.ts';
 import { sweepWhileReadOnly } from './reconcile/containers/sweep.ts';
 import { rowIds } from './rows/records/table.ts';
-import { updateOwnLoad, settleReadOnly } from './settle.ts';
+import { settleReadOnly, updateOwnLoad } from './settle.ts';
 
 export function stepReadOnly(state: State, input: Input): void {
   switch (input.kind) {

@@ -4,7 +4,7 @@
  */
 let last: Promise<unknown> = Promise.resolve();
 
-export function writeInBackground<T>(write: () => Promise<T>): Promise<T> {
+export function queueDiskWrite<T>(write: () => Promise<T>): Promise<T> {
   const result = last.then(write);
   last = result.catch(() => undefined);
   return result;

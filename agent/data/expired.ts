@@ -6,7 +6,10 @@ import type { CloneStepContext } from './clone/steps.ts';
 import type { StandbyContext } from './standby/open.ts';
 import { removeStandbys } from './standby/remove.ts';
 
-export async function deleteExpired(member: CloneStepContext & StandbyContext, names: readonly string[]): Promise<ActionOutcome> {
+export async function deleteExpired(
+  member: CloneStepContext & StandbyContext,
+  names: readonly string[],
+): Promise<ActionOutcome> {
   const faults: string[] = [];
   for (const name of names) {
     const volume = member.loop.read((state) => volumeInfo(state, name));

@@ -6,7 +6,7 @@ import type { Engine } from '../drivers/engine/engine.ts';
 import { removeMirror } from './mirror/copies.ts';
 import { removeLeftSnapshots } from './mirror/snapshot.ts';
 import { openPartialMoves } from './move/partial-moves.ts';
-import { openJournal, type ReplaceContext } from './replace-compose/journal.ts';
+import { openComposeJournal, type ReplaceContext } from './replace-compose/journal.ts';
 import { resumeReplacements } from './replace-compose/replace.ts';
 import { openStandbyState } from './standby/open.ts';
 import { createDataLocks } from './volumes/locks.ts';
@@ -24,7 +24,7 @@ export function openDataState(parts: Opening, dataDir: string) {
   const remove = (volume: string): Promise<void> => removeMirror(parts, volume, 'move');
   const partialMoves = openPartialMoves(join(dataDir, 'moves.json'), identity.host, remove);
   closing.addEventListener('abort', partialMoves.close);
-  const journal = openJournal(join(dataDir, 'compose'), log, closing);
+  const journal = openComposeJournal(join(dataDir, 'compose'), log, closing);
   return { partialMoves, journal, standby: openStandbyState(dataDir), locks: createDataLocks() };
 }
 

@@ -70,7 +70,10 @@ function storeStandIns(state: State, { services, files = [] }: Deploy): string[]
   const rules = services.flatMap((spec) => accessRuleOf(spec)?.rule ?? []);
   for (const name of rules)
     orFail(executeCommand(state, { command: 'putObject', type: 'access-rule', name, value: ANY_RULE }));
-  return [...external.map((use) => `external ${fileKey(use)}`), ...rules.map((name) => `access rule ${name}`)];
+  return [
+    ...external.map((use) => `external ${fileKey(use)}`),
+    ...rules.map((name) => `access rule ${name}`),
+  ];
 }
 
 /** The mesh in memory has neither encryption nor sites. */

@@ -1,9 +1,13 @@
 /** Wraps an engine so that a container gets its stop signal only once no host's kernel leads new connections to it (rule C13). */
 import type { IpBlock } from '../../protocol/base/addresses/range.ts';
 import { integer, list, object, text } from '../../protocol/base/wire/shape.ts';
-import { type StopContainerOp, recheckDelayedStop, routeWithdrawalFor } from '../../protocol/reconcile/containers/withdrawal.ts';
+import {
+  recheckDelayedStop,
+  routeWithdrawalFor,
+  type StopContainerOp,
+} from '../../protocol/reconcile/containers/withdrawal.ts';
 import { settledWithin, until } from '../base/waiting.ts';
-import type { HostAnswer, AskContext } from '../between/calls/ask-hosts.ts';
+import type { AskContext, HostAnswer } from '../between/calls/ask-hosts.ts';
 import { queryCall } from '../between/calls/question.ts';
 import type { Engine } from '../drivers/engine/engine.ts';
 import type { OverlayDriver } from '../drivers/network/network.ts';

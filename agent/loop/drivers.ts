@@ -1,6 +1,6 @@
-import type { Effect, LinkTarget, StoreMeta } from '../../protocol/base/effect.ts';
+import type { Effect, PeerEndpoint, StoreMeta } from '../../protocol/base/effect.ts';
 import type { EngineOp } from '../../protocol/base/engine.ts';
-import type { SocketAddress, HostId } from '../../protocol/base/identity.ts';
+import type { HostId, SocketAddress } from '../../protocol/base/identity.ts';
 import type { ProbeOutcome } from '../../protocol/base/input.ts';
 import type { Message } from '../../protocol/base/message.ts';
 import type { Millis } from '../../protocol/base/time.ts';
@@ -31,7 +31,7 @@ export interface Drivers {
   reload(done: (held: { rows: Row[]; meta: StoreMeta }) => void): void;
   send(to: HostId, message: Message): void;
   broadcast(message: Message): void;
-  links(ring: readonly LinkTarget[], known: readonly LinkTarget[]): void;
+  links(ring: readonly PeerEndpoint[], known: readonly PeerEndpoint[]): void;
   drop(host: HostId): void;
   seek(announcement: Uint8Array, linked: SocketAddress[]): void;
   dial(at: SocketAddress): void;

@@ -9,7 +9,7 @@ import { tryOr } from '../../protocol/base/failures/try-or.ts';
 import { hlcWall } from '../../protocol/base/time.ts';
 import { integer, nullable, object, text } from '../../protocol/base/wire/shape.ts';
 import type { MeshEvent } from '../../protocol/membership/verdict/mesh-event.ts';
-import { writeInBackground } from '../base/background-writes.ts';
+import { queueDiskWrite } from '../base/background-writes.ts';
 import type { Log } from '../base/system/log.ts';
 
 export interface EventRing {
@@ -55,7 +55,8 @@ const shape = object({
 /** Checks one event from a file or from another host, which may be of a later version. Throws ShapeError. */
 export const readEvent = (value: unknown): MeshEvent => shape(value, 'event');
 
-export const compareEvents = (a: MeshEvent, b: MeshEvent): number => a.stamp - b.stamp || (a.id < b.id ? -1 : 1);
+export const compareEvents = (a: MeshEvent, b: MeshEvent): number =>
+  a.stamp - b.stamp || (a.id < b.id ? -1 : 1);
 
 export const eventsFolder = (dataDir: string): string => join(dataDir, 'events');
 
@@ -80,7 +81,7 @@ export function openEventRing(dataDir: string, log: Log, bounds: EventRingLimits
       const lines = unwritten.join('');
       unwritten = [];
       try {
-        await writeInBackground(() => append(file, older, lines, bounds.fileBytes));
+        await queueDiskWrite(() => append(file, older, lines, bounds.fileBytes));
         isComplained = false;
       } catch (error) {
         if (!isComplained)
@@ -108,7 +109,8 @@ export function openEventRing(dataDir: string, log: Log, bounds: EventRingLimits
       writing ??= Promise.resolve().then(writeOut);
       for (const listener of listeners) listener(event);
     },
-    since: (sinceMs) => [...held.values()].filter(({ stamp }) => hlcWall(stamp) >= sinceMs).sort(compareEvents),
+    since: (sinceMs) =>
+      [...held.values()].filter(({ stamp }) => hlcWall(stamp) >= sinceMs).sort(compareEvents),
     onAdded(listener) {
       listeners.add(listener);
       return () => void listeners.delete(listener);

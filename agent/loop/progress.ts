@@ -1,6 +1,6 @@
 /** Watches whether the store makes progress, and stops waiting for a write that hangs (rules R8, V19). */
 import type { Millis } from '../../protocol/base/time.ts';
-import type { StoreBatch, Drivers } from './loop.ts';
+import type { Drivers, StoreBatch } from './loop.ts';
 
 const MAX_WRITE_SECONDS = 10;
 /** An idle host writes this often, or it would not notice that its disk hangs. */

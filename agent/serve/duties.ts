@@ -14,7 +14,7 @@ import type { WhatIfScenario } from '../../protocol/control/whatif/scenario.ts';
 import { withConsoleLinks } from '../../protocol/network/domains/access/console.ts';
 import { oneLineOf } from '../base/system/error-text.ts';
 import { timeoutError, withTimeout } from '../base/waiting.ts';
-import { askLoads } from '../between/calls/load.ts';
+import { askCpuLoads } from '../between/calls/load.ts';
 import type { BackupContext } from '../data/backups/request.ts';
 import type { CloneStepContext } from '../data/clone/steps.ts';
 import type { StandbyContext } from '../data/standby/open.ts';
@@ -30,7 +30,7 @@ type Act = (member: Parts, action: never, signal: AbortSignal) => Promise<Action
 
 /** Libraries are imported on demand, so that an agent without the duty does not load them. */
 const ACTS: Record<string, Act> = {
-  autoscale: async (member, hosts: HostId[]) => ({ ok: true, result: await askLoads(member, hosts) }),
+  autoscale: async (member, hosts: HostId[]) => ({ ok: true, result: await askCpuLoads(member, hosts) }),
   backup: async (member, action: BackupAction, signal) =>
     (await import('../data/backups/act.ts')).actOnBackup(member, action, signal),
   delivery: async ({ loop }, { target, message }: DeliveryAction, signal) =>

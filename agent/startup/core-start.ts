@@ -16,7 +16,12 @@ import { storedPublicAddress } from '../features/joining/advertised.ts';
 import { ownHostLabels } from '../features/joining/site.ts';
 import type { StoredRows } from '../loop/store.ts';
 
-export function coreStartState(settings: Settings, identity: Identity, crypto: HostCrypto, held: StoredRows): AgentStartValues {
+export function coreStartState(
+  settings: Settings,
+  identity: Identity,
+  crypto: HostCrypto,
+  held: StoredRows,
+): AgentStartValues {
   return {
     identity: {
       self: identity.host,

@@ -88,7 +88,8 @@ export function createDrivers(parts: {
     },
     heartbeat: (feed) => {
       const { starts } = feed;
-      if (starts !== undefined && starts !== startsTold && raiseStoredStartCount(dataDir, starts)) startsTold = starts;
+      if (starts !== undefined && starts !== startsTold && raiseStoredStartCount(dataDir, starts))
+        startsTold = starts;
       beats.feed(feed);
     },
     engine: (op) => engine.perform(op),

@@ -5,10 +5,10 @@ import { withArrivals } from '../data/volumes/arrivals.ts';
 import { recordVolumeArrival } from '../data/volumes/decide.ts';
 import { createSubnetUpdater } from '../drivers/dns/local.ts';
 import type { Dns } from '../drivers/dns/server.ts';
-import { type DockerApi, connectDocker } from '../drivers/engine/docker/connection.ts';
+import { connectDocker, type DockerApi } from '../drivers/engine/docker/connection.ts';
 import { type Engine, localDocker, openEngine } from '../drivers/engine/engine.ts';
 import { queuedUntilStart } from '../drivers/engine/queued.ts';
-import { loginReader, configFileStorage } from '../drivers/files/from-core.ts';
+import { configFileStorage, loginReader } from '../drivers/files/from-core.ts';
 import { withConfigsAndSecrets } from '../drivers/files/with-files.ts';
 import type { OverlayDriver } from '../drivers/network/network.ts';
 import { withHealthChecks } from '../features/checks/with-checks.ts';
@@ -46,7 +46,9 @@ export function openEngineAndImages(
       await inbox.fetchImage(image, count);
     },
   );
-  const inner = withStopOnlyMode(withConfigsAndSecrets(withImages, configFileStorage(settings, identity.host, inbox)));
+  const inner = withStopOnlyMode(
+    withConfigsAndSecrets(withImages, configFileStorage(settings, identity.host, inbox)),
+  );
   const engine = withArrivals(inner, `${settings.dataDir}/arrivals.json`, (volume) =>
     recordVolumeArrival(inbox, volume),
   );
@@ -69,7 +71,12 @@ function openOwnEngine({ settings, identity, inbox, log }: StartupContext, image
 }
 
 /** Passes the engine's events to the loop, until the returned function is called. */
-export function forwardEvents(engine: Engine, loop: Loop, dns: Dns, network: OverlayDriver | null): () => void {
+export function forwardEvents(
+  engine: Engine,
+  loop: Loop,
+  dns: Dns,
+  network: OverlayDriver | null,
+): () => void {
   const followSubnets = createSubnetUpdater(dns);
   engine.start((event) => {
     // The first container creates its bridge and may ask for names at once.

@@ -2,7 +2,7 @@
 
 import { existsSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Membership } from '../../protocol/base/contract/api.ts';
+import type { JoinResult } from '../../protocol/base/contract/api.ts';
 import { failure } from '../../protocol/base/failures/errors.ts';
 import { inviteFromCertificate } from '../../protocol/control/invites/uses.ts';
 import { isBehindNat } from '../../protocol/membership/verdict/behind-nat.ts';
@@ -11,7 +11,13 @@ import { hostState, knownHosts } from '../../protocol/membership/verdict/view.ts
 import { decodeInvite } from '../../protocol/rows/trust/invite.ts';
 import { lastInviteRotation } from '../../protocol/views/swarm/rotation.ts';
 import { ApiError } from '../base/api-error.ts';
-import { hasIdentity, type Identity, identityPath, loadIdentity, readKeyFiles } from '../base/keys/keys.ts';
+import {
+  hasIdentity,
+  type Identity,
+  identityPath,
+  loadIdentity,
+  readIdentityFiles,
+} from '../base/keys/keys.ts';
 import { initMesh, joinMesh, makeInvite } from '../base/keys/membership-files.ts';
 import { createNodeCrypto, sha256 } from '../base/keys/node-crypto.ts';
 import type { Settings } from '../base/settings.ts';
@@ -25,16 +31,16 @@ import { removeOverlayLeftovers } from '../drivers/network/open.ts';
 import { deleteUsageHistory } from '../features/history/open.ts';
 import { resetAddress } from '../features/joining/advertised.ts';
 import { encryptNewMesh, waitForSiteTunnels } from '../features/joining/encryption.ts';
-import { performJoin, withdrawJoin } from '../features/joining/join.ts';
 import { keepPendingIdentity } from '../features/joining/invite-file.ts';
 import { addressesForInvite } from '../features/joining/invited.ts';
+import { performJoin, withdrawJoin } from '../features/joining/join.ts';
 import { forgetAdmissions } from '../features/joining/let-in.ts';
 import { InviteRefused } from '../features/joining/meet.ts';
 import { resetSite } from '../features/joining/site.ts';
-import { UnattendedJoin } from '../features/joining/unattended.ts';
+import { AutoJoiner } from '../features/joining/unattended.ts';
 import { deleteEventFiles } from '../loop/events.ts';
 import { stopOwnContainers } from '../loop/retire.ts';
-import type { InitOrJoinOptions, AgentHost } from '../serve/requests/host.ts';
+import type { AgentHost, InitOrJoinOptions } from '../serve/requests/host.ts';
 import { startMember } from './member.ts';
 import type { RunningMember } from './parts.ts';
 
@@ -54,9 +60,7 @@ export async function startHostAgent(settings: Settings, log: Log): Promise<Agen
   let changing = true;
   /** why this host is no longer a member, for the API */
   let notice: string | null = null;
-  const unattended = settings.inviteFile
-    ? new UnattendedJoin(settings.inviteFile, settings.dataDir, log)
-    : null;
+  const unattended = settings.inviteFile ? new AutoJoiner(settings.inviteFile, settings.dataDir, log) : null;
   const quit = (why: string, keepsContainers: boolean): void => {
     notice = why;
     unattended?.stayOut(member?.identity);
@@ -99,7 +103,7 @@ export async function startHostAgent(settings: Settings, log: Log): Promise<Agen
   async function become(
     make: () => { identity: Identity; addresses: string[] },
     options: InitOrJoinOptions,
-  ): Promise<Membership> {
+  ): Promise<JoinResult> {
     if (changing) throw new ApiError('ALREADY_A_MEMBER', BUSY);
     if (member) {
       throw new ApiError(
@@ -124,7 +128,7 @@ export async function startHostAgent(settings: Settings, log: Log): Promise<Agen
     identity: Identity,
     addresses: string[],
     { publicAddress, force = false, encrypt = false, range, site }: InitOrJoinOptions,
-  ): Promise<Pick<Membership, 'address' | 'notes' | 'isBehindNat'>> {
+  ): Promise<Pick<JoinResult, 'address' | 'notes' | 'isBehindNat'>> {
     let started: RunningMember | undefined;
     let notes: string[] = [];
     try {
@@ -236,7 +240,7 @@ export async function startHostAgent(settings: Settings, log: Log): Promise<Agen
     },
     keyFiles: () => {
       if (!member) throw new ApiError('NOT_A_MEMBER', 'this host is not a member of a mesh');
-      return readKeyFiles(settings.dataDir, member.identity.mesh);
+      return readIdentityFiles(settings.dataDir, member.identity.mesh);
     },
     leave: async (keep, farewell) => {
       await unattended?.betweenAttempts();

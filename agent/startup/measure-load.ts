@@ -44,7 +44,14 @@ export function startLoadReports(engine: Engine, loop: Loop, { dataDir, engine: 
     measureData();
     const { own, volumes } = places();
     const [usage, disks] = await Promise.all([engine.usage(), diskSpaces([own, volumes ?? []].flat())]);
-    loop.post({ kind: 'load', ...usage, ...loop.delays(), disks, dataDisks: withData, oomKills: oomKillCount() });
+    loop.post({
+      kind: 'load',
+      ...usage,
+      ...loop.delays(),
+      disks,
+      dataDisks: withData,
+      oomKills: oomKillCount(),
+    });
   });
   measure();
   return everySeconds(LOAD_EVERY_S, measure);

@@ -18,7 +18,7 @@ import { ownEndedContainers } from '../between/calls/ended.ts';
 import { openOperationRegistry } from '../between/operations/registry.ts';
 import { openDataState, resumeDataWork } from '../data/open.ts';
 import { watchStoppedVolumes } from '../data/volumes/watch-stopped.ts';
-import { keepDnsFirewallOpen, openDns, containerDnsAddress } from '../drivers/dns/local.ts';
+import { containerDnsAddress, keepDnsFirewallOpen, openDns } from '../drivers/dns/local.ts';
 import type { Dns } from '../drivers/dns/server.ts';
 import { connectDocker } from '../drivers/engine/docker/connection.ts';
 import { readEngineUrl } from '../drivers/engine/url.ts';
@@ -27,7 +27,7 @@ import { type Heartbeat, startHeartbeat } from '../drivers/heartbeat/index.ts';
 import { createMesh, type Mesh } from '../drivers/mesh/mesh.ts';
 import { type Multicast, openMulticast } from '../drivers/mesh/multicast.ts';
 import { createSeeds } from '../drivers/mesh/seeds.ts';
-import { keepDiallingRemovedHosts, isMemberAliveAt, membershipOfChain } from '../drivers/mesh/standing.ts';
+import { isMemberAliveAt, keepDiallingRemovedHosts, membershipOfChain } from '../drivers/mesh/standing.ts';
 import { checkupTargetOf } from '../drivers/network/checkup.ts';
 import { openFirewallCheck } from '../drivers/network/firewall-check.ts';
 import { openOverlayNetwork } from '../drivers/network/open.ts';
@@ -40,17 +40,17 @@ import { openAdvertisedAddress } from '../features/joining/advertised.ts';
 import { watchReachability } from '../features/joining/call-back.ts';
 import { openAdmitter } from '../features/joining/let-in.ts';
 import { openSshAccount } from '../features/users/account.ts';
-import { auditUsers } from '../features/users/audit.ts';
+import { replicateAuditLog } from '../features/users/audit.ts';
 import { openEventRing } from '../loop/events.ts';
 import { createInbox } from '../loop/inbox.ts';
 import { createLoop, type Drivers } from '../loop/loop.ts';
-import { type StoredRows, openRowStore } from '../loop/store.ts';
+import { openRowStore, type StoredRows } from '../loop/store.ts';
 import { withTracing } from '../loop/trace.ts';
 import { type CallContext, serveCall } from '../serve/api/calls.ts';
 import { createDutyDriver } from '../serve/duties.ts';
 import { coreConfigOf, coreStartState } from './core-start.ts';
 import { createDrivers } from './drivers.ts';
-import { connectOwnDocker, openEngineAndImages, forwardEvents } from './engine.ts';
+import { connectOwnDocker, forwardEvents, openEngineAndImages } from './engine.ts';
 import { startLoadReports } from './measure-load.ts';
 import type { RunningMember, StartupContext } from './parts.ts';
 
@@ -172,7 +172,11 @@ function whyStarted(
 }
 
 /** Opens the overlay network, and the check whether the host's firewall lets containers use it. */
-async function openNetworks({ settings, identity, log, inbox, closers }: StartupContext, dns: Dns, held: StoredRows) {
+async function openNetworks(
+  { settings, identity, log, inbox, closers }: StartupContext,
+  dns: Dns,
+  held: StoredRows,
+) {
   const changes = monitorFirewall();
   closers.push(async () => changes.close());
   const flat = await openOverlayNetwork({
@@ -225,7 +229,7 @@ function memberOf(
   const account = openSshAccount(running, settings.usersDir);
   const stops = [
     account.close,
-    auditUsers(running, log),
+    replicateAuditLog(running, log),
     startLoadReports(engine, loop, settings),
     history.close,
     watchStoppedVolumes(engine, loop),

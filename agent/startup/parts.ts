@@ -1,6 +1,6 @@
 /** The running parts of a member of a mesh, and what they are made from. `member.ts` makes and connects them. */
 
-import type { CoreEvent } from '../../protocol/base/input.ts';
+import type { IncomingEvent } from '../../protocol/base/input.ts';
 import type { HostCrypto } from '../../protocol/rows/trust/sealing.ts';
 import type { Identity } from '../base/keys/keys.ts';
 import type { Settings } from '../base/settings.ts';
@@ -58,7 +58,7 @@ export interface StartupContext {
   log: Log;
   /** the loop's inputs; events are dropped until the loop runs, since nothing has requested them yet */
   inbox: {
-    post(event: CoreEvent): void;
+    post(event: IncomingEvent): void;
     read: Loop['read'] | null;
     command: Loop['command'] | null;
     turned(): void;

@@ -9,13 +9,18 @@ import { hostname } from 'node:os';
 import { parseArgs } from 'node:util';
 import { parse as parseYaml } from 'yaml';
 import { z } from 'zod';
-import { isPrivateRange, parseRange, RANGE_PREFIX_LIMITS, type AddressRange } from '../../protocol/base/addresses/range.ts';
+import {
+  type AddressRange,
+  isPrivateRange,
+  parseRange,
+  RANGE_PREFIX_LIMITS,
+} from '../../protocol/base/addresses/range.ts';
 import type { SocketAddress } from '../../protocol/base/identity.ts';
 import { didYouMean } from '../../protocol/base/text/nearest.ts';
 import type { Settings } from '../base/settings.ts';
-import { defaultRouteDevice, ownAddress } from '../base/system/address.ts';
+import { addressToAdvertise, defaultRouteDevice } from '../base/system/address.ts';
 import { VXLAN_PORT } from '../base/system/link-names.ts';
-import { LOOPBACK_DNS, LINK_LOCAL_DNS } from '../drivers/dns/link-local.ts';
+import { LINK_LOCAL_DNS, LOOPBACK_DNS } from '../drivers/dns/link-local.ts';
 import { readEngineUrl } from '../drivers/engine/url.ts';
 import { MULTICAST_GROUP } from '../drivers/mesh/multicast.ts';
 import { MTU_LIMITS } from '../drivers/network/underlay.ts';
@@ -122,7 +127,8 @@ type Raw = Record<string, string | string[] | undefined>;
 
 export function helpText(): string {
   const lines = Object.entries(AGENT_FLAGS).map(([name, { help, value }]) => {
-    const fallback = name in AGENT_DEFAULTS ? ` (${String(AGENT_DEFAULTS[name as keyof typeof AGENT_DEFAULTS])})` : '';
+    const fallback =
+      name in AGENT_DEFAULTS ? ` (${String(AGENT_DEFAULTS[name as keyof typeof AGENT_DEFAULTS])})` : '';
     return `  --${`${name} ${value}`.padEnd(23)} ${help}${fallback}`;
   });
   return [
@@ -194,7 +200,9 @@ function fromFile(path: string): Raw {
     const issue = error instanceof z.ZodError ? error.issues[0] : undefined;
     if (issue?.code === 'unrecognized_keys') {
       const [key = ''] = issue.keys;
-      throw new SettingsError(`--config ${path}: there is no key ${key}${didYouMean(key, Object.keys(AGENT_FLAGS))}`);
+      throw new SettingsError(
+        `--config ${path}: there is no key ${key}${didYouMean(key, Object.keys(AGENT_FLAGS))}`,
+      );
     }
     const where = issue ? `${issue.path.join('.')} ${issue.message}` : String(error).split('\n')[0];
     throw new SettingsError(`--config ${path}: ${where}`);
@@ -224,7 +232,7 @@ function check(raw: Raw): Settings {
     name: one('name') === '' ? defaultHostName() : checkName(one('name')),
     labels: Object.fromEntries(many('label').map(label)),
     listen,
-    advertise: checkAdvertised(one('advertise') || ownAddress(listen.address)),
+    advertise: checkAdvertised(one('advertise') || addressToAdvertise(listen.address)),
     isAddressGiven: one('advertise') !== '',
     isAddressAwaited: one('advertise') === '' && defaultRouteDevice() === undefined,
     seeds: many('seed').map((text) => seed(text, listen.port)),
@@ -255,7 +263,9 @@ function inviteFile(path: string): string | null {
 function checkMtu(text: string): number {
   const mtu = /^\d+$/.test(text) ? Number(text) : 0;
   if (mtu >= MTU_LIMITS.min && mtu <= MTU_LIMITS.max) return mtu;
-  throw new SettingsError(`--mtu ${text}: use a number of bytes from ${MTU_LIMITS.min} to ${MTU_LIMITS.max}, such as 1400`);
+  throw new SettingsError(
+    `--mtu ${text}: use a number of bytes from ${MTU_LIMITS.min} to ${MTU_LIMITS.max}, such as 1400`,
+  );
 }
 
 function seconds(flag: string, text: string): number {

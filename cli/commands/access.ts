@@ -1,5 +1,5 @@
 /** `shoal access [ls|set|rm]`: the rules for who may visit a domain. */
-import type { AccessInfo, AccessRuleInfo } from '../../protocol/base/contract/access.ts';
+import type { AccessRuleList, ProtectedName } from '../../protocol/base/contract/access.ts';
 import { unconfirmedRuleMessage } from '../../protocol/base/formats/domains.ts';
 import { askHidden, readContent } from '../actions/files/read.ts';
 import { badRequest, UsageError } from '../base/failure.ts';
@@ -17,12 +17,12 @@ type Flags = Partial<
   passwordStdin?: boolean;
 };
 
-function accessRuleName({ name, isDomain, only, except }: AccessRuleInfo): string {
+function accessRuleName({ name, isDomain, only, except }: ProtectedName): string {
   if (only) return `${name} (only ${only.join(' ')})`;
   return isDomain && except.length > 0 ? `${name} (except ${except.join(' ')})` : name;
 }
 
-function ruleTable({ rules, locks }: AccessInfo, style: Style): string {
+function ruleTable({ rules, locks }: AccessRuleList, style: Style): string {
   const rows = rules.map(({ name, allow, users, ask }) => [
     ...[name, allow.join(', '), users.join(', '), ask ?? ''],
     locks.flatMap((accessRule) => (accessRule.rule === name ? accessRuleName(accessRule) : [])).join(', '),

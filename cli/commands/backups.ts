@@ -2,7 +2,12 @@
 
 import { calendar } from '../../agent/base/system/calendar.ts';
 import type { BackupInfo } from '../../protocol/base/contract/backups.ts';
-import { describeBackups, describeRetention, describeBackupSchedule, truncateToSeconds } from '../../protocol/base/formats/backups.ts';
+import {
+  describeBackupSchedule,
+  describeBackups,
+  describeRetention,
+  truncateToSeconds,
+} from '../../protocol/base/formats/backups.ts';
 import { formatBytes } from '../../protocol/base/text/bytes.ts';
 import { backupFigures } from '../actions/backup/before-release.ts';
 import { type SetOptions, setBackups, unsetBackups, withSetOptions } from '../actions/backup/set.ts';

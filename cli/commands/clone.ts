@@ -1,6 +1,6 @@
 /** `shoal clone STACK NAME`: starts an isolated copy of a stack with its data, and waits until it runs. */
 import { Option } from 'commander';
-import { type CloneOptions, CLONE_SOURCES } from '../../protocol/base/contract/clones.ts';
+import { CLONE_SOURCES, type CloneOptions } from '../../protocol/base/contract/clones.ts';
 import { EXIT } from '../base/failure.ts';
 import { type Context, sayJson, tellFreshness } from '../connection/context.ts';
 import { tellClone } from '../follow/clone.ts';

@@ -1,6 +1,6 @@
 /** `shoal compose`: Docker Compose's syntax on top of the functions of the other commands. The subcommands are in `compose/`. */
 import { type Command, Option } from 'commander';
-import { type Refusals, markUnsupported } from './arguments/refusals.ts';
+import { markUnsupported, type Refusals } from './arguments/refusals.ts';
 import { type CommandModule, collect } from './command.ts';
 import { REFUSED_COMMANDS, SUBCOMMANDS } from './compose/index.ts';
 import { openProject } from './compose/project.ts';

@@ -3,8 +3,8 @@
 import { InvalidArgumentError } from 'commander';
 import { restrictedUser } from '../../protocol/base/formats/rights.ts';
 import { type Context, sayJson, show, userOf } from '../connection/context.ts';
-import { checkOthers, chooseAgents, type AgentFlags } from '../console/server/choose.ts';
-import { serveConsole, DEFAULT_CONSOLE_PORT } from '../console/server/serve.ts';
+import { type AgentFlags, checkOthers, chooseAgents } from '../console/server/choose.ts';
+import { DEFAULT_CONSOLE_PORT, serveConsole } from '../console/server/serve.ts';
 import { untilProtected } from '../follow/domains/access-rules.ts';
 import { untilServed } from '../follow/domains/wait.ts';
 import { type WaitOptions, withWaitOptions } from '../follow/wait/settle.ts';
@@ -20,7 +20,11 @@ function parsePort(text: string): number {
   throw new InvalidArgumentError('use a number from 1 to 65535, or 0 for any free port');
 }
 
-async function serve(context: Context, named: AgentFlags, { port, readOnly = false }: Options): Promise<void> {
+async function serve(
+  context: Context,
+  named: AgentFlags,
+  { port, readOnly = false }: Options,
+): Promise<void> {
   const { tell, io } = context;
   const stop = new AbortController();
   const caller = { name: userOf(io.env), right: readOnly ? 'read' : 'admin' } as const;

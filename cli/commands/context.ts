@@ -10,9 +10,9 @@ import { learnOperators } from '../connection/contexts/operators.ts';
 import {
   type Contexts,
   changeContexts,
-  type SavedContext,
   readContexts,
   rememberHost,
+  type SavedContext,
 } from '../connection/contexts/store.ts';
 import { readSshAddress } from '../connection/ssh/address.ts';
 import { sshTransport } from '../connection/ssh/transport.ts';
@@ -80,7 +80,9 @@ async function remember(context: Context, addresses: string[], ways: AgentTransp
 }
 
 async function add(context: Context, addresses: string[]): Promise<void> {
-  const ways = addresses.map((address) => sshTransport(readSshAddress(address, 'the address'), context.io.env));
+  const ways = addresses.map((address) =>
+    sshTransport(readSshAddress(address, 'the address'), context.io.env),
+  );
   try {
     await remember(context, addresses, ways);
   } finally {

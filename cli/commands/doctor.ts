@@ -1,13 +1,13 @@
 /** `shoal doctor [--network]`: checks that hosts and containers reach each other and that ports and domains answer. */
 
-import type { ApiEnvelope, AnswerFreshness, NetworkCheckInfo } from '../../protocol/base/contract/api.ts';
-import type { EntryCheckInfo } from '../../protocol/base/contract/domains.ts';
+import type { AnswerFreshness, ApiEnvelope, NetworkCheckInfo } from '../../protocol/base/contract/api.ts';
+import type { IngressCheckInfo } from '../../protocol/base/contract/domains.ts';
 import { EXIT } from '../base/failure.ts';
+import type { Style } from '../base/output/output.ts';
 import { count, oneLine } from '../base/output/output.ts';
 import { type Cell, table } from '../base/output/table.ts';
 import { type Context, show } from '../connection/context.ts';
 import type { CommandModule } from './command.ts';
-import type { Style } from '../base/output/output.ts';
 
 /** longer than usual: hosts have five seconds for each of two checks */
 const DEADLINE_MS = 15_000;
@@ -77,7 +77,7 @@ const isOk = ({ hosts, pairs }: NetworkCheckInfo): boolean =>
   hosts.every(({ faults }) => faults.length === 0) && pairs.every(({ fault }) => fault === null);
 
 const entryLines = (
-  { names, ports, addresses = 0, hosts, faults }: EntryCheckInfo,
+  { names, ports, addresses = 0, hosts, faults }: IngressCheckInfo,
   { style }: Context,
 ): string[] => {
   if (names + ports + addresses === 0) return [];

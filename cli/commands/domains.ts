@@ -1,7 +1,7 @@
 /** `shoal domains [ls|set|cert|retry]`: shows the domains, and says where their certificates come from. */
 
 import { resolve } from 'node:path';
-import type { DomainSettings } from '../../protocol/base/contract/domains.ts';
+import type { IngressSettings } from '../../protocol/base/contract/domains.ts';
 import { ACME_DIRECTORIES, DEFAULT_PROXY_IMAGE } from '../../protocol/base/formats/domains.ts';
 import { familiarImage } from '../../protocol/base/formats/image-name.ts';
 import { normalizeDomain } from '../../protocol/base/formats/route.ts';
@@ -17,7 +17,7 @@ import { withInspect } from './arguments/inspect.ts';
 import type { CommandModule } from './command.ts';
 import { defineZone } from './zones.ts';
 
-type Flags = Partial<Record<Exclude<keyof DomainSettings, 'keptHeaders'> | 'keepHeaders', string>>;
+type Flags = Partial<Record<Exclude<keyof IngressSettings, 'keptHeaders'> | 'keepHeaders', string>>;
 
 const list = async (context: Context): Promise<void> =>
   show(context, await context.call('GET /domains', {}), (domains) =>

@@ -1,7 +1,7 @@
 /** `shoal drill [STACK]`: proves that a stack recovers from its backups or standbys, or lists the last drills. */
 import { InvalidArgumentError, Option } from 'commander';
 import { calendar } from '../../agent/base/system/calendar.ts';
-import { type DrillOptions, type DrillInfo, SAVED_SOURCES } from '../../protocol/base/contract/clones.ts';
+import { DRILL_SOURCES, type DrillInfo, type DrillOptions } from '../../protocol/base/contract/clones.ts';
 import { describeDrill } from '../../protocol/base/words/clones.ts';
 import { UsageError } from '../base/failure.ts';
 import { oneLine, type Style, since } from '../base/output/output.ts';
@@ -72,7 +72,7 @@ export const define: CommandModule['define'] = (command, act) => {
       addCheck,
     )
     .addOption(
-      new Option('--from <source>', 'preferred source of the data (default: backup)').choices(SAVED_SOURCES),
+      new Option('--from <source>', 'preferred source of the data (default: backup)').choices(DRILL_SOURCES),
     );
   withCloneOptions(command)
     .option(

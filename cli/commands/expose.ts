@@ -1,7 +1,7 @@
 /** `shoal expose SERVICE NAME...`: gives a service domains, and waits until they are served. */
 
 import { PROXY_OPTIONS, readAccessRule } from '../../protocol/base/formats/access.ts';
-import { isWildcard, type DomainRoute, readRoutes, routeText } from '../../protocol/base/formats/route.ts';
+import { type DomainRoute, isWildcard, readRoutes, routeText } from '../../protocol/base/formats/route.ts';
 import { UsageError } from '../base/failure.ts';
 import { type Context, show } from '../connection/context.ts';
 import { untilServicesProtected } from '../follow/domains/access-rules.ts';

@@ -48,7 +48,8 @@ const set = async (
   if (content.length === 0) throw badRequest(`the content of ${kind} ${given} is empty: ${EMPTY}`);
   const name = standalone ? given : await resolveFileName(context, kind, given);
   const body = { kind, name, content: content.toString('base64') };
-  const untilTried = kind === 'secret' && !waitOptions.detach ? await watchBackupTests(context) : () => EXIT.done;
+  const untilTried =
+    kind === 'secret' && !waitOptions.detach ? await watchBackupTests(context) : () => EXIT.done;
   const envelope = await context.call('POST /files', { body, query: releaseQuery(waitOptions) });
   const isRaw = kind === 'secret' && !envelope.data.isBackupPassword;
   const extra = isRaw ? unseenBytes(content, (file ?? '-') === '-') : undefined;
@@ -104,7 +105,11 @@ async function get(context: Context, name: string): Promise<void> {
     if (file.content === undefined) continue;
     if (file.path !== undefined) context.say(`==> ${file.path} <==`);
     const bytes = Buffer.from(file.content, 'base64');
-    await writeTo(stdout, stdout.isTTY ? bytes.toString().split('\n').map(sanitizeLine).join('\n') : bytes, true);
+    await writeTo(
+      stdout,
+      stdout.isTTY ? bytes.toString().split('\n').map(sanitizeLine).join('\n') : bytes,
+      true,
+    );
   }
 }
 

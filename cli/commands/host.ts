@@ -16,7 +16,7 @@ import type { UpgradeOptions } from '../setup/provision/upgrade.ts';
 import type { VolumesOptions } from '../setup/provision/volumes.ts';
 import { withLogOptions } from './arguments/log-options.ts';
 import { siteOption } from './arguments/site.ts';
-import { type Act, type CommandModule, collect, addAliasCommand, subcommand } from './command.ts';
+import { type Act, addAliasCommand, type CommandModule, collect, subcommand } from './command.ts';
 import * as hosts from './hosts.ts';
 import * as ps from './ps.ts';
 

@@ -5,7 +5,7 @@ import { formatBytes } from '../../protocol/base/text/bytes.ts';
 import { SHUTDOWN_STATE_WORDS } from '../../protocol/base/words/shutdown.ts';
 import { describeReachability } from '../../protocol/base/words/sites.ts';
 import { strainText } from '../../protocol/base/words/strain.ts';
-import { wholePercent, durationText } from '../base/output/output.ts';
+import { durationText, wholePercent } from '../base/output/output.ts';
 import { type Cell, table } from '../base/output/table.ts';
 import { type Context, show } from '../connection/context.ts';
 import type { CommandModule } from './command.ts';
@@ -95,7 +95,8 @@ export const define: CommandModule['define'] = (command, act) => {
       show(context, envelope, (known) => {
         const hosts = known.filter(({ state }) => all || state !== 'left');
         const hasSites = hosts.some(({ site }) => site !== undefined);
-        const siteCells = (host: HostInfo): Cell[] => (hasSites ? [host.site ?? '', describeReachability(host)] : []);
+        const siteCells = (host: HostInfo): Cell[] =>
+          hasSites ? [host.site ?? '', describeReachability(host)] : [];
         const rows = hosts.map((host) => [...row(host, hosts, context), ...siteCells(host)]);
         return table(hasSites ? [...HEAD, 'site', 'reached'] : HEAD, rows, context.style);
       });

@@ -1,5 +1,5 @@
 /** All commands, in the order in which the help and the manual list them. */
-import { type CommandEntry, sameAs, aliasTarget } from './command.ts';
+import { aliasTarget, type CommandEntry, sameAs } from './command.ts';
 
 export const COMMANDS = {
   init: {

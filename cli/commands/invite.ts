@@ -4,7 +4,7 @@ import { text as readText } from 'node:stream/consumers';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { InviteInfo } from '../../protocol/base/contract/invites.ts';
 import { UsageError } from '../base/failure.ts';
-import { oneLine, durationText } from '../base/output/output.ts';
+import { durationText, oneLine } from '../base/output/output.ts';
 import { table } from '../base/output/table.ts';
 import { type Context, sayJson, show, tellFreshness } from '../connection/context.ts';
 import type { InviteOptions } from '../setup/provision/cloud-init.ts';

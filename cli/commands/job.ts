@@ -2,9 +2,14 @@
 
 import { calendar } from '../../agent/base/system/calendar.ts';
 import type { JobInfo, JobRun } from '../../protocol/base/contract/jobs.ts';
-import { isFailedResult, jobFault, lastEndedRun, describeJobRun } from '../../protocol/base/words/job-words.ts';
+import {
+  describeJobRun,
+  isFailedResult,
+  jobFault,
+  lastEndedRun,
+} from '../../protocol/base/words/job-words.ts';
 import { EXIT } from '../base/failure.ts';
-import { type Style, durationText } from '../base/output/output.ts';
+import { durationText, type Style } from '../base/output/output.ts';
 import { type Cell, table } from '../base/output/table.ts';
 import { type Context, show } from '../connection/context.ts';
 import { followRun } from '../follow/wait/job-run.ts';
@@ -14,7 +19,9 @@ import type { CommandModule } from './command.ts';
 const { localTime } = calendar;
 
 const resultCell = (run: JobRun, { good, bad }: Style): Cell =>
-  run.result === 'running' ? run.result : { text: describeJobRun(run), paint: isFailedResult(run.result) ? bad : good };
+  run.result === 'running'
+    ? run.result
+    : { text: describeJobRun(run), paint: isFailedResult(run.result) ? bad : good };
 
 function remarkOf(job: JobInfo): string {
   if (job.waiting) return (job.waiting.why && jobFault(job)) || 'a run is starting';

@@ -2,7 +2,7 @@
 import { buffer } from 'node:stream/consumers';
 import { tellIfExposed } from '../actions/files/exposed.ts';
 import { expiryWarning } from '../actions/files/login-expiry.ts';
-import { askText, askHidden } from '../actions/files/read.ts';
+import { askHidden, askText } from '../actions/files/read.ts';
 import { UsageError } from '../base/failure.ts';
 import { type Context, show } from '../connection/context.ts';
 import { DEFAULT_REGISTRY, registryName } from './arguments/registry.ts';

@@ -42,7 +42,9 @@ async function list(context: Context): Promise<void> {
       networks.length === 0
         ? 'no networks: each stack gets one when it is deployed'
         : table(['name', 'encrypted', 'options', 'services'], networks.map(row), context.style),
-      info.traffic === 'mixed' ? `${trafficText(info)}: ${oneLine(describeMixedEncryption(info))}` : trafficText(info),
+      info.traffic === 'mixed'
+        ? `${trafficText(info)}: ${oneLine(describeMixedEncryption(info))}`
+        : trafficText(info),
     ].join('\n'),
   );
 }

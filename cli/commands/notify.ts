@@ -2,15 +2,15 @@
 import { text as readText } from 'node:stream/consumers';
 import { type Command, Option } from 'commander';
 import {
-  type ListedAlertTarget,
-  MAX_ALERT_PAUSE_MS,
   ALERT_TARGET_KINDS,
   type AlertTargetKind,
+  type ListedAlertTarget,
+  MAX_ALERT_PAUSE_MS,
 } from '../../protocol/base/contract/notify.ts';
 import { FILE_NAME_PATTERN } from '../../protocol/base/formats/files.ts';
 import { askHidden } from '../actions/files/read.ts';
 import { EXIT, UsageError } from '../base/failure.ts';
-import { oneLine, type Style, durationText } from '../base/output/output.ts';
+import { durationText, oneLine, type Style } from '../base/output/output.ts';
 import { type Cell, table } from '../base/output/table.ts';
 import { type Context, show } from '../connection/context.ts';
 import { duration } from './arguments/duration.ts';

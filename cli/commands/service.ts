@@ -1,5 +1,5 @@
 /** `shoal service`: lists and removes services, and accepts the other spellings of `docker service`. */
-import { type CommandModule, addAliasCommand, subcommand } from './command.ts';
+import { addAliasCommand, type CommandModule, subcommand } from './command.ts';
 import * as history from './history.ts';
 import * as inspect from './inspect.ts';
 import * as logs from './logs.ts';

@@ -8,7 +8,7 @@ import { removeStack } from '../actions/services/remove.ts';
 import { CommandError, UsageError } from '../base/failure.ts';
 import { type Context, sayJson, tellFreshness } from '../connection/context.ts';
 import { withScaleOptions } from '../follow/wait/settle.ts';
-import { type CommandModule, collect, sameAs, addAliasCommand, subcommand } from './command.ts';
+import { addAliasCommand, type CommandModule, collect, sameAs, subcommand } from './command.ts';
 import * as deploy from './deploy.ts';
 import * as history from './history.ts';
 import * as inspect from './inspect.ts';

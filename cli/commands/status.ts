@@ -59,7 +59,9 @@ export function drawStatus(status: StatusInfo, isAll: boolean, style: Style): st
     [verdictOf(status, groups.length, style)],
     problems.map((one, at) => describeGroup(one, isAll, style, problems.slice(0, at))),
     (status.differences ?? []).map(({ text }) => `warning: ${oneLine(text)}`),
-    (status.kept ?? []).map(({ service, parts }) => `note: ${oneLine(deferredRemovalMessage(service, parts))}`),
+    (status.kept ?? []).map(
+      ({ service, parts }) => `note: ${oneLine(deferredRemovalMessage(service, parts))}`,
+    ),
     risks.map(riskLines),
     rest.length > 0 ? [style.dim(`--all also shows ${rest.join(' and ')}`)] : [],
   ];

@@ -6,10 +6,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Option } from 'commander';
 import type { ApiEnvelope, UsageInfo } from '../../protocol/base/contract/api.ts';
-import type { HistoryInfo } from '../../protocol/base/contract/history.ts';
+import type { UsageHistoryInfo } from '../../protocol/base/contract/history.ts';
 import { formatBytes } from '../../protocol/base/text/bytes.ts';
 import { drawHistory } from '../base/output/history.ts';
-import { freshnessLine, wholePercent, oneLine } from '../base/output/output.ts';
+import { freshnessLine, oneLine, wholePercent } from '../base/output/output.ts';
 import { type Cell, table } from '../base/output/table.ts';
 import { enterRawMode } from '../base/process/raw-mode.ts';
 import { parseMoment } from '../base/text/moment.ts';
@@ -106,7 +106,7 @@ async function chooser(context: Context, names: readonly string[]) {
   );
   const isMeant = ({ service = '', host = '', domain = '' }): boolean =>
     services.includes(service) || hosts.includes(host) || served.includes(domain);
-  return <T extends ApiEnvelope<UsageInfo | HistoryInfo>>(envelope: T): T => {
+  return <T extends ApiEnvelope<UsageInfo | UsageHistoryInfo>>(envelope: T): T => {
     const lists = Object.entries(envelope.data).filter(([key]) =>
       ['hosts', 'tasks', 'services', 'domains'].includes(key),
     );

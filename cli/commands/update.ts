@@ -4,7 +4,7 @@
  */
 
 import { InvalidArgumentError, Option } from 'commander';
-import type { DeployResult, ApiEnvelope } from '../../protocol/base/contract/api.ts';
+import type { ApiEnvelope, DeployResult } from '../../protocol/base/contract/api.ts';
 import type { PullChoice, ServiceChange } from '../../protocol/base/contract/spec.ts';
 import {
   type BackupOptions,

@@ -25,7 +25,10 @@ interface HostVersion extends Versioned {
 }
 
 /** Versions of all hosts of the mesh; null without an agent or a mesh. */
-const hostVersions = async (context: Context, agent: PingInfo | CommandError): Promise<HostVersion[] | null> => {
+const hostVersions = async (
+  context: Context,
+  agent: PingInfo | CommandError,
+): Promise<HostVersion[] | null> => {
   if (agent instanceof CommandError || agent.mesh === null) return null;
   const answer = await context.call('GET /hosts', { deadlineMs: DEADLINE_MS }).catch(() => null);
   const present = ({ state }: HostInfo): boolean => state !== 'left';

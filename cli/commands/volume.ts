@@ -6,13 +6,18 @@ import { isBindPath } from '../../protocol/base/formats/folder.ts';
 import { isSetAsideName } from '../../protocol/base/formats/standby.ts';
 import { formatBytes } from '../../protocol/base/text/bytes.ts';
 import { shortList } from '../../protocol/base/text/few-of.ts';
-import { describeVolumeCopy, longPauseWarning, formatUtc, standbyLines } from '../../protocol/base/words/volume-info.ts';
+import {
+  describeVolumeCopy,
+  formatUtc,
+  longPauseWarning,
+  standbyLines,
+} from '../../protocol/base/words/volume-info.ts';
 import { untilTasksRun, withRestartOptions } from '../actions/copy/restored.ts';
 import { backupVolume, type MoveOptions, moveVolume } from '../actions/copy/volume.ts';
 import { deletedText, deleteVolume, deleteVolumes } from '../actions/delete-volumes.ts';
 import { type RestoreOptions, restoreAnyVolume, withBackupOptions } from '../actions/recover/volume.ts';
 import { CommandError, EXIT } from '../base/failure.ts';
-import { since, durationText, tree } from '../base/output/output.ts';
+import { durationText, since, tree } from '../base/output/output.ts';
 import { type Cell, table } from '../base/output/table.ts';
 import { ask, confirm } from '../connection/confirm.ts';
 import { type Context, sayJson, show } from '../connection/context.ts';

@@ -4,7 +4,7 @@ import type { PlacementInfo } from '../../protocol/base/contract/why.ts';
 import { autoscaleText } from '../../protocol/base/words/autoscale.ts';
 import { strainText } from '../../protocol/base/words/strain.ts';
 import { candidateHostsOf, explainPlacement } from '../../protocol/base/words/why.ts';
-import { wholePercent, oneLine, type Style, durationText } from '../base/output/output.ts';
+import { durationText, oneLine, type Style, wholePercent } from '../base/output/output.ts';
 import { type Cell, table } from '../base/output/table.ts';
 import { type Context, show } from '../connection/context.ts';
 import { fixLines } from '../follow/problem-text.ts';

@@ -3,7 +3,7 @@
 import { relative, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { FileInput } from '../../protocol/base/contract/files.ts';
-import type { ComposeProjectFacts } from '../../protocol/base/contract/partial-deploy.ts';
+import type { ComposeFileFacts } from '../../protocol/base/contract/partial-deploy.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { tryOr } from '../../protocol/base/failures/try-or.ts';
 import { stackNameFault } from '../../protocol/base/formats/stack-name.ts';
@@ -17,7 +17,7 @@ import { mergeProjects } from './merge/projects.ts';
 import { folderStack, type LoadOptions, originOf, stackOf } from './names.ts';
 import { mergedFile } from './print/file.ts';
 import { composeJson } from './print/json.ts';
-import { type ProjectChoice, chooseProject } from './read/choice.ts';
+import { chooseProject, type ProjectChoice } from './read/choice.ts';
 import { readTree } from './read/files.ts';
 import type { Position } from './read/position.ts';
 import { parseTree, type Value } from './read/tree.ts';
@@ -41,8 +41,8 @@ import {
   buildsFor,
   notesFor,
   otherNames,
-  projectSubset,
   profilesOfNamed,
+  projectSubset,
   type Selection,
   selectServices,
   volumesSharedWithOthers,
@@ -80,7 +80,7 @@ export interface Loaded {
   relativeMounts: RelativeMount[];
   /** Maps the local path of a relative bind mount to its path on the hosts. */
   onHost(path: string): string;
-  project: Required<ComposeProjectFacts>;
+  project: Required<ComposeFileFacts>;
   /** names of the `external` networks */
   externalNetworks: string[];
   /** the services that were left out for their profiles, by full name, each with one of its profiles */
@@ -159,7 +159,12 @@ const asBuilt = (services: readonly ServiceSpec[], deployed: readonly ServiceSpe
     return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ContainerSpec } };
   });
 
-const loadTrees = (trees: readonly Value[], choice: ProjectChoice, options: Options, report: Report): Loaded => {
+const loadTrees = (
+  trees: readonly Value[],
+  choice: ProjectChoice,
+  options: Options,
+  report: Report,
+): Loaded => {
   // The reader of the key `name` reports a mistake in it.
   const ownStack = tryOr(folderStack(choice.folder), () => stackOf(trees, choice));
   const stack = options.stack ?? ownStack;

@@ -4,7 +4,7 @@ import { tryOr } from '../../protocol/base/failures/try-or.ts';
 import { stackNameFault } from '../../protocol/base/formats/stack-name.ts';
 import { type Layer, mapAt, type Origin } from './merge/layer.ts';
 import { readLayers } from './merge/layers.ts';
-import { type ProjectChoice, chooseProject, type ProjectArgs } from './read/choice.ts';
+import { chooseProject, type ProjectArgs, type ProjectChoice } from './read/choice.ts';
 import { readTree } from './read/files.ts';
 import { interpolate, type Lookup } from './read/interpolate.ts';
 import type { Value } from './read/tree.ts';

@@ -1,7 +1,7 @@
 /** The context of a command: the agent, the caller's environment, and the output streams. */
 
 import { existsSync } from 'node:fs';
-import type { ApiEnvelope, AnswerFreshness } from '../../protocol/base/contract/api.ts';
+import type { AnswerFreshness, ApiEnvelope } from '../../protocol/base/contract/api.ts';
 import { CALLER_NAME_PATTERN } from '../../protocol/base/contract/rights.ts';
 import { UsageError } from '../base/failure.ts';
 import type { Io } from '../base/io.ts';
@@ -9,8 +9,8 @@ import { createStyle, freshnessLine, oneLine, type Style } from '../base/output/
 import { savedLine } from '../base/words/saved-line.ts';
 import { type Client, createClient } from './client/client.ts';
 import { DEFAULT_SOCKET } from './client/no-agent.ts';
-import { asCaller, socketTransport, type AgentTransport } from './client/transport.ts';
-import { currentOf, type SavedContext, readContexts } from './contexts/store.ts';
+import { type AgentTransport, asCaller, socketTransport } from './client/transport.ts';
+import { currentOf, readContexts, type SavedContext } from './contexts/store.ts';
 import { contextTransport } from './contexts/transport.ts';
 import { readSshAddress } from './ssh/address.ts';
 import { sshTransport } from './ssh/transport.ts';

@@ -6,7 +6,7 @@ import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createClient } from '../connection/client/client.ts';
 import { freePorts } from './ports.ts';
-import { type Host, HOST_NAMES, saveRun, type Run } from './run.ts';
+import { HOST_NAMES, type Host, type Run, saveRun } from './run.ts';
 import { releasePort } from './silence.ts';
 import { until } from './wait.ts';
 

@@ -1,12 +1,11 @@
 /** Makes the image of the sample service: this machine's Node, its shared libraries and the server's script. */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { readFileSync, realpathSync } from 'node:fs';
+import { createReadStream, readFileSync, realpathSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { DEMO_IMAGE_LABEL } from '../../protocol/base/formats/labels.ts';
 import { callDocker, type Docker } from './docker.ts';
-import { createReadStream, statSync } from 'node:fs';
 
 export const IMAGE = 'shoal-demo:latest';
 const SERVER = join(import.meta.dirname, 'server.mjs');

@@ -2,23 +2,21 @@
 import { join } from 'node:path';
 import { EXIT, messageOf } from '../base/failure.ts';
 import { durationText } from '../base/output/output.ts';
-import { formMesh, lastWarnings, ROOT, startAgents } from './agents.ts';
+import { userOf } from '../connection/context.ts';
+import { agentAt } from '../console/server/agents.ts';
+import { type Served, serveConsole } from '../console/server/serve.ts';
+import type { Plugs } from '../console/server/uplink.ts';
+import { formMesh, lastWarnings, type OnEnd, powerOn, ROOT, startAgents } from './agents.ts';
 import { shoalOn } from './command.ts';
 import { chooseEngine, type Engine } from './engine.ts';
 import { type Flags, HELP, readFlags } from './flags.mjs';
 import { ensureImage, IMAGE } from './image.ts';
 import { freePorts } from './ports.ts';
-import { clearRun } from './power.ts';
-import { COMPOSE_FILE, createRun, type Host, HOST_NAMES, type Run, staleRuns } from './run.ts';
+import { clearRun, cutPower } from './power.ts';
+import { COMPOSE_FILE, createRun, HOST_NAMES, type Host, type Run, staleRuns } from './run.ts';
 import { runInteractive } from './stay.ts';
 import { createStep, type Step } from './steps.ts';
 import { runScripted } from './story.ts';
-import { userOf } from '../connection/context.ts';
-import { agentAt } from '../console/server/agents.ts';
-import { type Served, serveConsole } from '../console/server/serve.ts';
-import type { Plugs } from '../console/server/uplink.ts';
-import { type OnEnd, powerOn } from './agents.ts';
-import { cutPower } from './power.ts';
 
 const WARNINGS = 5;
 
@@ -61,7 +59,11 @@ const demo = async (flags: Flags, signal: AbortSignal): Promise<number> => {
     );
   }
   if (flags.once)
-    say(code === EXIT.done ? `every step passed, ${durationText(performance.now() - started)}` : 'the demo failed');
+    say(
+      code === EXIT.done
+        ? `every step passed, ${durationText(performance.now() - started)}`
+        : 'the demo failed',
+    );
   return code;
 };
 

@@ -3,7 +3,7 @@
 import { rmSync } from 'node:fs';
 import { HOST_ID_LABEL, MESH_ID_LABEL } from '../../protocol/base/formats/labels.ts';
 import { callDocker, containersWith, type Docker, dockerAt, volumesWith } from './docker.ts';
-import { commandLine, processContainers, killHard } from './processes.ts';
+import { commandLine, killHard, processContainers } from './processes.ts';
 import type { Host, Run } from './run.ts';
 import { releasePort, silencePort } from './silence.ts';
 import { until } from './wait.ts';

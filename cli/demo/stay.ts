@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { run as shoal } from '../main.ts';
 import { COMPOSE_FILE, type Host, type Run } from './run.ts';
-import { COUNTER, fetchTask, srvNameOf, resolveTasks, SERVICE, urlOf } from './service.ts';
+import { COUNTER, fetchTask, resolveTasks, SERVICE, srvNameOf, urlOf } from './service.ts';
 import type { Out } from './steps.ts';
 import { until } from './wait.ts';
 

@@ -2,9 +2,11 @@
 
 import { durationText } from '../base/output/output.ts';
 import { createClient } from '../connection/client/client.ts';
+import { shoalOn } from './command.ts';
 import { cutPower } from './power.ts';
 import type { Host, Run } from './run.ts';
 import {
+  COUNTER,
   type Endpoint,
   fetchTask,
   type Reply,
@@ -15,8 +17,6 @@ import {
 } from './service.ts';
 import type { Step } from './steps.ts';
 import { until } from './wait.ts';
-import { shoalOn } from './command.ts';
-import { COUNTER } from './service.ts';
 
 const REPLICAS = 3;
 const SERVE_MS = 30_000;

@@ -4,7 +4,10 @@ import { oneLine } from '../base/output/output.ts';
 import { table } from '../base/output/table.ts';
 import type { Context } from '../connection/context.ts';
 
-export function tellClone(context: Context, { volumes, notes }: Pick<CloneResult, 'volumes' | 'notes'>): void {
+export function tellClone(
+  context: Context,
+  { volumes, notes }: Pick<CloneResult, 'volumes' | 'notes'>,
+): void {
   const rows = volumes.map(({ of, name, from, host, takenAt }) => [
     of,
     name,

@@ -23,8 +23,11 @@ export interface AnyFinding extends Pick<Finding, 'level' | 'text'> {
   subject?: { name?: string };
 }
 
-export const notesOf = (kind: AnyFinding['kind'], texts: readonly string[], level: FindingLevel = 'note'): AnyFinding[] =>
-  texts.map((text) => ({ kind, level, text }));
+export const notesOf = (
+  kind: AnyFinding['kind'],
+  texts: readonly string[],
+  level: FindingLevel = 'note',
+): AnyFinding[] => texts.map((text) => ({ kind, level, text }));
 
 export type WithFindings = Partial<Pick<DeployResult, 'service' | 'notes' | 'infoNotes' | 'findings'>>;
 

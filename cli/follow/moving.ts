@@ -1,7 +1,7 @@
 /** The parts that `volume move` and `host drain --with-data` share. */
 import { InvalidArgumentError, Option } from 'commander';
 import type { MoveProgressLine } from '../../protocol/base/contract/moves.ts';
-import { partialMoveMessage, MIN_MOVE_BYTES_PER_SECOND } from '../../protocol/base/words/moves.ts';
+import { MIN_MOVE_BYTES_PER_SECOND, partialMoveMessage } from '../../protocol/base/words/moves.ts';
 import { parseBytes } from '../compose/read/amount.ts';
 import type { Context } from '../connection/context.ts';
 

@@ -6,8 +6,13 @@ import {
 } from '../../protocol/base/formats/problem-groups.ts';
 import { causalRoleOf } from '../../protocol/base/formats/problem-kinds.ts';
 import { problemOutageLines } from '../../protocol/base/words/address-health.ts';
-import { describeFixEffect, mergeFixLists, manualFix, withoutFixAdvice } from '../../protocol/base/words/fixes.ts';
-import { oneLine, type Style, durationText } from '../base/output/output.ts';
+import {
+  describeFixEffect,
+  manualFix,
+  mergeFixLists,
+  withoutFixAdvice,
+} from '../../protocol/base/words/fixes.ts';
+import { durationText, oneLine, type Style } from '../base/output/output.ts';
 
 const MAX_EFFECTS = 5;
 

@@ -2,7 +2,7 @@
 import type { DeployResult } from '../../protocol/base/contract/api.ts';
 import { table } from '../base/output/table.ts';
 import type { Context } from '../connection/context.ts';
-import { findingsOf, type WithFindings, tellFindings } from './findings.ts';
+import { findingsOf, tellFindings, type WithFindings } from './findings.ts';
 
 /** Prints all of the agent's notes on its results. With `--json` they are in the document. */
 export const tellResults = (context: Context, results: readonly WithFindings[]): void =>

@@ -1,7 +1,7 @@
 /** Token buckets that limit the load that one member may cause, in a burst and in the long run (rule R16). */
 import type { Millis } from './time.ts';
 
-export interface Budget {
+export interface TokenBucket {
   readonly left: number;
   readonly at: Millis;
 }
@@ -16,8 +16,8 @@ export interface RateLimit {
  * Takes `amount` from the budget of that name. Returns false, and takes nothing, if too little is left.
  * A new name has a full budget.
  */
-export function spendBudget(
-  budgets: Map<string, Budget>,
+export function takeTokens(
+  budgets: Map<string, TokenBucket>,
   name: string,
   amount: number,
   now: Millis,
@@ -33,15 +33,15 @@ export function spendBudget(
  * True if `spend` would succeed. Creates no budget, so it may be asked about an origin whose
  * signature was not checked yet.
  */
-export const canAfford = (
-  budgets: ReadonlyMap<string, Budget>,
+export const hasTokens = (
+  budgets: ReadonlyMap<string, TokenBucket>,
   name: string,
   amount: number,
   now: Millis,
   allowance: RateLimit,
 ): boolean => leftOf(budgets.get(name), now, allowance) >= amount;
 
-function leftOf(budget: Budget | undefined, now: Millis, { perSecond, atOnce }: RateLimit): number {
+function leftOf(budget: TokenBucket | undefined, now: Millis, { perSecond, atOnce }: RateLimit): number {
   if (!budget) return atOnce;
   return Math.min(atOnce, budget.left + (Math.max(0, now - budget.at) * perSecond) / 1_000);
 }

@@ -2,7 +2,7 @@
  * All tunables of the protocol, with units in their names and a reason for each default. The shell and the
  * simulator may override them.
  */
-import type { NetworkConfig } from '../network/overlay/state.ts';
+import type { OverlayConfig } from '../network/overlay/state.ts';
 
 export const DEFAULT_TUNABLES = {
   /**
@@ -147,7 +147,7 @@ export type Tunables = { [K in keyof typeof DEFAULT_TUNABLES]: number };
 
 export interface Config {
   /** null: containers stay in the engine's own networks and are reached by published ports */
-  network: NetworkConfig | null;
+  network: OverlayConfig | null;
   /** mesh domain of the agents' DNS */
   domain: string;
   /** resolver addresses for containers; empty: Docker's default stays */

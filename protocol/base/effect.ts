@@ -10,7 +10,7 @@ import type { NetworkPlan } from '../network/overlay/plan.ts';
 import type { Row, RowKey } from '../rows/records/row.ts';
 import type { Failure } from './contract/errors.ts';
 import type { EngineOp } from './engine.ts';
-import type { SocketAddress, HostId } from './identity.ts';
+import type { HostId, SocketAddress } from './identity.ts';
 import type { RequestId } from './input.ts';
 import type { Message } from './message.ts';
 import type { Hlc, Millis } from './time.ts';
@@ -27,7 +27,7 @@ export interface StoreMeta {
 }
 
 /** A member and the address where it listens. */
-export interface LinkTarget {
+export interface PeerEndpoint {
   host: HostId;
   /** Ed25519, raw */
   publicKey: Uint8Array;
@@ -45,7 +45,7 @@ export type Effect =
   /**
    * `ring`: hosts to stay connected to, for gossip; `known`: the addresses of all members, for connections on demand
    */
-  | { kind: 'links'; ring: readonly LinkTarget[]; known: readonly LinkTarget[] }
+  | { kind: 'links'; ring: readonly PeerEndpoint[]; known: readonly PeerEndpoint[] }
   /** close the connections to a failed host: a half-open one would delay its return by TCP's back-off */
   | { kind: 'drop'; host: HostId }
   /**

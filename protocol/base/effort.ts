@@ -9,4 +9,9 @@ export interface WorkCounters {
   countedTasks: number;
 }
 
-export const createWorkCounters = (): WorkCounters => ({ steps: 0, viewedSlots: 0, rankedHosts: 0, countedTasks: 0 });
+export const createWorkCounters = (): WorkCounters => ({
+  steps: 0,
+  viewedSlots: 0,
+  rankedHosts: 0,
+  countedTasks: 0,
+});

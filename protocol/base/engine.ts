@@ -64,7 +64,7 @@ export interface ContainerPlan {
   /** SELinux labels of bind mounts, by source */
   relabels?: Record<string, SelinuxRelabel>;
   /** absent: the engine's default network */
-  attach?: EngineAttachment;
+  attach?: NetworkAttachment;
   /** all other options of the service; engines other than Docker apply what they can */
   options: ContainerOptions;
   /** resolver addresses and search domains for the container */
@@ -170,7 +170,7 @@ export interface FileMountPlan {
 }
 
 /** A path of the host that a container was to mount directly, in place of a version of a config or secret. */
-export interface LiveMount {
+export interface DirectMount {
   version: string;
   path: string;
   /** the inode at the container's start; null: the container got the stored copy instead; empty: the file system has no lasting inodes */
@@ -202,7 +202,7 @@ export interface ContainerOptions {
 }
 
 /** An engine's network, and the container's address in it. Without an address the engine chooses one. */
-export interface EngineAttachment {
+export interface NetworkAttachment {
   network: string;
   address?: string;
   /** hardware address; absent: the engine chooses one */
@@ -276,7 +276,7 @@ export interface ObservedContainer {
   /** content of its label `shoal.joined`: the containers that it shares a network, processes or volumes with */
   joined?: string;
   /** absent: it has no files, or 0.5 has started it */
-  livePaths?: LiveMount[];
+  livePaths?: DirectMount[];
   /** absent: it has no anonymous volume */
   unnamed?: AnonymousVolume[];
   /** by `volumes_from` it may have an anonymous volume that must outlive it */
@@ -286,14 +286,14 @@ export interface ObservedContainer {
 }
 
 /** Settings of an engine that restrict which files of the host its containers can use. */
-export interface Confinement {
+export interface EngineConfinement {
   hasSelinux?: true;
   /** with `userns-remap`: the host's ids of a container's root */
   remap?: { uid: number; gid: number };
   isSnap?: true;
 }
 
-export interface EngineInfo extends Confinement {
+export interface EngineInfo extends EngineConfinement {
   kind: 'docker' | 'process' | 'none';
   version: string;
   /** changes with every start of the engine (rule C4) */

@@ -15,7 +15,8 @@ export function randomFraction(random: Random): number {
 }
 
 /** Returns an integer, evenly distributed in [0, bound). */
-export const randomBelow = (random: Random, bound: number): number => Math.floor(randomFraction(random) * bound);
+export const randomBelow = (random: Random, bound: number): number =>
+  Math.floor(randomFraction(random) * bound);
 
 /**
  * Hashes text to 32 bits (FNV-1a with a final mix), for rings, buckets and ties. It proves

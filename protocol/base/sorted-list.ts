@@ -32,7 +32,8 @@ export function updateSorted<T>(
   return copy ?? list;
 }
 
-export const isInSortedList = (ids: readonly string[], id: string): boolean => ids[placeIn(ID_LIST_KIND, ids, id)] === id;
+export const isInSortedList = (ids: readonly string[], id: string): boolean =>
+  ids[placeIn(ID_LIST_KIND, ids, id)] === id;
 
 function placeIn<T>({ idOf }: SortedListKind<T>, list: readonly T[], id: string): number {
   let [low, high] = [0, list.length];

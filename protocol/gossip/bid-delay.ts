@@ -63,7 +63,8 @@ export function earliestBidDelayEnd({ self, gossip, now, config }: State, row: R
 }
 
 /** How long other hosts leave a slot to its expected winner, so that its bid can arrive. */
-export const winnerBidWaitMs = (state: State): Millis => 2 * (state.config.tunables.batchMs + bidDelayMs(state));
+export const winnerBidWaitMs = (state: State): Millis =>
+  2 * (state.config.tunables.batchMs + bidDelayMs(state));
 
 /**
  * Returns the delay between a bid and the start: twice the usual time until neighbours have stored a flood,

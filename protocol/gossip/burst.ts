@@ -14,7 +14,8 @@ const MAX_BURST_MS = 15_000;
 /** However long a burst lasts, a host starts one repair in this time. */
 const BURST_REPAIR_MS = 15_000;
 
-export const isInGossipBurst = ({ now, gossip }: State): boolean => gossip.burst.countsUntil - now > MIN_BURST_MS;
+export const isInGossipBurst = ({ now, gossip }: State): boolean =>
+  gossip.burst.countsUntil - now > MIN_BURST_MS;
 
 /** Counts rows that a flood has brought in or sent out towards a burst. */
 export function countFloodedRows(state: State, rows: number): void {

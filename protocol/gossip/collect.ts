@@ -15,7 +15,7 @@ import { agreedWall } from '../membership/verdict/clocks.ts';
 import { responsibleFor } from '../membership/verdict/responsible.ts';
 import { hasManyReleasedClaims } from '../membership/verdict/self.ts';
 import { hostBody, hostState, isOnlyMember, knownHosts } from '../membership/verdict/view.ts';
-import type { ConfirmationBody } from '../rows/records/confirmation.ts';
+import type { GcConfirmationBody } from '../rows/records/confirmation.ts';
 import { REMOVED_GROUP } from '../rows/records/service.ts';
 import { entryOf, hasEntry, rowIds } from '../rows/records/table.ts';
 import { MAX_WATERMARK_SERVICES, WATERMARK_ROW } from '../rows/records/watermark.ts';
@@ -32,7 +32,9 @@ export function collectTombstones(state: State): void {
   endReleases(state);
   // A lost or repaired store may lack living services, and the hosts that know them (rule W3).
   if (!synced) return;
-  const removed = rowIds(state.table, 'service').filter((id) => hasEntry(state.table, 'service', id, REMOVED_GROUP));
+  const removed = rowIds(state.table, 'service').filter((id) =>
+    hasEntry(state.table, 'service', id, REMOVED_GROUP),
+  );
   if (removed.length === 0) return;
   confirm(state, removed);
   if (tombstoneCollector(state) === state.self) collect(state, removed);
@@ -101,7 +103,7 @@ function confirmedBy(state: State, host: HostId, ownHash: (upTo: Hlc) => Uint8Ar
 }
 
 /** Returns the host's confirmation, unless the host has lost its store or taken a new epoch since. */
-function confirmationOf({ table }: State, host: HostId): ConfirmationBody | undefined {
+function confirmationOf({ table }: State, host: HostId): GcConfirmationBody | undefined {
   const held = entryOf(table, 'confirmation', host, 'services', host);
   return held && held.row.epoch >= (table.epochs.get(host) ?? 0) ? held.body : undefined;
 }

@@ -5,7 +5,7 @@ import { emit, type State } from '../base/state.ts';
 import { hasWon, isBidding, isReleased } from '../rows/records/claim.ts';
 import { isKindOnDisk } from '../rows/records/index.ts';
 import { type Row, rowKey } from '../rows/records/row.ts';
-import { entriesOf, entryOf, bodyByOrigin } from '../rows/records/table.ts';
+import { bodyByOrigin, entriesOf, entryOf } from '../rows/records/table.ts';
 import { chunkRows } from './spread.ts';
 
 /**

@@ -4,9 +4,9 @@ import { emit, log, type State } from '../base/state.ts';
 import { ownStartNonce } from '../membership/verdict/duplicate-key.ts';
 import { isKindName, RECORD_KINDS } from '../rows/records/index.ts';
 import { isRemovedHost } from '../rows/records/merge.ts';
-import { entriesOfOrigin, bodyByOrigin } from '../rows/records/table.ts';
+import { bodyByOrigin, entriesOfOrigin } from '../rows/records/table.ts';
 import { writeRow } from '../rows/records/write.ts';
-import { floodOutbox, chunkRows } from './spread.ts';
+import { chunkRows, floodOutbox } from './spread.ts';
 
 /**
  * Leaves the mesh if another live host keeps this host's key (rule V6). The containers run on until an operator

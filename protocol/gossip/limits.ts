@@ -3,7 +3,7 @@
  * rows, forged rows from one sender, and repair steps, which scan all stored rows. Repair offers refused rows
  * again later.
  */
-import { type RateLimit, canAfford, spendBudget } from '../base/budget.ts';
+import { hasTokens, type RateLimit, takeTokens } from '../base/budget.ts';
 import type { HostId } from '../base/identity.ts';
 import { log, type State } from '../base/state.ts';
 import { type Row, rowKey } from '../rows/records/row.ts';
@@ -24,10 +24,10 @@ const LOGGED: RateLimit = { perSecond: 1 / 60, atOnce: 1 };
  */
 export function isRowWithinLimits(state: State, row: Row, from: HostId): boolean {
   const { budgets } = state.gossip;
-  if (!canAfford(budgets, `forged ${from}`, 1, state.now, FORGED))
+  if (!hasTokens(budgets, `forged ${from}`, 1, state.now, FORGED))
     return refuse(state, from, 'is sending forged records: all records from it are dropped for now');
   if (row.origin === state.self) return true;
-  if (!canAfford(budgets, `rows ${row.origin}`, rowBytes(row), state.now, rate(state)))
+  if (!hasTokens(budgets, `rows ${row.origin}`, rowBytes(row), state.now, rate(state)))
     return refuse(
       state,
       row.origin,
@@ -42,15 +42,15 @@ export function isRowWithinLimits(state: State, row: Row, from: HostId): boolean
 /** Charges the origin for a row. Called once the signature has proved that the row is the origin's. */
 export function payForRow(state: State, row: Row): void {
   if (row.origin !== state.self)
-    spendBudget(state.gossip.budgets, `rows ${row.origin}`, rowBytes(row), state.now, rate(state));
+    takeTokens(state.gossip.budgets, `rows ${row.origin}`, rowBytes(row), state.now, rate(state));
 }
 
 export const noteForged = (state: State, from: HostId): void =>
-  void spendBudget(state.gossip.budgets, `forged ${from}`, 1, state.now, FORGED);
+  void takeTokens(state.gossip.budgets, `forged ${from}`, 1, state.now, FORGED);
 
 /** True if this host may answer another step of repair with that peer now. */
 export const takeRepairAllowance = (state: State, from: HostId): boolean =>
-  spendBudget(state.gossip.budgets, `walks ${from}`, 1, state.now, REPAIRS);
+  takeTokens(state.gossip.budgets, `walks ${from}`, 1, state.now, REPAIRS);
 
 const rate = ({ config: { tunables } }: State): RateLimit => ({
   perSecond: tunables.originBytesPerSecond,
@@ -70,7 +70,7 @@ function hasRoom({ config: { tunables }, table }: State, row: Row): boolean {
 
 function refuse(state: State, host: HostId, what: string): false {
   state.gossip.counters.overLimit += 1;
-  if (spendBudget(state.gossip.budgets, `logged ${host}`, 1, state.now, LOGGED))
+  if (takeTokens(state.gossip.budgets, `logged ${host}`, 1, state.now, LOGGED))
     log(state, 'warn', `a member ${what}`, { host });
   return false;
 }

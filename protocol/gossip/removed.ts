@@ -1,6 +1,6 @@
 /** Deals with removed hosts that still run: they are told of their removal, and may dispute it (rules T2, T7). */
 
-import type { LinkTarget } from '../base/effect.ts';
+import type { PeerEndpoint } from '../base/effect.ts';
 import { tryOr } from '../base/failures/try-or.ts';
 import type { HostId } from '../base/identity.ts';
 import { logNotice } from '../base/notices.ts';
@@ -27,7 +27,8 @@ const SOUGHT_MS = 7 * 24 * 3_600_000;
  */
 function removalNotice(state: State, host: HostId): Row[] {
   const { table, gossip } = state;
-  const inviters = gossip.voided.get(host) ?? admissionStepsOf(state, certificateChain(table, host)).map(({ by }) => by);
+  const inviters =
+    gossip.voided.get(host) ?? admissionStepsOf(state, certificateChain(table, host)).map(({ by }) => by);
   const removals = entriesOf(table, 'node', host).filter(({ row }) => isHostRemovalRow(row));
   const told = removals.length > 0 ? removals : inviters.flatMap((by) => entriesOf(table, 'revocation', by));
   const writers = new Set(told.map(({ row }) => row.origin));
@@ -50,7 +51,7 @@ export function forgetRemoved(state: State): void {
 }
 
 /** Returns the hosts that this host has lately removed. Two sides that have removed each other would otherwise never meet. */
-export const removedHostsToDial = (state: State): LinkTarget[] =>
+export const removedHostsToDial = (state: State): PeerEndpoint[] =>
   rowIds(state.table, 'revocation').flatMap((host) => {
     const own = entryOf(state.table, 'revocation', host, `${state.self}.0`, state.self);
     const publicKey = state.gossip.members.get(host)?.publicKey;

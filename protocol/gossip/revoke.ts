@@ -1,36 +1,36 @@
 /** Writes revocations, and drops the rows that they make void (rules T8, T9). */
 
-import type { SocketAddress, HostId } from '../base/identity.ts';
+import type { HostId, SocketAddress } from '../base/identity.ts';
 import type { State } from '../base/state.ts';
-import { emitEvent } from '../membership/verdict/mesh-event.ts';
 import { isTooOld } from '../membership/verdict/level.ts';
+import { emitEvent } from '../membership/verdict/mesh-event.ts';
+import { dialAddressOf, reachabilityOf } from '../membership/verdict/reachability.ts';
 import { responsibleFor } from '../membership/verdict/responsible.ts';
 import {
   admissionStepsOf,
-  survivesRevocation,
-  isRowRevoked,
   isChainRevoked,
+  isRowRevoked,
   revocationKeepList,
   rowHash,
   rowKeyHash,
+  survivesRevocation,
 } from '../membership/verdict/revoked.ts';
 import {
+  displayedAddress,
   hostState,
   isOnlyMember,
-  displayedAddress,
   noteHostChanged,
   presentHosts,
 } from '../membership/verdict/view.ts';
-import { dialAddressOf, reachabilityOf } from '../membership/verdict/reachability.ts';
 import { markDirtyForRow, queueRemove } from '../rows/records/changed.ts';
-import { rowEndsWithEpoch, isOperatorRow } from '../rows/records/index.ts';
+import { isOperatorRow, rowEndsWithEpoch } from '../rows/records/index.ts';
 import type { RowEntry } from '../rows/records/kind.ts';
 import { certificateChain } from '../rows/records/member.ts';
 import { removedHosts, takeHeldBackRow } from '../rows/records/merge.ts';
 import { isHostRemovalRow, type NodeBody } from '../rows/records/node.ts';
-import { REVOCATION_HASHES_PER_ROW, type RevocationBody } from '../rows/records/revocation.ts';
+import { type KeyRevocationBody, REVOCATION_HASHES_PER_ROW } from '../rows/records/revocation.ts';
 import { type Row, rowKey } from '../rows/records/row.ts';
-import { entriesOf, entriesOfOrigin, rowIds, bodyByOrigin, removeRow } from '../rows/records/table.ts';
+import { bodyByOrigin, entriesOf, entriesOfOrigin, removeRow, rowIds } from '../rows/records/table.ts';
 import { writeRow } from '../rows/records/write.ts';
 
 export const isRevocation = ({ kind }: Row): boolean => kind === 'revocation';
@@ -78,14 +78,17 @@ export function revokeHostKey(state: State, host: HostId): void {
 
 /** Revokes the hosts that an older version has removed, once no member is missing (rule T9). Called once a second. */
 export function revokeRemoved(state: State): void {
-  const unrevoked = [...removedHosts(state.table)].filter((host) => !revocationKeepList(state, host)?.isComplete);
+  const unrevoked = [...removedHosts(state.table)].filter(
+    (host) => !revocationKeepList(state, host)?.isComplete,
+  );
   if (unrevoked.length === 0 || unrevoked.includes(state.self)) return;
   const { synced, peers, members } = state.gossip;
   const staying = presentHosts(state);
   if (!(synced || isOnlyMember(state)) || staying.some((host) => hostState(state, host) !== 'alive')) return;
   if (staying.some((host) => peers.get(host)?.synced === false)) return;
   const able = staying.filter((host) => members.get(host)?.role === 'operator' && !isTooOld(state, host));
-  if (responsibleFor('revocations', able) === state.self) for (const host of unrevoked) revokeHostKey(state, host);
+  if (responsibleFor('revocations', able) === state.self)
+    for (const host of unrevoked) revokeHostKey(state, host);
 }
 
 /** Drops what new revocations have made void. Removals go first, since they decide about the other rows. */
@@ -168,7 +171,7 @@ function adopt(state: State, removals: RowEntry[]): void {
   if (state.identity.role !== 'operator') return;
   const lone = removals.filter(({ row }) => row.id !== state.self && !hasValidLike(state, row));
   for (const { row, body } of lone) {
-    if (isRevocation(row)) writeRow(state, 'revocation', row.id, row.group, body as RevocationBody);
+    if (isRevocation(row)) writeRow(state, 'revocation', row.id, row.group, body as KeyRevocationBody);
     else writeRow(state, 'node', row.id, row.group, body as NodeBody);
   }
 }

@@ -3,19 +3,19 @@
  * file works with checked data.
  */
 
-import { type RowFingerprint, type Message, WIRE_VERSION } from '../base/message.ts';
+import { type Message, type RowFingerprint, WIRE_VERSION } from '../base/message.ts';
 import { decode, encode } from '../base/wire/codec.ts';
 import {
   bytes,
-  type Validator,
   integer,
   list,
   object,
   oneOf,
-  refine,
   pair,
+  refine,
   ShapeError,
   text,
+  type Validator,
 } from '../base/wire/shape.ts';
 import { MAX_ROW_NAME, type Row } from '../rows/records/row.ts';
 

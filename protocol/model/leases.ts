@@ -17,7 +17,9 @@ export function blockLeasesOf(state: State): BlockLeases {
 
 function readLeases(state: State): BlockLeases {
   const all = rowIds(state.table, 'lease')
-    .flatMap((host) => entriesOf(state.table, 'lease', host).map(({ body }): BlockLease => ({ host, ...body })))
+    .flatMap((host) =>
+      entriesOf(state.table, 'lease', host).map(({ body }): BlockLease => ({ host, ...body })),
+    )
     .filter(({ host }) => hostBody(state, host)?.left !== true)
     .sort(byStanding);
   const range = all[0]?.range ?? null;

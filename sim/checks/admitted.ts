@@ -3,7 +3,11 @@
 import type { ClaimEntry } from '../../protocol/auction/claims/order.ts';
 import { nominate } from '../../protocol/auction/placement/nominate.ts';
 import { countsAsNeverRun } from '../../protocol/auction/slots/dependencies.ts';
-import { isSlotFallingBack, hasRolledBackSlot, rolloutAllows } from '../../protocol/auction/slots/rollout-rows.ts';
+import {
+  hasRolledBackSlot,
+  isSlotFallingBack,
+  rolloutAllows,
+} from '../../protocol/auction/slots/rollout-rows.ts';
 import { desiredSlots, servingClaim, viewSlot } from '../../protocol/auction/slots/slots.ts';
 import { hasLeaderMovedAway } from '../../protocol/auction/slots/together.ts';
 import { hasDisruptionBudget } from '../../protocol/auction/updates/disruption-budget.ts';
@@ -60,7 +64,10 @@ const unreplaced = (state: State, service: Service): ClaimEntry[] =>
   desiredSlots(state, service).flatMap((slot) => {
     const { holder, older, leaving } = viewSlot(state, service, slot);
     const misplaced = leaving
-      .filter(({ row, body }) => body.run === CLAIM_PHASE.healthy && !body.finished && !isDrained(state, row.origin))
+      .filter(
+        ({ row, body }) =>
+          body.run === CLAIM_PHASE.healthy && !body.finished && !isDrained(state, row.origin),
+      )
       .filter(
         ({ row }) =>
           runsOnOutdatedCopy(state, service, slot, row.origin) || hasLeaderMovedAway(state, slot, row.origin),
@@ -72,7 +79,9 @@ const unreplaced = (state: State, service: Service): ClaimEntry[] =>
 /** True if the old version holds a slot again, which stops the update (rules C75, D8). */
 const hasReturned = (state: State, service: Service): boolean =>
   hasRolledBackSlot(state, service) ||
-  service.slots.some((slot) => isSlotFallingBack(state, service, slot) && viewSlot(state, service, slot).holder);
+  service.slots.some(
+    (slot) => isSlotFallingBack(state, service, slot) && viewSlot(state, service, slot).holder,
+  );
 
 /** True if the slot's old task serves, and would have to stop first while another replica is down (rule C80). */
 export function isHeldBack(state: State, service: Service, slot: Slot): boolean {

@@ -1,5 +1,5 @@
 import type { Millis } from '../../protocol/base/time.ts';
-import { alertsAbout } from '../../protocol/membership/verdict/verdict.ts';
+import { votesAbout } from '../../protocol/membership/verdict/verdict.ts';
 import { hostState } from '../../protocol/membership/verdict/view.ts';
 import { type Check, remembering } from './check.ts';
 import { isWell, overdue } from './steady.ts';
@@ -18,7 +18,7 @@ export const accusedRefutes: Check = {
     const silent = begun(mesh)
       .filter(({ host, state }) => isWell(host) && state.commands.readOnly === null)
       .flatMap(({ host, state }) => {
-        const accusers = [...alertsAbout(state, host.id)].filter(
+        const accusers = [...votesAbout(state, host.id)].filter(
           ([by, { says }]) => says !== 'alive' && hostState(state, by) !== 'failed',
         );
         // A host backs off its refutations while none of its accusers can reach it: they would only accuse it again.

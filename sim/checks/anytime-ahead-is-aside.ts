@@ -55,7 +55,10 @@ export const aheadIsAside: Check = {
     const limit = Math.max(state.wall, trueWall, latest.get(host) ?? 0, agreed(memory).upTo) + skewMs;
     const ahead = rows.filter(
       ({ kind, origin, hlc }) =>
-        hlcWall(hlc) > limit && origin !== host.id && isKindName(kind) && RECORD_KINDS[kind].writer === 'operator',
+        hlcWall(hlc) > limit &&
+        origin !== host.id &&
+        isKindName(kind) &&
+        RECORD_KINDS[kind].writer === 'operator',
     );
     if (ahead.length === 0 || recall(memory).has(host) || isMisledByMost(state, trueWall)) return [];
     return ahead.map(

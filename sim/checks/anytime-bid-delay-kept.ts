@@ -2,7 +2,7 @@ import type { ClaimWork } from '../../protocol/auction/claims/work.ts';
 import { claimId } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
 import type { Millis } from '../../protocol/base/time.ts';
-import { type ClaimBody, CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE, type ClaimBody } from '../../protocol/rows/records/claim.ts';
 import type { RowEntry } from '../../protocol/rows/records/kind.ts';
 import { rowKey } from '../../protocol/rows/records/row.ts';
 import type { Agent, Host } from '../machine/host.ts';

@@ -1,7 +1,7 @@
 import type { HostId } from '../../protocol/base/identity.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { hostBody, hostName, hostState, isDrained } from '../../protocol/membership/verdict/view.ts';
-import { type ClaimBody, CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE, type ClaimBody } from '../../protocol/rows/records/claim.ts';
 import type { RowEntry } from '../../protocol/rows/records/kind.ts';
 import { rowKey } from '../../protocol/rows/records/row.ts';
 import { entriesOf, entryOf, hasEntry } from '../../protocol/rows/records/table.ts';

@@ -8,7 +8,7 @@ import { decode } from '../../protocol/base/wire/codec.ts';
 import { sameValue } from '../../protocol/base/wire/same.ts';
 import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
 import { isStartWindowOver } from '../../protocol/membership/verdict/verdict.ts';
-import { type ClaimBody, CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE, type ClaimBody } from '../../protocol/rows/records/claim.ts';
 import { RECORD_KINDS } from '../../protocol/rows/records/index.ts';
 import { type Row, rowKey } from '../../protocol/rows/records/row.ts';
 import type { Host } from '../machine/host.ts';

@@ -1,6 +1,10 @@
 import { keptSurplusReplicas } from '../../protocol/auction/placement/surplus.ts';
 import { desiredSlots } from '../../protocol/auction/slots/slots.ts';
-import { type RunningTask, tasksRunningHere, stopsAfterReplicas } from '../../protocol/auction/start-order/leaving-host.ts';
+import {
+  globalTaskStopsLast,
+  type RunningTask,
+  tasksRunningHere,
+} from '../../protocol/auction/start-order/leaving-host.ts';
 import type { State } from '../../protocol/base/state.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import { isDrained } from '../../protocol/membership/verdict/view.ts';
@@ -26,7 +30,7 @@ const CALM_MS = 6_000;
 const STEADY_MS = 3_000;
 
 const waitsInDrain = (state: State, { service, slot }: RunningTask): boolean =>
-  isDrained(state, state.self) && stopsAfterReplicas(state, service, slot);
+  isDrained(state, state.self) && globalTaskStopsLast(state, service, slot);
 
 /** A held-back update, a kept surplus replica and a global task that stops last are reviewed at intervals (rules C80, C85, V38). */
 const reviewsService = (state: State): boolean =>
@@ -34,7 +38,8 @@ const reviewsService = (state: State): boolean =>
     const service = state.services.get(id);
     if (!service) return false;
     if (keptSurplusReplicas(state, service).length > 0) return true;
-    if (tasksRunningHere(state).some((one) => one.service === service && waitsInDrain(state, one))) return true;
+    if (tasksRunningHere(state).some((one) => one.service === service && waitsInDrain(state, one)))
+      return true;
     return desiredSlots(state, service).some((slot) => isHeldBack(state, service, slot));
   });
 

@@ -1,7 +1,7 @@
 import { isWantedIn } from '../../protocol/auction/slots/rollout-rows.ts';
 import { claimId, slotService } from '../../protocol/base/slot.ts';
 import { decode } from '../../protocol/base/wire/codec.ts';
-import { type ClaimBody, CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE, type ClaimBody } from '../../protocol/rows/records/claim.ts';
 import { RECORD_KINDS } from '../../protocol/rows/records/index.ts';
 import { isRemovedHost } from '../../protocol/rows/records/merge.ts';
 import type { Row } from '../../protocol/rows/records/row.ts';

@@ -1,9 +1,9 @@
 import type { HostId } from '../../protocol/base/identity.ts';
 import type { State } from '../../protocol/base/state.ts';
 import type { Millis } from '../../protocol/base/time.ts';
-import { isObserver } from '../../protocol/membership/verdict/accuse.ts';
+import { observesHost } from '../../protocol/membership/verdict/accuse.ts';
 import { hostAddressOf, hostName, hostState } from '../../protocol/membership/verdict/view.ts';
-import { entriesOf, bodyByOrigin } from '../../protocol/rows/records/table.ts';
+import { bodyByOrigin, entriesOf } from '../../protocol/rows/records/table.ts';
 import type { Host } from '../machine/host.ts';
 import { stateOf } from '../mesh/mesh.ts';
 import { type Check, remembering } from './check.ts';
@@ -73,7 +73,7 @@ export const isolatedWaits: Check = {
 
 function isIsolated(state: State): boolean {
   const watched = [...state.membership.peers].filter(
-    ([id]) => !['failed', 'left'].includes(hostState(state, id)) && isObserver(state, id),
+    ([id]) => !['failed', 'left'].includes(hostState(state, id)) && observesHost(state, id),
   );
   return watched.filter(([, peer]) => peer.silentMs > 0).length * 2 > watched.length;
 }

@@ -1,4 +1,4 @@
-import { taskRequest, ownCandidateNow } from '../../protocol/auction/candidates/candidates.ts';
+import { ownCandidateNow, taskRequest } from '../../protocol/auction/candidates/candidates.ts';
 import { capacityFilter } from '../../protocol/auction/filters/room.ts';
 import { isWantedIn } from '../../protocol/auction/slots/rollout-rows.ts';
 import { isDesired } from '../../protocol/auction/slots/slots.ts';
@@ -45,7 +45,11 @@ export const movesHaveCauses: Check = {
   source: 'rule P7',
   wrote: (_mesh, memory, { host, state, claims }) => {
     for (const { row, body } of claims) {
-      if (body.run === CLAIM_PHASE.released && body.container !== null && isUnwanted(state, row.id, row.group))
+      if (
+        body.run === CLAIM_PHASE.released &&
+        body.container !== null &&
+        isUnwanted(state, row.id, row.group)
+      )
         givenUp(memory).add(`${host.name} ${body.container}`);
     }
     return [];
@@ -91,13 +95,17 @@ function hasCause(host: Host, seen: ObservedContainer): boolean {
   // The container failed: the host started another container, or left the slot to other hosts.
   return (
     own !== undefined &&
-    (own.body.reason !== undefined || (own.body.run >= CLAIM_PHASE.started && own.body.container !== seen.name))
+    (own.body.reason !== undefined ||
+      (own.body.run >= CLAIM_PHASE.started && own.body.container !== seen.name))
   );
 }
 
 function hasRoomFor(state: State, slot: Slot): boolean {
   const service = state.services.get(slotService(slot));
-  return service !== undefined && capacityFilter.refuse(ownCandidateNow(state), taskRequest(service, slot)) === null;
+  return (
+    service !== undefined &&
+    capacityFilter.refuse(ownCandidateNow(state), taskRequest(service, slot)) === null
+  );
 }
 
 /** True if this host should not run the slot any more, or another host runs it. */
@@ -107,6 +115,7 @@ function isUnwanted(state: State, slot: Slot, generation: Generation): boolean {
     return true;
   if (isDrained(state, state.self)) return true;
   return entriesOf(state.table, 'claim', slot).some(
-    ({ row, body }) => row.origin !== state.self && row.group === generation && body.run >= CLAIM_PHASE.started,
+    ({ row, body }) =>
+      row.origin !== state.self && row.group === generation && body.run >= CLAIM_PHASE.started,
   );
 }

@@ -67,7 +67,9 @@ function onSpareCopies(host: Host): string[] {
 
 const isClaimed = (host: Host, container: string): boolean =>
   host.agent !== null &&
-  claimsOfHost(stateOf(host), host.id).some(({ body }) => isClaimActive(body) && body.container === container);
+  claimsOfHost(stateOf(host), host.id).some(
+    ({ body }) => isClaimActive(body) && body.container === container,
+  );
 
 /**
  * True if the two hosts have reached each other for long enough, and the volume is no newer than that. A volume whose container never

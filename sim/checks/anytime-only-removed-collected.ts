@@ -17,7 +17,8 @@ export const onlyRemovedCollected: Check = {
   look: () => [],
   wrote: (mesh, memory, { host, state, rows, gone }) => {
     const removed = recall(memory);
-    for (const { kind, id, group } of rows) if (kind === 'service' && group === REMOVED_GROUP) removed.add(id);
+    for (const { kind, id, group } of rows)
+      if (kind === 'service' && group === REMOVED_GROUP) removed.add(id);
     // A service may be removed and collected in one turn. The other hosts know of the service, so its end needs no
     // tombstone.
     for (const [kind, id = '', group] of gone.map((key) => key.split('/')))

@@ -42,7 +42,10 @@ export const placementAdmitted: Check = {
           const wasGlobal = seen.isGlobal.get(service.id) ?? isGlobal(service.spec);
           if (wasGlobal !== isGlobal(service.spec)) return [];
           if (wasGlobal && slotIndex(row.id) !== host.id) return [`${host.name} took ${row.id}`];
-          const refusal = constraintFilter.refuse(emptyCandidate(state, host.id), taskRequest(service, row.id));
+          const refusal = constraintFilter.refuse(
+            emptyCandidate(state, host.id),
+            taskRequest(service, row.id),
+          );
           return refusal === null ? [] : [`${host.name} took ${service.name}: ${refusal}`];
         });
     }),

@@ -1,7 +1,7 @@
 import type { HostId } from '../../protocol/base/identity.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { REMOVED_GROUP } from '../../protocol/rows/records/service.ts';
-import { entriesOf, hasEntry, rowIds, latestEntry, type Table } from '../../protocol/rows/records/table.ts';
+import { entriesOf, hasEntry, latestEntry, rowIds, type Table } from '../../protocol/rows/records/table.ts';
 import { type Check, remembering } from './check.ts';
 import { begun } from './truth.ts';
 

@@ -4,7 +4,7 @@ import { ownClaim } from '../../protocol/auction/claims/write.ts';
 import { claimId, splitClaimId } from '../../protocol/base/slot.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
-import { type ClaimBody, CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE, type ClaimBody } from '../../protocol/rows/records/claim.ts';
 import { type Check, remembering } from './check.ts';
 import { begun } from './truth.ts';
 

@@ -5,7 +5,7 @@ import type { Millis } from '../../protocol/base/time.ts';
 import { decode } from '../../protocol/base/wire/codec.ts';
 import { sameValue } from '../../protocol/base/wire/same.ts';
 import { hostName, hostState, knownHosts } from '../../protocol/membership/verdict/view.ts';
-import { type ClaimBody, CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE, type ClaimBody } from '../../protocol/rows/records/claim.ts';
 import { RECORD_KINDS } from '../../protocol/rows/records/index.ts';
 import type { RowEntry } from '../../protocol/rows/records/kind.ts';
 import { type Row, rowKey } from '../../protocol/rows/records/row.ts';

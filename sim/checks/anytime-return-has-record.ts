@@ -1,7 +1,7 @@
 import type { HostId } from '../../protocol/base/identity.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { currentObservers } from '../../protocol/membership/verdict/observers.ts';
-import { alertsAbout, isHostRecordOutdated } from '../../protocol/membership/verdict/verdict.ts';
+import { isHostRecordOutdated, votesAbout } from '../../protocol/membership/verdict/verdict.ts';
 import { hostBody, hostState } from '../../protocol/membership/verdict/view.ts';
 import type { AlertBody } from '../../protocol/rows/records/alert.ts';
 import { rowKey } from '../../protocol/rows/records/row.ts';
@@ -45,7 +45,7 @@ function judge(mesh: Mesh, memory: Memory, host: Host, state: State): string[] {
 }
 
 const objectionsFor = (state: State, host: HostId): ReadonlyMap<HostId, AlertBody> =>
-  new Map([...alertsAbout(state, host)].filter(([, { says }]) => says === 'alive'));
+  new Map([...votesAbout(state, host)].filter(([, { says }]) => says === 'alive'));
 
 /**
  * True if the verdict ended without a return: an old objection counts again, because its observer is heard
@@ -54,7 +54,7 @@ const objectionsFor = (state: State, host: HostId): ReadonlyMap<HostId, AlertBod
 function isVerdictVoid(state: State, host: HostId, before: ReadonlyMap<HostId, AlertBody>): boolean {
   const [record, peer] = [hostBody(state, host), state.membership.peers.get(host)];
   if (!record || !peer || isHostRecordOutdated(record, peer)) return false;
-  const alerts = alertsAbout(state, host);
+  const alerts = votesAbout(state, host);
   return currentObservers(state, host).some(
     (by) => by !== state.self && before.has(by) && alerts.get(by) === before.get(by),
   );

@@ -2,7 +2,7 @@ import { AUTOSCALE_LABEL } from '../../protocol/base/formats/labels.ts';
 import { slotService, splitClaimId } from '../../protocol/base/slot.ts';
 import { hlcWall } from '../../protocol/base/time.ts';
 import { AUTOSCALE_GROUP } from '../../protocol/model/services/autoscale.ts';
-import { SERVICE_GROUPS, isGlobal, type Service } from '../../protocol/model/services/read.ts';
+import { isGlobal, SERVICE_GROUPS, type Service } from '../../protocol/model/services/read.ts';
 import { cannotOverlap } from '../../protocol/model/volumes/replacement.ts';
 import { CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
 import { labelGroup } from '../../protocol/rows/records/label.ts';
@@ -62,7 +62,9 @@ export const rolloutKeepsReplicas: Check = {
 };
 
 const scaledHereAt = (host: Host, { id }: Service): number =>
-  Math.max(...SCALING_GROUPS.map((group) => latestEntry(stateOf(host).table, 'service', id, group)?.row.hlc ?? 0));
+  Math.max(
+    ...SCALING_GROUPS.map((group) => latestEntry(stateOf(host).table, 'service', id, group)?.row.hlc ?? 0),
+  );
 
 /**
  * Returns the time at which the number of replicas was last written, as far as any host knows. The first host may not know yet.

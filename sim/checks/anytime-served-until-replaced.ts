@@ -10,11 +10,11 @@ import type { State } from '../../protocol/base/state.ts';
 import { decode } from '../../protocol/base/wire/codec.ts';
 import { hostAddressOf, hostBody, hostState, isDrained } from '../../protocol/membership/verdict/view.ts';
 import { ownOpenRun } from '../../protocol/model/schedules/runs.ts';
-import { SERVICE_GROUPS, portsOf, replicasOf, type Service } from '../../protocol/model/services/read.ts';
+import { portsOf, replicasOf, SERVICE_GROUPS, type Service } from '../../protocol/model/services/read.ts';
 import { writesAbandonedCopy } from '../../protocol/model/volumes/home.ts';
 import { cannotOverlap, replacementOf } from '../../protocol/model/volumes/replacement.ts';
 import { isOnSupersededData } from '../../protocol/model/volumes/volume-failover.ts';
-import { type ClaimBody, CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE, type ClaimBody } from '../../protocol/rows/records/claim.ts';
 import type { Generation } from '../../protocol/rows/records/generation.ts';
 import { RECORD_KINDS } from '../../protocol/rows/records/index.ts';
 import type { RowEntry } from '../../protocol/rows/records/kind.ts';
@@ -54,7 +54,8 @@ export const servedUntilReplaced: Check = {
         const service = state.services.get(slotService(own.row.id));
         if (!service || hostBody(state, host.id)?.left || !isDesired(state, service, own.row.id)) return [];
         if (isOnSupersededData(state, service, own.row.id)) return [];
-        if (writesAbandonedCopy(state, serviceAtGeneration(state, service, own.row.group), own.row.id)) return [];
+        if (writesAbandonedCopy(state, serviceAtGeneration(state, service, own.row.group), own.row.id))
+          return [];
         if (service.schedule) {
           const run = ownOpenRun(state, service, own.row.id);
           const isCutOff = run?.container === own.body.container && run.result === undefined;
@@ -103,7 +104,9 @@ const isStartedByHand = ({ facts }: State, { body }: Claim): boolean => body.boo
  */
 function wasGivenUp({ disk }: Host, { row }: Claim): boolean {
   const old = disk.rows.get(rowKey(row));
-  return old !== undefined && RECORD_KINDS.claim.parse(decode(old.body), old.group).run === CLAIM_PHASE.released;
+  return (
+    old !== undefined && RECORD_KINDS.claim.parse(decode(old.body), old.group).run === CLAIM_PHASE.released
+  );
 }
 
 /**
@@ -112,7 +115,9 @@ function wasGivenUp({ disk }: Host, { row }: Claim): boolean {
 const hasSuccessorEnded = ({ row: { id, group } }: Claim, claims: Claim[]): boolean =>
   claims.some(
     ({ row, body }) =>
-      row.id === id && row.group > group && (body.lastFailure !== undefined || body.run === CLAIM_PHASE.released),
+      row.id === id &&
+      row.group > group &&
+      (body.lastFailure !== undefined || body.run === CLAIM_PHASE.released),
   );
 
 /**

@@ -1,4 +1,4 @@
-import { candidatesOf, taskRequest, reservesCapacity } from '../../protocol/auction/candidates/candidates.ts';
+import { candidatesOf, reservesCapacity, taskRequest } from '../../protocol/auction/candidates/candidates.ts';
 import { filterCandidates } from '../../protocol/auction/placement/nominate.ts';
 import { preferredSite } from '../../protocol/auction/placement/stack-site.ts';
 import type { HostId } from '../../protocol/base/identity.ts';

@@ -3,7 +3,7 @@ import { decode } from '../../protocol/base/wire/codec.ts';
 import { hostName } from '../../protocol/membership/verdict/view.ts';
 import { colocationLeader } from '../../protocol/model/services/groups.ts';
 import { runsOnOutdatedCopy } from '../../protocol/model/volumes/home.ts';
-import { type ClaimBody, CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE, type ClaimBody } from '../../protocol/rows/records/claim.ts';
 import { RECORD_KINDS } from '../../protocol/rows/records/index.ts';
 import type { RowEntry } from '../../protocol/rows/records/kind.ts';
 import { rowKey } from '../../protocol/rows/records/row.ts';
@@ -37,7 +37,9 @@ export const yieldKeepsOriginal: Check = {
         // A rival that ended or started again in this turn is not the one that the host yielded to.
         const rivals = entriesOf(state.table, 'claim', row.id).filter(
           (rival) =>
-            rival.row.group === row.group && rival.body.run === CLAIM_PHASE.healthy && rival.row.origin === to,
+            rival.row.group === row.group &&
+            rival.body.run === CLAIM_PHASE.healthy &&
+            rival.row.origin === to,
         );
         const isYounger = rivals.length > 0 && rivals.every((rival) => rival.body.term > body.term);
         return isYounger

@@ -29,7 +29,12 @@ const out = new Uint8Array(65_535);
 export function addressesOf(zone: MeshZone, name: string, client: string): string[] | null {
   const encoded = encodeName(name) ?? new Uint8Array(1);
   const packet = new Uint8Array(HEADER_BYTES + encoded.length + QUESTION_END_BYTES);
-  writeHeader(packet, { id: 1, flags: DNS_FLAG.recursionDesired, rcode: RCODE.NOERROR, counts: [1, 0, 0, 0] });
+  writeHeader(packet, {
+    id: 1,
+    flags: DNS_FLAG.recursionDesired,
+    rcode: RCODE.NOERROR,
+    counts: [1, 0, 0, 0],
+  });
   packet[2]! &= ~(DNS_FLAG.response >> 8);
   packet.set(encoded, HEADER_BYTES);
   writeUint16(packet, HEADER_BYTES + encoded.length, A);

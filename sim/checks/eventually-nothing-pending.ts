@@ -21,7 +21,9 @@ export const nothingPending: Check = {
 const unsettled = (state: State): ClaimWork[] =>
   [...state.local.work.values()].filter(
     ({ slot, phase, dueAt }) =>
-      phase === 'up' && Number.isFinite(dueAt) && entriesOf(state.table, 'claim', slot).some(isKeptForRollback),
+      phase === 'up' &&
+      Number.isFinite(dueAt) &&
+      entriesOf(state.table, 'claim', slot).some(isKeptForRollback),
   );
 
 function pendingOf(state: State): string[] {

@@ -1,4 +1,8 @@
-import { isSlotFallingBack, rolledBackGeneration, isOfFallback } from '../../protocol/auction/slots/rollout-rows.ts';
+import {
+  isOfFallback,
+  isSlotFallingBack,
+  rolledBackGeneration,
+} from '../../protocol/auction/slots/rollout-rows.ts';
 import { familiarImage, withoutDigest } from '../../protocol/base/formats/image-name.ts';
 import { claimId, slotService, splitClaimId } from '../../protocol/base/slot.ts';
 import { hostPortsOf } from '../../protocol/model/services/read.ts';

@@ -2,7 +2,7 @@ import { standbyOf, volumesWithStandby } from '../../protocol/auction/standby/in
 import { primaryCopyOf } from '../../protocol/auction/standby/sets.ts';
 import { volumesWithStandbyRows } from '../../protocol/auction/standby/write.ts';
 import { isSetAsideName } from '../../protocol/base/formats/standby.ts';
-import { volumeHome, isCopySuperseded } from '../../protocol/model/volumes/home.ts';
+import { isCopySuperseded, volumeHome } from '../../protocol/model/volumes/home.ts';
 import type { Host } from '../machine/host.ts';
 import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
 import type { Check } from './check.ts';
@@ -35,7 +35,8 @@ function formerOn(host: Host): string[] {
   const state = stateOf(host);
   const waiting = volumesWithStandbyRows(state).filter(
     (volume) =>
-      isCopySuperseded(state, volume, host.id) && (primaryCopyOf(state, volume) ?? volumeHome(state, volume) === null),
+      isCopySuperseded(state, volume, host.id) &&
+      (primaryCopyOf(state, volume) ?? volumeHome(state, volume) === null),
   );
   // A lost store may take the only row about a volume along.
   const hidden = [...host.engine.volumes.keys()].filter(

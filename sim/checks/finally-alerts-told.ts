@@ -1,6 +1,6 @@
 import { hostOfDuty } from '../../protocol/control/duties/host.ts';
 import { DUTIES } from '../../protocol/control/duties/index.ts';
-import { deliveryDuty, alertDeliveryStatus } from '../../protocol/control/duties/types/delivery.ts';
+import { alertDeliveryStatus, deliveryDuty } from '../../protocol/control/duties/types/delivery.ts';
 import { hostName, hostState, knownHosts } from '../../protocol/membership/verdict/view.ts';
 import type { Host } from '../machine/host.ts';
 import { alive, type Mesh, stateOf } from '../mesh/mesh.ts';
@@ -20,7 +20,9 @@ export const hasUnsent = (mesh: Mesh): boolean =>
       deliveryDuty
         .subjects(state)
         .some(
-          (one) => hostOfDuty(state, deliveryDuty, one) === state.self && alertDeliveryStatus(state, one.name)?.waiting,
+          (one) =>
+            hostOfDuty(state, deliveryDuty, one) === state.self &&
+            alertDeliveryStatus(state, one.name)?.waiting,
         ),
     );
 

@@ -8,14 +8,14 @@ import type { State } from '../../protocol/base/state.ts';
 import { labelsOf } from '../../protocol/membership/verdict/view.ts';
 import { colocationLeader } from '../../protocol/model/services/groups.ts';
 import {
-  hostPortsOf,
-  isStopped,
-  isGlobal,
   hasJobMode,
+  hostPortsOf,
+  isGlobal,
+  isStopped,
   reservationsOf,
   type Service,
 } from '../../protocol/model/services/read.ts';
-import { volumeHome, volumeExists } from '../../protocol/model/volumes/home.ts';
+import { volumeExists, volumeHome } from '../../protocol/model/volumes/home.ts';
 import { slotVolumes } from '../../protocol/model/volumes/of-slot.ts';
 import type { Host } from '../machine/host.ts';
 import { alive, type Mesh } from '../mesh/mesh.ts';

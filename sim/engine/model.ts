@@ -5,10 +5,10 @@ import type {
   ContainerPlan,
   EngineEvent,
   EngineInfo,
-  ObservedContainer,
   HostRequirement,
+  ObservedContainer,
 } from '../../protocol/base/engine.ts';
-import { randomFraction, type Random } from '../../protocol/base/random.ts';
+import { type Random, randomFraction } from '../../protocol/base/random.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import { noTrouble, type Trouble } from './trouble.ts';
 import type { Writes } from './writes.ts';

@@ -19,7 +19,12 @@ export const writersBeside = (engine: EngineModel, driver: Driver, own: string):
   [...driver.underWay, ...runningPlans(engine)]
     .filter(({ name }) => name !== own)
     .map((plan) =>
-      volumeWriterFromLabels(plan.name, plan.image, { ...plan.labels, [CLAIM_LABEL]: plan.claim }, volumesWrittenByPlan(plan)),
+      volumeWriterFromLabels(
+        plan.name,
+        plan.image,
+        { ...plan.labels, [CLAIM_LABEL]: plan.claim },
+        volumesWrittenByPlan(plan),
+      ),
     );
 
 /** Records the other writers of a container's volumes in the moment of its start. An overlap may be too short for a later look. */

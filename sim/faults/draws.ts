@@ -1,5 +1,5 @@
 /** Random choices that faults share. Times are whole milliseconds, so that a recording holds them exactly. */
-import { randomFraction, type Random } from '../../protocol/base/random.ts';
+import { type Random, randomFraction } from '../../protocol/base/random.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 
 export const chance = (random: Random, share: number): boolean => randomFraction(random) < share;

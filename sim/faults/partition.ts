@@ -2,7 +2,7 @@
  * Cuts the network into halves, one host and the rest, two sides with a bridge between them, single hosts, or
  * a ring; or repairs it.
  */
-import { randomBelow, type Random } from '../../protocol/base/random.ts';
+import { type Random, randomBelow } from '../../protocol/base/random.ts';
 import { heal, hostNamed, type Mesh, split } from '../mesh/mesh.ts';
 import { cutBothWays } from '../network/paths.ts';
 import { type Action, pick, type Step } from '../run/event.ts';

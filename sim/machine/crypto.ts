@@ -7,10 +7,10 @@ import type { HostId, MeshId } from '../../protocol/base/identity.ts';
 import { hash32 } from '../../protocol/base/random.ts';
 import type { PairMac } from '../../protocol/membership/heartbeat/types.ts';
 import {
-  type MeshCertificate,
   type CertificateBody,
   encodeChain,
   type HostRole,
+  type MeshCertificate,
   sameBytes,
   signCertificate,
 } from '../../protocol/rows/trust/certificate.ts';
@@ -94,7 +94,12 @@ export const hostIdOf = (name: string): HostId => keyId(keyOf(name), hash);
 export const chainOf = (name: string, role: HostRole, wall: number, inviters: string[] = []): Uint8Array =>
   encodeChain(certificatesOf(name, role, wall, inviters));
 
-function certificatesOf(name: string, role: HostRole, wall: number, [by, ...earlier]: string[]): MeshCertificate[] {
+function certificatesOf(
+  name: string,
+  role: HostRole,
+  wall: number,
+  [by, ...earlier]: string[],
+): MeshCertificate[] {
   const invite = createCrypto(`invite of ${by ?? 'the simulated mesh'}`);
   const inviter = by === undefined ? ROOT : createCrypto(by);
   const common = {

@@ -3,7 +3,7 @@
  */
 import type { StoreBatch } from '../../agent/loop/loop.ts';
 import type { StoreMeta } from '../../protocol/base/effect.ts';
-import { randomFraction, type Random } from '../../protocol/base/random.ts';
+import { type Random, randomFraction } from '../../protocol/base/random.ts';
 import type { Hlc, Millis } from '../../protocol/base/time.ts';
 import { isKindOnDisk } from '../../protocol/rows/records/index.ts';
 import { compareRows } from '../../protocol/rows/records/merge.ts';
@@ -77,7 +77,12 @@ export const createDisk = (random: Random): Disk => ({
   random,
 });
 
-export function write(world: World, disk: Disk, batch: StoreBatch, done: (error: string | null) => void): void {
+export function write(
+  world: World,
+  disk: Disk,
+  batch: StoreBatch,
+  done: (error: string | null) => void,
+): void {
   disk.underWay.add(batch);
   const end = (): void => {
     if (!disk.underWay.delete(batch)) return;
@@ -107,7 +112,8 @@ export function endHang(disk: Disk): void {
 
 /** Ends all writes under way, as the process or the machine has ended. Each batch is written or lost. */
 export function crash(disk: Disk): void {
-  for (const batch of disk.underWay) if (!disk.isFull && randomFraction(disk.random) < 0.5) apply(disk, batch);
+  for (const batch of disk.underWay)
+    if (!disk.isFull && randomFraction(disk.random) < 0.5) apply(disk, batch);
   disk.underWay.clear();
 }
 

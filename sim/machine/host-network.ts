@@ -5,7 +5,7 @@
 
 import { type IpBlock, ipBlockOf } from '../../protocol/base/addresses/range.ts';
 import type { HostId } from '../../protocol/base/identity.ts';
-import type { CoreEvent } from '../../protocol/base/input.ts';
+import type { IncomingEvent } from '../../protocol/base/input.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import type { PeerEncryption } from '../../protocol/network/overlay/encryption.ts';
 import type { NetworkPlan } from '../../protocol/network/overlay/plan.ts';
@@ -40,7 +40,7 @@ interface Machine {
   readonly net: HostNet;
   readonly engine: EngineModel;
   readonly disk: { rows: ReadonlyMap<RowKey, Row> };
-  readonly agent: { loop: { post(event: CoreEvent): void }; process: Process } | null;
+  readonly agent: { loop: { post(event: IncomingEvent): void }; process: Process } | null;
 }
 
 /** Runs a function later in the agent that asked. */

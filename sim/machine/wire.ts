@@ -1,8 +1,8 @@
 /** The calls that an agent makes to the network. See network.ts. */
 
 import type { Drivers } from '../../agent/loop/loop.ts';
-import type { LinkTarget } from '../../protocol/base/effect.ts';
-import type { SocketAddress, HostId } from '../../protocol/base/identity.ts';
+import type { PeerEndpoint } from '../../protocol/base/effect.ts';
+import type { HostId, SocketAddress } from '../../protocol/base/identity.ts';
 import type { Message } from '../../protocol/base/message.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import type { Agent, Host } from './host.ts';
@@ -13,7 +13,7 @@ export interface Wire {
   broadcast(from: Host, message: Message): void;
   announce(from: Host, said: Uint8Array): void;
   dial(from: Host, at: SocketAddress): void;
-  setLinks(from: Host, ring: readonly LinkTarget[], known: readonly LinkTarget[]): void;
+  setLinks(from: Host, ring: readonly PeerEndpoint[], known: readonly PeerEndpoint[]): void;
   probe(
     from: Host,
     address: string,

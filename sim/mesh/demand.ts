@@ -5,7 +5,7 @@ import type { CpuRate } from '../../protocol/base/load.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import type { LoadReports } from '../../protocol/control/duties/autoscale/use.ts';
 import type { ActionOutcome } from '../../protocol/control/duties/duty.ts';
-import { loadReport } from '../../protocol/reconcile/containers/used-cpu.ts';
+import { autoscaleReport } from '../../protocol/reconcile/containers/used-cpu.ts';
 import type { Container } from '../engine/model.ts';
 import type { Host } from '../machine/host.ts';
 import { carries, isOpenBothWays } from '../network/paths.ts';
@@ -56,7 +56,7 @@ export function askLoads(mesh: Mesh, asker: Host, hosts: HostId[]): ActionOutcom
   for (const { id, agent } of mesh.hosts) {
     const isReached = id === asker.id || carries(mesh.net.paths, asker.id, id);
     if (agent && !agent.process.frozen && isReached && hosts.includes(id))
-      reports[id] = agent.loop.read(loadReport);
+      reports[id] = agent.loop.read(autoscaleReport);
   }
   return { ok: true, result: reports };
 }

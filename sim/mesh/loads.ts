@@ -3,7 +3,11 @@
 import type { ObservedContainer } from '../../protocol/base/engine.ts';
 import type { LoadReading } from '../../protocol/base/load.ts';
 import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
-import { IDLE_LOAD, steadyLoadForRecord, type SteadyLoad } from '../../protocol/membership/verdict/steady-load.ts';
+import {
+  IDLE_LOAD,
+  type SteadyLoad,
+  steadyLoadForRecord,
+} from '../../protocol/membership/verdict/steady-load.ts';
 import { hostBody, knownHosts } from '../../protocol/membership/verdict/view.ts';
 import { running } from '../engine/engine.ts';
 import type { Host } from '../machine/host.ts';

@@ -4,7 +4,7 @@
  * once. While a path is cut, messages wait; they arrive if it is repaired in time.
  */
 
-import type { LinkTarget } from '../../protocol/base/effect.ts';
+import type { PeerEndpoint } from '../../protocol/base/effect.ts';
 import type { HostId } from '../../protocol/base/identity.ts';
 import type { Message } from '../../protocol/base/message.ts';
 import { randomFraction } from '../../protocol/base/random.ts';
@@ -36,8 +36,8 @@ export interface Connection {
 
 /** The connection table of one agent. */
 export interface Links {
-  ring: Map<HostId, LinkTarget>;
-  known: Map<HostId, LinkTarget>;
+  ring: Map<HostId, PeerEndpoint>;
+  known: Map<HostId, PeerEndpoint>;
   ends: Map<HostId, End>;
   dialling: Map<HostId, { failures: number; nextAt: Millis }>;
   seen: Set<number>;
@@ -68,8 +68,8 @@ export const createLinks = (): Links => ({
 export function setRing(
   net: Network,
   host: Host,
-  ring: readonly LinkTarget[],
-  known: readonly LinkTarget[],
+  ring: readonly PeerEndpoint[],
+  known: readonly PeerEndpoint[],
 ): void {
   const links = linksOf(net, host);
   if (!links) return;
@@ -110,7 +110,7 @@ function keepDialling(net: Network, host: Host, to: HostId): void {
 export function dial(
   net: Network,
   host: Host,
-  target: Pick<LinkTarget, 'address' | 'port'>,
+  target: Pick<PeerEndpoint, 'address' | 'port'>,
   done: (linked: boolean) => void,
 ): void {
   const { agent } = host;

@@ -1,6 +1,6 @@
 /** Links between hosts of a simulated mesh: delay, loss and cuts, for each direction. */
 import type { HostId } from '../../protocol/base/identity.ts';
-import { randomFraction, type Random } from '../../protocol/base/random.ts';
+import { type Random, randomFraction } from '../../protocol/base/random.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 
 export interface Paths {

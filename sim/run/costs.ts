@@ -4,7 +4,7 @@ import type { Millis } from '../../protocol/base/time.ts';
 import { decode } from '../../protocol/base/wire/codec.ts';
 import { claimsOfHost } from '../../protocol/membership/verdict/endpoints.ts';
 import { hostState } from '../../protocol/membership/verdict/view.ts';
-import { type ClaimBody, CLAIM_PHASE } from '../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE, type ClaimBody } from '../../protocol/rows/records/claim.ts';
 import { rowKey } from '../../protocol/rows/records/row.ts';
 import { running } from '../engine/engine.ts';
 import type { Host } from '../machine/host.ts';

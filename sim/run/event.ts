@@ -3,7 +3,7 @@
  * run without drawing, even if some of them are left out.
  */
 import type { Command } from '../../protocol/base/input.ts';
-import { randomBelow, type Random } from '../../protocol/base/random.ts';
+import { type Random, randomBelow } from '../../protocol/base/random.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import type { Mesh } from '../mesh/mesh.ts';
 import type { Plan } from './plan.ts';

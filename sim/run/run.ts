@@ -6,7 +6,7 @@
 import { crashLoopFailures, crashLoopIn } from '../../protocol/auction/candidates/quarantine.ts';
 import { claimStatus } from '../../protocol/auction/claims/status.ts';
 import { isMeshUnsettled } from '../../protocol/auction/placement/newcomers.ts';
-import { randomFraction, type Random } from '../../protocol/base/random.ts';
+import { type Random, randomFraction } from '../../protocol/base/random.ts';
 import { slotService } from '../../protocol/base/slot.ts';
 import { hlcWall, type Millis } from '../../protocol/base/time.ts';
 import { ANNOUNCE_MS } from '../../protocol/membership/verdict/discovery.ts';
@@ -168,7 +168,8 @@ function runQuietly(mesh: Mesh): Map<string, number> {
 }
 
 /** Counts the versions of secrets on all hosts. Unneeded ones are removed at intervals (rule D12). */
-const filesHeld = (mesh: Mesh): number => alive(mesh).flatMap((host) => allFileVersions(stateOf(host).table)).length;
+const filesHeld = (mesh: Mesh): number =>
+  alive(mesh).flatMap((host) => allFileVersions(stateOf(host).table)).length;
 
 function outcomeOf(
   { plan, mesh, watcher, events, timeline }: Session,

@@ -47,7 +47,10 @@ function parseScript(value: unknown): ScriptFile {
   return {
     invariant: text(500)(file.invariant, 'invariant'),
     found: text(5_000)(file.found, 'found'),
-    recording: { options: parsePlan(plainObject(file.options, 'options')), events: events(file.events, 'events') },
+    recording: {
+      options: parsePlan(plainObject(file.options, 'options')),
+      events: events(file.events, 'events'),
+    },
   };
 }
 

@@ -5,7 +5,7 @@
 import { createAgent, step } from '../../protocol/agent.ts';
 import { defaultConfig } from '../../protocol/base/config.ts';
 import type { Effect } from '../../protocol/base/effect.ts';
-import type { CoreEvent, ProbeOutcome } from '../../protocol/base/input.ts';
+import type { IncomingEvent, ProbeOutcome } from '../../protocol/base/input.ts';
 import type { State } from '../../protocol/base/state.ts';
 import type { Millis } from '../../protocol/base/time.ts';
 import type { Row } from '../../protocol/rows/records/row.ts';
@@ -68,7 +68,7 @@ export function coreNamed(cores: Cores, name: string): Core {
 }
 
 /** Runs one step. The script reads its effects; `wait` plays its timers and probes. */
-export function feed(cores: Cores, core: Core, event: CoreEvent): Effect[] {
+export function feed(cores: Cores, core: Core, event: IncomingEvent): Effect[] {
   const wall = TRUE_WALL_MS + cores.now + core.clockOffsetMs;
   const effects = step(core.state, { now: cores.now, wall, ...event });
   for (const effect of effects) {

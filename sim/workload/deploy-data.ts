@@ -38,5 +38,7 @@ const isServed = (mesh: Mesh, name: string): boolean =>
   alive(mesh).every((host) => {
     const state = stateOf(host);
     const service = [...state.services.values()].find((one) => one.name === name);
-    return service?.slots.every((slot) => viewSlot(state, service, slot).holder?.body.run === CLAIM_PHASE.healthy);
+    return service?.slots.every(
+      (slot) => viewSlot(state, service, slot).holder?.body.run === CLAIM_PHASE.healthy,
+    );
   });

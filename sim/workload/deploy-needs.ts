@@ -1,7 +1,7 @@
 /** Deploys services that only some hosts suit, often with a sidecar that has needs of its own. */
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import { CREATE_OPTIONS_LABEL, JOINED_SERVICES_LABEL } from '../../protocol/base/formats/labels.ts';
-import { randomBelow, type Random } from '../../protocol/base/random.ts';
+import { type Random, randomBelow } from '../../protocol/base/random.ts';
 import { serviceSpec } from '../mesh/mesh.ts';
 import { DEVICE, HOST_PATH } from '../mesh/unlike.ts';
 import { pick } from '../run/event.ts';
@@ -18,7 +18,9 @@ export const deployNeeds = commanding('deploy-needs', (_mesh, random) => {
   const replicas = name === ARCHIVE ? 1 : 1 + randomBelow(random, 2);
   const services = [specWithNeeds(random, name, replicas, {})];
   if (randomBelow(random, 3) > 0)
-    services.push(specWithNeeds(random, `${name}-sidecar`, replicas, { [JOINED_SERVICES_LABEL]: `network=${name}` }));
+    services.push(
+      specWithNeeds(random, `${name}-sidecar`, replicas, { [JOINED_SERVICES_LABEL]: `network=${name}` }),
+    );
   return { command: 'deploy', stack: null, services };
 });
 

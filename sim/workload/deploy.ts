@@ -1,5 +1,5 @@
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
-import { randomBelow, randomFraction, type Random } from '../../protocol/base/random.ts';
+import { type Random, randomBelow, randomFraction } from '../../protocol/base/random.ts';
 import { serviceSpec } from '../mesh/mesh.ts';
 import { pick } from '../run/event.ts';
 import { commanding, NAMES } from './command.ts';

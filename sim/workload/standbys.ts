@@ -59,7 +59,9 @@ export const losePrimary: Action = {
     const standbys = standbysIn(mesh);
     if (standbys.length === 0) return [];
     const { volume, keeper } = pick(random, standbys);
-    const primary = mesh.hosts.find(({ engine }) => runningPlans(engine).flatMap(volumesWrittenByPlan).includes(volume));
+    const primary = mesh.hosts.find(({ engine }) =>
+      runningPlans(engine).flatMap(volumesWrittenByPlan).includes(volume),
+    );
     const others = mesh.hosts.filter((host) => host !== primary).map(({ name }) => name);
     const [host, backMs] = [primary?.name ?? '', 3_000 + randomBelow(random, 30_000)];
     const loss: Step[] = chance(random, 0.5)

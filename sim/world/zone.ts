@@ -3,7 +3,7 @@
 import type { HostId } from '../../protocol/base/identity.ts';
 import type { ActionOutcome } from '../../protocol/control/duties/duty.ts';
 import type { PublicDnsAction, PublicDnsResult } from '../../protocol/control/duties/types/public-dns.ts';
-import { resolveFromRecords, type DnsRecord } from '../../protocol/network/domains/zones/records.ts';
+import { type DnsRecord, resolveFromRecords } from '../../protocol/network/domains/zones/records.ts';
 import type { Host } from '../machine/host.ts';
 
 export interface SimulatedZone {
@@ -21,7 +21,10 @@ const isSame = (a: DnsRecord, b: DnsRecord): boolean => a.name === b.name && a.v
 
 export const actOnZone =
   (zone: SimulatedZone) =>
-  (host: Host, { zone: { name }, changes, queries, probes }: PublicDnsAction): ActionOutcome<PublicDnsResult> => {
+  (
+    host: Host,
+    { zone: { name }, changes, queries, probes }: PublicDnsAction,
+  ): ActionOutcome<PublicDnsResult> => {
     if (host.world.outside.offline.has(host)) return { ok: false, error: 'connection refused' };
     const allowed = changes.filter(({ add, remove }) => [...add, ...remove][0]?.name !== zone.locked);
     const refusal = allowed.length < changes.length ? 'REFUSED' : undefined;
@@ -36,6 +39,8 @@ export const actOnZone =
     const reached = probes.flatMap(({ host: by, addresses }) =>
       addresses.filter((address) => zone.reaches(by, address)).map((address) => ({ by, address })),
     );
-    const answers = queries.map(([, all]) => all.map((query) => resolveFromRecords(name, zone.records, query)));
+    const answers = queries.map(([, all]) =>
+      all.map((query) => resolveFromRecords(name, zone.records, query)),
+    );
     return { ok: true, result: { answers, reached, refusal } };
   };

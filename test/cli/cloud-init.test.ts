@@ -155,7 +155,9 @@ describe('the command', () => {
 
     writeFileSync(checksumFile, `${'a'.repeat(64)}  ${name}\n`);
     const { out, err } = await released();
-    expect(out).toContain(`'${releases.url}/download/v${OWN_VERSION.version}/${name}' sha256=${'a'.repeat(64)} `);
+    expect(out).toContain(
+      `'${releases.url}/download/v${OWN_VERSION.version}/${name}' sha256=${'a'.repeat(64)} `,
+    );
     expect(err).toMatch(/note: cannot read \S+arm64/);
   });
 });

@@ -13,7 +13,7 @@ import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { json, text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { unixSocketAddress, relaySocketPaths } from '../../agent/drivers/engine/docker/mesh-socket/paths.ts';
+import { relaySocketPaths, unixSocketAddress } from '../../agent/drivers/engine/docker/mesh-socket/paths.ts';
 import { createHost, endAll, type Host, on, startAgent, until } from './hosts.ts';
 
 const RELAY = join(import.meta.dirname, '../../agent/drivers/engine/docker/mesh-socket/relay.ts');
@@ -180,5 +180,7 @@ it('has a socket for containers even if its path is too long for an address', as
   const { mounted, agent } = relaySocketPaths(socket);
   const relay = spawn(process.execPath, [RELAY, mounted, agent]);
   onTestFinished(() => void relay.kill());
-  await expect.poll(async () => text(await send('/_ping', { socketPath: unixSocketAddress(mounted) }))).toBe('OK');
+  await expect
+    .poll(async () => text(await send('/_ping', { socketPath: unixSocketAddress(mounted) })))
+    .toBe('OK');
 });

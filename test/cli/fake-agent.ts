@@ -4,10 +4,10 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import {
-  API_PREFIX,
   type AnswerFreshness,
-  type HostInfo,
+  API_PREFIX,
   type ApiRoutes,
+  type HostInfo,
   type ServiceInfo,
   type TaskInfo,
 } from '../../protocol/base/contract/api.ts';

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createClient } from '../../cli/connection/client/client.ts';
 import { freePorts } from '../../cli/demo/ports.ts';
-import { processContainers, killHard } from '../../cli/demo/processes.ts';
+import { killHard, processContainers } from '../../cli/demo/processes.ts';
 import { on, type Ran } from './run.ts';
 
 /** covers an agent that first compiles changed sources on a busy machine */

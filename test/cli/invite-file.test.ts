@@ -10,7 +10,7 @@ import { ApiError } from '../../agent/base/api-error.ts';
 import { createFounderIdentity, makeInvite } from '../../agent/base/keys/membership-files.ts';
 import { createNodeCrypto } from '../../agent/base/keys/node-crypto.ts';
 import { readInviteFile } from '../../agent/features/joining/invite-file.ts';
-import { UnattendedJoin } from '../../agent/features/joining/unattended.ts';
+import { AutoJoiner } from '../../agent/features/joining/unattended.ts';
 import { INSTALLER_FUNCTIONS } from './installer.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'shoal-invite-file-'));
@@ -70,7 +70,7 @@ it('tries an invite after each restart, until the host has joined with it, was r
         if (outcome === 'joined') return {};
         throw new ApiError('UNREACHABLE', outcome, outcome === 'refused' ? 'invite-refused' : undefined);
       };
-      const agent = new UnattendedJoin(file, dataDir, () => undefined);
+      const agent = new AutoJoiner(file, dataDir, () => undefined);
       const stop = agent.start({ isFree: () => true, join: attempt });
       stop();
       await turn();

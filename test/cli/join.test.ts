@@ -8,7 +8,7 @@ import { joinMesh } from '../../agent/base/keys/membership-files.ts';
 import { createNodeCrypto, createVerifier, sha256 } from '../../agent/base/keys/node-crypto.ts';
 import { createMesh, type Mesh } from '../../agent/drivers/mesh/mesh.ts';
 import { freePorts } from '../../cli/demo/ports.ts';
-import { formatInvite, decodeAndVerifyInvite } from '../../protocol/rows/trust/invite.ts';
+import { decodeAndVerifyInvite, formatInvite } from '../../protocol/rows/trust/invite.ts';
 import { createHost, endAll, type Host, inviteOf, on, startAgent } from './hosts.ts';
 
 let first: Host;

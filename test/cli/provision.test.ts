@@ -3,12 +3,16 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { publicAddressOf } from '../../cli/setup/provision/encrypt.ts';
-import { createMesh, joinMesh } from '../../cli/setup/provision/enter.ts';
+import { createMesh, joinMesh, labelPublicAddress } from '../../cli/setup/provision/enter.ts';
 import type { Facts } from '../../cli/setup/provision/facts.ts';
 import { mergeFlags, natAddress } from '../../cli/setup/provision/flags.ts';
-import { checkMachine, checkConflicts, firewallAdvice, missingPackages } from '../../cli/setup/provision/needs.ts';
 import { showProgress } from '../../cli/setup/provision/job.ts';
-import { labelPublicAddress } from '../../cli/setup/provision/enter.ts';
+import {
+  checkConflicts,
+  checkMachine,
+  firewallAdvice,
+  missingPackages,
+} from '../../cli/setup/provision/needs.ts';
 import { quote } from '../../cli/setup/provision/shell.ts';
 import { shoal } from './run.ts';
 
@@ -79,7 +83,9 @@ describe('a machine', () => {
     ['dnf', ['amzn', 'fedora'], /^dnf install -y docker &&/],
     ['dnf', ['rocky', 'rhel', 'centos', 'fedora'], /docker-ce\.repo && dnf install -y docker-ce &&/],
   ])('without Docker gets a fix by %s on %j', (manager, systems, fix) => {
-    expect(missingPackages(facts({ docker: '', programs: [...TOOLS, manager], systems }), [])?.fix).toMatch(fix);
+    expect(missingPackages(facts({ docker: '', programs: [...TOOLS, manager], systems }), [])?.fix).toMatch(
+      fix,
+    );
   });
 
   it.each([
@@ -123,9 +129,9 @@ describe('a machine', () => {
 
   it("of Red Hat's family gets the modules of its kernel in version 10, and no WireGuard in version 8", () => {
     const rocky = { systems: ['rocky', 'rhel', 'fedora'], programs: [...TOOLS, 'dnf'] };
-    expect(missingPackages(facts({ ...rocky, systemVersion: 10, hasMatches: false, docker: '' }), [])?.fix).toContain(
-      "dnf install -y 'kernel-modules-extra-6.12.0-55.el10' docker-ce &&",
-    );
+    expect(
+      missingPackages(facts({ ...rocky, systemVersion: 10, hasMatches: false, docker: '' }), [])?.fix,
+    ).toContain("dnf install -y 'kernel-modules-extra-6.12.0-55.el10' docker-ce &&");
     const old = facts({ ...rocky, systemVersion: 8, hasKernelWireGuard: false });
     expect(missingPackages(old, [], { encrypts: true })).toMatchObject({
       fix: null,

@@ -1,7 +1,7 @@
 /** `shoal top` without a terminal: prints once, busiest first, and names hosts that did not answer. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { UsageInfo } from '../../protocol/base/contract/api.ts';
-import type { HistoryInfo } from '../../protocol/base/contract/history.ts';
+import type { UsageHistoryInfo } from '../../protocol/base/contract/history.ts';
 import { type FakeAgent, startFakeAgent } from './fake-agent.ts';
 import { shoal } from './run.ts';
 
@@ -65,7 +65,7 @@ it('top --since prints means and peaks without the gaps, and says what is missin
     sentBytesPerSecond: [null, null, null],
     restarts: [1, null, 2],
   };
-  const past: HistoryInfo = {
+  const past: UsageHistoryInfo = {
     fromMs: 0,
     stepMs: 60_000,
     hosts: [{ host: 'gamma', hostId: 'gamma', seenBy: 'alpha', usage }],

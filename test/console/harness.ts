@@ -8,7 +8,7 @@ import { createInterface } from 'node:readline';
 import axe from 'axe-core';
 import { type Browser, chromium, type Page } from 'playwright-core';
 import { createClient } from '../../cli/connection/client/client.ts';
-import { processContainers, killHard } from '../../cli/demo/processes.ts';
+import { killHard, processContainers } from '../../cli/demo/processes.ts';
 import {
   createHost,
   endAgent,

@@ -1,6 +1,6 @@
 /** Makes up states of a mesh, for tests of the map that need exact times or more hosts than a machine can run. */
 import type { AnswerFreshness, HostInfo, ServiceInfo, TaskInfo } from '../../protocol/base/contract/api.ts';
-import type { WithListKey, MeshState } from '../../protocol/base/contract/state.ts';
+import type { MeshState, WithListKey } from '../../protocol/base/contract/state.ts';
 
 export const hostOf = (name: string, over: Partial<HostInfo> = {}): WithListKey<HostInfo> => ({
   key: name,
@@ -26,7 +26,11 @@ export const hostOf = (name: string, over: Partial<HostInfo> = {}): WithListKey<
 });
 
 /** `name` is SERVICE.REPLICA. */
-export function taskOf(name: string, host: string | null, over: Partial<TaskInfo> = {}): WithListKey<TaskInfo> {
+export function taskOf(
+  name: string,
+  host: string | null,
+  over: Partial<TaskInfo> = {},
+): WithListKey<TaskInfo> {
   const [service = '', slot = ''] = name.split('.');
   return {
     key: `${name} ${host}`,

@@ -166,7 +166,9 @@ describe.skipIf(digMissing)('checklist (skipped where dig is not installed)', ()
       '11 TCP carries large answers, and many questions in any pieces',
       says(`big.${DOMAIN} +tcp`, /flags: qr aa rd ra;/, /ANSWER: 90,/),
       async () => {
-        const asked = [WEB, `big.${DOMAIN}`, `nope.${DOMAIN}`].map((name) => frameDnsMessage(question(name, 'A')));
+        const asked = [WEB, `big.${DOMAIN}`, `nope.${DOMAIN}`].map((name) =>
+          frameDnsMessage(question(name, 'A')),
+        );
         const stream = Buffer.concat(asked);
         const pieces = [stream.subarray(0, 1), stream.subarray(1, 70), stream.subarray(70)];
         expect((await askTcp(portOf(dns), pieces, 3)).map(({ rcode }) => rcode).sort()).toEqual([

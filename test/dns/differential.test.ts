@@ -5,7 +5,7 @@
 import type { Socket } from 'node:dgram';
 import { decode } from 'dns-packet';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { createResponder, createExternalDns } from '../../agent/drivers/dns/respond.ts';
+import { createExternalDns, createResponder } from '../../agent/drivers/dns/respond.ts';
 import { listenDnsUdp } from '../../agent/drivers/dns/udp.ts';
 import { relativeName } from '../../protocol/network/dns/name.ts';
 import { CLASS_IN, OPCODE_MASK, parseQuery, QTYPE } from '../../protocol/network/dns/wire.ts';

@@ -3,7 +3,7 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { type Decoded, decode, encode } from 'dns-packet';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import { createResponder, type ExternalDns, createExternalDns } from '../../agent/drivers/dns/respond.ts';
+import { createExternalDns, createResponder, type ExternalDns } from '../../agent/drivers/dns/respond.ts';
 import { searchDomainsIn } from '../../agent/drivers/dns/upstreams.ts';
 import { applyDelta, type MeshZone } from '../../protocol/network/dns/zone.ts';
 import { DOMAIN, HERE, mesh, question, SHOP, services } from '../unit/naming/mesh.ts';

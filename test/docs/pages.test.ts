@@ -3,7 +3,12 @@ import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { API_HANDLERS, OPERATION_HANDLERS, STREAM_HANDLERS, UPGRADE_HANDLERS } from '../../agent/serve/api/endpoints/index.ts';
+import {
+  API_HANDLERS,
+  OPERATION_HANDLERS,
+  STREAM_HANDLERS,
+  UPGRADE_HANDLERS,
+} from '../../agent/serve/api/endpoints/index.ts';
 import { readAgentSettings } from '../../agent/startup/settings.ts';
 import * as LABELS from '../../protocol/base/formats/labels.ts';
 import { ROOT } from '../style/tree.ts';

@@ -3,7 +3,11 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Engine } from '../../agent/drivers/engine/engine.ts';
 import type { ContainerPlan, EngineEvent, ObservedContainer } from '../../protocol/base/engine.ts';
 import { JOINED_CONTAINERS_LABEL } from '../../protocol/base/formats/labels.ts';
-import { type JoinedContainer, joinedContainersLabel, withJoined } from '../../protocol/reconcile/containers/joined.ts';
+import {
+  type JoinedContainer,
+  joinedContainersLabel,
+  withJoined,
+} from '../../protocol/reconcile/containers/joined.ts';
 import { dockerBed, plan } from './beds.ts';
 import { TEST_IMAGE, whyNoDockerd } from './dockerd.ts';
 import { isInventory, type Recorder, record } from './record.ts';
@@ -54,7 +58,10 @@ test.skipIf(without)(`joined containers${without ? `: ${without}` : ''}`, async 
   );
   const parts = ['network', 'pid', 'ipc', 'volumes'] as const;
   const joined = parts.map(
-    (part): JoinedContainer => ({ join: { part, service: 'app', isReadOnly: part === 'volumes' }, container: app }),
+    (part): JoinedContainer => ({
+      join: { part, service: 'app', isReadOnly: part === 'volumes' },
+      container: app,
+    }),
   );
   const script =
     'until test -s /site/name; do sleep 0.1; done; cat /site/name; hostname -i; ps | grep -c sleep';

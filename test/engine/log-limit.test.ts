@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import type { DockerApi } from '../../agent/drivers/engine/docker/connection.ts';
-import { logSizeLimiter } from '../../agent/drivers/engine/docker/log-limit.ts';
+import { defaultLogLimit } from '../../agent/drivers/engine/docker/log-limit.ts';
 import { answering } from './requests.ts';
 
 const config = (Type: string, Config: Record<string, string> = {}) => ({ Type, Config });
@@ -31,7 +31,7 @@ function engineWith(defaults: LogConfig) {
     hijack: () => expect.unreachable(),
     close: () => undefined,
   };
-  const { limit, learn } = logSizeLimiter(connection, 'probe', 1_000);
+  const { limit, learn } = defaultLogLimit(connection, 'probe', 1_000);
   const create = async (LogConfig?: LogConfig) =>
     merged(await limit({ Image: 'web', HostConfig: { LogConfig } }));
   return { engine, create, learn };

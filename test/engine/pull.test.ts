@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { type DockerApi, connectDocker } from '../../agent/drivers/engine/docker/connection.ts';
+import { connectDocker, type DockerApi } from '../../agent/drivers/engine/docker/connection.ts';
 import { ensureImage } from '../../agent/drivers/engine/docker/image.ts';
 import { createPuller } from '../../agent/drivers/engine/docker/pull.ts';
 import { ENGINE_TIMING } from '../../agent/drivers/engine/timing.ts';

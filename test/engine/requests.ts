@@ -1,5 +1,9 @@
 /** Lets a stand-in for the engine see the request that a call of dockerode would send. */
-import { createDockerode, type EngineCall, type EngineRequest } from '../../agent/drivers/engine/docker/client.ts';
+import {
+  createDockerode,
+  type EngineCall,
+  type EngineRequest,
+} from '../../agent/drivers/engine/docker/client.ts';
 import type { DockerApi } from '../../agent/drivers/engine/docker/connection.ts';
 
 /** Returns a connection's `call` whose requests go to `answer`. */

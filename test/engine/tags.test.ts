@@ -2,7 +2,7 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { type DockerApi, connectDocker } from '../../agent/drivers/engine/docker/connection.ts';
+import { connectDocker, type DockerApi } from '../../agent/drivers/engine/docker/connection.ts';
 import { createRegistryRouter } from '../../agent/drivers/engine/docker/registry-route.ts';
 import { tagReader } from '../../agent/drivers/engine/docker/tags.ts';
 import { ENGINE_TIMING } from '../../agent/drivers/engine/timing.ts';
@@ -46,7 +46,8 @@ const listen = (server: Server): Promise<number> =>
   new Promise((resolve) =>
     server.listen(0, '127.0.0.1', () => resolve((server.address() as AddressInfo).port)),
   );
-const reader = (timing = {}) => tagReader(connection, { ...ENGINE_TIMING, ...timing }, () => JSON.stringify(LOGIN));
+const reader = (timing = {}) =>
+  tagReader(connection, { ...ENGINE_TIMING, ...timing }, () => JSON.stringify(LOGIN));
 
 beforeEach(async () => {
   vi.stubEnv('DOCKER_CONFIG', '/nonexistent');

@@ -1,7 +1,7 @@
 /** A simulated host with the real loop and core, in the middle of the sample's life. Its peers are connected and say nothing by themselves. */
 
 import { FILE_KINDS } from '../../protocol/base/contract/files.ts';
-import type { CoreEvent } from '../../protocol/base/input.ts';
+import type { IncomingEvent } from '../../protocol/base/input.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { listInvites, overusedInviteWarnings } from '../../protocol/control/invites/list.ts';
 import { readFileContent } from '../../protocol/model/objects/files/content.ts';
@@ -62,7 +62,7 @@ function start(host: Host): void {
   pass(host, 400);
 }
 
-export const post = (host: Host, event: CoreEvent): void => host.agent?.loop.post(event);
+export const post = (host: Host, event: IncomingEvent): void => host.agent?.loop.post(event);
 
 /** Lets virtual time pass. Throws if a step of the core has failed, which the loop only logs. */
 export function pass({ world, agent }: Host, ms: number): void {

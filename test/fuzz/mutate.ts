@@ -1,5 +1,5 @@
 /** Makes inputs from valid samples, by small changes of their bytes, texts and structure. */
-import { randomBelow, type Random } from '../../protocol/base/random.ts';
+import { type Random, randomBelow } from '../../protocol/base/random.ts';
 import { chance } from '../../sim/faults/draws.ts';
 import { pick } from '../../sim/run/event.ts';
 
@@ -83,7 +83,9 @@ export function mutateBytes(random: Random, sample: Uint8Array): Uint8Array {
   }
   do {
     const place = randomBelow(random, bytes.length);
-    bytes[place] = chance(random, 0.5) ? randomBelow(random, 256) : bytes[place]! ^ (1 << randomBelow(random, 8));
+    bytes[place] = chance(random, 0.5)
+      ? randomBelow(random, 256)
+      : bytes[place]! ^ (1 << randomBelow(random, 8));
   } while (chance(random, 0.5));
   return bytes;
 }

@@ -7,7 +7,12 @@ import { readBody } from '../../agent/features/inputs/body.ts';
 import { deployBody } from '../../agent/features/inputs/deploy-body.ts';
 import type { Loop } from '../../agent/loop/loop.ts';
 import { API_HANDLERS } from '../../agent/serve/api/endpoints/index.ts';
-import { runCommand, type ApiHandlers, ownRoutes, type ApiRequest } from '../../agent/serve/requests/handler.ts';
+import {
+  type ApiHandlers,
+  type ApiRequest,
+  ownRoutes,
+  runCommand,
+} from '../../agent/serve/requests/handler.ts';
 import type { RestoredItem } from '../../protocol/base/contract/restore.ts';
 import type { Host } from '../../sim/machine/host.ts';
 import { stateOf } from '../../sim/mesh/mesh.ts';

@@ -1,6 +1,6 @@
 // What a host finds wrong, as data: the result of `shoal doctor`, problems, warnings, events, and the codes of errors.
 import type { EventInfo, NetworkCheckInfo } from '../../protocol/base/contract/api.ts';
-import type { EntryCheckInfo } from '../../protocol/base/contract/domains.ts';
+import type { IngressCheckInfo } from '../../protocol/base/contract/domains.ts';
 import type { Host } from './bed.ts';
 import { tell } from './mesh.ts';
 import { api, cli } from './scenario.ts';
@@ -8,7 +8,7 @@ import { api, cli } from './scenario.ts';
 export interface Checkup extends NetworkCheckInfo {
   /** exit code of the command */
   code: number;
-  entry?: EntryCheckInfo;
+  entry?: IngressCheckInfo;
 }
 
 export async function doctorAt(host: Host, ...flags: string[]): Promise<Checkup> {

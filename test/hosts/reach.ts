@@ -1,5 +1,5 @@
 // Tests what containers and hosts reach, by asking from inside of them.
-import { type TcpProbeResult, probeTcp } from '../../agent/drivers/mesh/probe.ts';
+import { probeTcp, type TcpProbeResult } from '../../agent/drivers/mesh/probe.ts';
 import { type Bed, ok } from './bed.ts';
 import type { Container } from './containers.ts';
 import { must } from './run.ts';

@@ -1,7 +1,7 @@
 /** What shoal says about a domain or a published port is what a client gets there (rule E29). */
 import { expect, it } from 'vitest';
 import { longAlertBody } from '../../agent/drivers/notify/text.ts';
-import { createAnswerCounter } from '../../agent/features/domains/answers.ts';
+import { createStatusTally } from '../../agent/features/domains/answers.ts';
 import { createStyle } from '../../cli/base/output/output.ts';
 import { drawStatus } from '../../cli/commands/status.ts';
 import { describeProblem } from '../../cli/follow/problem-text.ts';
@@ -34,7 +34,7 @@ interface Shop {
   /** has the database, and nothing else */
   far: Host;
   crashing: Set<string>;
-  counter: ReturnType<typeof createAnswerCounter>;
+  counter: ReturnType<typeof createStatusTally>;
   deploy(version: string): void;
 }
 
@@ -67,7 +67,7 @@ function openShop(seed: number, replicas: number, isDeclared: boolean): Shop {
     release(mesh, asked, shopFile(version, replicas, isDeclared), undefined, 'shop');
   deploy('1');
   runFor(mesh, 20_000);
-  return { mesh, asked, entrance, far, crashing, counter: createAnswerCounter(), deploy };
+  return { mesh, asked, entrance, far, crashing, counter: createStatusTally(), deploy };
 }
 
 function crash({ mesh, crashing }: Shop, image: string): () => void {
@@ -253,7 +253,9 @@ it('an alert and the problem of a service name the addresses of its stack', () =
   runUntilTrue(shop.mesh, 180_000, () => received.length > 0);
   const outage = 'shop.test, port 8080/tcp are at risk: shop_db has no healthy task';
   expect(longAlertBody(received[0]!.message).split('\n')[0]).toBe(outage);
-  const problem = overallStatus(stateOf(shop.asked)).troubles.find(({ subject }) => subject.name === 'shop_db');
+  const problem = overallStatus(stateOf(shop.asked)).troubles.find(
+    ({ subject }) => subject.name === 'shop_db',
+  );
   expect(describeProblem(problem!, createStyle({}, {}))).toContain(outage);
 });
 

@@ -1,8 +1,13 @@
 /** Generates what a deployer may upload: archives as Docker's versions and image stores save them, with and without flaws. */
 import { gzipSync, zstdCompressSync } from 'node:zlib';
-import { tarFile, tarHeader, tarJsonFile, sha256Digest } from '../../agent/features/images/checked-archive.ts';
+import {
+  sha256Digest,
+  tarFile,
+  tarHeader,
+  tarJsonFile,
+} from '../../agent/features/images/checked-archive.ts';
 import { uploadName } from '../../protocol/base/formats/upload-name.ts';
-import { randomBelow, type Random } from '../../protocol/base/random.ts';
+import { type Random, randomBelow } from '../../protocol/base/random.ts';
 import { pick } from '../../sim/run/event.ts';
 
 export const tarOf = (...files: Buffer[]): Buffer => Buffer.concat([...files, Buffer.alloc(1024)]);
@@ -73,7 +78,10 @@ const HARMLESS: Changes = {
   'a parent': (draft) => Object.assign(draft.manifest, { Parent: sha256Digest(FOREIGN_LAYER) }),
   'an index': (draft) => {
     const annotations = { 'io.containerd.image.name': `docker.io/library/${FOREIGN_TAG}` };
-    draft.files.push(tarJsonFile('index.json', { manifests: [{ annotations }] }), tarJsonFile('oci-layout', {}));
+    draft.files.push(
+      tarJsonFile('index.json', { manifests: [{ annotations }] }),
+      tarJsonFile('oci-layout', {}),
+    );
   },
   'a path outside': (draft) => draft.files.push(tarJsonFile('../repositories', { postgres: {} })),
   'an omitted layer of its stack': (draft) => draft.layers.unshift({ plain: OWN_LAYER, sent: null }),

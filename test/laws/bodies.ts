@@ -5,11 +5,11 @@
 import fc from 'fast-check';
 import type { HostRequirement } from '../../protocol/base/engine.ts';
 import type { HostId } from '../../protocol/base/identity.ts';
-import type { FailureRecord, FailureReason, TaskReason } from '../../protocol/base/reasons/reason.ts';
+import type { FailureReason, FailureRecord, TaskReason } from '../../protocol/base/reasons/reason.ts';
 import { slotOf } from '../../protocol/base/slot.ts';
-import { hlcOfStamp, formatStamp } from '../../protocol/base/time.ts';
-import { type ClaimReasons, CLAIM_PHASE, highestTermRun } from '../../protocol/rows/records/claim.ts';
-import type { RecordBodies, KindName } from '../../protocol/rows/records/index.ts';
+import { formatStamp, hlcOfStamp } from '../../protocol/base/time.ts';
+import { type AuctionRecord, CLAIM_PHASE, highestTermRun } from '../../protocol/rows/records/claim.ts';
+import type { KindName, RecordBodies } from '../../protocol/rows/records/index.ts';
 import { WATERMARK_ROW } from '../../protocol/rows/records/watermark.ts';
 import { hostIdOf } from '../../sim/machine/crypto.ts';
 
@@ -49,7 +49,7 @@ const risingIncarnation = <B extends { incarnation: number }>(before: B, next: B
 
 /** The latest date in JavaScript. */
 const LAST_DATE_MS = 8_640_000_000_000_000;
-const NO_REASONS: ClaimReasons = {
+const NO_REASONS: AuctionRecord = {
   bids: [],
   refused: [],
   loads: {},
@@ -172,7 +172,9 @@ export const ROWS: { [K in KindName]: KindRows<RecordBodies[K]> } = {
       meets: fc.option(fc.array(word, { maxLength: 2 }), { nil: undefined }),
       level: fc.option(few, { nil: undefined }),
       engineLabels: fc.option(fc.dictionary(word, word, { maxKeys: 1 }), { nil: undefined }),
-      lacks: fc.option(fc.array(fc.constant<HostRequirement>('path:/x'), { maxLength: 2 }), { nil: undefined }),
+      lacks: fc.option(fc.array(fc.constant<HostRequirement>('path:/x'), { maxLength: 2 }), {
+        nil: undefined,
+      }),
       ipv6: fc.option(fc.boolean(), { nil: undefined }),
       publicAddress: fc.option(fc.ipV4(), { nil: undefined }),
       noCallBack: fc.option(fc.boolean(), { nil: undefined }),

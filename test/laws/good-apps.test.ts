@@ -5,13 +5,13 @@ import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { factsFromLabels } from '../../agent/drivers/engine/owner.ts';
-import { firstVisitFault, visitUntilHealthy } from '../../agent/features/checks/first-visit.ts';
+import { joinedAndCheckOf } from '../../agent/drivers/engine/owner.ts';
+import { preTrafficFault, visitUntilHealthy } from '../../agent/features/checks/first-visit.ts';
 import { type HealthFinding, startHealthWatch } from '../../agent/features/checks/watches.ts';
 import { visitPages } from '../../agent/features/domains/visit.ts';
 import { containerCheckPlan } from '../../protocol/views/queries/checks.ts';
-import type { PreTrafficCheck } from '../../protocol/views/queries/pre-traffic-check.ts';
 import { servedDomainPages } from '../../protocol/views/queries/front-pages.ts';
+import type { PreTrafficCheck } from '../../protocol/views/queries/pre-traffic-check.ts';
 import { runFor } from '../../sim/mesh/mesh.ts';
 import { deploying, spec, usersMesh } from '../unit/mesh/users.ts';
 
@@ -84,7 +84,7 @@ async function findingOf(isAwaited: (found: HealthFinding) => boolean, labels?: 
     (one) => one.plan.labels['shoal.check'],
   )!;
   const healthcheck = { StartPeriod: 1, Interval: 1e6, Retries: 1 };
-  const container = { ...seen, ...factsFromLabels(labels ?? plan.labels), address, healthcheck };
+  const container = { ...seen, ...joinedAndCheckOf(labels ?? plan.labels), address, healthcheck };
   const checked = () => ({ ...containerCheckPlan(state(), container)!, wasHealthy: false });
   const stop = new AbortController();
   const found = await new Promise<HealthFinding>((resolve) =>
@@ -103,7 +103,10 @@ async function findingOf(isAwaited: (found: HealthFinding) => boolean, labels?: 
 const healthOf = async (labels?: Record<string, string>) => (await findingOf(() => true, labels)).health;
 
 const servedBy = (at: number) =>
-  servedDomainPages(state(), held('s_web')!).map((page) => ({ ...page, serving: [`${address}:${portOf(at)}`] }));
+  servedDomainPages(state(), held('s_web')!).map((page) => ({
+    ...page,
+    serving: [`${address}:${portOf(at)}`],
+  }));
 const visitOf = (warmUpMs?: number) => ({
   address,
   pages: servedBy(0),
@@ -112,7 +115,7 @@ const visitOf = (warmUpMs?: number) => ({
   silentMs: 0,
   workingPorts: [],
 });
-const faultText = async (visit: PreTrafficCheck) => (await firstVisitFault(visit))?.text ?? null;
+const faultText = async (visit: PreTrafficCheck) => (await preTrafficFault(visit))?.text ?? null;
 
 async function released(old: App, next: App) {
   apps = [old, next];

@@ -61,7 +61,9 @@ function shop({ restart, Mode, Labels, isAwaited }: Job, kind: 'config' | 'secre
     const { id, version, spec: before } = held('job')!;
     const given = { ...services(image)[1]!, Labels: { ...before.Labels, [IMAGE_LABEL]: image } };
     must(
-      deploying(null, [mergeClientSpec(state(), before, given, 47)], { edit: { id, version, isRollback: false } }),
+      deploying(null, [mergeClientSpec(state(), before, given, 47)], {
+        edit: { id, version, isRollback: false },
+      }),
     );
   }
   if (isExternal) set('first');

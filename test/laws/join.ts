@@ -7,12 +7,12 @@ import fc from 'fast-check';
 import { compareRows } from '../../protocol/rows/records/merge.ts';
 import { type Row, rowKey } from '../../protocol/rows/records/row.ts';
 import {
+  createTable,
   DIGEST_BUCKETS,
   digestBucketOf,
-  createTable,
-  type TableDigest,
   rowFingerprint,
   type Table,
+  type TableDigest,
 } from '../../protocol/rows/records/table.ts';
 import { describeRow } from './rows.ts';
 

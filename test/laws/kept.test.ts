@@ -1,6 +1,6 @@
 /** A task keeps its container through stops, starts and restarts in place, while its definition and host are the same (rule C70). */
 import { expect, it } from 'vitest';
-import { parseRange, type AddressRange } from '../../protocol/base/addresses/range.ts';
+import { type AddressRange, parseRange } from '../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import type { Command } from '../../protocol/base/input.ts';
 import { randomBelow } from '../../protocol/base/random.ts';

@@ -6,7 +6,7 @@ import { DATA_RESET_PATTERN } from '../../protocol/base/formats/word-lists.ts';
 import { dryRunDeploy } from '../../protocol/control/commands/dry-run.ts';
 import { lastServiceEdit } from '../../protocol/model/services/last-edit.ts';
 import { servicesForBackup } from '../../protocol/views/queries/backup.ts';
-import { stackConfig } from '../../protocol/views/queries/stacks.ts';
+import { stackComposeFile } from '../../protocol/views/queries/stacks.ts';
 import { renew } from '../../sim/faults/upgrade.ts';
 import { runFor } from '../../sim/mesh/mesh.ts';
 import { CI, deploying } from '../unit/mesh/users.ts';
@@ -28,7 +28,8 @@ describe.each(SEEDS)('with seed %i', (seed) => {
   describe.each(['shoal', 'compose'] as const)('and the defaults of %s', (family) => {
     it('renaming changes nothing but names, except for a brake that says so', () => {
       const [plain, renamed] = [openProject(PLAIN), openProject(names)];
-      const isBraked = family === 'shoal' && DATA_RESET_PATTERN.test(`${names.services[0]} ${names.scripts[0]}`);
+      const isBraked =
+        family === 'shoal' && DATA_RESET_PATTERN.test(`${names.services[0]} ${names.scripts[0]}`);
       for (const [at, release] of [1, 1, 2].entries()) {
         const expected = plain.deploy(family, shape, release);
         const outcome = renamed.deploy(family, shape, release);
@@ -191,7 +192,7 @@ it.each([
   expect(deploy('shoal', {}, 2)).toMatchObject(kept);
   expect(deploy('compose', {}, 2).task.notes).toContain('kept-default');
   for (const key of ['runs: ', 'restart: ', 'order: '])
-    expect(stackConfig(state(), 'shop').kept?.join()).toContain(key);
+    expect(stackComposeFile(state(), 'shop').kept?.join()).toContain(key);
   const ordered = (order: string) => ({ restart: 'always', deploy: { update_config: { order } } });
   const [first, last] = [ordered('start-first'), ordered('stop-first')];
   const written = deploy('shoal', { ...once(false), server: first, worker: last, task: last }, 3);
@@ -200,7 +201,7 @@ it.each([
     server: { overlaps: true },
     worker: { overlaps: false },
   });
-  expect(stackConfig(state(), 'shop').kept).toBeUndefined();
+  expect(stackComposeFile(state(), 'shop').kept).toBeUndefined();
 });
 
 it.each([

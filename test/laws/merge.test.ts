@@ -1,7 +1,7 @@
 /** Tests the laws of merging with every record kind. A new kind is covered without a new test. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { RECORD_KINDS, type KindName } from '../../protocol/rows/records/index.ts';
+import { type KindName, RECORD_KINDS } from '../../protocol/rows/records/index.ts';
 import { mergeRow } from '../../protocol/rows/records/merge.ts';
 import type { Row } from '../../protocol/rows/records/row.ts';
 import { createTable } from '../../protocol/rows/records/table.ts';

@@ -6,7 +6,7 @@ import { desiredStateOf } from '../../agent/data/backups/desired-state.ts';
 import { publishedPortRules } from '../../agent/drivers/network/ports.ts';
 import { parseRange } from '../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
-import { HTTP_CHECK_LABEL, DEPENDS_ON_LABEL, DOMAINS_LABEL } from '../../protocol/base/formats/labels.ts';
+import { DEPENDS_ON_LABEL, DOMAINS_LABEL, HTTP_CHECK_LABEL } from '../../protocol/base/formats/labels.ts';
 import type { Command } from '../../protocol/base/input.ts';
 import type { State } from '../../protocol/base/state.ts';
 import type { Service } from '../../protocol/model/services/read.ts';

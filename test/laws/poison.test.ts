@@ -7,7 +7,7 @@ import { expect, test } from 'vitest';
 import { createAgent, step } from '../../protocol/agent.ts';
 import { defaultConfig } from '../../protocol/base/config.ts';
 import { FILE_KINDS } from '../../protocol/base/contract/files.ts';
-import type { CoreEvent } from '../../protocol/base/input.ts';
+import type { IncomingEvent } from '../../protocol/base/input.ts';
 import type { State } from '../../protocol/base/state.ts';
 import { hlcFromWall } from '../../protocol/base/time.ts';
 import { encode } from '../../protocol/base/wire/codec.ts';
@@ -109,7 +109,7 @@ interface Driver {
   timers: { at: number; timer: string; token: number }[];
 }
 
-function feed(driver: Driver, event: CoreEvent): void {
+function feed(driver: Driver, event: IncomingEvent): void {
   const input = { now: driver.now, wall: WALL_MS + driver.now, ...event };
   for (const effect of step(driver.state, input)) {
     if (effect.kind === 'timer') driver.timers.push({ ...effect, at: driver.now + effect.afterMs });

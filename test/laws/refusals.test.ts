@@ -8,9 +8,9 @@ import { nanosToMs } from '../../protocol/base/time.ts';
 import { encode } from '../../protocol/base/wire/codec.ts';
 import { decodeMessage } from '../../protocol/gossip/validate.ts';
 import { checkSpec } from '../../protocol/model/services/check.ts';
-import { reservedNames } from '../../protocol/network/dns/reserved-names.ts';
+import { namesMaskedFromDocker } from '../../protocol/network/dns/reserved-names.ts';
 import { decodeChain, encodeChain } from '../../protocol/rows/trust/certificate.ts';
-import { formatInvite, decodeAndVerifyInvite } from '../../protocol/rows/trust/invite.ts';
+import { decodeAndVerifyInvite, formatInvite } from '../../protocol/rows/trust/invite.ts';
 import { chainOf, createCrypto, MESH } from '../../sim/machine/crypto.ts';
 import { stateOf } from '../../sim/mesh/mesh.ts';
 import { openHost } from '../fuzz/host.ts';
@@ -37,7 +37,10 @@ test('a line break in a key or value does not split the line of a refusal', () =
   const crypto = createCrypto('h1');
   const chain = [{ ...decodeChain(chainOf('h1', 'operator', 1e12))[1]!, serial: 'a\nb' }];
   const invite = formatInvite({ mesh: MESH, chain, seed: new Uint8Array(32), addresses: [] }, crypto.hash);
-  expect(decodeAndVerifyInvite(invite, crypto, 1e12)).toEqual({ ok: false, why: expect.stringContaining('a\\nb') });
+  expect(decodeAndVerifyInvite(invite, crypto, 1e12)).toEqual({
+    ok: false,
+    why: expect.stringContaining('a\\nb'),
+  });
 });
 
 test('a message whose version or type is an object is ignored', () => {
@@ -83,7 +86,7 @@ test('a stored host name that is no text keeps no container from starting', () =
   const state = stateOf(openHost());
   for (const { spec } of state.services.values())
     Object.assign(spec.TaskTemplate.ContainerSpec, { Hostname: {} });
-  expect(reservedNames(state, { stack: 'shop' })).toContain('db');
+  expect(namesMaskedFromDocker(state, { stack: 'shop' })).toContain('db');
 });
 
 test('a stored duration that is no number counts as 0', () => {

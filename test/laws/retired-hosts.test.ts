@@ -69,7 +69,9 @@ it.each(SEEDS)('exactly the domains that depend on a host are named, with seed %
     const { former } = visitorVantage(stateOf(first));
     for (const records of RECORD_SETS) {
       const isAbandoned = records.length > 0 && !leadsTo(members, records);
-      expect(staleRecordsFault(records, former) !== null, `${host.name} ${fate}: ${records}`).toBe(isAbandoned);
+      expect(staleRecordsFault(records, former) !== null, `${host.name} ${fate}: ${records}`).toBe(
+        isAbandoned,
+      );
     }
   }
 });

@@ -9,7 +9,7 @@ import { executeCommand } from '../../protocol/control/commands/execute.ts';
 import { newestVersion } from '../../protocol/model/objects/files/versions.ts';
 import { describeSpecChanges } from '../../protocol/model/services/changes.ts';
 import { volumeHome } from '../../protocol/model/volumes/home.ts';
-import { stackConfig } from '../../protocol/views/queries/stacks.ts';
+import { stackComposeFile } from '../../protocol/views/queries/stacks.ts';
 import { swarmService } from '../../protocol/views/swarm/services.ts';
 import { runFor } from '../../sim/mesh/mesh.ts';
 import { STAFF } from '../unit/mesh/network/route-changes.ts';
@@ -87,7 +87,7 @@ describe.each(SEEDS)('with seed %i', (seed) => {
       const again = copyState(state());
       again.gossip.outbox.clear();
       executeCommand(again, OF_STACK as never);
-      expect([again.gossip.outbox.size, stackConfig(again, 'shop').text]).toEqual([0, 'earlier']);
+      expect([again.gossip.outbox.size, stackComposeFile(again, 'shop').text]).toEqual([0, 'earlier']);
     }
     const returned = stored();
     deploy(...fileOf('web:1', 'a.test', earlier, later));

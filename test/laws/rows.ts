@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import type { HostId } from '../../protocol/base/identity.ts';
 import { hash32 } from '../../protocol/base/random.ts';
 import { encode } from '../../protocol/base/wire/codec.ts';
-import { RECORD_KINDS, type KindName } from '../../protocol/rows/records/index.ts';
+import { type KindName, RECORD_KINDS } from '../../protocol/rows/records/index.ts';
 import { type Row, type RowKey, rowKey } from '../../protocol/rows/records/row.ts';
 import { rowFingerprint } from '../../protocol/rows/records/table.ts';
 import { HOSTS, type KindRows, ROWS } from './bodies.ts';

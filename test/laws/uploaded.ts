@@ -7,7 +7,7 @@ import { pipeline } from 'node:stream/promises';
 import { extract } from 'tar-stream';
 import { sha256Digest } from '../../agent/features/images/checked-archive.ts';
 import { loadUpload } from '../../agent/features/images/uploads/rewrite.ts';
-import { type MeasureDisks, createDiskReserver } from '../../agent/features/images/uploads/room.ts';
+import { createDiskReserver, type MeasureDisks } from '../../agent/features/images/uploads/room.ts';
 import { DEFAULT_TUNABLES } from '../../protocol/base/config.ts';
 import { refused } from '../fuzz/surface.ts';
 import { archiveOf, draftOf, OWN_LAYER, ROOM_BYTES } from './archives.ts';

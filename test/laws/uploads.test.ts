@@ -10,7 +10,7 @@ import { retagImageById } from '../../agent/features/images/open.ts';
 import { openImageUploads } from '../../agent/features/images/uploads/open.ts';
 import { createDiskReserver } from '../../agent/features/images/uploads/room.ts';
 import { imageNameFault } from '../../protocol/base/formats/image-name.ts';
-import { uploadName, parseUploadName } from '../../protocol/base/formats/upload-name.ts';
+import { parseUploadName, uploadName } from '../../protocol/base/formats/upload-name.ts';
 import { createRandom, randomBelow } from '../../protocol/base/random.ts';
 import { refuseImageUpload } from '../../protocol/control/users/builds.ts';
 import { describeSpecChanges } from '../../protocol/model/services/changes.ts';

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
-import { type BulkChannel, openLocalChannel, openBulkChannel } from '../../agent/between/bulk/channel.ts';
+import { type BulkChannel, openBulkChannel, openLocalChannel } from '../../agent/between/bulk/channel.ts';
 import { openDirectConnection } from '../../agent/between/bulk/direct.ts';
 import { startBulkChild } from '../../agent/between/bulk/process.ts';
 import { upgradeToTls } from '../../agent/between/bulk/tls.ts';

@@ -4,7 +4,7 @@ import type { Connection, Libp2p, MessageStream, StreamMuxer } from '@libp2p/int
 import { tcp } from '@libp2p/tcp';
 import { createLibp2p } from 'libp2p';
 import { afterEach, describe, expect, test, vi } from 'vitest';
-import { guardedNoise, guardedYamux } from '../../agent/drivers/mesh/negotiation.ts';
+import { lineLimitedYamux, noiseRequiringMuxer } from '../../agent/drivers/mesh/negotiation.ts';
 import { until } from './nodes.ts';
 
 const PROTOCOL = '/test';
@@ -19,8 +19,8 @@ async function startNode(): Promise<Libp2p> {
   const node = await createLibp2p({
     addresses: { listen: ['/ip4/127.0.0.1/tcp/0'] },
     transports: [tcp()],
-    connectionEncrypters: [guardedNoise()],
-    streamMuxers: [guardedYamux()],
+    connectionEncrypters: [noiseRequiringMuxer()],
+    streamMuxers: [lineLimitedYamux()],
     connectionMonitor: { enabled: false },
   });
   nodes.push(node);

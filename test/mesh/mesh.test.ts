@@ -7,7 +7,7 @@ import { encodeFrame } from '../../agent/drivers/mesh/frame-stream.ts';
 import { createFloodPubsub, FLOOD_TOPIC } from '../../agent/drivers/mesh/gossip.ts';
 import { CALL_PROTOCOL } from '../../agent/drivers/mesh/mesh.ts';
 import { createLibp2pNode } from '../../agent/drivers/mesh/node.ts';
-import { FRAMES_PROTOCOL } from '../../agent/drivers/mesh/outbox.ts';
+import { UNICAST_PROTOCOL } from '../../agent/drivers/mesh/outbox.ts';
 import { probeTcp } from '../../agent/drivers/mesh/probe.ts';
 import {
   bytesOf,
@@ -141,7 +141,7 @@ describe('strangers', () => {
     const cut = new Promise((resolve) => connection.addEventListener('close', resolve));
     const gossip = await connection.newStream(['/meshsub/1.2.0']);
     gossip.send(gossipRpc(FLOOD_TOPIC, 'poison'));
-    const frames = await connection.newStream([FRAMES_PROTOCOL]);
+    const frames = await connection.newStream([UNICAST_PROTOCOL]);
     frames.send(encodeFrame(bytesOf('poison')));
     const calls = await connection.newStream([CALL_PROTOCOL]);
     calls.send(encodeFrame(bytesOf('poison')));

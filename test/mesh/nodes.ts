@@ -5,7 +5,7 @@ import { sha256 } from '../../agent/base/keys/node-crypto.ts';
 import { type CallStream, createMesh, type Mesh, type MeshOptions } from '../../agent/drivers/mesh/mesh.ts';
 import type { AdmissionPolicy } from '../../agent/drivers/mesh/welcome.ts';
 import { freePorts } from '../../cli/demo/ports.ts';
-import type { LinkTarget } from '../../protocol/base/effect.ts';
+import type { PeerEndpoint } from '../../protocol/base/effect.ts';
 import type { MeshCertificate } from '../../protocol/rows/trust/certificate.ts';
 import { keyId } from '../../protocol/rows/trust/crypto.ts';
 import { crypto, issue, makeRoot, type Party } from '../unit/trust/chains.ts';
@@ -19,7 +19,7 @@ export interface TestNode {
   host: string;
   mesh: Mesh;
   party: Party;
-  target: () => LinkTarget;
+  target: () => PeerEndpoint;
   up: string[];
   down: string[];
   frames: { from: string; text: string }[];
@@ -89,7 +89,7 @@ export async function startNode(root: Root, options: NodeOptions = {}): Promise<
   });
   await mesh.start();
   started.add(mesh);
-  const target = (): LinkTarget => ({
+  const target = (): PeerEndpoint => ({
     host,
     publicKey: party.keys.publicKey,
     address: '127.0.0.1',

@@ -4,8 +4,8 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { writeStateFileAsync, syncFolder, writeStateFile } from '../../agent/base/state-file.ts';
-import { timeoutError, retry, until, withTimeout } from '../../agent/base/waiting.ts';
+import { syncFolder, writeStateFile, writeStateFileAsync } from '../../agent/base/state-file.ts';
+import { retry, timeoutError, until, withTimeout } from '../../agent/base/waiting.ts';
 import { shortList } from '../../protocol/base/text/few-of.ts';
 
 describe('waiting', () => {

@@ -1,6 +1,11 @@
 /** The map says that a lost host's tasks are served again only when they are, and measures from its last sign of life. */
 import { expect, test } from 'vitest';
-import { isAllServed, NO_WATCH, summarizeLosses, updateWatch } from '../../cli/console/page/screens/map/losses.ts';
+import {
+  isAllServed,
+  NO_WATCH,
+  summarizeLosses,
+  updateWatch,
+} from '../../cli/console/page/screens/map/losses.ts';
 import type { HostState, TaskInfo } from '../../protocol/base/contract/api.ts';
 import { freshnessOf, hostOf, meshOf, taskOf } from '../console/made-up.ts';
 

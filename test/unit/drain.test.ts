@@ -34,7 +34,8 @@ it('a host is not taken for empty by a report from before the wait, or without o
 
 it('the wait ends at its timeout, and at a cancel', async () => {
   const look = (): DrainRemainder => ({ tasks: [], containers: 2 });
-  const wait = (ms: number, signal: AbortSignal) => waitUntilDrained(look, 'alpha', ms, () => undefined, signal);
+  const wait = (ms: number, signal: AbortSignal) =>
+    waitUntilDrained(look, 'alpha', ms, () => undefined, signal);
   expect(await wait(1, never)).toMatchObject({ converged: false, containers: 2 });
   await expect(wait(60_000, AbortSignal.abort(new Error('cancelled')))).rejects.toThrow('cancelled');
 });

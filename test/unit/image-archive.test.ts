@@ -2,10 +2,10 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import {
+  countSharedLayers,
+  createArchiveIndex,
   layerChainKeys,
   sharedLayerFilter,
-  createArchiveIndex,
-  countSharedLayers,
 } from '../../protocol/base/formats/image-archive.ts';
 import { tarSplitter } from '../../protocol/base/formats/tar.ts';
 
@@ -36,7 +36,10 @@ function travel(format: keyof typeof FORMATS, layers: string, held: string): [st
     file('manifest.json', JSON.stringify([{ Layers: [...layers].map(nameOf) }])),
     Buffer.alloc(1024),
   ]);
-  const filter = sharedLayerFilter(digests(layers), countSharedLayers(digests(layers), layerChainKeys(digests(held))));
+  const filter = sharedLayerFilter(
+    digests(layers),
+    countSharedLayers(digests(layers), layerChainKeys(digests(held))),
+  );
   const result = createArchiveIndex();
   let saves = 1;
   for (let at = 0; at < archive.length; at += 333)

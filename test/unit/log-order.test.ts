@@ -1,7 +1,7 @@
 /** Merging the lines of several logs: in order of time, or only the last ones. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import { mergeLogs, lastLines } from '../../agent/features/gather/in-order.ts';
+import { lastLines, mergeLogs } from '../../agent/features/gather/in-order.ts';
 import type { LogLine } from '../../protocol/base/contract/api.ts';
 
 const lineAt = (second: number | null, text = String(second)): LogLine => ({

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { openEngine } from '../../agent/drivers/engine/engine.ts';
-import { withStopOnlyMode, stopOwnContainers } from '../../agent/loop/retire.ts';
+import { stopOwnContainers, withStopOnlyMode } from '../../agent/loop/retire.ts';
 import type { ServiceSpec } from '../../protocol/base/contract/spec.ts';
 import type { ContainerPlan, EngineEvent, EngineOp } from '../../protocol/base/engine.ts';
 import { deploy, serviceSpec, stateOf } from '../../sim/mesh/mesh.ts';

@@ -1,7 +1,7 @@
 /** Public keys are read as people save them, and nothing but a key reaches `authorized_keys`. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { SSH_KEY_PATTERN, readSshKeys } from '../../protocol/base/formats/ssh-keys.ts';
+import { readSshKeys, SSH_KEY_PATTERN } from '../../protocol/base/formats/ssh-keys.ts';
 import { keyOf, madeUpKey } from './made-up-key.ts';
 
 const [ONE, TWO] = [madeUpKey(1), madeUpKey(2)];

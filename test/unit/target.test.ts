@@ -14,7 +14,10 @@ it('a task whose service name exists in several stacks is refused with a list of
     serviceSpec(`${stack}_web`, 1, { Labels: { [STACK_LABEL]: stack }, EndpointSpec: { Ports: [] } });
   deploy(mesh, host, inStack('shop'), inStack('blog'));
   atRest(mesh, 10_000);
-  expect(findTaskTarget(stateOf(host), 'shop_web.1')).toMatchObject({ service: { name: 'shop_web' }, slot: '1' });
+  expect(findTaskTarget(stateOf(host), 'shop_web.1')).toMatchObject({
+    service: { name: 'shop_web' },
+    slot: '1',
+  });
   expect(findTaskTarget(stateOf(host), 'web.1')).toMatchObject({
     message: "'web' is in several stacks: use one of shop_web, blog_web",
   });

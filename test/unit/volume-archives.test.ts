@@ -7,12 +7,12 @@ import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { afterAll, beforeEach, describe, expect, it } from 'vitest';
-import { FAILED_BACKUP_TRAILER, createTrailerBuilder } from '../../agent/between/bulk/trailer.ts';
+import { createTrailerBuilder, FAILED_BACKUP_TRAILER } from '../../agent/between/bulk/trailer.ts';
 import { writeVolume } from '../../agent/data/tar/write.ts';
 import { withArrivals } from '../../agent/data/volumes/arrivals.ts';
 import { awaitSessionSuccess } from '../../agent/drivers/engine/copy.ts';
 import { openEngine } from '../../agent/drivers/engine/engine.ts';
-import { spareMarkerPath } from '../../agent/drivers/engine/replace-folder.ts';
+import { replaceableMarkPath } from '../../agent/drivers/engine/replace-folder.ts';
 import type { ContainerPlan, EngineEvent } from '../../protocol/base/engine.ts';
 
 const dir = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'shoal-archives-')));
@@ -149,7 +149,7 @@ describe.each(['this version', '0.7'])('the copy that a move of %s has brought',
   beforeEach(async () => {
     fs.rmSync(inVolume('old'));
     await write(backup, 'data', false);
-    if (version === '0.7') fs.writeFileSync(spareMarkerPath(inVolume()), '');
+    if (version === '0.7') fs.writeFileSync(replaceableMarkPath(inVolume()), '');
     await nextTick();
   });
 

@@ -3,9 +3,9 @@ import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { HostId, MeshId } from '../../../protocol/base/identity.ts';
 import {
-  type MeshCertificate,
   decodeChain,
   encodeChain,
+  type MeshCertificate,
   sameBytes,
 } from '../../../protocol/rows/trust/certificate.ts';
 import { keyId } from '../../../protocol/rows/trust/crypto.ts';
@@ -60,12 +60,12 @@ export function saveIdentity(dataDir: string, identity: Identity): void {
 }
 
 /** Texts of the identity file, and of the root key's file if a version before 0.3 has left one beside it. */
-export interface KeyFiles {
+export interface IdentityFiles {
   identity: string;
   root: string | null;
 }
 
-export function readKeyFiles(dataDir: string, mesh: MeshId): KeyFiles {
+export function readIdentityFiles(dataDir: string, mesh: MeshId): IdentityFiles {
   const root = join(dataDir, `root-${mesh}.key`);
   return {
     identity: readFileSync(identityPath(dataDir), 'utf8'),

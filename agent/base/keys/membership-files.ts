@@ -2,14 +2,14 @@
 import { randomBytes } from 'node:crypto';
 import type { HostId, MeshId } from '../../../protocol/base/identity.ts';
 import {
-  type MeshCertificate,
-  MAX_CHAIN_LENGTH,
   type HostRole,
+  MAX_CHAIN_LENGTH,
+  type MeshCertificate,
   signCertificate,
   verifyChain,
 } from '../../../protocol/rows/trust/certificate.ts';
 import { type Crypto, keyId } from '../../../protocol/rows/trust/crypto.ts';
-import { formatInvite, decodeAndVerifyInvite } from '../../../protocol/rows/trust/invite.ts';
+import { decodeAndVerifyInvite, formatInvite } from '../../../protocol/rows/trust/invite.ts';
 import { inviteSerial } from '../../../protocol/views/swarm/rotation.ts';
 import { hasIdentity, type Identity, loadIdentity, saveIdentity } from './keys.ts';
 import {

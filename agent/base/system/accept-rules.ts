@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { METRICS_PORT } from '../../../protocol/base/contract/names.ts';
 import { WIREGUARD_PORT } from '../../../protocol/base/words/encryption.ts';
 import { ECHO_PORTS, PORT_FWMARK_RANGE, VXLAN_DEVICE, VXLAN_PORT, WIREGUARD_DEVICE } from './link-names.ts';
-import { execTool, TimedOut, type SystemTool } from './tools.ts';
+import { execTool, type SystemTool, ToolTimedOut } from './tools.ts';
 
 export interface AcceptRule {
   table: 'filter' | 'raw';
@@ -52,7 +52,8 @@ export const WIREGUARD_ACCEPT_RULE: AcceptRule = {
 };
 
 /** Lets hosts of other sites reach the agent, also at a listening address outside the mesh's range (rule X8). */
-export const siteAcceptRule = (agentPort: number): AcceptRule => toPort('tcp', agentPort, `-i ${WIREGUARD_DEVICE}`);
+export const crossSiteAcceptRule = (agentPort: number): AcceptRule =>
+  toPort('tcp', agentPort, `-i ${WIREGUARD_DEVICE}`);
 
 /** Lists the accept rules that let all containers of this host query its DNS server at this address. */
 export const dnsAcceptRules = (address: string): AcceptRule[] =>
@@ -118,7 +119,11 @@ export function hasLegacyTables(): boolean {
 }
 
 /** Makes the rules with the comment `mark` equal to `wanted`. Docker's rules may be in the tables of either flavour of iptables, and packets pass both. If `isWhole` is false, only the table that Docker uses is checked, since each table costs a process and takes the lock that Docker waits for. */
-export async function syncAcceptRules(mark: string, wanted: readonly AcceptRule[], isWhole = true): Promise<void> {
+export async function syncAcceptRules(
+  mark: string,
+  wanted: readonly AcceptRule[],
+  isWhole = true,
+): Promise<void> {
   const isMixed = hasLegacyTables();
   for (const tool of TOOLS) {
     // Asking the older flavour would create its tables.
@@ -148,7 +153,7 @@ async function bringTable(
   // Rules are inserted by number, and another program may have changed the chain meanwhile. So check once more after a change.
   for (let round = 0; round < 2; round++) {
     const listed = await iptables('-S').catch((error) =>
-      error instanceof TimedOut ? Promise.reject(error) : null,
+      error instanceof ToolTimedOut ? Promise.reject(error) : null,
     );
     if (listed === null) return false;
     const changes = iptablesChanges(listed.split('\n'), mark, own);
@@ -159,7 +164,11 @@ async function bringTable(
 }
 
 /** Lists the arguments of the iptables commands that bring a table from its `listed` lines to the `wanted` rules with this mark. */
-export function iptablesChanges(listed: readonly string[], mark: string, wanted: readonly AcceptRule[]): string[] {
+export function iptablesChanges(
+  listed: readonly string[],
+  mark: string,
+  wanted: readonly AcceptRule[],
+): string[] {
   const comment = `-m comment --comment ${mark} -j`;
   const has = (chain: string): boolean =>
     listed.some((line) => line === `-N ${chain}` || line.startsWith(`-P ${chain} `));

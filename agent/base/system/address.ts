@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import type { Settings } from '../settings.ts';
-import { isContainerDevice } from './link-names.ts';
+import { isContainerInterface } from './link-names.ts';
 
 /** Fallback for a machine without an address that other hosts can reach. */
 const NOBODYS = '127.0.0.1';
@@ -16,7 +16,7 @@ export const isWildcardAddress = (listen: string): boolean => listen === '0.0.0.
  * Picks the address to advertise: the one the agent listens on, else that of the default route's device. Other
  * devices may belong to hypervisors or VPNs.
  */
-export function ownAddress(
+export function addressToAdvertise(
   listen: string,
   devices: Devices = networkInterfaces(),
   outward = defaultRouteDevice(),
@@ -27,15 +27,17 @@ export function ownAddress(
 }
 
 /** Returns the advertised address if a device has it. Otherwise, as behind NAT, returns that of the default route. */
-export function currentAddress({ advertise, listen }: Pick<Settings, 'advertise' | 'listen'>): string {
+export function interfaceAddress({ advertise, listen }: Pick<Settings, 'advertise' | 'listen'>): string {
   const all = Object.values(networkInterfaces()).flatMap((entries) => entries ?? []);
-  return all.some(({ address }) => address === advertise) ? advertise : ownAddress(listen.address);
+  return all.some(({ address }) => address === advertise) ? advertise : addressToAdvertise(listen.address);
 }
 
 /** Lists the IPv4 addresses of all devices but those of containers. */
-export const hostAddresses = (devices: Devices = networkInterfaces()): { device: string; address: string }[] =>
+export const hostAddresses = (
+  devices: Devices = networkInterfaces(),
+): { device: string; address: string }[] =>
   Object.entries(devices).flatMap(([device, entries = []]) =>
-    isContainerDevice(device)
+    isContainerInterface(device)
       ? []
       : entries
           .filter(({ internal, family, address }) => !internal && family === 'IPv4' && !isLinkLocal(address))

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import type { AgentStart } from '../../../protocol/views/events/start.ts';
-import { writeInBackground } from '../background-writes.ts';
+import { queueDiskWrite } from '../background-writes.ts';
 import { writeStateFile } from '../state-file.ts';
 import { everySeconds } from './periodic.ts';
 
@@ -26,7 +26,10 @@ function causeOf(last: Run, now: Omit<Run, 'hasStopped'>): AgentStart['cause'] {
 }
 
 /** Notes that this run has begun. `start` is undefined without a note of the last one. Call `end` at an orderly stop. */
-export function openRunRecord(dataDir: string, now: Omit<Run, 'hasStopped'>): { start?: AgentStart; end(): void } {
+export function openRunRecord(
+  dataDir: string,
+  now: Omit<Run, 'hasStopped'>,
+): { start?: AgentStart; end(): void } {
   const path = pathOf(dataDir);
   const start = tryOr(undefined, () => ({
     cause: causeOf(shape.parse(JSON.parse(readFileSync(path, 'utf8'))), now),
@@ -38,7 +41,7 @@ export function openRunRecord(dataDir: string, now: Omit<Run, 'hasStopped'>): { 
   write(false);
   const stopTouching = everySeconds(
     TOUCH_EVERY_S,
-    () => void writeInBackground(() => utimes(path, new Date(), new Date())).catch(() => undefined),
+    () => void queueDiskWrite(() => utimes(path, new Date(), new Date())).catch(() => undefined),
   );
   return {
     start,

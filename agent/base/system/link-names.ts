@@ -11,7 +11,7 @@ export const OVERLAY_DEVICES: readonly string[] = [...BRIDGES, VXLAN_DEVICE, WIR
 export const PROBE_VETH_PREFIX = 'vethS';
 
 /** True for our devices and Docker's own bridges, where only containers of this host are and no other host. */
-export const isContainerDevice = (device: string): boolean =>
+export const isContainerInterface = (device: string): boolean =>
   OVERLAY_DEVICES.includes(device) || /^(docker|br-[0-9a-f]{12}$)/.test(device);
 
 /** UDP port, beside the mesh's 7946 and 7947; Swarm uses 4789 and flannel 8472 */
@@ -33,7 +33,7 @@ export const NFT_SERVICE_IP_TABLE = 'shoal-addresses';
 /** Linux gives clients ports from this number on. The fast path recognises the server's end of a connection by a lower port. */
 export const MIN_EPHEMERAL_PORT = 32_768;
 /** Mark of packets that a client with a lower port sends to the address of a service. */
-export const LOW_PORT_FWMARK = 0x5b000000;
+export const LOW_SOURCE_PORT_FWMARK = 0x5b000000;
 
 /** Mark of connections to ports that are open on every host. Its lower 16 bits are the number of the host that has taken the connection, if not this one. */
 export const PORT_FWMARK = 0x5a000000;

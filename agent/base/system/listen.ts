@@ -5,7 +5,7 @@
 import { createSocket } from 'node:dgram';
 import { createServer, isIPv6 } from 'node:net';
 import type { SocketAddress } from '../../../protocol/base/identity.ts';
-import { portHolderText, type PortProtocol } from './port-holder.ts';
+import { type PortProtocol, portHolderText } from './port-holder.ts';
 
 const REASONS: Readonly<Record<string, string>> = {
   EADDRNOTAVAIL: 'this host has no such address',

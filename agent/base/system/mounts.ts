@@ -4,7 +4,7 @@ import { lstatSync, readFileSync, readlinkSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import { isWithin, isNetworkFileSystem } from '../../../protocol/base/formats/folder.ts';
+import { isNetworkFileSystem, isWithin } from '../../../protocol/base/formats/folder.ts';
 import { settledWithin } from '../waiting.ts';
 
 export interface MountEntry {

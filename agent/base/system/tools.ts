@@ -26,10 +26,15 @@ export type SystemTool = keyof typeof PACKAGES;
 const TIMEOUT_MS = 40_000;
 
 /** The program was killed at its timeout. This does not show whether the host supports what was asked. */
-export class TimedOut extends Error {}
+export class ToolTimedOut extends Error {}
 
 /** Returns the program's output. Rejects with one line when it is missing, fails or hangs. */
-export function execTool(tool: SystemTool, args: string[], input = '', options: SpawnOptions = {}): Promise<string> {
+export function execTool(
+  tool: SystemTool,
+  args: string[],
+  input = '',
+  options: SpawnOptions = {},
+): Promise<string> {
   const { promise, resolve, reject } = Promise.withResolvers<string>();
   // The streams are missing when this process has no free descriptors.
   const child: ChildProcess = spawn(tool, args, { ...options, timeout: TIMEOUT_MS, killSignal: 'SIGKILL' });
@@ -46,9 +51,12 @@ export function execTool(tool: SystemTool, args: string[], input = '', options: 
     if (code === 0) resolve(printed.out);
     else if (child.killed) {
       reject(
-        new TimedOut(`${command} did not finish within ${TIMEOUT_MS / 1000} s: this host may be very busy`),
+        new ToolTimedOut(
+          `${command} did not finish within ${TIMEOUT_MS / 1000} s: this host may be very busy`,
+        ),
       );
-    } else reject(new Error(`${command}: ${reasonFromStderr(printed.err) ?? `exited with ${signal ?? code}`}`));
+    } else
+      reject(new Error(`${command}: ${reasonFromStderr(printed.err) ?? `exited with ${signal ?? code}`}`));
   });
   // The program may end before it has read everything. Its exit code says why.
   child.stdin?.on('error', () => undefined).end(input);

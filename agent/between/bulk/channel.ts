@@ -27,7 +27,11 @@ const LOST = 'the connection broke';
  * Both hosts call this on the stream of an accepted call, which then belongs to the channel. `agent` has the methods
  * that the child may call. Rejects with one line.
  */
-export async function openBulkChannel<T>(stream: CallStream, program: URL, agent: object): Promise<BulkChannel<T>> {
+export async function openBulkChannel<T>(
+  stream: CallStream,
+  program: URL,
+  agent: object,
+): Promise<BulkChannel<T>> {
   try {
     const direct = await openDirectConnection(stream);
     const child = startBulkChild<T>(program, agent, direct ?? {});
@@ -43,7 +47,11 @@ export async function openBulkChannel<T>(stream: CallStream, program: URL, agent
 }
 
 /** A channel between two children on this host. */
-export function openLocalChannel<T>(program: URL, agent1: object, agent2: object): [BulkChannel<T>, BulkChannel<T>] {
+export function openLocalChannel<T>(
+  program: URL,
+  agent1: object,
+  agent2: object,
+): [BulkChannel<T>, BulkChannel<T>] {
   const first = startBulkChild<T>(program, agent1);
   try {
     const second = startBulkChild<T>(program, agent2, { socket: first.socket });

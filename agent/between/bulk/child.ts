@@ -2,7 +2,7 @@
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import { PEER_SOCKET_FD, type BulkChildInit } from './process.ts';
+import { type BulkChildInit, PEER_SOCKET_FD } from './process.ts';
 import { createRpcEndpoint, type RpcMessage, type RpcProxy } from './remote.ts';
 import { upgradeToTls } from './tls.ts';
 

@@ -4,7 +4,7 @@ import type { Duplex } from 'node:stream';
 import { EXEC_FRAME, execFrame, execFrameReader } from '../../../protocol/base/formats/exec-frames.ts';
 import { waitForDrain } from '../../drivers/engine/writing.ts';
 import { runAsBulkChild } from './child.ts';
-import { endPayload, bulkLinkMethods, receivePayload, sendPayloadChunk } from './payload.ts';
+import { bulkLinkMethods, endPayload, receivePayload, sendPayloadChunk } from './payload.ts';
 import { CLIENT_SOCKET_FD } from './process.ts';
 
 const GONE = 'the caller is gone';

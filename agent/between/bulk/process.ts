@@ -42,7 +42,11 @@ interface Ends extends BulkChildInit {
 }
 
 /** `agent`: the methods that the child may call, or a promise of them. Throws if no process can be started. */
-export function startBulkChild<T>(program: URL, agent: object, { socket, secret, client }: Ends = {}): BulkChild<T> {
+export function startBulkChild<T>(
+  program: URL,
+  agent: object,
+  { socket, secret, client }: Ends = {},
+): BulkChild<T> {
   const child = fork(program, {
     execArgv: [],
     cwd: '/',

@@ -21,7 +21,10 @@ export interface RpcEndpoint<T> {
 }
 
 /** `own`: the methods that the other process may call. Requests wait, in order, until this promise resolves. */
-export function createRpcEndpoint<T>(send: (message: RpcMessage) => void, own: Promise<object>): RpcEndpoint<T> {
+export function createRpcEndpoint<T>(
+  send: (message: RpcMessage) => void,
+  own: Promise<object>,
+): RpcEndpoint<T> {
   const waiting = new Map<number, PromiseWithResolvers<unknown>>();
   let lastId = 0;
   let endedBy: string | undefined;

@@ -3,9 +3,9 @@ import type { Socket } from 'node:net';
 import { flag, object, optional } from '../../../protocol/base/wire/shape.ts';
 import type { ExecSession } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import { sessionOverStream, serveSession } from '../calls/exec.ts';
+import { serveSession, sessionOverStream } from '../calls/exec.ts';
 import { acceptCall, awaitAccepted, beginCall, type CalledHost } from '../calls/opening.ts';
-import { openDirectConnection, type DirectConnection } from './direct.ts';
+import { type DirectConnection, openDirectConnection } from './direct.ts';
 import type { BulkLinkMethods } from './payload.ts';
 import { type BulkChild, startBulkChild } from './process.ts';
 

@@ -1,10 +1,10 @@
 /** The call `activity`: what the tasks of a host do before they serve. */
-import type { StartupActivity } from '../../../protocol/base/contract/services.ts';
+import type { TaskStartProgress } from '../../../protocol/base/contract/services.ts';
 import { shorten } from '../../../protocol/base/text/shorten.ts';
 import { flag, integer, list, object, optional, text } from '../../../protocol/base/wire/shape.ts';
 import { ownTaskActivities, type TaskActivity } from '../../../protocol/views/queries/task-activity.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
-import { LOG_TAIL_LINES, lastLineOf } from '../../drivers/engine/last-words.ts';
+import { LAST_LINE_LOOKBACK, lastLineOf } from '../../drivers/engine/last-words.ts';
 import type { Loop } from '../../loop/loop.ts';
 import { emptyRequestShape, queryCall } from './question.ts';
 
@@ -14,7 +14,7 @@ export interface TaskActivityContext {
   images: { transferOf(image: string): { text: string; moves: number } | undefined };
 }
 
-export type SlotActivity = StartupActivity & { slot: string };
+export type SlotActivity = TaskStartProgress & { slot: string };
 
 /** Most tasks in one answer, as a message has a size limit. */
 const MAX_TASKS = 500;
@@ -41,7 +41,7 @@ function ownActivity({ loop, engine, images }: TaskActivityContext): Promise<Slo
       return { ...about, isPulling: true, detail: transfer?.text, moves: transfer?.moves };
     }
     if (container === undefined || ++logs > MAX_LOGS) return about;
-    const options = { follow: false, tail: LOG_TAIL_LINES, signal: AbortSignal.timeout(LOG_MS) };
+    const options = { follow: false, tail: LAST_LINE_LOOKBACK, signal: AbortSignal.timeout(LOG_MS) };
     const last = await lastLineOf(engine.logs(container, options)).catch(() => undefined);
     return { ...about, detail: last && `last line: ${shorten(last, MAX_CHARACTERS)}` };
   };

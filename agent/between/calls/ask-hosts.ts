@@ -1,14 +1,14 @@
 /** Sends the same request to many hosts at once. */
 
 import type { HostId } from '../../../protocol/base/identity.ts';
+import { isLinkMissing } from '../../../protocol/gossip/unlinked.ts';
 import { hostState, knownHosts } from '../../../protocol/membership/verdict/view.ts';
 import { errorText } from '../../base/system/error-text.ts';
+import { until, withTimeout } from '../../base/waiting.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import type { CalledHost } from './opening.ts';
-import { calledHostOf, type CallerContext, openCallTo } from './reach.ts';
+import { type CallerContext, calledHostOf, openCallTo } from './reach.ts';
 import { withHostTimeout } from './timeouts.ts';
-import { isLinkMissing } from '../../../protocol/gossip/unlinked.ts';
-import { until, withTimeout } from '../../base/waiting.ts';
 
 /** The answer of a host, or the reason why there is none. */
 export type HostAnswer<T> = { host: HostId; answer: T } | { host: HostId; reason: string };

@@ -15,7 +15,12 @@ import {
 import { oneLine } from '../../base/system/error-text.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import { type NetworkCheckup, openNetworkCheckup, type HostReachResult, type CheckupTarget } from '../../drivers/network/checkup.ts';
+import {
+  type CheckupTarget,
+  type HostReachResult,
+  type NetworkCheckup,
+  openNetworkCheckup,
+} from '../../drivers/network/checkup.ts';
 import type { FirewallCheck } from '../../drivers/network/firewall-check.ts';
 import type { OverlayDriver } from '../../drivers/network/network.ts';
 import { acceptCall, beginCall, type CalledHost, receiveMessage } from './opening.ts';

@@ -14,7 +14,10 @@ import { acceptCall, beginCall, type CalledHost, refuseCall } from './opening.ts
 const greeting = object({ version: integer(0, 1_000), oldest: optional(integer(0, 1_000)) });
 const PIECE_BYTES = 64 * 1024;
 
-export async function serveDockerProxy({ dial = dialWithoutDocker }: Engine, stream: CallStream): Promise<void> {
+export async function serveDockerProxy(
+  { dial = dialWithoutDocker }: Engine,
+  stream: CallStream,
+): Promise<void> {
   let line: EngineSocket;
   try {
     line = await dial(stream.closed);

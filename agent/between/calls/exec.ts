@@ -112,7 +112,7 @@ export async function remoteSession(
 }
 
 /** The other host has said that the session failed, unlike a connection that breaks. */
-export class SessionFailed extends Error {}
+export class PeerSessionError extends Error {}
 
 /** The session of a call that the other host has accepted. */
 export function sessionOverStream(stream: CallStream, peer: CalledHost): ExecSession {
@@ -124,7 +124,7 @@ export function sessionOverStream(stream: CallStream, peer: CalledHost): ExecSes
   async function* output(): AsyncIterable<ExecOutput> {
     for (let message = await stream.read(); message; message = await stream.read()) {
       const told = toCaller(decode(message), 'output');
-      if (told.failed !== undefined) throw new SessionFailed(told.failed);
+      if (told.failed !== undefined) throw new PeerSessionError(told.failed);
       if (told.exit !== undefined) exit = told.exit;
       if (told.stream && told.bytes) yield { stream: told.stream, bytes: told.bytes };
     }

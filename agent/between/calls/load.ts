@@ -2,14 +2,14 @@
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { dictionary, integer, object } from '../../../protocol/base/wire/shape.ts';
 import type { LoadReports } from '../../../protocol/control/duties/autoscale/use.ts';
-import { loadReport } from '../../../protocol/reconcile/containers/used-cpu.ts';
+import { autoscaleReport } from '../../../protocol/reconcile/containers/used-cpu.ts';
 import { type AskContext, answeredOnly } from './ask-hosts.ts';
 import { emptyRequestShape, queryCall } from './question.ts';
 
 const MAX_REPLICAS = 10_000;
 const ANSWER_MS = 5_000;
 
-export const loadCall = queryCall({
+export const cpuLoadCall = queryCall({
   call: 'load',
   wanted: emptyRequestShape,
   answer: object({
@@ -18,10 +18,10 @@ export const loadCall = queryCall({
     headroomBytes: integer(),
     replicas: dictionary(object({ cpuMille: integer(), upMs: integer() }), MAX_REPLICAS),
   }),
-  here: async ({ loop }: Pick<AskContext, 'loop'>) => loop.read(loadReport),
+  here: async ({ loop }: Pick<AskContext, 'loop'>) => loop.read(autoscaleReport),
 });
 
-export async function askLoads(member: AskContext, hosts: HostId[]): Promise<LoadReports> {
-  const asked = await loadCall.ask(member, hosts, ANSWER_MS, {}, { isOptional: true });
+export async function askCpuLoads(member: AskContext, hosts: HostId[]): Promise<LoadReports> {
+  const asked = await cpuLoadCall.ask(member, hosts, ANSWER_MS, {}, { isOptional: true });
   return Object.fromEntries(answeredOnly(asked).map(({ host, answer }) => [host, answer]));
 }

@@ -30,7 +30,10 @@ export async function serveLogs(engine: Engine, request: unknown, stream: CallSt
   await sendLogLines(() => engine.logs(query.container, { ...query, signal: stream.closed }), stream);
 }
 
-export async function sendLogLines(open: () => AsyncIterable<EngineLogLine>, stream: CallStream): Promise<void> {
+export async function sendLogLines(
+  open: () => AsyncIterable<EngineLogLine>,
+  stream: CallStream,
+): Promise<void> {
   try {
     for await (const line of open()) await stream.write(encode(line));
   } catch (error) {

@@ -3,7 +3,11 @@ import type { TaskWithStop } from '../../../protocol/base/contract/old-tasks.ts'
 import { MAX_DATE_MS } from '../../../protocol/base/time.ts';
 import { flag, integer, list, object, text } from '../../../protocol/base/wire/shape.ts';
 import { hostState, knownHosts } from '../../../protocol/membership/verdict/view.ts';
-import { type StoppingContainer, stoppingTask, ownStoppingContainers } from '../../../protocol/views/queries/old-tasks.ts';
+import {
+  ownStoppingContainers,
+  type StoppingContainer,
+  stoppingTask,
+} from '../../../protocol/views/queries/old-tasks.ts';
 import { withTimeout } from '../../base/waiting.ts';
 import { type AskContext, answeredOnly } from './ask-hosts.ts';
 import { emptyRequestShape, queryCall } from './question.ts';
@@ -22,7 +26,7 @@ const container = object({
   isKilled: flag,
 });
 
-export const oldTasksCall = queryCall<Pick<AskContext, 'loop'>, object, StoppingContainer[]>({
+export const stoppingTasksCall = queryCall<Pick<AskContext, 'loop'>, object, StoppingContainer[]>({
   call: 'oldTasks',
   wanted: emptyRequestShape,
   key: 'containers',
@@ -31,13 +35,13 @@ export const oldTasksCall = queryCall<Pick<AskContext, 'loop'>, object, Stopping
 });
 
 /** Leaves out the hosts that answer late. */
-export async function askOldTasks(member: AskContext): Promise<TaskWithStop[]> {
+export async function askStoppingTasks(member: AskContext): Promise<TaskWithStop[]> {
   const hosts = member.loop.read((state) =>
     knownHosts(state).filter((host) => host === state.self || hostState(state, host) === 'alive'),
   );
   // Add a fixed timeout, since the call's own timeout grows for slow hosts.
   const asked = hosts.map((host) =>
-    withTimeout(oldTasksCall.ask(member, [host], ASK_MS, {}), ASK_MS).catch(() => []),
+    withTimeout(stoppingTasksCall.ask(member, [host], ASK_MS, {}), ASK_MS).catch(() => []),
   );
   const answers = answeredOnly((await Promise.all(asked)).flat());
   return member.loop.read((state) =>

@@ -1,9 +1,9 @@
 /** Defines calls with one request and one answer. A host may also ask itself. */
 import type { HostId } from '../../../protocol/base/identity.ts';
-import { type Validator, object } from '../../../protocol/base/wire/shape.ts';
+import { object, type Validator } from '../../../protocol/base/wire/shape.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import { type HostAnswer, type AskContext, askHosts } from './ask-hosts.ts';
+import { type AskContext, askHosts, type HostAnswer } from './ask-hosts.ts';
 import { beginCall, receiveMessage, refuseCall, replyToCall } from './opening.ts';
 
 interface Declaration<Parts, Wanted, Answer> {

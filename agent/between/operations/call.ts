@@ -6,7 +6,7 @@ import { isErrorCode } from '../../../protocol/base/failures/errors.ts';
 import { OutcomeUnknown } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import { acceptCall, beginCall, CallRefused, type CalledHost } from '../calls/opening.ts';
+import { acceptCall, beginCall, type CalledHost, CallRefused } from '../calls/opening.ts';
 import { type Operation, runOperation } from './operation.ts';
 import { MAX_BODY_BYTES } from './own-routes.ts';
 

@@ -6,10 +6,10 @@ import type { BackupAction, BackupResult } from '../../../protocol/control/dutie
 import { volumeHostnames } from '../../../protocol/model/volumes/hostnames.ts';
 import { type BackupPart, backupParts } from '../../../protocol/views/backups/contents.ts';
 import { type BackupPlan, backupPlans, checkedRepositoryOf } from '../../../protocol/views/backups/plans.ts';
-import { isLastBackupSuperseded } from '../../../protocol/views/backups/superseded.ts';
 import { repositoryTestStatus } from '../../../protocol/views/backups/repository-test.ts';
+import { isLastBackupSuperseded } from '../../../protocol/views/backups/superseded.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import { askBackupStep, initCommand, missingRepoError } from './ask.ts';
+import { askBackupStep, missingRepoError, repoInitCommand } from './ask.ts';
 import { describeStack } from './definition.ts';
 import { meshManifestContent } from './mesh-manifest.ts';
 import type { BackupContext, BackupStep } from './request.ts';
@@ -38,7 +38,7 @@ function open({ member, common, signal, opened, trialError }: Try, host: HostId)
   const [finder] = opened.keys();
   const missing = (): Error =>
     trialError === null
-      ? missingRepoError(member, { to: repository.to, host, finder, init: initCommand(run.name) })
+      ? missingRepoError(member, { to: repository.to, host, finder, init: repoInitCommand(run.name) })
       : new Error(trialError);
   const answer =
     opened.get(host) ??

@@ -3,7 +3,8 @@ import type { ResticSnapshot } from './layout.ts';
 
 const CLOCK_SKEW_MS = 60_000;
 
-export const isFutureDated = ({ at }: Pick<ResticSnapshot, 'at'>, now: number): boolean => at > now + CLOCK_SKEW_MS;
+export const isFutureDated = ({ at }: Pick<ResticSnapshot, 'at'>, now: number): boolean =>
+  at > now + CLOCK_SKEW_MS;
 
 /** Returns the most future-dated backups that one stack or volume has. Each takes up a place in a `keep` rule. */
 export function futureDatedCount(

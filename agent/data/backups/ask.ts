@@ -26,7 +26,7 @@ interface Missing {
   init: string;
 }
 
-export const initCommand = (name: string): string => `\`shoal backups run --init ${name}\``;
+export const repoInitCommand = (name: string): string => `\`shoal backups run --init ${name}\``;
 
 /** A repository that is gone is not created again, since its disk may only be unmounted (rule G6). */
 export function missingRepoError(member: BackupContext, { to, host, finder, init }: Missing): Error {

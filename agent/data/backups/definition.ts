@@ -8,18 +8,22 @@ import { digestOf } from '../../../protocol/base/formats/image-name.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { hostName } from '../../../protocol/membership/verdict/view.ts';
 import { fileUses } from '../../../protocol/model/files/uses.ts';
-import { type FileVersion, allFileVersions } from '../../../protocol/model/objects/files/versions.ts';
+import { allFileVersions, type FileVersion } from '../../../protocol/model/objects/files/versions.ts';
 import { loadObject } from '../../../protocol/model/objects/store.ts';
 import { domainRuleType } from '../../../protocol/model/objects/types/access.ts';
-import { encryptionType, ENCRYPTION_NAME } from '../../../protocol/model/objects/types/encryption.ts';
-import { stackVolumesType } from '../../../protocol/model/objects/types/stack-volumes.ts';
+import { ENCRYPTION_NAME, encryptionType } from '../../../protocol/model/objects/types/encryption.ts';
+import { createdVolumesType } from '../../../protocol/model/objects/types/stack-volumes.ts';
 import { backupSecretsOf } from '../../../protocol/model/services/backups.ts';
 import { hasBuiltImage } from '../../../protocol/model/services/options/built.ts';
 import { isOneOff } from '../../../protocol/model/services/parts.ts';
 import { volumeUsers } from '../../../protocol/model/volumes/of-slot.ts';
 import { domainAccessRulesOf } from '../../../protocol/network/domains/access/names.ts';
 import { specToBackUp } from '../../../protocol/views/backups/version.ts';
-import { networksForBackup, servicesForBackup, volumesForBackup } from '../../../protocol/views/queries/backup.ts';
+import {
+  networksForBackup,
+  servicesForBackup,
+  volumesForBackup,
+} from '../../../protocol/views/queries/backup.ts';
 import { meshNetworksOf } from '../../../protocol/views/swarm/networks.ts';
 import { VERSION } from '../../base/system/version.ts';
 import { hostsNotLeft } from '../../between/calls/ask-hosts.ts';
@@ -43,7 +47,8 @@ export async function describeStack(
   const definition = member.loop.read((state) => stackDefinition(state, stack));
   if (definition.services.length === 0) throw new Error(`the stack ${stack} has no services`);
   const unread = definition.files?.find(({ content }) => content === null);
-  if (unread) throw new Error(`${definition.host} cannot read the ${unread.kind} ${storedFileTitle(unread)} yet`);
+  if (unread)
+    throw new Error(`${definition.host} cannot read the ${unread.kind} ${storedFileTitle(unread)} yet`);
   return { stack: definition, images: await imagesToSave(member, definition) };
 }
 
@@ -76,7 +81,7 @@ export function stackDefinition(state: State, stack: string): Definition {
     networks: networksForBackup(state).filter(({ name }) => networks.includes(name)),
     ...(objects.length > 0 && { objects }),
     isEncrypted: loadObject(state, encryptionType, ENCRYPTION_NAME)?.isOn ?? false,
-    ...(loadObject(state, stackVolumesType, stack)?.expiry && { expires: true }),
+    ...(loadObject(state, createdVolumesType, stack)?.expiry && { expires: true }),
   };
 }
 
@@ -93,7 +98,9 @@ function filesOf(state: State, specs: ServiceSpec[], formerSpecs: ServiceSpec[])
     })),
   ];
   const found = wanted.flatMap(({ kind, name }) => {
-    const all = allFileVersions(state.table).filter((version) => version.kind === kind && version.name === name);
+    const all = allFileVersions(state.table).filter(
+      (version) => version.kind === kind && version.name === name,
+    );
     const newestOf = (some: typeof uses) => all.find(({ id }) => some.some((use) => use.id === id));
     return newestOf(formerConfigs) ?? newestOf(uses) ?? all[0] ?? [];
   });

@@ -7,7 +7,7 @@ import { encode } from '../../../protocol/base/wire/codec.ts';
 import { hostName } from '../../../protocol/membership/verdict/view.ts';
 import { type FileUse, fileUses } from '../../../protocol/model/files/uses.ts';
 import { readFileVersion } from '../../../protocol/model/objects/files/versions.ts';
-import { FILE_OBJECT_TYPES, OBJECT_TYPES } from '../../../protocol/model/objects/index.ts';
+import { FILES_API_TYPES, OBJECT_TYPES } from '../../../protocol/model/objects/index.ts';
 import { loadObjects } from '../../../protocol/model/objects/store.ts';
 import { specToBackUp } from '../../../protocol/views/backups/version.ts';
 import {
@@ -55,7 +55,7 @@ export const objectsToBackUp = (state: State, isWithKeys: boolean): ObjectInBack
 
 /** Lists the newest version of each file. After a stopped update, lists the configs from before that update instead (rule G13). */
 const filesOf = (state: State, isWithKeys: boolean, formerUses: FileUse[]): FileInBackup[] =>
-  FILE_KINDS.filter((kind) => FILE_OBJECT_TYPES[kind].isInBackups).flatMap((kind) =>
+  FILE_KINDS.filter((kind) => FILES_API_TYPES[kind].isInBackups).flatMap((kind) =>
     listStoredFiles(state, kind).map((file) => {
       const use = formerUses.find((one) => one.kind === kind && one.name === file.name);
       const former = kind === 'config' && use ? readFileVersion(state.table, use.id) : undefined;

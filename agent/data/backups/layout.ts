@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import type { ResticRepo } from '../../../protocol/base/contract/backups.ts';
 import { isBindPath } from '../../../protocol/base/formats/folder.ts';
-import { type ResticHost, type ResticOptions, runRestic } from './restic.ts';
+import { type ResticContext, type ResticOptions, runRestic } from './restic.ts';
 
 export const MANIFEST_PATH = '/backup/manifest.json';
 export const MANIFEST_TAG = 'manifest';
@@ -51,7 +51,11 @@ export interface BackupRun extends Pick<BackupManifest, 'name' | 'kind' | 'at'> 
   mesh: string;
 }
 
-export const backupTags = ({ kind, at, mesh }: BackupRun): string[] => [`kind=${kind}`, `run=${at}`, `mesh=${mesh}`];
+export const backupTags = ({ kind, at, mesh }: BackupRun): string[] => [
+  `kind=${kind}`,
+  `run=${at}`,
+  `mesh=${mesh}`,
+];
 
 export interface ResticSnapshot extends BackupRun {
   id: string;
@@ -78,7 +82,7 @@ const listed = z.array(
 
 /** Returns the snapshots that shoal has made, the oldest backup first. Reading needs no right to write. */
 export async function listSnapshots(
-  host: ResticHost,
+  host: ResticContext,
   repository: ResticRepo,
   name?: string,
   options?: ResticOptions,
@@ -110,7 +114,7 @@ export async function listSnapshots(
 }
 
 export async function readManifest(
-  host: ResticHost,
+  host: ResticContext,
   repository: ResticRepo,
   id: string,
   signal?: AbortSignal,

@@ -9,18 +9,22 @@ import { volumeUsers } from '../../../protocol/model/volumes/of-slot.ts';
 import {
   backupPlans,
   checkedRepositoryOf,
-  stackPlansOfMesh,
+  stackPlansInMeshRepo,
   temporaryStacks,
 } from '../../../protocol/views/backups/plans.ts';
 import { desiredStateOf } from './desired-state.ts';
 import { readManifest } from './layout.ts';
-import { repositoryShape, scheduleShape } from './request.ts';
-import type { ResticHost } from './restic.ts';
+import { backupSettingsShape, repositoryShape } from './request.ts';
+import type { ResticContext } from './restic.ts';
 
 const content = z.object({
   /** as in the file of `shoal backup --keys`, but without rows and the host's keys. A restore checks it like such a file. */
   backup: z.custom<Backup>((value) => typeof value === 'object' && value !== null),
-  settings: scheduleShape.extend({ to: z.string(), schedule: z.string(), image: z.string().optional() }),
+  settings: backupSettingsShape.extend({
+    to: z.string(),
+    schedule: z.string(),
+    image: z.string().optional(),
+  }),
   /** the stacks whose backups are in this repository */
   stacks: z.array(z.string()),
   /** all other backups; `repository` is null if their secrets were unusable */
@@ -52,7 +56,10 @@ function lastingPart(state: State): Backup {
 }
 
 /** Returns an error message if this host cannot read a secret, since the backup could not restore the mesh. */
-export function meshManifestContent(state: State, settings: MeshBackupSettings): z.infer<typeof content> | string {
+export function meshManifestContent(
+  state: State,
+  settings: MeshBackupSettings,
+): z.infer<typeof content> | string {
   const backup = lastingPart(state);
   const unread = [...(backup.files ?? []), ...(backup.objects ?? [])].find((one) => one.content === null);
   if (unread)
@@ -65,12 +72,12 @@ export function meshManifestContent(state: State, settings: MeshBackupSettings):
     const found = checkedRepositoryOf(state, plan);
     return { name, kind, stack, repository: typeof found === 'string' ? null : found };
   });
-  const stacks = stackPlansOfMesh(state).map(({ name }) => name);
+  const stacks = stackPlansInMeshRepo(state).map(({ name }) => name);
   return { backup, settings, stacks, repositories };
 }
 
 export async function readMeshManifest(
-  host: ResticHost,
+  host: ResticContext,
   repository: ResticRepo,
   id: string,
   signal?: AbortSignal,

@@ -2,26 +2,30 @@
 import type { MeshBackupSettings, ResticRepo } from '../../../protocol/base/contract/backups.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { hostName } from '../../../protocol/membership/verdict/view.ts';
-import { backupHoldsOf, isHoldFrom, mayOpenRepository } from '../../../protocol/model/objects/mesh-backup.ts';
+import {
+  backupHoldsOf,
+  isHoldFromRepo,
+  mayOpenRepository,
+} from '../../../protocol/model/objects/mesh-backup.ts';
 import { loadObjects } from '../../../protocol/model/objects/store.ts';
 import type { ObjectType } from '../../../protocol/model/objects/type.ts';
 import {
-  backupHoldType,
   type BackupHold,
-  meshBackupType,
+  backupHoldType,
+  MESH_BACKUP_OBJECT_NAME,
   meshBackupKeyType,
-  MESH_OBJECT_NAME,
+  meshBackupType,
 } from '../../../protocol/model/objects/types/mesh-backup.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { type ApiAnswer, type Core, submit } from '../../loop/core.ts';
 import type { Loop } from '../../loop/loop.ts';
 
 const store = <T>(member: Core, { type }: ObjectType<T>, value: T): Promise<ApiAnswer<unknown>> =>
-  submit(member, { command: 'putObject', type, name: MESH_OBJECT_NAME, value });
+  submit(member, { command: 'putObject', type, name: MESH_BACKUP_OBJECT_NAME, value });
 
 async function remove(member: Core, type: ObjectType): Promise<void> {
   if (member.loop.read((state) => loadObjects(state, type)).length === 0) return;
-  await submit(member, { command: 'removeObject', type: type.type, name: MESH_OBJECT_NAME });
+  await submit(member, { command: 'removeObject', type: type.type, name: MESH_BACKUP_OBJECT_NAME });
 }
 
 export async function storeMeshBackup(
@@ -39,7 +43,7 @@ export async function removeMeshBackup(member: Core): Promise<void> {
 }
 
 const otherHolds = ({ loop }: Core, from = ''): BackupHold[] =>
-  loop.read(backupHoldsOf).filter((one) => !isHoldFrom(one, from));
+  loop.read(backupHoldsOf).filter((one) => !isHoldFromRepo(one, from));
 
 /** Stops backups to the addresses of `hold`, until `resumeBackups` names the first of these addresses (rule U14). */
 export const addBackupHold = (member: Core, hold: BackupHold): Promise<unknown> =>

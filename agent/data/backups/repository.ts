@@ -9,18 +9,18 @@ import { futureDatedCount } from './ahead.ts';
 import { DAY_MS, expiredReleaseBackups, sparingSuperseded } from './displaced.ts';
 import { EXIT_LOCKED, EXIT_NO_REPOSITORY, ResticFailed } from './failure.ts';
 import {
+  type BackupManifest,
   BEFORE_RELEASE_TAG,
-  newestDataTime,
   listSnapshots,
   MANIFEST_PATH,
   MANIFEST_TAG,
-  type BackupManifest,
+  newestDataTime,
   type ResticSnapshot,
   SUPERSEDES_TAG,
 } from './layout.ts';
 import type { BackupContext, BackupStepOf, BackupStepOptions } from './request.ts';
 import { runRestic, stopRestic } from './restic.ts';
-import { RETRY_LOCK_FLAG, createResticSnapshot } from './snapshot.ts';
+import { createResticSnapshot, RETRY_LOCK_FLAG } from './snapshot.ts';
 
 export interface OpenedRepository {
   hasRepository: boolean;
@@ -49,7 +49,11 @@ export async function openRepository(
 }
 
 /** Tests write access: `cat` locks the repository while it reads. A lock of another restic that deletes old backups is no error, since the settings are right. */
-async function writeLock(member: BackupContext, repository: ResticRepo, options: BackupStepOptions): Promise<void> {
+async function writeLock(
+  member: BackupContext,
+  repository: ResticRepo,
+  options: BackupStepOptions,
+): Promise<void> {
   try {
     await runRestic(member, repository, ['cat', 'config'], options);
   } catch (error) {
@@ -58,10 +62,18 @@ async function writeLock(member: BackupContext, repository: ResticRepo, options:
 }
 
 /** Lists the snapshots of this backup's name. The mesh's backup lists all, since it also deletes those of its stacks. */
-const listFor = (member: BackupContext, { repository, run }: BackupStepOf<'finish'>, options: BackupStepOptions) =>
-  listSnapshots(member, repository, run.kind === 'mesh' ? undefined : run.name, options);
+const listFor = (
+  member: BackupContext,
+  { repository, run }: BackupStepOf<'finish'>,
+  options: BackupStepOptions,
+) => listSnapshots(member, repository, run.kind === 'mesh' ? undefined : run.name, options);
 
-async function saveImage(member: BackupContext, request: BackupStepOf<'finish'>, image: string, options: BackupStepOptions) {
+async function saveImage(
+  member: BackupContext,
+  request: BackupStepOf<'finish'>,
+  image: string,
+  options: BackupStepOptions,
+) {
   const { engine } = member;
   if (!(await engine.hasImage(image))) await fetchImageFromMesh(member, image, () => undefined);
   const path = `/image-${createHash('sha256').update(image).digest('hex').slice(0, 16)}.tar`;

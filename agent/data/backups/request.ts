@@ -1,7 +1,7 @@
 /** The requests for the steps of a backup. */
 import { z } from 'zod';
 import { KEEP_RULES } from '../../../protocol/base/contract/backups.ts';
-import { repositoryFault, MAX_RETENTION } from '../../../protocol/base/formats/backups.ts';
+import { MAX_RETENTION, repositoryFault } from '../../../protocol/base/formats/backups.ts';
 import type { MeshId } from '../../../protocol/base/identity.ts';
 import { isVolumeName } from '../../../protocol/rows/records/volume.ts';
 import type { Log } from '../../base/system/log.ts';
@@ -11,7 +11,7 @@ import type { ImageManager } from '../../features/images/open.ts';
 import type { SnapshotContext } from '../mirror/snapshot.ts';
 import type { DataLocks } from '../volumes/locks.ts';
 import { manifestVolumeShape } from './layout.ts';
-import type { ResticHost } from './restic.ts';
+import type { ResticContext } from './restic.ts';
 
 /** A repository in a request of a client or of another host. */
 export const repositoryShape = z.strictObject({
@@ -24,9 +24,12 @@ export const repositoryShape = z.strictObject({
   image: z.string().min(1).optional(),
 });
 
-export const keepRulesShape = z.partialRecord(z.enum(KEEP_RULES), z.int().min(1).max(MAX_RETENTION).optional());
+export const keepRulesShape = z.partialRecord(
+  z.enum(KEEP_RULES),
+  z.int().min(1).max(MAX_RETENTION).optional(),
+);
 
-export const scheduleShape = z.object({
+export const backupSettingsShape = z.object({
   schedule: z.string().max(200).optional(),
   timezone: z.string().max(100).optional(),
   keep: keepRulesShape.optional(),
@@ -83,7 +86,7 @@ export type BackupStep = z.infer<typeof backupStepShape>;
 export type BackupStepOf<Name extends BackupStep['step']> = Extract<BackupStep, { step: Name }>;
 
 export type BackupContext = AskContext &
-  ResticHost &
+  ResticContext &
   SnapshotContext &
   ImageLoadContext & {
     identity: { mesh: MeshId };

@@ -4,7 +4,7 @@ import { dirname } from 'node:path/posix';
 import type { Duplex } from 'node:stream';
 import { json } from 'node:stream/consumers';
 import type { ResticRepo } from '../../../protocol/base/contract/backups.ts';
-import { repositoryKind, RESTIC_IMAGE } from '../../../protocol/base/formats/backups.ts';
+import { RESTIC_IMAGE, repositoryKind } from '../../../protocol/base/formats/backups.ts';
 import { RESTIC_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
@@ -17,10 +17,10 @@ import { ENGINE_TIMING } from '../../drivers/engine/timing.ts';
 import { waitForDrain } from '../../drivers/engine/writing.ts';
 import { loginReader } from '../../drivers/files/from-core.ts';
 import type { Loop } from '../../loop/loop.ts';
-import { type ResticAccess, resticAccess, REPO_MOUNT } from './access.ts';
-import { whyResticCannotOpen, ResticFailed, resticErrorMessage } from './failure.ts';
+import { REPO_MOUNT, type ResticAccess, resticAccess } from './access.ts';
+import { ResticFailed, resticErrorMessage, whyResticCannotOpen } from './failure.ts';
 
-export interface ResticHost {
+export interface ResticContext {
   loop: Pick<Loop, 'read'>;
   /** null: the engine is not Docker */
   docker: DockerApi | null;
@@ -59,12 +59,17 @@ function firstLine({ files, env }: ResticAccess): string {
   return `${[...writes, ...exports].join(' && ')}\n`;
 }
 
-function hostnameOf({ loop }: ResticHost, { owner = '' }: ResticOptions): string {
+function hostnameOf({ loop }: ResticContext, { owner = '' }: ResticOptions): string {
   const hash = createHash('sha256').update(`${loop.read(({ self }) => self)} ${owner}`);
   return `shoal-${hash.digest('hex').slice(0, 16)}`;
 }
 
-function bodyOf({ to, image }: ResticRepo, access: ResticAccess, args: string[], options: ResticOptions): object {
+function bodyOf(
+  { to, image }: ResticRepo,
+  access: ResticAccess,
+  args: string[],
+  options: ResticOptions,
+): object {
   const own = repositoryKind(to) === 'folder' ? [{ source: to, target: REPO_MOUNT, isWritable: true }] : [];
   return {
     Image: image ?? RESTIC_IMAGE,
@@ -96,18 +101,20 @@ function bodyOf({ to, image }: ResticRepo, access: ResticAccess, args: string[],
   };
 }
 
-function dockerOf({ docker }: ResticHost): DockerApi {
+function dockerOf({ docker }: ResticContext): DockerApi {
   if (docker) return docker;
   throw new Error('restic needs Docker, but this host uses a different engine');
 }
 
 const stop = (docker: DockerApi, id: string): Promise<unknown> =>
   docker
-    .call('stop restic', ENGINE_TIMING.removeMs, (engine) => engine.getContainer(id).stop({ t: STOP_SECONDS }))
+    .call('stop restic', ENGINE_TIMING.removeMs, (engine) =>
+      engine.getContainer(id).stop({ t: STOP_SECONDS }),
+    )
     .catch((error) => (isStatus(error, 304) || isStatus(error, 404) ? undefined : Promise.reject(error)));
 
 /** Stops the commands that an earlier agent has left running. */
-export async function stopRestic(host: ResticHost, owner: string): Promise<void> {
+export async function stopRestic(host: ResticContext, owner: string): Promise<void> {
   const docker = dockerOf(host);
   const filters = JSON.stringify({ label: [`${RESTIC_LABEL}=${owner}`] });
   const found = await docker.call<{ Id: string }[]>('list containers', ENGINE_TIMING.callMs, (engine) =>
@@ -116,11 +123,14 @@ export async function stopRestic(host: ResticHost, owner: string): Promise<void>
   await Promise.all(found.map(({ Id }) => stop(docker, Id)));
 }
 
-async function create(host: ResticHost, { to, image = RESTIC_IMAGE }: ResticRepo, body: object) {
+async function create(host: ResticContext, { to, image = RESTIC_IMAGE }: ResticRepo, body: object) {
   const docker = dockerOf(host);
-  await ensureImage(docker, image, ENGINE_TIMING.callMs, createPuller(docker, ENGINE_TIMING, loginReader(host.loop))).catch(
-    (error) => Promise.reject(new Error(`image ${image} cannot be pulled: ${firstLineOf(error)}`)),
-  );
+  await ensureImage(
+    docker,
+    image,
+    ENGINE_TIMING.callMs,
+    createPuller(docker, ENGINE_TIMING, loginReader(host.loop)),
+  ).catch((error) => Promise.reject(new Error(`image ${image} cannot be pulled: ${firstLineOf(error)}`)));
   const name = `shoal-restic-${randomBytes(6).toString('hex')}`;
   try {
     const made = await docker.call<{ id: string }>(`create ${name}`, ENGINE_TIMING.createMs, (engine) =>
@@ -144,7 +154,7 @@ async function feed(socket: Duplex, line: string, input: ResticOptions['input'])
 
 /** Returns the output of restic. Throws a one-line error, which is a `ResticFailed` if restic's exit code is not 0. */
 export async function runRestic(
-  host: ResticHost,
+  host: ResticContext,
   repository: ResticRepo,
   args: string[],
   options: ResticOptions = {},
@@ -181,7 +191,9 @@ export async function runRestic(
     return output;
   } catch (error) {
     await docker
-      .call('remove restic', ENGINE_TIMING.removeMs, (engine) => engine.getContainer(id).remove({ force: true }))
+      .call('remove restic', ENGINE_TIMING.removeMs, (engine) =>
+        engine.getContainer(id).remove({ force: true }),
+      )
       .catch(() => undefined);
     throw error;
   } finally {

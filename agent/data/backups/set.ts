@@ -5,7 +5,11 @@ import type {
   MeshBackupSettings,
   ResticRepo,
 } from '../../../protocol/base/contract/backups.ts';
-import { DEFAULT_RETENTION, DEFAULT_BACKUP_CRON, MESH_BACKUP_NAME } from '../../../protocol/base/formats/backups.ts';
+import {
+  DEFAULT_BACKUP_CRON,
+  DEFAULT_RETENTION,
+  MESH_BACKUP_NAME,
+} from '../../../protocol/base/formats/backups.ts';
 import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
 import {
   isKnownMeshRepository,
@@ -15,7 +19,7 @@ import {
 import { liveHosts } from '../../../protocol/membership/verdict/view.ts';
 import { meshBackupOf } from '../../../protocol/model/objects/mesh-backup.ts';
 import { isOperator } from '../../../protocol/model/objects/readers.ts';
-import { stackPlansOfMesh } from '../../../protocol/views/backups/plans.ts';
+import { stackPlansInMeshRepo } from '../../../protocol/views/backups/plans.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { PlannedOperation } from '../../between/operations/registry.ts';
@@ -25,11 +29,11 @@ import { refuseWorker } from '../../features/inputs/worker.ts';
 import type { ApiAnswer, Core } from '../../loop/core.ts';
 import { listSnapshots } from './layout.ts';
 import { storeMeshBackup } from './mesh-settings.ts';
-import { type BackupContext, keepRulesShape, repositoryShape, scheduleShape } from './request.ts';
+import { type BackupContext, backupSettingsShape, keepRulesShape, repositoryShape } from './request.ts';
 import { tryRepository } from './trial.ts';
 
 const setBody = z.strictObject({
-  ...scheduleShape.shape,
+  ...backupSettingsShape.shape,
   keep: keepRulesShape.nullish(),
   repository: repositoryShape,
   init: z.boolean().default(false),
@@ -49,7 +53,10 @@ async function foreignNotes(
   ];
 }
 
-export function beginMeshBackupSetup(member: BackupContext & Core, body: unknown): PlannedOperation<ApiAnswer<MeshBackupResult>> {
+export function beginMeshBackupSetup(
+  member: BackupContext & Core,
+  body: unknown,
+): PlannedOperation<ApiAnswer<MeshBackupResult>> {
   const { repository: given, init, keep, ...asked } = readBody(setBody, body);
   const { read } = member.loop;
   refuseWorker(member);
@@ -83,7 +90,7 @@ export function beginMeshBackupSetup(member: BackupContext & Core, body: unknown
         });
       check();
       const stored = await storeMeshBackup(member, settings, repository);
-      const stacks = read(stackPlansOfMesh).map(({ name }) => name);
+      const stacks = read(stackPlansInMeshRepo).map(({ name }) => name);
       const notes = [...foreign, ...read((state) => meshBackupNotes(state, repository))];
       return { ...stored, data: { settings, stacks, notes } };
     },

@@ -1,10 +1,10 @@
 /** Makes the snapshots of a backup. */
 import { z } from 'zod';
-import { formatRate, formatBytes } from '../../../protocol/base/text/bytes.ts';
-import { type BackupManifest, pathInRepository, backupTags } from './layout.ts';
+import { formatByteRate, formatBytes } from '../../../protocol/base/text/bytes.ts';
+import { type BackupManifest, backupTags, pathInRepository } from './layout.ts';
 import { activeBackupUploads } from './progress.ts';
 import type { BackupStep, BackupStepOptions } from './request.ts';
-import { type ResticHost, type ResticOptions, runRestic } from './restic.ts';
+import { type ResticContext, type ResticOptions, runRestic } from './restic.ts';
 
 /** Deleting old backups locks a repository, which several stacks may share. */
 export const RETRY_LOCK_FLAG = '--retry-lock=5m';
@@ -20,7 +20,7 @@ const summary = z.object({
 
 /** Throws if restic could not read a file, although restic keeps such a snapshot. */
 export async function createResticSnapshot(
-  host: ResticHost,
+  host: ResticContext,
   { repository, run }: Pick<BackupStep, 'repository' | 'run'>,
   args: string[],
   { onProgress, ...options }: ResticOptions & { onProgress?(doneBytes: number): void },
@@ -70,7 +70,7 @@ export interface SavedVolumes {
 const WITHOUT_COPIES = '--exclude=.*.shoal-snapshot';
 
 export async function backUpSources(
-  host: ResticHost,
+  host: ResticContext,
   request: Pick<BackupStep, 'repository' | 'run'>,
   sources: readonly BackupSource[],
   options: BackupStepOptions,
@@ -86,7 +86,7 @@ export async function backUpSources(
       mounts: [{ source, target: path }],
       signal: AbortSignal.any([options.signal, lost]),
       onProgress(done) {
-        upload.line = `saved ${formatBytes(done)} of ${volume.name}, ${formatRate(done, performance.now() - begunAt)}`;
+        upload.line = `saved ${formatBytes(done)} of ${volume.name}, ${formatByteRate(done, performance.now() - begunAt)}`;
       },
     }).finally(() => activeBackupUploads(host).delete(upload));
     part.volumes.push({ ...volume, ...saved, path });

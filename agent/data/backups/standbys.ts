@@ -1,11 +1,11 @@
 /** Backs up the standbys that this host keeps for another one, so that the backup does not affect the tasks (rule G2). */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hostName } from '../../../protocol/membership/verdict/view.ts';
-import { type MirrorCopy, acquireMirrorCopy } from '../mirror/copies.ts';
+import { acquireMirrorCopy, type MirrorCopy } from '../mirror/copies.ts';
 import { decodeOrigin } from '../standby/origin.ts';
 import { mirrorAsSource } from './copies.ts';
 import type { BackupContext, BackupStepOf, BackupStepOptions } from './request.ts';
-import { type SavedVolumes, backUpSources } from './snapshot.ts';
+import { backUpSources, type SavedVolumes } from './snapshot.ts';
 
 const LOOK_MS = 500;
 

@@ -41,7 +41,11 @@ function perform(member: BackupContext, request: BackupStep, options: BackupStep
 }
 
 /** Runs one step of a backup. A later backup of the same name ends an earlier one, whose host has lost the duty. `body` is untrusted. */
-export async function runBackupStep(member: BackupContext, body: unknown, gone: AbortSignal): Promise<object> {
+export async function runBackupStep(
+  member: BackupContext,
+  body: unknown,
+  gone: AbortSignal,
+): Promise<object> {
   const request = readBody(backupStepShape, body);
   const { name, at } = request.run;
   const backups = running.get(member) ?? new Map<string, Running>();

@@ -7,7 +7,7 @@ import { backupPlans, checkedRepositoryOf } from '../../../protocol/views/backup
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { withTimeout } from '../../base/waiting.ts';
 import { resticAccess } from './access.ts';
-import { askBackupStep, initCommand, missingRepoError } from './ask.ts';
+import { askBackupStep, missingRepoError, repoInitCommand } from './ask.ts';
 import type { BackupContext } from './request.ts';
 
 /** restic would try for 15 minutes, and a deploy waits. */
@@ -59,7 +59,7 @@ export async function actOnRepositoryTrial(
     return plan ? checkedRepositoryOf(state, plan) : `${name} is no longer set up for backups`;
   });
   if (typeof repository === 'string') return { ok: true, result: { error: repository } };
-  const trial = { name, repository, hosts, mayInit, init: initCommand(name) };
+  const trial = { name, repository, hosts, mayInit, init: repoInitCommand(name) };
   const error = await tryRepository(member, trial, signal).then(() => null, firstLineOf);
   return { ok: true, result: { error } };
 }

@@ -8,7 +8,7 @@ import { expectVolumesHere } from '../mirror/snapshot.ts';
 import { freezeByHooks } from '../tar/commands.ts';
 import { type BackupCopier, fileCopier, folderCopier, isSingleFile } from './copies.ts';
 import type { BackupContext, BackupStepOf, BackupStepOptions } from './request.ts';
-import { type SavedVolumes, backUpSources } from './snapshot.ts';
+import { backUpSources, type SavedVolumes } from './snapshot.ts';
 
 export const BACKUP_HOOK_TIMEOUT_MS = 3_600_000;
 const LOOK_MS = 250;

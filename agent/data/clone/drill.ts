@@ -1,7 +1,7 @@
 /** Runs a drill: makes a clone from backups or standbys, waits until it is healthy, runs the checks, and removes it. */
 
 import { desiredSlots, servingClaim } from '../../../protocol/auction/slots/slots.ts';
-import type { DrillResult, DrillOptions } from '../../../protocol/base/contract/clones.ts';
+import type { DrillOptions, DrillResult } from '../../../protocol/base/contract/clones.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { shorten } from '../../../protocol/base/text/shorten.ts';
 import { DRILL_TIMEOUT_MS } from '../../../protocol/base/words/clones.ts';
@@ -10,11 +10,14 @@ import type { DrillAction } from '../../../protocol/control/duties/types/drill.t
 import { liveHosts } from '../../../protocol/membership/verdict/view.ts';
 import { isOperator } from '../../../protocol/model/objects/readers.ts';
 import { loadObjects } from '../../../protocol/model/objects/store.ts';
-import { MAX_DRILL_ERROR_LENGTH, drillResultType } from '../../../protocol/model/objects/types/drill-result.ts';
+import {
+  drillResultType,
+  MAX_DRILL_ERROR_LENGTH,
+} from '../../../protocol/model/objects/types/drill-result.ts';
 import { scheduleNow } from '../../../protocol/model/schedules/ticks.ts';
 import { hasJobMode } from '../../../protocol/model/services/parts.ts';
 import { drillPlans, drillStackName, stackCreatedAt } from '../../../protocol/views/clone/drills.ts';
-import { type ClonePlan, matchesStackName } from '../../../protocol/views/clone/plan.ts';
+import { type ClonePlan, matchesNameInStack } from '../../../protocol/views/clone/plan.ts';
 import { nameInClone } from '../../../protocol/views/clone/spec.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
@@ -22,7 +25,7 @@ import { withTimeout } from '../../base/waiting.ts';
 import { calledHostOf } from '../../between/calls/reach.ts';
 import { submit } from '../../loop/core.ts';
 import { untilRunning } from '../replace-compose/watch.ts';
-import { makeClone, planOrThrow, findUnrecordedVolumes, type CloneRun } from './make.ts';
+import { type CloneRun, findUnrecordedVolumes, makeClone, planOrThrow } from './make.ts';
 import { removeDrill } from './remove.ts';
 import { askCloneStep, type CloneStepContext } from './steps.ts';
 
@@ -55,7 +58,7 @@ function checksOf(
     [...state.services.values()].filter((one) => one.stack === stack),
   );
   return Object.entries(check).map(([name, command]) => {
-    const service = services.find((one) => matchesStackName(stack, name, one.name));
+    const service = services.find((one) => matchesNameInStack(stack, name, one.name));
     const spec = service && specs.find(({ Name }) => Name === nameInClone(as, service));
     if (spec && !hasJobMode(spec)) return { name, service: spec.Name, command };
     throw new ApiError(
@@ -127,7 +130,11 @@ async function prove(work: CloneRun, stack: string, as: string, choice: DrillOpt
 }
 
 /** Runs `work` with the stack name that drills of `stack` use. Throws if a host runs such a drill now. */
-async function alone<T>(member: CloneStepContext, stack: string, work: (as: string) => Promise<T>): Promise<T> {
+async function alone<T>(
+  member: CloneStepContext,
+  stack: string,
+  work: (as: string) => Promise<T>,
+): Promise<T> {
   const { drilled } = member.locks;
   if (drilled.has(stack)) throw busy(stack, 'this host');
   drilled.add(stack);
@@ -201,7 +208,10 @@ export async function actOnDrill(
 }
 
 /** Removes what an earlier drill has left. A drill that still runs does that itself. */
-export async function removeDrillLeftovers(member: CloneStepContext, { stack }: DrillAction): Promise<ActionOutcome<null>> {
+export async function removeDrillLeftovers(
+  member: CloneStepContext,
+  { stack }: DrillAction,
+): Promise<ActionOutcome<null>> {
   const [left] = await alone(member, stack, (as) => removeDrill(member, as)).catch((error) => {
     if (isBusy(error)) return [];
     throw error;

@@ -1,6 +1,6 @@
 /** Makes a clone: first its data, so that no task starts on an empty volume, and then its services. */
 
-import type { CloneResult, CloneOptions, ClonedVolume } from '../../../protocol/base/contract/clones.ts';
+import type { ClonedVolume, CloneOptions, CloneResult } from '../../../protocol/base/contract/clones.ts';
 import type { Failure } from '../../../protocol/base/contract/errors.ts';
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
@@ -12,16 +12,21 @@ import type { CloneCopy } from '../../../protocol/views/clone/sources.ts';
 import { ApiError, OutcomeUnknown } from '../../base/api-error.ts';
 import { answeredOnly, hostsNotLeft } from '../../between/calls/ask-hosts.ts';
 import { calledHostOf } from '../../between/calls/reach.ts';
-import { type OnProgress, appendToError } from '../../between/operations/operation.ts';
+import { appendToError, type OnProgress } from '../../between/operations/operation.ts';
 import { findPlatforms } from '../../features/gather/platforms.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
 import { type ApiAnswer, submit } from '../../loop/core.ts';
 import { fillVolume } from '../restore/fill.ts';
-import { type FoundBackup, findVolumeBackup, isSupersededBackup, type ManifestVolume } from '../restore/find.ts';
+import {
+  type FoundBackup,
+  findVolumeBackup,
+  isSupersededBackup,
+  type ManifestVolume,
+} from '../restore/find.ts';
 import { askVolumes } from '../volumes/call-volumes.ts';
 import { findVolumes } from '../volumes/find.ts';
 import { removeUnusedVolumes } from './remove.ts';
-import { askCloneStep, type CloneStepContext, singleFileMessage } from './steps.ts';
+import { askCloneStep, type CloneStepContext, cannotCloneFile } from './steps.ts';
 
 export interface CloneRun {
   member: CloneStepContext;
@@ -35,7 +40,12 @@ const LOOK_MS = 10_000;
 
 const errorOf = ({ code, message }: Failure): ApiError => new ApiError(code, message);
 
-export function planOrThrow(member: CloneStepContext, stack: string, as: string, choice: CloneOptions): ClonePlan {
+export function planOrThrow(
+  member: CloneStepContext,
+  stack: string,
+  as: string,
+  choice: CloneOptions,
+): ClonePlan {
   return orFail(member.loop.read((state) => planClone(state, stack, as, choice)));
 }
 
@@ -48,7 +58,11 @@ export async function findUnrecordedVolumes(
   return answeredOnly(asked).flatMap(({ host, answer }) => answer.map(({ name }) => ({ name, host })));
 }
 
-const cloned = ({ member }: CloneRun, { volume, as, from, host }: CloneCopy, takenAt: number): ClonedVolume => ({
+const cloned = (
+  { member }: CloneRun,
+  { volume, as, from, host }: CloneCopy,
+  takenAt: number,
+): ClonedVolume => ({
   of: volume,
   name: as,
   from,
@@ -57,7 +71,11 @@ const cloned = ({ member }: CloneRun, { volume, as, from, host }: CloneCopy, tak
 });
 
 /** Restores all volumes that one backup holds from that backup, even if a newer one finishes meanwhile. A volume that was rolled back since is the exception (rule G12). */
-async function fillFromBackups(work: CloneRun, copies: readonly CloneCopy[], made: ClonedVolume[]): Promise<void> {
+async function fillFromBackups(
+  work: CloneRun,
+  copies: readonly CloneCopy[],
+  made: ClonedVolume[],
+): Promise<void> {
   const { member, report, signal } = work;
   const found: FoundBackup[] = [];
   for (const copy of copies) {
@@ -74,7 +92,7 @@ async function fillFromBackups(work: CloneRun, copies: readonly CloneCopy[], mad
       if (newest.notes.length === 0) found.push(backup);
     }
     const saved = backup.manifest.volumes.find(isOwn)!;
-    if (saved.isFile) throw new ApiError('BAD_REQUEST', singleFileMessage(volume));
+    if (saved.isFile) throw new ApiError('BAD_REQUEST', cannotCloneFile(volume));
     await fillVolume(
       member,
       { repository: backup.repository, saved, volume: as, host, isShared },

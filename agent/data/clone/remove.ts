@@ -12,7 +12,10 @@ import { submit } from '../../loop/core.ts';
 import { askCloneStep, BRIEF_WAIT, type CloneStepContext } from './steps.ts';
 
 /** Deletes these volumes, unless a service names them. Returns a note for each one that stays. */
-export async function removeUnusedVolumes(member: CloneStepContext, names: readonly string[]): Promise<string[]> {
+export async function removeUnusedVolumes(
+  member: CloneStepContext,
+  names: readonly string[],
+): Promise<string[]> {
   const notes: string[] = [];
   for (const volume of names) {
     const { copies, services, hostId: home } = member.loop.read((state) => volumeInfo(state, volume));
@@ -41,7 +44,10 @@ export async function removeDrill(member: CloneStepContext, stack: string): Prom
     );
   // An engine finishes a start that it has begun, and would create the volumes after their removal.
   const tasks = () => read((state) => services.flatMap((one) => serviceTasks(state, one)));
-  await until(() => tasks().every(({ state, containerId }) => state !== 'starting' || containerId), BRIEF_WAIT);
+  await until(
+    () => tasks().every(({ state, containerId }) => state !== 'starting' || containerId),
+    BRIEF_WAIT,
+  );
   const { data } =
     services.length > 0
       ? await submit<{ volumes: string[] }>(member, { command: 'removeStack', stack })

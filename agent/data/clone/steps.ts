@@ -15,7 +15,7 @@ import { until } from '../../base/waiting.ts';
 import type { OnProgress } from '../../between/operations/operation.ts';
 import { runStepOnHost } from '../../between/operations/step.ts';
 import type { PlatformsContext } from '../../features/gather/platforms.ts';
-import { installMirror, type MirrorCopy, acquireMirrorCopy } from '../mirror/copies.ts';
+import { acquireMirrorCopy, installMirror, type MirrorCopy } from '../mirror/copies.ts';
 import { expectVolumesHere, openSnapshot, type SnapshotContext } from '../mirror/snapshot.ts';
 import type { WaitContext } from '../replace-compose/watch.ts';
 import type { RestoreContext } from '../restore/write.ts';
@@ -34,7 +34,10 @@ const stepShape = z.discriminatedUnion('step', [
 type Step = z.infer<typeof stepShape>;
 type Pair = z.infer<typeof pair>;
 
-export type CloneStepContext = PlatformsContext & RestoreContext & SnapshotContext & WaitContext & { locks: Pick<DataLocks, 'drilled'> };
+export type CloneStepContext = PlatformsContext &
+  RestoreContext &
+  SnapshotContext &
+  WaitContext & { locks: Pick<DataLocks, 'drilled'> };
 
 interface Results {
   /** the moment of each copy, in Unix ms */
@@ -49,7 +52,12 @@ const MAX_OUTPUT = 500;
 export const BRIEF_WAIT = { everyMs: 100, forMs: 10_000 };
 
 /** Installs all mirrors as new volumes, or none. */
-async function install(member: CloneStepContext, pairs: Pair[], purpose: 'clone' | 'standby', signal: AbortSignal) {
+async function install(
+  member: CloneStepContext,
+  pairs: Pair[],
+  purpose: 'clone' | 'standby',
+  signal: AbortSignal,
+) {
   const made: string[] = [];
   const takenAt: number[] = [];
   try {
@@ -68,13 +76,15 @@ async function install(member: CloneStepContext, pairs: Pair[], purpose: 'clone'
   }
 }
 
-export const singleFileMessage = (path: string): string =>
+export const cannotCloneFile = (path: string): string =>
   `${shellQuote(path)} is a single file, which cannot be cloned: mount the folder that contains it, or mount the file read-only`;
 
 async function copyLive(member: CloneStepContext, pairs: Pair[], report: OnProgress, signal: AbortSignal) {
   const volumes = pairs.map(({ volume }) => volume);
-  const file = volumes.find((name) => isBindPath(name) && statSync(name, { throwIfNoEntry: false })?.isFile());
-  if (file) throw new Error(singleFileMessage(file));
+  const file = volumes.find(
+    (name) => isBindPath(name) && statSync(name, { throwIfNoEntry: false })?.isFile(),
+  );
+  if (file) throw new Error(cannotCloneFile(file));
   const snapshot = await openSnapshot(member, {
     volumes,
     purpose: 'clone',
@@ -124,7 +134,11 @@ async function copyStandbys(member: CloneStepContext, pairs: Pair[], signal: Abo
 }
 
 /** A command that hangs ends with its container. */
-async function check({ engine }: CloneStepContext, container: string, command: string): Promise<Results['check']> {
+async function check(
+  { engine }: CloneStepContext,
+  container: string,
+  command: string,
+): Promise<Results['check']> {
   const session = await engine.exec(container, {
     command: ['sh', '-c', command],
     env: [],

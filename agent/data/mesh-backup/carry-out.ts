@@ -1,16 +1,21 @@
 /** Makes the changes of a restore, by the same requests that operators send. */
 
-import type { DeployResult, ApiEnvelope } from '../../../protocol/base/contract/api.ts';
+import type { ApiEnvelope, DeployResult } from '../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { lostVolumeAdvice } from '../../../protocol/base/words/lost-advice.ts';
 import { routesUnder } from '../../../protocol/network/domains/access/names.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { LocalApi } from '../../between/operations/own-routes.ts';
-import { type RestoreChange, accessRuleDomain } from './change.ts';
-import { savedAvailability, labelsToSet } from './difference.ts';
+import { accessRuleDomain, type RestoreChange } from './change.ts';
+import { labelsToSet, savedAvailability } from './difference.ts';
 import { ENCRYPTION_RESTORE_ERROR, isEncryptionChange, restoreEncryption } from './encryption.ts';
 import type { StoredBackup } from './request.ts';
-import { type SavedVolumeRecord, savedVolumeRecords, firstMountedVolume, withVolumeSharers } from './volumes.ts';
+import {
+  firstMountedVolume,
+  type SavedVolumeRecord,
+  savedVolumeRecords,
+  withVolumeSharers,
+} from './volumes.ts';
 
 export type RestoreResult = RestoreChange & { error: string | null };
 type Kept = ApiEnvelope<unknown>['kept'];
@@ -83,7 +88,10 @@ const restorerOf = ({ type }: RestoreChange) => {
 };
 
 /** Finds a domain of these services that would be open, since its rule could not be attached. */
-const unprotectedDomain = (results: readonly RestoreResult[], specs: readonly ServiceSpec[]): string | undefined =>
+const unprotectedDomain = (
+  results: readonly RestoreResult[],
+  specs: readonly ServiceSpec[],
+): string | undefined =>
   results
     .filter(({ error, action }) => error !== null || action === 'impossible')
     .flatMap((result) => accessRuleDomain(result) ?? [])
@@ -145,7 +153,8 @@ export async function applyRestore(
       return { ...change, error: null };
     }
     if (change.type === 'service') {
-      if (results.some((one) => isEncryptionChange(one) && one.error !== null)) return { ...change, error: ENCRYPTION_RESTORE_ERROR };
+      if (results.some((one) => isEncryptionChange(one) && one.error !== null))
+        return { ...change, error: ENCRYPTION_RESTORE_ERROR };
       const specs = withVolumeSharers(stored, change.at, changes);
       const open = unprotectedDomain(results, specs);
       if (open)

@@ -28,7 +28,10 @@ export interface CurrentHost {
 }
 
 /** Finds a host by its id. A host that has a new key is found by its name, if no other host has that name. */
-export const findCurrentHost = (present: readonly CurrentHost[], { id, name }: CurrentHost): CurrentHost | undefined => {
+export const findCurrentHost = (
+  present: readonly CurrentHost[],
+  { id, name }: CurrentHost,
+): CurrentHost | undefined => {
   const namesakes = present.filter((host) => host.name === name);
   return present.find((host) => host.id === id) ?? (namesakes.length === 1 ? namesakes[0] : undefined);
 };

@@ -3,12 +3,18 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Backup, HostInBackup } from '../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { digestOf, familiarImage, withoutDigest } from '../../../protocol/base/formats/image-name.ts';
-import { type RestoreChange, findCurrentHost, type RestorePolicy, type CurrentHost, restoreAction } from './change.ts';
+import {
+  type CurrentHost,
+  findCurrentHost,
+  type RestoreChange,
+  type RestorePolicy,
+  restoreAction,
+} from './change.ts';
 import { planFileRestore, withoutFileIds } from './files.ts';
 import { planNetworkRestore } from './networks.ts';
 import { planObjectRestore } from './objects.ts';
 import type { StoredBackup } from './request.ts';
-import { unmountedNote, savedVolumeRecords, planVolumeRecord, firstMountedVolume } from './volumes.ts';
+import { firstMountedVolume, planVolumeRecord, savedVolumeRecords, unmountedNote } from './volumes.ts';
 
 /**
  * Volumes come first: a service that is created before the host of its data is known would begin with an empty volume.
@@ -95,7 +101,9 @@ const hostChange = (
   }
   const now = held.hosts.find((other) => other.id === host.id);
   const differs = [
-    ...(availability !== null && availability !== (savedAvailability(now) ?? 'active') ? ['availability'] : []),
+    ...(availability !== null && availability !== (savedAvailability(now) ?? 'active')
+      ? ['availability']
+      : []),
     ...Object.keys(labels)
       .filter((key) => labels[key] !== (now?.labels[key] ?? null))
       .map((key) => `label ${key}`),

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { decode } from '../../../protocol/base/wire/codec.ts';
 import { describeMixedEncryption } from '../../../protocol/base/words/encryption.ts';
-import { encryptionType, ENCRYPTION_NAME } from '../../../protocol/model/objects/types/encryption.ts';
+import { ENCRYPTION_NAME, encryptionType } from '../../../protocol/model/objects/types/encryption.ts';
 import type { LocalApi } from '../../between/operations/own-routes.ts';
 import type { ApiAnswer } from '../../loop/core.ts';
 import type { RestoreChange } from './change.ts';

@@ -52,7 +52,11 @@ const hostsIn = (stored: StoredBackup): string[] => [
   ),
 ];
 
-function readPair(all: readonly StoredBackup[], pair: string, present: readonly CurrentHost[]): [string, string] {
+function readPair(
+  all: readonly StoredBackup[],
+  pair: string,
+  present: readonly CurrentHost[],
+): [string, string] {
   const wrong = (why: string) => new ApiError('BAD_REQUEST', `--host ${pair}: ${why}`, 'wrong-host');
   const [, old, fresh] = /^([^=]+)=([^=]*)$/.exec(pair) ?? [];
   if (old === undefined || fresh === undefined)

@@ -42,7 +42,10 @@ async function withWaits(
   });
 }
 
-export function beginRestore(request: RouteRequest, routes: LocalApi): PlannedOperation<ApiAnswer<RestoredItem[]>> {
+export function beginRestore(
+  request: RouteRequest,
+  routes: LocalApi,
+): PlannedOperation<ApiAnswer<RestoredItem[]>> {
   const { backup, dryRun, overwrite, force, hosts, users } = readRestoreFileRequest(request.body);
   return {
     title: `${dryRun ? 'plan to ' : ''}restore the backup of ${backup.at}`,

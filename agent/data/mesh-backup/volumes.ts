@@ -4,11 +4,11 @@ import type { Backup } from '../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { isRemoteDriver } from '../../../protocol/base/formats/folder.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
-import { hasTemplate, fillSlotTemplate } from '../../../protocol/base/formats/templates.ts';
+import { fillSlotTemplate, hasTemplate } from '../../../protocol/base/formats/templates.ts';
 import { isSystemPathOf } from '../../../protocol/model/services/data-folders.ts';
 import { isGlobal } from '../../../protocol/model/services/parts.ts';
 import { sharedFoldersOf } from '../../../protocol/model/services/shared-folders.ts';
-import { type RestoreChange, findCurrentHost, type RestorePolicy, type CurrentHost } from './change.ts';
+import { type CurrentHost, findCurrentHost, type RestoreChange, type RestorePolicy } from './change.ts';
 import type { StoredBackup } from './request.ts';
 
 /** Lists the named volumes and writable bind mounts. The specification is not checked yet, so any part may be missing. */
@@ -71,7 +71,10 @@ export function isBorrowed(
   others: readonly ServiceSpec[] = [],
 ): boolean {
   if (volume.startsWith('/') || services.some(({ spec }) => declaresVolume(spec, volume))) return false;
-  return others.some((spec) => declaresVolume(spec, volume)) || !services.some(({ spec }) => writesVolume(spec, volume));
+  return (
+    others.some((spec) => declaresVolume(spec, volume)) ||
+    !services.some(({ spec }) => writesVolume(spec, volume))
+  );
 }
 
 export type SavedVolumeRecord = NonNullable<StoredBackup['volumes']>[number] & { isGlobal?: boolean };

@@ -4,22 +4,22 @@ import { basename, dirname, join } from 'node:path';
 import { syncFolder } from '../../base/state-file.ts';
 import { folderBytes } from '../../base/system/folder-size.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
-import { stagingFolder, prepareTaskFolder } from '../../drivers/engine/replace-folder.ts';
+import { prepareVolumeFolder, stagingFolder } from '../../drivers/engine/replace-folder.ts';
 import type { VolumeArrivals } from '../volumes/arrivals.ts';
 import { mirrorDataPath } from './paths.ts';
 import {
   applyJournals,
+  catalogEntry,
   catchUpMirror,
   catchUpSoon,
   findMirrorStore,
-  mirrorFolder,
   type MirrorPurpose,
+  type MirrorStore,
+  mirrorFolder,
   readCatalog,
-  updateCatalog,
   removeFolder,
   runTool,
-  type MirrorStore,
-  catalogEntry,
+  updateCatalog,
 } from './store.ts';
 
 interface Holding {
@@ -96,7 +96,13 @@ export async function acquireMirrorCopy(
       store.readers.delete(home);
       catchUpSoon(store, volume, purpose);
     };
-    return { folder: mirrorDataPath(home), takenAtMs: copy.takenAtMs, note: copy.note, lost: reader.signal, release };
+    return {
+      folder: mirrorDataPath(home),
+      takenAtMs: copy.takenAtMs,
+      note: copy.note,
+      lost: reader.signal,
+      release,
+    };
   });
 }
 
@@ -122,7 +128,11 @@ async function discard(store: MirrorStore, volume: string, purpose: MirrorPurpos
   await updateCatalog(store, [volume], purpose, () => null);
 }
 
-export async function removeMirror({ engine }: Holding, volume: string, purpose: MirrorPurpose): Promise<void> {
+export async function removeMirror(
+  { engine }: Holding,
+  volume: string,
+  purpose: MirrorPurpose,
+): Promise<void> {
   const store = await findMirrorStore(engine);
   await store?.inTurn(async () => {
     if (!catalogEntry(store, volume, purpose)) return;
@@ -195,7 +205,7 @@ export async function installMirror(
       await freeze.commit();
       aside = replace(arrival.real, folder);
       isWhole = true;
-      prepareTaskFolder(arrival.folder);
+      prepareVolumeFolder(arrival.folder);
       await syncFolder(dirname(arrival.real));
     } finally {
       await freeze.release();

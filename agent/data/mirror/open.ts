@@ -3,22 +3,22 @@
 import { realpathSync } from 'node:fs';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { hostName } from '../../../protocol/membership/verdict/view.ts';
-import { type BulkChannel, openLocalChannel, openBulkChannel } from '../../between/bulk/channel.ts';
+import { type BulkChannel, openBulkChannel, openLocalChannel } from '../../between/bulk/channel.ts';
 import { beginCall, CallRefused } from '../../between/calls/opening.ts';
-import { calledHostOf, type CallerContext, openCallTo } from '../../between/calls/reach.ts';
+import { type CallerContext, calledHostOf, openCallTo } from '../../between/calls/reach.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import { missingVolumeError } from '../../drivers/engine/missing-volume.ts';
 import { shorterPauseAdvice } from './advice.ts';
 import type { SyncProgress } from './blocks/sender.ts';
 import { pauseTooLongError, whileFrozen } from './pause.ts';
 import type { MirrorProgram } from './program.ts';
-import { canMirror, receiveMirror, CANNOT_MIRROR_MESSAGE } from './serve.ts';
+import { CANNOT_MIRROR_MESSAGE, canMirror, receiveMirror } from './serve.ts';
 import { MIRROR_PROGRAM_URL, type MirrorPurpose } from './store.ts';
 
 export { PauseTooLong } from './pause.ts';
 
 /** One of the two hosts cannot copy by blocks, since its system is not supported. */
-export class NoMirror extends Error {}
+export class MirrorUnsupported extends Error {}
 
 export interface MirrorContext extends CallerContext {
   engine: Engine;
@@ -41,7 +41,7 @@ export interface MirrorOptions {
 }
 
 /** `running` sends while the tasks write, and makes no complete copy. `frozen` does the same, and then takes the rest in one short freeze. For `stopped` the caller keeps the writers stopped, and checks its freeze afterwards (rule M4). */
-export type SyncKind = 'running' | 'frozen' | 'stopped';
+export type SyncFreezeMode = 'running' | 'frozen' | 'stopped';
 
 export interface SyncResult {
   /** The copy has all that was written before this moment: Unix ms. */
@@ -57,7 +57,7 @@ export interface Mirror {
   /** false: the data goes through both agents, which is slow */
   isDirect: boolean;
   /** Resolves when the other host has the changes on its disk. One sync at a time; a failed sync closes the mirror. */
-  sync(kind: SyncKind): Promise<SyncResult>;
+  sync(kind: SyncFreezeMode): Promise<SyncResult>;
   close(): Promise<void>;
 }
 
@@ -70,7 +70,7 @@ export async function openMirror(context: MirrorContext, options: MirrorOptions)
   const { engine } = context;
   const { volumes, signal, bytesPerSecond, pauseLimitMs: limitMs = MAX_PAUSE_MS } = options;
   const host = context.loop.read((state) => hostName(state, state.self));
-  if (!(await canMirror())) throw new NoMirror(`this host ${CANNOT_MIRROR_MESSAGE}`);
+  if (!(await canMirror())) throw new MirrorUnsupported(`this host ${CANNOT_MIRROR_MESSAGE}`);
   const folders = await volumeFolders(engine, volumes);
   signal?.throwIfAborted();
   const channel = await connect(context, options);
@@ -111,7 +111,7 @@ export async function openMirror(context: MirrorContext, options: MirrorOptions)
     return whileFrozen(engine, pause, (leftMs) => child.capture(leftMs));
   }
 
-  async function sync(kind: SyncKind): Promise<SyncResult> {
+  async function sync(kind: SyncFreezeMode): Promise<SyncResult> {
     const before = sent;
     let taken = { takenAtMs: Date.now(), pauseMs: 0 };
     if (kind === 'frozen') taken = await takeFrozen();
@@ -155,7 +155,7 @@ async function connect(context: MirrorContext, options: MirrorOptions): Promise<
   } catch (error) {
     stream.abort('the copy was refused');
     if (!(error instanceof CallRefused)) throw error;
-    if (error.kind === 'no-mirror') throw new NoMirror(error.message);
+    if (error.kind === 'no-mirror') throw new MirrorUnsupported(error.message);
     throw new CallRefused(error.code, `${peer.name}: ${error.message}`);
   }
   return openBulkChannel<MirrorProgram>(stream, MIRROR_PROGRAM_URL, agent);

@@ -2,7 +2,7 @@
 
 import type { BriefFreeze, Engine, VolumeFreeze } from '../../drivers/engine/engine.ts';
 import { recordLastPause } from '../volumes/last-pause.ts';
-import { type SerialQueue, createSerialQueue } from './turns.ts';
+import { createSerialQueue, type SerialQueue } from './turns.ts';
 
 /** The changes of a sync could not be captured within the limit of the pause. */
 export class PauseTooLong extends Error {}

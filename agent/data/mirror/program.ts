@@ -4,7 +4,7 @@ import { runAsBulkChild } from '../../between/bulk/child.ts';
 import type { RpcProxy } from '../../between/bulk/remote.ts';
 import { applyJournal } from './blocks/journal.ts';
 import { type CatalogWriter, type ReceiverOptions, receiveSyncs } from './blocks/receiver.ts';
-import { type SyncProgress, MirrorSender, type SenderOptions } from './blocks/sender.ts';
+import { MirrorSender, type SenderOptions, type SyncProgress } from './blocks/sender.ts';
 
 /** The agent of a sender has only `progress`, and the agent of a receiver only the catalog. */
 type Agent = CatalogWriter & { progress(progress: SyncProgress): void };
@@ -13,7 +13,11 @@ function methodsOf(link: Duplex, agent: RpcProxy<Agent>) {
   let sender: MirrorSender;
   return {
     open(options: SenderOptions) {
-      sender = new MirrorSender(link, options, (progress) => void agent.progress(progress).catch(() => undefined));
+      sender = new MirrorSender(
+        link,
+        options,
+        (progress) => void agent.progress(progress).catch(() => undefined),
+      );
       return sender.open();
     },
     send: (isStill: boolean) => sender.send(isStill),

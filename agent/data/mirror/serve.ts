@@ -1,10 +1,12 @@
 /** The receiving host's side of a mirror, and the call `mirror`. */
 
-import { existsSync, mkdirSync } from 'node:fs';
+import { execFile } from 'node:child_process';
+import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { list, object, oneOf, optional, text } from '../../../protocol/base/wire/shape.ts';
 import { hostName } from '../../../protocol/membership/verdict/view.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
+import { RESET_OOM_SCORE_SH } from '../../base/system/oom.ts';
 import { settledWithin } from '../../base/waiting.ts';
 import { type BulkChannel, openBulkChannel } from '../../between/bulk/channel.ts';
 import { acceptCall, CallRefused, kindOfError, refuseCall } from '../../between/calls/opening.ts';
@@ -12,29 +14,26 @@ import type { Engine } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import type { Loop } from '../../loop/loop.ts';
 import { volumeNameShape } from '../volumes/call-volumes.ts';
+import { hasReflinks } from './advice.ts';
 import type { CatalogWriter, MirrorTarget } from './blocks/receiver.ts';
 import { mirrorDataPath } from './paths.ts';
 import type { MirrorProgram } from './program.ts';
 import {
+  catalogEntry,
   catchUpMirror,
   catchUpSoon,
-  mirrorFolder,
   hasReaders,
-  openMirrorStore,
   MIRROR_PROGRAM_URL,
   MIRROR_PURPOSES,
-  updateCatalog,
-  removeFolder,
+  type MirrorPurpose,
   type MirrorSession,
   type MirrorStore,
-  catalogEntry,
+  mirrorFolder,
+  openMirrorStore,
+  removeFolder,
   sweepMirror,
+  updateCatalog,
 } from './store.ts';
-import { execFile } from 'node:child_process';
-import { readdirSync } from 'node:fs';
-import { RESET_OOM_SCORE_SH } from '../../base/system/oom.ts';
-import { hasReflinks } from './advice.ts';
-import { type MirrorPurpose } from './store.ts';
 
 export const mirrorRequestShape = object({
   volumes: list(volumeNameShape),
@@ -55,7 +54,8 @@ export interface MirrorHooks {
 }
 
 /** Other hosts look for this exact text in a refusal. */
-export const CANNOT_MIRROR_MESSAGE = 'cannot copy by blocks: that needs Linux on amd64 or arm64, and the package koffi';
+export const CANNOT_MIRROR_MESSAGE =
+  'cannot copy by blocks: that needs Linux on amd64 or arm64, and the package koffi';
 /** A session that was just closed takes a moment to end. */
 const ENDING_MS = 5_000;
 
@@ -68,8 +68,13 @@ export async function canMirror(): Promise<boolean> {
 }
 
 /** Standbys have a call of their own, which checks who sends. */
-export function serveMirrorCall(context: ReceiverContext, request: unknown, stream: CallStream): Promise<void> {
-  if (mirrorRequestShape(request, 'request').purpose !== 'standby') return serveMirror(context, request, stream);
+export function serveMirrorCall(
+  context: ReceiverContext,
+  request: unknown,
+  stream: CallStream,
+): Promise<void> {
+  if (mirrorRequestShape(request, 'request').purpose !== 'standby')
+    return serveMirror(context, request, stream);
   return refuseCall(stream, 'BAD_REQUEST', 'a standby copy cannot be sent with the `mirror` call');
 }
 
@@ -213,7 +218,12 @@ const REFLINK = 'cp -aT --reflink=always "$1" "$2" 2>/dev/null; find "$2" -type 
  * standby. The reflinks take no room and need not be sent. Errors are ignored, since the first sync compares every block.
  * Returns true if the mirror may now have reflinks.
  */
-async function seedMirror(engine: Engine, store: MirrorStore, volume: string, purpose: MirrorPurpose): Promise<boolean> {
+async function seedMirror(
+  engine: Engine,
+  store: MirrorStore,
+  volume: string,
+  purpose: MirrorPurpose,
+): Promise<boolean> {
   const folder = mirrorDataPath(mirrorFolder(store, volume, purpose));
   if (purpose === 'standby' || !hasReflinks(folder)) return false;
   if (readdirSync(folder).length > 0) return false;

@@ -3,7 +3,7 @@ import { volumeHome } from '../../../protocol/model/volumes/home.ts';
 import { retry } from '../../base/waiting.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import type { DataLocks } from '../volumes/locks.ts';
-import { listMirrors, removeMirror, type MirrorCopy, acquireMirrorCopy } from './copies.ts';
+import { acquireMirrorCopy, listMirrors, type MirrorCopy, removeMirror } from './copies.ts';
 import { type MirrorContext, type MirrorOptions, openMirror } from './open.ts';
 
 const RETRY_MS = 30_000;
@@ -38,8 +38,8 @@ export async function openSnapshot(context: SnapshotContext, options: Options): 
     for (const volume of volumes) snapshots.delete(`${purpose} ${volume}`);
   }
   const host = context.loop.read(({ self }) => self);
-  const mirror = await openMirror(context, { pauseLimitMs: MAX_SNAPSHOT_PAUSE_MS, ...options, host }).catch((error) =>
-    remove().then(() => Promise.reject(error)),
+  const mirror = await openMirror(context, { pauseLimitMs: MAX_SNAPSHOT_PAUSE_MS, ...options, host }).catch(
+    (error) => remove().then(() => Promise.reject(error)),
   );
   return {
     prepare: () => mirror.sync('running'),

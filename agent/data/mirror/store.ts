@@ -10,7 +10,7 @@ import { openPeerlessChannel } from '../../between/bulk/channel.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import { mirrorDataPath, mirrorJournalFile } from './paths.ts';
 import type { MirrorProgram } from './program.ts';
-import { type SerialQueue, createSerialQueue } from './turns.ts';
+import { createSerialQueue, type SerialQueue } from './turns.ts';
 
 export const MIRROR_PURPOSES = ['move', 'standby', 'snapshot', 'clone', 'export'] as const;
 export type MirrorPurpose = (typeof MIRROR_PURPOSES)[number];
@@ -91,7 +91,11 @@ export function readCatalog(store: MirrorStore): CatalogEntry[] {
   );
 }
 
-export const catalogEntry = (store: MirrorStore, volume: string, purpose: MirrorPurpose): CatalogEntry | undefined =>
+export const catalogEntry = (
+  store: MirrorStore,
+  volume: string,
+  purpose: MirrorPurpose,
+): CatalogEntry | undefined =>
   readCatalog(store).find((one) => one.volume === volume && one.purpose === purpose);
 
 /**
@@ -127,7 +131,12 @@ export const hasReaders = (store: MirrorStore, volume: string, purpose: MirrorPu
   store.readers.has(mirrorFolder(store, volume, purpose));
 
 /** Deletes the indexes and journals of copies that are applied. `isIdle`: no sender is connected, so the files of an unfinished sync are deleted too. */
-export async function sweepMirror(store: MirrorStore, volume: string, purpose: MirrorPurpose, isIdle: boolean): Promise<void> {
+export async function sweepMirror(
+  store: MirrorStore,
+  volume: string,
+  purpose: MirrorPurpose,
+  isIdle: boolean,
+): Promise<void> {
   try {
     const home = mirrorFolder(store, volume, purpose);
     const numbers = (await syncedCopies(store, volume, purpose)).map(({ number }) => number);
@@ -143,7 +152,11 @@ export async function sweepMirror(store: MirrorStore, volume: string, purpose: M
 }
 
 /** Applies the journals of a mirror, oldest first. Call this within `store.inTurn`, and only if the mirror has no reader. */
-export async function applyJournals(store: MirrorStore, volume: string, purpose: MirrorPurpose): Promise<void> {
+export async function applyJournals(
+  store: MirrorStore,
+  volume: string,
+  purpose: MirrorPurpose,
+): Promise<void> {
   const [, ...waiting] = await syncedCopies(store, volume, purpose);
   if (waiting.length === 0) return;
   const home = mirrorFolder(store, volume, purpose);
@@ -165,7 +178,11 @@ export async function applyJournals(store: MirrorStore, volume: string, purpose:
 }
 
 /** Brings the folders of volumes that were taken together up to date, unless one of them is being read (rule M3). */
-export async function catchUpMirror(store: MirrorStore, volume: string, purpose: MirrorPurpose): Promise<void> {
+export async function catchUpMirror(
+  store: MirrorStore,
+  volume: string,
+  purpose: MirrorPurpose,
+): Promise<void> {
   const together = catalogEntry(store, volume, purpose)?.together ?? [];
   if (together.some((one) => hasReaders(store, one, purpose))) return;
   for (const one of together) await applyJournals(store, one, purpose);

@@ -8,7 +8,7 @@ import type { SyncProgress } from '../mirror/blocks/sender.ts';
 import { type Mirror, openMirror } from '../mirror/open.ts';
 import { dropPartialMove } from './call-partial.ts';
 import { reserveMoveTarget } from './target.ts';
-import { type ActiveMove, moveProgressReporter, type MoveTransfer } from './way.ts';
+import { type ActiveMove, type MoveTransfer, moveProgressReporter } from './way.ts';
 
 /** So little changes during a sync this short that another one would gain nothing. */
 const SHORT_SYNC_MS = 1_000;
@@ -31,7 +31,7 @@ export async function syncUntilShort(sync: (isFirst: boolean) => Promise<number>
   }
 }
 
-/** Throws `NoMirror` if one of the hosts cannot copy blocks, and a one-line error if the target lacks room or refuses. */
+/** Throws `MirrorUnsupported` if one of the hosts cannot copy blocks, and a one-line error if the target lacks room or refuses. */
 export async function openBlockTransfer(moving: ActiveMove): Promise<MoveTransfer> {
   const { member, host, name, volumes, bytesPerSecond, over } = moving;
   const progress = moveProgressReporter(moving);

@@ -6,7 +6,7 @@ import { awaitSessionSuccess } from '../../drivers/engine/copy.ts';
 import type { ExecSession } from '../../drivers/engine/engine.ts';
 import { remoteVolumeData } from '../tar/call-data.ts';
 import { packVolume } from '../tar/pack.ts';
-import { type ActiveMove, moveProgressReporter, type MoveTransfer } from './way.ts';
+import { type ActiveMove, type MoveTransfer, moveProgressReporter } from './way.ts';
 
 /** The target agrees to all volumes before a task stops, and installs none before all have arrived. */
 export async function openTarTransfer(moving: ActiveMove): Promise<MoveTransfer> {

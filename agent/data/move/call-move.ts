@@ -3,16 +3,20 @@ import { z } from 'zod';
 import { integer, object, optional, text } from '../../../protocol/base/wire/shape.ts';
 import { OutcomeUnknown } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import { remoteSession, SessionFailed, serveSession } from '../../between/calls/exec.ts';
+import { PeerSessionError, remoteSession, serveSession } from '../../between/calls/exec.ts';
 import type { CalledHost } from '../../between/calls/opening.ts';
 import { OUTPUT_ONLY_SESSION } from '../../drivers/engine/copy.ts';
 import type { ExecOutput, ExecSession } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import { volumeNameShape } from '../volumes/call-volumes.ts';
 import type { MoveRequest, MoveSession } from './move.ts';
-import type { MoveReport } from './way.ts';
+import type { MoveEvent } from './way.ts';
 
-const wanted = object({ volume: volumeNameShape, to: optional(text(300)), bytesPerSecond: optional(integer(1)) });
+const wanted = object({
+  volume: volumeNameShape,
+  to: optional(text(300)),
+  bytesPerSecond: optional(integer(1)),
+});
 
 const count = z.number().exactOptional();
 const knownNews = z.union([
@@ -32,7 +36,7 @@ const knownNews = z.union([
   }),
 ]);
 
-type Format = (news: MoveReport) => string;
+type Format = (news: MoveEvent) => string;
 const AS_JSON: Format = (news) => JSON.stringify(news);
 export const formatAsByteCount: Format = (news) => ('copied' in news ? `${news.copied.bytes}\n` : '');
 
@@ -62,7 +66,7 @@ export async function remoteMove(
   request: MoveRequest & { caller: string | null },
 ): Promise<MoveSession> {
   const session = await remoteSession(stream, 'moveLive', request, peer);
-  async function* news(): AsyncIterable<MoveReport> {
+  async function* news(): AsyncIterable<MoveEvent> {
     try {
       for await (const { bytes } of session.output) {
         const one = knownNews.safeParse(JSON.parse(Buffer.from(bytes).toString())).data;
@@ -70,7 +74,7 @@ export async function remoteMove(
       }
       await session.exitCode();
     } catch (error) {
-      throw error instanceof SessionFailed ? error : new OutcomeUnknown('UNREACHABLE', firstLineOf(error));
+      throw error instanceof PeerSessionError ? error : new OutcomeUnknown('UNREACHABLE', firstLineOf(error));
     }
   }
   return { news: news(), close: () => session.close() };

@@ -3,10 +3,10 @@ import type { VolumeInfo } from '../../../protocol/base/contract/volume-info.ts'
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { integer, list, object, optional, text } from '../../../protocol/base/wire/shape.ts';
 import { hostName } from '../../../protocol/membership/verdict/view.ts';
-import { type HostAnswer, type AskContext, answeredOnly } from '../../between/calls/ask-hosts.ts';
+import { type AskContext, answeredOnly, type HostAnswer } from '../../between/calls/ask-hosts.ts';
 import { queryCall } from '../../between/calls/question.ts';
 import { volumeNameShape } from '../volumes/call-volumes.ts';
-import type { PartialMove, PartialMoves } from './partial-moves.ts';
+import type { PartialMoves, UnfinishedMove } from './partial-moves.ts';
 
 const LOOK_MS = 2_000;
 /** Many files take long to delete. */
@@ -35,7 +35,7 @@ const holdersOf = (volumes: readonly VolumeInfo[]): HostId[] =>
   volumes.flatMap(({ copies }) => copies.map(({ hostId }) => hostId));
 
 /** A target's own answer overrides what sources say about it: it may have got the whole volume since, or from another source. */
-export function mergePartialMoves(asked: readonly HostAnswer<PartialMove[]>[]): PartialMove[] {
+export function mergePartialMoves(asked: readonly HostAnswer<UnfinishedMove[]>[]): UnfinishedMove[] {
   const answers = answeredOnly(asked);
   return answers.flatMap(({ host: teller, answer: moves }) =>
     moves.filter(({ host }) => host === teller || !answers.some((one) => one.host === host)),
@@ -43,7 +43,10 @@ export function mergePartialMoves(asked: readonly HostAnswer<PartialMove[]>[]): 
 }
 
 /** Adds to each volume the interrupted moves that the hosts with its copies know of. */
-export async function withPartialMoves(member: PartialsContext, volumes: VolumeInfo[]): Promise<VolumeInfo[]> {
+export async function withPartialMoves(
+  member: PartialsContext,
+  volumes: VolumeInfo[],
+): Promise<VolumeInfo[]> {
   const moves = mergePartialMoves(await ask(member, holdersOf(volumes)));
   return volumes.map((volume) => {
     const byHost = new Map(moves.flatMap((one) => (one.volume === volume.name ? [[one.host, one]] : [])));

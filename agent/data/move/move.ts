@@ -9,9 +9,9 @@ import type { State } from '../../../protocol/base/state.ts';
 import { formatBytes } from '../../../protocol/base/text/bytes.ts';
 import {
   bestMoveTarget,
-  isStartingWithoutData,
-  type VolumeMove,
   checkVolumeMove,
+  startsTaskWithoutData,
+  type VolumeMove,
 } from '../../../protocol/control/commands/volumes/move.ts';
 import { hostName } from '../../../protocol/membership/verdict/view.ts';
 import { findHost, isFailure } from '../../../protocol/model/services/find.ts';
@@ -19,13 +19,13 @@ import { until, withTimeout } from '../../base/waiting.ts';
 import { CallRefused } from '../../between/calls/opening.ts';
 import type { VolumeFreeze } from '../../drivers/engine/engine.ts';
 import { prepareImageOn } from '../../features/images/prepare.ts';
-import { NoMirror } from '../mirror/open.ts';
+import { MirrorUnsupported } from '../mirror/open.ts';
 import { runCoreCommand } from '../volumes/decide.ts';
 import { prepareSpareMark } from '../volumes/spare.ts';
 import { openBlockTransfer } from './by-blocks.ts';
 import { openTarTransfer } from './by-tar.ts';
 import { prepareMoveSource, readOnlyMountNotes } from './source.ts';
-import type { MoveReport, MoveContext, ActiveMove, MoveTransfer } from './way.ts';
+import type { ActiveMove, MoveContext, MoveEvent, MoveTransfer } from './way.ts';
 
 export interface MoveRequest {
   volume: string;
@@ -42,7 +42,7 @@ export interface MoveRequester {
 
 /** A move runs while `news` is read. `news` ends when the move is done, or throws a one-line error. */
 export interface MoveSession {
-  news: AsyncIterable<MoveReport>;
+  news: AsyncIterable<MoveEvent>;
   /** gives the move up */
   close(): void;
 }
@@ -58,7 +58,11 @@ const HELD_MS = 15_000;
  * Moves a volume. The tasks stop before the last sync, so the copy has what they write while they stop. If the move
  * fails, they go on or start again on this host.
  */
-export async function moveVolume(member: MoveContext, request: MoveRequest, asker: MoveRequester): Promise<MoveSession> {
+export async function moveVolume(
+  member: MoveContext,
+  request: MoveRequest,
+  asker: MoveRequester,
+): Promise<MoveSession> {
   const { loop } = member;
   const { volume, bytesPerSecond } = request;
   // A move that was given up holds its volumes until their tasks have stopped.
@@ -81,7 +85,7 @@ export async function moveVolume(member: MoveContext, request: MoveRequest, aske
     services: [...servicesOf(member, volume).keys()].join(', '),
     tell: (news) => void (told.writable && told.write(news)),
   };
-  async function* news(): AsyncIterable<MoveReport> {
+  async function* news(): AsyncIterable<MoveEvent> {
     const moved = carry(moving, volume, plan, asker).finally(() => told.end());
     moved.catch(() => undefined);
     yield* told;
@@ -107,9 +111,16 @@ function planOf({ loop }: MoveContext, volume: string, host: HostId): VolumeMove
 
 /** The specifications of the services whose tasks move, by name. */
 const servicesOf = ({ loop }: MoveContext, volume: string) =>
-  new Map(loop.read((state) => tasksMovingWith(state, volume)).map(({ service }) => [service.name, service.spec]));
+  new Map(
+    loop.read((state) => tasksMovingWith(state, volume)).map(({ service }) => [service.name, service.spec]),
+  );
 
-async function carry(moving: ActiveMove, volume: string, plan: VolumeMove, asker: MoveRequester): Promise<void> {
+async function carry(
+  moving: ActiveMove,
+  volume: string,
+  plan: VolumeMove,
+  asker: MoveRequester,
+): Promise<void> {
   const { member, host, over } = moving;
   const busy = plan.volumes.find((each) => movesOf(member, each).length > 0);
   if (busy !== undefined) throw new Error(`${busy} is already being moved: wait for that move, or cancel it`);
@@ -117,7 +128,8 @@ async function carry(moving: ActiveMove, volume: string, plan: VolumeMove, asker
   let way: MoveTransfer | undefined;
   let fault: unknown;
   try {
-    for (const note of readOnlyMountNotes(moving, [...servicesOf(member, volume).values()])) moving.tell({ note });
+    for (const note of readOnlyMountNotes(moving, [...servicesOf(member, volume).values()]))
+      moving.tell({ note });
     await bringImages(moving, volume);
     way = await openWay(moving);
     await way.whileRunning();
@@ -154,7 +166,7 @@ async function bringImages({ member, host, name, over, tell }: ActiveMove, volum
 async function openWay(moving: ActiveMove): Promise<MoveTransfer> {
   if (moving.volumes.length === 0) return openTarTransfer(moving);
   return openBlockTransfer(moving).catch((error) => {
-    if (!(error instanceof NoMirror)) throw error;
+    if (!(error instanceof MirrorUnsupported)) throw error;
     moving.tell({
       note: `the tasks are down for the whole copy, and free disk space is not checked: ${error.message}`,
     });
@@ -163,7 +175,12 @@ async function openWay(moving: ActiveMove): Promise<MoveTransfer> {
 }
 
 /** Stops the tasks, copies the rest and gives the target the data (rule D14). */
-async function handOver(moving: ActiveMove, way: MoveTransfer, { volumes, filled }: VolumeMove, asker: MoveRequester): Promise<void> {
+async function handOver(
+  moving: ActiveMove,
+  way: MoveTransfer,
+  { volumes, filled }: VolumeMove,
+  asker: MoveRequester,
+): Promise<void> {
   const { member, host, services, over, tell } = moving;
   const { engine, loop } = member;
   const freezes: VolumeFreeze[] = [];
@@ -182,7 +199,8 @@ async function handOver(moving: ActiveMove, way: MoveTransfer, { volumes, filled
     await runCoreCommand(loop, { command: 'moveVolumes', moved: volumes, filled, host, ...asker });
     const seconds = ((performance.now() - stoppedAt) / 1_000).toFixed(1);
     const last =
-      services && `; the last ${formatBytes(way.sent() - before)} took ${seconds} s after the tasks had stopped`;
+      services &&
+      `; the last ${formatBytes(way.sent() - before)} took ${seconds} s after the tasks had stopped`;
     tell({ copied: { stage: 'stopped', bytes: way.sent() } });
     tell({ message: `sent ${formatBytes(way.sent())}${last}` });
     const from = loop.read((state) => hostName(state, state.self));
@@ -190,7 +208,7 @@ async function handOver(moving: ActiveMove, way: MoveTransfer, { volumes, filled
       tell({ note: `the old folder ${folder} stays on ${from}, where changes no longer reach the tasks` });
     for (const mark of marks) if (mark.status === 'fulfilled') tryOr(undefined, mark.value);
     // Keep the freeze until the starts that began before the handover have ended. Otherwise a container would run on the former copy.
-    await until(() => !loop.read(isStartingWithoutData), { everyMs: LOOK_MS, forMs: STARTING_MS });
+    await until(() => !loop.read(startsTaskWithoutData), { everyMs: LOOK_MS, forMs: STARTING_MS });
   } finally {
     await Promise.all(freezes.map((freeze) => freeze.release()));
   }

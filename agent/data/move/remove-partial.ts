@@ -12,7 +12,11 @@ async function movesOf(member: PartialsContext, volume: VolumeInfo): Promise<Par
 }
 
 /** Returns a note if the files stay. */
-async function drop(member: PartialsContext, { name, copies }: VolumeInfo, move: PartialMove): Promise<string[]> {
+async function drop(
+  member: PartialsContext,
+  { name, copies }: VolumeInfo,
+  move: PartialMove,
+): Promise<string[]> {
   const holders = copies.map(({ hostId }) => hostId);
   const why = await dropPartialMove(member, { volume: name, host: move.hostId }, holders);
   return why === null
@@ -21,7 +25,11 @@ async function drop(member: PartialsContext, { name, copies }: VolumeInfo, move:
 }
 
 /** Deletes the interrupted move to the host that the request names; null if there is none. A complete copy on the same host is spared, since the error of an interrupted move recommends this command. */
-export async function removeNamedPartialMove(member: PartialsContext, request: RouteRequest, volume: VolumeInfo) {
+export async function removeNamedPartialMove(
+  member: PartialsContext,
+  request: RouteRequest,
+  volume: VolumeInfo,
+) {
   const named = request.query.get('host');
   if (named === null) return null;
   const move = (await movesOf(member, volume)).find(({ host, hostId }) => [host, hostId].includes(named));

@@ -2,15 +2,19 @@
 import { realpathSync } from 'node:fs';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import { isWithin, isBindPath } from '../../../protocol/base/formats/folder.ts';
+import { isBindPath, isWithin } from '../../../protocol/base/formats/folder.ts';
 import { hostName } from '../../../protocol/membership/verdict/view.ts';
 import { readOnlyBindsOf } from '../../../protocol/model/services/read-folders.ts';
-import { foldersWrittenOn, foldersOverlap, folderOverlapError } from '../../../protocol/model/volumes/movable.ts';
+import {
+  folderOverlapError,
+  foldersOverlap,
+  foldersWrittenOn,
+} from '../../../protocol/model/volumes/movable.ts';
 import { isResponsive } from '../../base/system/mounts.ts';
-import { prepareTaskFolder } from '../../drivers/engine/replace-folder.ts';
+import { prepareVolumeFolder } from '../../drivers/engine/replace-folder.ts';
 import { expectVolume } from '../tar/pack.ts';
 import { expectMountVisible, expectMovableFolder } from '../volumes/bind-mounts.ts';
-import type { MoveContext, ActiveMove } from './way.ts';
+import type { ActiveMove, MoveContext } from './way.ts';
 
 /** Throws a one-line error unless this host can hand the volume over (rule M12). */
 export async function prepareMoveSource({ engine, loop }: MoveContext, volume: string): Promise<void> {
@@ -32,7 +36,7 @@ export async function prepareMoveSource({ engine, loop }: MoveContext, volume: s
     if (foldersOverlap(real, resolved)) throw new Error(folderOverlapError(volume, other));
   }
   // The folder still has the mark of the move that brought it, if no task has started since.
-  prepareTaskFolder(folder);
+  prepareVolumeFolder(folder);
 }
 
 /** Names the read-only mounts of which only a part moves. */

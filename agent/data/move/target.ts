@@ -23,7 +23,11 @@ const wanted = object({ volumes: list(volumeNameShape, 1_000) });
 const order = object({ install: flag });
 const outcome = object({ failed: optional(text(2_000)) });
 
-export async function serveTakeVolumes(member: MoveContext, request: unknown, stream: CallStream): Promise<void> {
+export async function serveTakeVolumes(
+  member: MoveContext,
+  request: unknown,
+  stream: CallStream,
+): Promise<void> {
   const { volumes } = wanted(request, 'request');
   const arrivals = new Map<string, VolumeArrival>();
   const endAll = () => Promise.all([...arrivals.values()].map((arrival) => arrival.end(false)));

@@ -8,9 +8,11 @@ import type { VolumeArrivals } from '../volumes/arrivals.ts';
 import type { DataLocks } from '../volumes/locks.ts';
 import type { PartialsContext } from './call-partial.ts';
 
-export type MoveContext = Core & PartialsContext & ImagePullContext & { engine: Engine & VolumeArrivals; locks: Pick<DataLocks, 'moved'> };
+export type MoveContext = Core &
+  PartialsContext &
+  ImagePullContext & { engine: Engine & VolumeArrivals; locks: Pick<DataLocks, 'moved'> };
 
-export type MoveReport =
+export type MoveEvent =
   { message: string } | { note: string } | { progress: string[] } | { copied: MoveProgress };
 
 /** One move, on the host that has the data. */
@@ -26,7 +28,7 @@ export interface ActiveMove {
   bytesPerSecond: number | undefined;
   /** aborts when the move is given up or has ended */
   over: AbortController;
-  tell(news: MoveReport): void;
+  tell(news: MoveEvent): void;
 }
 
 export interface MoveTransfer {

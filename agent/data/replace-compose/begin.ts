@@ -1,7 +1,7 @@
 /** The operation that replaces a Compose project. The agent of the project's host does the work, so the loss of this host does no harm. */
-import type { ReplaceResult } from '../../../protocol/base/contract/operations.ts';
+import type { ReplaceComposeResult } from '../../../protocol/base/contract/operations.ts';
 import { OutcomeUnknown } from '../../base/api-error.ts';
-import { type Operation, appendToError } from '../../between/operations/operation.ts';
+import { appendToError, type Operation } from '../../between/operations/operation.ts';
 import type { RouteRequest } from '../../between/operations/own-routes.ts';
 import type { PlannedOperation } from '../../between/operations/registry.ts';
 import { keepOriginalError, runStepOnHost } from '../../between/operations/step.ts';
@@ -15,19 +15,21 @@ import { readReplaceRequest } from './request.ts';
 export function beginReplaceCompose(
   member: ReplaceContext,
   { body, caller }: RouteRequest,
-): PlannedOperation<ApiAnswer<ReplaceResult>> {
+): PlannedOperation<ApiAnswer<ReplaceComposeResult>> {
   const { stack } = readReplaceRequest(body).deploy;
   refuseWorker(member);
-  const run: Operation<ApiAnswer<ReplaceResult>> = async (report) => {
+  const run: Operation<ApiAnswer<ReplaceComposeResult>> = async (report) => {
     const { host, others } = await findComposeProject(member, stack);
     if (others.length > 0)
       report({ note: `another Compose project ${stack} keeps running on ${hostNamesText(member, others)}` });
     const here = replaceCompose(member, body, caller);
     const step = { call: 'replaceCompose', body, caller, here, failure: keepOriginalError };
-    return runStepOnHost<ApiAnswer<ReplaceResult>>(member, host, step, report, member.closing).catch((error) => {
-      const rest = `the agent on that host will finish or undo the replacement automatically: \`shoal ps ${stack}\` shows the result`;
-      throw error instanceof OutcomeUnknown || member.closing.aborted ? appendToError(error, rest) : error;
-    });
+    return runStepOnHost<ApiAnswer<ReplaceComposeResult>>(member, host, step, report, member.closing).catch(
+      (error) => {
+        const rest = `the agent on that host will finish or undo the replacement automatically: \`shoal ps ${stack}\` shows the result`;
+        throw error instanceof OutcomeUnknown || member.closing.aborted ? appendToError(error, rest) : error;
+      },
+    );
   };
   return { title: `replace the Compose project ${stack}`, isCancellable: false, run };
 }

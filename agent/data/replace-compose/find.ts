@@ -2,7 +2,7 @@
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { hostName, liveHosts } from '../../../protocol/membership/verdict/view.ts';
 import { ApiError } from '../../base/api-error.ts';
-import { type HostAnswer, type AskContext, hostsNotLeft } from '../../between/calls/ask-hosts.ts';
+import { type AskContext, type HostAnswer, hostsNotLeft } from '../../between/calls/ask-hosts.ts';
 import type { DockerApi } from '../../drivers/engine/docker/connection.ts';
 import { composeProjectCall } from './call.ts';
 import type { ComposeCounts } from './containers.ts';
@@ -19,8 +19,10 @@ export const askForComposeCounts = (
   hosts = hostsNotLeft(member),
 ): Promise<HostAnswer<ComposeCounts>[]> => composeProjectCall.ask(member, hosts, ASK_MS, { stack });
 
-export const hostsWithContainers = (asked: readonly HostAnswer<ComposeCounts>[], count: keyof ComposeCounts): HostId[] =>
-  asked.flatMap((one) => ('answer' in one && one.answer[count] > 0 ? one.host : []));
+export const hostsWithContainers = (
+  asked: readonly HostAnswer<ComposeCounts>[],
+  count: keyof ComposeCounts,
+): HostId[] => asked.flatMap((one) => ('answer' in one && one.answer[count] > 0 ? one.host : []));
 
 export const hostNamesText = ({ loop }: ComposeContext, hosts: readonly HostId[]): string =>
   loop.read((state) => hosts.map((host) => hostName(state, host)).sort()).join(' and ');
@@ -61,7 +63,7 @@ export async function composeHosts(member: ComposeContext, stack: string | null)
 }
 
 /** Returns a note if a new stack has the name of a running Compose project. */
-export async function composeConflicts(member: ComposeContext, stack: string | null): Promise<string[]> {
+export async function composeClashNotes(member: ComposeContext, stack: string | null): Promise<string[]> {
   const hosts = await composeHosts(member, stack);
   if (hosts.length === 0) return [];
   return [
@@ -69,7 +71,11 @@ export async function composeConflicts(member: ComposeContext, stack: string | n
   ];
 }
 
-function notRunning(member: ComposeContext, stack: string, asked: readonly HostAnswer<ComposeCounts>[]): ApiError {
+function notRunning(
+  member: ComposeContext,
+  stack: string,
+  asked: readonly HostAnswer<ComposeCounts>[],
+): ApiError {
   const stopped = hostsWithContainers(asked, 'all');
   if (stopped.length > 0)
     return new ApiError(

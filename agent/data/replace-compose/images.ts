@@ -8,12 +8,12 @@ import { DEFAULT_WAIT_TIMEOUT_MS, type WaitLimits } from '../../../protocol/base
 import { pinImageDigest } from '../../../protocol/control/commands/deploy/pin.ts';
 import type { ComposeReplacePlan } from '../../../protocol/control/commands/deploy/replace-compose.ts';
 import { findHost, isFailure, serviceNamed } from '../../../protocol/model/services/find.ts';
-import { specsAfterCommand } from '../../../protocol/model/volumes/search.ts';
+import { specsChangedBy } from '../../../protocol/model/volumes/search.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { MAX_TIMER_MS } from '../../base/waiting.ts';
 import { calledHostOf } from '../../between/calls/reach.ts';
 import type { OnProgress } from '../../between/operations/operation.ts';
-import { type PreparedImage, type ImagePull, prepareImageOn } from '../../features/images/prepare.ts';
+import { type ImagePull, type PreparedImage, prepareImageOn } from '../../features/images/prepare.ts';
 import type { ReplaceContext } from './journal.ts';
 
 /** Throws a one-line error if a host cannot get an image, or if no bytes move for `DEFAULT_WAIT_TIMEOUT_MS` or a longer `timeoutMs`. */
@@ -25,7 +25,7 @@ export async function prepareImages(
 ): Promise<void> {
   const { command, services } = plan;
   const needed = member.loop.read((state) =>
-    specsAfterCommand(state, command).flatMap((given) => {
+    specsChangedBy(state, command).flatMap((given) => {
       const { spec } = pinImageDigest(state, serviceNamed(state, given.Name), given, command.tags ?? {});
       const tasks = services.find(({ service }) => service === spec.Name)?.tasks ?? [];
       const hosts = [...new Set(tasks.flatMap(({ to }) => to ?? []))].map((name) => findHost(state, name));
@@ -48,7 +48,8 @@ export async function prepareImages(
 /** Reports the bytes of all pulls as one table. `stalled` rejects when none has moved for `stallMs`. */
 function watchPulls(member: ReplaceContext, stallMs: number, report: OnProgress) {
   const rows: ProgressRow[] = [];
-  const lineOf = ({ name, host, detail, state }: ProgressRow): string => `${name} on ${host}: ${detail ?? state}`;
+  const lineOf = ({ name, host, detail, state }: ProgressRow): string =>
+    `${name} on ${host}: ${detail ?? state}`;
   const { promise: stalled, reject } = Promise.withResolvers<never>();
   let isOver = false;
   const timer = setTimeout(

@@ -36,10 +36,15 @@ interface Journal {
 export type ReplaceContext = Core &
   PlatformsContext &
   ImagePullContext &
-  WaitContext & { identity: { mesh: MeshId }; journal: Journal; locks: Pick<DataLocks, 'replaced'>; log: Log };
+  WaitContext & {
+    identity: { mesh: MeshId };
+    journal: Journal;
+    locks: Pick<DataLocks, 'replaced'>;
+    log: Log;
+  };
 
 /** Once `closing` has aborted, the journal belongs to the next agent. */
-export function openJournal(folder: string, log: Log, closing: AbortSignal): Journal {
+export function openComposeJournal(folder: string, log: Log, closing: AbortSignal): Journal {
   const read = (file: string): ComposeJournalEntry[] => {
     try {
       return [JSON.parse(readFileSync(join(folder, file), 'utf8'))];

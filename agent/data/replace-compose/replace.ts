@@ -1,31 +1,31 @@
 /** Replaces a Compose project on this host by a stack, or leaves the project as it was (rule D17). */
 
 import { realpath } from 'node:fs/promises';
-import type { ReplaceResult } from '../../../protocol/base/contract/operations.ts';
+import type { ReplaceComposeResult } from '../../../protocol/base/contract/operations.ts';
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import type { Caller } from '../../../protocol/base/contract/rights.ts';
 import { isBindPath } from '../../../protocol/base/formats/folder.ts';
 import { pairResults } from '../../../protocol/base/wait/standing.ts';
 import type { WaitLimits } from '../../../protocol/base/wait/waiting.ts';
 import {
-  planReplacement,
   type ComposeReplacePlan,
+  planReplacement,
   type StackDeployCommand,
 } from '../../../protocol/control/commands/deploy/replace-compose.ts';
 import {
   type ComposeContainer,
-  isAnonymousVolumeName,
   containerNamesText,
+  isAnonymousVolumeName,
   runningInStartOrder,
 } from '../../../protocol/model/volumes/compose-project.ts';
 import { volumeSources } from '../../../protocol/model/volumes/of-slot.ts';
-import { specsAfterCommand } from '../../../protocol/model/volumes/search.ts';
+import { specsChangedBy } from '../../../protocol/model/volumes/search.ts';
 import { isVolumeName } from '../../../protocol/rows/records/volume.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import type { Operation, OnProgress } from '../../between/operations/operation.ts';
+import type { OnProgress, Operation } from '../../between/operations/operation.ts';
 import type { DockerApi } from '../../drivers/engine/docker/connection.ts';
-import { isPersistentPath } from '../../drivers/engine/docker/image-files.ts';
+import { isKeptVolumePath } from '../../drivers/engine/docker/image-files.ts';
 import { findPlatforms } from '../../features/gather/platforms.ts';
 import { resolveImageTags } from '../../features/gather/tags.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
@@ -40,7 +40,7 @@ import { undoReplacement } from './undo.ts';
 import { untilRunning } from './watch.ts';
 
 export const replaceCompose =
-  (member: ReplaceContext, body: unknown, caller: Caller): Operation<ApiAnswer<ReplaceResult>> =>
+  (member: ReplaceContext, body: unknown, caller: Caller): Operation<ApiAnswer<ReplaceComposeResult>> =>
   async (report) => {
     const { deploy, limits, dryRun } = readReplaceRequest(body);
     const { docker } = member;
@@ -91,7 +91,11 @@ async function alone<T>(member: ReplaceContext, stack: string, action: () => Pro
   return action().finally(() => busy.delete(stack));
 }
 
-async function plan(member: ReplaceContext, docker: DockerApi, deploy: StackDeployCommand): Promise<ComposeReplacePlan> {
+async function plan(
+  member: ReplaceContext,
+  docker: DockerApi,
+  deploy: StackDeployCommand,
+): Promise<ComposeReplacePlan> {
   const [containers, volumes] = await Promise.all([
     readProject(docker, deploy.stack),
     findVolumes(member, deploy),
@@ -103,7 +107,7 @@ async function plan(member: ReplaceContext, docker: DockerApi, deploy: StackDepl
     );
   const folders = [
     ...containers.flatMap(({ data }) => data.map(({ source }) => source)),
-    ...member.loop.read((state) => specsAfterCommand(state, deploy)).flatMap(volumeSources),
+    ...member.loop.read((state) => specsChangedBy(state, deploy)).flatMap(volumeSources),
   ].filter(isBindPath);
   const realPaths = Object.fromEntries(
     await Promise.all(folders.map(async (path) => [path, await realpath(path).catch(() => path)])),
@@ -126,7 +130,7 @@ async function scratchOf(
   const scratch: string[] = [];
   for (const { imageId, data } of containers)
     for (const { source, target } of data)
-      if (isAnonymousVolumeName(source) && !(await isPersistentPath({ connection, owner }, imageId, target)))
+      if (isAnonymousVolumeName(source) && !(await isKeptVolumePath({ connection, owner }, imageId, target)))
         scratch.push(source);
   return scratch;
 }
@@ -137,7 +141,7 @@ async function carryOut(
   planned: ComposeReplacePlan,
   limits: WaitLimits,
   report: OnProgress,
-): Promise<ApiAnswer<ReplaceResult>> {
+): Promise<ApiAnswer<ReplaceComposeResult>> {
   const { command: deploy, containers } = planned;
   const { journal } = member;
   const entry: ComposeJournalEntry = { stack: deploy.stack, containers, stopping: [], limits, wanted: null };
@@ -153,7 +157,8 @@ async function carryOut(
       await Promise.all(group.map((container) => stopComposeContainer(docker, container)));
     }
     const running = (await readProject(docker, deploy.stack)).filter(({ isRunning }) => isRunning);
-    if (running.length > 0) throw new Error(`something has started ${containerNamesText(running)} in the meantime`);
+    if (running.length > 0)
+      throw new Error(`something has started ${containerNamesText(running)} in the meantime`);
     for (const { service, number, hostname, data, isOneOff } of containers)
       for (const { source: volume } of hostname && !isOneOff ? data : [])
         if (isVolumeName(volume))
@@ -206,8 +211,8 @@ async function orUndo<T>(
 const resultOf = (
   member: ReplaceContext,
   { containers, handovers }: ComposeReplacePlan,
-  services: ReplaceResult['services'],
-): ReplaceResult => ({
+  services: ReplaceComposeResult['services'],
+): ReplaceComposeResult => ({
   host: hostNamesText(member, [member.identity.host]),
   stopped: runningInStartOrder(containers)
     .reverse()

@@ -23,7 +23,11 @@ const replaceBody = deployBody
     dryRun: z.boolean().default(false),
   });
 
-export function readReplaceRequest(body: unknown): { deploy: StackDeployCommand; limits: WaitLimits; dryRun: boolean } {
+export function readReplaceRequest(body: unknown): {
+  deploy: StackDeployCommand;
+  limits: WaitLimits;
+  dryRun: boolean;
+} {
   const { timeoutMs, monitorMs, dryRun, files = [], ...wanted } = readBody(replaceBody, body);
   return {
     deploy: { command: 'deploy', ...wanted, files: files.map(decodeFileInput) },

@@ -12,7 +12,13 @@ import { retry } from '../../base/waiting.ts';
 import type { OnProgress } from '../../between/operations/operation.ts';
 import type { DockerApi } from '../../drivers/engine/docker/connection.ts';
 import { submit } from '../../loop/core.ts';
-import { isHealthStarting, readProject, setRestartPolicy, startComposeContainer, stopComposeContainer } from './containers.ts';
+import {
+  isHealthStarting,
+  readProject,
+  setRestartPolicy,
+  startComposeContainer,
+  stopComposeContainer,
+} from './containers.ts';
 import { askForComposeCounts, hostNamesText, hostsWithContainers } from './find.ts';
 import type { ComposeJournalEntry, ReplaceContext } from './journal.ts';
 

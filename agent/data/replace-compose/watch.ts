@@ -7,7 +7,7 @@ import { shorten } from '../../../protocol/base/text/shorten.ts';
 import { createJobLogTracker } from '../../../protocol/base/wait/job-output.ts';
 import type { ServiceProgress } from '../../../protocol/base/wait/standing.ts';
 import { progressRowsOf, taskMessage } from '../../../protocol/base/wait/wait-rows.ts';
-import { createDeployWait, type WaitSnapshot, type WaitLimits } from '../../../protocol/base/wait/waiting.ts';
+import { createDeployWait, type WaitLimits, type WaitSnapshot } from '../../../protocol/base/wait/waiting.ts';
 import { serviceInfo } from '../../../protocol/views/queries/services.ts';
 import { serviceTasks } from '../../../protocol/views/queries/tasks.ts';
 import { withReleaseOutcome } from '../../../protocol/views/release/outcome.ts';

@@ -6,10 +6,10 @@ import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { cleanPath, isBindPath } from '../../../protocol/base/formats/folder.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import {
-  type RestoredHostLabels,
+  type BackedUpVolume,
   planVolumeRestore,
   type RestoreDecision,
-  type BackedUpVolume,
+  type RestoredHostLabels,
 } from '../../../protocol/control/commands/volumes/refill.ts';
 import { mayOpenRepository } from '../../../protocol/model/objects/mesh-backup.ts';
 import { hostRequirementsOf } from '../../../protocol/model/services/options/index.ts';
@@ -29,7 +29,10 @@ import type { RestoreContext } from './write.ts';
 
 const LOOK_MS = 10_000;
 
-export const backupChoiceShape = z.strictObject({ from: repositoryShape.optional(), atMs: z.number().optional() });
+export const backupChoiceShape = z.strictObject({
+  from: repositoryShape.optional(),
+  atMs: z.number().optional(),
+});
 
 /** `isOfMesh`: the repository holds a whole mesh, so no worker may get its password. */
 export interface RestoreSource {
@@ -40,7 +43,11 @@ export interface RestoreSource {
 const folderOf = ({ repository: { to } }: RestoreSource): string[] => (isBindPath(to) ? [cleanPath(to)] : []);
 
 /** Asks all hosts for their data in these volumes, and for the repositories that are folders. */
-export async function findDataHosts(member: RestoreContext, sources: readonly RestoreSource[], volumes: string[] = []) {
+export async function findHostsWithData(
+  member: RestoreContext,
+  sources: readonly RestoreSource[],
+  volumes: string[] = [],
+) {
   const names = [...new Set([...volumes, ...sources.flatMap(folderOf)])];
   const answers = answeredOnly(await askVolumes(member, hostsNotLeft(member), LOOK_MS, names));
   const holders = (name: string): HostId[] =>
@@ -67,17 +74,24 @@ export async function planRefills(
   labels?: readonly RestoredHostLabels[],
 ): Promise<RestoreDecision[]> {
   const names = volumes.map(({ name }) => name);
-  const { heard, holders, readers } = await findDataHosts(member, volumes, names);
+  const { heard, holders, readers } = await findHostsWithData(member, volumes, names);
   const filled = Object.fromEntries(names.map((name) => [name, holders(name)]));
   const able = Object.fromEntries(volumes.map((volume) => [volume.name, readers(volume)]));
   const lacks = await findUnmetRequirements(member, [...new Set(specs.flatMap(hostRequirementsOf))]);
   return orFail(
-    member.loop.read((state) => planVolumeRestore(state, specs, volumes, { filled, heard, able, lacks }, labels)),
+    member.loop.read((state) =>
+      planVolumeRestore(state, specs, volumes, { filled, heard, able, lacks }, labels),
+    ),
   );
 }
 
 /** Throws before a worker would get the password of a whole mesh, or a stalled host would stop tasks that it cannot start again. */
-export function checkRestoreHost(member: RestoreContext, { isOfMesh }: RestoreSource, volume: string, host: HostId): void {
+export function checkRestoreHost(
+  member: RestoreContext,
+  { isOfMesh }: RestoreSource,
+  volume: string,
+  host: HostId,
+): void {
   orFail(member.loop.read((state) => refuseStalled(state, volume, host)));
   if (!isOfMesh || !member.loop.read(({ table }) => isWorker(table, host))) return;
   throw new ApiError(

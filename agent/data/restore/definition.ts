@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import type { Backup } from '../../../protocol/base/contract/api.ts';
-import type { RestoredStack, RecoveredItem } from '../../../protocol/base/contract/recover.ts';
+import type { RecoveredItem, RestoredStack } from '../../../protocol/base/contract/recover.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import type { State } from '../../../protocol/base/state.ts';
@@ -10,7 +10,7 @@ import { pairResults } from '../../../protocol/base/wait/standing.ts';
 import { ENCRYPT_COMMAND } from '../../../protocol/base/words/encryption.ts';
 import { fileUses } from '../../../protocol/model/files/uses.ts';
 import { loadObject } from '../../../protocol/model/objects/store.ts';
-import { encryptionType, ENCRYPTION_NAME } from '../../../protocol/model/objects/types/encryption.ts';
+import { ENCRYPTION_NAME, encryptionType } from '../../../protocol/model/objects/types/encryption.ts';
 import { stackDeploysType } from '../../../protocol/model/objects/types/stack-deploys.ts';
 import { temporaryStacks } from '../../../protocol/views/backups/plans.ts';
 import { stackServices } from '../../../protocol/views/queries/stacks.ts';
@@ -61,7 +61,10 @@ export function readSavedStack(manifest: BackupManifest): SavedStack {
   return { stack: manifest.name, stored: { ...rest, volumes }, saved, isEncrypted, expires };
 }
 
-export function mapSavedSpecs(definition: SavedStack, change: (spec: ServiceSpec) => ServiceSpec): SavedStack {
+export function mapSavedSpecs(
+  definition: SavedStack,
+  change: (spec: ServiceSpec) => ServiceSpec,
+): SavedStack {
   const services = definition.stored.services.map((one) => ({ ...one, spec: change(one.spec) }));
   return { ...definition, stored: { ...definition.stored, services } };
 }
@@ -80,7 +83,10 @@ export function withoutPrunedServices(state: State, definition: SavedStack): Sav
 }
 
 /** Lists the changes for everything but the files of volumes. Throws if another stack has the name of a service. */
-export async function planStackChanges(routes: LocalApi, { stack, stored, saved }: SavedStack): Promise<RestoreChange[]> {
+export async function planStackChanges(
+  routes: LocalApi,
+  { stack, stored, saved }: SavedStack,
+): Promise<RestoreChange[]> {
   const { data: held } = await routes.call('GET /backup', { query: { keys: 'true' } });
   const stranger = held.services.find(
     ({ name, spec }) =>
@@ -99,7 +105,11 @@ export async function planStackChanges(routes: LocalApi, { stack, stored, saved 
 }
 
 /** Whatever exists stays as it is (rule G7), except the configs and secrets that a removed stack has left behind. */
-function withoutOverwrite(change: RestoreChange, stack: string, { files = [], services }: Backup): RestoreChange {
+function withoutOverwrite(
+  change: RestoreChange,
+  stack: string,
+  { files = [], services }: Backup,
+): RestoreChange {
   const { type, name, action } = change;
   if (type === 'volume' || action === 'create') return change;
   const isOwn = files.some((file) => file.kind === type && file.name === name && file.stack === stack);
@@ -187,8 +197,12 @@ export async function restoreSavedStack(
 }
 
 /** Refuses a stack from an encrypted mesh until the operator has turned encryption on or off here. Encryption is a setting of the whole mesh. */
-export function refusePlainRestore(member: Core, definition: SavedStack): void {
-  if (!definition.isEncrypted || member.loop.read((state) => loadObject(state, encryptionType, ENCRYPTION_NAME))) return;
+export function refuseUnencryptedRestore(member: Core, definition: SavedStack): void {
+  if (
+    !definition.isEncrypted ||
+    member.loop.read((state) => loadObject(state, encryptionType, ENCRYPTION_NAME))
+  )
+    return;
   throw new ApiError(
     'NOT_ALLOWED',
     `${definition.stack} ran in a mesh that encrypted its traffic: run \`${ENCRYPT_COMMAND}\` first, or \`shoal network encrypt off\` to restore without encryption`,
@@ -196,7 +210,7 @@ export function refusePlainRestore(member: Core, definition: SavedStack): void {
 }
 
 /** `filled` has the volumes whose data is restored. */
-export function expiryNotes(state: State, { stack, expires }: SavedStack, filled: string[]): string[] {
+export function stackExpiryNotes(state: State, { stack, expires }: SavedStack, filled: string[]): string[] {
   const stillExpires = filled.length === 0 && temporaryStacks(state).has(stack);
   if (!expires || stillExpires) return [];
   return [

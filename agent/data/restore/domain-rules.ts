@@ -9,12 +9,12 @@ import type { ObjectType } from '../../../protocol/model/objects/type.ts';
 import { domainRuleType, publishedConsoleType } from '../../../protocol/model/objects/types/access.ts';
 import {
   accessRulesCovering,
-  domainCovers,
   type DomainAccessRule,
+  domainCovers,
   nonRedirectRoutes,
 } from '../../../protocol/network/domains/access/names.ts';
 import { ApiError } from '../../base/api-error.ts';
-import { type RestoreChange, accessRuleDomain } from '../mesh-backup/change.ts';
+import { accessRuleDomain, type RestoreChange } from '../mesh-backup/change.ts';
 import type { StoredBackup } from '../mesh-backup/request.ts';
 
 type Contents = Pick<Backup | StoredBackup, 'services' | 'objects'>;
@@ -39,7 +39,12 @@ const namesOfOthers = (held: Contents, stack: string): string[] => [
 ];
 
 /** Replaces a new wildcard rule that would cover other stacks' domains by rules on the stack's own domains. Throws if those cannot stand in for it. */
-export function narrowWildcardRule(change: RestoreChange, stack: string, stored: Contents, held: Contents): RestoreChange[] {
+export function narrowWildcardRule(
+  change: RestoreChange,
+  stack: string,
+  stored: Contents,
+  held: Contents,
+): RestoreChange[] {
   const domain = accessRuleDomain(change);
   if (domain === null || change.action !== 'create' || !isWildcard(domain)) return [change];
   const others = namesOfOthers(held, stack).filter((name) => domainCovers(domain, name));

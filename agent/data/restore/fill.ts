@@ -7,13 +7,13 @@ import { volumeHome } from '../../../protocol/model/volumes/home.ts';
 import { volumeUsers } from '../../../protocol/model/volumes/of-slot.ts';
 import { ApiError, OutcomeUnknown } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import { type OnProgress, appendToError } from '../../between/operations/operation.ts';
+import { appendToError, type OnProgress } from '../../between/operations/operation.ts';
 import { runStepOnHost } from '../../between/operations/step.ts';
 import { submit } from '../../loop/core.ts';
 import type { BackupManifest } from '../backups/layout.ts';
 import { expectRepoAccess, recordRestoredTime } from '../backups/mesh-settings.ts';
 import type { ManifestVolume } from './find.ts';
-import { type RestoreContext, type BackupWriteRequest, writeFromBackup } from './write.ts';
+import { type BackupWriteRequest, type RestoreContext, writeFromBackup } from './write.ts';
 
 export interface VolumeFill {
   repository: ResticRepo;
@@ -59,7 +59,11 @@ export async function fillVolume(
   const isInPlace = member.loop.read((state) => volumeHome(state, volume) === host);
   await submit(member, { command: 'useVolume', volume, host, isThere: true, isShared, isImplied: true });
   // A new volume beside the original, as that of a clone, has no past to record.
-  if (volume === saved.name || mayReplace || member.loop.read((state) => volumeUsers(state, volume).length > 0))
+  if (
+    volume === saved.name ||
+    mayReplace ||
+    member.loop.read((state) => volumeUsers(state, volume).length > 0)
+  )
     await submit(member, {
       command: 'volumeRestored',
       volume,
@@ -75,7 +79,11 @@ export async function fillVolume(
 /** A host that has an image of this name keeps its own. */
 export const loadImage = (
   member: RestoreContext,
-  { repository, saved, host }: { repository: ResticRepo; saved: BackupManifest['images'][number]; host: HostId },
+  {
+    repository,
+    saved,
+    host,
+  }: { repository: ResticRepo; saved: BackupManifest['images'][number]; host: HostId },
   report: OnProgress,
   signal: AbortSignal,
 ): Promise<{ isKept?: boolean } | undefined> => {
@@ -83,7 +91,13 @@ export const loadImage = (
   return writeAt(member, host, { repository, snapshot, path, target: { image } }, report, signal);
 };
 
-async function writeAt(member: RestoreContext, host: HostId, body: BackupWriteRequest, report: OnProgress, signal: AbortSignal) {
+async function writeAt(
+  member: RestoreContext,
+  host: HostId,
+  body: BackupWriteRequest,
+  report: OnProgress,
+  signal: AbortSignal,
+) {
   expectRepoAccess(member, body.repository, host);
   const name = 'image' in body.target ? body.target.image : body.target.volume;
   const failure = (on: string, error: unknown) =>

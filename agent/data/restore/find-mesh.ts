@@ -11,10 +11,10 @@ import {
   floorToSecond,
   hasMeshBackup,
   refuseFutureBackups,
-  toIsoSecond,
   snapshotsIn,
+  toIsoSecond,
 } from './find.ts';
-import type { StackBackup, RestoreRun } from './steps.ts';
+import type { RestoreRun, StackBackup } from './steps.ts';
 
 interface Subject {
   name: string;
@@ -22,7 +22,7 @@ interface Subject {
   repository: ResticRepo | null;
 }
 
-export interface FoundMesh {
+export interface FoundMeshBackup {
   mesh: string;
   /** the other meshes that have written to the repository. Any of them may be the one in use. */
   writers: string[];
@@ -63,7 +63,7 @@ export async function findMeshBackup(
   { member, report, cancelled }: RestoreRun,
   from: ResticRepo,
   atMs = Number.POSITIVE_INFINITY,
-): Promise<FoundMesh> {
+): Promise<FoundMeshBackup> {
   report({ step: `reading the backups in ${from.to}` });
   const all = (await snapshotsIn(member, from, cancelled)).filter(({ isManifest }) => isManifest);
   if (!Number.isFinite(atMs)) refuseFutureBackups(all, Date.now());
@@ -86,7 +86,7 @@ export async function findMeshBackup(
   );
   if (!Number.isFinite(atMs)) refuseHiding(all, subjects.length > 0, whole !== null);
   const writers = [...new Set(all.map((one) => one.mesh))].filter((one) => one !== member.identity.mesh);
-  const found: FoundMesh = { mesh, writers, whole, stacks: [], volumes: [], unread: [], notes: [] };
+  const found: FoundMeshBackup = { mesh, writers, whole, stacks: [], volumes: [], unread: [], notes: [] };
   const lists = new Map([[from.to, all]]);
   async function read({ name, kind, repository }: Subject): Promise<void> {
     if (!repository) throw new Error('the password of its repository was not saved');

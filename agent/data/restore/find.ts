@@ -5,7 +5,7 @@ import type { BackupSelector } from '../../../protocol/base/contract/recover.ts'
 import type { State } from '../../../protocol/base/state.ts';
 import { whyBackupsPaused } from '../../../protocol/model/objects/mesh-backup.ts';
 import { isOfSource, volumeUsers } from '../../../protocol/model/volumes/of-slot.ts';
-import { isDiscardedByRewind, dataRewindsOf } from '../../../protocol/model/volumes/rewinds.ts';
+import { dataRewindsOf, isDiscardedByRewind } from '../../../protocol/model/volumes/rewinds.ts';
 import {
   type BackupPlan,
   backupPlans,
@@ -17,12 +17,12 @@ import { firstLineOf } from '../../base/system/error-text.ts';
 import { calledHostOf } from '../../between/calls/reach.ts';
 import { isFutureDated } from '../backups/ahead.ts';
 import {
-  newestDataTime,
-  listSnapshots,
   type BackupManifest,
+  listSnapshots,
+  newestDataTime,
   pathInRepository,
-  readManifest,
   type ResticSnapshot,
+  readManifest,
 } from '../backups/layout.ts';
 import type { RestoreSource } from './data.ts';
 import type { RestoreContext } from './write.ts';
@@ -67,12 +67,15 @@ export async function chooseBackup<One extends ResticSnapshot & { repository: Re
   let skipped: (One & { manifest: BackupManifest }) | undefined;
   // A host with a slow clock may have dated the data of a later backup before the start of the named one.
   const named = all.findLast(({ at }) => floorToSecond(at) === atMs);
-  const inTime = all.filter(({ at, dataAt = at }) => floorToSecond(named ? at : Math.min(at, dataAt)) <= atMs);
+  const inTime = all.filter(
+    ({ at, dataAt = at }) => floorToSecond(named ? at : Math.min(at, dataAt)) <= atMs,
+  );
   for (const one of inTime.reverse()) {
     const manifest = await readManifest(member, one.repository, one.id, signal);
     const volumes = manifest.volumes.filter(({ name }) => name === (of ?? name));
     if (skipped && of !== undefined && volumes.length === 0) continue;
-    if (floorToSecond(one.at) !== atMs && floorToSecond(newestDataTime({ at: one.at, volumes })) > atMs) continue;
+    if (floorToSecond(one.at) !== atMs && floorToSecond(newestDataTime({ at: one.at, volumes })) > atMs)
+      continue;
     // An operator who names another mesh's repository, or is still restoring from it, wants the newest data of that mesh.
     const isHeld = member.loop.read((state) => whyBackupsPaused(state, one.repository.to)) !== null;
     const isForeign = (from !== undefined || isHeld) && one.mesh !== member.identity.mesh;
@@ -161,9 +164,15 @@ export const snapshotsIn = (
     throw new ApiError('NOT_RUNNING', `cannot read the backups on ${name}: ${firstLineOf(error)}`);
   });
 
-export const hasMeshBackup = (all: readonly ResticSnapshot[]): boolean => all.some(({ kind }) => kind === 'mesh');
+export const hasMeshBackup = (all: readonly ResticSnapshot[]): boolean =>
+  all.some(({ kind }) => kind === 'mesh');
 
-function noBackup(subject: string, to: string, all: readonly ResticSnapshot[], own: readonly ResticSnapshot[]): ApiError {
+function noBackup(
+  subject: string,
+  to: string,
+  all: readonly ResticSnapshot[],
+  own: readonly ResticSnapshot[],
+): ApiError {
   const [oldest] = own;
   if (oldest)
     return new ApiError(

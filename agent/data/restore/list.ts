@@ -1,16 +1,19 @@
 /** The operation that lists a repository, which this mesh need not know. */
 import { z } from 'zod';
-import type { RepositoryEntry } from '../../../protocol/base/contract/recover.ts';
+import type { BackupInRepository } from '../../../protocol/base/contract/recover.ts';
 import type { RouteRequest } from '../../between/operations/own-routes.ts';
 import type { PlannedOperation } from '../../between/operations/registry.ts';
 import { readBody } from '../../features/inputs/body.ts';
 import { refuseWorker } from '../../features/inputs/worker.ts';
 import type { ApiAnswer } from '../../loop/core.ts';
 import { repositoryShape } from '../backups/request.ts';
-import { toIsoSecond, snapshotsIn } from './find.ts';
+import { snapshotsIn, toIsoSecond } from './find.ts';
 import type { RestoreContext } from './write.ts';
 
-export function beginRepositoryListing(member: RestoreContext, request: RouteRequest): PlannedOperation<ApiAnswer<RepositoryEntry[]>> {
+export function beginRepositoryListing(
+  member: RestoreContext,
+  request: RouteRequest,
+): PlannedOperation<ApiAnswer<BackupInRepository[]>> {
   const { from } = readBody(z.strictObject({ from: repositoryShape }), request.body ?? {});
   refuseWorker(member);
   return {

@@ -1,13 +1,13 @@
 /** The operation that brings a whole mesh back: settings, volumes, services, DNS names, and last its backups (rules D37 to D39). */
 
 import { z } from 'zod';
-import type { RestoredMesh, RecoveredItem } from '../../../protocol/base/contract/recover.ts';
+import type { RecoveredItem, RestoredMesh } from '../../../protocol/base/contract/recover.ts';
 import type { DeployedService } from '../../../protocol/base/contract/results.ts';
 import { refuseWhileTooOld } from '../../../protocol/membership/verdict/level.ts';
 import { liveHosts } from '../../../protocol/membership/verdict/view.ts';
-import { backupHoldsOf, isHoldFrom, meshBackupOf } from '../../../protocol/model/objects/mesh-backup.ts';
+import { backupHoldsOf, isHoldFromRepo, meshBackupOf } from '../../../protocol/model/objects/mesh-backup.ts';
 import { isOperator } from '../../../protocol/model/objects/readers.ts';
-import { dnsZoneType } from '../../../protocol/model/objects/types/dns-zone.ts';
+import { publicZoneType } from '../../../protocol/model/objects/types/dns-zone.ts';
 import type { BackupHold } from '../../../protocol/model/objects/types/mesh-backup.ts';
 import { alertTargetType } from '../../../protocol/model/objects/types/target.ts';
 import { backupSettingsOf } from '../../../protocol/model/services/backups.ts';
@@ -21,7 +21,7 @@ import { readBody } from '../../features/inputs/body.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
 import { refuseWorker } from '../../features/inputs/worker.ts';
 import type { ApiAnswer } from '../../loop/core.ts';
-import { initCommand } from '../backups/ask.ts';
+import { repoInitCommand } from '../backups/ask.ts';
 import { newestDataTime } from '../backups/layout.ts';
 import { addBackupHold, resumeBackups, storeMeshBackup } from '../backups/mesh-settings.ts';
 import { type BackupContext, repositoryShape } from '../backups/request.ts';
@@ -32,14 +32,21 @@ import { isEncryptionChange } from '../mesh-backup/encryption.ts';
 import type { StoredBackup } from '../mesh-backup/request.ts';
 import { untilRunning, type WaitContext } from '../replace-compose/watch.ts';
 import { backupChoiceShape, lostJobNotes } from './data.ts';
-import { applyChangesOrThrow, toStackItem, restoreSavedStack } from './definition.ts';
+import { applyChangesOrThrow, restoreSavedStack, toStackItem } from './definition.ts';
 import { toIsoSecond } from './find.ts';
-import { type FoundMesh, findMeshBackup } from './find-mesh.ts';
-import { domainsIn, checkOldDomains, takeOverOldDomain } from './names.ts';
+import { type FoundMeshBackup, findMeshBackup } from './find-mesh.ts';
+import { checkOldDomains, domainsIn, takeOverOldDomain } from './names.ts';
 import { type MeshRestorePlan, planMeshRestore } from './plan-mesh.ts';
-import { forRehearsal, planRestoredTimes, unsafeForRehearsal } from './rehearsal.ts';
-import { restoreWaitingRelease } from './release.ts';
-import { newerDataNotes, restoreImages, restoreVolumes, restoreShortfall, restoredVolumeItem, type RestoreRun } from './steps.ts';
+import { fileServerWriters, planRestoredTimes, stoppedForRehearsal } from './rehearsal.ts';
+import { restoreReleaseIfWaiting } from './release.ts';
+import {
+  newerDataNotes,
+  type RestoreRun,
+  restoredVolumeItem,
+  restoreImages,
+  restoreShortfall,
+  restoreVolumes,
+} from './steps.ts';
 import type { RestoreContext } from './write.ts';
 
 const restoreBody = backupChoiceShape.extend({
@@ -85,7 +92,7 @@ export function beginMeshRestore(
       try {
         const found = await findMeshBackup(work, options.from, options.atMs);
         const plan = await planMeshRestore(work, found);
-        const held = member.loop.read(backupHoldsOf).find((one) => isHoldFrom(one, options.from.to));
+        const held = member.loop.read(backupHoldsOf).find((one) => isHoldFromRepo(one, options.from.to));
         const hold = {
           addresses: [],
           answersAt: null,
@@ -101,7 +108,12 @@ export function beginMeshRestore(
   };
 }
 
-async function restore(work: MeshWork, found: FoundMesh, plan: MeshRestorePlan, hold: BackupHold): Promise<RestoredMesh> {
+async function restore(
+  work: MeshWork,
+  found: FoundMeshBackup,
+  plan: MeshRestorePlan,
+  hold: BackupHold,
+): Promise<RestoredMesh> {
   const { member, dryRun, force, report } = work;
   const isForeign = found.mesh !== member.identity.mesh;
   const stored = plan.stacks.map(({ definition }) => definition.stored);
@@ -109,10 +121,10 @@ async function restore(work: MeshWork, found: FoundMesh, plan: MeshRestorePlan, 
   const answersAt = work.answersAt ?? names.find(({ answers }) => answers)?.name ?? hold.answersAt;
   const isRehearsal = answersAt !== null && !force;
   if (isForeign && !dryRun) await pauseBackups(work, found, [plan.whole, ...stored], { ...hold, answersAt });
-  const unsafe = [plan.rest, ...stored].flatMap(unsafeForRehearsal);
+  const unsafe = [plan.rest, ...stored].flatMap(fileServerWriters);
   if (isRehearsal) {
-    plan.rest = forRehearsal(plan.rest);
-    for (const { definition } of plan.stacks) definition.stored = forRehearsal(definition.stored);
+    plan.rest = stoppedForRehearsal(plan.rest);
+    for (const { definition } of plan.stacks) definition.stored = stoppedForRehearsal(definition.stored);
   }
   const jobs = plan.steps.flatMap(({ action, name, saved }) =>
     action === 'fill' ? lostJobNotes(member, [name], saved.takenAt) : [],
@@ -157,7 +169,7 @@ async function restore(work: MeshWork, found: FoundMesh, plan: MeshRestorePlan, 
 /** Pauses backups, since a backup of a half-restored mesh would become the newest one. If this mesh already has another repository, it keeps that one. */
 async function pauseBackups(
   { member, from }: MeshWork,
-  { whole }: FoundMesh,
+  { whole }: FoundMeshBackup,
   all: StoredBackup[],
   hold: BackupHold,
 ): Promise<void> {
@@ -170,7 +182,11 @@ async function pauseBackups(
 }
 
 /** While data is missing, a new backup would hide the old one from the next try. */
-async function finishBackups(work: MeshWork, isComplete: boolean, isRehearsal: boolean): Promise<RecoveredItem> {
+async function finishBackups(
+  work: MeshWork,
+  isComplete: boolean,
+  isRehearsal: boolean,
+): Promise<RecoveredItem> {
   const { member, from, force, dryRun } = work;
   const item = { type: 'backups', name: from.to };
   if (isRehearsal) return { ...item, ...REHEARSAL };
@@ -194,14 +210,16 @@ async function whyUnwritable({ member, from, cancelled }: MeshWork): Promise<str
   const repository = read((state) => checkedRepositoryOf(state, plan));
   if (typeof repository === 'string') return repository;
   const hosts = read((state) => liveHosts(state).filter((host) => isOperator(state, host)));
-  const trial = { name: plan.name, repository, hosts, mayInit: false, init: initCommand(plan.name) };
+  const trial = { name: plan.name, repository, hosts, mayInit: false, init: repoInitCommand(plan.name) };
   const fault = await tryRepository(member, trial, cancelled).then(() => null, firstLineOf);
   cancelled.throwIfAborted();
   return fault && `no backup can be written: ${fault}`;
 }
 
 const resultItem = (result: RestoreResult): RecoveredItem =>
-  result.error === null ? toStackItem(result) : { ...toStackItem(result), result: 'missing', detail: result.error };
+  result.error === null
+    ? toStackItem(result)
+    : { ...toStackItem(result), result: 'missing', detail: result.error };
 
 async function change(
   { routes, dryRun, cancelled }: RestoreRun,
@@ -219,11 +237,16 @@ async function restoreSettings(
   isRehearsal: boolean,
 ): Promise<RecoveredItem[]> {
   const left = settings.filter(
-    (one) => isRehearsal && [dnsZoneType.type, alertTargetType.type].includes(toStackItem(one).type),
+    (one) => isRehearsal && [publicZoneType.type, alertTargetType.type].includes(toStackItem(one).type),
   );
   const others = settings.filter((one) => !left.includes(one) && !isEncryptionChange(one));
   // No service of an encrypted mesh may start without encryption, so only this failure ends the restore.
-  const encryption = await applyChangesOrThrow(work.routes, rest, settings.filter(isEncryptionChange), work.dryRun);
+  const encryption = await applyChangesOrThrow(
+    work.routes,
+    rest,
+    settings.filter(isEncryptionChange),
+    work.dryRun,
+  );
   return [
     ...encryption.map(toStackItem),
     ...(await change(work, rest, others)),
@@ -243,13 +266,16 @@ async function restoreData(
       images: backup.manifest.images.filter(({ image }) => !images.has(image)),
     };
     for (const item of await restoreImages(work, { ...backup, manifest })) images.set(item.name, item);
-    await restoreWaitingRelease(work, backup.definition);
+    await restoreReleaseIfWaiting(work, backup.definition);
   }
   if (!work.dryRun) await restoreVolumes(work, steps);
   return [...images.values(), ...steps.map((step) => restoredVolumeItem(work.member, step, isForeign))];
 }
 
-async function restoreServices(work: RestoreRun, { stacks, rest, services: changes }: MeshRestorePlan): Promise<Group[]> {
+async function restoreServices(
+  work: RestoreRun,
+  { stacks, rest, services: changes }: MeshRestorePlan,
+): Promise<Group[]> {
   const { member, routes, dryRun, cancelled } = work;
   const groups: Group[] = [];
   for (const { definition, manifest } of stacks) {

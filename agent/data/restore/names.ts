@@ -6,13 +6,13 @@ import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
 import { decode } from '../../../protocol/base/wire/codec.ts';
 import type { ObjectType } from '../../../protocol/model/objects/type.ts';
 import { publishedConsoleType } from '../../../protocol/model/objects/types/access.ts';
-import { dnsZoneType } from '../../../protocol/model/objects/types/dns-zone.ts';
+import { publicZoneType } from '../../../protocol/model/objects/types/dns-zone.ts';
 import { declaredRoutes } from '../../../protocol/model/services/routes.ts';
-import { isWithinDomain, hasOwnershipMark } from '../../../protocol/network/domains/zones/records.ts';
+import { hasOwnershipMark, isWithinDomain } from '../../../protocol/network/domains/zones/records.ts';
 import { type UnsealedZone, unsealedZoneOf } from '../../../protocol/network/domains/zones/zone.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { retry } from '../../base/waiting.ts';
-import { resolveAddresses, askForMeshId } from '../../features/domains/public-dns.ts';
+import { askForMeshId, resolveAddresses } from '../../features/domains/public-dns.ts';
 import { findZoneRecords, openDnsProvider } from '../../features/domains/zones/provider.ts';
 import type { StoredBackup } from '../mesh-backup/request.ts';
 import type { RestoreRun } from './steps.ts';
@@ -71,12 +71,13 @@ export function checkOldDomains(
   stacks: readonly StoredBackup[],
   oldMeshes: readonly string[],
 ): Promise<OldMeshDomain[]> {
-  const zones = objectsIn(whole, dnsZoneType).sort((a, b) => b.name.length - a.name.length);
+  const zones = objectsIn(whole, publicZoneType).sort((a, b) => b.name.length - a.name.length);
   const consoles = objectsIn(whole, publishedConsoleType).map(({ domain }) => domain);
   const names = new Set([...[whole, ...stacks].flatMap(domainsIn), ...consoles]);
   async function look(name: string): Promise<OldMeshDomain> {
     const zone =
-      member.loop.read((state) => unsealedZoneOf(state, name)) ?? zones.find((one) => isWithinDomain(name, one.name));
+      member.loop.read((state) => unsealedZoneOf(state, name)) ??
+      zones.find((one) => isWithinDomain(name, one.name));
     const [records, written] = await readZone(zone, name, oldMeshes, member.identity.mesh);
     const visited = sampleDomainName(name);
     const addresses = new Set([...written, ...((await resolveAddresses(visited, ASK_MS)) ?? [])]);

@@ -9,7 +9,7 @@ import { STOPPED_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { STOP_MODES } from '../../../protocol/base/formats/stop.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { newestVersion } from '../../../protocol/model/objects/files/versions.ts';
-import { isStopped, isGlobal, type Service } from '../../../protocol/model/services/read.ts';
+import { isGlobal, isStopped, type Service } from '../../../protocol/model/services/read.ts';
 import { withSpecLabels } from '../../../protocol/model/services/write.ts';
 import { isJobOrHasEnded } from '../../../protocol/views/queries/runs-once.ts';
 import { stackServices } from '../../../protocol/views/queries/stacks.ts';
@@ -19,17 +19,17 @@ import { appendToError } from '../../between/operations/operation.ts';
 import { submit } from '../../loop/core.ts';
 import { declaresVolume, writesVolume } from '../mesh-backup/volumes.ts';
 import { noteOffersRename, noteOffersRevert } from '../tar/former.ts';
-import { type SavedStack, mapSavedSpecs } from './definition.ts';
+import { mapSavedSpecs, type SavedStack } from './definition.ts';
 import { toIsoSecond } from './find.ts';
 import { withPresentProtection } from './protection.ts';
 import { restoreRelease } from './release.ts';
 import {
   planRestoreSteps,
+  type RestoreRun,
   restoreImages,
   restoreVolumes,
   type StackBackup,
   type VolumeBackup,
-  type RestoreRun,
 } from './steps.ts';
 
 const LOOK_MS = 100;
@@ -153,7 +153,12 @@ export async function overwriteStack(work: RestoreRun, backup: StackBackup, supp
     if (reported.some(noteOffersRevert)) notes.push(undoNote(stack, filled, reported, commands));
     return { steps, items, notes, services };
   } catch (error) {
-    if (filled.length > 0 || steps.length === 0 || members.every(isStopped) || error instanceof OutcomeUnknown) {
+    if (
+      filled.length > 0 ||
+      steps.length === 0 ||
+      members.every(isStopped) ||
+      error instanceof OutcomeUnknown
+    ) {
       const advice = `to continue, repeat the command with --at ${toIsoSecond(backup.manifest.at)}`;
       throw appendToError(error, `${stack} may be partly restored, so it was not started: ${advice}`);
     }

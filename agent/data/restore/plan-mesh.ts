@@ -6,14 +6,27 @@ import { fileUses } from '../../../protocol/model/files/uses.ts';
 import { meshUserType } from '../../../protocol/model/objects/types/user.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { RestoreChange } from '../mesh-backup/change.ts';
-import { planRestoreChanges, labelsToSet } from '../mesh-backup/difference.ts';
+import { labelsToSet, planRestoreChanges } from '../mesh-backup/difference.ts';
 import { adaptToMesh, withRenamedHosts } from '../mesh-backup/renamed.ts';
 import { backupShape, type StoredBackup } from '../mesh-backup/request.ts';
 import { refuseForeignBackup } from '../mesh-backup/restore.ts';
-import { isBorrowed, firstMountedVolume } from '../mesh-backup/volumes.ts';
-import { planStackChanges, toStackItem, currentHosts, refusePlainRestore, specsToCreate } from './definition.ts';
-import type { FoundMesh } from './find-mesh.ts';
-import { planRestoreSteps, type StackBackup, type RestoreStep, type VolumeBackup, volumeBackupsOf, type RestoreRun } from './steps.ts';
+import { firstMountedVolume, isBorrowed } from '../mesh-backup/volumes.ts';
+import {
+  currentHosts,
+  planStackChanges,
+  refuseUnencryptedRestore,
+  specsToCreate,
+  toStackItem,
+} from './definition.ts';
+import type { FoundMeshBackup } from './find-mesh.ts';
+import {
+  planRestoreSteps,
+  type RestoreRun,
+  type RestoreStep,
+  type StackBackup,
+  type VolumeBackup,
+  volumeBackupsOf,
+} from './steps.ts';
 
 export interface MeshRestorePlan {
   stacks: StackBackup[];
@@ -27,7 +40,7 @@ export interface MeshRestorePlan {
   skipped: RecoveredItem[];
 }
 
-function wholeOf({ mesh, whole }: FoundMesh): StoredBackup {
+function wholeOf({ mesh, whole }: FoundMeshBackup): StoredBackup {
   if (!whole) return { mesh, host: '', at: '', shoal: '', services: [], hosts: [] };
   const { data } = backupShape.safeParse(whole.backup);
   if (data) return data;
@@ -40,7 +53,7 @@ function wholeOf({ mesh, whole }: FoundMesh): StoredBackup {
 /** A stack's services and secrets come only from the backup that has its data, even if that one cannot be read now. */
 function restOf(
   whole: StoredBackup,
-  { stacks, unread }: FoundMesh,
+  { stacks, unread }: FoundMeshBackup,
   supplied: readonly string[],
 ): StoredBackup {
   const names = [...stacks.map(({ manifest }) => manifest), ...unread].flatMap(({ kind, name }) =>
@@ -72,7 +85,7 @@ function restOf(
 function chooseSupplies(
   whole: StoredBackup,
   stacks: readonly StackBackup[],
-  { volumes, unread }: FoundMesh,
+  { volumes, unread }: FoundMeshBackup,
 ): VolumeBackup[] {
   const [named, written, read]: [VolumeBackup[], VolumeBackup[], VolumeBackup[]] = [[], [], []];
   for (const backup of stacks) {
@@ -92,11 +105,12 @@ function chooseSupplies(
 
 /** Users need `--users`, and an old host needs no successor unless a constraint asks for one. */
 const isSkipped = ({ type, at, action }: RestoreChange, { objects }: StoredBackup): boolean =>
-  action === 'impossible' && (type === 'host' || (type === 'object' && objects?.[at]?.type === meshUserType.type));
+  action === 'impossible' &&
+  (type === 'host' || (type === 'object' && objects?.[at]?.type === meshUserType.type));
 
 export async function planMeshRestore(
   work: RestoreRun & { hosts: string[]; users: boolean; force: boolean },
-  found: FoundMesh,
+  found: FoundMeshBackup,
 ): Promise<MeshRestorePlan> {
   const { member, routes, hosts, users } = work;
   const present = await currentHosts(routes);
@@ -122,7 +136,7 @@ export async function planMeshRestore(
   });
   const specs = specsToCreate(rest, changes);
   for (const { definition } of stacks) {
-    if (!found.whole) refusePlainRestore(member, definition);
+    if (!found.whole) refuseUnencryptedRestore(member, definition);
     definition.saved = (definition.stored.volumes ?? [])
       .map(({ name }) => name)
       .filter((name) => supplied.includes(name));

@@ -5,7 +5,7 @@ import { labelsOfClass } from '../../../protocol/base/formats/label-classes.ts';
 import * as label from '../../../protocol/base/formats/labels.ts';
 import { sameValue } from '../../../protocol/base/wire/same.ts';
 import { backupSettingsOf } from '../../../protocol/model/services/backups.ts';
-import { isGlobal, hasJobMode } from '../../../protocol/model/services/read.ts';
+import { hasJobMode, isGlobal } from '../../../protocol/model/services/read.ts';
 import { withSpecLabels } from '../../../protocol/model/services/write.ts';
 import { dataMountsOf } from '../../../protocol/views/backups/contents.ts';
 

@@ -12,14 +12,14 @@ import type { MeshRestorePlan } from './plan-mesh.ts';
 import type { RestoreRun } from './steps.ts';
 
 /** Names the running services of each stack that writes to a file server. */
-export function unsafeForRehearsal({ services }: StoredBackup): string[] {
+export function fileServerWriters({ services }: StoredBackup): string[] {
   const stacks = Map.groupBy(services, ({ name, spec }) => spec.Labels?.[STACK_LABEL] ?? name);
   const unsafe = [...stacks.values()].filter((members) => members.some(({ spec }) => writesFileServer(spec)));
   return unsafe.flat().flatMap(({ name, spec }) => (spec.Labels?.[STOPPED_LABEL] ? [] : name));
 }
 
-export function forRehearsal(stored: StoredBackup): StoredBackup {
-  const unsafe = unsafeForRehearsal(stored);
+export function stoppedForRehearsal(stored: StoredBackup): StoredBackup {
+  const unsafe = fileServerWriters(stored);
   const services = stored.services.map((one) =>
     unsafe.includes(one.name) ? { ...one, spec: withSpecLabels(one.spec, { [STOPPED_LABEL]: 'true' }) } : one,
   );

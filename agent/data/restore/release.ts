@@ -26,7 +26,12 @@ function goesBack({ type, name }: RestoreChange, stack: string, { services }: Ba
 }
 
 /** Describes the changes of a service as a deploy does. A file counts only if its content is restored, whichever version the backup names. */
-function withDetail(change: RestoreChange, { stored }: SavedStack, held: Backup, files: readonly RestoreChange[]): RestoreChange {
+function withDetail(
+  change: RestoreChange,
+  { stored }: SavedStack,
+  held: Backup,
+  files: readonly RestoreChange[],
+): RestoreChange {
   const present = held.services.find(({ name }) => name === change.name);
   if (!present || change.action === 'impossible') return change;
   const texts = listChanges(present.spec, stored.services[change.at]!.spec).flatMap((one) => {
@@ -64,7 +69,7 @@ export async function restoreRelease(
 }
 
 /** Services that were restored from a backup file wait for their data, and must not start on the data of another release. So this restores their release too. Returns null if the stack is not waiting. */
-export async function restoreWaitingRelease(
+export async function restoreReleaseIfWaiting(
   { member, routes, dryRun }: RestoreRun,
   definition: SavedStack,
 ): Promise<RecoveredItem[] | null> {

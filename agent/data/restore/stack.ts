@@ -1,7 +1,7 @@
 /** The operation that brings a stack back from a scheduled backup. Data comes first, so that no task starts on an empty volume (rule G8). */
 
 import { z } from 'zod';
-import type { RestoredStack, RecoveredItem } from '../../../protocol/base/contract/recover.ts';
+import type { RecoveredItem, RestoredStack } from '../../../protocol/base/contract/recover.ts';
 import { backupHoldsOf } from '../../../protocol/model/objects/mesh-backup.ts';
 import { stackServices } from '../../../protocol/views/queries/stacks.ts';
 import { ApiError } from '../../base/api-error.ts';
@@ -17,33 +17,33 @@ import { withRenamedHosts } from '../mesh-backup/renamed.ts';
 import { isBorrowed } from '../mesh-backup/volumes.ts';
 import { backupChoiceShape, keptDataNote, lostJobNotes } from './data.ts';
 import {
-  planStackChanges,
-  expiryNotes,
   currentHosts,
+  mapSavedSpecs,
+  planStackChanges,
   readSavedStack,
-  refusePlainRestore,
+  refuseUnencryptedRestore,
   restoreSavedStack,
   specsToCreate,
+  stackExpiryNotes,
   withoutPrunedServices,
-  mapSavedSpecs,
 } from './definition.ts';
 import { findStackBackup, toIsoSecond } from './find.ts';
 import { overwriteStack } from './overwrite.ts';
 import { withPresentProtection } from './protection.ts';
-import { forRehearsal } from './rehearsal.ts';
-import { restoreWaitingRelease } from './release.ts';
+import { stoppedForRehearsal } from './rehearsal.ts';
+import { restoreReleaseIfWaiting } from './release.ts';
 import {
   newerDataNotes,
   planRestoreSteps,
+  type RestoreRun,
+  type RestoreStep,
+  restoredVolumeItem,
   restoreImages,
+  restoreShortfall,
   restoreVolumes,
   type StackBackup,
-  type RestoreStep,
   type VolumeBackup,
-  restoreShortfall,
   volumeBackupsOf,
-  restoredVolumeItem,
-  type RestoreRun,
 } from './steps.ts';
 import type { RestoreContext } from './write.ts';
 
@@ -86,7 +86,7 @@ export function beginStackRestore(
         member.loop.read(backupHoldsOf).some(({ answersAt }) => answersAt !== null) &&
         definition.stored.mesh !== member.identity.mesh
       )
-        definition.stored = forRehearsal(definition.stored);
+        definition.stored = stoppedForRehearsal(definition.stored);
       const others = member.loop.read(({ services }) =>
         [...services.values()].flatMap((one) => (one.stack === stack ? [] : one.spec)),
       );
@@ -101,7 +101,7 @@ async function restore(work: StackWork, backup: Found): Promise<RestoredStack> {
   const { member, dryRun, report } = work;
   const { definition, manifest } = backup;
   const { stack, stored, saved } = definition;
-  refusePlainRestore(member, definition);
+  refuseUnencryptedRestore(member, definition);
   const supplies = volumeBackupsOf(backup, stored.volumes).filter(({ name }) => saved.includes(name));
   const exists = member.loop.read((state) => stackServices(state, stack).length > 0);
   if (work.overwrite) refuseMixed(backup);
@@ -158,7 +158,7 @@ async function completeStack(work: StackWork, backup: Found, supplies: VolumeBac
   const filled: string[] = [];
   try {
     const images = await restoreImages(work, backup);
-    const replaced = await restoreWaitingRelease(work, whole);
+    const replaced = await restoreReleaseIfWaiting(work, whole);
     if (!dryRun) await restoreVolumes(work, steps, filled);
     cancelled.throwIfAborted();
     const { items, services } = await restoreSavedStack(routes, definition, dryRun);
@@ -207,7 +207,7 @@ function notesOf(work: RestoreRun, { definition, foreign }: Found, steps: readon
     notes.push(
       `${stack} keeps its schedules, and this mesh now backs it up too: if the old mesh still runs the stack, use a different backup address in one of the two meshes`,
     );
-  notes.push(...member.loop.read((state) => expiryNotes(state, definition, filled)));
+  notes.push(...member.loop.read((state) => stackExpiryNotes(state, definition, filled)));
   if (foreign)
     notes.push(
       `another mesh has made earlier backups of ${stack}: --at ${toIsoSecond(foreign.at)} chooses the latest of those`,

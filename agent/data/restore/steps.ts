@@ -7,11 +7,15 @@ import { failure } from '../../../protocol/base/failures/errors.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { formatBytes } from '../../../protocol/base/text/bytes.ts';
 import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
-import type { RestoredHostLabels, RestoreDecision, BackedUpVolume } from '../../../protocol/control/commands/volumes/refill.ts';
+import type {
+  BackedUpVolume,
+  RestoreDecision,
+  RestoredHostLabels,
+} from '../../../protocol/control/commands/volumes/refill.ts';
 import { backupSettingsOf } from '../../../protocol/model/services/backups.ts';
 import { hasBuiltImage } from '../../../protocol/model/services/options/built.ts';
 import { repairOrRemoveAdvice } from '../../../protocol/model/volumes/handover.ts';
-import { volumeHome, volumeExists } from '../../../protocol/model/volumes/home.ts';
+import { volumeExists, volumeHome } from '../../../protocol/model/volumes/home.ts';
 import { lostHostName } from '../../../protocol/model/volumes/lost.ts';
 import { isOfSource } from '../../../protocol/model/volumes/of-slot.ts';
 import { lastRewindAt } from '../../../protocol/model/volumes/rewinds.ts';
@@ -22,7 +26,15 @@ import type { OnProgress } from '../../between/operations/operation.ts';
 import type { LocalApi } from '../../between/operations/own-routes.ts';
 import { type ApiAnswer, submit } from '../../loop/core.ts';
 import type { StoredBackup } from '../mesh-backup/request.ts';
-import { findDataHosts, formerCopyNote, keptDataNote, planRefills, checkRestoreHost, type RestoreSource, warnOfRestore } from './data.ts';
+import {
+  checkRestoreHost,
+  findHostsWithData,
+  formerCopyNote,
+  keptDataNote,
+  planRefills,
+  type RestoreSource,
+  warnOfRestore,
+} from './data.ts';
 import type { SavedStack } from './definition.ts';
 import { fillVolume, loadImage } from './fill.ts';
 import { type FoundBackup, type ManifestVolume, toIsoSecond } from './find.ts';
@@ -155,7 +167,7 @@ export async function restoreImages(work: RestoreRun, backup: StackBackup): Prom
   const { repository, manifest, definition } = backup;
   if (dryRun || manifest.images.length === 0)
     return manifest.images.map(({ image }) => ({ ...imageItem(image), detail: 'only where it is missing' }));
-  const able = (await findDataHosts(member, [backup])).readers(backup);
+  const able = (await findHostsWithData(member, [backup])).readers(backup);
   const built = definition.stored.services.flatMap(({ spec }) =>
     hasBuiltImage(spec) ? spec.TaskTemplate.ContainerSpec.Image : [],
   );
@@ -166,7 +178,9 @@ export async function restoreImages(work: RestoreRun, backup: StackBackup): Prom
     const loads = hosts.map((host) => loadImage(member, { repository, saved, host }, report, cancelled));
     await Promise.allSettled(loads);
     const answers = await Promise.all(loads);
-    const keepers = hosts.filter((_, at) => answers[at]?.isKept).map((host) => calledHostOf(member, host).name);
+    const keepers = hosts
+      .filter((_, at) => answers[at]?.isKept)
+      .map((host) => calledHostOf(member, host).name);
     items.push(imageItem(saved.image, keepers, keepers.length > 0 && keepers.length === hosts.length));
   }
   return items;
@@ -179,11 +193,16 @@ function imageItem(name: string, keepers: readonly string[] = [], isKept = false
 }
 
 /** `isForeign`: the backup is of another mesh, so a volume that a deploy has created here is no later state of it. */
-export function restoredVolumeItem(member: RestoreContext, step: RestoreStep, isForeign: boolean): RecoveredItem {
+export function restoredVolumeItem(
+  member: RestoreContext,
+  step: RestoreStep,
+  isForeign: boolean,
+): RecoveredItem {
   const { action, name, host, saved } = step;
   const on = calledHostOf(member, host).name;
   const item = { type: 'volume', name };
-  if (action === 'fill') return { ...item, result: 'restored', detail: `${formatBytes(saved.bytes)} on ${on}` };
+  if (action === 'fill')
+    return { ...item, result: 'restored', detail: `${formatBytes(saved.bytes)} on ${on}` };
   if (step.action === 'keep' && !step.isSeen)
     return {
       ...item,
@@ -205,7 +224,11 @@ function timeBefore(work: RestoreRun, volume: string): string {
 }
 
 /** Names the data that may be newer than what a stack's backup brings. */
-export function newerDataNotes(work: RestoreRun, { stored }: SavedStack, steps: readonly RestoreStep[]): string[] {
+export function newerDataNotes(
+  work: RestoreRun,
+  { stored }: SavedStack,
+  steps: readonly RestoreStep[],
+): string[] {
   const notes = steps.flatMap((step) =>
     step.action === 'fill' && step.former ? formerCopyNote(work.member, step.saved.name, step.former) : [],
   );

@@ -20,11 +20,11 @@ import { type ApiAnswer, submit } from '../../loop/core.ts';
 import { tasksToRestart } from '../volumes/users.ts';
 import {
   backupChoiceShape,
+  checkRestoreHost,
   formerCopyNote,
   keptDataNote,
   lostJobNotes,
   planRefills,
-  checkRestoreHost,
   warnOfRestore,
 } from './data.ts';
 import { fillVolume } from './fill.ts';
@@ -95,7 +95,11 @@ export function beginVolumeRestore(
   };
 }
 
-function keptError(member: RestoreContext, volume: string, kept: RestoreDecision & { action: 'keep' }): ApiError {
+function keptError(
+  member: RestoreContext,
+  volume: string,
+  kept: RestoreDecision & { action: 'keep' },
+): ApiError {
   const advice = 'add --as NAME to restore it alongside the current files, or --overwrite to replace them';
   return new ApiError('BAD_REQUEST', `${keptDataNote(member, volume, kept)}: ${advice}`);
 }

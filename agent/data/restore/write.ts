@@ -19,9 +19,9 @@ import { z } from 'zod';
 import { isEmptyFolder } from '../../../protocol/base/formats/empty-folder.ts';
 import { isBindPath } from '../../../protocol/base/formats/folder.ts';
 import type { MeshId } from '../../../protocol/base/identity.ts';
-import { formatRate, formatBytes as size } from '../../../protocol/base/text/bytes.ts';
+import { formatByteRate, formatBytes as size } from '../../../protocol/base/text/bytes.ts';
 import { isVolumeName } from '../../../protocol/rows/records/volume.ts';
-import type { Operation, OnProgress } from '../../between/operations/operation.ts';
+import type { OnProgress, Operation } from '../../between/operations/operation.ts';
 import { stagingFolder } from '../../drivers/engine/replace-folder.ts';
 import { waitForDrain } from '../../drivers/engine/writing.ts';
 import type { RequirementsContext } from '../../features/gather/lacks.ts';
@@ -30,7 +30,7 @@ import { readBody } from '../../features/inputs/body.ts';
 import type { Core } from '../../loop/core.ts';
 import { hostnamesShape } from '../backups/layout.ts';
 import { repositoryShape } from '../backups/request.ts';
-import { type ResticHost, runRestic, stopRestic } from '../backups/restic.ts';
+import { type ResticContext, runRestic, stopRestic } from '../backups/restic.ts';
 import { formerFilesNote, freePathBeside } from '../tar/former.ts';
 import { syncDisk } from '../tar/tar.ts';
 import { beginVolumeArrival, createStagingFolder, swapInStaged } from '../tar/write.ts';
@@ -61,9 +61,14 @@ export type BackupWriteRequest = z.infer<typeof wantedBody>;
 export type RestoreContext = Core &
   VolumeContext &
   RequirementsContext &
-  ResticHost & { engine: VolumeArrivals; identity: { mesh: MeshId }; images: Pick<ImageManager, 'hold'> };
+  ResticContext & { engine: VolumeArrivals; identity: { mesh: MeshId }; images: Pick<ImageManager, 'hold'> };
 
-type Writing = { member: RestoreContext; wanted: BackupWriteRequest; report: OnProgress; signal: AbortSignal };
+type Writing = {
+  member: RestoreContext;
+  wanted: BackupWriteRequest;
+  report: OnProgress;
+  signal: AbortSignal;
+};
 
 const TARGET = '/target';
 const PROGRESS_MS = 500;
@@ -88,7 +93,7 @@ function pacedLine(report: OnProgress): (done: number, whole: string) => void {
   return (done, whole) => {
     if (performance.now() - shownAt < PROGRESS_MS) return;
     shownAt = performance.now();
-    report({ progress: [`restored ${size(done)} of ${whole}, ${formatRate(done, shownAt - begunAt)}`] });
+    report({ progress: [`restored ${size(done)} of ${whole}, ${formatByteRate(done, shownAt - begunAt)}`] });
   };
 }
 

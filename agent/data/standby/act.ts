@@ -1,13 +1,13 @@
 /** Carries out the actions that the core has for standby copies. */
 import type { StandbyAction } from '../../../protocol/base/contract/standby.ts';
 import { installMirror, removeMirror } from '../mirror/copies.ts';
-import { lastWriteOfAside, lastWriteOf } from '../volumes/last-write.ts';
+import { lastWriteOf, lastWriteOfAside } from '../volumes/last-write.ts';
 import { setVolumeAside } from './aside.ts';
 import { expectSamePrimaryFolder } from './folders.ts';
-import { listStandbys, reportStandbys } from './stored.ts';
 import { installStandby } from './install.ts';
 import type { StandbyContext } from './open.ts';
 import { updateStandbySenders } from './send.ts';
+import { listStandbys, reportStandbys } from './stored.ts';
 import { sweepStandbysSoon } from './sweep.ts';
 
 /** Returns the result that `StandbyAction` names. */
@@ -22,7 +22,8 @@ export async function actOnStandby(member: StandbyContext, action: StandbyAction
     return { writtenAt: await lastWriteOf(member.engine, action.volume).catch(() => Date.now()) };
   const result = await change(member, action);
   const aside = action.do === 'install' ? action.aside : action.do === 'set-aside' ? action.as : null;
-  const writtenAt = aside !== null && result?.isKept ? await lastWriteOfAside(member.engine, aside) : undefined;
+  const writtenAt =
+    aside !== null && result?.isKept ? await lastWriteOfAside(member.engine, aside) : undefined;
   // A report that began before the change must not reach the core after the result.
   await member.standby.report;
   return result && { ...result, writtenAt };

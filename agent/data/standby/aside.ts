@@ -1,7 +1,7 @@
 /** Sets the former data of a volume aside as another volume. Docker cannot rename a volume, so the folder changes its place. */
 import { readdirSync } from 'node:fs';
 import type { Engine } from '../../drivers/engine/engine.ts';
-import { moveFolder } from '../../drivers/engine/replace-folder.ts';
+import { moveFolderContents } from '../../drivers/engine/replace-folder.ts';
 
 type Volumes = Pick<Engine, 'volumes' | 'volumeFolder' | 'freezeVolume' | 'removeVolume'>;
 
@@ -25,7 +25,7 @@ export async function setVolumeAside(engine: Volumes, volume: string, as: string
         throw new Error(
           `${volume} cannot be set aside, because the volume ${as} already contains files: move those files elsewhere`,
         );
-      await moveFolder(from, to).catch((error: NodeJS.ErrnoException) => {
+      await moveFolderContents(from, to).catch((error: NodeJS.ErrnoException) => {
         throw new Error(
           `${from} cannot be renamed (${error.code}): move its files to ${to}, and leave an ordinary empty folder in its place`,
         );

@@ -10,8 +10,8 @@ import { answeredOnly } from '../../between/calls/ask-hosts.ts';
 import { queryCall } from '../../between/calls/question.ts';
 import { mirrorBytes } from '../mirror/copies.ts';
 import { MAX_CALL_VOLUMES, volumeNameShape } from '../volumes/call-volumes.ts';
-import { reportStandbys } from './stored.ts';
 import type { StandbyContext } from './open.ts';
+import { reportStandbys } from './stored.ts';
 
 const ASK_MS = 2_000;
 
@@ -20,7 +20,11 @@ export const standbysCall = queryCall({
   wanted: object({ isMeasured: optional(flag) }),
   key: 'copies',
   answer: list(
-    object({ volume: volumeNameShape, takenAt: integer(0, MAX_DATE_MS), bytes: optional(nullable(integer())) }),
+    object({
+      volume: volumeNameShape,
+      takenAt: integer(0, MAX_DATE_MS),
+      bytes: optional(nullable(integer())),
+    }),
     MAX_CALL_VOLUMES,
   ),
   async here(member: StandbyContext, { isMeasured }: { isMeasured?: boolean | undefined }) {

@@ -9,9 +9,9 @@ import { removeMirror } from '../mirror/copies.ts';
 import { mirrorRequestShape, serveMirror } from '../mirror/serve.ts';
 import { oneVolumeShape } from '../volumes/call-volumes.ts';
 import { guardReplacedFolders } from './folders.ts';
-import { reportStandbys } from './stored.ts';
 import type { StandbyContext } from './open.ts';
 import { decodeOrigin } from './origin.ts';
+import { reportStandbys } from './stored.ts';
 import { sweepStandbysSoon } from './sweep.ts';
 
 /** Any host may call, since volumes may lie on workers. The core takes syncs only from the primary. */
@@ -35,7 +35,11 @@ export async function serveStandby(
   await serveMirror(member, request, stream, report, whyNot).finally(() => sweepStandbysSoon(member));
 }
 
-export const removeStandbyCall = commandCall('removeStandby', oneVolumeShape, async (member: StandbyContext, { volume }) => {
-  await removeMirror(member, volume, 'standby');
-  await reportStandbys(member);
-});
+export const removeStandbyCall = commandCall(
+  'removeStandby',
+  oneVolumeShape,
+  async (member: StandbyContext, { volume }) => {
+    await removeMirror(member, volume, 'standby');
+    await reportStandbys(member);
+  },
+);

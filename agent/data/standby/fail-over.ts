@@ -30,7 +30,10 @@ export const failOverCall = commandCall(
 );
 
 /** Asks the standby host until the volume is its own. Returns false if the primary still has a lease after that should have expired. */
-async function askStandbyHost(member: StandbyContext, { volume, host, caller, user }: FailOver): Promise<boolean> {
+async function askStandbyHost(
+  member: StandbyContext,
+  { volume, host, caller, user }: FailOver,
+): Promise<boolean> {
   // An automatic failover may come first.
   const isTaken = (): boolean => member.loop.read((state) => volumeHome(state, volume) === host);
   let isGiven = false;
@@ -66,7 +69,8 @@ export async function failOverByHand(
       'NOT_FOUND',
       `the standby copy of ${volume} is missing from the disk of ${standbyHost}: wait for the primary host to come back, or restore a backup`,
     );
-  if (!member.loop.read((state) => mustStandbyHostFailOver(state, volume, host))) return submit(member, wanted);
+  if (!member.loop.read((state) => mustStandbyHostFailOver(state, volume, host)))
+    return submit(member, wanted);
   const loss = member.loop.read((state) =>
     lostWritesText(state, volume, standbysOf(state, volume).find((one) => one.host === host)?.lostMs ?? 0),
   );

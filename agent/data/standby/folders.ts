@@ -7,15 +7,26 @@ import { calledHostOf, openCallTo } from '../../between/calls/reach.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import { volumeFolders } from '../mirror/open.ts';
 import { oneVolumeShape } from '../volumes/call-volumes.ts';
-import { listStandbys, reportStandbys } from './stored.ts';
 import type { StandbyContext } from './open.ts';
-import { isSourceReplaced, encodeOrigin, type StandbyOrigin, decodeOrigin, identifyFolder } from './origin.ts';
+import {
+  decodeOrigin,
+  encodeOrigin,
+  identifyFolder,
+  isSourceReplaced,
+  type StandbyOrigin,
+} from './origin.ts';
+import { listStandbys, reportStandbys } from './stored.ts';
 
 const ASK_MS = 10_000;
 
 /** Returns why these folders of the primary must not replace the standbys, or null. The core then sets such a standby aside. */
-export async function guardReplacedFolders(member: StandbyContext, sync: StandbyOrigin): Promise<string | null> {
-  const others = (await listStandbys(member)).filter(({ volume, origin }) => isSourceReplaced(origin, sync, volume));
+export async function guardReplacedFolders(
+  member: StandbyContext,
+  sync: StandbyOrigin,
+): Promise<string | null> {
+  const others = (await listStandbys(member)).filter(({ volume, origin }) =>
+    isSourceReplaced(origin, sync, volume),
+  );
   const [first] = others;
   if (!first) return null;
   const isEmpty = (volume: string): boolean => sync.sources.get(volume)?.isEmpty === true;
@@ -34,21 +45,27 @@ export async function expectSamePrimaryFolder(member: StandbyContext, volume: st
   if (primary === undefined || held?.origin.from !== primary) return;
   const stream = await openCallTo(member, primary, AbortSignal.timeout(ASK_MS));
   await beginCall(stream, 'standbyFolder', { volume }, calledHostOf(member, primary));
-  const origin = decodeOrigin(object({ note: text(1_000) })(await receiveMessage(stream), 'standbyFolder').note);
+  const origin = decodeOrigin(
+    object({ note: text(1_000) })(await receiveMessage(stream), 'standbyFolder').note,
+  );
   const why = origin ? await guardReplacedFolders(member, origin) : 'the primary did not identify its folder';
   if (why !== null) throw new Error(why);
 }
 
 /** The call `standbyFolder`: names the folder that a volume has on this host. */
-export async function serveStandbyFolder(
+export async function serveFolderIdentity(
   member: StandbyContext,
   request: unknown,
   stream: CallStream,
 ): Promise<void> {
   const { volume } = oneVolumeShape(request, 'standbyFolder');
   try {
-    const sources = (await volumeFolders(member.engine, [volume])).map((at) => [volume, identifyFolder(at)] as const);
-    await replyToCall(stream, { note: encodeOrigin({ from: member.identity.host, line: 0, sources: new Map(sources) }) });
+    const sources = (await volumeFolders(member.engine, [volume])).map(
+      (at) => [volume, identifyFolder(at)] as const,
+    );
+    await replyToCall(stream, {
+      note: encodeOrigin({ from: member.identity.host, line: 0, sources: new Map(sources) }),
+    });
   } catch (error) {
     await refuseCall(stream, 'NOT_RUNNING', firstLineOf(error));
   }

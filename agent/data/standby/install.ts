@@ -4,8 +4,8 @@ import type { StandbyAction } from '../../../protocol/base/contract/standby.ts';
 import { writePrivateFile } from '../../base/keys/keys.ts';
 import { installMirror } from '../mirror/copies.ts';
 import { hasVolume, setVolumeAside } from './aside.ts';
-import { listStandbys } from './stored.ts';
 import type { StandbyContext } from './open.ts';
+import { listStandbys } from './stored.ts';
 
 /** A failover whose former volume is out of the way. */
 interface Cleared {

@@ -37,7 +37,8 @@ export interface StandbyState {
   orphans: Map<string, Pick<LocalStandby, 'takenAt' | 'newFolder'>>;
 }
 
-export type StandbyContext = Core & VolumeContext & { engine: VolumeArrivals; standby: StandbyState; log: Log; closing: AbortSignal };
+export type StandbyContext = Core &
+  VolumeContext & { engine: VolumeArrivals; standby: StandbyState; log: Log; closing: AbortSignal };
 
 export const openStandbyState = (dataDir: string): StandbyState => ({
   takeoversFile: join(dataDir, 'takeovers.json'),

@@ -70,7 +70,11 @@ export function decodeOrigin(note: string | undefined): StandbyOrigin | null {
 }
 
 /** True if a sync comes from the same host as the standby but from another folder, and no restore has replaced the standby's folder by that one. */
-export function isSourceReplaced(standby: StandbyOrigin | null, sync: StandbyOrigin, volume: string): boolean {
+export function isSourceReplaced(
+  standby: StandbyOrigin | null,
+  sync: StandbyOrigin,
+  volume: string,
+): boolean {
   const [before, now] = [standby?.sources.get(volume), sync.sources.get(volume)];
   if (!before || !now || standby?.from !== sync.from) return false;
   return !isSame(before.id, now.id) && !isSame(before.id, now.formerId);

@@ -4,7 +4,7 @@ import type { StandbySyncPlan } from '../../../protocol/base/contract/standby.ts
 import { oneLineOf } from '../../base/system/error-text.ts';
 import { delay } from '../../base/waiting.ts';
 import { calledHostOf } from '../../between/calls/reach.ts';
-import { volumeFolders, type Mirror, openMirror, PauseTooLong } from '../mirror/open.ts';
+import { type Mirror, openMirror, PauseTooLong, volumeFolders } from '../mirror/open.ts';
 import { lastPauseOf } from '../volumes/last-pause.ts';
 import type { StandbyContext, StandbySender } from './open.ts';
 import { encodeOrigin, identifyFolder } from './origin.ts';

@@ -2,7 +2,7 @@
 import type { LocalStandby } from '../../../protocol/base/contract/standby.ts';
 import { listMirrors } from '../mirror/copies.ts';
 import type { StandbyContext } from './open.ts';
-import { type StandbyOrigin, decodeOrigin } from './origin.ts';
+import { decodeOrigin, type StandbyOrigin } from './origin.ts';
 
 /** Docker's prune may delete a standby long before the next sync. */
 const LOOK_EVERY_MS = 10_000;
@@ -39,6 +39,7 @@ export function reportStandbys(member: StandbyContext): Promise<LocalStandby[]> 
 function watch(member: StandbyContext, hasAny: boolean): void {
   const { standby, closing } = member;
   clearInterval(standby.watch);
-  const again = () => (closing.aborted ? clearInterval(standby.watch) : reportStandbys(member).catch(() => null));
+  const again = () =>
+    closing.aborted ? clearInterval(standby.watch) : reportStandbys(member).catch(() => null);
   if (hasAny) standby.watch = setInterval(again, LOOK_EVERY_MS).unref();
 }

@@ -4,7 +4,7 @@ import { isBindPath } from '../../../protocol/base/formats/folder.ts';
 import { formatBytes } from '../../../protocol/base/text/bytes.ts';
 import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
 import { hostArgument } from '../../../protocol/membership/verdict/view.ts';
-import { setAsideName, copyBackAdvice } from '../../../protocol/model/volumes/aside.ts';
+import { copyBackAdvice, setAsideName } from '../../../protocol/model/volumes/aside.ts';
 import { isOnEachHost } from '../../../protocol/model/volumes/known.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import { swapInStagingFolder } from '../../drivers/engine/replace-folder.ts';
@@ -13,7 +13,11 @@ import type { VolumeArrival } from '../volumes/arrivals.ts';
 import { runCoreCommand } from '../volumes/decide.ts';
 
 /** `batch` is the same for all volumes of one restore, which a revert takes back together. */
-export type SetAsideContext = { engine: Engine; loop: Pick<Loop, 'read' | 'command'>; batch?: number | undefined };
+export type SetAsideContext = {
+  engine: Engine;
+  loop: Pick<Loop, 'read' | 'command'>;
+  batch?: number | undefined;
+};
 
 const MIN_FREE_BYTES = 5 * 1024 ** 3;
 
@@ -52,7 +56,11 @@ export function formerFilesNote(volume: string, path: string): string {
  * Puts the staging folder in the volume's place, and returns a note on the previous files. One rename takes them to
  * their final place, so no crash leaves them where a cleanup would delete them.
  */
-export async function replaceKeepingFormer(keeper: SetAsideContext, volume: string, arrival: VolumeArrival): Promise<string> {
+export async function replaceKeepingFormer(
+  keeper: SetAsideContext,
+  volume: string,
+  arrival: VolumeArrival,
+): Promise<string> {
   async function replaceKeepingAt(path: string, name?: string): Promise<string> {
     arrival.willKeepAt({ path, name });
     await swapInStagingFolder(arrival.real, path);
@@ -71,7 +79,12 @@ export async function replaceKeepingFormer(keeper: SetAsideContext, volume: stri
   return formerFilesNote(volume, await replaceKeepingAt(freePathBeside(keeper, arrival.real)));
 }
 
-function recordAside({ loop, batch }: SetAsideContext, volume: string, name: string, path: string): Promise<string> {
+function recordAside(
+  { loop, batch }: SetAsideContext,
+  volume: string,
+  name: string,
+  path: string,
+): Promise<string> {
   const back = loop.read((state) =>
     isOnEachHost(state, volume)
       ? copyBackAdvice(name, volume, hostArgument(state, state.self))

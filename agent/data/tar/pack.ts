@@ -1,4 +1,4 @@
-import { FAILED_BACKUP_TRAILER, createTrailerBuilder } from '../../between/bulk/trailer.ts';
+import { createTrailerBuilder, FAILED_BACKUP_TRAILER } from '../../between/bulk/trailer.ts';
 import type { Engine, VolumeFreeze } from '../../drivers/engine/engine.ts';
 import { spawnTarCreate } from './tar.ts';
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { isBindPath } from '../../../protocol/base/formats/folder.ts';
 import { saveFirstAdvice } from '../../../protocol/base/words/volume-info.ts';
-import { hostArgForCopy, mayHaveUnsavedFiles } from '../../../protocol/model/volumes/advice.ts';
+import { hostArgForCopy, mayHaveOwnWritesHere } from '../../../protocol/model/volumes/advice.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { BulkCarrier } from '../../between/bulk/session.ts';
 import { resultSession } from '../../drivers/engine/copy.ts';
@@ -16,7 +16,7 @@ import { expectMountVisible, expectMovableFolder } from '../volumes/bind-mounts.
 import { isUnchangedSpare, markStagedSpare } from '../volumes/spare.ts';
 import { stopVolumeUsers } from '../volumes/stop-users.ts';
 import type { VolumeCarrier } from './carrier.ts';
-import { type SetAsideContext, replaceKeepingFormer } from './former.ts';
+import { replaceKeepingFormer, type SetAsideContext } from './former.ts';
 import { syncDisk } from './tar.ts';
 import { unpackArchive } from './unpack.ts';
 
@@ -98,10 +98,14 @@ export async function beginVolumeArrival(
 }
 
 /** Throws unless the target of a move is empty, or has a copy of an earlier move that nobody has used or changed. */
-async function expectReplaceable(volume: string, arrival: VolumeArrival, loop?: SetAsideContext['loop']): Promise<void> {
+async function expectReplaceable(
+  volume: string,
+  arrival: VolumeArrival,
+  loop?: SetAsideContext['loop'],
+): Promise<void> {
   if (readdirSync(arrival.real).length === 0) return;
   // After a restore or a `volume use` since the move, the files must stay although they have the spare mark (rule D20).
-  const mustKeep = loop?.read((state) => mayHaveUnsavedFiles(state, volume));
+  const mustKeep = loop?.read((state) => mayHaveOwnWritesHere(state, volume));
   if (!mustKeep && (await isUnchangedSpare(volume, arrival))) return;
   if (isBindPath(volume))
     throw new Error(
@@ -146,7 +150,8 @@ export async function swapInStaged(
       markStagedSpare(arrival);
     }
     let note: string | undefined;
-    if (isRestore && keeper && hasFiles(arrival.real)) note = await replaceKeepingFormer(keeper, volume, arrival);
+    if (isRestore && keeper && hasFiles(arrival.real))
+      note = await replaceKeepingFormer(keeper, volume, arrival);
     else await swapInStagingFolder(arrival.real);
     await beforeStart?.();
     return note;

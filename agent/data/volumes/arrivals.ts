@@ -12,7 +12,12 @@ import { isBindPath } from '../../../protocol/base/formats/folder.ts';
 import { shellQuote } from '../../../protocol/base/text/shell-word.ts';
 import { writePrivateFile } from '../../base/keys/keys.ts';
 import { type Engine, VolumeInUse } from '../../drivers/engine/engine.ts';
-import { stagingFolder, hasSpareMarker, recoverFolderSwap, removeReplacedFolder } from '../../drivers/engine/replace-folder.ts';
+import {
+  hasReplaceableMark,
+  recoverFolderSwap,
+  removeReplacedFolder,
+  stagingFolder,
+} from '../../drivers/engine/replace-folder.ts';
 import { isUnchangedSpare } from './spare.ts';
 
 /** Where the files go that a restore replaces. `name` is their set-aside volume, if any. `path` is missing until that volume exists. */
@@ -170,7 +175,7 @@ async function cleanUp(engine: Engine, volume: string, { stage, real, places }: 
     await rm(stagingFolder(real), { recursive: true, force: true });
     await removeReplacedFolder(real);
   }
-  if (stage !== 'new') return stage === 'whole' || (real !== undefined && hasSpareMarker(real));
+  if (stage !== 'new') return stage === 'whole' || (real !== undefined && hasReplaceableMark(real));
   if ((await engine.volumes([volume], false)).length === 0) return false;
   const folder = await engine.volumeFolder(volume);
   // Files with the spare mark come from a move whose source has not heard that they arrived. Those of a bind mount stay.

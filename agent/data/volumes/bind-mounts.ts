@@ -18,7 +18,10 @@ export function expectMovableFolder(volume: string, real: string): void {
 }
 
 /** Throws if the agent runs in a container that does not see the bind mount. Otherwise a move would send an empty folder, or put the files where no task finds them. */
-export async function expectMountVisible({ folders }: Pick<Engine, 'folders'>, volume: string): Promise<void> {
+export async function expectMountVisible(
+  { folders }: Pick<Engine, 'folders'>,
+  volume: string,
+): Promise<void> {
   if (!folders || (await folders.isOnHost(volume))) return;
   throw new Error(
     `${volume} cannot move, because the agent's container does not mount it: mount a folder above it at the same path, as in \`-v /srv:/srv:rslave\``,

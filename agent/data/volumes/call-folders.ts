@@ -7,7 +7,7 @@ import { answeredOnly, hostsNotLeft } from '../../between/calls/ask-hosts.ts';
 import { queryCall } from '../../between/calls/question.ts';
 import { calledHostOf } from '../../between/calls/reach.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
-import { type VolumeContext, MAX_CALL_VOLUMES } from './call-volumes.ts';
+import { MAX_CALL_VOLUMES, type VolumeContext } from './call-volumes.ts';
 
 const ASK_MS = 10_000;
 const path = text(4_096);
@@ -49,7 +49,11 @@ export const acceptFolderCall = queryCall({
 });
 
 /** Accepts a path on one host, or on all whose tasks have mounted it. Returns the notes for the operator. */
-export async function acceptFolder(member: VolumeContext, path: string, only: HostId | null): Promise<string[]> {
+export async function acceptFolder(
+  member: VolumeContext,
+  path: string,
+  only: HostId | null,
+): Promise<string[]> {
   const ask = (hosts: HostId[], isDry: boolean) =>
     acceptFolderCall.ask(member, hosts, ASK_MS, { path, isDry });
   const nameOf = (host: HostId): string => calledHostOf(member, host).name;

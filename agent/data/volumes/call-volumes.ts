@@ -2,7 +2,6 @@
 import type { VolumePause } from '../../../protocol/base/contract/volume-info.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import {
-  type Validator,
   flag,
   integer,
   list,
@@ -11,12 +10,13 @@ import {
   optional,
   ShapeError,
   text,
+  type Validator,
 } from '../../../protocol/base/wire/shape.ts';
 import { isVolumeName } from '../../../protocol/rows/records/volume.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import { retry } from '../../base/waiting.ts';
-import type { HostAnswer, AskContext } from '../../between/calls/ask-hosts.ts';
+import type { AskContext, HostAnswer } from '../../between/calls/ask-hosts.ts';
 import { commandCall } from '../../between/calls/order.ts';
 import { queryCall } from '../../between/calls/question.ts';
 import { type Engine, type StoredVolume, VolumeInUse } from '../../drivers/engine/engine.ts';
@@ -90,6 +90,8 @@ export async function removeVolumeHere(member: Core & { engine: Engine }, volume
 
 export const oneVolumeShape = object({ volume: volumeNameShape });
 
-export const removeVolumeCall = commandCall('removeVolume', oneVolumeShape, (member: Core & VolumeContext, { volume }) =>
-  removeVolumeHere(member, volume),
+export const removeVolumeCall = commandCall(
+  'removeVolume',
+  oneVolumeShape,
+  (member: Core & VolumeContext, { volume }) => removeVolumeHere(member, volume),
 );

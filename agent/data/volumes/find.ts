@@ -10,7 +10,7 @@ import { serviceNamed } from '../../../protocol/model/services/find.ts';
 import { folderPlansOf } from '../../../protocol/model/volumes/folders.ts';
 import {
   externalVolumesToFind,
-  specsAfterCommand,
+  specsChangedBy,
   type VolumeFindings,
   volumesOfDeploy,
   volumesToFind,
@@ -37,7 +37,7 @@ async function findFolders(
   wanted: Command,
 ): Promise<Pick<VolumeFindings, 'folders' | 'unjudged'>> {
   const { paths, services, hosts } = member.loop.read((state) => {
-    const specs = wanted.command === 'deploy' ? specsAfterCommand(state, wanted) : [];
+    const specs = wanted.command === 'deploy' ? specsChangedBy(state, wanted) : [];
     return {
       paths: [...new Set(specs.flatMap(folderPlansOf).map(({ path }) => path))],
       services: specs.flatMap(({ Name }) => serviceNamed(state, Name)?.id ?? []),
@@ -82,7 +82,9 @@ async function findCopies(member: VolumeContext, wanted: Command): Promise<Volum
       names.map((name) => [name, some.filter((copy) => copy.name === name).map(({ host }) => host)]),
     );
   const without = (name: string): string[] =>
-    answeredOnly(asked).flatMap(({ host, answer }) => (answer.some((copy) => copy.name === name) ? [] : host));
+    answeredOnly(asked).flatMap(({ host, answer }) =>
+      answer.some((copy) => copy.name === name) ? [] : host,
+    );
   return {
     found: hostsOf(copies),
     lacking: Object.fromEntries(external.map((name) => [name, without(name)])),

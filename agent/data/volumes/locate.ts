@@ -1,6 +1,6 @@
 /** Looks for the files of a volume that a backup names. If they are not there, its tasks wait for them (rule D22). */
 import { z } from 'zod';
-import { allowedHosts } from '../../../protocol/auction/placement/lost-data.ts';
+import { allowedRestoreHosts } from '../../../protocol/auction/placement/lost-data.ts';
 import type { LocateResult } from '../../../protocol/base/contract/backup.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { State } from '../../../protocol/base/state.ts';
@@ -25,13 +25,18 @@ const locateBody = z.strictObject({
   hostnames: z.array(z.tuple([z.string(), z.string()])).optional(),
 });
 
-export async function locateVolume(member: Core & VolumeContext, request: RouteRequest): Promise<ApiAnswer<LocateResult>> {
+export async function locateVolume(
+  member: Core & VolumeContext,
+  request: RouteRequest,
+): Promise<ApiAnswer<LocateResult>> {
   const { hostName, host, isShared, isGlobal, at, dryRun, hostnames } = readBody(locateBody, request.body);
   const volume = request.params['volume'] ?? '';
   if (!isVolumeName(volume)) throw new ApiError('BAD_REQUEST', `'${volume}' is not a valid volume name`);
   const caller = request.caller.name;
   const sharing = isShared === undefined ? {} : { isShared };
-  const hosts = isGlobal ? member.loop.read((state) => allowedHosts(state, volume)) : [host ?? []].flat();
+  const hosts = isGlobal
+    ? member.loop.read((state) => allowedRestoreHosts(state, volume))
+    : [host ?? []].flat();
   const isThere = hosts.length > 0 && (await haveFiles(member, hosts, volume));
   // Read the state after the wait: a `volume restore` may have ended meanwhile.
   const isLost = member.loop.read((state) => lostHostName(state, volume) !== null);

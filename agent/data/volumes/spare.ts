@@ -4,7 +4,12 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setImmediate as yieldTurn } from 'node:timers/promises';
 import { isBindPath } from '../../../protocol/base/formats/folder.ts';
-import { hiddenSiblingPath, stagingFolder, hasSpareMarker, spareMarkerPath } from '../../drivers/engine/replace-folder.ts';
+import {
+  hasReplaceableMark,
+  hiddenSiblingPath,
+  replaceableMarkPath,
+  stagingFolder,
+} from '../../drivers/engine/replace-folder.ts';
 import type { VolumeArrival } from './arrivals.ts';
 
 type Folder = Pick<VolumeArrival, 'folder' | 'real'>;
@@ -20,13 +25,13 @@ function stampOf(folder: string): string {
 
 /** Marks the copy that is about to be installed, and the folder that it replaces, since the agent may die before the rename. */
 export const markStagedSpare = ({ folder, real }: Folder): void =>
-  writeFileSync(spareMarkerPath(folder), [real, stagingFolder(real)].map(stampOf).join(' '));
+  writeFileSync(replaceableMarkPath(folder), [real, stagingFolder(real)].map(stampOf).join(' '));
 
 /** Prepares the spare mark of a move's source before the last sync, so that each write which the target may lack is newer than the mark. Returns the function that sets the mark. */
 export function prepareSpareMark(folder: string): () => void {
   const draft = hiddenSiblingPath(folder, 'stopped');
   writeFileSync(draft, stampOf(folder));
-  return () => renameSync(draft, spareMarkerPath(folder));
+  return () => renameSync(draft, replaceableMarkPath(folder));
 }
 
 async function hasChangedSince(folder: string, ms: number): Promise<boolean> {
@@ -42,8 +47,8 @@ async function hasChangedSince(folder: string, ms: number): Promise<boolean> {
 
 /** True for a copy that a move has brought or left, and that nobody has used or changed since. */
 export async function isUnchangedSpare(volume: string, { folder, real }: Folder): Promise<boolean> {
-  if (!hasSpareMarker(folder)) return false;
-  const mark = spareMarkerPath(folder);
+  if (!hasReplaceableMark(folder)) return false;
+  const mark = replaceableMarkPath(folder);
   const stamps = readFileSync(mark, 'utf8');
   const isEmptyMarkOf07 = stamps === '' && !isBindPath(volume);
   // The files of another folder keep their times if that is renamed to this path.

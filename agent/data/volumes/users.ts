@@ -8,7 +8,7 @@ import { type Slot, slotIndex, slotService } from '../../../protocol/base/slot.t
 import type { State } from '../../../protocol/base/state.ts';
 import { isGlobal, isOneOff } from '../../../protocol/model/services/read.ts';
 import { lostVolumesOf } from '../../../protocol/model/volumes/lost.ts';
-import { anonymousUseOf, volumeUsers, slotVolumes } from '../../../protocol/model/volumes/of-slot.ts';
+import { anonymousUseOf, slotVolumes, volumeUsers } from '../../../protocol/model/volumes/of-slot.ts';
 import { entriesOf } from '../../../protocol/rows/records/table.ts';
 
 /** The slots that have the volume. A global service has other data on each host, so only its slot on `host` counts. */

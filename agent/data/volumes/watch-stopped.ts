@@ -1,5 +1,5 @@
 /** Looks whether this host has the volumes that no running task would miss, and tells the core (rules C50, U16). */
-import { stoppedVolumesHere } from '../../../protocol/auction/slots/stopped-data.ts';
+import { stoppedServiceVolumes } from '../../../protocol/auction/slots/stopped-data.ts';
 import { sameValue } from '../../../protocol/base/wire/same.ts';
 import { formerVolumesHere } from '../../../protocol/model/volumes/advice.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
@@ -9,8 +9,8 @@ import type { Loop } from '../../loop/loop.ts';
 type Volumes = Pick<Engine, 'volumes'>;
 type Core = Pick<Loop, 'read' | 'post'>;
 
-export async function lookForMissing(engine: Volumes, loop: Core): Promise<void> {
-  const wanted = loop.read((state) => [...stoppedVolumesHere(state), ...formerVolumesHere(state)]);
+export async function reportMissingVolumes(engine: Volumes, loop: Core): Promise<void> {
+  const wanted = loop.read((state) => [...stoppedServiceVolumes(state), ...formerVolumesHere(state)]);
   const found = wanted.length === 0 ? [] : await engine.volumes(wanted, false);
   const names = wanted.filter((name) => !found.some((one) => one.name === name)).sort();
   const known = loop.read(({ local }) => local.missingVolumes);
@@ -20,5 +20,5 @@ export async function lookForMissing(engine: Volumes, loop: Core): Promise<void>
 /** Returns the function that ends the watch. */
 export function watchStoppedVolumes(engine: Volumes, loop: Core): () => void {
   // An engine that does not answer is a problem of its own.
-  return everySeconds(15, () => void lookForMissing(engine, loop).catch(() => undefined));
+  return everySeconds(15, () => void reportMissingVolumes(engine, loop).catch(() => undefined));
 }

@@ -1,8 +1,9 @@
 /** Sends one query to the upstreams in turn, within a time limit. */
-import { type UpstreamAnswer, readUpstreamAnswer } from '../../../protocol/network/dns/upstream-answer.ts';
+
 import { nsRecordType } from '../../../protocol/network/dns/types/ns.ts';
+import { readUpstreamAnswer, type UpstreamAnswer } from '../../../protocol/network/dns/upstream-answer.ts';
 import { CLASS_IN, HEADER_BYTES, OPT_BYTES, RCODE, writeOpt } from '../../../protocol/network/dns/wire.ts';
-import { exchangeTcp, exchangeUdp, isTruncated, buildDnsQuery, rcodeOf } from './exchange.ts';
+import { buildDnsQuery, exchangeTcp, exchangeUdp, isTruncated, rcodeOf } from './exchange.ts';
 import type { DnsAddress } from './messages.ts';
 
 /** Timeouts for one upstream, and for all upstreams together. Resolvers in containers give up after 5 s. */
@@ -30,7 +31,11 @@ export const isFinalAnswer = ({ rcode }: UpstreamAnswer): boolean =>
   rcode !== RCODE.SERVFAIL && rcode !== RCODE.NOTIMP && rcode !== RCODE.REFUSED;
 
 /** A question that every resolver answers at once, if only by a refusal: the root's name server, without recursion. */
-const ROOT: DnsQuestion = { question: Buffer.from([0, 0, nsRecordType.code, 0, CLASS_IN]), flags: 0, dnssecOk: false };
+const ROOT: DnsQuestion = {
+  question: Buffer.from([0, 0, nsRecordType.code, 0, CLASS_IN]),
+  flags: 0,
+  dnssecOk: false,
+};
 
 /** True if the upstream answers anything at all. */
 export const isUpstreamAlive = async (upstream: DnsAddress): Promise<boolean> =>
@@ -65,7 +70,11 @@ export async function askUpstreams(
  * Asks one upstream. Servers without EDNS are asked again without it (RFC 6891 6.2.2), and truncated answers are
  * fetched over TCP.
  */
-async function ask(asked: DnsQuestion, upstream: DnsAddress, timeoutMs: number): Promise<UpstreamAnswer | undefined> {
+async function ask(
+  asked: DnsQuestion,
+  upstream: DnsAddress,
+  timeoutMs: number,
+): Promise<UpstreamAnswer | undefined> {
   const endMs = performance.now() + timeoutMs;
   const leftMs = (): number => Math.max(0, endMs - performance.now());
   const opt = new Uint8Array(OPT_BYTES);

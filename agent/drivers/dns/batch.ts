@@ -4,7 +4,7 @@
  */
 import { getSystemErrorName } from 'node:util';
 import { MAX_UDP_BYTES } from '../../../protocol/network/dns/wire.ts';
-import { IPV4_FAMILY, DatagramBuffers, MMSGHDR, toSockaddr } from './datagrams.ts';
+import { DatagramBuffers, IPV4_FAMILY, MMSGHDR, toSockaddr } from './datagrams.ts';
 import type { DnsAddress } from './messages.ts';
 
 /** Most datagrams in one system call. The thread's other sockets wait until the batch is answered. */

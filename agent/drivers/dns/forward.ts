@@ -1,15 +1,15 @@
 /** Answers names outside the mesh from the cache, else from the upstreams. Equal questions are asked once. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import {
-  type UpstreamAnswer,
-  questionEndOffset,
-  EXTENDED_DNS_ERROR,
-  upstreamReply,
-  servfailReply,
-} from '../../../protocol/network/dns/upstream-answer.ts';
 import { lowerCase } from '../../../protocol/network/dns/name.ts';
+import {
+  EXTENDED_DNS_ERROR,
+  questionEndOffset,
+  servfailReply,
+  type UpstreamAnswer,
+  upstreamReply,
+} from '../../../protocol/network/dns/upstream-answer.ts';
 import { DNS_FLAG, HEADER_BYTES, readEdns } from '../../../protocol/network/dns/wire.ts';
-import { type DnsQuestion, isUpstreamAlive, askUpstreams, isFinalAnswer } from './ask.ts';
+import { askUpstreams, type DnsQuestion, isFinalAnswer, isUpstreamAlive } from './ask.ts';
 import { createDnsCache } from './cache.ts';
 import type { DnsAddress } from './messages.ts';
 
@@ -83,7 +83,9 @@ export function createForwarder(
           ? flight.finding
           : Promise.race([flight.finding, sleep(timeoutMs, undefined, { ref: false })]));
         if (old !== undefined && (found === undefined || !isFinalAnswer(found))) return old;
-        return found ? upstreamReply(found, refusal, 0, limit) : servfailReply(refusal, EXTENDED_DNS_ERROR.noReachableAuthority);
+        return found
+          ? upstreamReply(found, refusal, 0, limit)
+          : servfailReply(refusal, EXTENDED_DNS_ERROR.noReachableAuthority);
       } finally {
         waiting.remove(client);
       }

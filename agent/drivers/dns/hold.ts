@@ -6,7 +6,10 @@ export const QUERY_HOLD_SECONDS = 10;
 const MAX_HELD = 1_000;
 
 /** Delays these clients' queries that would get SERVFAIL, and answers them at `release` or after a timeout. */
-export function holdQueries(clients: readonly string[], answer: DnsResponder): { respond: DnsResponder; release(): void } {
+export function holdQueries(
+  clients: readonly string[],
+  answer: DnsResponder,
+): { respond: DnsResponder; release(): void } {
   const waiting = new Set(clients);
   const held: (() => void)[] = [];
   const release = (): void => {

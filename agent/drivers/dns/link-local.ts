@@ -5,8 +5,8 @@
 import { CONNREFUSED, Resolver, TIMEOUT } from 'node:dns/promises';
 import { readFile } from 'node:fs/promises';
 import { networkInterfaces } from 'node:os';
+import { dnsAcceptRules, syncAcceptRules } from '../../base/system/accept-rules.ts';
 import { errorText } from '../../base/system/error-text.ts';
-import { syncAcceptRules, dnsAcceptRules } from '../../base/system/accept-rules.ts';
 import { execTool } from '../../base/system/tools.ts';
 
 export const LINK_LOCAL_DNS = '169.254.20.10';

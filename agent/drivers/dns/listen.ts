@@ -48,7 +48,11 @@ async function listenElsewhere(
   return listenOn({ ...wanted, port: OTHER_PORT }, respond, batch).catch(() => undefined);
 }
 
-async function listenOn(wanted: DnsAddress, respond: DnsResponder, batch?: DatagramBatcher): Promise<DnsAddress> {
+async function listenOn(
+  wanted: DnsAddress,
+  respond: DnsResponder,
+  batch?: DatagramBatcher,
+): Promise<DnsAddress> {
   for (let attempt = 1; ; attempt++) {
     const udp = await listenDnsUdp(wanted, respond, batch);
     const { port } = udp.address();

@@ -5,7 +5,7 @@ import { networkInterfaces } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Identity } from '../../base/keys/keys.ts';
 import type { Settings } from '../../base/settings.ts';
-import { isContainerDevice } from '../../base/system/link-names.ts';
+import { isContainerInterface } from '../../base/system/link-names.ts';
 import type { Log } from '../../base/system/log.ts';
 import { ensureLinkLocal, LINK_LOCAL_DNS, openDnsFirewall } from './link-local.ts';
 import { type Dns, startDns } from './server.ts';
@@ -72,7 +72,7 @@ export function localSubnets(devices = networkInterfaces(), kernel = KERNEL_DEVI
     for (const { family, address, cidr } of entries ?? []) {
       if (family !== 'IPv4') continue;
       found.push(address);
-      if (cidr !== null && (isContainerDevice(name) || hasOnlyContainers(name, kernel))) found.push(cidr);
+      if (cidr !== null && (isContainerInterface(name) || hasOnlyContainers(name, kernel))) found.push(cidr);
     }
   }
   return found;

@@ -37,7 +37,7 @@ export type ToDnsWorker =
   | { kind: 'listen'; at: DnsAddress };
 
 /** The DNS thread's answer once every requested address is bound or has failed. */
-export interface FromDnsWorker {
+export interface DnsListenResult {
   bound: DnsAddress[];
   failed: FailedAddress[];
 }

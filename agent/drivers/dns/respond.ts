@@ -3,13 +3,13 @@
 import { isLoopback } from '../../../protocol/model/services/options/dns.ts';
 import { answerDnsQuery, type Transport } from '../../../protocol/network/dns/answer.ts';
 import { planSearch } from '../../../protocol/network/dns/search.ts';
-import { truncatedReply, MAX_TCP_BYTES, RCODE, setRcode } from '../../../protocol/network/dns/wire.ts';
+import { MAX_TCP_BYTES, RCODE, setRcode, truncatedReply } from '../../../protocol/network/dns/wire.ts';
 import type { MeshZone } from '../../../protocol/network/dns/zone.ts';
-import { countQuery, type CountedQueryOutcome } from './counters.ts';
+import { type CountedQueryOutcome, countQuery } from './counters.ts';
 import { createForwarder, type Forwarder } from './forward.ts';
 import type { DnsAddress, DnsWorkerSettings } from './messages.ts';
-import { type ForwardQuery, trySearchDomains } from './search.ts';
 import { createDnsRateLimiter } from './rate-limit.ts';
+import { type ForwardQuery, trySearchDomains } from './search.ts';
 import { createUpstreamSource, isPrivateResolver, type ResolverConfig } from './upstreams.ts';
 
 /** Sends the reply. True: the reply is still being sent, so its buffer must not be reused yet. */
@@ -70,9 +70,9 @@ export function createResponder(
     const forward: ForwardQuery = async (asked, isPrivate, most) =>
       forwarderFor(outside, client, resolvers, isPrivate)?.forward(asked, client, most, resolvers) ?? asked;
     const refusal = Buffer.from(reply);
-    void (search ? trySearchDomains(search, refusal, limit, forward) : forward(refusal, isOfSite, limit)).then(
-      send,
-    );
+    void (
+      search ? trySearchDomains(search, refusal, limit, forward) : forward(refusal, isOfSite, limit)
+    ).then(send);
   };
 }
 
@@ -91,7 +91,7 @@ function forwarderFor(
 }
 
 /** Makes a responder with the upstreams of the settings. `bound`: our own addresses, which must not be upstreams. */
-export function createZoneResponder(
+export function responderFromSettings(
   zone: MeshZone,
   { upstreams, words }: Pick<DnsWorkerSettings, 'upstreams' | 'words'>,
   bound: () => DnsAddress[],

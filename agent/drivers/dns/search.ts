@@ -1,6 +1,6 @@
 /** Looks up a container's short name both unchanged and with the host's search domains (rule N10). */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type DomainSearch, cnameReply } from '../../../protocol/network/dns/search.ts';
+import { cnameReply, type DomainSearch } from '../../../protocol/network/dns/search.ts';
 import { MAX_TCP_BYTES, RCODE, setRcode } from '../../../protocol/network/dns/wire.ts';
 import { rcodeOf } from './exchange.ts';
 

@@ -4,15 +4,15 @@ import type { HostId } from '../../../protocol/base/identity.ts';
 import {
   applyDelta,
   createMeshZone,
+  type MeshZone,
   setLocalSubnets,
   zoneAsDelta,
-  type MeshZone,
 } from '../../../protocol/network/dns/zone.ts';
 import type { ZoneDelta } from '../../../protocol/network/dns/zone-view.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import { backoffMs } from '../../base/waiting.ts';
 import { createDnsCounters, createStallMeter, type DnsMetrics, readQueryCounts } from './counters.ts';
-import type { DnsAddress, FailedAddress, FromDnsWorker, DnsWorkerSettings } from './messages.ts';
+import type { DnsAddress, DnsListenResult, DnsWorkerSettings, FailedAddress } from './messages.ts';
 import { startDnsThread } from './thread.ts';
 
 /**
@@ -109,7 +109,7 @@ export async function startDns(options: DnsOptions): Promise<Dns> {
     deputy = null;
     end?.();
   }
-  function onListened({ bound, failed }: FromDnsWorker): void {
+  function onListened({ bound, failed }: DnsListenResult): void {
     for (const { address, port, reason } of failed) log(`DNS cannot listen on ${address}:${port}: ${reason}`);
     dns.bound.push(...bound);
     dns.failed.push(...failed);

@@ -4,12 +4,16 @@
  */
 import type { MeshZone } from '../../../protocol/network/dns/zone.ts';
 import type { DnsAddress, DnsWorkerSettings } from './messages.ts';
-import { createZoneResponder } from './respond.ts';
+import { responderFromSettings } from './respond.ts';
 import { listenDnsUdp } from './udp.ts';
 
 /** Starts answering, and returns the function that stops it and frees the ports. Addresses that cannot be opened are left out. */
-export async function serveDnsOnMainThread(zone: MeshZone, at: DnsAddress[], settings: DnsWorkerSettings): Promise<() => void> {
-  const respond = createZoneResponder(zone, settings, () => at);
+export async function serveDnsOnMainThread(
+  zone: MeshZone,
+  at: DnsAddress[],
+  settings: DnsWorkerSettings,
+): Promise<() => void> {
+  const respond = responderFromSettings(zone, settings, () => at);
   const opened = await Promise.allSettled(at.map((address) => listenDnsUdp(address, respond)));
   return () => {
     for (const socket of opened) if (socket.status === 'fulfilled') socket.value.close();

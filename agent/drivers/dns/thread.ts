@@ -1,6 +1,6 @@
 /** The main thread's handle of a DNS thread. The thread loads at once, and listens only after `serve`. */
 import { Worker } from 'node:worker_threads';
-import type { FromDnsWorker, ToDnsWorker, DnsWorkerSettings } from './messages.ts';
+import type { DnsListenResult, DnsWorkerSettings, ToDnsWorker } from './messages.ts';
 
 export interface DnsThread {
   /** Call this first, and once. Resolves when every address is bound or has failed, and rejects when the thread ends before. */
@@ -11,7 +11,7 @@ export interface DnsThread {
 
 export interface DnsThreadEvents {
   /** called after each request to listen, with all its addresses */
-  listened(ready: FromDnsWorker): void;
+  listened(ready: DnsListenResult): void;
   /** called once, with the error of the thread if there was one, and its age */
   ended(cause: string, ageMs: number): void;
 }
@@ -21,7 +21,7 @@ export function startDnsThread({ listened, ended }: DnsThreadEvents): DnsThread 
   const { promise, resolve, reject } = Promise.withResolvers<void>();
   const worker = new Worker(new URL('./worker.ts', import.meta.url));
   let cause = 'no error was given';
-  worker.on('message', (ready: FromDnsWorker) => {
+  worker.on('message', (ready: DnsListenResult) => {
     listened(ready);
     resolve();
   });

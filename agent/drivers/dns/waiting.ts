@@ -5,7 +5,7 @@ import { QUERY_HOLD_SECONDS } from './hold.ts';
 import { LINK_LOCAL_DNS } from './link-local.ts';
 
 /** Returns the nftables rules for the containers with these addresses. The waiting time counts from the first unanswered query, and the next agent resets it by loading empty sets. */
-export const waitingLookupRules = (patient: readonly string[]): string =>
+export const waitingDnsRules = (patient: readonly string[]): string =>
   `set patient { type ipv4_addr; ${patient.length > 0 ? `elements = { ${patient.join(', ')} };` : ''} }
   set missed { type ipv4_addr; size 1; flags dynamic; }
   set awaited { type ipv4_addr; size 1; flags dynamic, timeout; timeout ${QUERY_HOLD_SECONDS}s; }
@@ -21,4 +21,6 @@ export const waitingLookupRules = (patient: readonly string[]): string =>
 
 /** Reads the addresses of the containers whose look-ups wait, from the rules that the previous agent has left. */
 export const readWaitingDnsClients = async (): Promise<string[]> =>
-  (await execTool('nft', ['list', 'set', 'ip', NFT_TABLE, 'patient']).catch(() => '')).match(/\d+(\.\d+){3}/g) ?? [];
+  (await execTool('nft', ['list', 'set', 'ip', NFT_TABLE, 'patient']).catch(() => '')).match(
+    /\d+(\.\d+){3}/g,
+  ) ?? [];

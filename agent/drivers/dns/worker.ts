@@ -4,9 +4,9 @@ import { applyDelta, createMeshZone, setLocalSubnets } from '../../../protocol/n
 import { createDatagramBatcher } from './batch.ts';
 import { holdQueries } from './hold.ts';
 import { openDnsListeners } from './listen.ts';
-import type { DnsAddress, FromDnsWorker, ToDnsWorker, DnsWorkerSettings } from './messages.ts';
+import type { DnsAddress, DnsListenResult, DnsWorkerSettings, ToDnsWorker } from './messages.ts';
 import { raiseDnsPriority, shortenTimeSlice } from './priority.ts';
-import { createZoneResponder } from './respond.ts';
+import { responderFromSettings } from './respond.ts';
 
 async function serve(main: MessagePort, settings: DnsWorkerSettings): Promise<void> {
   const zone = createMeshZone(settings.domain, settings.self, settings.localSubnets);
@@ -15,11 +15,11 @@ async function serve(main: MessagePort, settings: DnsWorkerSettings): Promise<vo
   let bound = settings.listen;
   const { respond, release } = holdQueries(
     zone.loaded ? [] : settings.patient,
-    createZoneResponder(zone, settings, () => bound),
+    responderFromSettings(zone, settings, () => bound),
   );
   const batch = settings.batch ? await createDatagramBatcher() : undefined;
   const listen = async (at: DnsAddress[]): Promise<DnsAddress[]> => {
-    const ready: FromDnsWorker = await openDnsListeners(at, respond, batch);
+    const ready: DnsListenResult = await openDnsListeners(at, respond, batch);
     main.postMessage(ready);
     return ready.bound;
   };

@@ -7,7 +7,7 @@ import { writeStateFile } from '../../base/state-file.ts';
 import { isResponsive, mountContaining, readActiveMounts } from '../../base/system/mounts.ts';
 import { StartBlocked } from './contract.ts';
 import { emptyFolderFlag, isPathMissing } from './folders.ts';
-import { hasSharedFolder } from './shared-folder.ts';
+import { isShareMounted } from './shared-folder.ts';
 
 /** The file or folder that a bind mount referred to when its container started. */
 export interface BindSource {
@@ -84,7 +84,7 @@ export class BindMountLedger {
   }
 
   private doubtAbout({ path, isWritten, sharedAt }: BindMountPlan, host: string): string | null {
-    if (sharedAt !== undefined && !hasSharedFolder(path, sharedAt))
+    if (sharedAt !== undefined && !isShareMounted(path, sharedAt))
       return `the shared folder ${path} is not mounted`;
     const [before, now] = [this.entries.get(path), identifyPath(path)];
     if (!before || !now) return null;
@@ -103,7 +103,9 @@ export class BindMountLedger {
       const entry: Entry = { ...this.entries.get(path), point: now.point };
       if (isWritten && (entry.id !== now.id || !entry.stamp)) {
         entry.id = now.id;
-        entry.stamp = now.id.startsWith('file') ? tryOr(undefined, () => fileChangeStamp(statSync(path))) : undefined;
+        entry.stamp = now.id.startsWith('file')
+          ? tryOr(undefined, () => fileChangeStamp(statSync(path)))
+          : undefined;
       }
       this.trySet(path, entry);
     }

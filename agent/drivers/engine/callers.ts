@@ -1,6 +1,10 @@
 /** Delays the start of a one-off command until its client has attached, so that no output is lost (rule D13). */
 import type { ContainerPlan } from '../../../protocol/base/engine.ts';
-import { AWAITS_ATTACH_LABEL, ONE_OFF_LABEL, SERVICE_ID_LABEL } from '../../../protocol/base/formats/labels.ts';
+import {
+  AWAITS_ATTACH_LABEL,
+  ONE_OFF_LABEL,
+  SERVICE_ID_LABEL,
+} from '../../../protocol/base/formats/labels.ts';
 import { until } from '../../base/waiting.ts';
 import type { ExecSession, TerminalSize } from './exec.ts';
 
@@ -16,7 +20,7 @@ export interface AttachedClient {
   reject(error: unknown): void;
 }
 
-export interface AttachWaiters {
+export interface AttachGate {
   /** See `Engine.attach`. */
   attach(service: string, size?: TerminalSize): Promise<ExecSession>;
   /** Runs `start`: with the caller if the plan asks for one, and otherwise at once with null. */
@@ -27,7 +31,7 @@ export interface AttachWaiters {
   ): Promise<T>;
 }
 
-export function createAttachWaiters(): AttachWaiters {
+export function createAttachGate(): AttachGate {
   /** the starts that wait, by the id of their service; null until the caller has come */
   const waiting = new Map<string, AttachedClient | null>();
 
@@ -48,7 +52,8 @@ export function createAttachWaiters(): AttachWaiters {
       return new Promise((resolve, reject) => waiting.set(service, { size, resolve, reject }));
     },
     async meet({ labels }, unwanted, start) {
-      if (labels[ONE_OFF_LABEL] === undefined || labels[AWAITS_ATTACH_LABEL] === undefined) return start(null);
+      if (labels[ONE_OFF_LABEL] === undefined || labels[AWAITS_ATTACH_LABEL] === undefined)
+        return start(null);
       const caller = await callerOf(labels[SERVICE_ID_LABEL] ?? '', unwanted);
       return start(caller).catch((error: unknown) => {
         caller.reject(error);

@@ -1,10 +1,10 @@
 import type { Readable } from 'node:stream';
 import type {
+  BindMountFindings,
+  BindMountPlan,
   ContainerOptions,
   EngineEvent,
   EngineOp,
-  BindMountFindings,
-  BindMountPlan,
   HostRequirement,
   VolumeWriter,
 } from '../../../protocol/base/engine.ts';

@@ -2,7 +2,7 @@
  * Copying files from and to a container. Engines offer a copy as an exec session whose input or output is a tar
  * archive.
  */
-import type { FileInfo } from '../../../protocol/base/contract/api.ts';
+import type { ContainerPathStat } from '../../../protocol/base/contract/api.ts';
 import type { ExecSession } from './exec.ts';
 
 export interface CopyOptions {
@@ -78,7 +78,7 @@ export async function awaitSessionSuccess(session: ExecSession, host?: string): 
 }
 
 /** The session for a file that `look` has found; null if the path does not exist. */
-export const fileInfoSession = (found: FileInfo | null): ExecSession => ({
+export const fileInfoSession = (found: ContainerPathStat | null): ExecSession => ({
   ...OUTPUT_ONLY_SESSION,
   output: (async function* () {
     yield { stream: 'stdout', bytes: Buffer.from(JSON.stringify(found)) } as const;

@@ -1,44 +1,44 @@
 import type {
-  Confinement,
+  EngineConfinement,
   EngineEvent,
   EngineInfo,
   ObservedContainer,
 } from '../../../protocol/base/engine.ts';
 import { settledWithin } from '../../base/waiting.ts';
-import { createAttachWaiters } from './callers.ts';
+import { BindMountLedger } from './bind-mount-ledger.ts';
+import { createAttachGate } from './callers.ts';
 import type { Engine, EngineSetup } from './contract.ts';
 import { anonymousVolumePaths } from './docker/anonymous.ts';
 import { checkLogin } from './docker/check-login.ts';
-import { type DockerApi, connectDocker, type DockerTarget } from './docker/connection.ts';
-import { findContainerForCopy, dockerCopy } from './docker/copy.ts';
+import { connectDocker, type DockerApi, type DockerTarget } from './docker/connection.ts';
+import { dockerCopy, findContainerForCopy } from './docker/copy.ts';
 import { dockerCounters } from './docker/counters.ts';
 import { dialDocker } from './docker/dial.ts';
 import { dockerEndpoint } from './docker/endpoint.ts';
 import type { DockerEvent } from './docker/events.ts';
 import { dockerExec } from './docker/exec.ts';
 import { dockerBindMounts } from './docker/folders.ts';
-import { type DockerFreezer, createDockerFreezer } from './docker/freezes.ts';
+import { createDockerFreezer, type DockerFreezer } from './docker/freezes.ts';
 import { createHostnameRedirector } from './docker/host-names.ts';
 import { ensureImage } from './docker/image.ts';
 import { dockerImageMethods } from './docker/image-data.ts';
 import { readEngineTraits } from './docker/info.ts';
 import { assertSameEngineRun } from './docker/leaving.ts';
 import { listeningPortsReader } from './docker/listening.ts';
-import { logSizeLimiter } from './docker/log-limit.ts';
+import { defaultLogLimit } from './docker/log-limit.ts';
 import { dockerLogs } from './docker/logs.ts';
 import { meshSocketMounter } from './docker/mesh-socket/mount.ts';
-import { dockerObserver, type DockerObserver } from './docker/observe.ts';
+import { type DockerObserver, dockerObserver } from './docker/observe.ts';
 import { createPuller } from './docker/pull.ts';
 import { startDockerContainer } from './docker/start.ts';
 import { stopDockerContainer } from './docker/stop.ts';
 import { tagReader } from './docker/tags.ts';
 import { dockerUsage } from './docker/usage.ts';
-import { listDockerVolumes, removeDockerVolume, dockerVolumeFolder } from './docker/volumes.ts';
+import { dockerVolumeFolder, listDockerVolumes, removeDockerVolume } from './docker/volumes.ts';
 import { watchDocker } from './docker/watch.ts';
 import { createSoleWriterGuard, listVolumeWriters } from './docker/writers.ts';
-import { BindMountLedger } from './bind-mount-ledger.ts';
 import { hostUsageReader } from './host-usage.ts';
-import { type EngineDriver, createEngineOpRunner } from './operations.ts';
+import { createEngineOpRunner, type EngineDriver } from './operations.ts';
 import { createEventReporter } from './reporter.ts';
 
 /** A container whose first process was killed has ended after this time. */
@@ -47,7 +47,7 @@ const DYING_MS = 3_000;
 function connect(target: DockerTarget, { owner, timing }: EngineSetup) {
   const connection = connectDocker(target);
   const observer = dockerObserver(connection, owner, timing.callMs, timing.busyMs);
-  const logLimit = logSizeLimiter(connection, `shoal-log-probe-${owner.host}`, timing.createMs);
+  const logLimit = defaultLogLimit(connection, `shoal-log-probe-${owner.host}`, timing.createMs);
   return { connection, observer, logLimit, owner, timing, target };
 }
 
@@ -68,7 +68,7 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
   let listener: (event: EngineEvent) => void = () => undefined;
   let down: string | null = 'it is not connected yet';
   let startId = '';
-  let confined: Confinement = {};
+  let confined: EngineConfinement = {};
   let learning: Promise<unknown> | undefined;
   const events = createEventReporter((event) => {
     if (!closing.signal.aborted) listener(event);
@@ -83,7 +83,7 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
 
   const leaveToMesh = createHostnameRedirector(connection);
   const [book, confinement] = [new BindMountLedger(setup.foldersFile), () => confined];
-  const starter = { ...base, freezes, leaveToMesh, confinement, book, callers: createAttachWaiters() };
+  const starter = { ...base, freezes, leaveToMesh, confinement, book, callers: createAttachGate() };
   const withSocket = meshSocketMounter(connection, target.socketPath, setup, closing.signal);
   const guard = createSoleWriterGuard(connection, timing.callMs);
   const driver: EngineDriver = {
@@ -170,12 +170,19 @@ export function openDocker(target: DockerTarget, setup: EngineSetup): Engine {
   };
 }
 
-async function lookAt(observer: DockerObserver, freezes: DockerFreezer, name: string): Promise<ObservedContainer | null> {
+async function lookAt(
+  observer: DockerObserver,
+  freezes: DockerFreezer,
+  name: string,
+): Promise<ObservedContainer | null> {
   const holder = await observer.find(name);
   return holder.kind === 'ours' ? freezes.mark(holder.container) : null;
 }
 
-function imagePuller(connection: DockerApi, { timing, logins, watchArrival }: EngineSetup): EngineDriver['pull'] {
+function imagePuller(
+  connection: DockerApi,
+  { timing, logins, watchArrival }: EngineSetup,
+): EngineDriver['pull'] {
   const pull = createPuller(connection, timing, logins, watchArrival);
   return (image, policy, platform) =>
     ensureImage(connection, image, timing.callMs, pull, { policy, platform });

@@ -4,7 +4,7 @@ import { oneLine } from '../../base/system/error-text.ts';
 import type { EngineLogLine } from './contract.ts';
 
 /** Number of lines to look at, because the last lines may be blank. */
-export const LOG_TAIL_LINES = 10;
+export const LAST_LINE_LOOKBACK = 10;
 
 export async function lastLineOf(lines: AsyncIterable<EngineLogLine>): Promise<string | undefined> {
   let last: string | undefined;

@@ -2,17 +2,17 @@ import type {
   ClaimId,
   ContainerPlan,
   EngineOp,
+  HostRequirement,
   ObservedContainer,
   PullPolicy,
-  HostRequirement,
 } from '../../../protocol/base/engine.ts';
 import { type Semaphore, semaphore } from '../../base/semaphore.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import { backOff, delay } from '../../base/waiting.ts';
 import { StartBlocked } from './contract.ts';
-import { type KeyedQueue, createKeyedQueue } from './keyed-queue.ts';
+import { createKeyedQueue, type KeyedQueue } from './keyed-queue.ts';
 import type { EngineEventReporter } from './reporter.ts';
-import { requirementChecker, type EngineTraits } from './requirements.ts';
+import { type EngineTraits, requirementChecker } from './requirements.ts';
 import type { EngineTiming } from './timing.ts';
 
 export type StopOp = Omit<Extract<EngineOp, { op: 'stop' }>, 'op'>;
@@ -159,7 +159,8 @@ async function pull(context: OperationContext, op: Extract<EngineOp, { op: 'pull
 const lacks = async (
   context: OperationContext,
   requirements: readonly HostRequirement[],
-): Promise<HostRequirement[]> => context.missingOf(requirements, await context.driver.traits().catch(() => null));
+): Promise<HostRequirement[]> =>
+  context.missingOf(requirements, await context.driver.traits().catch(() => null));
 
 /**
  * Checks host requirements, one request at a time: each check may hang for as long as a file server does not

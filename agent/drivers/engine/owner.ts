@@ -1,10 +1,10 @@
 import type { ClaimId, ContainerPlan, ObservedContainer } from '../../../protocol/base/engine.ts';
 import {
-  HTTP_CHECK_LABEL,
-  CHECK_ORIGINS_LABEL,
+  CHECK_DOMAINS_LABEL,
   CLAIM_LABEL,
   CONTAINER_NAME_LABEL,
   HOST_ID_LABEL,
+  HTTP_CHECK_LABEL,
   JOINED_CONTAINERS_LABEL,
   MESH_ID_LABEL,
 } from '../../../protocol/base/formats/labels.ts';
@@ -26,8 +26,17 @@ export function isOurContainer(owner: ContainerOwner, labels: Labels): boolean {
 }
 
 /** The labels of a new container. The agent's labels win, so that no specification can hand a container to another agent. */
-export function containerLabels(owner: ContainerOwner, mesh: string, { name, claim, labels }: ContainerPlan): Labels {
-  const own = { [MESH_ID_LABEL]: mesh, [HOST_ID_LABEL]: owner.host, [CLAIM_LABEL]: claim, [CONTAINER_NAME_LABEL]: name };
+export function containerLabels(
+  owner: ContainerOwner,
+  mesh: string,
+  { name, claim, labels }: ContainerPlan,
+): Labels {
+  const own = {
+    [MESH_ID_LABEL]: mesh,
+    [HOST_ID_LABEL]: owner.host,
+    [CLAIM_LABEL]: claim,
+    [CONTAINER_NAME_LABEL]: name,
+  };
   return { ...labels, ...own };
 }
 
@@ -36,10 +45,10 @@ export const areLabelsInherited = (labels: Labels, ofImage: Labels): boolean =>
   [CLAIM_LABEL, CONTAINER_NAME_LABEL].every((label) => labels[label] === ofImage[label]);
 
 /** Reads from a container's labels which other containers it has joined, and its check. */
-export const factsFromLabels = ({
+export const joinedAndCheckOf = ({
   [JOINED_CONTAINERS_LABEL]: joined,
   [HTTP_CHECK_LABEL]: check,
-  [CHECK_ORIGINS_LABEL]: checkOrigins,
+  [CHECK_DOMAINS_LABEL]: checkOrigins,
 }: Labels): Pick<ObservedContainer, 'joined' | 'check' | 'checkOrigins'> => ({
   ...(joined !== undefined && { joined }),
   ...(check !== undefined && { check }),

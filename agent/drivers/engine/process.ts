@@ -3,21 +3,28 @@ import { resolve } from 'node:path';
 import type { EngineEvent } from '../../../protocol/base/engine.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import { backOff, delay } from '../../base/waiting.ts';
-import { createAttachWaiters } from './callers.ts';
-import type { Engine, EngineSetup, EngineLogLine, LogOptions } from './contract.ts';
+import { createAttachGate } from './callers.ts';
+import type { Engine, EngineLogLine, EngineSetup, LogOptions } from './contract.ts';
 import { hostUsageReader } from './host-usage.ts';
-import { type EngineDriver, createEngineOpRunner } from './operations.ts';
+import { createEngineOpRunner, type EngineDriver } from './operations.ts';
 import { processCopy } from './process/copy.ts';
 import { processEndpoint } from './process/endpoint.ts';
 import { processExec } from './process/exec.ts';
 import { createProcessFreezer, resumeProcess, signalContainer } from './process/freezes.ts';
-import { adoptProcesses, findOwnProcess, listOwnProcesses, type ProcessTable, startProcess, stopProcess } from './process/host.ts';
+import {
+  adoptProcesses,
+  findOwnProcess,
+  listOwnProcesses,
+  type ProcessTable,
+  startProcess,
+  stopProcess,
+} from './process/host.ts';
 import { dockerArch, processEngineInfo } from './process/identity.ts';
 import { processLogs } from './process/logs.ts';
 import { createPortAllocator } from './process/ports.ts';
 import type { SupervisedProcess } from './process/supervise.ts';
 import { processCounters, processUsage } from './process/usage.ts';
-import { listProcessVolumes, removeProcessVolume, ensureVolumeFolder } from './process/volumes.ts';
+import { ensureVolumeFolder, listProcessVolumes, removeProcessVolume } from './process/volumes.ts';
 import { createEventReporter } from './reporter.ts';
 
 /**
@@ -38,7 +45,7 @@ export function openProcessEngine(dir: string, { owner, log, timing }: EngineSet
     timing,
     containers: new Map(),
     ports: createPortAllocator(),
-    callers: createAttachWaiters(),
+    callers: createAttachGate(),
     changed: (name) => observe(name),
   };
   const freezes = createProcessFreezer(host);

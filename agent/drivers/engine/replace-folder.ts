@@ -34,7 +34,7 @@ export const removeReplacedFolder = (folder: string): Promise<void> =>
   rm(formerFolder(folder), { recursive: true, force: true });
 
 /** Puts the folder in the place of the empty folder `to`, and leaves an empty one behind. `recoverFolderSwap` completes that after a crash. */
-export async function moveFolder(folder: string, to: string): Promise<void> {
+export async function moveFolderContents(folder: string, to: string): Promise<void> {
   await removeReplacedFolder(folder);
   mkdirSync(formerFolder(folder));
   renameSync(folder, to);
@@ -42,14 +42,14 @@ export async function moveFolder(folder: string, to: string): Promise<void> {
 }
 
 /** Returns the path of the file that marks a folder as a copy of data whose home is another host. A move may replace the copy until somebody uses or changes it. */
-export const spareMarkerPath = (folder: string): string => hiddenSiblingPath(folder, 'spare');
+export const replaceableMarkPath = (folder: string): string => hiddenSiblingPath(folder, 'spare');
 
-export const hasSpareMarker = (folder: string): boolean => existsSync(spareMarkerPath(folder));
+export const hasReplaceableMark = (folder: string): boolean => existsSync(replaceableMarkPath(folder));
 
 /** Prepares a folder for a task: recovers from an interrupted replacement, and removes the spare mark. */
-export function prepareTaskFolder(folder: string): void {
+export function prepareVolumeFolder(folder: string): void {
   recoverFolderSwap(folder);
-  if (hasSpareMarker(folder)) rmSync(spareMarkerPath(folder));
+  if (hasReplaceableMark(folder)) rmSync(replaceableMarkPath(folder));
 }
 
 /** Puts the former folder back if the agent was killed while it was replaced. */

@@ -6,7 +6,7 @@ import { emulatorNames, type MachineType, runsNatively } from '../../../protocol
 import { parseMountRequirement } from '../../../protocol/model/services/shared-folders.ts';
 import { isResponsive } from '../../base/system/mounts.ts';
 import { settledWithin } from '../../base/waiting.ts';
-import { hasSharedFolder } from './shared-folder.ts';
+import { isShareMounted } from './shared-folder.ts';
 
 /** Facts that only the engine knows. */
 export interface EngineTraits extends MachineType {
@@ -21,7 +21,10 @@ type Look = (path: string) => Promise<boolean>;
  */
 export function requirementChecker(look: Look = isThere, hasImage: Look = async () => true) {
   const exists = unlessHanging(look);
-  return async (requirements: readonly HostRequirement[], traits: EngineTraits | null): Promise<HostRequirement[]> => {
+  return async (
+    requirements: readonly HostRequirement[],
+    traits: EngineTraits | null,
+  ): Promise<HostRequirement[]> => {
     const missing: HostRequirement[] = [];
     for (const requirement of requirements)
       if (!(await isHere(requirement, traits, exists, hasImage))) missing.push(requirement);
@@ -40,7 +43,7 @@ async function isHere(
   if (kind === 'path') return exists(name);
   if (kind === 'mount') {
     const { path, point } = parseMountRequirement(name);
-    return (await isResponsive(path)) && hasSharedFolder(path, point);
+    return (await isResponsive(path)) && isShareMounted(path, point);
   }
   if (kind === 'image') return hasImage(name);
   if (kind === 'gpu') return hasGpu(exists);

@@ -5,7 +5,7 @@ import { isNetworkFileSystem } from '../../../protocol/base/formats/folder.ts';
 import { mountContaining, readFstabMounts } from '../../base/system/mounts.ts';
 
 /** True if the shared folder is mounted. `point` is its mount point on other hosts, or `/` if they have none. */
-export function hasSharedFolder(path: string, point: string): boolean {
+export function isShareMounted(path: string, point: string): boolean {
   const real = tryOr(null, () => realpathSync(path));
   if (real === null) return false;
   const mount = mountContaining(real);

@@ -1,5 +1,8 @@
 /** Reads configs, secrets and logins from the core when the engine needs them. */
 
+import { statfsSync } from 'node:fs';
+import { join } from 'node:path';
+import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { StateReader } from '../../../protocol/base/state.ts';
 import { readFileContent } from '../../../protocol/model/objects/files/content.ts';
@@ -7,9 +10,6 @@ import { loadObject } from '../../../protocol/model/objects/store.ts';
 import { registryLoginType } from '../../../protocol/model/objects/types/login.ts';
 import type { Settings } from '../../base/settings.ts';
 import type { ConfigFileStorage } from './with-files.ts';
-import { statfsSync } from 'node:fs';
-import { join } from 'node:path';
-import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 
 /** `read` is null until the loop runs. No container starts before that. */
 interface Core {

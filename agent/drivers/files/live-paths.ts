@@ -3,10 +3,10 @@
 import { readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type {
-  Confinement,
+  DirectMount,
+  EngineConfinement,
   EngineEvent,
   FileMountPlan,
-  LiveMount,
   ObservedContainer,
 } from '../../../protocol/base/engine.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
@@ -21,8 +21,8 @@ export function linkLivePath(
   place: string,
   { version, livePath: path }: FileMountPlan,
   { isFolder }: FileContent,
-  confinement: Confinement,
-): LiveMount | null {
+  confinement: EngineConfinement,
+): DirectMount | null {
   if (path === undefined) return null;
   const stats = isMountable(path, confinement) ? statSync(path) : null;
   const isAlike = isFolder ? stats?.isDirectory() : stats?.isFile();
@@ -31,14 +31,16 @@ export function linkLivePath(
   return { version, path, inode: identifyPath(path)?.id === '' ? '' : inodeIdOf(stats) };
 }
 
-export const recordLivePaths = (folder: string, paths: LiveMount[]): void =>
+export const recordLivePaths = (folder: string, paths: DirectMount[]): void =>
   writeFileSync(join(folder, RECORD), JSON.stringify(paths), { mode: 0o600 });
 
 /** Adds to each container of an event which project paths it has mounted. `roots` lists the folders that have a subfolder for each container. */
 export function withLivePathRecords(event: EngineEvent, roots: () => string[]): EngineEvent {
   function completed(container: ObservedContainer): ObservedContainer {
     const records = roots().flatMap((root) =>
-      tryOr<LiveMount[][]>([], () => [JSON.parse(readFileSync(join(root, container.name, RECORD), 'utf8'))]),
+      tryOr<DirectMount[][]>([], () => [
+        JSON.parse(readFileSync(join(root, container.name, RECORD), 'utf8')),
+      ]),
     );
     return records.length > 0 ? { ...container, livePaths: records.flat() } : container;
   }

@@ -2,7 +2,7 @@
 
 import { lstatSync, readdirSync, readFileSync, realpathSync, type Stats, statSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Confinement } from '../../../protocol/base/engine.ts';
+import type { EngineConfinement } from '../../../protocol/base/engine.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { isWithin } from '../../../protocol/base/formats/folder.ts';
 import { fileIdentity, identityWithoutDevice } from '../../../protocol/base/formats/local-files.ts';
@@ -29,7 +29,7 @@ export function statTree(root: string): TreeStats {
 export const inodeIdOf = (stats: Stats): string => identityWithoutDevice(fileIdentity(stats));
 
 /** True if a project's path may be mounted directly. It may not with SELinux, where Docker would relabel the user's files, nor with a snap, which sees only parts of its host, nor if the path has become a symlink, which may lead anywhere. */
-export const isMountable = (path: string, { hasSelinux, isSnap }: Confinement): boolean =>
+export const isMountable = (path: string, { hasSelinux, isSnap }: EngineConfinement): boolean =>
   !hasSelinux && !isSnap && tryOr(false, () => realpathSync(path) === path);
 
 /** True if a symlink below `root` points outside it. That link would be broken in a container, whereas the copy contains its target. */
@@ -39,7 +39,11 @@ export const hasEscapingSymlink = (root: string): boolean =>
   );
 
 /** Compares names and content. Only files of the expected size are read. */
-export function matchesStoredCopy(root: string, listing: TreeStats, { bytes, isFolder }: FileContent): boolean {
+export function matchesStoredCopy(
+  root: string,
+  listing: TreeStats,
+  { bytes, isFolder }: FileContent,
+): boolean {
   const entries = isFolder
     ? [{ path: '', content: undefined }, ...unpackFolder(bytes)]
     : [{ path: '', content: bytes }];

@@ -4,18 +4,18 @@ import { type FSWatcher, watch } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import type { PathStatus } from '../../../protocol/base/engine.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import type { CoreEvent } from '../../../protocol/base/input.ts';
+import type { IncomingEvent } from '../../../protocol/base/input.ts';
 import type { StateReader } from '../../../protocol/base/state.ts';
 import { sameValue } from '../../../protocol/base/wire/same.ts';
 import { readFileContent } from '../../../protocol/model/objects/files/content.ts';
 import { watchedProjectPaths } from '../../../protocol/reconcile/containers/project-paths.ts';
 import { isResponsive } from '../../base/system/mounts.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
-import { matchesStoredCopy, inodeIdOf, type TreeStats, statTree } from './project-path.ts';
+import { inodeIdOf, matchesStoredCopy, statTree, type TreeStats } from './project-path.ts';
 
 interface Core {
   read: StateReader;
-  post(event: CoreEvent): void;
+  post(event: IncomingEvent): void;
 }
 
 /** Interval of polling, since the kernel reports no change that is made on a file server or in a parent folder. */

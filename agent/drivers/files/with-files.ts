@@ -5,7 +5,7 @@
 
 import { existsSync, mkdirSync, readdirSync, renameSync, rmdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { Confinement, ContainerPlan, EngineEvent } from '../../../protocol/base/engine.ts';
+import type { ContainerPlan, EngineConfinement, EngineEvent } from '../../../protocol/base/engine.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import { remappedRootIds, snapMountError } from '../engine/docker/confinement.ts';
@@ -29,7 +29,7 @@ export function withConfigsAndSecrets(engine: Engine, places: ConfigFileStorage)
   let report: (event: EngineEvent) => void = () => undefined;
   /** names of containers that are being started, by claim: an inventory may not list them yet */
   const starting = new Map<string, string>();
-  let confinement: Confinement = {};
+  let confinement: EngineConfinement = {};
 
   function hear(event: EngineEvent): void {
     if (event.event === 'up') confinement = event.info;
@@ -71,7 +71,11 @@ export function withConfigsAndSecrets(engine: Engine, places: ConfigFileStorage)
   };
 }
 
-function withMounts(plan: ContainerPlan, places: ConfigFileStorage, confinement: Confinement): ContainerPlan {
+function withMounts(
+  plan: ContainerPlan,
+  places: ConfigFileStorage,
+  confinement: EngineConfinement,
+): ContainerPlan {
   const { files = [], options } = plan;
   const all = files.map((file, at) => ({ file, name: String(at) }));
   const Mounts = [true, false].flatMap((isSecret) => {

@@ -28,7 +28,10 @@ export function encryptHeartbeat(datagram: Uint8Array, sender: HostId, key: KeyO
 }
 
 /** Returns undefined unless the bytes were encrypted with one of the keys that `keysOf` finds for their sender. */
-export function decryptHeartbeat(bytes: Uint8Array, keysOf: (prefix: string) => KeyObject[]): Uint8Array | undefined {
+export function decryptHeartbeat(
+  bytes: Uint8Array,
+  keysOf: (prefix: string) => KeyObject[],
+): Uint8Array | undefined {
   if (bytes[0] !== VERSION || bytes.length > BODY_OFFSET + MAX_HEARTBEAT_BYTES + TAG_BYTES) return undefined;
   const prefix = String.fromCharCode(...bytes.subarray(1, NONCE_OFFSET));
   return keysOf(prefix)

@@ -9,7 +9,7 @@ import {
   type KeyObject,
 } from 'node:crypto';
 import type { HostId } from '../../../protocol/base/identity.ts';
-import { TAG_BYTES } from '../../../protocol/membership/heartbeat/packet.ts';
+import { MAC_BYTES } from '../../../protocol/membership/heartbeat/packet.ts';
 import type { HeartbeatIdentity, PairMac } from '../../../protocol/membership/heartbeat/types.ts';
 
 /** DER headers (RFC 8410) that turn 32 raw bytes into a key that Node can read. */
@@ -47,7 +47,7 @@ export function createPairKeys(identity: HeartbeatIdentity, dhPrivateKey: Uint8A
   return {
     mac(peer, bytes) {
       const key = sharedWith(peer)?.mac;
-      return key && createHmac('sha256', key).update(bytes).digest().subarray(0, TAG_BYTES);
+      return key && createHmac('sha256', key).update(bytes).digest().subarray(0, MAC_BYTES);
     },
     cipherKey: (peer) => sharedWith(peer)?.cipher,
     know(peers) {

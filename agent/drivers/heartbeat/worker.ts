@@ -1,17 +1,17 @@
 /** The heartbeat thread: a socket, a clock and the pure heartbeat machine. Nothing that the main thread does delays it. */
 
 import type { KeyObject } from 'node:crypto';
+import { readlinkSync } from 'node:fs';
+import { constants, setPriority } from 'node:os';
 import { parentPort, workerData } from 'node:worker_threads';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { createHeartbeat, stepHeartbeat } from '../../../protocol/membership/heartbeat/machine.ts';
 import type { HeartbeatInput, HeartbeatPeer } from '../../../protocol/membership/heartbeat/types.ts';
 import { decryptHeartbeat, encryptHeartbeat } from './encryption.ts';
 import { createPairKeys } from './keys.ts';
-import type { FromHeartbeatWorker, ToHeartbeatWorker, HeartbeatWorkerData } from './messages.ts';
+import type { FromHeartbeatWorker, HeartbeatWorkerData, ToHeartbeatWorker } from './messages.ts';
 import { addCounters, loadDigest, loadLastCounter, mainLoopStallMs, storeLastCounter } from './shared.ts';
 import { openDatagramSocket } from './socket.ts';
-import { readlinkSync } from 'node:fs';
-import { constants, setPriority } from 'node:os';
 
 const { listen, identity, dhPrivateKey, tunables, words }: HeartbeatWorkerData = workerData;
 const tell = (message: FromHeartbeatWorker): void => parentPort?.postMessage(message);

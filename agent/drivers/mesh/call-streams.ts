@@ -2,7 +2,7 @@
 import type { Stream } from '@libp2p/interface';
 import { type CallStream, createCallStream, type ReadLimits } from './frame-stream.ts';
 import type { MeshLink } from './links.ts';
-import { type PendingBulkTickets, bulkConnector } from './second-connection.ts';
+import { bulkConnector, type PendingBulkTickets } from './second-connection.ts';
 
 /** unread bytes of all calls that one member has opened here */
 const MAX_UNREAD_BYTES = 32 * 1024 * 1024;

@@ -4,7 +4,7 @@
  */
 import type { Connection } from '@libp2p/interface';
 import type { MeshCertificate } from '../../../protocol/rows/trust/certificate.ts';
-import type { MeshLink, LinkTable } from './links.ts';
+import type { LinkTable, MeshLink } from './links.ts';
 
 /** `void`: an unknown host whose certificate chain depends on a removed host */
 export type MembershipStatus = 'member' | 'removed' | 'void';
@@ -22,7 +22,10 @@ const SHORT_LINK_MS = 3_000;
 const REMOVED = 'that host was removed from the mesh';
 
 /** Closes a new link of a revoked key, at once or after a short time. Returns false if it is closed at once: the core must then not hear of it. */
-export function screenNewLink({ standing, short }: RevocationState, { chain, connection }: MeshLink): boolean {
+export function screenNewLink(
+  { standing, short }: RevocationState,
+  { chain, connection }: MeshLink,
+): boolean {
   const found = standing(chain);
   const end = (): void => connection.abort(new Error(REMOVED));
   if (found === 'void') end();

@@ -4,7 +4,7 @@ import type { HostId } from '../../../protocol/base/identity.ts';
 import { backoffMs } from '../../base/waiting.ts';
 import { toMultiaddr } from './address.ts';
 import { HandshakeRefused } from './handshake.ts';
-import { MIN_HANDSHAKE_MS, MAX_HANDSHAKE_MS } from './limits.ts';
+import { MAX_HANDSHAKE_MS, MIN_HANDSHAKE_MS } from './limits.ts';
 import { awaitPeerHostId, type LinkTable, waitForLink } from './links.ts';
 import { probeTcp } from './probe.ts';
 

@@ -1,21 +1,21 @@
 /** Keeps connections to the ring neighbours, and connects to other hosts on demand. */
 
 import type { Connection, Stream } from '@libp2p/interface';
-import type { LinkTarget } from '../../../protocol/base/effect.ts';
+import type { PeerEndpoint } from '../../../protocol/base/effect.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { errorText } from '../../base/system/error-text.ts';
 import { backoffMs } from '../../base/waiting.ts';
-import { MIN_HANDSHAKE_MS, MAX_HANDSHAKE_MS } from './limits.ts';
-import { activeLink, awaitPeerHostId, type MeshLink, type LinkTable, waitForLink } from './links.ts';
+import { MAX_HANDSHAKE_MS, MIN_HANDSHAKE_MS } from './limits.ts';
+import { activeLink, awaitPeerHostId, type LinkTable, type MeshLink, waitForLink } from './links.ts';
 
 export interface Dialler {
   readonly table: LinkTable;
   readonly ownHost: HostId;
   /** opens a connection; the certificate handshake then starts automatically */
-  readonly connect: (target: LinkTarget, signal: AbortSignal) => Promise<Connection>;
+  readonly connect: (target: PeerEndpoint, signal: AbortSignal) => Promise<Connection>;
   readonly log: (line: string) => void;
   readonly neighbours: Map<HostId, Neighbour>;
-  readonly known: Map<HostId, LinkTarget>;
+  readonly known: Map<HostId, PeerEndpoint>;
   readonly onDemand: Map<HostId, Promise<MeshLink>>;
   /** members that did not answer, each with the monotonic time until which it is not dialled on demand */
   readonly quietUntil: Map<HostId, number>;
@@ -25,7 +25,7 @@ export interface Dialler {
 }
 
 interface Neighbour {
-  target: LinkTarget;
+  target: PeerEndpoint;
   failures: number;
   dialling: boolean;
   timer?: NodeJS.Timeout;
@@ -52,7 +52,7 @@ export const isNeighbour = (dialler: Dialler, host: HostId): boolean => dialler.
 /** Sets the neighbours and returns the hosts that were added and removed. */
 export function setNeighbours(
   dialler: Dialler,
-  targets: readonly LinkTarget[],
+  targets: readonly PeerEndpoint[],
 ): { added: HostId[]; removed: HostId[] } {
   const wanted = new Map(targets.filter(({ host }) => host !== dialler.ownHost).map((t) => [t.host, t]));
   const removed = [...dialler.neighbours.keys()].filter((host) => !wanted.has(host));
@@ -74,7 +74,7 @@ export function setNeighbours(
   return { added, removed };
 }
 
-export function setKnownHosts(dialler: Dialler, targets: readonly LinkTarget[]): void {
+export function setKnownHosts(dialler: Dialler, targets: readonly PeerEndpoint[]): void {
   dialler.known.clear();
   for (const target of targets) dialler.known.set(target.host, target);
 }
@@ -128,7 +128,7 @@ export function stopDialling(dialler: Dialler): void {
 }
 
 /** Dials a neighbour with a new address at once. */
-function retarget(dialler: Dialler, neighbour: Neighbour, target: LinkTarget): void {
+function retarget(dialler: Dialler, neighbour: Neighbour, target: PeerEndpoint): void {
   const moved = neighbour.target.address !== target.address || neighbour.target.port !== target.port;
   neighbour.target = target;
   if (!moved || activeLink(dialler.table, target.host)) return;
@@ -186,7 +186,7 @@ async function openLink(dialler: Dialler, host: HostId): Promise<MeshLink> {
 }
 
 /** Dials and waits for a link. The peer may reach us first while our dial hangs: the first link counts. For a host that is alive, the timeout doubles after each dial that has timed out. */
-async function dialAndWait({ table, connect, late }: Dialler, target: LinkTarget): Promise<MeshLink> {
+async function dialAndWait({ table, connect, late }: Dialler, target: PeerEndpoint): Promise<MeshLink> {
   const lateDials = table.lives(target.address) ? (late.get(target.host) ?? 0) : 0;
   const signal = AbortSignal.timeout(backoffMs(MIN_HANDSHAKE_MS, MAX_HANDSHAKE_MS, lateDials));
   const waiting = waitForLink(table, target.host, signal);

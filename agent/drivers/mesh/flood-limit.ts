@@ -3,7 +3,7 @@
  * about ten times a busy mesh's needs (rule R16). Excess messages are neither read nor relayed; repair delivers
  * their rows later.
  */
-import { type RateLimit, type Budget, spendBudget } from '../../../protocol/base/budget.ts';
+import { type RateLimit, type TokenBucket, takeTokens } from '../../../protocol/base/budget.ts';
 
 const BYTES: RateLimit = { perSecond: 2 * 1024 * 1024, atOnce: 8 * 1024 * 1024 };
 const MESSAGES: RateLimit = { perSecond: 400, atOnce: 2_000 };
@@ -17,13 +17,13 @@ export type FloodLimitVerdict = 'take' | 'leave' | 'flooder';
 
 /** `now` returns monotonic ms. */
 export function createFloodLimit(now: () => number): (from: string, bytes: number) => FloodLimitVerdict {
-  const budgets = new Map<string, Budget>();
+  const budgets = new Map<string, TokenBucket>();
   return (from, bytes) => {
     const at = now();
     const isWithin =
-      spendBudget(budgets, `messages ${from}`, 1, at, MESSAGES) &&
-      spendBudget(budgets, `bytes ${from}`, bytes, at, BYTES);
+      takeTokens(budgets, `messages ${from}`, 1, at, MESSAGES) &&
+      takeTokens(budgets, `bytes ${from}`, bytes, at, BYTES);
     if (isWithin) return 'take';
-    return spendBudget(budgets, `excess ${from}`, 1, at, EXCESS) ? 'leave' : 'flooder';
+    return takeTokens(budgets, `excess ${from}`, 1, at, EXCESS) ? 'leave' : 'flooder';
   };
 }

@@ -109,7 +109,7 @@ export function removeFloodLink(gossip: FloodPubsub, link: MeshLink): void {
 }
 
 /** True if the peer counts this host among its neighbours, even if this host does not count the peer. */
-export const isPeerFlooding = (gossip: FloodPubsub, link: MeshLink): boolean =>
+export const hasInboundGossip = (gossip: FloodPubsub, link: MeshLink): boolean =>
   (gossip.streams.get(link)?.inbound.size ?? 0) > 0;
 
 /** Repairs the flood; call it once a second. gossipsub does not replace a lost stream of an open connection. */

@@ -13,7 +13,10 @@ import type { CallStream } from './frame-stream.ts';
 export const HANDSHAKE_PROTOCOL = '/shoal/certificate/1';
 
 /** Checks the peer's encoded chain. Returns its host id and an admission for it (rule T10), or why it is refused. */
-export type CheckPeerChain = (chain: Uint8Array, admissions: readonly Uint8Array[]) => Admitted | { refused: string };
+export type CheckPeerChain = (
+  chain: Uint8Array,
+  admissions: readonly Uint8Array[],
+) => Admitted | { refused: string };
 type Admitted = { host: string; admission?: Uint8Array };
 
 export interface HandshakeOptions {
@@ -44,14 +47,20 @@ interface Note {
 }
 
 /** Runs the handshake as the dialling side. Throws if either side refuses the other. */
-export async function handshakeAsDialer(stream: CallStream, greeting: HandshakeOptions): Promise<HandshakeResult> {
+export async function handshakeAsDialer(
+  stream: CallStream,
+  greeting: HandshakeOptions,
+): Promise<HandshakeResult> {
   await say(stream, { chain: greeting.ownChain, passes: greeting.ownAdmissions });
   const { host, admission } = await judged(stream, greeting);
   await say(stream, { step: 'ok', pass: admission });
   return decide(stream, greeting, host);
 }
 
-export async function handshakeAsListener(stream: CallStream, greeting: HandshakeOptions): Promise<HandshakeResult> {
+export async function handshakeAsListener(
+  stream: CallStream,
+  greeting: HandshakeOptions,
+): Promise<HandshakeResult> {
   const { host, admission } = await judged(stream, greeting);
   await say(stream, { chain: greeting.ownChain, passes: greeting.ownAdmissions, pass: admission });
   const answer = await hear(stream);
@@ -70,7 +79,11 @@ async function judged(stream: CallStream, greeting: HandshakeOptions): Promise<A
   throw new HandshakeRefused(`the peer is not a member: ${escapeBreaks(verdict.refused)}`);
 }
 
-async function decide(stream: CallStream, greeting: HandshakeOptions, host: string): Promise<HandshakeResult> {
+async function decide(
+  stream: CallStream,
+  greeting: HandshakeOptions,
+  host: string,
+): Promise<HandshakeResult> {
   if (greeting.ownHost < host) {
     const use = greeting.choose(host) ? 'use' : 'spare';
     await say(stream, { step: use });

@@ -8,11 +8,13 @@ export const MAX_HANDSHAKE_MS = 24_000;
 export type IsMemberAliveAt = (address: string) => boolean;
 
 /** Returns the time that a new connection has for each of its two handshakes. */
-export const handshakeTimeoutMs = (lives: IsMemberAliveAt, { remoteAddr }: Pick<MultiaddrConnection, 'remoteAddr'>): number =>
-  lives(remoteAddr.getComponents()[0]?.value ?? '') ? MAX_HANDSHAKE_MS : MIN_HANDSHAKE_MS;
+export const handshakeTimeoutMs = (
+  lives: IsMemberAliveAt,
+  { remoteAddr }: Pick<MultiaddrConnection, 'remoteAddr'>,
+): number => (lives(remoteAddr.getComponents()[0]?.value ?? '') ? MAX_HANDSHAKE_MS : MIN_HANDSHAKE_MS);
 
 /** Ends inbound connections whose encryption is not set up in time. libp2p itself has only one limit for all peers. */
-export function limitHandshakes(lives: IsMemberAliveAt): ConnectionGater {
+export function timeOutHandshakes(lives: IsMemberAliveAt): ConnectionGater {
   const timers = new WeakMap<MultiaddrConnection, NodeJS.Timeout>();
   return {
     denyInboundConnection(connection) {

@@ -112,13 +112,17 @@ export function failHandshake(guest: TrackedConnection, why: Error): void {
 }
 
 /** Decides, on the host with the lower id, whether a new connection to a host replaces the current connection. */
-export function wantsConnection(table: LinkTable, host: HostId): boolean {
+export function shouldReplaceLink(table: LinkTable, host: HostId): boolean {
   const current = table.active.get(host);
   return current?.connection.status !== 'open' || performance.now() - current.since > CROSSING_MS;
 }
 
 /** Records a successful handshake, and puts the connection into use or closes it as spare. */
-export function completeHandshake(table: LinkTable, guest: TrackedConnection, outcome: HandshakeResult): void {
+export function completeHandshake(
+  table: LinkTable,
+  guest: TrackedConnection,
+  outcome: HandshakeResult,
+): void {
   clearTimeout(guest.deadline);
   guest.host = outcome.host;
   guest.greeted.resolve(outcome.host);

@@ -4,15 +4,21 @@
  */
 
 import type { Connection, Libp2p, Stream } from '@libp2p/interface';
-import type { LinkTarget } from '../../../protocol/base/effect.ts';
-import type { SocketAddress, HostId, MeshId } from '../../../protocol/base/identity.ts';
+import type { PeerEndpoint } from '../../../protocol/base/effect.ts';
+import type { HostId, MeshId, SocketAddress } from '../../../protocol/base/identity.ts';
 import type { MeshCertificate } from '../../../protocol/rows/trust/certificate.ts';
 import type { Crypto } from '../../../protocol/rows/trust/crypto.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import { remoteAddress, toMultiaddr } from './address.ts';
 import { limitUnreadBytes, trackedCallStream } from './call-streams.ts';
-import { type RevocationState, screenNewLink, closeRevokedLinks, requireMemberLink, type MembershipStatus } from './cutoff.ts';
-import { isLinkDead, ackOverdueMs, enableTcpKeepalive } from './dead-links.ts';
+import {
+  closeRevokedLinks,
+  type MembershipStatus,
+  type RevocationState,
+  requireMemberLink,
+  screenNewLink,
+} from './cutoff.ts';
+import { ackOverdueMs, enableTcpKeepalive, isLinkDead } from './dead-links.ts';
 import { addressDialler } from './dial-address.ts';
 import {
   createDialler,
@@ -28,11 +34,11 @@ import { createFloodLimit } from './flood-limit.ts';
 import { type CallStream, readFrames } from './frame-stream.ts';
 import {
   addFloodLink,
-  isPeerFlooding,
   createFloodPubsub,
-  removeFloodLink,
-  publishFlood,
   type FloodPubsub,
+  hasInboundGossip,
+  publishFlood,
+  removeFloodLink,
   repairFloodStreams,
   startFlood,
 } from './gossip.ts';
@@ -40,19 +46,19 @@ import { HANDSHAKE_PROTOCOL } from './handshake.ts';
 import type { IsMemberAliveAt } from './limits.ts';
 import {
   activeLink,
+  awaitVerifiedLink,
   connectionClosed,
   createLinkTable,
   dropHost,
-  type MeshLink,
   type LinkTable,
-  awaitVerifiedLink,
+  type MeshLink,
 } from './links.ts';
 import { createLibp2pNode, listeningPort, startLibp2pNode } from './node.ts';
-import { createOutbox, FRAMES_PROTOCOL, dropOutboxStream, type Outbox, enqueueMessage } from './outbox.ts';
+import { createOutbox, dropOutboxStream, enqueueMessage, type Outbox, UNICAST_PROTOCOL } from './outbox.ts';
 import { closeReplacedLink } from './replaced.ts';
 import type { PendingBulkTickets } from './second-connection.ts';
 import { loadTcpInfoBinding } from './tcp-info.ts';
-import { answerHandshake, type HandshakeContext, beginHandshake } from './welcome.ts';
+import { answerHandshake, beginHandshake, type HandshakeContext } from './welcome.ts';
 
 export type { CallStream } from './frame-stream.ts';
 
@@ -61,7 +67,10 @@ export interface MeshEvents {
    * A host is connected: certificates are verified, and the link works both ways. For an inbound link, `port` is
    * the peer's source port.
    */
-  peerUp(host: HostId, link: { chain: MeshCertificate[]; address: string; port: number; inbound: boolean }): void;
+  peerUp(
+    host: HostId,
+    link: { chain: MeshCertificate[]; address: string; port: number; inbound: boolean },
+  ): void;
   /** The last connection to a host has ended. */
   peerDown(host: HostId): void;
   /** A host sent a message with send(). If this returns a promise, no more is read from that host until it resolves. */
@@ -76,13 +85,13 @@ export interface Mesh {
   /** Starts listening. Throws one line when the address cannot be used. */
   start(): Promise<void>;
   /** Sets the ring neighbours. They are dialled until they answer, and carry the flood. */
-  setLinks(targets: readonly LinkTarget[]): void;
+  setLinks(targets: readonly PeerEndpoint[]): void;
   /** Sets the addresses of all members, for on-demand links, which carry no flood and close after 30 s idle. */
-  know(targets: readonly LinkTarget[]): void;
+  know(targets: readonly PeerEndpoint[]): void;
   /** Dials a member whose id is not known yet. Rejects with one line. */
   dial(address: string, port: number): Promise<HostId>;
   /** Connects to a host that is not a member, if it has that address. Never throws. */
-  visit(target: LinkTarget): void;
+  visit(target: PeerEndpoint): void;
   /**
    * Sends a message of up to 1 MiB, at most once, and in order within one connection. Never throws: messages that
    * cannot be delivered are logged.
@@ -189,12 +198,18 @@ function assemble(options: MeshOptions): Parts {
     },
     options.lives ?? (() => false),
   );
-  const cutoff: RevocationState = { table, standing: options.standing ?? (() => 'member'), short: new WeakSet() };
-  const gossip = createFloodPubsub(async (connection) => requireMemberLink(cutoff, await awaitVerifiedLink(table, connection)));
-  const connect = (target: LinkTarget, signal: AbortSignal): Promise<Connection> =>
+  const cutoff: RevocationState = {
+    table,
+    standing: options.standing ?? (() => 'member'),
+    short: new WeakSet(),
+  };
+  const gossip = createFloodPubsub(async (connection) =>
+    requireMemberLink(cutoff, await awaitVerifiedLink(table, connection)),
+  );
+  const connect = (target: PeerEndpoint, signal: AbortSignal): Promise<Connection> =>
     dialNode(parts, toMultiaddr(target.address, target.port, target.publicKey), signal);
   const dialler = createDialler({ table, ownHost, connect, log });
-  const open: Outbox['open'] = (host, signal) => openStreamTo(dialler, host, FRAMES_PROTOCOL, signal);
+  const open: Outbox['open'] = (host, signal) => openStreamTo(dialler, host, UNICAST_PROTOCOL, signal);
   const outbox = createOutbox({ open, log });
   const welcoming: HandshakeContext = {
     table,
@@ -244,8 +259,10 @@ async function start(parts: Parts): Promise<void> {
     // Remove non-members from the peer store at once: they can make any number of keys.
     if (table.seen.get(detail)?.host === undefined) node.peerStore.delete(detail.remotePeer).catch(() => {});
   });
-  await node.handle(HANDSHAKE_PROTOCOL, (stream, connection) => answerHandshake(welcoming, stream, connection));
-  await node.handle(FRAMES_PROTOCOL, (stream, connection) => receiveFrames(parts, stream, connection));
+  await node.handle(HANDSHAKE_PROTOCOL, (stream, connection) =>
+    answerHandshake(welcoming, stream, connection),
+  );
+  await node.handle(UNICAST_PROTOCOL, (stream, connection) => receiveFrames(parts, stream, connection));
   await node.handle(CALL_PROTOCOL, (stream, connection) => receiveCall(parts, stream, connection), {
     maxInboundStreams: MAX_CALLS_PER_LINK,
     maxOutboundStreams: MAX_CALLS_PER_LINK,
@@ -281,7 +298,7 @@ async function close(parts: Parts): Promise<void> {
   await parts.node?.stop();
 }
 
-function setLinks(parts: Parts, targets: readonly LinkTarget[]): void {
+function setLinks(parts: Parts, targets: readonly PeerEndpoint[]): void {
   const { added, removed } = setNeighbours(parts.dialler, targets);
   closeRevokedLinks(parts.cutoff);
   for (const host of removed) {
@@ -336,7 +353,7 @@ function mend(parts: Parts): void {
       continue;
     }
     const needed =
-      isNeighbour(parts.dialler, link.host) || isPeerFlooding(parts.gossip, link) || link.calls > 0;
+      isNeighbour(parts.dialler, link.host) || hasInboundGossip(parts.gossip, link) || link.calls > 0;
     if (needed || now - link.usedAt < (parts.options.idleMs ?? IDLE_MS)) continue;
     link.connection.close().catch(() => link.connection.abort(new Error('idle')));
   }
@@ -362,10 +379,15 @@ async function receiveFrames(parts: Parts, stream: Stream, connection: Connectio
 }
 
 async function receiveCall(parts: Parts, stream: Stream, connection: Connection): Promise<void> {
-  const ofCaller = awaitVerifiedLink(parts.table, connection).then((link) => requireMemberLink(parts.cutoff, link));
+  const ofCaller = awaitVerifiedLink(parts.table, connection).then((link) =>
+    requireMemberLink(parts.cutoff, link),
+  );
   const link = await admitted(stream, ofCaller);
   if (!link) return;
-  parts.options.events.call(link.host, trackedCallStream(parts.expected, link, stream, limitUnreadBytes(link, stream)));
+  parts.options.events.call(
+    link.host,
+    trackedCallStream(parts.expected, link, stream, limitUnreadBytes(link, stream)),
+  );
 }
 
 /** Returns the link behind a stream. If the connection belongs to no member, the stream is closed and the result is undefined. */

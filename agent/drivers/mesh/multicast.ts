@@ -3,7 +3,7 @@
  * does not work.
  */
 import { createSocket, type Socket } from 'node:dgram';
-import { type Budget, spendBudget } from '../../../protocol/base/budget.ts';
+import { type TokenBucket, takeTokens } from '../../../protocol/base/budget.ts';
 
 /**
  * A multicast address for private use (RFC 2365). The port belongs to no single agent, so agents that share a kernel
@@ -28,7 +28,7 @@ export function openMulticast(
   log: (line: string) => void,
 ): Multicast {
   const socket = createSocket({ type: 'udp4', reuseAddr: true });
-  const budgets = new Map<string, Budget>();
+  const budgets = new Map<string, TokenBucket>();
   let joined = '';
   let isOpen = false;
   let complaint = '';
@@ -51,7 +51,7 @@ export function openMulticast(
   };
   socket.on('error', complain);
   socket.on('message', (bytes, { address }) => {
-    if (bytes.length <= MAX_BYTES && spendBudget(budgets, 'heard', 1, performance.now(), HEARD))
+    if (bytes.length <= MAX_BYTES && takeTokens(budgets, 'heard', 1, performance.now(), HEARD))
       heard(bytes, address);
   });
   socket.bind(MULTICAST_GROUP.port, () => {
@@ -61,7 +61,13 @@ export function openMulticast(
   return {
     say: (bytes) => {
       join();
-      if (joined !== '') socket.send(bytes, MULTICAST_GROUP.port, MULTICAST_GROUP.address, (error) => error && complain(error));
+      if (joined !== '')
+        socket.send(
+          bytes,
+          MULTICAST_GROUP.port,
+          MULTICAST_GROUP.address,
+          (error) => error && complain(error),
+        );
     },
     close: () => new Promise((resolve) => socket.close(() => resolve())),
   };

@@ -3,12 +3,18 @@
  * reads a line's length prefix without a limit, and some 100 kB of 0xff would block the agent for seconds. Here
  * such a line closes its connection or stream.
  */
+
+import { Socket } from 'node:net';
 import { noise } from '@chainsafe/libp2p-noise';
 import { yamux } from '@chainsafe/libp2p-yamux';
-import type { ConnectionEncrypter, ConnectionProtector, StreamMuxerFactory } from '@libp2p/interface';
+import type {
+  ConnectionEncrypter,
+  ConnectionProtector,
+  MessageStream,
+  StreamMuxer,
+  StreamMuxerFactory,
+} from '@libp2p/interface';
 import { interceptMethod } from './before.ts';
-import type { MessageStream, StreamMuxer } from '@libp2p/interface';
-import { Socket } from 'node:net';
 
 type Encryption = ReturnType<typeof noise>;
 type Multiplexing = ReturnType<typeof yamux>;
@@ -30,7 +36,7 @@ export const limitNegotiationLines = (): ConnectionProtector => ({
  * Wraps Noise so that the handshake must also select the multiplexer. Agents always do that, so a peer that would
  * negotiate the multiplexer afterwards is refused.
  */
-export const guardedNoise =
+export const noiseRequiringMuxer =
   (...options: Parameters<typeof noise>): ((...parts: Parameters<Encryption>) => ConnectionEncrypter) =>
   (...parts) => {
     const inner: ConnectionEncrypter = noise(...options)(...parts);
@@ -46,7 +52,7 @@ export const guardedNoise =
   };
 
 /** Checks the lines of every stream that a peer opens, up to its protocol. */
-export const guardedYamux =
+export const lineLimitedYamux =
   (...options: Parameters<typeof yamux>): ((...parts: Parameters<Multiplexing>) => StreamMuxerFactory) =>
   (...parts) => {
     const inner: StreamMuxerFactory = yamux(...options)(...parts);

@@ -8,10 +8,10 @@ import { errorText } from '../../base/system/error-text.ts';
 import { encodeFrame, MAX_FRAME_BYTES, waitUntilWritable } from './frame-stream.ts';
 import type { MeshLink } from './links.ts';
 
-export const FRAMES_PROTOCOL = '/shoal/frames/1';
+export const UNICAST_PROTOCOL = '/shoal/frames/1';
 
 export interface Outbox {
-  /** opens a stream of `FRAMES_PROTOCOL`, and dials first if there is no link */
+  /** opens a stream of `UNICAST_PROTOCOL`, and dials first if there is no link */
   readonly open: (host: HostId, signal: AbortSignal) => Promise<{ link: MeshLink; stream: Stream }>;
   readonly log: (line: string) => void;
   readonly queues: Map<HostId, Queue>;

@@ -1,7 +1,7 @@
 /** Closes a connection that a newer connection to the same host has replaced. Running calls may finish first. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { MeshLink } from './links.ts';
-import { FRAMES_PROTOCOL } from './outbox.ts';
+import { UNICAST_PROTOCOL } from './outbox.ts';
 
 /** Time for messages that are still under way. */
 const LINGER_MS = 2_000;
@@ -17,7 +17,7 @@ export async function closeReplacedLink(old: MeshLink): Promise<void> {
 
 async function isAnswering({ connection }: MeshLink): Promise<boolean> {
   try {
-    const stream = await connection.newStream([FRAMES_PROTOCOL], { signal: AbortSignal.timeout(ANSWER_MS) });
+    const stream = await connection.newStream([UNICAST_PROTOCOL], { signal: AbortSignal.timeout(ANSWER_MS) });
     await stream.close();
     return true;
   } catch {

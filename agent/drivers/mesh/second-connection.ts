@@ -41,7 +41,10 @@ export function bulkConnector(expected: PendingBulkTickets, link: MeshLink): Bul
   };
 }
 
-function dial({ address, port }: ReturnType<typeof remoteAddress>, ticket: Uint8Array): Promise<Socket | null> {
+function dial(
+  { address, port }: ReturnType<typeof remoteAddress>,
+  ticket: Uint8Array,
+): Promise<Socket | null> {
   return new Promise((resolve) => {
     const socket = connect({ host: address, port, ...SOCKET_OPTIONS }).pause();
     const timer = setTimeout(() => socket.destroy(), DIAL_MS);

@@ -1,10 +1,10 @@
 /** Answers the mesh's questions about peers from the core's rows, and looks for the hosts that this host has removed (rule T2). */
 
-import type { StateReader, State } from '../../../protocol/base/state.ts';
+import type { State, StateReader } from '../../../protocol/base/state.ts';
 import { removedHostsToDial } from '../../../protocol/gossip/removed.ts';
+import { dialAddressOf } from '../../../protocol/membership/verdict/reachability.ts';
 import { isRevoked, restsOnRevoked } from '../../../protocol/membership/verdict/revoked.ts';
 import { hostState, knownHosts } from '../../../protocol/membership/verdict/view.ts';
-import { dialAddressOf } from '../../../protocol/membership/verdict/reachability.ts';
 import { removedHosts } from '../../../protocol/rows/records/merge.ts';
 import type { MeshCertificate } from '../../../protocol/rows/trust/certificate.ts';
 import { keyId } from '../../../protocol/rows/trust/crypto.ts';

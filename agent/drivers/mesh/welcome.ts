@@ -1,20 +1,33 @@
 /** Runs the handshake on every new connection and checks the peer's certificate. */
 
 import type { Connection, Stream } from '@libp2p/interface';
-import { type Budget, spendBudget } from '../../../protocol/base/budget.ts';
+import { type TokenBucket, takeTokens } from '../../../protocol/base/budget.ts';
 import type { HostId, MeshId } from '../../../protocol/base/identity.ts';
 import {
-  type MeshCertificate,
   decodeChain,
   encodeChain,
+  type MeshCertificate,
   sameBytes,
   verifyChain,
 } from '../../../protocol/rows/trust/certificate.ts';
 import type { Crypto } from '../../../protocol/rows/trust/crypto.ts';
 import { createCallStream } from './frame-stream.ts';
-import { HANDSHAKE_PROTOCOL, type HandshakeOptions, handshakeAsDialer, handshakeAsListener, type CheckPeerChain } from './handshake.ts';
+import {
+  type CheckPeerChain,
+  HANDSHAKE_PROTOCOL,
+  type HandshakeOptions,
+  handshakeAsDialer,
+  handshakeAsListener,
+} from './handshake.ts';
 import { handshakeTimeoutMs } from './limits.ts';
-import { type TrackedConnection, trackConnection, type LinkTable, failHandshake, completeHandshake, wantsConnection } from './links.ts';
+import {
+  completeHandshake,
+  failHandshake,
+  type LinkTable,
+  shouldReplaceLink,
+  type TrackedConnection,
+  trackConnection,
+} from './links.ts';
 
 /** Decides about hosts whose certificates are valid. */
 export interface AdmissionPolicy {
@@ -42,7 +55,7 @@ export interface HandshakeContext {
   wall: () => number;
   log: (line: string) => void;
   /** limits the lines in the log */
-  budgets: Map<string, Budget>;
+  budgets: Map<string, TokenBucket>;
 }
 
 /** Log lines about refused peers, so that a non-member that keeps trying does not fill the disk. */
@@ -83,7 +96,7 @@ async function greet(
     ownAdmissions: welcoming.admitter?.admissions ?? [],
     keep: (admission) => welcoming.admitter?.keep(admission),
     judge: (...shown) => judge(welcoming, guest, ...shown),
-    choose: (host) => wantsConnection(welcoming.table, host),
+    choose: (host) => shouldReplaceLink(welcoming.table, host),
   };
   try {
     completeHandshake(welcoming.table, guest, await role(stream, greeting));
@@ -128,7 +141,7 @@ const judgedAt = (welcoming: HandshakeContext, chain: MeshCertificate[]): number
 
 function refuse(welcoming: HandshakeContext, guest: TrackedConnection, error: unknown): void {
   const why = error instanceof Error ? error : new Error(String(error));
-  if (spendBudget(welcoming.budgets, 'reports', 1, performance.now(), REPORTS))
+  if (takeTokens(welcoming.budgets, 'reports', 1, performance.now(), REPORTS))
     welcoming.log(`refused a connection from ${guest.connection.remoteAddr.toString()}: ${why.message}`);
   failHandshake(guest, why);
   // Close the connection instead of resetting it, so that the peer still gets the reason.

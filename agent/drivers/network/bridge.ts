@@ -1,12 +1,12 @@
 /** Keeps the Docker network of this host's block, to which the mesh's containers are attached. */
 
 import { readFile } from 'node:fs/promises';
-import { addressIn, type IpBlock, blockCidr, ipBlockOf } from '../../../protocol/base/addresses/range.ts';
-import { BRIDGE_NETWORK_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { addressIn, blockCidr, type IpBlock, ipBlockOf } from '../../../protocol/base/addresses/range.ts';
+import { BRIDGE_SUBNET_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { HostOverlay } from '../../../protocol/network/overlay/state.ts';
 import { BRIDGES } from '../../base/system/link-names.ts';
 import { dockerodeOptions } from '../engine/docker/client.ts';
-import { CallFailed, type DockerApi, isStatus } from '../engine/docker/connection.ts';
+import { type DockerApi, DockerFailed, isStatus } from '../engine/docker/connection.ts';
 
 const CALL_MS = 10_000;
 const NAME = 'shoal';
@@ -28,13 +28,15 @@ export async function ensureBridge(
   mtu: number,
 ): Promise<Omit<HostOverlay, 'lost'>> {
   const found = await listNetworks(connection);
-  const wanted = found.find((network) => network.Labels[BRIDGE_NETWORK_LABEL] === blockCidr(block));
+  const wanted = found.find((network) => network.Labels[BRIDGE_SUBNET_LABEL] === blockCidr(block));
   const left: Network[] = [];
   for (const other of found)
     if (other !== wanted && !(await removeNetwork(connection, other))) left.push(other);
   if (!wanted) await checkOwnKernel(connection);
   const name = wanted?.Name ?? (await createNetwork(connection, block, mtu, left));
-  const former = left.flatMap(({ Labels }) => ipBlockOf(Labels[BRIDGE_NETWORK_LABEL]?.split('/')[0] ?? '') ?? []);
+  const former = left.flatMap(
+    ({ Labels }) => ipBlockOf(Labels[BRIDGE_SUBNET_LABEL]?.split('/')[0] ?? '') ?? [],
+  );
   return { name, block, former };
 }
 
@@ -56,7 +58,7 @@ export async function removeBridges(connection: DockerApi): Promise<boolean> {
   return !isLeft;
 }
 
-const OURS = { filters: JSON.stringify({ label: [BRIDGE_NETWORK_LABEL] }) };
+const OURS = { filters: JSON.stringify({ label: [BRIDGE_SUBNET_LABEL] }) };
 
 const listNetworks = (connection: DockerApi, query = OURS): Promise<Network[]> =>
   connection.call('list networks', CALL_MS, (docker) => docker.listNetworks(query));
@@ -86,7 +88,7 @@ async function createNetwork(
     Name: name,
     CheckDuplicate: true,
     Driver: 'bridge',
-    Labels: { [BRIDGE_NETWORK_LABEL]: blockCidr(block) },
+    Labels: { [BRIDGE_SUBNET_LABEL]: blockCidr(block) },
     // Docker gives the last 16 addresses to containers that are attached by hand. The mesh chooses the addresses
     // below.
     IPAM: {
@@ -122,7 +124,7 @@ async function createOpen(connection: DockerApi, request: NetworkRequest): Promi
   try {
     await create({ ...request, Options: { ...request.Options, [MODE_OPTION]: 'nat-unprotected' } });
   } catch (error) {
-    if (!(error instanceof CallFailed && error.message.includes('gateway mode'))) throw error;
+    if (!(error instanceof DockerFailed && error.message.includes('gateway mode'))) throw error;
     await create(request);
   }
 }

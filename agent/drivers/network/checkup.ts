@@ -9,7 +9,7 @@ import { blockOfHost } from '../../../protocol/model/leases.ts';
 import { errorText } from '../../base/system/error-text.ts';
 import { checkHostNetworkDns } from '../dns/link-local.ts';
 import { probeTcp } from '../mesh/probe.ts';
-import { askEcho, type EchoServer, type EchoResult, openEchoServer } from './echo.ts';
+import { askEcho, type EchoResult, type EchoServer, openEchoServer } from './echo.ts';
 import type { FirewallCheck } from './firewall-check.ts';
 import { checkVethLookup } from './link-watch.ts';
 import type { OverlayDriver } from './network.ts';
@@ -96,7 +96,10 @@ function faultsOf(network: OverlayDriver): string[] {
 }
 
 /** Tries both networks, and a failed one once more: one missed answer shows no cause. */
-async function reach({ host, address, port, echo }: CheckupTarget, isFlat: boolean): Promise<HostReachResult> {
+async function reach(
+  { host, address, port, echo }: CheckupTarget,
+  isFlat: boolean,
+): Promise<HostReachResult> {
   const direct = async (): Promise<number | null> => {
     const started = performance.now();
     const outcome = await probeTcp(address, port, REACH_MS);

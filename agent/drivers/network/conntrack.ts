@@ -2,7 +2,15 @@
  * Lists and deletes flows of the kernel's connection tracking by netlink, as the program `conntrack` does. The numbers are from
  * linux/netlink.h and linux/netfilter/nfnetlink_conntrack.h.
  */
-import { type NetlinkAttributes, queryNetlink, encodeAttribute, parseAttributes, NETLINK_FLAG, NLA_F_NESTED, type OnNetlinkReply } from './netlink.ts';
+import {
+  encodeAttribute,
+  NETLINK_FLAG,
+  type NetlinkAttributes,
+  NLA_F_NESTED,
+  type OnNetlinkReply,
+  parseAttributes,
+  queryNetlink,
+} from './netlink.ts';
 import { AF_INET } from './raw-socket.ts';
 
 /** One direction of a flow. */
@@ -63,7 +71,10 @@ export async function listFlows(
   return found;
 }
 
-export async function deleteFlows(kind: FlowFilter, isStale: (flow: ConntrackFlow) => boolean): Promise<void> {
+export async function deleteFlows(
+  kind: FlowFilter,
+  isStale: (flow: ConntrackFlow) => boolean,
+): Promise<void> {
   const keys = (await listFlows(kind, isStale)).map(({ key }) => key);
   await ask(TYPE.delete, NETLINK_FLAG.ack, keys);
 }
@@ -98,7 +109,9 @@ function tupleOf(bytes: Buffer | undefined, number: number): FlowTuple | undefin
 function flowOf(attributes: NetlinkAttributes, protocol: number): ConntrackFlow | undefined {
   const original = tupleOf(attributes.get(CTA.original), protocol);
   const reply = original && tupleOf(attributes.get(CTA.reply), protocol);
-  const tcpState = parseAttributes(parseAttributes(attributes.get(CTA.info)).get(INFO.tcp)).get(INFO.tcpState)?.[0];
+  const tcpState = parseAttributes(parseAttributes(attributes.get(CTA.info)).get(INFO.tcp)).get(
+    INFO.tcpState,
+  )?.[0];
   return reply && { original, reply, tcpState, mark: attributes.get(CTA.mark)?.readUInt32BE() ?? 0 };
 }
 

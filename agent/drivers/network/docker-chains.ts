@@ -4,14 +4,16 @@
  */
 import { readdir, readFile } from 'node:fs/promises';
 import { hasLegacyTables } from '../../base/system/accept-rules.ts';
-import { execTool, TimedOut, type SystemTool } from '../../base/system/tools.ts';
+import { execTool, type SystemTool, ToolTimedOut } from '../../base/system/tools.ts';
 import { type DockerApi, getField, stringField } from '../engine/docker/connection.ts';
 
 const ASK_MS = 2_000;
 
 /** Names the table in which packets no longer lead to Docker's chains. Null: all chains are there. Rejects if iptables is too slow. */
 export async function findLostDockerChains(): Promise<string | null> {
-  const tools: SystemTool[] = hasLegacyTables() ? ['iptables', 'iptables-nft', 'iptables-legacy'] : ['iptables'];
+  const tools: SystemTool[] = hasLegacyTables()
+    ? ['iptables', 'iptables-nft', 'iptables-legacy']
+    : ['iptables'];
   const found = await Promise.all(tools.map(missingOf));
   return found.includes(null) ? null : (found[0] ?? null);
 }
@@ -22,7 +24,7 @@ const LEADS = { nat: /^-A PREROUTING .*-j DOCKER$/m, filter: /^-A FORWARD -j DOC
 async function missingOf(tool: SystemTool): Promise<string | null> {
   for (const [table, lead] of Object.entries(LEADS)) {
     const listed = await execTool(tool, ['-w', '-t', table, '-S']).catch((error) =>
-      error instanceof TimedOut ? Promise.reject(error) : '',
+      error instanceof ToolTimedOut ? Promise.reject(error) : '',
     );
     if (!lead.test(listed)) return table;
   }

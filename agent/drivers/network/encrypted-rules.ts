@@ -3,7 +3,13 @@ import { isIPv4 } from 'node:net';
 import { addressIn } from '../../../protocol/base/addresses/range.ts';
 import type { NetworkPeer, NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 import { isWildcardAddress } from '../../base/system/address.ts';
-import { OVERLAY_DEVICES, quotedList, VXLAN_DEVICE, VXLAN_PORT, WIREGUARD_DEVICE } from '../../base/system/link-names.ts';
+import {
+  OVERLAY_DEVICES,
+  quotedList,
+  VXLAN_DEVICE,
+  VXLAN_PORT,
+  WIREGUARD_DEVICE,
+} from '../../base/system/link-names.ts';
 import { BLOCK_MASK, nftAddressSet } from './nft-text.ts';
 
 export const usesWireGuard = ({ isEncrypted, peers }: NetworkPlan): boolean =>

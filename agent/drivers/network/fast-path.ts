@@ -9,14 +9,14 @@
 import { ipBlockOf } from '../../../protocol/base/addresses/range.ts';
 import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 import {
+  LOW_SOURCE_PORT_FWMARK,
   MIN_EPHEMERAL_PORT,
-  LOW_PORT_FWMARK,
-  quotedList,
   NFT_TABLE,
+  quotedList,
   VXLAN_DEVICE,
   VXLAN_OVERHEAD,
 } from '../../base/system/link-names.ts';
-import { nftVerdictMap, nftElements, nftDeleteTable, nftAddressSet } from './nft-text.ts';
+import { nftAddressSet, nftDeleteTable, nftElements, nftVerdictMap } from './nft-text.ts';
 import type { FastPathDevices } from './wiring.ts';
 
 export const NFT_DELETE_FAST_PATH = nftDeleteTable('netdev', NFT_TABLE);
@@ -55,7 +55,7 @@ table netdev ${NFT_TABLE} {
   ${nftVerdictMap('receivers', residents, deliver)}
   chain departing {
     type filter hook ingress devices = { ${quotedList([wiring.bridge, ...wiring.links])} } priority 500; policy accept;
-    ${TCP} tcp sport < ${MIN_EPHEMERAL_PORT} meta mark != ${LOW_PORT_FWMARK} ip saddr vmap @senders
+    ${TCP} tcp sport < ${MIN_EPHEMERAL_PORT} meta mark != ${LOW_SOURCE_PORT_FWMARK} ip saddr vmap @senders
   }
   chain arriving {
     type filter hook ingress device "${VXLAN_DEVICE}" priority 500; policy accept;

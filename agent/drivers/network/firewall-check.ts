@@ -6,16 +6,22 @@ import { WIREGUARD_PORT } from '../../../protocol/base/words/encryption.ts';
 import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 import type { Settings } from '../../base/settings.ts';
 import { hasLegacyTables } from '../../base/system/accept-rules.ts';
-import { BRIDGES, ECHO_PORTS, VXLAN_DEVICE, VXLAN_PORT, WIREGUARD_DEVICE } from '../../base/system/link-names.ts';
+import {
+  BRIDGES,
+  ECHO_PORTS,
+  VXLAN_DEVICE,
+  VXLAN_PORT,
+  WIREGUARD_DEVICE,
+} from '../../base/system/link-names.ts';
 import type { Log } from '../../base/system/log.ts';
-import { TimedOut } from '../../base/system/tools.ts';
+import { ToolTimedOut } from '../../base/system/tools.ts';
 import { isUpstreamAlive } from '../dns/ask.ts';
 import { describeLostChains, lostChainsError } from '../engine/docker/chains-gone.ts';
 import { connectDocker, type DockerTarget } from '../engine/docker/connection.ts';
 import { localDocker } from '../engine/engine.ts';
 import { firewallFixCommand, type RequiredTraffic } from './blocked-by.ts';
 import { type BridgeAddress, findBridge } from './bridge-address.ts';
-import { isForwardingDropped, findLostDockerChains, usesIptables } from './docker-chains.ts';
+import { findLostDockerChains, isForwardingDropped, usesIptables } from './docker-chains.ts';
 import { usesWireGuard } from './encrypted-rules.ts';
 import { probeDnsFromBridge } from './from-container.ts';
 import type { OverlayDriver } from './network.ts';
@@ -95,8 +101,8 @@ function watchFirewall(docker: DockerTarget, options: Options): FirewallCheck {
     isUnsure = false;
     // A check that has timed out keeps its last result.
     const orFormer = (at: number) => (error: unknown) => {
-      isUnsure ||= error instanceof TimedOut;
-      return (error instanceof TimedOut && parts[at]) || [];
+      isUnsure ||= error instanceof ToolTimedOut;
+      return (error instanceof ToolTimedOut && parts[at]) || [];
     };
     parts = await Promise.all(
       [chainsFaults(), blockedFaults(options)].map((part, at) => part.catch(orFormer(at))),
@@ -139,7 +145,8 @@ function watchFirewall(docker: DockerTarget, options: Options): FirewallCheck {
   void watch().catch(() => undefined);
   return {
     known: () => faults,
-    chainsFault: async () => ((await areChainsGone().catch(() => false)) ? lostChainsError(connection) : null),
+    chainsFault: async () =>
+      (await areChainsGone().catch(() => false)) ? lostChainsError(connection) : null,
     look: async () => {
       await Promise.race([look(), sleep(TIMEOUT_MS, undefined, { ref: false })]);
       return faults;
@@ -193,7 +200,11 @@ async function tryResolvers(bridge: BridgeAddress, resolvers: string[]) {
   const missed = heard.filter((address) => !first?.includes(address));
   if (first === null || missed.length === 0) return first && { answered: first, heard };
   const slownessMs = performance.now() - since - ANSWER_MS;
-  const second = await probeDnsFromBridge(bridge, missed, Math.min(MAX_ANSWER_MS, ANSWER_MS + 4 * slownessMs));
+  const second = await probeDnsFromBridge(
+    bridge,
+    missed,
+    Math.min(MAX_ANSWER_MS, ANSWER_MS + 4 * slownessMs),
+  );
   // The agent there may have stopped meanwhile.
   return second && { answered: [...first, ...second], heard: await answering(heard) };
 }

@@ -8,22 +8,33 @@ import { METRICS_PORT } from '../../../protocol/base/contract/names.ts';
 import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 import {
   BRIDGES,
+  NFT_TABLE,
   OVERLAY_DEVICES,
   PORT_FWMARK,
   quotedList,
-  NFT_TABLE,
   VXLAN_DEVICE,
   VXLAN_PORT,
 } from '../../base/system/link-names.ts';
-import { waitingLookupRules } from '../dns/waiting.ts';
+import { waitingDnsRules } from '../dns/waiting.ts';
 import { CLONE_BRIDGE_CHAINS, CLONE_ROUTING_CHAINS, MATCH_FROM_CLONES } from './clones.ts';
 import { encryptionRules, wireGuardSources } from './encrypted-rules.ts';
-import { MATCH_BRIDGED_MULTICAST, matchLocalMulticast, multicastRules, NON_IPV4_FRAME_RULES } from './multicast-rules.ts';
 import { MATCH_KEEPALIVE_PROBE } from './keepalive.ts';
 import type { VethAddresses } from './link-addresses.ts';
 import { directRouteDevices } from './links.ts';
-import { BLOCK_MASK, nftBlockSet, nftVerdictMap, nftDeleteTable, nftAddressSet } from './nft-text.ts';
-import { clientSnatRules, localReplyRoutingRules, matchOutOfWindow, MATCH_TO_SERVICE_IPS, serviceIpFilterRules } from './translated.ts';
+import {
+  MATCH_BRIDGED_MULTICAST,
+  matchLocalMulticast,
+  multicastRules,
+  NON_IPV4_FRAME_RULES,
+} from './multicast-rules.ts';
+import { BLOCK_MASK, nftAddressSet, nftBlockSet, nftDeleteTable, nftVerdictMap } from './nft-text.ts';
+import {
+  clientSnatRules,
+  localReplyRoutingRules,
+  MATCH_TO_SERVICE_IPS,
+  matchOutOfWindow,
+  serviceIpFilterRules,
+} from './translated.ts';
 
 /** Deletes the tables of these rules. */
 export const NFT_DELETE_FIREWALL = nftDeleteTable('ip', NFT_TABLE) + nftDeleteTable('bridge', NFT_TABLE);
@@ -52,7 +63,7 @@ table ip ${NFT_TABLE} {
   ${serviceIpFilterRules(plan)}
   ${encryptionRules(plan, links)}
   ${CLONE_ROUTING_CHAINS}
-  ${waitingLookupRules(plan.patient ?? [])}
+  ${waitingDnsRules(plan.patient ?? [])}
   ${nftAddressSet('nameless', plan.leaving ?? [])}
   chain arriving {
     type filter hook prerouting priority -301; policy accept;

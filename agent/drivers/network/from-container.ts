@@ -6,8 +6,8 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { PROBE_VETH_PREFIX } from '../../base/system/link-names.ts';
 import { resetOomScore } from '../../base/system/oom.ts';
-import { execTool, TimedOut } from '../../base/system/tools.ts';
-import { lastAddressOfSubnet, type BridgeAddress } from './bridge-address.ts';
+import { execTool, ToolTimedOut } from '../../base/system/tools.ts';
+import { type BridgeAddress, lastAddressOfSubnet } from './bridge-address.ts';
 
 /** A program may take long to start on a busy host. */
 const START_MS = 30_000;
@@ -52,10 +52,11 @@ export async function probeDnsFromBridge(
     child.stdin.write(`${answerMs}\n`);
     const answered: string[] = [];
     for await (const address of lines) answered.push(address);
-    if (child.killed) throw new TimedOut();
+    if (child.killed) throw new ToolTimedOut();
     return answered;
   } catch (error) {
-    if (child.killed || error instanceof TimedOut) throw new TimedOut('the DNS queries took too long');
+    if (child.killed || error instanceof ToolTimedOut)
+      throw new ToolTimedOut('the DNS queries took too long');
     return null;
   } finally {
     // The namespace and its link end with the process.

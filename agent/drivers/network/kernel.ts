@@ -3,22 +3,22 @@ import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 import {
-  syncLegacyAcceptRules,
-  syncAcceptRules,
-  RULE_COMMENT,
-  siteAcceptRule,
+  crossSiteAcceptRule,
   overlayAcceptRules,
+  RULE_COMMENT,
+  syncAcceptRules,
+  syncLegacyAcceptRules,
   WIREGUARD_ACCEPT_RULE,
 } from '../../base/system/accept-rules.ts';
 import type { Log } from '../../base/system/log.ts';
 import { openDnsFirewall } from '../dns/link-local.ts';
 import { usesWireGuard } from './encrypted-rules.ts';
 import { directRouteDevices, programTunnel } from './links.ts';
+import { createHairpinEnabler } from './return-routes.ts';
 import type { FirewallMonitor } from './rule-changes.ts';
 import { openNftTables } from './tables.ts';
 import { type KernelChanges, watchKernelChanges } from './touched.ts';
 import type { Underlay } from './underlay.ts';
-import { createHairpinEnabler } from './return-routes.ts';
 import type { WireGuard } from './wireguard.ts';
 
 export interface KernelNetwork {
@@ -102,9 +102,14 @@ export function openKernelNetwork(
       // rules.
       if (isCleared) await openDnsFirewall();
       const servesMetrics = plan.metricsReaders !== undefined;
-      const openings = overlayAcceptRules(plan.range, underlay.listen.port, servesMetrics, directRouteDevices(plan));
+      const openings = overlayAcceptRules(
+        plan.range,
+        underlay.listen.port,
+        servesMetrics,
+        directRouteDevices(plan),
+      );
       if (usesWireGuard(plan)) openings.push(WIREGUARD_ACCEPT_RULE);
-      if (plan.peers.some(({ way }) => way)) openings.push(siteAcceptRule(underlay.listen.port));
+      if (plan.peers.some(({ way }) => way)) openings.push(crossSiteAcceptRule(underlay.listen.port));
       if (isCleared || touched.rules) await syncAcceptRules(RULE_COMMENT, openings, isCleared);
       else await syncLegacyAcceptRules(RULE_COMMENT, openings);
       await forward();

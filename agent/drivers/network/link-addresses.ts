@@ -3,7 +3,7 @@
  * containers that have sent something lately. The numbers are from linux/rtnetlink.h, linux/if_link.h and linux/if_addr.h.
  */
 import { BRIDGES } from '../../base/system/link-names.ts';
-import { queryNetlink, encodeAttribute, NETLINK_FLAG, type NetlinkRequest } from './netlink.ts';
+import { encodeAttribute, NETLINK_FLAG, type NetlinkRequest, queryNetlink } from './netlink.ts';
 import { AF_INET } from './raw-socket.ts';
 
 /** The address of each container, by the name of its link on the host. */
@@ -17,7 +17,11 @@ const INDEX_AT = 4;
 
 const DUMP = { protocol: NETLINK_ROUTE, flags: NETLINK_FLAG.dump, isStrict: true } as const;
 const LINKS: NetlinkRequest = { ...DUMP, type: RTM_GETLINK, head: new Uint8Array(16) };
-const ADDRESSES: NetlinkRequest = { ...DUMP, type: RTM_GETADDR, head: Uint8Array.of(AF_INET, 0, 0, 0, 0, 0, 0, 0) };
+const ADDRESSES: NetlinkRequest = {
+  ...DUMP,
+  type: RTM_GETADDR,
+  head: Uint8Array.of(AF_INET, 0, 0, 0, 0, 0, 0, 0),
+};
 
 interface Link {
   name: string;

@@ -1,8 +1,8 @@
 /** Learns the links of new containers in the background, once for a batch of starts, so that no start waits for it (rule L12). */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { LocalMember } from '../../../protocol/network/overlay/member-sets.ts';
+import type { LocalNetworkMember } from '../../../protocol/network/overlay/member-sets.ts';
 import { errorText } from '../../base/system/error-text.ts';
-import { type VethAddresses, readVethAddresses } from './link-addresses.ts';
+import { readVethAddresses, type VethAddresses } from './link-addresses.ts';
 import { listContainerVeths } from './wiring.ts';
 
 const GATHER_MS = 1_000;
@@ -13,7 +13,7 @@ export interface VethWatch {
   /** reads the links now; never throws */
   read(): Promise<void>;
   /** returns the links that are known, and begins to look for those that are missing */
-  follow(residents: readonly LocalMember[]): VethAddresses;
+  follow(residents: readonly LocalNetworkMember[]): VethAddresses;
   /** true if a lookup has finished since the last call of `follow` */
   hasLooked(): boolean;
 }
@@ -28,7 +28,7 @@ export const checkVethLookup = (): Promise<string[]> =>
   );
 
 /** Lists the containers that share a network with another container of this host. Only they can receive multicast or broadcast. */
-const withNeighbours = (residents: readonly LocalMember[]): LocalMember[] =>
+const withNeighbours = (residents: readonly LocalNetworkMember[]): LocalNetworkMember[] =>
   residents.filter((one) =>
     residents.some((other) => other !== one && other.circles.some((at) => one.circles.includes(at))),
   );
@@ -54,7 +54,7 @@ export function watchVeths(again: () => void): VethWatch {
     hasLooked = true;
     again();
   };
-  const follow = (residents: readonly LocalMember[]): VethAddresses => {
+  const follow = (residents: readonly LocalNetworkMember[]): VethAddresses => {
     hasLooked = false;
     const found = new Set(listContainerVeths().map((link) => known.get(link)));
     const before = missing;

@@ -1,20 +1,20 @@
 /** Brings the tunnel, neighbours, forwarding entries and routes to the plan, and changes only entries that differ. */
 import { readdir, readlink } from 'node:fs/promises';
 import { networkInterfaces } from 'node:os';
-import { addressIn, type IpBlock, blockCidr, overlapsBlock } from '../../../protocol/base/addresses/range.ts';
+import { addressIn, blockCidr, type IpBlock, overlapsBlock } from '../../../protocol/base/addresses/range.ts';
 import { contains, parseIpv4, parseSubnet, type Subnet } from '../../../protocol/base/addresses/subnet.ts';
 import type { NetworkPeer, NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 import { isWildcardAddress } from '../../base/system/address.ts';
 import {
-  OVERLAY_DEVICES,
   IP_ROUTE_PROTO,
+  OVERLAY_DEVICES,
   VXLAN_DEVICE,
-  VXLAN_OVERHEAD,
   VXLAN_ID,
+  VXLAN_OVERHEAD,
   VXLAN_PORT,
 } from '../../base/system/link-names.ts';
 import { execTool } from '../../base/system/tools.ts';
-import { type TunnelState, readTunnelFdb, readTunnelState } from './link-state.ts';
+import { readTunnelFdb, readTunnelState, type TunnelState } from './link-state.ts';
 import type { Underlay } from './underlay.ts';
 
 /** The kernel's folder with one entry for each device. */

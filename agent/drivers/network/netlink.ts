@@ -71,7 +71,11 @@ function readBatch(batch: Buffer, headBytes: number, take?: OnNetlinkReply): boo
 }
 
 /** Sends one request for each of the bodies, and reads its answer. */
-export async function queryNetlink(question: NetlinkRequest, bodies: readonly Buffer[], take?: OnNetlinkReply): Promise<void> {
+export async function queryNetlink(
+  question: NetlinkRequest,
+  bodies: readonly Buffer[],
+  take?: OnNetlinkReply,
+): Promise<void> {
   const socket = await openRawSocket('netlink', AF_NETLINK, question.protocol);
   const batch = Buffer.alloc(BATCH_BYTES);
   try {

@@ -4,7 +4,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type IpBlock, blockCidr } from '../../../protocol/base/addresses/range.ts';
+import { blockCidr, type IpBlock } from '../../../protocol/base/addresses/range.ts';
 import { WIREGUARD_PORT } from '../../../protocol/base/words/encryption.ts';
 import {
   type NetworkPeer,
@@ -12,18 +12,18 @@ import {
   WIREGUARD_OVERHEAD_BYTES,
 } from '../../../protocol/network/overlay/plan.ts';
 import type { HostOverlay } from '../../../protocol/network/overlay/state.ts';
+import { RULE_COMMENT, syncAcceptRules } from '../../base/system/accept-rules.ts';
 import { errorText } from '../../base/system/error-text.ts';
-import { syncAcceptRules, RULE_COMMENT } from '../../base/system/accept-rules.ts';
 import { VXLAN_DEVICE, VXLAN_OVERHEAD, VXLAN_PORT } from '../../base/system/link-names.ts';
 import type { Log } from '../../base/system/log.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import { explainLostChains } from '../engine/docker/chains-gone.ts';
-import { CallFailed, connectDocker, type DockerTarget } from '../engine/docker/connection.ts';
+import { connectDocker, DockerFailed, type DockerTarget } from '../engine/docker/connection.ts';
 import { ensureBridge, removeBridges } from './bridge.ts';
 import { trackServingContainers } from './in-service.ts';
-import { hasIpv6 } from './ipv6.ts';
+import { hasGlobalIpv6 } from './ipv6.ts';
 import { openKernelNetwork } from './kernel.ts';
-import { removeTunnel, blocksRoutedElsewhere } from './links.ts';
+import { blocksRoutedElsewhere, removeTunnel } from './links.ts';
 import { openPublishedPorts, removePublishedPorts } from './open-ports.ts';
 import { type OverlayPathStatus, watchOverlayPaths } from './paths.ts';
 import type { FirewallMonitor } from './rule-changes.ts';
@@ -154,7 +154,7 @@ export function openOverlayDriver(options: OverlayDriverOptions): OverlayDriver 
       lost: paths.lost(),
       narrow: paths.narrow(),
       ...(blocked.length > 0 && { blocked }),
-      ...(hasIpv6() && { hasIpv6: true }),
+      ...(hasGlobalIpv6() && { hasIpv6: true }),
     };
     const news = JSON.stringify(up);
     if (news === told) return;
@@ -175,12 +175,15 @@ export function openOverlayDriver(options: OverlayDriverOptions): OverlayDriver 
     problem = reason;
     log('warn', `the overlay network cannot be checked or repaired: ${reason}`);
     // Docker will come back, and containers wait for it anyway. A missing tool needs an operator.
-    const isAway = error instanceof CallFailed && error.status === 0;
+    const isAway = error instanceof DockerFailed && error.status === 0;
     if (told === '' && !isAway) report(null, reason);
   };
 
   /** Asks Docker only when its networks may have changed, or when it did not answer last time. */
-  const bridgeFor = async ({ block, isEncrypted }: NetworkPlan, { links }: KernelChanges): Promise<Bridge> => {
+  const bridgeFor = async (
+    { block, isEncrypted }: NetworkPlan,
+    { links }: KernelChanges,
+  ): Promise<Bridge> => {
     if (isBridgeSure && bridge?.block === block && bridge.former.length === 0 && !links) return bridge;
     isBridgeSure = false;
     const mtu = underlay.mtu() - VXLAN_OVERHEAD - (isEncrypted ? WIREGUARD_OVERHEAD_BYTES : 0);

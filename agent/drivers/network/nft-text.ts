@@ -1,6 +1,6 @@
 /** Parts of rules in the language of nftables, which several of our tables use. */
 import { addressIn, type IpBlock } from '../../../protocol/base/addresses/range.ts';
-import type { LocalMember } from '../../../protocol/network/overlay/member-sets.ts';
+import type { LocalNetworkMember } from '../../../protocol/network/overlay/member-sets.ts';
 
 /** Deletes a table. It is added first, since deleting a missing table is an error. */
 export const nftDeleteTable = (family: string, table: string): string =>
@@ -32,7 +32,7 @@ export const BLOCK_MASK = '& 255.255.255.0';
  */
 export function nftVerdictMap(
   name: string,
-  residents: readonly LocalMember[],
+  residents: readonly LocalNetworkMember[],
   ruleOf: (circle: number) => string,
   last: readonly string[] = [],
 ): string {

@@ -9,15 +9,15 @@ import type { DockerApi } from '../engine/docker/connection.ts';
 import { findPortPublisher } from '../engine/docker/port-taken.ts';
 import { openPortReservations, portName } from './port-reservations.ts';
 import { NFT_DELETE_PORTS, onlyAddsPortTasks, publishedPortRules } from './ports.ts';
-import { openUdpFlowCleaner } from './stale-flows.ts';
 import {
+  addProxyBackendRoute,
   applyPortSysctls,
-  loosenRpFilter,
   createHairpinEnabler,
+  loosenRpFilter,
   programReturnRoutes,
   removeReturnRoutes,
-  addProxyBackendRoute,
 } from './return-routes.ts';
+import { openUdpFlowCleaner } from './stale-flows.ts';
 
 export interface PortsDriver {
   /** brings this host to the plan; `isTouched`: others may have changed its rules or the tunnel */
@@ -65,7 +65,9 @@ export function openPublishedPorts(docker: DockerApi, log: Log, again: () => voi
     // Once there were ports, keep the rules: connections of a removed service may still end in order.
     const isUsed = entries.length > 0 || plan.backends !== undefined || before !== undefined;
     const open = entries.filter((entry) => names.has(portName(entry)));
-    const rules = isUsed ? publishedPortRules({ living: before?.living ?? [], ...plan }, open) : NFT_DELETE_PORTS;
+    const rules = isUsed
+      ? publishedPortRules({ living: before?.living ?? [], ...plan }, open)
+      : NFT_DELETE_PORTS;
     const isLost = isUsed && isTouched && !(await isThere());
     if (rules !== programmed || isLost) {
       await execTool('nft', ['-f', '-'], rules);

@@ -4,12 +4,12 @@
  */
 import { isIPv4 } from 'node:net';
 import { findFreeRange } from '../../../protocol/base/addresses/range.ts';
-import type { HostOverlay, NetworkConfig } from '../../../protocol/network/overlay/state.ts';
+import type { HostOverlay, OverlayConfig } from '../../../protocol/network/overlay/state.ts';
 import type { Settings } from '../../base/settings.ts';
-import { currentAddress } from '../../base/system/address.ts';
-import { acquireProcessLock } from '../../base/system/process-lock.ts';
+import { interfaceAddress } from '../../base/system/address.ts';
 import { errorText } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
+import { acquireProcessLock } from '../../base/system/process-lock.ts';
 import { checkTools } from '../../base/system/tools.ts';
 import type { DockerTarget } from '../engine/docker/connection.ts';
 import { localDocker } from '../engine/engine.ts';
@@ -24,7 +24,7 @@ const CLAIM = 'shoal-flat-network';
 export interface OverlayNetwork {
   network: OverlayDriver;
   /** null: this host has no overlay network, and `network` says why */
-  config: NetworkConfig | null;
+  config: OverlayConfig | null;
 }
 
 export interface OverlayNetworkOptions {
@@ -122,7 +122,7 @@ const driverOf = (
   openOverlayDriver({
     docker,
     underlay: {
-      address: () => currentAddress(settings),
+      address: () => interfaceAddress(settings),
       listen: settings.listen,
       mtu: () => mtuOf(settings),
       taken,

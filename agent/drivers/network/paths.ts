@@ -4,11 +4,11 @@
  * then shows a wrong MTU.
  */
 
+import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { addressIn, type IpBlock } from '../../../protocol/base/addresses/range.ts';
 import type { NetworkPeer } from '../../../protocol/network/overlay/plan.ts';
 import { probeTcp } from '../mesh/probe.ts';
-import { connect } from 'node:net';
 import { loadTcpInfoBinding, tcpInfo } from '../mesh/tcp-info.ts';
 
 /** The time for an answer, and the pauses after a success and while the path is lost. */
@@ -39,7 +39,9 @@ export interface OverlayPathWatch {
 }
 
 /** Starts watching. `changed` is called for every path that is lost or works again. */
-export function watchOverlayPaths(changed: (peer: NetworkPeer, news: OverlayPathStatus) => void): OverlayPathWatch {
+export function watchOverlayPaths(
+  changed: (peer: NetworkPeer, news: OverlayPathStatus) => void,
+): OverlayPathWatch {
   const watched = new Map<string, AbortController>();
   const lost = new Map<string, IpBlock>();
   const narrow = new Map<string, IpBlock>();

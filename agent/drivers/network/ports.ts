@@ -16,8 +16,14 @@ import {
 } from '../../../protocol/network/overlay/backends.ts';
 import type { IngressPort } from '../../../protocol/network/overlay/ingress-ports.ts';
 import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
-import { BRIDGES, PORT_FWMARK, NFT_PORTS_TABLE, quotedList, VXLAN_DEVICE } from '../../base/system/link-names.ts';
-import { BLOCK_MASK, nftBlockSet, nftElements, nftDeleteTable } from './nft-text.ts';
+import {
+  BRIDGES,
+  NFT_PORTS_TABLE,
+  PORT_FWMARK,
+  quotedList,
+  VXLAN_DEVICE,
+} from '../../base/system/link-names.ts';
+import { BLOCK_MASK, nftBlockSet, nftDeleteTable, nftElements } from './nft-text.ts';
 import { blockMarkNumber } from './return-routes.ts';
 
 /** Makes one transaction that replaces all rules. `open`: ports that this host may open, since nobody else has them. */
@@ -165,7 +171,9 @@ function fromPeers(
 function tunnelled({ peers, range }: NetworkPlan): string {
   const direct = peers.filter(({ path }) => path === 'host-gw');
   if (direct.length === 0) return '';
-  const marks = direct.map(({ block }) => `${blockCidr(block)} : ${PORT_FWMARK + blockMarkNumber(range, block)}`);
+  const marks = direct.map(
+    ({ block }) => `${blockCidr(block)} : ${PORT_FWMARK + blockMarkNumber(range, block)}`,
+  );
   return `ct mark ${PORT_FWMARK} ct direction original ip saddr ${BLOCK_MASK} != @blocks meta mark set ip daddr map { ${marks.join(', ')} };`;
 }
 

@@ -7,9 +7,9 @@ import { BACKEND_RANGE } from '../../../protocol/network/overlay/backends.ts';
 import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 import {
   BRIDGES,
+  IP_ROUTE_PROTO,
   PORT_FWMARK,
   PORT_FWMARK_RANGE,
-  IP_ROUTE_PROTO,
   VXLAN_DEVICE,
   VXLAN_OVERHEAD,
 } from '../../base/system/link-names.ts';
@@ -128,7 +128,8 @@ async function reflectBesides(seen: ReadonlySet<string>): Promise<Set<string>> {
     .filter(({ ifname, master }) => !seen.has(ifname) && BRIDGES.some((bridge) => bridge === master))
     .map(({ ifname }) => `link set dev ${ifname} hairpin on\n`);
   // A container may be gone by now.
-  if (lines.length > 0) await execTool('bridge', ['-force', '-batch', '-'], lines.join('')).catch(() => undefined);
+  if (lines.length > 0)
+    await execTool('bridge', ['-force', '-batch', '-'], lines.join('')).catch(() => undefined);
   // A link without a bridge may be about to get one.
   return new Set(listed.filter(({ master }) => master !== undefined).map(({ ifname }) => ifname));
 }

@@ -1,5 +1,5 @@
 /** Reads the kernel's rules of all programs, except those of the older flavour of iptables. */
-import { NFT_SERVICE_IP_TABLE, NFT_PORTS_TABLE, NFT_TABLE } from '../../base/system/link-names.ts';
+import { NFT_PORTS_TABLE, NFT_SERVICE_IP_TABLE, NFT_TABLE } from '../../base/system/link-names.ts';
 import { execTool } from '../../base/system/tools.ts';
 
 export interface NftChain {

@@ -1,6 +1,6 @@
 /** Finds rules of other programs that the fast path would skip. A host with such rules takes no fast path, so that they still apply. */
 import { contains, parseSubnet } from '../../../protocol/base/addresses/subnet.ts';
-import { type NftChain, isOurChain } from './ruleset.ts';
+import { isOurChain, type NftChain } from './ruleset.ts';
 
 /** Netfilter hooks on the slow path between a container and the tunnel, by nftables family. */
 const HOOKS: Readonly<Record<string, readonly string[]>> = {

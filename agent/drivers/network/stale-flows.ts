@@ -40,7 +40,10 @@ export function openUdpFlowCleaner(log: Log): UdpFlowCleaner {
 }
 
 /** Deletes the flows of tasks that have left their ports, for an agent that cannot use netlink. */
-async function deleteByProgram(former: readonly IngressPort[], entries: readonly IngressPort[]): Promise<void> {
+async function deleteByProgram(
+  former: readonly IngressPort[],
+  entries: readonly IngressPort[],
+): Promise<void> {
   await execTool('conntrack', ['--version']);
   const serving = new Set(entries.flatMap(({ to }) => to));
   const left = new Set(former.flatMap(({ to }) => to).filter((task) => !serving.has(task)));

@@ -3,17 +3,17 @@ import type { IpBlock } from '../../../protocol/base/addresses/range.ts';
 import { sameValue } from '../../../protocol/base/wire/same.ts';
 import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 import type { VipTranslation } from '../../../protocol/network/overlay/translations.ts';
-import { errorText } from '../../base/system/error-text.ts';
 import { hasLegacyTables } from '../../base/system/accept-rules.ts';
+import { errorText } from '../../base/system/error-text.ts';
 import { NFT_SERVICE_IP_TABLE, NFT_TABLE } from '../../base/system/link-names.ts';
 import { execTool } from '../../base/system/tools.ts';
-import { NFT_DELETE_FIREWALL, firewallRules } from './firewall.ts';
+import { fastPathRules, NFT_DELETE_FAST_PATH } from './fast-path.ts';
+import { firewallRules, NFT_DELETE_FIREWALL } from './firewall.ts';
 import { watchVeths } from './link-watch.ts';
 import { readNftChains } from './ruleset.ts';
-import { NFT_DELETE_FAST_PATH, fastPathRules } from './fast-path.ts';
 import { chainSkippedByFastPath } from './skipped.ts';
 import { NFT_DELETE_TRANSLATIONS, onlyAddsServiceIpTasks, translationRules } from './translations.ts';
-import { listContainerVeths, readFastPathDevices, type FastPathDevices } from './wiring.ts';
+import { type FastPathDevices, listContainerVeths, readFastPathDevices } from './wiring.ts';
 
 export interface NftTables {
   /** brings the tables to the plan; starts no process if it would write the same rules again */
@@ -85,7 +85,8 @@ export function openNftTables(again: () => void): NftTables {
   const program = async (plan: NetworkPlan): Promise<void> => {
     const used = wiring && veto === null ? withoutGone(wiring) : null;
     const rules =
-      firewallRules(plan, undefined, mac, links.follow(plan.residents)) + (used ? fastPathRules(plan, used) : '');
+      firewallRules(plan, undefined, mac, links.follow(plan.residents)) +
+      (used ? fastPathRules(plan, used) : '');
     const wanted = `${used?.indexes}${rules}`;
     const translations = dueTranslations(plan);
     if (wanted === loaded && !translations) return;
@@ -133,7 +134,8 @@ export function openNftTables(again: () => void): NftTables {
       const has = (family: string): boolean => chains.some(({ table }) => table === `${family} ${NFT_TABLE}`);
       const hadShortcut = hasShortcut;
       hasShortcut = has('netdev');
-      const hasTranslations = !translated || chains.some(({ table }) => table === `ip ${NFT_SERVICE_IP_TABLE}`);
+      const hasTranslations =
+        !translated || chains.some(({ table }) => table === `ip ${NFT_SERVICE_IP_TABLE}`);
       return has('ip') && has('bridge') && hasTranslations && hasShortcut === hadShortcut;
     },
     isBehind: () => putOff !== undefined || links.hasLooked(),

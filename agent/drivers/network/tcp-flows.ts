@@ -8,9 +8,9 @@ import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 import { containersBehindVips } from '../../../protocol/network/overlay/translations.ts';
 import { errorText } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
-import { deleteFlows, type ConntrackFlow, listFlows, TCP_STATE } from './conntrack.ts';
+import { type ConntrackFlow, deleteFlows, listFlows, TCP_STATE } from './conntrack.ts';
 import { sendKeepaliveProbes } from './keepalive.ts';
-import { type VethAddresses, readVethAddresses } from './link-addresses.ts';
+import { readVethAddresses, type VethAddresses } from './link-addresses.ts';
 
 /** A task that still runs has answered by then, and TCP repeats a SYN only after a second. */
 const ANSWER_MS = 250;
@@ -47,7 +47,11 @@ export function createTcpFlowCleaner(log: Log): (plan: NetworkPlan) => void {
 }
 
 /** Lists the containers that get new connections. */
-export function servingAddresses({ translations = [], entries = [], backends = [] }: NetworkPlan): Set<string> {
+export function servingAddresses({
+  translations = [],
+  entries = [],
+  backends = [],
+}: NetworkPlan): Set<string> {
   const ofPorts = [...entries, ...backends].flatMap(({ to }) => to);
   return new Set([...translations.flatMap(containersBehindVips), ...ofPorts]);
 }
@@ -73,7 +77,10 @@ function followTasks(fail: (error: unknown) => void): (plan: NetworkPlan) => voi
 }
 
 /** Probes the clients of open connections, and again after each pause while any are left. */
-async function probe(isMeant: (flow: ConntrackFlow) => boolean, [pause, ...pauses]: readonly number[]): Promise<void> {
+async function probe(
+  isMeant: (flow: ConntrackFlow) => boolean,
+  [pause, ...pauses]: readonly number[],
+): Promise<void> {
   const flows = await listFlows({ protocol: 'tcp' }, (flow) => OPEN.includes(flow.tcpState) && isMeant(flow));
   if (flows.length === 0) return;
   await sendKeepaliveProbes(flows.map(({ original }) => original));

@@ -5,7 +5,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { hasLegacyTables } from '../../base/system/accept-rules.ts';
-import { OVERLAY_DEVICES, IP_ROUTE_PROTO } from '../../base/system/link-names.ts';
+import { IP_ROUTE_PROTO, OVERLAY_DEVICES } from '../../base/system/link-names.ts';
 import type { FirewallMonitor } from './rule-changes.ts';
 import type { Underlay } from './underlay.ts';
 import { listContainerVeths } from './wiring.ts';
@@ -28,7 +28,10 @@ export interface KernelChangeWatch {
   since(): KernelChanges;
 }
 
-export function watchKernelChanges(rules: FirewallMonitor, underlay: Pick<Underlay, 'address' | 'mtu'>): KernelChangeWatch {
+export function watchKernelChanges(
+  rules: FirewallMonitor,
+  underlay: Pick<Underlay, 'address' | 'mtu'>,
+): KernelChangeWatch {
   const isMoved = changeOf(() => `${underlay.address()} ${underlay.mtu()}`);
   const isRelinked = changeOf(linkTraces);
   const isInFlux = changeOf(() => listContainerVeths().join());

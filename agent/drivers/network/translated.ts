@@ -3,8 +3,13 @@ import { addressIn, blockCidr } from '../../../protocol/base/addresses/range.ts'
 import { SERVICE_RANGE } from '../../../protocol/base/addresses/service-block.ts';
 import { DISCARD_PORT } from '../../../protocol/membership/verdict/endpoints.ts';
 import type { NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
-import { BRIDGES, MIN_EPHEMERAL_PORT, LOW_PORT_FWMARK, quotedList } from '../../base/system/link-names.ts';
-import { BLOCK_MASK, nftBlockSet, nftVerdictMap, nftElements, nftAddressSet } from './nft-text.ts';
+import {
+  BRIDGES,
+  LOW_SOURCE_PORT_FWMARK,
+  MIN_EPHEMERAL_PORT,
+  quotedList,
+} from '../../base/system/link-names.ts';
+import { BLOCK_MASK, nftAddressSet, nftBlockSet, nftElements, nftVerdictMap } from './nft-text.ts';
 
 const FROM_CONTAINERS = `iifname { ${quotedList(BRIDGES)} }`;
 
@@ -26,7 +31,7 @@ export function serviceIpFilterRules({ block, peers, residents }: NetworkPlan): 
   chain translated { ip saddr vmap @clients; drop; }
   chain marking {
     type filter hook prerouting priority -150; policy accept;
-    ip daddr ${SERVICE_RANGE} tcp sport < ${MIN_EPHEMERAL_PORT} ${FROM_CONTAINERS} meta mark set ${LOW_PORT_FWMARK}
+    ip daddr ${SERVICE_RANGE} tcp sport < ${MIN_EPHEMERAL_PORT} ${FROM_CONTAINERS} meta mark set ${LOW_SOURCE_PORT_FWMARK}
   }
   chain output {
     type filter hook output priority -10; policy accept;

@@ -5,13 +5,13 @@
  * Connection tracking keeps a UDP flow with its first task for as long as packets come. So each task has a zone for such flows, and a flow
  * that is led to another task counts as a new one.
  */
-import { addressIn, type IpBlock, blockCidr } from '../../../protocol/base/addresses/range.ts';
+import { addressIn, blockCidr, type IpBlock } from '../../../protocol/base/addresses/range.ts';
 import { SERVICE_RANGE, serviceAddressIn } from '../../../protocol/base/addresses/service-block.ts';
 import { hash32 } from '../../../protocol/base/random.ts';
 import { sameValue } from '../../../protocol/base/wire/same.ts';
 import { containersBehindVips, type VipTranslation } from '../../../protocol/network/overlay/translations.ts';
-import { NFT_SERVICE_IP_TABLE, BRIDGES, quotedList } from '../../base/system/link-names.ts';
-import { nftElements, nftDeleteTable } from './nft-text.ts';
+import { BRIDGES, NFT_SERVICE_IP_TABLE, quotedList } from '../../base/system/link-names.ts';
+import { nftDeleteTable, nftElements } from './nft-text.ts';
 
 export const NFT_DELETE_TRANSLATIONS = nftDeleteTable('ip', NFT_SERVICE_IP_TABLE);
 
@@ -82,7 +82,10 @@ function anyTask({ statement, argumentFor }: Step, { block, to, isSharded }: Vip
 }
 
 /** True if the only difference is more tasks behind addresses that led somewhere already. */
-export const onlyAddsServiceIpTasks = (before: readonly VipTranslation[], now: readonly VipTranslation[]): boolean =>
+export const onlyAddsServiceIpTasks = (
+  before: readonly VipTranslation[],
+  now: readonly VipTranslation[],
+): boolean =>
   before.length === now.length &&
   before.every((one, at) => {
     const { block, to, isSharded } = one;

@@ -20,7 +20,10 @@ for (const address of process.argv.slice(1)) {
 }`;
 
 /** Returns one line for each fault. */
-export async function checkServiceAddresses(docker: DockerApi, targets: readonly VirtualIpTest[]): Promise<string[]> {
+export async function checkServiceAddresses(
+  docker: DockerApi,
+  targets: readonly VirtualIpTest[],
+): Promise<string[]> {
   const places = semaphore(AT_ONCE, ANSWER_MS);
   const tries = [...Map.groupBy(targets, ({ container }) => container)].map(([container, own]) =>
     places.run(() => tryFrom(docker, container, own)),

@@ -6,7 +6,7 @@ import { parseSubnet, type Subnet } from '../../../protocol/base/addresses/subne
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import type { SocketAddress } from '../../../protocol/base/identity.ts';
 import { defaultRouteDevice } from '../../base/system/address.ts';
-import { OVERLAY_DEVICES, IP_ROUTE_PROTO } from '../../base/system/link-names.ts';
+import { IP_ROUTE_PROTO, OVERLAY_DEVICES } from '../../base/system/link-names.ts';
 import { execTool } from '../../base/system/tools.ts';
 
 /** This host's address, MTU and routes on the network that carries the overlay. */

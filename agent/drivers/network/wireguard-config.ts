@@ -51,7 +51,10 @@ export const wireGuardPeers = ({ peers, isBehindNat }: NetworkPlan): WireGuardPe
  * Lists the peers that the device must forget before it gets them again: one that has begun to wait has no session with
  * this host (rule X7), and one that turns out to be behind NAT is not at the address that was written for it.
  */
-export function outdatedPeers(before: readonly WireGuardPeer[], peers: readonly WireGuardPeer[]): WireGuardPeer[] {
+export function outdatedPeers(
+  before: readonly WireGuardPeer[],
+  peers: readonly WireGuardPeer[],
+): WireGuardPeer[] {
   const earlier = new Map(before.map((peer) => [peer.key, peer]));
   return peers.filter(({ key, address, isWaiting }) =>
     address === null ? Boolean(earlier.get(key)?.address) : isWaiting && !earlier.get(key)?.isWaiting,
@@ -77,7 +80,11 @@ export interface WireGuardState {
 }
 
 /** Compares the output of `wg show DEVICE dump` with the wanted peers. */
-export function parseWireGuardDump(dump: string, { key }: WireGuardKeys, peers: readonly WireGuardPeer[]): WireGuardState {
+export function parseWireGuardDump(
+  dump: string,
+  { key }: WireGuardKeys,
+  peers: readonly WireGuardPeer[],
+): WireGuardState {
   const [own = [], ...lines] = dump
     .trimEnd()
     .split('\n')

@@ -6,14 +6,15 @@ import { connect } from 'node:net';
 import { INSTALL_WIREGUARD_ADVICE } from '../../../protocol/base/words/encryption.ts';
 import { errorText } from '../../base/system/error-text.ts';
 import { WIREGUARD_DEVICE } from '../../base/system/link-names.ts';
-import { isInstalled, execTool, TimedOut } from '../../base/system/tools.ts';
+import { execTool, isInstalled, ToolTimedOut } from '../../base/system/tools.ts';
 import { applyWireGuardConfig, type WireGuardOptions } from './wireguard-file.ts';
 
 const FOLDER = `/sys/class/net/${WIREGUARD_DEVICE}`;
 /** A device that exists for a moment, since only an attempt loads the kernel's module. */
 const TRIAL = `${WIREGUARD_DEVICE}try`;
 
-export const hasWireGuardDevice = (device = WIREGUARD_DEVICE): boolean => existsSync(`/sys/class/net/${device}`);
+export const hasWireGuardDevice = (device = WIREGUARD_DEVICE): boolean =>
+  existsSync(`/sys/class/net/${device}`);
 
 export type WireGuardBackend = 'kernel' | 'wireguard-go';
 
@@ -75,14 +76,17 @@ async function makeTrial(): Promise<WireGuardBackend | null> {
     await createWireGuardDevice('kernel', TRIAL);
     return 'kernel';
   } catch (error) {
-    if (error instanceof TimedOut) throw error;
+    if (error instanceof ToolTimedOut) throw error;
     if (!isInstalled('wireguard-go') || !existsSync('/dev/net/tun')) return null;
     await createWireGuardDevice('wireguard-go', TRIAL);
     return 'wireguard-go';
   }
 }
 
-export async function createWireGuardDevice(driver: WireGuardBackend, device = WIREGUARD_DEVICE): Promise<void> {
+export async function createWireGuardDevice(
+  driver: WireGuardBackend,
+  device = WIREGUARD_DEVICE,
+): Promise<void> {
   if (driver === 'kernel') await execTool('ip', ['link', 'add', device, 'type', 'wireguard']);
   // The program puts itself into the background, unless variables such as LOG_LEVEL say otherwise. Signals to the agent's group must not end it.
   else

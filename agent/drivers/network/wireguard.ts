@@ -13,20 +13,20 @@ import { usesWireGuard } from './encrypted-rules.ts';
 import { runIpBatch } from './links.ts';
 import type { Underlay } from './underlay.ts';
 import {
-  wireGuardConfig,
-  parseWireGuardDump,
-  type WireGuardPeer,
-  type WireGuardKeys,
-  wireGuardPeers,
   outdatedPeers,
+  parseWireGuardDump,
+  type WireGuardKeys,
+  type WireGuardPeer,
+  wireGuardConfig,
+  wireGuardPeers,
 } from './wireguard-config.ts';
 import {
-  wireGuardDetector,
-  type WireGuardSupport,
-  hasWireGuardDevice,
   createWireGuardDevice,
+  hasWireGuardDevice,
   removeWireGuardDevice,
+  type WireGuardSupport,
   watchWireGuardGo,
+  wireGuardDetector,
 } from './wireguard-device.ts';
 import { applyWireGuardConfig, type WireGuardOptions } from './wireguard-file.ts';
 
@@ -125,7 +125,10 @@ export function openWireGuard(
 
 const lackHere = ({ lack }: { lack: string }): string => lack.replace(' there,', ',');
 
-function newsOf(found: WireGuardSupport, { key }: WireGuardKeys): Pick<HostOverlay, 'wireGuard' | 'wireGuardFault'> {
+function newsOf(
+  found: WireGuardSupport,
+  { key }: WireGuardKeys,
+): Pick<HostOverlay, 'wireGuard' | 'wireGuardFault'> {
   if ('driver' in found) return { wireGuard: { key, isKernel: found.driver === 'kernel' } };
   return found.isMissing ? {} : { wireGuardFault: found.lack };
 }
@@ -150,7 +153,8 @@ async function configure(
   isNew: boolean,
 ): Promise<IpBlock[]> {
   const { keys } = options;
-  const read = async () => parseWireGuardDump(await execTool('wg', ['show', WIREGUARD_DEVICE, 'dump']), keys, peers);
+  const read = async () =>
+    parseWireGuardDump(await execTool('wg', ['show', WIREGUARD_DEVICE, 'dump']), keys, peers);
   const held = isNew ? null : await read();
   if (held?.isRight) return held.greeted;
   for (const { key } of outdatedPeers(before, peers))

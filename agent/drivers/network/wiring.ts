@@ -45,7 +45,8 @@ export async function readFastPathDevices(block: IpBlock): Promise<FastPathDevic
   };
 }
 
-const isOfContainer = (device: string): boolean => /^veth\w+$/.test(device) && !device.startsWith(PROBE_VETH_PREFIX);
+const isOfContainer = (device: string): boolean =>
+  /^veth\w+$/.test(device) && !device.startsWith(PROBE_VETH_PREFIX);
 
 /** Lists the links of containers on any bridge, without starting a process. */
 export const listContainerVeths = (): string[] =>

@@ -12,4 +12,4 @@ const lookup: LookupFunction = (host, _options, done) => {
 };
 
 /** With `autoSelectFamily`, Node takes a list from `lookup` and tries each address. */
-export const CONNECT_OPTIONS = { lookup, autoSelectFamily: true, autoSelectFamilyAttemptTimeout: 2_000 };
+export const ALERT_DIAL_OPTIONS = { lookup, autoSelectFamily: true, autoSelectFamilyAttemptTimeout: 2_000 };

@@ -1,6 +1,6 @@
 /** Sends one message to one target, in one try. */
 import type { AlertMessage, AlertTarget } from '../../../protocol/base/contract/notify.ts';
-import { deliveryErrorText, DeliveryRefused } from './fault.ts';
+import { DeliveryRefused, deliveryErrorText } from './fault.ts';
 import { sendWebhook } from './http.ts';
 import { ALERT_BUILDERS } from './requests.ts';
 
@@ -9,10 +9,15 @@ const TIMEOUT_MS = 10_000;
 const MAIL_MS = 90_000;
 
 /** `warning`: only some recipients got the message. No text contains any part of the address. */
-export type DeliveryResult = { ok: true; warning?: string } | { ok: false; error: string; retryAfterMs?: number };
+export type DeliveryResult =
+  { ok: true; warning?: string } | { ok: false; error: string; retryAfterMs?: number };
 
 /** Never throws. `stop` ends the try before its timeout. */
-export async function deliverAlert(target: AlertTarget, message: AlertMessage, stop?: AbortSignal): Promise<DeliveryResult> {
+export async function deliverAlert(
+  target: AlertTarget,
+  message: AlertMessage,
+  stop?: AbortSignal,
+): Promise<DeliveryResult> {
   const ms = target.kind === 'mail' ? MAIL_MS : TIMEOUT_MS;
   const timeout = AbortSignal.timeout(ms);
   const signal = stop ? AbortSignal.any([stop, timeout]) : timeout;
@@ -31,7 +36,10 @@ export async function deliverAlert(target: AlertTarget, message: AlertMessage, s
   } catch (error) {
     if (error instanceof DeliveryRefused)
       return { ok: false, error: error.message, ...(error.waitMs > 0 && { retryAfterMs: error.waitMs }) };
-    return { ok: false, error: timeout.aborted ? `no answer within ${ms / 1000} s` : deliveryErrorText(error) };
+    return {
+      ok: false,
+      error: timeout.aborted ? `no answer within ${ms / 1000} s` : deliveryErrorText(error),
+    };
   }
 }
 

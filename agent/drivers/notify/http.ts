@@ -1,7 +1,7 @@
 /** Sends one HTTP request. Redirects are not followed, so a message goes only where an operator has said. */
 import { request as httpRequest, type IncomingMessage, STATUS_CODES } from 'node:http';
 import { request as httpsRequest } from 'node:https';
-import { CONNECT_OPTIONS } from './connect.ts';
+import { ALERT_DIAL_OPTIONS } from './connect.ts';
 import { DeliveryRefused } from './fault.ts';
 
 const MAX_WAIT_MS = 3_600_000;
@@ -20,7 +20,7 @@ export async function sendWebhook(
 ): Promise<void> {
   const request = url.protocol === 'https:' ? httpsRequest : httpRequest;
   const options = {
-    ...CONNECT_OPTIONS,
+    ...ALERT_DIAL_OPTIONS,
     method,
     headers: { 'user-agent': 'shoal', ...headers },
     agent: false,

@@ -6,9 +6,9 @@ import { connect as connectByTls } from 'node:tls';
 import { createTransport } from 'nodemailer';
 import type { AlertMessage, AlertTarget } from '../../../protocol/base/contract/notify.ts';
 import { settledWithin, withTimeout } from '../../base/waiting.ts';
-import { CONNECT_OPTIONS } from './connect.ts';
+import { ALERT_DIAL_OPTIONS } from './connect.ts';
 import { DeliveryRefused } from './fault.ts';
-import { longAlertBody, alertTitle } from './text.ts';
+import { alertTitle, longAlertBody } from './text.ts';
 
 const CONNECT_MS = 10_000;
 const NO_CONNECTION = `no connection within ${CONNECT_MS / 1000} s: cloud providers often block ports 25 and 465, so try smtp:// with port 587`;
@@ -22,7 +22,7 @@ export async function sendAlertMail(
   const url = new URL(address);
   const [secure, ignoreTLS] = [url.protocol === 'smtps:', url.searchParams.get('tls') === 'off'];
   const host = url.hostname.replace(/^\[|\]$/g, '');
-  const place = { ...CONNECT_OPTIONS, host, port: Number(url.port) || (secure ? 465 : 587) };
+  const place = { ...ALERT_DIAL_OPTIONS, host, port: Number(url.port) || (secure ? 465 : 587) };
   const auth = url.username && {
     user: decodeURIComponent(url.username),
     pass: decodeURIComponent(url.password),

@@ -3,7 +3,7 @@
 import type { AlertMessage, AlertTargetKind } from '../../../protocol/base/contract/notify.ts';
 import { withFixAdvice } from '../../../protocol/base/words/fixes.ts';
 import type { WebhookRequest } from './http.ts';
-import { alertBody, longAlertBody, alertTitle } from './text.ts';
+import { alertBody, alertTitle, longAlertBody } from './text.ts';
 
 /** ntfy turns a longer message into an attachment. */
 const NTFY_BYTES = 4_000;
@@ -59,7 +59,10 @@ function discord(message: AlertMessage): WebhookRequest {
   return json({ content, allowed_mentions: { parse: [] }, flags: SUPPRESS_EMBEDS });
 }
 
-export const ALERT_BUILDERS: Record<Exclude<AlertTargetKind, 'mail'>, (message: AlertMessage) => WebhookRequest> = {
+export const ALERT_BUILDERS: Record<
+  Exclude<AlertTargetKind, 'mail'>,
+  (message: AlertMessage) => WebhookRequest
+> = {
   webhook,
   ntfy,
   slack,

@@ -2,10 +2,13 @@
 
 import type { ObservedContainer } from '../../../protocol/base/engine.ts';
 import { nanosToMs } from '../../../protocol/base/time.ts';
-import { type EarlyHealthCheck, FIRST_EPHEMERAL_PORT } from '../../../protocol/reconcile/containers/early-check.ts';
+import {
+  type EarlyHealthCheck,
+  FIRST_EPHEMERAL_PORT,
+} from '../../../protocol/reconcile/containers/early-check.ts';
 import { delay, settledWithin } from '../../base/waiting.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
-import { growingPauseMs, type PortReader } from './ports.ts';
+import { growingPauseMs, type ReadListeningPorts } from './ports.ts';
 import type { WatchedContainer } from './watches.ts';
 
 /** After this time a port that is unused, late or invisible no longer holds the check up. */
@@ -33,7 +36,7 @@ export interface EarlyCheckResult {
 interface Starting extends Pick<WatchedContainer, 'container' | 'isPaused' | 'signal'> {
   /** true while Docker has no result, and the agent does not stop the container */
   isStarting(): boolean;
-  readPorts: PortReader;
+  readPorts: ReadListeningPorts;
 }
 
 export async function runEarlyCheck(
@@ -114,7 +117,7 @@ async function succeeds(
  * True if an early check may have ended the container. An orderly end may take its time, so it counts until Docker has a
  * result and the grace period is over. Any other end after a pass is a crash of its own.
  */
-export function isEndedByEarlyCheck(
+export function mayCheckHaveKilled(
   { lastCheckAt, hasPassed }: EarlyCheckResult,
   before: ObservedContainer,
   ended: ObservedContainer,

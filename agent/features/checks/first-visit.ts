@@ -1,16 +1,16 @@
 /** Visits a new version's container at its front pages, which a health check at `localhost` does not prove (rule C57). */
 
 import { WATCH_REQUESTS_HINT } from '../../../protocol/base/formats/check.ts';
-import { describePageFlaw, NO_HTTP_STATUS, isPageWorking } from '../../../protocol/base/formats/probed.ts';
+import { describePageFlaw, isPageWorking, NO_HTTP_STATUS } from '../../../protocol/base/formats/probed.ts';
+import type { ServedPageTarget } from '../../../protocol/views/queries/front-pages.ts';
 import type { PreTrafficCheck } from '../../../protocol/views/queries/pre-traffic-check.ts';
-import type { ServedPage } from '../../../protocol/views/queries/front-pages.ts';
 import type { SignInTarget } from '../../../protocol/views/queries/visits.ts';
 import { delay } from '../../base/waiting.ts';
 import { probeTcp } from '../../drivers/mesh/probe.ts';
 import { judgeFrontPage } from '../domains/front-page.ts';
 import { probeHttp } from '../domains/probe.ts';
 import { visitSignIn } from '../domains/visit.ts';
-import { MIN_REJECTIONS } from './page-watch.ts';
+import { PAGE_FLAW_STREAK } from './page-watch.ts';
 import { PORT_PROBE_MS } from './watches.ts';
 
 const AFTER_FAULT_MS = 5_000;
@@ -24,16 +24,22 @@ export interface VisitFault {
   allowedMs: number;
 }
 
-const pageName = ({ route, url, port }: ServedPage): string =>
+const pageName = ({ route, url, port }: ServedPageTarget): string =>
   route ? url : `the front page at port ${port}`;
 
-async function worksInOldVersion(page: ServedPage, ms?: number): Promise<boolean> {
-  const answers = await Promise.all(page.serving.map((endpoint) => judgeFrontPage(endpoint, page, false, ms)));
+async function worksInOldVersion(page: ServedPageTarget, ms?: number): Promise<boolean> {
+  const answers = await Promise.all(
+    page.serving.map((endpoint) => judgeFrontPage(endpoint, page, false, ms)),
+  );
   return answers.some(isPageWorking);
 }
 
 /** Finds a container that accepts connections, and leaves a request unanswered. */
-async function silenceFault(address: string, page: ServedPage, visit: PreTrafficCheck): Promise<VisitFault | null> {
+async function silenceFault(
+  address: string,
+  page: ServedPageTarget,
+  visit: PreTrafficCheck,
+): Promise<VisitFault | null> {
   if ((await probeTcp(address, page.port, PORT_PROBE_MS)) !== 'open') return null;
   const { isTimedOut } = await probeHttp(`${address}:${page.port}`, page, SILENCE_MS);
   if (!isTimedOut || !(await worksInOldVersion(page, SILENCE_MS))) return null;
@@ -42,7 +48,11 @@ async function silenceFault(address: string, page: ServedPage, visit: PreTraffic
 }
 
 /** Only a change counts, since servers for WebSockets or S3 answer 400 in every version. */
-async function pageFault(address: string, page: ServedPage, visit: PreTrafficCheck): Promise<VisitFault | null> {
+async function pageFault(
+  address: string,
+  page: ServedPageTarget,
+  visit: PreTrafficCheck,
+): Promise<VisitFault | null> {
   const answer = await judgeFrontPage(`${address}:${page.port}`, page, true);
   if (answer.status === NO_HTTP_STATUS) return silenceFault(address, page, visit);
   const isFlawed = page.route !== undefined && answer.flaw !== undefined;
@@ -60,7 +70,7 @@ async function signInFault(address: string, target: SignInTarget): Promise<Visit
 }
 
 /** Returns the most urgent fault. An agent that cannot reach the container finds none, and so holds no update up. */
-export async function firstVisitFault(visit: PreTrafficCheck | null): Promise<VisitFault | null> {
+export async function preTrafficFault(visit: PreTrafficCheck | null): Promise<VisitFault | null> {
   if (!visit?.address) return null;
   const { address, pages, signIns } = visit;
   const faults = await Promise.all([
@@ -79,10 +89,10 @@ export async function visitUntilHealthy(
   const begunAt = performance.now();
   let told: string | undefined;
   for (let tries = 1; !signal.aborted; tries++) {
-    const fault = await firstVisitFault(visit());
+    const fault = await preTrafficFault(visit());
     if (signal.aborted) return;
     if (fault === null) return tell(null);
-    const isLasting = tries >= MIN_REJECTIONS && performance.now() - begunAt >= fault.allowedMs;
+    const isLasting = tries >= PAGE_FLAW_STREAK && performance.now() - begunAt >= fault.allowedMs;
     if (isLasting && fault.text !== told) {
       told = fault.text;
       tell(`${fault.text} ${WATCH_REQUESTS_HINT}`);

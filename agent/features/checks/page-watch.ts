@@ -1,17 +1,17 @@
 /** Probes the front pages of one container after each change of its stack, and from time to time (rule E24). */
 
 import {
-  isSameResponse,
   isPageServed,
-  NO_HTTP_STATUS,
-  type PageResponse,
-  type PageProbes,
   isPageWorking,
+  isSameResponse,
+  NO_HTTP_STATUS,
+  type PageProbes,
+  type PageResponse,
 } from '../../../protocol/base/formats/probed.ts';
 import type { Millis } from '../../../protocol/base/time.ts';
 import type { PageTarget } from '../../../protocol/views/queries/front-pages.ts';
 import type { ProbePlan } from '../../../protocol/views/queries/probed.ts';
-import { PAGE_TIMEOUT_MS, judgeFrontPage, PORT_PAGE_TIMEOUT_MS } from '../domains/front-page.ts';
+import { judgeFrontPage, PAGE_TIMEOUT_MS, PORT_PAGE_TIMEOUT_MS } from '../domains/front-page.ts';
 
 /** The first pauses after a change are short, since a gateway may reach the new version of its backend only later. */
 const FIRST_PAUSES_MS = [5_000, 15_000, 60_000];
@@ -24,7 +24,7 @@ const MAX_REJECTED_PAUSE_MS = 5_000;
 /** A page that waits for its database in vain fails late. No command waits for these later requests. */
 const LATE_ANSWER_MS = 15_000;
 /** A redirect loop or a rejection counts as a flaw after this many answers in a row. */
-export const MIN_REJECTIONS = 4;
+export const PAGE_FLAW_STREAK = 4;
 /** The answers in a row after which a server error counts as a flaw. A gateway answers 502 while its backend starts, so 502 gets half a minute. */
 const MIN_ERRORS: Record<number, number> = { 500: 2, 502: 11 };
 
@@ -75,7 +75,7 @@ export async function probePagesIfDue(
   });
   const found = await Promise.all(asked);
   // A command waits for the first result, so hold the result back while the next seconds may confirm a flaw.
-  if (series.rounds >= 2 * MIN_REJECTIONS || !found.some(({ isInDoubt }) => isInDoubt))
+  if (series.rounds >= 2 * PAGE_FLAW_STREAK || !found.some(({ isInDoubt }) => isInDoubt))
     watch.probed = { release, key, pages: found.map(({ result }) => result) };
   watch.dueAt = now + Math.min(...found.map(({ pauseMs }) => pauseMs));
   watch.isBusy = false;
@@ -94,7 +94,7 @@ function baselineOf(
 
 /** A flaw counts once it repeats. Silence and status 503 neither begin nor end a server error. */
 function lastingAnswer(answer: PageResponse, count: number, known: PageResponse | undefined): PageResponse {
-  if (answer.flaw) return count >= MIN_REJECTIONS ? answer : { ...answer, flaw: undefined };
+  if (answer.flaw) return count >= PAGE_FLAW_STREAK ? answer : { ...answer, flaw: undefined };
   if (count >= (MIN_ERRORS[answer.status] ?? Number.POSITIVE_INFINITY))
     return { ...answer, flaw: 'server-error' };
   return known?.flaw === 'server-error' && !isPageServed(answer) ? known : answer;

@@ -9,7 +9,7 @@ import { PORT_PROBE_MS, type WatchedContainer } from './watches.ts';
 /** Undefined: this host cannot tell. */
 export type ListeningPorts = number[] | undefined;
 /** Resolves with null if the reading has failed. */
-export type PortReader = () => Promise<ListeningPorts | null>;
+export type ReadListeningPorts = () => Promise<ListeningPorts | null>;
 
 const MIN_PAUSE_MS = 100;
 const MAX_PAUSE_MS = 30_000;
@@ -27,7 +27,7 @@ export function watchListeningPorts(
   open: NonNullable<Engine['listening']>,
   known: ListeningPorts,
   tell: (ports: ListeningPorts) => void,
-): PortReader {
+): ReadListeningPorts {
   const { container, checked, signal } = subject;
   let last = known;
   let read: (() => Promise<ListeningPorts>) | undefined;
@@ -67,7 +67,10 @@ export function watchListeningPorts(
 }
 
 /** Connects to the ports that the service names, where the container's sockets cannot be read. An open port is left alone from then on. */
-async function probeNamed({ checked }: Pick<WatchedContainer, 'checked'>, open: number[] = []): Promise<ListeningPorts> {
+async function probeNamed(
+  { checked }: Pick<WatchedContainer, 'checked'>,
+  open: number[] = [],
+): Promise<ListeningPorts> {
   const { address, namedPorts = [] } = checked() ?? {};
   if (!address || namedPorts.length === 0) return undefined;
   const others = namedPorts.filter((port) => !open.includes(port));

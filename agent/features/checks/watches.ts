@@ -52,7 +52,9 @@ async function untilListening({ checked, signal, tell }: WatchedContainer): Prom
   const pauses = backOff(50, 1_000);
   for (; !signal.aborted; await delay(pauses.next(), signal, false)) {
     const { address = null, ports = [] } = checked() ?? {};
-    const outcomes = await Promise.all(ports.map((port) => address && probeTcp(address, port, PORT_PROBE_MS)));
+    const outcomes = await Promise.all(
+      ports.map((port) => address && probeTcp(address, port, PORT_PROBE_MS)),
+    );
     if (outcomes.length === 0 || outcomes.some((outcome) => outcome !== 'refused')) return tell({});
   }
 }

@@ -5,17 +5,20 @@ import type { State } from '../../../protocol/base/state.ts';
 import { sameValue } from '../../../protocol/base/wire/same.ts';
 import { planEarlyHealthCheck } from '../../../protocol/reconcile/containers/early-check.ts';
 import { containerCheckPlan } from '../../../protocol/views/queries/checks.ts';
-import { type PreTrafficCheck, preTrafficCheckOf } from '../../../protocol/views/queries/pre-traffic-check.ts';
-import { knownProbes, probePlanner } from '../../../protocol/views/queries/probed.ts';
+import {
+  type PreTrafficCheck,
+  preTrafficCheckOf,
+} from '../../../protocol/views/queries/pre-traffic-check.ts';
+import { probePlanner, recordedProbeResults } from '../../../protocol/views/queries/probed.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import { delay } from '../../base/waiting.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import type { Loop } from '../../loop/loop.ts';
-import { runEarlyCheck, type EarlyCheckResult, isEndedByEarlyCheck } from './early.ts';
+import { type EarlyCheckResult, mayCheckHaveKilled, runEarlyCheck } from './early.ts';
 import { visitUntilHealthy } from './first-visit.ts';
 import { type FrontPageWatch, probePagesIfDue } from './page-watch.ts';
-import { type PortReader, type ListeningPorts, watchListeningPorts } from './ports.ts';
-import { type HealthFinding, type WatchedContainer, startHealthWatch } from './watches.ts';
+import { type ListeningPorts, type ReadListeningPorts, watchListeningPorts } from './ports.ts';
+import { type HealthFinding, startHealthWatch, type WatchedContainer } from './watches.ts';
 
 interface Visit {
   beginIfReady(): void;
@@ -30,7 +33,7 @@ interface Watched {
   found: HealthFinding;
   early: EarlyCheckResult;
   listening?: ListeningPorts;
-  readPorts: PortReader;
+  readPorts: ReadListeningPorts;
   /** present until the container of a new version has passed its first visit */
   visit?: Visit;
   pages?: FrontPageWatch;
@@ -143,7 +146,7 @@ function begin(
       changed(one);
     },
   };
-  if (core.read) one.pages = { ...core.read((state) => knownProbes(state, seen)), dueAt: 0 };
+  if (core.read) one.pages = { ...core.read((state) => recordedProbeResults(state, seen)), dueAt: 0 };
   one.found = startHealthWatch(subject);
   const readVisit = () => core.read?.((state) => preTrafficCheckOf(state, one.seen)) ?? null;
   planVisit(one, readVisit, () => changed(one));
@@ -200,7 +203,7 @@ export function withHealthChecks(engine: Engine, core: Core): Engine {
     if (!known || seen.state !== 'running') forget(seen.name);
     if (seen.state !== 'running') {
       const isHarmed =
-        known && isEndedByEarlyCheck(known.early, known.seen, seen) && !isBeingStopped(core, seen.name);
+        known && mayCheckHaveKilled(known.early, known.seen, seen) && !isBeingStopped(core, seen.name);
       return isHarmed ? { ...seen, isHarmedByCheck: true } : seen;
     }
     const one = known ?? begin(engine, core, seen, changed);

@@ -8,7 +8,7 @@ import type { CalledHost } from '../../between/calls/opening.ts';
 import { type CopyOptions, resultSession, workSession } from '../../drivers/engine/copy.ts';
 import type { Engine, ExecSession } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
-import type { CopyCarrier } from './carrier.ts';
+import type { CopySubprocess } from './carrier.ts';
 
 const PROGRAM = new URL('./carrier.ts', import.meta.url);
 
@@ -22,7 +22,7 @@ export function serveCopy(engine: Engine, request: unknown, stream: CallStream):
   const { container, ...options } = copyRequest(request, 'request');
   const { docker } = engine;
   if (!docker) return serveSession(() => engine.copy(container, options), stream);
-  return serveBulkSession<CopyCarrier>(request, stream, PROGRAM, async (carrier) => {
+  return serveBulkSession<CopySubprocess>(request, stream, PROGRAM, async (carrier) => {
     if (!carrier) return engine.copy(container, options);
     const place = [docker.target, await docker.containerFor(container, options), options.path] as const;
     if (options.action === 'read') return workSession(() => carrier.remote.read(...place));

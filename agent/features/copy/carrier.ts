@@ -2,7 +2,7 @@
 import type { Duplex } from 'node:stream';
 import { runAsBulkChild } from '../../between/bulk/child.ts';
 import { bulkLinkMethods, receivePayload, sendPayload } from '../../between/bulk/payload.ts';
-import { readSessionOutput, type CopyOptions, feedSession } from '../../drivers/engine/copy.ts';
+import { type CopyOptions, feedSession, readSessionOutput } from '../../drivers/engine/copy.ts';
 import { connectDocker, type DockerTarget } from '../../drivers/engine/docker/connection.ts';
 import { dockerCopy } from '../../drivers/engine/docker/copy.ts';
 import { ENGINE_TIMING } from '../../drivers/engine/timing.ts';
@@ -17,6 +17,6 @@ const methodsOf = (link: Duplex) => ({
   write: async (target: DockerTarget, id: string, path: string) =>
     feedSession(await open(target, id, { action: 'write', path }), receivePayload(link)),
 });
-export type CopyCarrier = ReturnType<typeof methodsOf>;
+export type CopySubprocess = ReturnType<typeof methodsOf>;
 
 runAsBulkChild(methodsOf);

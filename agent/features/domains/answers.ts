@@ -2,14 +2,14 @@
 
 import { hash32 } from '../../../protocol/base/random.ts';
 import {
-  type ResponseClass,
-  type StatusCountTable,
+  ALL_PATHS_KEY,
   countResponse,
   countResponseForm,
   deniesAccess,
   EMPTY_BODY_FORM,
   emptyResponseCounts,
-  ALL_PATHS_KEY,
+  type ResponseClass,
+  type StatusCountTable,
   WITH_BODY_FORM,
 } from '../../../protocol/network/domains/answers.ts';
 import { MAX_TRACKED_PATHS, pathPrefixKeys, withoutIds } from '../../../protocol/network/domains/paths.ts';
@@ -52,7 +52,7 @@ function targetOf({ domain, path, location }: Line): string | null {
   return url && `to ${hash32(url.host + withoutIds(url.pathname).replace(/\/#|\/$/g, ''))}`;
 }
 
-export function createAnswerCounter() {
+export function createStatusTally() {
   /** the last good status at the first two segments of each path */
   const working = new Map<string, number>();
   /** the rejections at each domain since its last good answer */

@@ -1,6 +1,6 @@
 /** Probes a front page and judges its answer (rules C57, E24). */
 
-import { type PageResponse, isPageWorking } from '../../../protocol/base/formats/probed.ts';
+import { isPageWorking, type PageResponse } from '../../../protocol/base/formats/probed.ts';
 import type { RequestTarget } from '../../../protocol/views/queries/front-pages.ts';
 import { FAKE_DOMAIN, probeHttp } from './probe.ts';
 

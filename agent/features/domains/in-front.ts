@@ -36,7 +36,8 @@ export function httpsFault(address: string, { http, https }: MeshIdAnswers): str
   if (!/^(EPROTO|ECONNRESET|ERR_SSL)/.test(https))
     return `${address} does not answer HTTPS: allow TCP 443 in its firewall, or forward that port`;
   const isCloudflare =
-    isInRanges(CLOUDFLARE_RANGES, address) || (typeof http === 'object' && http.headers.server === 'cloudflare');
+    isInRanges(CLOUDFLARE_RANGES, address) ||
+    (typeof http === 'object' && http.headers.server === 'cloudflare');
   return isCloudflare
     ? 'the TLS handshake with Cloudflare fails, and its free certificate only covers names one level below the zone: use such a name, or set the record to "DNS only"'
     : `the TLS handshake with ${address} fails: give it a certificate for this name, or forward port 443 to the hosts`;
@@ -49,7 +50,8 @@ export function judgeForeignAddress(
   { mesh, trusted }: { mesh: string; trusted: readonly string[] },
 ): DomainFindings {
   const [http, https] = [answers.http, answers.https].map((one) => (typeof one === 'string' ? null : one));
-  const isCloudflare = isInRanges(CLOUDFLARE_RANGES, address) || (https ?? http)?.headers.server === 'cloudflare';
+  const isCloudflare =
+    isInRanges(CLOUDFLARE_RANGES, address) || (https ?? http)?.headers.server === 'cloudflare';
   const isUpgraded = http?.headers.location?.startsWith('https://') ?? false;
   const lacksHttps = !domain.isPlain && !https && (isUpgraded || http?.text === mesh);
   const ofHttps = lacksHttps && httpsFault(address, answers);

@@ -8,7 +8,7 @@ import { virtualIpTests } from '../../../protocol/views/queries/addresses.ts';
 import { ingressTests } from '../../../protocol/views/queries/entry.ts';
 import type { Settings } from '../../base/settings.ts';
 import type { Log } from '../../base/system/log.ts';
-import { type HostAnswer, type AskContext, askHosts } from '../../between/calls/ask-hosts.ts';
+import { type AskContext, askHosts, type HostAnswer } from '../../between/calls/ask-hosts.ts';
 import type { EngineLogLine, LogOptions } from '../../drivers/engine/contract.ts';
 import type { DockerApi } from '../../drivers/engine/docker/connection.ts';
 import { loginReader } from '../../drivers/files/from-core.ts';

@@ -3,21 +3,26 @@
 import type { DomainInfo } from '../../../protocol/base/contract/domains.ts';
 import type { KnownDomain } from '../../../protocol/base/contract/state.ts';
 import { DEFAULT_PROXY_IMAGE } from '../../../protocol/base/formats/domains.ts';
-import { INGRESS_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { RUNS_PROXY_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { hasProxy } from '../../../protocol/membership/verdict/proxies.ts';
-import { hostName, hostState, knownHosts, displayedAddress } from '../../../protocol/membership/verdict/view.ts';
+import {
+  displayedAddress,
+  hostName,
+  hostState,
+  knownHosts,
+} from '../../../protocol/membership/verdict/view.ts';
 import { challengeWaitFaults } from '../../../protocol/network/domains/challenges.ts';
-import { isProxyImageSet, domainSettings } from '../../../protocol/network/domains/documents.ts';
+import { domainSettings, isProxyImageStored } from '../../../protocol/network/domains/documents.ts';
 import { entrancesDownFault } from '../../../protocol/network/domains/entrances.ts';
 import { formerAddresses } from '../../../protocol/network/domains/retired.ts';
 import { domainsOf } from '../../../protocol/network/domains/routes.ts';
 import { trustedProxyRanges } from '../../../protocol/network/domains/trusted.ts';
 import {
+  outdatedProxyHosts,
   proxyHosts,
   publicAddressesOf,
-  outdatedProxyHosts,
 } from '../../../protocol/network/domains/zones/hosts.ts';
 import { listAddressHealth } from '../../../protocol/views/problems/address-health.ts';
 import { listDomains } from '../../../protocol/views/queries/domains.ts';
@@ -26,7 +31,10 @@ import type { Core } from '../../loop/core.ts';
 import type { DomainsRuntime } from './open.ts';
 import { checkDomainDns, type DomainCheckContext } from './public-dns.ts';
 
-export async function reportDomains({ loop, domains }: Core & { domains: DomainsRuntime }): Promise<DomainInfo[]> {
+export async function reportDomains({
+  loop,
+  domains,
+}: Core & { domains: DomainsRuntime }): Promise<DomainInfo[]> {
   const known = loop.read(listDomains);
   if (known.length === 0) return [];
   const standings = loop.read((state) => domainsOf(state).map((one) => domainReadiness(state, one)));
@@ -49,9 +57,9 @@ export async function reportDomains({ loop, domains }: Core & { domains: Domains
   );
   if (proxies.length === 0)
     ofProxies.push(
-      `no live host runs a proxy: remove the label ${INGRESS_LABEL}=false from at least one host`,
+      `no live host runs a proxy: remove the label ${RUNS_PROXY_LABEL}=false from at least one host`,
     );
-  const ofImages = loop.read(isProxyImageSet) ? loop.read(turnNotes) : imageNotes(proxies);
+  const ofImages = loop.read(isProxyImageStored) ? loop.read(turnNotes) : imageNotes(proxies);
   const isCutOff = loop.read(entrancesDownFault) !== null;
   return known.map(({ isStuck, ...domain }, at) => {
     const serving = proxies.filter(({ sites }) =>
@@ -94,7 +102,10 @@ export async function reportDomains({ loop, domains }: Core & { domains: Domains
 async function lookUp(domain: KnownDomain, around: DomainCheckContext, published: string[]) {
   if (!domain.records || domain.records.state === 'foreign') return checkDomainDns(domain, around);
   if (domain.records.pointsTo.length === 0) return undefined;
-  const found = await checkDomainDns(domain, { ...around, hosts: new Map(published.map((one) => [one, null])) });
+  const found = await checkDomainDns(domain, {
+    ...around,
+    hosts: new Map(published.map((one) => [one, null])),
+  });
   const notes = [
     'the DNS zone has a record for the domain, but the DNS server of this host does not resolve it yet',
   ];
@@ -134,5 +145,5 @@ function whyNotServing(state: State, host: HostId): string | null {
   const [name, verdict] = [hostName(state, host), hostState(state, host)];
   if (verdict === 'failed' || verdict === 'left')
     return `${name} has ${verdict}: remove that record if the host is not coming back`;
-  return hasProxy(state, host) ? null : `${name} has the label ${INGRESS_LABEL}=false: remove that record`;
+  return hasProxy(state, host) ? null : `${name} has the label ${RUNS_PROXY_LABEL}=false: remove that record`;
 }

@@ -5,7 +5,7 @@ import { integer, list, object, text } from '../../../protocol/base/wire/shape.t
 import { everySeconds } from '../../base/system/periodic.ts';
 import { emptyRequestShape, queryCall } from '../../between/calls/question.ts';
 import type { Loop } from '../../loop/loop.ts';
-import { createAnswerCounter } from './answers.ts';
+import { createStatusTally } from './answers.ts';
 import { createLogTail } from './proxy/log-tail.ts';
 import { createLogLineWeigher, createOutageDetector } from './proxy/sampling.ts';
 
@@ -31,7 +31,10 @@ const ABANDONED = [0, 499];
 /** A visitor who leaves sooner has more likely followed another link. A client's timeout of 5 s begins before the proxy's count. */
 const HUNG_SECONDS = 4;
 
-export function addTotals(sums: Map<string, RequestTotals>, { domain, all, failed, ms }: RequestTotals): void {
+export function addTotals(
+  sums: Map<string, RequestTotals>,
+  { domain, all, failed, ms }: RequestTotals,
+): void {
   const sum = sums.get(domain) ?? { domain, all: 0, failed: 0, ms: 0 };
   sums.set(domain, { domain, all: sum.all + all, failed: sum.failed + failed, ms: sum.ms + ms });
 }
@@ -40,7 +43,7 @@ export function addTotals(sums: Map<string, RequestTotals>, { domain, all, faile
 export function countRequests(path: string, post: Loop['post'], isServing: () => boolean): RequestCounter {
   const totals = new Map<string, RequestTotals>();
   /** The core tests for significance, so it gets the lines of a fair sample and of outages, and no estimates. */
-  const answers = createAnswerCounter();
+  const answers = createStatusTally();
   const estimates = new Map<string, RequestTotals>();
   let recent: (RequestTotals & { at: number })[] = [];
   let isBusy = false;

@@ -8,12 +8,21 @@ import type { DomainVisitAction, DomainVisitResult } from '../../../protocol/con
 import { staleRecordsFault } from '../../../protocol/network/domains/retired.ts';
 import { CLOUDFLARE_RANGES } from '../../../protocol/network/domains/trusted.ts';
 import { authHostHeader, authServiceText } from '../../../protocol/network/domains/visits.ts';
-import { describePageError, type ServedPage, rejectionText } from '../../../protocol/views/queries/front-pages.ts';
-import type { DomainVisitTarget, SignInTarget, AddressTimeout, VisitorVantage } from '../../../protocol/views/queries/visits.ts';
+import {
+  describePageError,
+  rejectionText,
+  type ServedPageTarget,
+} from '../../../protocol/views/queries/front-pages.ts';
+import type {
+  AddressTimeout,
+  DomainToVisit,
+  SignInTarget,
+  VisitorVantage,
+} from '../../../protocol/views/queries/visits.ts';
 import { judgeFrontPage, PORT_PAGE_TIMEOUT_MS } from './front-page.ts';
-import { type MeshIdAnswers, httpsFault, NO_ROUTE_CODES, reachesMesh } from './in-front.ts';
+import { httpsFault, type MeshIdAnswers, NO_ROUTE_CODES, reachesMesh } from './in-front.ts';
 import { FAKE_DOMAIN, FAKE_VISITOR_IP, probeHttp } from './probe.ts';
-import { resolveAddresses, askForMeshId } from './public-dns.ts';
+import { askForMeshId, resolveAddresses } from './public-dns.ts';
 import { isInRanges } from './ranges.ts';
 import { askHttp } from './request.ts';
 
@@ -70,7 +79,8 @@ export async function visitSignIn(target: SignInTarget): Promise<DomainVisitResu
 
 type Tried = MeshIdAnswers & { address: string };
 
-const isSilent = ({ http, https }: MeshIdAnswers): boolean => typeof http === 'string' && typeof https === 'string';
+const isSilent = ({ http, https }: MeshIdAnswers): boolean =>
+  typeof http === 'string' && typeof https === 'string';
 
 /** Any other address may be of a VPN or a network that only the visitors are in. */
 const isOnInternet = (address: string): boolean =>
@@ -78,7 +88,7 @@ const isOnInternet = (address: string): boolean =>
 
 /** `reached` has the addresses that have ever led this host to its mesh. */
 export function judgeDomainVisit(
-  target: DomainVisitTarget,
+  target: DomainToVisit,
   all: Tried[],
   { own, others }: VisitorVantage,
   reached: ReadonlySet<string>,
@@ -108,7 +118,7 @@ const TIMED_OUT = ['ABORT_ERR', 'ETIMEDOUT'];
 
 /** Returns the addresses that failed, if all of them timed out. A refusal is no sign of an overloaded host. */
 export function visitTimeouts(
-  { hasCertificate }: DomainVisitTarget,
+  { hasCertificate }: DomainToVisit,
   tried: Tried[],
   reached: ReadonlySet<string>,
 ): AddressTimeout[] | undefined {
@@ -122,7 +132,7 @@ export function visitTimeouts(
 
 const everReached = new Set<string>();
 
-async function tryName(target: DomainVisitTarget, vantage: VisitorVantage): Promise<Finding> {
+async function tryName(target: DomainToVisit, vantage: VisitorVantage): Promise<Finding> {
   const name = sampleDomainName(target.name);
   const addresses = await resolveAddresses(name, VISIT_MS);
   if (addresses === null) return { fault: undefined };
@@ -155,15 +165,17 @@ async function tryEach<T extends { name: string }>(
   return result;
 }
 
-export const visitPages = (pages: readonly ServedPage[]): Promise<DomainVisitResult> =>
+export const visitPages = (pages: readonly ServedPageTarget[]): Promise<DomainVisitResult> =>
   tryEach(pages, async (page) => {
     const answer = await judgeFrontPage(page.serving[0] ?? '', page, false);
     return { fault: rejectionText(page.service, page, answer) };
   });
 
 /** Only status 500 counts in single answers, since 502 and 503 are usual while a backend starts, or during maintenance. */
-export async function serverErrorsOf(pages: readonly ServedPage[]): Promise<string[]> {
-  const answers = await Promise.all(pages.map((page) => probeHttp(page.serving[0] ?? '', page, PORT_PAGE_TIMEOUT_MS)));
+export async function serverErrorsOf(pages: readonly ServedPageTarget[]): Promise<string[]> {
+  const answers = await Promise.all(
+    pages.map((page) => probeHttp(page.serving[0] ?? '', page, PORT_PAGE_TIMEOUT_MS)),
+  );
   const failing = pages.filter((_, at) => answers[at]?.status === 500);
   return [...new Set(failing.map((page) => describePageError(page.service, page, 500)))];
 }

@@ -2,7 +2,11 @@
 import type { TaskInfo } from '../../../protocol/base/contract/api.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { slotOf } from '../../../protocol/base/slot.ts';
-import { taskActivityCall, type SlotActivity, type TaskActivityContext } from '../../between/calls/activity.ts';
+import {
+  type SlotActivity,
+  type TaskActivityContext,
+  taskActivityCall,
+} from '../../between/calls/activity.ts';
 import type { AskContext } from '../../between/calls/ask-hosts.ts';
 
 export interface ActivityContext extends AskContext, Omit<TaskActivityContext, 'loop'> {}

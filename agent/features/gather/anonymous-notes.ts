@@ -4,7 +4,11 @@ import type { DeployResult } from '../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { slotService } from '../../../protocol/base/slot.ts';
 import { changesVersion } from '../../../protocol/base/wait/standing.ts';
-import { anonymousVolumeNote, prefilledVolumeNote, unmountedDataNote } from '../../../protocol/base/words/anonymous-note.ts';
+import {
+  anonymousVolumeNote,
+  prefilledVolumeNote,
+  unmountedDataNote,
+} from '../../../protocol/base/words/anonymous-note.ts';
 import { addNotes } from '../../../protocol/control/notes/findings.ts';
 import { containerOptions } from '../../../protocol/model/services/options/index.ts';
 import { containerJoins } from '../../../protocol/model/services/options/joins.ts';

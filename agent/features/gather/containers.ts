@@ -76,7 +76,9 @@ export function findTaskTarget(state: State, target: string): TaskTarget | Failu
   // A scheduled job has no tasks between its runs, and yet their output can be read.
   const resting = service.schedule || isStopped(service) ? specifiedSlots(state, service) : [];
   const tasks =
-    resting.length > 0 ? resting.map((one) => ({ name: taskName(state, one) })) : serviceTasks(state, service);
+    resting.length > 0
+      ? resting.map((one) => ({ name: taskName(state, one) }))
+      : serviceTasks(state, service);
   const isThere = tasks.some(({ name }) => name === `${service.name}.${slot}`);
   return isThere ? { service, slot } : noSuchTask(service, slot, tasks);
 }

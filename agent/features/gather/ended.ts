@@ -8,10 +8,10 @@ import { taskIdOfContainer } from '../../../protocol/base/task-id.ts';
 import { hostName, hostState, knownHosts } from '../../../protocol/membership/verdict/view.ts';
 import type { Service } from '../../../protocol/model/services/read.ts';
 import { claimsOfOrigin } from '../../../protocol/rows/records/table.ts';
-import { unreachableTaskHosts, type EndedContainer } from '../../../protocol/views/queries/ended.ts';
+import { type EndedContainer, unreachableTaskHosts } from '../../../protocol/views/queries/ended.ts';
 import { timeoutError, withTimeout } from '../../base/waiting.ts';
 import type { AskContext } from '../../between/calls/ask-hosts.ts';
-import { ownEndedContainers, fetchEndedContainers } from '../../between/calls/ended.ts';
+import { fetchEndedContainers, ownEndedContainers } from '../../between/calls/ended.ts';
 import { calledHostOf, openCallTo } from '../../between/calls/reach.ts';
 import type { TaskContainer } from './containers.ts';
 
@@ -36,7 +36,11 @@ interface Asked {
   error?: unknown;
 }
 
-export function searchEndedTasks(member: AskContext, serviceId: string, signal: AbortSignal): EndedTaskSearch {
+export function searchEndedTasks(
+  member: AskContext,
+  serviceId: string,
+  signal: AbortSignal,
+): EndedTaskSearch {
   const asked = new Map<HostId, Asked>();
 
   async function ask(host: HostId, claims: string): Promise<void> {
@@ -90,7 +94,9 @@ async function endedOn(
   if (host === member.identity.host) return ownEndedContainers(member.loop.read, service, signal);
   const late = AbortSignal.any([signal, AbortSignal.timeout(ASK_MS)]);
   const stream = await openCallTo(member, host, late);
-  return withTimeout(fetchEndedContainers(stream, service, calledHostOf(member, host)), late, () => timeoutError(ASK_MS));
+  return withTimeout(fetchEndedContainers(stream, service, calledHostOf(member, host)), late, () =>
+    timeoutError(ASK_MS),
+  );
 }
 
 const isLatest = (service: Service | undefined, generation: string | undefined): boolean =>

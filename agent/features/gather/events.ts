@@ -10,7 +10,7 @@ import { errorText } from '../../base/system/error-text.ts';
 import { delay } from '../../base/waiting.ts';
 import { type AskContext, hostsNotLeft } from '../../between/calls/ask-hosts.ts';
 import { followEventRing, remoteEvents } from '../../between/calls/events.ts';
-import { shouldHostAnswer, calledHostOf, openCallTo } from '../../between/calls/reach.ts';
+import { calledHostOf, openCallTo, shouldHostAnswer } from '../../between/calls/reach.ts';
 import type { EventRing } from '../../loop/events.ts';
 import { createEventMerger, type EventMerger } from './event-merger.ts';
 

@@ -6,15 +6,15 @@
 import type { LogLine } from '../../../protocol/base/contract/api.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { isoText } from '../../../protocol/base/time.ts';
-import { isRunOver, firstRunSince } from '../../../protocol/base/words/job-words.ts';
+import { firstRunSince, isRunOver } from '../../../protocol/base/words/job-words.ts';
 import { MAX_RETAINED_PER_SLOT } from '../../../protocol/reconcile/containers/kept.ts';
 import { haveAllTasksFinished } from '../../../protocol/views/queries/ended.ts';
 import { jobInfo } from '../../../protocol/views/queries/jobs.ts';
 import { delay } from '../../base/waiting.ts';
 import { serviceContainers, type TaskContainer } from './containers.ts';
 import { type EndedTaskSearch, searchEndedTasks } from './ended.ts';
-import { mergeLogs, lastLines } from './in-order.ts';
-import { hasEnded, type LogsContext, type LogQuery, type LogReader, createLogReader } from './log-reader.ts';
+import { lastLines, mergeLogs } from './in-order.ts';
+import { createLogReader, hasEnded, type LogQuery, type LogReader, type LogsContext } from './log-reader.ts';
 
 const LOOK_MS = 500;
 

@@ -4,7 +4,7 @@ import type { HostId } from '../../../protocol/base/identity.ts';
 import { delay } from '../../base/waiting.ts';
 import { followLogs, readServiceLog } from './follow-logs.ts';
 import { mergeLogs } from './in-order.ts';
-import type { LogsContext, LogReadOutcome, LogQuery } from './log-reader.ts';
+import type { LogQuery, LogReadOutcome, LogsContext } from './log-reader.ts';
 import type { TaskSelection } from './targets.ts';
 
 const LOOK_MS = 1_000;

@@ -1,14 +1,24 @@
 /** Collects past usage from the hosts, and adds up the tasks of each service. */
 
-import type { HistoryInfo, RequestSeries, UsageSeries } from '../../../protocol/base/contract/history.ts';
+import type {
+  RequestSeries,
+  UsageHistoryInfo,
+  UsageSeries,
+} from '../../../protocol/base/contract/history.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { hostName } from '../../../protocol/membership/verdict/view.ts';
 import { domainsOf } from '../../../protocol/network/domains/routes.ts';
 import { type AskContext, askHosts, hostsNotLeft } from '../../between/calls/ask-hosts.ts';
 import { remoteHistory } from '../history/call.ts';
-import { DOMAIN_SERIES, OWN_HOST_SERIES, REPLICAS_SERIES, SEEN_HOST_SERIES, SERVICE_SERIES } from '../history/names.ts';
+import {
+  DOMAIN_USAGE_PREFIX,
+  HOST_USAGE_KEY,
+  PEER_USAGE_PREFIX,
+  REPLICAS_USAGE_PREFIX,
+  SERVICE_USAGE_PREFIX,
+} from '../history/names.ts';
 import type { UsageHistory } from '../history/open.ts';
-import { type UsagePoint, sumPointsOfHosts } from '../history/point.ts';
+import { sumPointsOfHosts, type UsagePoint } from '../history/point.ts';
 import { type UsageRange, usageRangeTimes } from '../history/range.ts';
 
 export interface HistoryContext extends AskContext {
@@ -25,7 +35,7 @@ export async function gatherHistory(
   member: HistoryContext,
   range: UsageRange,
   { service, host }: { service: string | undefined; host: HostId | undefined },
-): Promise<HistoryInfo> {
+): Promise<UsageHistoryInfo> {
   const nameOf = (id: HostId): string => member.loop.read((state) => hostName(state, id));
   const domains = member.loop
     .read(domainsOf)
@@ -36,18 +46,27 @@ export async function gatherHistory(
     .map(({ name }) => name);
   const names =
     service !== undefined
-      ? [SERVICE_SERIES + service, REPLICAS_SERIES + service, ...domains.map((name) => DOMAIN_SERIES + name)]
+      ? [
+          SERVICE_USAGE_PREFIX + service,
+          REPLICAS_USAGE_PREFIX + service,
+          ...domains.map((name) => DOMAIN_USAGE_PREFIX + name),
+        ]
       : host !== undefined
-        ? [OWN_HOST_SERIES]
+        ? [HOST_USAGE_KEY]
         : null;
   const { answers, silent } = await ask(member, host ? [host] : hostsNotLeft(member), range, names);
   const services = new Map<string, Map<HostId, Points>>();
   for (const { host: id, series } of answers)
     for (const [name, points] of series)
-      if (name.startsWith(SERVICE_SERIES)) services.set(name, (services.get(name) ?? new Map()).set(id, points));
+      if (name.startsWith(SERVICE_USAGE_PREFIX))
+        services.set(name, (services.get(name) ?? new Map()).set(id, points));
 
-  async function hosts(): Promise<HistoryInfo['hosts']> {
-    const own = answers.map(({ host: id, series }) => ({ id, by: null, points: series.get(OWN_HOST_SERIES) ?? [] }));
+  async function hosts(): Promise<UsageHistoryInfo['hosts']> {
+    const own = answers.map(({ host: id, series }) => ({
+      id,
+      by: null,
+      points: series.get(HOST_USAGE_KEY) ?? [],
+    }));
     const lost = silent.map((one) => one.host);
     return [...own, ...(await seenByOthers(member, lost, range))].map(({ id, by, points }) => {
       const usage = seriesOf([points], range);
@@ -58,7 +77,7 @@ export async function gatherHistory(
   }
 
   function replicaSeries(name: string): Pick<UsageSeries, 'replicas'> {
-    const parts = answers.map(({ series }) => series.get(REPLICAS_SERIES + name) ?? []);
+    const parts = answers.map(({ series }) => series.get(REPLICAS_USAGE_PREFIX + name) ?? []);
     if (!parts.flat().some(Boolean)) return {};
     return {
       replicas: sumsOf(parts, range).map((sum) => sum && Math.round(10 * (sum.figures[0] ?? 0)) / 10),
@@ -69,15 +88,18 @@ export async function gatherHistory(
     ...usageRangeTimes(range),
     hosts: service === undefined ? await hosts() : [],
     services: [...services].map(([name, parts]) => ({
-      service: name.slice(SERVICE_SERIES.length),
+      service: name.slice(SERVICE_USAGE_PREFIX.length),
       hosts: [...parts.keys()].map(nameOf).sort(),
-      usage: { ...seriesOf([...parts.values()], range), ...replicaSeries(name.slice(SERVICE_SERIES.length)) },
+      usage: {
+        ...seriesOf([...parts.values()], range),
+        ...replicaSeries(name.slice(SERVICE_USAGE_PREFIX.length)),
+      },
     })),
     ...(domains.length > 0 && {
       domains: domains.map((domain) => ({
         domain,
         requests: requestsOf(
-          answers.map(({ series }) => series.get(DOMAIN_SERIES + domain) ?? []),
+          answers.map(({ series }) => series.get(DOMAIN_USAGE_PREFIX + domain) ?? []),
           range,
         ),
       })),
@@ -102,12 +124,12 @@ async function ask(member: HistoryContext, hosts: HostId[], range: UsageRange, n
 async function seenByOthers(member: HistoryContext, silent: HostId[], range: UsageRange) {
   if (silent.length === 0) return [];
   const others = hostsNotLeft(member).filter((host) => !silent.includes(host));
-  const names = silent.map((host) => SEEN_HOST_SERIES + host);
+  const names = silent.map((host) => PEER_USAGE_PREFIX + host);
   const { answers } = await ask(member, others, range, names);
   const length = (points: Points): number => points.filter(Boolean).length;
   return silent.flatMap((id) =>
     answers
-      .map(({ host, series }) => ({ id, by: host, points: series.get(SEEN_HOST_SERIES + id) ?? [] }))
+      .map(({ host, series }) => ({ id, by: host, points: series.get(PEER_USAGE_PREFIX + id) ?? [] }))
       .filter(({ points }) => points.length > 0)
       .sort((a, b) => length(b.points) - length(a.points))
       .slice(0, 1),

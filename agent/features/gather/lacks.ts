@@ -1,7 +1,7 @@
 /** The call `lacks`: asks the hosts which requirements of a dry run they do not meet, such as files and GPUs (rule C30). */
 
 import type { HostRequirement } from '../../../protocol/base/engine.ts';
-import { type Validator, list, object, text } from '../../../protocol/base/wire/shape.ts';
+import { list, object, text, type Validator } from '../../../protocol/base/wire/shape.ts';
 import type { UnmetByHost } from '../../../protocol/control/commands/dry-run.ts';
 import { liveHosts } from '../../../protocol/membership/verdict/view.ts';
 import type { AskContext } from '../../between/calls/ask-hosts.ts';
@@ -26,7 +26,10 @@ export const unmetRequirementsCall = queryCall({
   }),
 });
 
-export async function findUnmetRequirements(member: AskContext & RequirementsContext, requirements: HostRequirement[]): Promise<UnmetByHost> {
+export async function findUnmetRequirements(
+  member: AskContext & RequirementsContext,
+  requirements: HostRequirement[],
+): Promise<UnmetByHost> {
   if (requirements.length === 0) return new Map();
   const asked = await unmetRequirementsCall.ask(
     member,

@@ -8,7 +8,7 @@ import type { HostId } from '../../../protocol/base/identity.ts';
 import { errorText } from '../../base/system/error-text.ts';
 import type { AskContext } from '../../between/calls/ask-hosts.ts';
 import { LogFailed, remoteLogs } from '../../between/calls/logs.ts';
-import { shouldHostAnswer, openCallTo } from '../../between/calls/reach.ts';
+import { openCallTo, shouldHostAnswer } from '../../between/calls/reach.ts';
 import type { Engine, EngineLogLine as EngineLine } from '../../drivers/engine/engine.ts';
 import type { TaskContainer } from './containers.ts';
 import { joinLogPieces } from './whole-lines.ts';

@@ -21,7 +21,7 @@ import type { PlatformFindings } from '../../../protocol/views/queries/platforms
 import { emulatedPlatformOf, listedPlatforms } from '../../../protocol/views/queries/platforms.ts';
 import type { TagLookups } from '../../../protocol/views/queries/tags.ts';
 import { settledWithin } from '../../base/waiting.ts';
-import { type HostAnswer, type AskContext, hostsNotLeft } from '../../between/calls/ask-hosts.ts';
+import { type AskContext, type HostAnswer, hostsNotLeft } from '../../between/calls/ask-hosts.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import { platformsCall } from '../images/call-platforms.ts';
 import type { ImageManager } from '../images/open.ts';
@@ -153,7 +153,8 @@ async function loadedPlatforms(
     );
     const finding = tags[image];
     const isLocal = finding && 'isLocal' in finding && finding.isLocal;
-    const isPulled = !isLocal && copies.some((copy) => copy.hasDigest && runsNatively(copy.platform, copy.machine));
+    const isPulled =
+      !isLocal && copies.some((copy) => copy.hasDigest && runsNatively(copy.platform, copy.machine));
     if (copies.length === 0 || isPulled) return { image, platforms: [], lacking: [] };
     const platforms = [...new Set([...copies.map(({ platform }) => platform), ...silent])].sort();
     const lacking = asked

@@ -1,5 +1,5 @@
 /** Finds the tasks that a list of service, task, stack and host names refers to. */
-import type { ResolvedName, TaskInfo } from '../../../protocol/base/contract/api.ts';
+import type { NameMatch, TaskInfo } from '../../../protocol/base/contract/api.ts';
 import type { Failure } from '../../../protocol/base/contract/errors.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { State } from '../../../protocol/base/state.ts';
@@ -23,7 +23,7 @@ export interface TaskSelection {
 }
 
 interface Meant {
-  kind: ResolvedName['kind'];
+  kind: NameMatch['kind'];
   chosen: TaskSelection[];
 }
 

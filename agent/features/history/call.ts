@@ -1,19 +1,25 @@
 /** The call `history`: the past usage that another host has kept. The answer is a head, then one message for each series. */
 import { encode } from '../../../protocol/base/wire/codec.ts';
 import {
-  type Validator,
   integer,
   list,
   nullable,
   object,
   ShapeError,
   text,
+  type Validator,
 } from '../../../protocol/base/wire/shape.ts';
 import { oneLine, oneLineOf } from '../../base/system/error-text.ts';
-import { acceptCall, beginCall, type CalledHost, receiveMessage, refuseCall } from '../../between/calls/opening.ts';
+import {
+  acceptCall,
+  beginCall,
+  type CalledHost,
+  receiveMessage,
+  refuseCall,
+} from '../../between/calls/opening.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import { MAX_SERIES, SERIES_NAME_BYTES, USAGE_RINGS } from './layout.ts';
-import type { UsageHistory, StoredUsage } from './open.ts';
+import type { StoredUsage, UsageHistory } from './open.ts';
 import { FIGURE_INDEXES } from './point.ts';
 import { MAX_POINTS, type UsageRange } from './range.ts';
 

@@ -1,20 +1,20 @@
 /** Writes and reads the file of past usage. Nothing of it stays in memory, so the file may be damaged or deleted at any time. */
 import {
-  type UsageColumn,
   decodeColumns,
   decodePoint,
   encodeColumn,
   encodePoint,
   isValidSeriesName,
   MAX_SERIES,
-  SERIES_NAME_BYTES,
   NAME_TABLE_BYTES,
-  usageRowOffset,
   POINT_BYTES,
-  USAGE_RINGS,
   ROW_BYTES,
+  SERIES_NAME_BYTES,
+  USAGE_RINGS,
+  type UsageColumn,
+  usageRowOffset,
 } from './layout.ts';
-import { joinPoints, type UsagePoint, sampleToPoint, type UsageSample, USAGE_TICK_MS } from './point.ts';
+import { joinPoints, sampleToPoint, USAGE_TICK_MS, type UsagePoint, type UsageSample } from './point.ts';
 import type { UsageRange } from './range.ts';
 
 /** The part of a `FileHandle` that is used. */
@@ -54,7 +54,8 @@ export async function writeUsageTick(
       continue;
     }
     const column = { name, index, usedHour: hour };
-    if (known?.usedHour !== hour) await file.write(encodeColumn(column), 0, SERIES_NAME_BYTES, index * SERIES_NAME_BYTES);
+    if (known?.usedHour !== hour)
+      await file.write(encodeColumn(column), 0, SERIES_NAME_BYTES, index * SERIES_NAME_BYTES);
     columns.set(name, column);
     placed.push([column, sampleToPoint(tick, sample)]);
   }

@@ -53,7 +53,8 @@ const FORMAT = 1;
 const CHECK_BYTES = 4;
 const NAME_AT = 9;
 
-export const isValidSeriesName = (name: string): boolean => Buffer.byteLength(name) <= SERIES_NAME_BYTES - NAME_AT;
+export const isValidSeriesName = (name: string): boolean =>
+  Buffer.byteLength(name) <= SERIES_NAME_BYTES - NAME_AT;
 
 export function encodeColumn({ name, usedHour }: UsageColumn): Buffer {
   const bytes = Buffer.alloc(SERIES_NAME_BYTES);
@@ -70,7 +71,8 @@ export function decodeColumns(names: Buffer): Map<string, UsageColumn> {
     const at = index * SERIES_NAME_BYTES;
     const length = names[at + 8];
     if (!length) continue;
-    if (names.readUInt32LE(at) !== crc32(names.subarray(at + CHECK_BYTES, at + SERIES_NAME_BYTES), FORMAT)) continue;
+    if (names.readUInt32LE(at) !== crc32(names.subarray(at + CHECK_BYTES, at + SERIES_NAME_BYTES), FORMAT))
+      continue;
     const name = names.toString('utf8', at + NAME_AT, at + NAME_AT + length);
     columns.set(name, { name, index, usedHour: names.readUInt32LE(at + 4) });
   }

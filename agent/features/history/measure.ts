@@ -5,15 +5,21 @@ import { totalmem } from 'node:os';
 import type { CpuRate } from '../../../protocol/base/load.ts';
 import { slotService, splitClaimId } from '../../../protocol/base/slot.ts';
 import type { State } from '../../../protocol/base/state.ts';
-import { hostBody, hostState, directPeers } from '../../../protocol/membership/verdict/view.ts';
-import { isContainerDevice } from '../../base/system/link-names.ts';
-import { type ContainerCounters, readTraffic, type DeviceTraffic } from '../../drivers/engine/counters.ts';
+import { directPeers, hostBody, hostState } from '../../../protocol/membership/verdict/view.ts';
+import { isContainerInterface } from '../../base/system/link-names.ts';
+import { type ContainerCounters, type DeviceTraffic, readTraffic } from '../../drivers/engine/counters.ts';
 import type { Engine } from '../../drivers/engine/engine.ts';
 import { hostUsageReader } from '../../drivers/engine/host-usage.ts';
 import type { Loop } from '../../loop/loop.ts';
 import type { RequestCounter, RequestTotals } from '../domains/requests.ts';
-import { DOMAIN_SERIES, OWN_HOST_SERIES, REPLICAS_SERIES, SEEN_HOST_SERIES, SERVICE_SERIES } from './names.ts';
-import { FIGURE_INDEXES, type UsageFigures, USAGE_TICK_MS } from './point.ts';
+import {
+  DOMAIN_USAGE_PREFIX,
+  HOST_USAGE_KEY,
+  PEER_USAGE_PREFIX,
+  REPLICAS_USAGE_PREFIX,
+  SERVICE_USAGE_PREFIX,
+} from './names.ts';
+import { FIGURE_INDEXES, USAGE_TICK_MS, type UsageFigures } from './point.ts';
 
 /** Limits the series of observed hosts, which must not take the room of services. */
 const MAX_SEEN = 10;
@@ -29,7 +35,12 @@ export function createUsageMeter(
 ): () => Promise<Map<string, UsageFigures> | null> {
   const hostUsage = hostUsageReader();
   let last:
-    | { at: number; counters: Map<string, ContainerCounters>; traffic: Map<string, DeviceTraffic>; totals: RequestTotals[] }
+    | {
+        at: number;
+        counters: Map<string, ContainerCounters>;
+        traffic: Map<string, DeviceTraffic>;
+        totals: RequestTotals[];
+      }
     | undefined;
   return async () => {
     const running = loop.read(runningOf);
@@ -51,19 +62,21 @@ export function createUsageMeter(
       loop.post({ kind: 'used', bytes: memoryById(counters), ...(autoscaled.length > 0 && { cpu }) });
     if (!before) return null;
     const rate = (key: keyof DeviceTraffic) =>
-      sumOrNull([...traffic].map(([name, now]) => perSecond(before.traffic.get(name)?.[key], now[key], tookMs)));
+      sumOrNull(
+        [...traffic].map(([name, now]) => perSecond(before.traffic.get(name)?.[key], now[key], tookMs)),
+      );
     const own = [cpuMille, (memoryMille * totalmem()) / 1_000, rate('receivedBytes'), rate('sentBytes')];
-    const series = new Map([[OWN_HOST_SERIES, own]]);
+    const series = new Map([[HOST_USAGE_KEY, own]]);
     for (const { id, service } of running) {
       const figures = figuresOfContainer(id);
-      const others = series.get(SERVICE_SERIES + service);
+      const others = series.get(SERVICE_USAGE_PREFIX + service);
       series.set(
-        SERVICE_SERIES + service,
+        SERVICE_USAGE_PREFIX + service,
         others ? FIGURE_INDEXES.map((at) => sumOrNull([others[at]!, figures[at]!])) : figures,
       );
     }
     for (const [service, replicas] of Map.groupBy(autoscaled, (one) => one.service))
-      series.set(REPLICAS_SERIES + service, [replicas.length, 0, 0, 0]);
+      series.set(REPLICAS_USAGE_PREFIX + service, [replicas.length, 0, 0, 0]);
     return new Map([...series, ...requestRates(before.totals, last.totals, tookMs), ...loop.read(seenOf)]);
   };
 }
@@ -84,7 +97,7 @@ const requestRates = (before: RequestTotals[], now: RequestTotals[], ms: number)
       const rates = (['all', 'failed', 'ms'] as const).map((key) =>
         perSecond(earlier?.[key] ?? 0, totals[key], ms),
       );
-      return [DOMAIN_SERIES + totals.domain, [...rates, 0]];
+      return [DOMAIN_USAGE_PREFIX + totals.domain, [...rates, 0]];
     });
 
 const runningOf = ({ local, services }: State) =>
@@ -102,7 +115,7 @@ const seenOf = (state: State): [string, UsageFigures][] =>
       if (!load || state.now - load.at > 2 * USAGE_TICK_MS || hostState(state, host) !== 'alive') return [];
       const size = hostBody(state, host)?.memoryBytes;
       const memory = size ? (load.load.memoryMille * size) / 1_000 : null;
-      return [[SEEN_HOST_SERIES + host, [load.load.cpuMille, memory, null, null]]];
+      return [[PEER_USAGE_PREFIX + host, [load.load.cpuMille, memory, null, null]]];
     })
     .slice(0, MAX_SEEN);
 
@@ -112,7 +125,7 @@ const seenOf = (state: State): [string, UsageFigures][] =>
  */
 function hostTraffic(): Map<string, DeviceTraffic> {
   const outer = [...readTraffic('/proc/net/dev')].filter(
-    ([name]) => !isContainerDevice(name) && !name.startsWith('veth'),
+    ([name]) => !isContainerInterface(name) && !name.startsWith('veth'),
   );
   const cards = outer.filter(([name]) => existsSync(`/sys/class/net/${name}/device`));
   return new Map(cards.length > 0 ? cards : outer);

@@ -3,15 +3,21 @@ import { constants, rmSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { shortList } from '../../../protocol/base/text/few-of.ts';
-import { writeInBackground } from '../../base/background-writes.ts';
+import { queueDiskWrite } from '../../base/background-writes.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import type { EventRing } from '../../loop/events.ts';
 import { readUsageRange, scratchBytes, writeUsageTick } from './file.ts';
 import { MAX_SERIES } from './layout.ts';
-import { OWN_HOST_SERIES, SEEN_HOST_SERIES, SERVICE_SERIES } from './names.ts';
-import { FIGURE_INDEXES, type UsageFigures, type UsagePoint, type UsageSample, USAGE_TICK_MS } from './point.ts';
+import { HOST_USAGE_KEY, PEER_USAGE_PREFIX, SERVICE_USAGE_PREFIX } from './names.ts';
+import {
+  FIGURE_INDEXES,
+  USAGE_TICK_MS,
+  type UsageFigures,
+  type UsagePoint,
+  type UsageSample,
+} from './point.ts';
 import type { UsageRange } from './range.ts';
 
 export interface StoredUsage {
@@ -51,7 +57,7 @@ export function openUsageHistory({ dataDir, measure, events, log }: Sources): Us
     if (!figures || isClosed || tick < 0) return fault;
     const samples = samplesOf(figures, restarts);
     restarts.clear();
-    return writeInBackground(async () => {
+    return queueDiskWrite(async () => {
       const file = await open(path, constants.O_RDWR | constants.O_CREAT, 0o600);
       return noRoom(await writeUsageTick(file, scratch, tick, samples).finally(() => file.close()));
     });
@@ -73,7 +79,8 @@ export function openUsageHistory({ dataDir, measure, events, log }: Sources): Us
     everySeconds(1, () => void onSecond()),
     events.onAdded(({ kind, service }) => {
       if (kind !== 'task.failed' || service === null) return;
-      for (const name of [OWN_HOST_SERIES, SERVICE_SERIES + service]) restarts.set(name, (restarts.get(name) ?? 0) + 1);
+      for (const name of [HOST_USAGE_KEY, SERVICE_USAGE_PREFIX + service])
+        restarts.set(name, (restarts.get(name) ?? 0) + 1);
     }),
   ];
   return {
@@ -86,7 +93,10 @@ export function openUsageHistory({ dataDir, measure, events, log }: Sources): Us
 }
 
 /** A service whose task has just failed may have no running container, and still gets a sample. */
-function samplesOf(figures: Map<string, UsageFigures>, restarts: Map<string, number>): Map<string, UsageSample> {
+function samplesOf(
+  figures: Map<string, UsageFigures>,
+  restarts: Map<string, number>,
+): Map<string, UsageSample> {
   const sampleOf = (name: string): UsageSample => ({
     figures: figures.get(name) ?? FIGURE_INDEXES.map(() => null),
     restarts: restarts.get(name) ?? 0,
@@ -95,13 +105,19 @@ function samplesOf(figures: Map<string, UsageFigures>, restarts: Map<string, num
 }
 
 function noRoom(leftOut: string[]): string | null {
-  const names = leftOut.filter((name) => name.startsWith(SERVICE_SERIES)).map((name) => name.slice(SERVICE_SERIES.length));
+  const names = leftOut
+    .filter((name) => name.startsWith(SERVICE_USAGE_PREFIX))
+    .map((name) => name.slice(SERVICE_USAGE_PREFIX.length));
   if (names.length === 0) return null;
   return `the usage of ${shortList(names, 1)} is not recorded, since a host stores at most ${MAX_SERIES} series: run fewer services on it`;
 }
 
-async function readFile(path: string, range: UsageRange, names: string[] | null): Promise<StoredUsage['series']> {
-  const isWanted = (name: string) => names?.includes(name) ?? !name.startsWith(SEEN_HOST_SERIES);
+async function readFile(
+  path: string,
+  range: UsageRange,
+  names: string[] | null,
+): Promise<StoredUsage['series']> {
+  const isWanted = (name: string) => names?.includes(name) ?? !name.startsWith(PEER_USAGE_PREFIX);
   try {
     const file = await open(path, 'r');
     return await readUsageRange(file, range, isWanted).finally(() => file.close());

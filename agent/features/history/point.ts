@@ -67,5 +67,8 @@ export function sumPointsOfHosts(points: UsagePoint[]): UsageSample {
     ticks === 0 || measured.some(({ counts }) => counts[at] === 0)
       ? null
       : measured.reduce((sum, point) => sum + point.means[at]! * ticksOf(point), 0) / ticks;
-  return { figures: FIGURE_INDEXES.map(sumOf), restarts: points.reduce((sum, point) => sum + point.restarts, 0) };
+  return {
+    figures: FIGURE_INDEXES.map(sumOf),
+    restarts: points.reduce((sum, point) => sum + point.restarts, 0),
+  };
 }

@@ -20,7 +20,9 @@ const SLACK = 1.05;
 
 export function chooseUsageRange(sinceMs: number, nowMs: number, mostPoints: number): UsageRange {
   const lastTick = Math.max(0, Math.floor((nowMs - WRITTEN_MS) / USAGE_TICK_MS) - 1);
-  const fitting = USAGE_RINGS.findIndex(({ ticks, steps }) => nowMs - sinceMs <= ticks * steps * USAGE_TICK_MS * SLACK);
+  const fitting = USAGE_RINGS.findIndex(
+    ({ ticks, steps }) => nowMs - sinceMs <= ticks * steps * USAGE_TICK_MS * SLACK,
+  );
   const ring = fitting < 0 ? USAGE_RINGS.length - 1 : fitting;
   const { ticks, steps } = USAGE_RINGS[ring]!;
   const lastStep = Math.floor(lastTick / ticks);

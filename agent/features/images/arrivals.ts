@@ -1,7 +1,7 @@
 /** Notes which images shoal brings to this host, and under which names (rule N22). */
 
 import { digestOf, familiarImage } from '../../../protocol/base/formats/image-name.ts';
-import { type ManagedImage, DEPLOY_IMAGE_HOLD_MS } from '../../../protocol/reconcile/images/removal.ts';
+import { DEPLOY_IMAGE_HOLD_MS, type ManagedImage } from '../../../protocol/reconcile/images/removal.ts';
 import type { ImageStore } from '../../drivers/engine/docker/image-store.ts';
 import type { TrackImageArrival } from '../../drivers/engine/docker/pull.ts';
 import type { ImageLedger } from './ledger.ts';
@@ -15,7 +15,11 @@ export interface ImageArrivals {
 }
 
 /** `changed` is called after each change to the notes. */
-export function trackImageArrivals(store: ImageStore, { notes }: ImageLedger, changed: () => void): ImageArrivals {
+export function trackImageArrivals(
+  store: ImageStore,
+  { notes }: ImageLedger,
+  changed: () => void,
+): ImageArrivals {
   function add(id: string, origin: ManagedImage['origin'], names: string[]): void {
     // A name belongs to one image at a time.
     for (const other of notes.values())

@@ -4,11 +4,11 @@ import { list, object, optional, text } from '../../../protocol/base/wire/shape.
 import { remoteBulkSession, type StartBulkCarrier, serveBulkSession } from '../../between/bulk/session.ts';
 import { serveSession } from '../../between/calls/exec.ts';
 import type { CalledHost } from '../../between/calls/opening.ts';
-import { readSessionOutput, feedSession, workSession } from '../../drivers/engine/copy.ts';
+import { feedSession, readSessionOutput, workSession } from '../../drivers/engine/copy.ts';
 import type { Engine, ExecSession } from '../../drivers/engine/engine.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import type { ImageArrivals } from './arrivals.ts';
-import type { ImageCarrier } from './carrier.ts';
+import type { ImageSubprocess } from './carrier.ts';
 import { sendImageArchive } from './give.ts';
 import { loadImageArchive } from './take.ts';
 
@@ -23,7 +23,7 @@ export async function serveImage(engine: Engine, request: unknown, stream: CallS
   const give = () => sendImageArchive(engine, image, chains);
   // A host asks all others in turn, so a refusal must not cost a process.
   if (!target || !(await engine.hasImage(image).catch(() => false))) return serveSession(give, stream);
-  return serveBulkSession<ImageCarrier>(request, stream, PROGRAM, async (carrier) =>
+  return serveBulkSession<ImageSubprocess>(request, stream, PROGRAM, async (carrier) =>
     carrier ? workSession(() => carrier.remote.give(target, image, chains)) : give(),
   );
 }
@@ -46,7 +46,8 @@ export async function remoteImage(
 ): Promise<Load> {
   const { session, startCarrier } = await remoteBulkSession(stream, 'image', { image, chains }, peer);
   if (startCarrier) return byCarrier(session, startCarrier, image);
-  return ({ engine }, count, id) => feedSession(loadImageArchive(engine, image, true, id), readSessionOutput(session), count);
+  return ({ engine }, count, id) =>
+    feedSession(loadImageArchive(engine, image, true, id), readSessionOutput(session), count);
 }
 
 const byCarrier =
@@ -54,7 +55,7 @@ const byCarrier =
   async ({ engine, images }, count, id) => {
     const target = engine.docker?.target;
     if (!target) throw new Error('the container engine of this host does not support images');
-    const carrier = startCarrier<ImageCarrier>(PROGRAM, { count });
+    const carrier = startCarrier<ImageSubprocess>(PROGRAM, { count });
     const taken = images.watch(image, 'built', () => carrier.remote.take(target, image, id));
     // The source's output is empty, and throws the reason if the archive breaks off.
     const given = session.output[Symbol.asyncIterator]().next();

@@ -2,7 +2,13 @@
 import { encode } from '../../../protocol/base/wire/codec.ts';
 import { flag, integer, list, nullable, object, oneOf, text } from '../../../protocol/base/wire/shape.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import { acceptCall, beginCall, type CalledHost, receiveMessage, refuseCall } from '../../between/calls/opening.ts';
+import {
+  acceptCall,
+  beginCall,
+  type CalledHost,
+  receiveMessage,
+  refuseCall,
+} from '../../between/calls/opening.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import type { HostImages } from './cleanup.ts';
 import type { ImageManager } from './open.ts';
@@ -37,10 +43,15 @@ export async function serveImages(
   await stream.end();
 }
 
-export async function remoteImages(stream: CallStream, peer: CalledHost, prune: boolean): Promise<HostImages> {
+export async function remoteImages(
+  stream: CallStream,
+  peer: CalledHost,
+  prune: boolean,
+): Promise<HostImages> {
   await beginCall(stream, 'images', { prune }, peer);
   const { count, faults } = head(await receiveMessage(stream), 'images');
   const images: HostImages['images'] = [];
-  while (images.length < Math.min(count, MAX_ITEMS)) images.push(image(await receiveMessage(stream), 'image'));
+  while (images.length < Math.min(count, MAX_ITEMS))
+    images.push(image(await receiveMessage(stream), 'image'));
   return { images, faults };
 }

@@ -1,8 +1,8 @@
 /** The call `platforms`: asks another host for the platforms of its copies of images, and for the processors that it emulates. */
-import { type Validator, flag, list, object, optional, text } from '../../../protocol/base/wire/shape.ts';
+import { flag, list, object, optional, text, type Validator } from '../../../protocol/base/wire/shape.ts';
 import { queryCall } from '../../between/calls/question.ts';
 import type { ImageManager } from './open.ts';
-import { type HostPlatforms, MAX_COMMAND_WORDS, MAX_COMMAND_WORD_LENGTH } from './platforms.ts';
+import { type HostPlatforms, MAX_IMAGE_ARG_LENGTH, MAX_IMAGE_CMD_ARGS } from './platforms.ts';
 
 export const MAX_IMAGES_PER_CALL = 500;
 const request = object({ images: list(text(500), MAX_IMAGES_PER_CALL) });
@@ -13,7 +13,7 @@ const answer: Validator<HostPlatforms> = object({
       platform: text(100),
       hasDigest: flag,
       isDigestItsId: optional(flag),
-      command: optional(list(text(MAX_COMMAND_WORD_LENGTH), MAX_COMMAND_WORDS)),
+      command: optional(list(text(MAX_IMAGE_ARG_LENGTH), MAX_IMAGE_CMD_ARGS)),
     }),
     MAX_IMAGES_PER_CALL,
   ),

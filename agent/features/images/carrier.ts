@@ -28,6 +28,6 @@ const methodsOf = (link: Duplex, agent: RpcProxy<{ count(bytes: number): void }>
     });
   },
 });
-export type ImageCarrier = ReturnType<typeof methodsOf>;
+export type ImageSubprocess = ReturnType<typeof methodsOf>;
 
 runAsBulkChild(methodsOf);

@@ -52,7 +52,8 @@ export function checkArchive(image: string, id: string): ArchiveCheck {
   };
 }
 
-export const sha256Digest = (bytes: Buffer): string => `sha256:${createHash('sha256').update(bytes).digest('hex')}`;
+export const sha256Digest = (bytes: Buffer): string =>
+  `sha256:${createHash('sha256').update(bytes).digest('hex')}`;
 const parsed = (bytes: Buffer | undefined) => Object(tryOr(null, () => JSON.parse(String(bytes))));
 
 /** The id is the digest of the image's config in the classic store, and of its manifest or index in the containerd store. */
@@ -77,7 +78,11 @@ function manifestFiles(documents: Map<string, Buffer>, image: string, id: string
   const { mediaType } = parsed(root);
   const annotations = { 'io.containerd.image.name': fullName(familiarImage(image)) };
   const index = { schemaVersion: 2, manifests: [{ mediaType, digest: id, size: root.length, annotations }] };
-  return [...files, tarJsonFile('index.json', index), tarJsonFile('oci-layout', { imageLayoutVersion: '1.0.0' })];
+  return [
+    ...files,
+    tarJsonFile('index.json', index),
+    tarJsonFile('oci-layout', { imageLayoutVersion: '1.0.0' }),
+  ];
 }
 
 function fullName(image: string): string {
@@ -89,7 +94,10 @@ export const tarJsonFile = (name: string, value: unknown): Buffer =>
   tarFile(name, Buffer.from(JSON.stringify(value)));
 
 export const tarFile = (name: string, content: Buffer): Buffer =>
-  Buffer.concat([tarHeader(name, content.length), content], BLOCK + Math.ceil(content.length / BLOCK) * BLOCK);
+  Buffer.concat(
+    [tarHeader(name, content.length), content],
+    BLOCK + Math.ceil(content.length / BLOCK) * BLOCK,
+  );
 
 /** Writes the tar header of a plain file. */
 export function tarHeader(name: string, size: number): Buffer {

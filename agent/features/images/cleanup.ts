@@ -3,18 +3,18 @@ import type { ImageInfo } from '../../../protocol/base/contract/images.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { domainSettings } from '../../../protocol/network/domains/documents.ts';
 import {
+  createImageNeedFinder,
+  type ImageNeed,
   imageNeeds,
   isServiceAccountedFor,
-  type ImageNeed,
-  createImageNeedFinder,
   whyStateMayBeIncomplete,
 } from '../../../protocol/reconcile/images/needs.ts';
 import {
-  mayRemoveImage,
-  type ImagePruneContext,
   diskPressureOf,
-  type StoredImage,
+  type ImagePruneContext,
   imageUseOf,
+  mayRemoveImage,
+  type StoredImage,
   withImageNeeds,
 } from '../../../protocol/reconcile/images/removal.ts';
 import { oneLineOf } from '../../base/system/error-text.ts';
@@ -57,7 +57,12 @@ interface Parts {
   retryAt: Map<string, number>;
 }
 
-export function openImageCleanup(store: ImageStore, ledger: ImageLedger, read: Loop['read'], log: Log): ImageCleanup {
+export function openImageCleanup(
+  store: ImageStore,
+  ledger: ImageLedger,
+  read: Loop['read'],
+  log: Log,
+): ImageCleanup {
   const parts: Parts = {
     store,
     ledger,

@@ -5,9 +5,9 @@ import { hostName, liveHosts } from '../../../protocol/membership/verdict/view.t
 import { isOperator } from '../../../protocol/model/objects/readers.ts';
 import { imageNeeds } from '../../../protocol/reconcile/images/needs.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
-import { calledHostOf, type CallerContext, openCallTo } from '../../between/calls/reach.ts';
+import { type CallerContext, calledHostOf, openCallTo } from '../../between/calls/reach.ts';
 import type { OnImageProgress } from '../../drivers/engine/docker/pull.ts';
-import { remoteImage, type ImageLoadContext } from './call-image.ts';
+import { type ImageLoadContext, remoteImage } from './call-image.ts';
 
 /**
  * Lists the hosts to ask, operators first, each with the id that its copy of a build must match. An operator's copy is trusted,
@@ -26,7 +26,11 @@ export function imageSources(state: State, image: string) {
 }
 
 /** Asks the live hosts in turn, and loads the image from the first host that has it. Rejects with a one-line error. */
-export async function fetchImageFromMesh(caller: CallerContext & ImageLoadContext, image: string, count: OnImageProgress): Promise<void> {
+export async function fetchImageFromMesh(
+  caller: CallerContext & ImageLoadContext,
+  image: string,
+  count: OnImageProgress,
+): Promise<void> {
   const hosts = caller.loop.read((state) => imageSources(state, image));
   const reasons: string[] = [];
   const chains = await caller.engine.layerChains();

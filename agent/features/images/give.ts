@@ -1,4 +1,4 @@
-import { sharedLayerFilter, countSharedLayers } from '../../../protocol/base/formats/image-archive.ts';
+import { countSharedLayers, sharedLayerFilter } from '../../../protocol/base/formats/image-archive.ts';
 import { createTrailerBuilder } from '../../between/bulk/trailer.ts';
 import { OUTPUT_ONLY_SESSION } from '../../drivers/engine/copy.ts';
 import type { Engine, ExecOutput, ExecSession } from '../../drivers/engine/engine.ts';

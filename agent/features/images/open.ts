@@ -16,7 +16,7 @@ import { type ImageArrivals, trackImageArrivals } from './arrivals.ts';
 import { type ImageCleanup, openImageCleanup } from './cleanup.ts';
 import { type ImageLedger, openImageLedger } from './ledger.ts';
 import { type HostPlatforms, hostPlatforms } from './platforms.ts';
-import { openImageUploads, type ImageUploads } from './uploads/open.ts';
+import { type ImageUploads, openImageUploads } from './uploads/open.ts';
 
 const LOOK_EVERY_S = 2;
 

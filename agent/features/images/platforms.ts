@@ -1,7 +1,7 @@
 /** Tells the platforms and default commands of this host's copies of images, and the processors that it emulates. */
 import { readdir } from 'node:fs/promises';
 import { digestOf } from '../../../protocol/base/formats/image-name.ts';
-import { type DockerApi, getField, nullIfMissing, stringField } from '../../drivers/engine/docker/connection.ts';
+import { type DockerApi, getField, nullIf404, stringField } from '../../drivers/engine/docker/connection.ts';
 import { isImageReference } from '../../drivers/engine/docker/image.ts';
 import { ENGINE_TIMING } from '../../drivers/engine/timing.ts';
 
@@ -16,8 +16,8 @@ interface ImageCopy {
   command?: string[] | undefined;
 }
 
-export const MAX_COMMAND_WORDS = 20;
-export const MAX_COMMAND_WORD_LENGTH = 1_000;
+export const MAX_IMAGE_CMD_ARGS = 20;
+export const MAX_IMAGE_ARG_LENGTH = 1_000;
 
 /** False if in doubt, so that nothing relies on a registry which may not have the image. */
 export const isFromRegistry = ({ hasDigest, isDigestItsId }: ImageCopy): boolean =>
@@ -42,7 +42,7 @@ export async function hostPlatforms(
 async function copyOf(connection: DockerApi, image: string): Promise<HostPlatforms['copies']> {
   const found = await connection
     .call(`show image ${image}`, ENGINE_TIMING.callMs, (docker) => docker.getImage(image).inspect())
-    .catch(nullIfMissing);
+    .catch(nullIf404);
   const [os, arch, variant] = ['Os', 'Architecture', 'Variant'].map((key) => stringField(found, key));
   if (!os || !arch) return [];
   const listed = getField(found, 'RepoDigests');
@@ -55,6 +55,6 @@ async function copyOf(connection: DockerApi, image: string): Promise<HostPlatfor
 
 function commandOf(image: unknown): string[] | undefined {
   const given = getField(getField(image, 'Config'), 'Cmd');
-  const words = Array.isArray(given) ? given.slice(0, MAX_COMMAND_WORDS).map(String) : undefined;
-  return words?.every((word) => word.length <= MAX_COMMAND_WORD_LENGTH) ? words : undefined;
+  const words = Array.isArray(given) ? given.slice(0, MAX_IMAGE_CMD_ARGS).map(String) : undefined;
+  return words?.every((word) => word.length <= MAX_IMAGE_ARG_LENGTH) ? words : undefined;
 }

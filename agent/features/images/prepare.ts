@@ -10,7 +10,7 @@ import { everySeconds } from '../../base/system/periodic.ts';
 import type { AskContext } from '../../between/calls/ask-hosts.ts';
 import { CallRefused } from '../../between/calls/opening.ts';
 import { calledHostOf } from '../../between/calls/reach.ts';
-import type { Operation, OnProgress } from '../../between/operations/operation.ts';
+import type { OnProgress, Operation } from '../../between/operations/operation.ts';
 import { keepOriginalError, runStepOnHost } from '../../between/operations/step.ts';
 import type { DockerApi } from '../../drivers/engine/docker/connection.ts';
 import { ensureImage } from '../../drivers/engine/docker/image.ts';

@@ -1,6 +1,6 @@
 /** Counts the bytes of the images that are on their way to this host. */
 
-import type { OnImageProgress, ImageProgress } from '../../drivers/engine/docker/pull.ts';
+import type { ImageProgress, OnImageProgress } from '../../drivers/engine/docker/pull.ts';
 import type { ImageManager } from './open.ts';
 
 export interface ImageTransfers {

@@ -19,4 +19,7 @@ export function readBody<T>(shape: z.ZodType<T>, body: unknown): T {
 /** Labels of a config, secret or network, within the limits in which hosts read them. */
 export const labelsBodyShape = z
   .record(z.string(), z.string())
-  .refine((labels) => readIfValid(labelsShape, labels, ''), 'use at most 200 labels of up to 4096 characters');
+  .refine(
+    (labels) => readIfValid(labelsShape, labels, ''),
+    'use at most 200 labels of up to 4096 characters',
+  );

@@ -22,7 +22,7 @@ const projectFacts = z.strictObject({
   mayBeEmpty: z.array(z.string()).optional(),
 });
 
-export const keptDefaultsShape = z.object({
+export const legacyDefaultsShape = z.object({
   runs: z.enum(['once', 'repeated']).optional(),
   restart: z.enum(['always', 'untold']).optional(),
   order: z.enum(['stop-first', 'start-first']).optional(),
@@ -48,7 +48,7 @@ export const deployBody = z.strictObject({
   project: projectFacts.optional(),
   exact: z.boolean().optional(),
   pull: z.enum(PULL_CHOICES).optional(),
-  keptDefaults: z.record(z.string(), keptDefaultsShape).optional(),
+  keptDefaults: z.record(z.string(), legacyDefaultsShape).optional(),
   succeeds: z.record(z.string(), z.array(z.string()).max(100)).optional(),
   succeededAt: z.record(z.string(), z.number().int().nonnegative()).optional(),
   refused: z.record(z.string(), z.array(z.string().max(140)).max(MAX_REFUSED_DIGESTS)).optional(),

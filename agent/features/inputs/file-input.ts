@@ -6,10 +6,10 @@ import type { State } from '../../../protocol/base/state.ts';
 import { hlcOfStamp } from '../../../protocol/base/time.ts';
 import { ShapeError } from '../../../protocol/base/wire/shape.ts';
 import { packFolder, unpackFolder } from '../../../protocol/model/files/folder.ts';
-import { type StoredFileContent, readFileContent } from '../../../protocol/model/objects/files/content.ts';
+import { readFileContent, type StoredFileContent } from '../../../protocol/model/objects/files/content.ts';
 import { fileChangedAt, fileDetailsOf } from '../../../protocol/model/objects/files/details.ts';
 import type { FileVersion } from '../../../protocol/model/objects/files/versions.ts';
-import { FILE_OBJECT_TYPES } from '../../../protocol/model/objects/index.ts';
+import { FILES_API_TYPES } from '../../../protocol/model/objects/index.ts';
 import { ApiError } from '../../base/api-error.ts';
 
 const content = z.base64();
@@ -77,5 +77,5 @@ export const toBackupFile = (
   stamp: Math.min(Number.MAX_SAFE_INTEGER, hlcOfStamp(id)),
   labels: fileDetailsOf(state.table, id).labels,
   labelsStamp: fileChangedAt(state.table, id),
-  content: !FILE_OBJECT_TYPES[kind].sealedFor || isWithKeys ? inputOf(readFileContent(state, id)) : null,
+  content: !FILES_API_TYPES[kind].sealedFor || isWithKeys ? inputOf(readFileContent(state, id)) : null,
 });

@@ -9,11 +9,11 @@ import { hostAddressOf, hostState, knownHosts } from '../../../protocol/membersh
 import { writePrivateFile } from '../../base/keys/keys.ts';
 import type { Settings } from '../../base/settings.ts';
 import {
-  currentAddress,
-  isWildcardAddress,
+  addressToAdvertise,
   defaultRouteDevice,
-  ownAddress,
   hostAddresses,
+  interfaceAddress,
+  isWildcardAddress,
 } from '../../base/system/address.ts';
 import { errorText } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
@@ -108,7 +108,7 @@ export function openAdvertisedAddress(settings: Settings, log: Log, post: Loop['
       'warn',
       `no network interface has this host's address ${own.address}: the mesh is waiting for ${own.kept.device} to come up`,
     );
-  const present = (): string => currentAddress({ advertise: own.address, listen });
+  const present = (): string => interfaceAddress({ advertise: own.address, listen });
   return {
     now: () => own.address,
     forMulticast: () => (own.kept.device === undefined ? present() : own.address),
@@ -151,7 +151,7 @@ function forgetPublic(own: Own): void {
   if (publicAddress === undefined) return;
   const isInUse = !own.isFixed && own.address === publicAddress;
   keep(own, isInUse ? {} : rest);
-  if (isInUse) move(own, ownAddress(own.settings.listen.address));
+  if (isInUse) move(own, addressToAdvertise(own.settings.listen.address));
   own.post({ kind: 'reach', facts: { publicAddress: undefined } });
 }
 
@@ -196,7 +196,7 @@ async function review(own: Own, peers: string[]): Promise<void> {
   if (peers.length === 0) {
     // The next host to join chooses the network again.
     keep(own, { publicAddress: own.kept.publicAddress });
-    return move(own, ownAddress(own.settings.listen.address));
+    return move(own, addressToAdvertise(own.settings.listen.address));
   }
   if (own.kept.address !== undefined) return followDevice(own);
   const [first, ...others] = await Promise.all(peers.map((peer) => addressFor(own, peer)));

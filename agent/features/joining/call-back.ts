@@ -6,9 +6,13 @@ import { PUBLIC_ADDRESS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { flag } from '../../../protocol/base/wire/shape.ts';
+import {
+  dialAddressOf,
+  publicIpOf,
+  reachabilityBetween,
+} from '../../../protocol/membership/verdict/reachability.ts';
 import { hasSites, siteOf } from '../../../protocol/membership/verdict/sites.ts';
 import { hostBody, isOnlyMember, operatorLabels } from '../../../protocol/membership/verdict/view.ts';
-import { dialAddressOf, publicIpOf, reachabilityBetween } from '../../../protocol/membership/verdict/reachability.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import { type AskContext, answeredOnly } from '../../between/calls/ask-hosts.ts';
 import { emptyRequestShape, queryCall } from '../../between/calls/question.ts';
@@ -39,7 +43,9 @@ export const callBackCall = queryCall({
     const port = loop.read((state) => hostBody(state, from)?.port);
     if (!port) throw new Error('this host does not know the caller yet');
     const isOpen = async (): Promise<boolean> => {
-      const outcomes = await Promise.all(addresses.map((address) => probeTcp(address, port, JOIN_CONNECT_MS)));
+      const outcomes = await Promise.all(
+        addresses.map((address) => probeTcp(address, port, JOIN_CONNECT_MS)),
+      );
       return outcomes.includes('open');
     };
     return (await isOpen()) || isOpen();

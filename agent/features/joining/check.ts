@@ -5,11 +5,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { HostId } from '../../../protocol/base/identity.ts';
 import { shortList } from '../../../protocol/base/text/few-of.ts';
-import { type UnverifiedMember, unverifiedMembers } from '../../../protocol/membership/verdict/unproven.ts';
+import { type UnreachedMember, unreachedMembers } from '../../../protocol/membership/verdict/unproven.ts';
 import { knownHosts } from '../../../protocol/membership/verdict/view.ts';
 import { probeTcp } from '../../drivers/mesh/probe.ts';
 import type { JoinContext } from './meet.ts';
-import { JOIN_CONNECT_MS, createJoinFaultTimeout, type JoinFaultTimeout, hasTimedOut } from './timeouts.ts';
+import { createJoinRetryBudget, JOIN_CONNECT_MS, type JoinRetryBudget, wasDialSlow } from './timeouts.ts';
 
 const LOOK_MS = 50;
 const RETRY_MS = 1_000;
@@ -25,7 +25,7 @@ type Finding = 'reached' | 'absent' | 'closed' | 'silent' | 'busy';
 
 interface Trial {
   finding: Finding;
-  patience: JoinFaultTimeout;
+  patience: JoinRetryBudget;
   isRunning: boolean;
   silences: number;
 }
@@ -42,7 +42,7 @@ export async function checkMemberLinks(member: JoinContext, deadline: number): P
   let known = 0;
   for (; ; await sleep(LOOK_MS)) {
     const [unproven, count] = member.loop.read(
-      (state) => [unverifiedMembers(state), knownHosts(state).length] as const,
+      (state) => [unreachedMembers(state), knownHosts(state).length] as const,
     );
     // Each new host changes who sends heartbeats to whom.
     if (count !== known) for (const { patience } of trials.values()) patience.renew();
@@ -55,7 +55,7 @@ export async function checkMemberLinks(member: JoinContext, deadline: number): P
     for (const one of awaited.slice(0, AT_ONCE)) {
       const trial = trials.get(one.host) ?? {
         finding: 'busy',
-        patience: createJoinFaultTimeout(),
+        patience: createJoinRetryBudget(),
         isRunning: false,
         silences: 0,
       };
@@ -65,10 +65,10 @@ export async function checkMemberLinks(member: JoinContext, deadline: number): P
   }
 }
 
-const isPassed = ({ needsHeartbeats }: UnverifiedMember, trial: Trial | undefined): boolean =>
+const isPassed = ({ needsHeartbeats }: UnreachedMember, trial: Trial | undefined): boolean =>
   !needsHeartbeats && trial?.finding === 'reached';
 
-async function run(member: JoinContext, one: UnverifiedMember, trial: Trial): Promise<void> {
+async function run(member: JoinContext, one: UnreachedMember, trial: Trial): Promise<void> {
   trial.isRunning = true;
   // Heartbeats usually arrive in this time, and make the try needless.
   if (one.needsHeartbeats) await sleep(RETRY_MS);
@@ -84,7 +84,7 @@ async function run(member: JoinContext, one: UnverifiedMember, trial: Trial): Pr
 
 async function examine(
   { mesh, loop }: JoinContext,
-  { host, address, port, needsHeartbeats, isBehindNat }: UnverifiedMember,
+  { host, address, port, needsHeartbeats, isBehindNat }: UnreachedMember,
 ): Promise<Finding> {
   if (isBehindNat) return loop.read(({ gossip }) => gossip.peers.has(host)) ? 'silent' : 'absent';
   const startedAt = performance.now();
@@ -92,7 +92,7 @@ async function examine(
   const call = needsHeartbeats
     ? await mesh.call(host, AbortSignal.timeout(ANSWER_MS)).catch(() => null)
     : null;
-  const isLate = hasTimedOut(startedAt);
+  const isLate = wasDialSlow(startedAt);
   call?.abort('only a check');
   if (call) return isLate ? 'busy' : 'silent';
   if ((await probeTcp(address, port, JOIN_CONNECT_MS)) !== 'open') return 'closed';
@@ -100,10 +100,14 @@ async function examine(
   return !needsHeartbeats ? 'reached' : isLate ? 'busy' : 'closed';
 }
 
-function verdictOf(member: JoinContext, open: UnverifiedMember[], trials: ReadonlyMap<HostId, Trial>): MemberCheck {
+function verdictOf(
+  member: JoinContext,
+  open: UnreachedMember[],
+  trials: ReadonlyMap<HostId, Trial>,
+): MemberCheck {
   const own = member.address.now();
   const port = member.mesh.address.port;
-  const lines = (standing: UnverifiedMember['standing']): string[] => {
+  const lines = (standing: UnreachedMember['standing']): string[] => {
     const named = (finding: Finding): string =>
       namesOf(
         open.filter(
@@ -134,7 +138,7 @@ function verdictOf(member: JoinContext, open: UnverifiedMember[], trials: Readon
   };
 }
 
-function namesOf(members: UnverifiedMember[]): string {
+function namesOf(members: UnreachedMember[]): string {
   const names = members.map(({ name, address, port, isBehindNat }) =>
     isBehindNat ? name : `${name} at ${address}:${port}`,
   );

@@ -3,12 +3,16 @@
 import type { HostId } from '../../../protocol/base/identity.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { shortList } from '../../../protocol/base/text/few-of.ts';
-import { ENCRYPT_COMMAND, SITES_NEED_ENCRYPTION, WIREGUARD_PORT } from '../../../protocol/base/words/encryption.ts';
+import {
+  ENCRYPT_COMMAND,
+  SITES_NEED_ENCRYPTION,
+  WIREGUARD_PORT,
+} from '../../../protocol/base/words/encryption.ts';
+import { reachabilityOf } from '../../../protocol/membership/verdict/reachability.ts';
 import { hasSites, siteOf } from '../../../protocol/membership/verdict/sites.ts';
 import { liveHosts, sortedNames } from '../../../protocol/membership/verdict/view.ts';
-import { reachabilityOf } from '../../../protocol/membership/verdict/reachability.ts';
 import { blockOfHost } from '../../../protocol/model/leases.ts';
-import { encryptionType, ENCRYPTION_NAME } from '../../../protocol/model/objects/types/encryption.ts';
+import { ENCRYPTION_NAME, encryptionType } from '../../../protocol/model/objects/types/encryption.ts';
 import { isEncrypted } from '../../../protocol/network/overlay/encrypted.ts';
 import { errorText } from '../../base/system/error-text.ts';
 import { retry, until } from '../../base/waiting.ts';
@@ -44,7 +48,12 @@ export async function whyCannotJoinEncrypted(member: EncryptionContext): Promise
 }
 
 const turnOn = (member: Core): Promise<unknown> =>
-  submit(member, { command: 'putObject', type: encryptionType.type, name: ENCRYPTION_NAME, value: { isOn: true } });
+  submit(member, {
+    command: 'putObject',
+    type: encryptionType.type,
+    name: ENCRYPTION_NAME,
+    value: { isOn: true },
+  });
 
 /** Turns encryption on for a new mesh before its network starts, so that containers get the smaller MTU from the beginning. */
 export async function encryptNewMesh(member: EncryptionContext, isAsked: boolean): Promise<void> {
@@ -52,7 +61,9 @@ export async function encryptNewMesh(member: EncryptionContext, isAsked: boolean
   if (!isAsked && !hasSite) return;
   const lack = await lackOf(member);
   if (lack !== null)
-    throw new Error(hasSite ? `${SITES_NEED_ENCRYPTION}, but ${lack}` : `--encrypt cannot be used, since ${lack}`);
+    throw new Error(
+      hasSite ? `${SITES_NEED_ENCRYPTION}, but ${lack}` : `--encrypt cannot be used, since ${lack}`,
+    );
   await turnOn(member);
 }
 

@@ -42,7 +42,8 @@ export function readInviteFile(path: string): InviteFromFile {
 }
 
 /** Undefined for the first host of a mesh. */
-export const inviteIdOf = ({ chain }: Identity): string | undefined => inviteUsesIn(chain, sha256)[0]?.invite.id;
+export const inviteIdOf = ({ chain }: Identity): string | undefined =>
+  inviteUsesIn(chain, sha256)[0]?.invite.id;
 
 const pendingDir = (dataDir: string): string => join(dataDir, 'joining');
 

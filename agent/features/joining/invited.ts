@@ -1,8 +1,8 @@
 /** Lets an invited host find the mesh: by the addresses in its invite, or by a member that dials it. */
-import type { SocketAddress, HostId } from '../../../protocol/base/identity.ts';
+import type { HostId, SocketAddress } from '../../../protocol/base/identity.ts';
 import type { State } from '../../../protocol/base/state.ts';
-import { hostAddressOf, hostBody } from '../../../protocol/membership/verdict/view.ts';
 import { publicIpOf, reachabilityOf } from '../../../protocol/membership/verdict/reachability.ts';
+import { hostAddressOf, hostBody } from '../../../protocol/membership/verdict/view.ts';
 import { retry } from '../../base/waiting.ts';
 import type { Mesh } from '../../drivers/mesh/mesh.ts';
 import { JOIN_TIMEOUT_MS } from './timeouts.ts';
@@ -29,13 +29,16 @@ function publicDoorOf(state: State, host: HostId): SocketAddress[] {
   return address && port ? [{ address, port }] : [];
 }
 
-export interface InviteContext {
+export interface InvitedDialContext {
   mesh: Pick<Mesh, 'dial'>;
   closing: AbortSignal;
 }
 
 /** Dials an invited host until it has begun to join, since that host cannot dial a mesh that is wholly behind NAT. Its `shoal join` reports a failure. */
-export function dialInvitedHost({ mesh, closing }: InviteContext, { address, port }: SocketAddress): void {
+export function dialInvitedHost(
+  { mesh, closing }: InvitedDialContext,
+  { address, port }: SocketAddress,
+): void {
   const pace = { everyMs: DIAL_EVERY_MS, forMs: JOIN_TIMEOUT_MS, signal: closing, ref: false };
   retry(() => mesh.dial(address, port), pace).catch(() => undefined);
 }

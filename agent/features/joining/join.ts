@@ -1,9 +1,12 @@
 /** Takes a host with a new identity into its mesh, and out again if that fails. */
 
-import { ownInviteUseLimit, inviteUsedUpMessage } from '../../../protocol/control/invites/list.ts';
+import { inviteUsedUpMessage, ownInviteUseLimit } from '../../../protocol/control/invites/list.ts';
 import { isInviteRevoked } from '../../../protocol/control/invites/records.ts';
 import { inviteUsesOfMember } from '../../../protocol/control/invites/uses.ts';
-import { unreachableHostAdvice, secondNatSiteError } from '../../../protocol/membership/verdict/behind-nat.ts';
+import {
+  secondNatSiteError,
+  unreachableHostAdvice,
+} from '../../../protocol/membership/verdict/behind-nat.ts';
 import { siteOf } from '../../../protocol/membership/verdict/sites.ts';
 import { type Identity, saveIdentity } from '../../base/keys/keys.ts';
 import type { Settings } from '../../base/settings.ts';
@@ -12,9 +15,9 @@ import { resolveSeeds } from '../../drivers/mesh/seeds.ts';
 import { type Core, submit } from '../../loop/core.ts';
 import { type CallBackContext, canBeCalledBack } from './call-back.ts';
 import { checkMemberLinks } from './check.ts';
-import { whyCannotJoinEncrypted, type EncryptionContext, encryptForSite } from './encryption.ts';
+import { type EncryptionContext, encryptForSite, whyCannotJoinEncrypted } from './encryption.ts';
 import { isPendingIdentity } from './invite-file.ts';
-import { InviteRefused, type JoinContext, reconnectToMembers, contactMembers } from './meet.ts';
+import { contactMembers, InviteRefused, type JoinContext, reconnectToMembers } from './meet.ts';
 import { JOIN_TIMEOUT_MS } from './timeouts.ts';
 
 /** Timeout for members to confirm that this host has left. */

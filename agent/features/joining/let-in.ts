@@ -9,7 +9,11 @@ import {
   MAX_ADMISSIONS,
   signAdmission,
 } from '../../../protocol/control/invites/admission.ts';
-import { canJudgeJoins, INVITE_REFUSAL_PREFIX, whyNotAdmitted } from '../../../protocol/control/invites/judge.ts';
+import {
+  canJudgeJoins,
+  INVITE_REFUSAL_PREFIX,
+  whyNotAdmitted,
+} from '../../../protocol/control/invites/judge.ts';
 import { type InviteUse, inviteUsesIn } from '../../../protocol/control/invites/uses.ts';
 import { writePrivateFile } from '../../base/keys/keys.ts';
 import { errorText } from '../../base/system/error-text.ts';
@@ -67,7 +71,10 @@ export function openAdmitter(
     if (refused !== null) return { refused };
     if (members.has(host)) return { admission: signAdmission(state, host) };
     if (!canJudgeJoins(state)) return {};
-    admitted.set(host, { uses: inviteUsesIn(chain, state.crypto.hash), until: performance.now() + RESERVED_MS });
+    admitted.set(host, {
+      uses: inviteUsesIn(chain, state.crypto.hash),
+      until: performance.now() + RESERVED_MS,
+    });
     return { admission: signAdmission(state, host) };
   };
 

@@ -1,10 +1,10 @@
 /** The first step of a join: dials the addresses of an invite and the seeds until a member has sent its list of members. */
 
-import type { SocketAddress, HostId } from '../../../protocol/base/identity.ts';
+import type { HostId, SocketAddress } from '../../../protocol/base/identity.ts';
 import { canJudgeJoins, INVITE_REFUSAL_PREFIX } from '../../../protocol/control/invites/judge.ts';
+import { publicIpOf } from '../../../protocol/membership/verdict/reachability.ts';
 import { isHostJoining } from '../../../protocol/membership/verdict/unproven.ts';
 import { knownHosts } from '../../../protocol/membership/verdict/view.ts';
-import { publicIpOf } from '../../../protocol/membership/verdict/reachability.ts';
 import { errorText } from '../../base/system/error-text.ts';
 import { until } from '../../base/waiting.ts';
 import type { Mesh } from '../../drivers/mesh/mesh.ts';
@@ -12,7 +12,13 @@ import { probeTcp } from '../../drivers/mesh/probe.ts';
 import type { Core } from '../../loop/core.ts';
 import type { AdvertisedAddress } from './advertised.ts';
 import { isPublicAddress, sourceAddressFor } from './route.ts';
-import { JOIN_CONNECT_MS, createJoinFaultTimeout, JOIN_FAULT_MS, hasTimedOut, JOIN_TIMEOUT_MS } from './timeouts.ts';
+import {
+  createJoinRetryBudget,
+  JOIN_CONNECT_MS,
+  JOIN_RETRY_BUDGET_MS,
+  JOIN_TIMEOUT_MS,
+  wasDialSlow,
+} from './timeouts.ts';
 
 export interface JoinContext extends Core {
   mesh: Mesh;
@@ -63,7 +69,8 @@ const isLinked = ({ loop }: JoinContext, doors: Door[]): boolean =>
 const knowsMember = ({ loop }: JoinContext, doors: Door[]): boolean =>
   loop.read((state) =>
     knownHosts(state).some(
-      (host) => !isHostJoining(state, host) || (canJudgeJoins(state) && doors.some((door) => door.host === host)),
+      (host) =>
+        !isHostJoining(state, host) || (canJudgeJoins(state) && doors.some((door) => door.host === host)),
     ),
   );
 
@@ -77,12 +84,12 @@ export async function contactMembers(
   const doors = addresses.map(doorOf);
   for (const text of new Set(seeds.map(({ address, port }) => `${address}:${port}`)))
     if (!addresses.includes(text)) doors.push({ ...doorOf(text), isSeed: true });
-  const timeout = createJoinFaultTimeout();
+  const timeout = createJoinRetryBudget();
   const hasMet = (): boolean => knowsMember(member, doors);
   let dialledAt = 0;
   while (!hasMet()) {
     if (timeout.isOver() || performance.now() > deadline) {
-      const seconds = (timeout.isOver() ? JOIN_FAULT_MS : JOIN_TIMEOUT_MS) / 1000;
+      const seconds = (timeout.isOver() ? JOIN_RETRY_BUDGET_MS : JOIN_TIMEOUT_MS) / 1000;
       throw new Error(
         `no host of the mesh answered within ${seconds} s: ${doors.map(({ fault }) => fault).join('; ')}${natHint(member, doors)}`,
       );
@@ -153,8 +160,10 @@ async function dial(member: JoinContext, door: Door): Promise<boolean> {
   } catch (error) {
     const [, reason] = errorText(error).split(`refused this host: ${INVITE_REFUSAL_PREFIX}`);
     if (reason !== undefined)
-      throw new InviteRefused(`${door.address}:${door.port} refused this host: ${INVITE_REFUSAL_PREFIX}${reason}`);
-    if (hasTimedOut(startedAt)) note(door, BUSY, true);
+      throw new InviteRefused(
+        `${door.address}:${door.port} refused this host: ${INVITE_REFUSAL_PREFIX}${reason}`,
+      );
+    if (wasDialSlow(startedAt)) note(door, BUSY, true);
     else Object.assign(door, { fault: errorText(error), isBusy: false });
     return knowsMember(member, []);
   }

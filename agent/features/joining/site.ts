@@ -15,7 +15,10 @@ export function resetSite(dataDir: string, site?: string): void {
 }
 
 /** Returns the labels of this host's record. A damaged file counts as none. */
-export function ownHostLabels({ dataDir, labels }: Pick<Settings, 'dataDir' | 'labels'>): Record<string, string> {
+export function ownHostLabels({
+  dataDir,
+  labels,
+}: Pick<Settings, 'dataDir' | 'labels'>): Record<string, string> {
   const site = existsSync(pathOf(dataDir)) ? readFileSync(pathOf(dataDir), 'utf8').trim() : '';
   return SITE_NAME_PATTERN.test(site) ? { ...labels, [SITE_LABEL]: site } : labels;
 }

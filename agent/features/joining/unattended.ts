@@ -6,8 +6,14 @@ import { errorText } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import { backOff, settledWithin } from '../../base/waiting.ts';
-import { type InviteFromFile, inviteIdOf, markInviteUsed, readInviteFile, whyInviteUsed } from './invite-file.ts';
-import { JOIN_FAULT_MS } from './timeouts.ts';
+import {
+  type InviteFromFile,
+  inviteIdOf,
+  markInviteUsed,
+  readInviteFile,
+  whyInviteUsed,
+} from './invite-file.ts';
+import { JOIN_RETRY_BUDGET_MS } from './timeouts.ts';
 
 const MIN_PAUSE_MS = 2_000;
 const MAX_PAUSE_MS = 120_000;
@@ -19,7 +25,7 @@ export interface JoinHooks {
   join(invite: string): Promise<{ notes?: string[] }>;
 }
 
-export class UnattendedJoin {
+export class AutoJoiner {
   /** one line on why this host has not joined */
   notice: string | null = null;
   readonly #file: string;
@@ -53,7 +59,7 @@ export class UnattendedJoin {
 
   /** Waits for the running attempt to end, so that a command gets its turn while the mesh does not answer. */
   async betweenAttempts(): Promise<void> {
-    if (this.#running) await settledWithin(this.#running, 2 * JOIN_FAULT_MS);
+    if (this.#running) await settledWithin(this.#running, 2 * JOIN_RETRY_BUDGET_MS);
   }
 
   /** Marks the invites as used, so that this host does not join again. Call this before a membership ends. The file may have got another invite since this host joined. */

@@ -166,7 +166,12 @@ const awaitExit = ({ routes, name, report }: Run, stop: AbortSignal): Promise<nu
   awaitOneOffExit(routes, name, (note) => report({ note }), stop);
 
 /** Passes on the output to its last line, at the pace of the clients. Throws once `stop` aborts, even if a client does not read. */
-async function passOutput(member: LogsContext, { followers }: Run, id: string, stop: AbortSignal): Promise<void> {
+async function passOutput(
+  member: LogsContext,
+  { followers }: Run,
+  id: string,
+  stop: AbortSignal,
+): Promise<void> {
   const query = {
     slot: null,
     hostId: null,

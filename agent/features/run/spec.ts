@@ -9,13 +9,13 @@ import {
   AWAITS_ATTACH_LABEL,
   DATA_FOLDERS_LABEL,
   LABEL_PREFIX,
-  MOUNT_POINTS_LABEL,
   ONE_OFF_LABEL,
   OTHER_WRITERS_LABEL,
   PULL_POLICY_LABEL,
   READS_FOLDERS_LABEL,
   SELINUX_LABEL,
   SHARED_FOLDERS_LABEL,
+  SHARED_MOUNTS_LABEL,
 } from '../../../protocol/base/formats/labels.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 
@@ -38,7 +38,7 @@ const keptLabels = ({ Labels = {} }: ServiceSpec): [string, string][] =>
       PULL_POLICY_LABEL,
       SELINUX_LABEL,
       SHARED_FOLDERS_LABEL,
-      MOUNT_POINTS_LABEL,
+      SHARED_MOUNTS_LABEL,
       READS_FOLDERS_LABEL,
       DATA_FOLDERS_LABEL,
       OTHER_WRITERS_LABEL,

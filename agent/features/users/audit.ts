@@ -27,7 +27,7 @@ const keepersOf = (state: State) =>
   liveHosts(state).filter((host) => host !== state.self && isOperator(state, host));
 
 /** Returns the function that ends it. */
-export function auditUsers(member: Parts, log: Log): () => void {
+export function replicateAuditLog(member: Parts, log: Log): () => void {
   const unsent: MeshEvent[] = [];
   const send = async (): Promise<void> => {
     const events = unsent.splice(0, MAX_AT_ONCE);

@@ -31,12 +31,17 @@ const USERS_LEVEL = 9;
 const CONFIRM_MS = 5_000;
 
 /** Asks until `has` is true for the stamps of each host that answers. A host that admits nobody is named in `notes`. */
-export async function askAdmittedUsers(member: SshAccountContext, has: (stamps: Stamps) => boolean = () => true) {
+export async function askAdmittedUsers(
+  member: SshAccountContext,
+  has: (stamps: Stamps) => boolean = () => true,
+) {
   const { read } = member.loop;
   const nameOf = (host: string): string => read((state) => hostName(state, host));
   // A host before 0.4 admits no users, and would never confirm a change.
   const operators = read((state) =>
-    presentHosts(state).filter((host) => isOperator(state, host) && releaseLevelOf(state, host) >= USERS_LEVEL),
+    presentHosts(state).filter(
+      (host) => isOperator(state, host) && releaseLevelOf(state, host) >= USERS_LEVEL,
+    ),
   );
   const ask = () => admittedUsersCall.ask(member, operators, ANSWER_MS, {});
   let asked = await ask();

@@ -14,9 +14,9 @@ import { serveDockerProxy } from '../../between/calls/docker.ts';
 import { serveEndedContainers } from '../../between/calls/ended.ts';
 import { serveEvents } from '../../between/calls/events.ts';
 import { serveExec } from '../../between/calls/exec.ts';
-import { loadCall } from '../../between/calls/load.ts';
+import { cpuLoadCall } from '../../between/calls/load.ts';
 import { serveLogs } from '../../between/calls/logs.ts';
-import { oldTasksCall } from '../../between/calls/old-tasks.ts';
+import { stoppingTasksCall } from '../../between/calls/old-tasks.ts';
 import { refuseCall } from '../../between/calls/opening.ts';
 import { restartCall } from '../../between/calls/restart.ts';
 import { usageCall } from '../../between/calls/usage.ts';
@@ -37,7 +37,7 @@ import { writeFromBackup } from '../../data/restore/write.ts';
 import { standbysCall } from '../../data/standby/ask.ts';
 import { removeStandbyCall, serveStandby } from '../../data/standby/calls.ts';
 import { failOverCall } from '../../data/standby/fail-over.ts';
-import { serveStandbyFolder } from '../../data/standby/folders.ts';
+import { serveFolderIdentity } from '../../data/standby/folders.ts';
 import type { StandbyContext } from '../../data/standby/open.ts';
 import { serveVolumeData } from '../../data/tar/call-data.ts';
 import type { VolumeArrivals } from '../../data/volumes/arrivals.ts';
@@ -54,7 +54,7 @@ import type { DomainsRuntime } from '../../features/domains/open.ts';
 import { requestTotalsCall } from '../../features/domains/requests.ts';
 import { reachAddressesCall } from '../../features/domains/zones/reach.ts';
 import { serveForward } from '../../features/forward/call.ts';
-import { serveHostLogs, type ProxyLogContext } from '../../features/gather/host-logs.ts';
+import { type ProxyLogContext, serveHostLogs } from '../../features/gather/host-logs.ts';
 import { unmetRequirementsCall } from '../../features/gather/lacks.ts';
 import { serveHistory } from '../../features/history/call.ts';
 import type { UsageHistory } from '../../features/history/open.ts';
@@ -65,7 +65,7 @@ import type { ImageManager } from '../../features/images/open.ts';
 import { prepareImage } from '../../features/images/prepare.ts';
 import { callBackCall } from '../../features/joining/call-back.ts';
 import { storeAuditEventsCall } from '../../features/users/audit.ts';
-import { type SshAccountContext, admittedUsersCall } from '../../features/users/hosts.ts';
+import { admittedUsersCall, type SshAccountContext } from '../../features/users/hosts.ts';
 import { addressesInServiceCall } from '../../features/withdrawal.ts';
 import type { EventRing } from '../../loop/events.ts';
 
@@ -130,7 +130,7 @@ const moveCall: Call = forAdmins('move the volumes of other hosts', (context, re
 
 export const HOST_CALLS: Record<string, Call> = {
   activity: forReaders(onceStarted(taskActivityCall.serve)),
-  oldTasks: forReaders(onceStarted(oldTasksCall.serve)),
+  oldTasks: forReaders(onceStarted(stoppingTasksCall.serve)),
   callBack: forReaders((context, request, stream, _caller, from) =>
     callBackCall.serve({ loop: started(context).loop, from }, request, stream),
   ),
@@ -149,7 +149,7 @@ export const HOST_CALLS: Record<string, Call> = {
   standby: forReaders((context, request, stream, _caller, from) =>
     serveStandby(started(context), request, stream, from),
   ),
-  standbyFolder: forReaders(onceStarted(serveStandbyFolder)),
+  standbyFolder: forReaders(onceStarted(serveFolderIdentity)),
   standbys: forReaders(onceStarted(standbysCall.serve)),
   usage: forReaders(usageCall.serve),
 
@@ -175,7 +175,7 @@ export const HOST_CALLS: Record<string, Call> = {
   reach: forAdmins('check other hosts', onceStarted(reachAddressesCall.serve)),
   hostLogs: forAdmins('read the logs of other agents and proxies', onceStarted(serveHostLogs)),
   users: forAdmins('ask other hosts for their users', onceStarted(admittedUsersCall.serve)),
-  load: forAdmins('ask other hosts for their load', onceStarted(loadCall.serve)),
+  load: forAdmins('ask other hosts for their load', onceStarted(cpuLoadCall.serve)),
   keepEvents: forAdmins('report what users have done', onceStarted(storeAuditEventsCall.serve)),
   restart: forAdmins('restart tasks on other hosts', onceStarted(restartCall.serve)),
   // Volume names may reveal what an operator runs.
@@ -231,7 +231,8 @@ const FIRST_MS = 10_000;
 function admit(context: CallContext, from: HostId, request: unknown, stream: CallStream): Promise<void> {
   const { call: name, caller } = named(request, 'request');
   const call = Object.hasOwn(HOST_CALLS, name) ? HOST_CALLS[name] : undefined;
-  if (!call) return refuseCall(stream, 'BAD_REQUEST', `this agent does not support the call ${name}: upgrade it`);
+  if (!call)
+    return refuseCall(stream, 'BAD_REQUEST', `this agent does not support the call ${name}: upgrade it`);
   const right = context.isOperator(from) ? 'admin' : 'read';
   if (call.needs === 'admin' && right !== 'admin')
     return refuseCall(stream, 'NOT_ALLOWED', `a host that joined as a worker cannot ${call.action}`);

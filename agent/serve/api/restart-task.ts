@@ -11,7 +11,7 @@ import { restartCall } from '../../between/calls/restart.ts';
 import { findTaskTarget } from '../../features/gather/containers.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
 import { refuseWorker } from '../../features/inputs/worker.ts';
-import { memberOf, type ApiRequest, readState } from '../requests/handler.ts';
+import { type ApiRequest, memberOf, readState } from '../requests/handler.ts';
 import { downtimeIn } from '../requests/query.ts';
 
 /** Time for an agent that has just started to adopt its containers. The command line gives up after 45 s. */

@@ -8,7 +8,7 @@ import { restrictedUser } from '../../../protocol/base/formats/rights.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { shorten } from '../../../protocol/base/text/shorten.ts';
 import { firstRefusal } from '../../../protocol/control/users/asked.ts';
-import { userRefusal, refuseAccess } from '../../../protocol/control/users/host-access.ts';
+import { refuseAccess, userRefusal } from '../../../protocol/control/users/host-access.ts';
 import type { EventDraft } from '../../../protocol/membership/verdict/mesh-event.ts';
 import { loadObject as readObject } from '../../../protocol/model/objects/store.ts';
 import { stackFileType } from '../../../protocol/model/objects/types/stack-file.ts';
@@ -17,7 +17,7 @@ import type { Service } from '../../../protocol/model/services/read.ts';
 import type { OperationRegistry } from '../../between/operations/registry.ts';
 import { findRunningContainer, findTaskTarget } from '../../features/gather/containers.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
-import { runCommand, memberOf, type ApiRequest, readState } from '../requests/handler.ts';
+import { type ApiRequest, memberOf, readState, runCommand } from '../requests/handler.ts';
 
 type Scoped = ApiRequest<{ operations: OperationRegistry }>;
 
@@ -83,7 +83,9 @@ const USES: Partial<Record<RouteScope, (state: State, request: Scoped) => Use>> 
 
 /** A host that cannot write refuses the event, and must serve the request all the same. */
 const record = (request: Pick<ApiRequest, 'host' | 'caller'>, event: EventDraft): void =>
-  void (request.host.member && runCommand(request, { command: 'recordRequest', event }).catch(() => undefined));
+  void (
+    request.host.member && runCommand(request, { command: 'recordRequest', event }).catch(() => undefined)
+  );
 
 const REPEAT_MS = 600_000;
 const recentlyRecorded = new Set<string>();
@@ -103,7 +105,9 @@ function refuseOperation(request: Scoped, user: User): Failure | null {
   const found = memberOf(request)
     .operations.list()
     .find(({ id }) => id === operation);
-  return !found || found.user === user.name ? null : userRefusal(user, 'cancel the operation of another user');
+  return !found || found.user === user.name
+    ? null
+    : userRefusal(user, 'cancel the operation of another user');
 }
 
 /** Throws ApiError. */
@@ -116,7 +120,9 @@ export function checkScope(route: keyof ApiRoutes, request: Scoped): void {
   if (!use) return;
   const { services, verb, event } = use;
   if (user)
-    orFail(readState(request, (state) => firstRefusal(services, (one) => refuseAccess(state, user, one, verb))));
+    orFail(
+      readState(request, (state) => firstRefusal(services, (one) => refuseAccess(state, user, one, verb))),
+    );
   if (event)
     record(request, { ...event, service: services[0]?.name ?? null, serviceId: services[0]?.id ?? null });
 }

@@ -1,11 +1,11 @@
 /** Serves the agent's API on a unix socket that only root and Docker's group may use. Bodies have a size limit, and no request can end the agent. */
 
-import { chmodSync, existsSync, lstatSync, mkdirSync, unlinkSync } from 'node:fs';
+import { chmodSync, chownSync, existsSync, lstatSync, mkdirSync, statSync, unlinkSync } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { connect } from 'node:net';
 import { dirname } from 'node:path';
 import type { Duplex } from 'node:stream';
-import { API_PREFIX, PROCESSING_HEADER, type ApiRoutes } from '../../../protocol/base/contract/api.ts';
+import { API_PREFIX, type ApiRoutes, PROCESSING_HEADER } from '../../../protocol/base/contract/api.ts';
 import type { Failure } from '../../../protocol/base/contract/errors.ts';
 import type { Caller, Right } from '../../../protocol/base/contract/rights.ts';
 import { API_ROUTES, type ApiRouteKind, type ApiRouteWith } from '../../../protocol/base/contract/routes.ts';
@@ -15,13 +15,13 @@ import { EXEC_PROTOCOL } from '../../../protocol/base/formats/exec-frames.ts';
 import { hasRight, restrictedUser } from '../../../protocol/base/formats/rights.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { Settings } from '../../base/settings.ts';
+import { limitConnections } from '../../base/system/connection-limit.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
-import { limitConnections } from '../../base/system/connection-limit.ts';
 import { MAX_BODY_BYTES } from '../../between/operations/own-routes.ts';
 import type { PlannedOperation } from '../../between/operations/registry.ts';
-import { unixSocketAddress, relaySocketPaths } from '../../drivers/engine/docker/mesh-socket/paths.ts';
+import { relaySocketPaths, unixSocketAddress } from '../../drivers/engine/docker/mesh-socket/paths.ts';
 import { engineDialer, localDocker } from '../../drivers/engine/engine.ts';
 import { usersSocketPath } from '../../features/users/account.ts';
 import type { ApiAnswer } from '../../loop/core.ts';
@@ -29,17 +29,22 @@ import { watchGuests } from '../docker-api/attachable/keep.ts';
 import type { DockerParts } from '../docker-api/handler.ts';
 import { type ServerContext, serveDocker, upgradeDocker } from '../docker-api/serve.ts';
 import { identifyCaller, jsonForCaller, missingRightError } from '../requests/caller.ts';
-import { withFreshness, memberOf, type ApiRequest } from '../requests/handler.ts';
+import { type ApiRequest, memberOf, withFreshness } from '../requests/handler.ts';
 import type { AgentHost } from '../requests/host.ts';
 import { parseJson, readBodyBytes } from '../requests/read-body.ts';
-import { type RouteMatch, matchRoute } from '../requests/router.ts';
+import { matchRoute, type RouteMatch } from '../requests/router.ts';
 import { readUpgradeBody, refuseUpgrade } from '../requests/upgrade.ts';
-import { type ApiParts, API_HANDLERS, OPERATION_HANDLERS, STREAM_HANDLERS, UPGRADE_HANDLERS } from './endpoints/index.ts';
+import {
+  API_HANDLERS,
+  type ApiParts,
+  OPERATION_HANDLERS,
+  STREAM_HANDLERS,
+  UPGRADE_HANDLERS,
+} from './endpoints/index.ts';
 import { streamOperation } from './endpoints/operations.ts';
 import { checkScope, recordRefusal } from './scope.ts';
 import { pipeSession } from './session.ts';
-import { type Authenticator, openAuthenticator } from './user-authenticator.ts';
-import { chownSync, statSync } from 'node:fs';
+import { openSshUserAuth, type SshUserAuth } from './user-authenticator.ts';
 
 /**
  * Connection limits for all clients of the socket together. Streams may take only half, so that commands still
@@ -51,7 +56,12 @@ const MAX_STREAMS = 256;
 const BACKLOG = 4_096;
 /** `docker build` sends its arguments in the path, and the logins of all registries in a header. */
 const MAX_HEAD_BYTES = 128 * 1024;
-const ROUTES = Object.keys({ ...API_HANDLERS, ...STREAM_HANDLERS, ...OPERATION_HANDLERS, ...UPGRADE_HANDLERS }) as (keyof ApiRoutes)[];
+const ROUTES = Object.keys({
+  ...API_HANDLERS,
+  ...STREAM_HANDLERS,
+  ...OPERATION_HANDLERS,
+  ...UPGRADE_HANDLERS,
+}) as (keyof ApiRoutes)[];
 
 const isKind = <Kind extends ApiRouteKind>(
   route: keyof ApiRoutes,
@@ -59,12 +69,13 @@ const isKind = <Kind extends ApiRouteKind>(
 ): route is ApiRouteWith<{ kind: Kind }> => API_ROUTES[route].kind === kind;
 
 /** `gate`: only on the socket for users */
-type Context = ServerContext & { host: AgentHost<ApiParts>; gate?: Authenticator };
+type Context = ServerContext & { host: AgentHost<ApiParts>; gate?: SshUserAuth };
 
 /** True for a path of shoal's own API. All other paths, and all requests from containers, go to the Docker API. Only users who are admins may use the Docker API, since a request that passes to an engine has root access. */
 function isOwn({ isMounted, caller }: Context, { method = 'GET', url = '' }: IncomingMessage): boolean {
   const isOfShoal = !isMounted && url.startsWith('/shoal/');
-  if (!isOfShoal && restrictedUser(caller.user)) throw missingRightError(caller, 'admin', method, url.replace(/\?.*/s, ''));
+  if (!isOfShoal && restrictedUser(caller.user))
+    throw missingRightError(caller, 'admin', method, url.replace(/\?.*/s, ''));
   return isOfShoal;
 }
 
@@ -85,12 +96,16 @@ export async function startApi(
   const mounted = (right: Right) => ({ ...parts, isMounted: true, caller: { name: 'a container', right } });
   const reading = unixSocketAddress(relaySocketPaths(socket, true).agent);
   server.once('close', watchGuests(parts));
-  return [server, await listen(unixSocketAddress(agent), mounted('admin')), await listen(reading, mounted('read'))];
+  return [
+    server,
+    await listen(unixSocketAddress(agent), mounted('admin')),
+    await listen(reading, mounted('read')),
+  ];
 }
 
 /** Opens the socket for users once the installer has made their account. Returns the function that closes it. */
 function serveUsers(home: string, parts: Pick<Context, 'host' | 'log' | 'engine'>): () => void {
-  const gate = openAuthenticator(parts.host, streamCounter);
+  const gate = openSshUserAuth(parts.host, streamCounter);
   let open: Promise<Server | undefined> | undefined;
   const look = (): void => {
     if (open || !existsSync(dirname(usersSocketPath(home)))) return;

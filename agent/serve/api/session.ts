@@ -16,14 +16,14 @@ import type { HostId } from '../../../protocol/base/identity.ts';
 import { ApiError } from '../../base/api-error.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { AskContext } from '../../between/calls/ask-hosts.ts';
-import { CallRefused, type CalledHost } from '../../between/calls/opening.ts';
-import { shouldHostAnswer, calledHostOf, type CallerContext, openCallTo } from '../../between/calls/reach.ts';
+import { type CalledHost, CallRefused } from '../../between/calls/opening.ts';
+import { type CallerContext, calledHostOf, openCallTo, shouldHostAnswer } from '../../between/calls/reach.ts';
 import type { Engine, ExecSession } from '../../drivers/engine/engine.ts';
 import { waitForDrain } from '../../drivers/engine/writing.ts';
 import type { CallStream } from '../../drivers/mesh/mesh.ts';
 import { findRunningContainer } from '../../features/gather/containers.ts';
 import { orFail } from '../../features/inputs/or-fail.ts';
-import { memberOf, type ApiRequest, readState } from '../requests/handler.ts';
+import { type ApiRequest, memberOf, readState } from '../requests/handler.ts';
 
 export type SessionContext = AskContext & { engine: Engine };
 
@@ -43,8 +43,10 @@ export async function beginTaskSession(
   const found = orFail(readState(request, (state) => findRunningContainer(state, target)));
   const { hostId, host, task, container } = found;
   if (hostId !== member.identity.host)
-    return beginRemoteSession(member, { hostId, host, subject: task, where: `where ${task} runs` }, (stream, peer) =>
-      beginning.there(stream, container, peer),
+    return beginRemoteSession(
+      member,
+      { hostId, host, subject: task, where: `where ${task} runs` },
+      (stream, peer) => beginning.there(stream, container, peer),
     );
   return beginning.here(member.engine, container).catch((error) => {
     throw new ApiError('NOT_RUNNING', `${task}: ${firstLineOf(error)}`);

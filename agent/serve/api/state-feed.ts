@@ -2,7 +2,12 @@
 import type { AnswerFreshness } from '../../../protocol/base/contract/api.ts';
 import type { MeshState, StateStreamLine } from '../../../protocol/base/contract/state.ts';
 import { diffMeshStates } from '../../../protocol/views/overview/change.ts';
-import { type HostComparison, isOverviewStale, EMPTY_OVERVIEW, nextOverview } from '../../../protocol/views/overview/overview.ts';
+import {
+  EMPTY_OVERVIEW,
+  type HostCompareMode,
+  isOverviewStale,
+  nextOverview,
+} from '../../../protocol/views/overview/overview.ts';
 import type { Loop } from '../../loop/loop.ts';
 import type { ResponseStream } from '../requests/lines.ts';
 
@@ -34,7 +39,7 @@ export function createStateFeed(source: Source): StateFeed {
   let frame: Frame | Error | null = null;
   let timer: NodeJS.Timeout | undefined;
 
-  const compute = (grain: HostComparison): void => {
+  const compute = (grain: HostCompareMode): void => {
     const before = overview.mesh;
     try {
       overview = source.read((state) => nextOverview(state, overview, grain));

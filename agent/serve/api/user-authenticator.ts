@@ -18,7 +18,7 @@ import type { AgentHost } from '../requests/host.ts';
 /** One key must not take all connections of the socket. */
 const MAX_OF_KEY = 100;
 
-export interface Authenticator {
+export interface SshUserAuth {
   /** Takes the first request of a connection. Returns false for all later ones. */
   greet(message: IncomingMessage, response: ServerResponse): boolean;
   /** Throws ApiError unless the connection's key belongs to a user now. */
@@ -27,7 +27,10 @@ export interface Authenticator {
 }
 
 /** Each user gets a counter of streams of its own, so that none can lock the others out. */
-export function openAuthenticator(host: AgentHost, newCounter: () => ServerContext['countStream']): Authenticator {
+export function openSshUserAuth(
+  host: AgentHost,
+  newCounter: () => ServerContext['countStream'],
+): SshUserAuth {
   const counters = new Map<string, ServerContext['countStream']>();
   /** `user`: the rights with which the connection was used */
   const connections = new Map<Socket, { key: string; user?: User }>();

@@ -6,7 +6,7 @@ import {
   request as send,
 } from 'node:http';
 import { pipeline } from 'node:stream/promises';
-import { oneLine, errorText } from '../../base/system/error-text.ts';
+import { errorText, oneLine } from '../../base/system/error-text.ts';
 import { getField } from '../../drivers/engine/docker/connection.ts';
 import { splice } from '../../drivers/engine/docker/dial.ts';
 import { DockerError, type DockerRequest } from './handler.ts';

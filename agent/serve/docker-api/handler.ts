@@ -43,7 +43,9 @@ export interface DockerReply {
 }
 
 /** A handler returns nothing if it has written the answer itself. */
-export type DockerHandler = (request: DockerRequest) => DockerReply | Promise<DockerReply | undefined> | Promise<void>;
+export type DockerHandler = (
+  request: DockerRequest,
+) => DockerReply | Promise<DockerReply | undefined> | Promise<void>;
 
 export interface DockerRoute {
   needs: Right;

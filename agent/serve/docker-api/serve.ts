@@ -1,27 +1,25 @@
 /** Answers one request of Docker's API. No request can end the agent. */
 
 import { type IncomingMessage, ServerResponse } from 'node:http';
+import { unescape as decode } from 'node:querystring';
 import type { Caller } from '../../../protocol/base/contract/rights.ts';
 import { httpStatus } from '../../../protocol/base/failures/errors.ts';
 import { hasRight } from '../../../protocol/base/formats/rights.ts';
 import { ApiError } from '../../base/api-error.ts';
+import type { ConnectionLimiter } from '../../base/system/connection-limit.ts';
 import { firstLineOf } from '../../base/system/error-text.ts';
 import type { Log } from '../../base/system/log.ts';
-import type { ConnectionLimiter } from '../../base/system/connection-limit.ts';
 import { MAX_BODY_BYTES } from '../../between/operations/own-routes.ts';
-import { CallFailed } from '../../drivers/engine/docker/connection.ts';
+import { DockerFailed } from '../../drivers/engine/docker/connection.ts';
 import { type DialEngine, NoDocker } from '../../drivers/engine/docker/dial.ts';
-import { identifyCaller, missingRightError } from '../requests/caller.ts';
+import { identifyCaller, jsonForCaller, missingRightError } from '../requests/caller.ts';
 import type { AgentHost } from '../requests/host.ts';
 import { readUpgradeBody } from '../requests/upgrade.ts';
 import { restrictToHost } from './fleet/engines.ts';
-import type { DockerParts } from './handler.ts';
-import { DockerError, type DockerHandler, type DockerRequest, type DockerReply } from './handler.ts';
+import type { DockerParts, DockerRoute, DockerRoutes } from './handler.ts';
+import { DockerError, type DockerHandler, type DockerReply, type DockerRequest } from './handler.ts';
 import { DOCKER_ROUTES } from './routes.ts';
 import { NEWEST_DOCKER_API, splitVersion } from './version.ts';
-import { jsonForCaller } from '../requests/caller.ts';
-import { unescape as decode } from 'node:querystring';
-import type { DockerRoute, DockerRoutes } from './handler.ts';
 
 /** The context that request handlers work with. */
 export interface ServerContext {
@@ -195,7 +193,7 @@ function statusOf(error: unknown): number | null {
   if (error instanceof ApiError) return httpStatus(error.failure.code);
   // `docker inspect` tries containers and images before services, and goes on only after 404.
   if (error instanceof NoDocker) return 404;
-  return error instanceof CallFailed ? 502 : null;
+  return error instanceof DockerFailed ? 502 : null;
 }
 
 function reply(response: ServerResponse, { status = 200, body }: DockerReply): void {

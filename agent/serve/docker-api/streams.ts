@@ -3,7 +3,10 @@ import { openResponseStream, type ResponseStream } from '../requests/lines.ts';
 import type { DockerRequest } from './handler.ts';
 
 /** Sends the headers at once, since clients wait for them. */
-export function openDockerStream(request: DockerRequest, contentType: string): ResponseStream<string | Uint8Array> {
+export function openDockerStream(
+  request: DockerRequest,
+  contentType: string,
+): ResponseStream<string | Uint8Array> {
   request.countAsStream();
   return openResponseStream(request.response, contentType);
 }

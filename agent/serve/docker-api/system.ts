@@ -5,7 +5,7 @@ import { release } from 'node:os';
 import { VERSION } from '../../base/system/version.ts';
 import { settledWithin } from '../../base/waiting.ts';
 import { askEngine, openResponse } from './engine.ts';
-import { type DockerRequest, type DockerRoutes, forReaders, type DockerReply } from './handler.ts';
+import { type DockerReply, type DockerRequest, type DockerRoutes, forReaders } from './handler.ts';
 import { NEWEST_DOCKER_API, OLDEST_DOCKER_API } from './version.ts';
 
 /** Each docker command begins with these routes, so they must answer while the engine hangs. */

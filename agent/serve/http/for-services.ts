@@ -6,7 +6,7 @@ import type { Log } from '../../base/system/log.ts';
 import { everySeconds } from '../../base/system/periodic.ts';
 import type { OverlayDriver } from '../../drivers/network/network.ts';
 import type { AgentHost } from '../requests/host.ts';
-import type { HttpParts } from './metrics.ts';
+import type { MetricsParts } from './metrics.ts';
 import { startMetricsServer } from './server.ts';
 
 const LOOK_EVERY_S = 2;
@@ -14,7 +14,10 @@ const LOOK_EVERY_S = 2;
 const RETRY_EVERY = 15;
 
 /** Returns the function that ends it. */
-export function serveMetricsToTasks(host: AgentHost<HttpParts & { network: OverlayDriver | null }>, log: Log): () => void {
+export function serveMetricsToTasks(
+  host: AgentHost<MetricsParts & { network: OverlayDriver | null }>,
+  log: Log,
+): () => void {
   let open: { address: string; server: Server } | null = null;
   let looks = 0;
   const planNow = () => host.member?.network?.status().plan;
@@ -28,7 +31,8 @@ export function serveMetricsToTasks(host: AgentHost<HttpParts & { network: Overl
     const address = block === undefined ? undefined : addressIn(block, 1);
     if (address === open?.address && (open?.server.listening || ++looks % RETRY_EVERY !== 0)) return;
     close();
-    if (address) open = { address, server: startMetricsServer({ address, port: METRICS_PORT }, host, log, isReader) };
+    if (address)
+      open = { address, server: startMetricsServer({ address, port: METRICS_PORT }, host, log, isReader) };
   });
   return () => {
     stopLooking();

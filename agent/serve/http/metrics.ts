@@ -8,12 +8,14 @@ import type { HostInfo } from '../../../protocol/base/contract/api.ts';
 import type { JobInfo } from '../../../protocol/base/contract/jobs.ts';
 import type { AutoscaleInfo } from '../../../protocol/base/contract/services.ts';
 import type { State } from '../../../protocol/base/state.ts';
+import { hlcWall } from '../../../protocol/base/time.ts';
 import { isFailedResult, lastEndedRun } from '../../../protocol/base/words/job-words.ts';
 import { STRAINS } from '../../../protocol/base/words/strain.ts';
+import type { MeshEvent } from '../../../protocol/membership/verdict/mesh-event.ts';
 import { listDomains } from '../../../protocol/views/queries/domains.ts';
 import { listHosts } from '../../../protocol/views/queries/hosts.ts';
 import { listJobs } from '../../../protocol/views/queries/jobs.ts';
-import { serviceInfo, msSinceUpdateProgress } from '../../../protocol/views/queries/services.ts';
+import { msSinceUpdateProgress, serviceInfo } from '../../../protocol/views/queries/services.ts';
 import type { Identity } from '../../base/keys/keys.ts';
 import { VERSION } from '../../base/system/version.ts';
 import type { DnsMetrics } from '../../drivers/dns/counters.ts';
@@ -21,8 +23,6 @@ import type { Dns } from '../../drivers/dns/server.ts';
 import type { RequestCounter } from '../../features/domains/requests.ts';
 import type { EventRing } from '../../loop/events.ts';
 import type { AgentHost } from '../requests/host.ts';
-import { hlcWall } from '../../../protocol/base/time.ts';
-import type { MeshEvent } from '../../../protocol/membership/verdict/mesh-event.ts';
 
 /** The help texts are also those of docs/reference/metrics.md: run `npm run docs` after a change. */
 export const metricsRegistry = new Registry();
@@ -133,7 +133,12 @@ const certificateLeft = gauge(
   'name',
 );
 const ofDomain = (name: string, help: string): Counter<'name'> =>
-  new Counter({ name: `shoal_domain_${name}_total`, help, labelNames: ['name'], registers: [metricsRegistry] });
+  new Counter({
+    name: `shoal_domain_${name}_total`,
+    help,
+    labelNames: ['name'],
+    registers: [metricsRegistry],
+  });
 const requests = ofDomain('requests', "requests for a domain at this host's proxy since its agent started");
 const failedRequests = ofDomain(
   'failed_requests',
@@ -153,7 +158,7 @@ const stale = gauge(
   'longest time for which the DNS server answered without an update from the agent, since the last scrape',
 );
 
-export type HttpParts = {
+export type MetricsParts = {
   identity: Pick<Identity, 'mesh'>;
   events: EventRing;
   dns: Pick<Dns, 'numbers'>;
@@ -161,7 +166,7 @@ export type HttpParts = {
 };
 
 /** `type` is the content type of the format. */
-export async function renderMetrics(host: AgentHost<HttpParts>): Promise<{ type: string; text: string }> {
+export async function renderMetrics(host: AgentHost<MetricsParts>): Promise<{ type: string; text: string }> {
   // Hosts and services that are gone must disappear from the metrics.
   metricsRegistry.resetMetrics();
   const { member } = host;

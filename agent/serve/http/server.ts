@@ -2,11 +2,11 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { SocketAddress } from '../../../protocol/base/identity.ts';
 import { ownHostFaults } from '../../../protocol/views/queries/hosts.ts';
+import { limitConnections } from '../../base/system/connection-limit.ts';
 import type { Log } from '../../base/system/log.ts';
 import { portHolderText } from '../../base/system/port-holder.ts';
-import { limitConnections } from '../../base/system/connection-limit.ts';
 import type { AgentHost } from '../requests/host.ts';
-import type { HttpParts } from './metrics.ts';
+import type { MetricsParts } from './metrics.ts';
 
 interface Page {
   status: number;
@@ -19,7 +19,7 @@ const PLAIN = 'text/plain; charset=utf-8';
 const REQUEST_MS = 10_000;
 const LIMITS = { most: 200, mostOfOne: 100 };
 
-const PAGES: Readonly<Record<string, (host: AgentHost<HttpParts>) => Page | Promise<Page>>> = {
+const PAGES: Readonly<Record<string, (host: AgentHost<MetricsParts>) => Page | Promise<Page>>> = {
   '/healthz': health,
   // Load the metrics library at the first request.
   '/metrics': async (host) => {
@@ -33,7 +33,7 @@ const FORBIDDEN = { status: 403, type: PLAIN, text: 'only for services with x-sh
 /** `isAllowed`: decides by the address of the client. */
 export function startMetricsServer(
   listen: SocketAddress,
-  host: AgentHost<HttpParts>,
+  host: AgentHost<MetricsParts>,
   log: Log,
   isAllowed = (_client: string) => true,
 ): Server {
@@ -58,7 +58,7 @@ export function startMetricsServer(
 }
 
 async function answer(
-  host: AgentHost<HttpParts>,
+  host: AgentHost<MetricsParts>,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {

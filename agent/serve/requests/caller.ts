@@ -5,8 +5,8 @@ import {
   CALLER_HEADER,
   CALLER_NAME_PATTERN,
   type Caller,
-  MAX_CALLER_CHARACTERS,
   LOWER_RIGHT_HEADER,
+  MAX_CALLER_CHARACTERS,
   type Right,
 } from '../../../protocol/base/contract/rights.ts';
 import { hasRight } from '../../../protocol/base/formats/rights.ts';

@@ -6,7 +6,7 @@ import { restrictedUser } from '../../../protocol/base/formats/rights.ts';
 import type { Command } from '../../../protocol/base/input.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { refuseDeployerCommand } from '../../../protocol/control/users/asked.ts';
-import { withStoredCheckout } from '../../../protocol/control/users/checkout.ts';
+import { withStoredPathsAndModes } from '../../../protocol/control/users/checkout.ts';
 import { answerFreshness } from '../../../protocol/views/queries/hosts.ts';
 import { ApiError } from '../../base/api-error.ts';
 import type { LocalApi, RouteRequest } from '../../between/operations/own-routes.ts';
@@ -53,7 +53,10 @@ export const readState = <T>(request: Pick<ApiRequest, 'host'>, query: (state: S
   memberOf(request).loop.read(query);
 
 /** Runs a command in the core and waits until it is acknowledged. The contract fixes the type of the answer. */
-export const runCommand = <T>(request: Pick<ApiRequest, 'host' | 'caller'>, wanted: Command): Promise<ApiAnswer<T>> =>
+export const runCommand = <T>(
+  request: Pick<ApiRequest, 'host' | 'caller'>,
+  wanted: Command,
+): Promise<ApiAnswer<T>> =>
   submit(memberOf(request), { ...wanted, caller: request.caller.name, user: request.caller.user });
 
 /** Returns the command, or throws if it names something that its user may not use. Call this before anything is done for the command (rule A7). */
@@ -63,7 +66,7 @@ export function authorize<Wanted extends Command>(
 ): Wanted {
   const user = restrictedUser(request.caller.user);
   if (!user) return wanted;
-  const meant = readState(request, (state) => withStoredCheckout(state, user, wanted));
+  const meant = readState(request, (state) => withStoredPathsAndModes(state, user, wanted));
   orFail(readState(request, (state) => refuseDeployerCommand(state, user, meant)));
   return meant;
 }

@@ -1,9 +1,9 @@
 /** This host's agent as the API sees it: a member of a mesh, or waiting to become one. */
 
 import type { AddressRange } from '../../../protocol/base/addresses/range.ts';
-import type { Membership, PingInfo } from '../../../protocol/base/contract/api.ts';
+import type { JoinResult, PingInfo } from '../../../protocol/base/contract/api.ts';
 import type { InviteRecord } from '../../../protocol/model/objects/types/invite.ts';
-import type { KeyFiles } from '../../base/keys/keys.ts';
+import type { IdentityFiles } from '../../base/keys/keys.ts';
 import type { Core } from '../../loop/core.ts';
 
 export interface InitOrJoinOptions {
@@ -27,8 +27,8 @@ export interface AgentHost<Parts = unknown> {
   readonly settled: Promise<void>;
   ping(): PingInfo;
   /** `networkRange` overrides the range in the settings */
-  init(networkRange?: AddressRange, options?: InitOrJoinOptions): Promise<Membership>;
-  join(invite: string, options?: InitOrJoinOptions): Promise<Membership>;
+  init(networkRange?: AddressRange, options?: InitOrJoinOptions): Promise<JoinResult>;
+  join(invite: string, options?: InitOrJoinOptions): Promise<JoinResult>;
   /** `note` is for the command `recordInvite` */
   invite(options: {
     role?: 'operator' | 'worker' | undefined;
@@ -36,7 +36,7 @@ export interface AgentHost<Parts = unknown> {
     uses?: number | undefined;
   }): { text: string; note: InviteRecord };
   /** the files that contain this host's identity */
-  keyFiles(): KeyFiles;
+  keyFiles(): IdentityFiles;
   /**
    * Leaves the mesh. `farewell` writes the leave record and may refuse; `keep` leaves containers running. If the
    * host has already left, this cleans up again and returns null, since the engine may have been down the first

@@ -17,7 +17,10 @@ export function openLines(response: ServerResponse): JsonLinesStream {
   return { ...paced, write: (line) => paced.write(`${JSON.stringify(line)}\n`) };
 }
 
-export function openResponseStream(response: ServerResponse, contentType: string): ResponseStream<string | Uint8Array> {
+export function openResponseStream(
+  response: ServerResponse,
+  contentType: string,
+): ResponseStream<string | Uint8Array> {
   response.writeHead(200, { 'content-type': contentType });
   response.flushHeaders();
   const gone = new AbortController();

@@ -1,4 +1,4 @@
-import type { DowntimeOption, MonitorOptions } from '../../../protocol/base/contract/results.ts';
+import type { DowntimeOption, RolloutOptions } from '../../../protocol/base/contract/results.ts';
 import type { BackupWaiver } from '../../../protocol/base/input.ts';
 import { ApiError } from '../../base/api-error.ts';
 
@@ -15,7 +15,7 @@ export const downtimeIn = (query: URLSearchParams): DowntimeOption =>
   query.get('allowDowntime') === 'true' ? { allowDowntime: true } : {};
 
 /** Reads how a command wants its release rolled out. */
-export const rolloutOptionsIn = (query: URLSearchParams): MonitorOptions => ({
+export const rolloutOptionsIn = (query: URLSearchParams): RolloutOptions => ({
   ...downtimeIn(query),
   monitorMs: wholeNumber(query, 'monitorMs'),
 });

@@ -4,9 +4,9 @@ import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeSync } from 'n
 import type { Backup } from '../../../protocol/base/contract/api.ts';
 import type { BackupDocument } from '../../../protocol/base/contract/backup.ts';
 import {
-  toBackupDocument,
   backupDocumentFault,
   MAX_RESTORE_BYTES,
+  toBackupDocument,
 } from '../../../protocol/base/formats/backup-file.ts';
 import { badRequest, messageOf } from '../../base/failure.ts';
 import { readTextFile, STDIN, TextFileError } from '../../base/text/text-file.ts';

@@ -1,12 +1,10 @@
 /** Reads the password and the credentials of a repository, from the files that flags name or from the terminal. */
 import type { ResticRepo } from '../../../protocol/base/contract/backups.ts';
 import { repositoryKind } from '../../../protocol/base/formats/backups.ts';
-import { UsageError } from '../../base/failure.ts';
-import type { Context } from '../../connection/context.ts';
-import { askHidden } from '../files/read.ts';
 import { decodeSecretText } from '../../../protocol/base/formats/secret-text.ts';
-import { badRequest } from '../../base/failure.ts';
-import { readContent } from '../files/read.ts';
+import { badRequest, UsageError } from '../../base/failure.ts';
+import type { Context } from '../../connection/context.ts';
+import { askHidden, readContent } from '../files/read.ts';
 
 export interface RepositoryOptions {
   passwordFile?: string;

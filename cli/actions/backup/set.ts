@@ -2,17 +2,17 @@
 import { type Command, InvalidArgumentError } from 'commander';
 import {
   KEEP_RULES,
-  type Retention,
   type MeshBackupResult,
   type ResticRepo,
+  type Retention,
 } from '../../../protocol/base/contract/backups.ts';
 import {
-  repositoryFault,
-  DEFAULT_RETENTION,
   DEFAULT_BACKUP_CRON,
+  DEFAULT_RETENTION,
+  describeBackupSchedule,
   describeRetention,
   MAX_RETENTION,
-  describeBackupSchedule,
+  repositoryFault,
 } from '../../../protocol/base/formats/backups.ts';
 import { UsageError } from '../../base/failure.ts';
 import { type Context, show } from '../../connection/context.ts';

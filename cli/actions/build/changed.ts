@@ -1,7 +1,7 @@
 /** Decides whether a deploy builds an image because its sources have changed (rule N20). */
 import type { ServiceDetail } from '../../../protocol/base/contract/services.ts';
 import { imageRepository } from '../../../protocol/base/formats/image-name.ts';
-import { BUILT_ID_LABEL, BUILD_SOURCES_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { BUILD_SOURCES_LABEL, BUILT_ID_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { ImageBuild } from '../../compose/resolve/builds.ts';
 import type { Context } from '../../connection/context.ts';
 import { withGoneImages } from '../services/gone-images.ts';
@@ -67,7 +67,9 @@ export async function judgeSources(
   deployed: ServiceDetail[],
   checksum: string,
 ): Promise<BuildDecision> {
-  const current = deployed.find((service) => checksum !== UNKNOWN_CHECKSUM && storedChecksum(service) === checksum);
+  const current = deployed.find(
+    (service) => checksum !== UNKNOWN_CHECKSUM && storedChecksum(service) === checksum,
+  );
   if (current) {
     if (held?.id === builtIdOf(current)) return {};
     // `shoal compose build --pull` makes a newer image of the same sources, which the next deploy is meant to ship.

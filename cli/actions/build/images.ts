@@ -6,23 +6,27 @@
 import type { ServiceDetail } from '../../../protocol/base/contract/services.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { digestOf, familiarImage } from '../../../protocol/base/formats/image-name.ts';
-import { BUILT_ID_LABEL, BUILD_SOURCES_LABEL, AUTO_UPDATE_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { matchesPlatform, machineOf } from '../../../protocol/base/formats/platform.ts';
+import {
+  AUTO_UPDATE_LABEL,
+  BUILD_SOURCES_LABEL,
+  BUILT_ID_LABEL,
+} from '../../../protocol/base/formats/labels.ts';
+import { machineOf, matchesPlatform } from '../../../protocol/base/formats/platform.ts';
 import { CommandError } from '../../base/failure.ts';
 import { oneLine } from '../../base/output/output.ts';
 import { exactName, type ImageBuild } from '../../compose/resolve/builds.ts';
 import type { Context } from '../../connection/context.ts';
 import {
+  type BuildDecision,
   builtIdOf,
   followsSources,
   judgeSources,
   sourcesLabel,
   storedChecksum,
-  type BuildDecision,
 } from './changed.ts';
 import { checksumOf, UNKNOWN_CHECKSUM } from './checksum.ts';
 import { NoDocker, runDocker } from './docker.ts';
-import { buildImage, type LocalImage, findLocalImage, buildError } from './local.ts';
+import { buildError, buildImage, findLocalImage, type LocalImage } from './local.ts';
 import { askedPlatform, askFit } from './platform.ts';
 import { isBuildOf, isDeployer, ship } from './ship.ts';
 
@@ -57,7 +61,10 @@ const deployedOf = async (context: Context, users: readonly ServiceSpec[]): Prom
 };
 
 /** The containerd image store gives a digest to images that were never pushed, so only the registry can tell. A pull by digest moves no tag. */
-const isInRegistry = async ({ io }: Context, { pushedAs: [name], platform }: LocalImage): Promise<boolean> => {
+const isInRegistry = async (
+  { io }: Context,
+  { pushedAs: [name], platform }: LocalImage,
+): Promise<boolean> => {
   if (name === undefined) return false;
   const env = { DOCKER_DEFAULT_PLATFORM: platform };
   return (await runDocker(io, { args: ['pull', '--quiet', name], env })).code === 0;
@@ -87,7 +94,9 @@ function runsDigest(deployed: ServiceDetail[], held: LocalImage): boolean {
 const suits = async (context: Context, wanted: ImageBuild, users: ServiceSpec[], held: LocalImage) => {
   if (held.platform === '') return true;
   const asked = askedPlatform(context, wanted);
-  return asked ? matchesPlatform(asked, machineOf(held.platform)) : !(await faultOf(context, wanted, users, held));
+  return asked
+    ? matchesPlatform(asked, machineOf(held.platform))
+    : !(await faultOf(context, wanted, users, held));
 };
 
 interface Provided {
@@ -113,7 +122,9 @@ const provide = async (
   const mayPullOlder = mode === 'missing' && isNamed && !held && followsSources(wanted, deployed);
   const compared =
     (mode === 'changed' || mayPullOlder) && !isForced ? await checksumOf(context.io, wanted) : undefined;
-  const verdict: BuildDecision = compared ? await judgeSources(context, wanted, held, deployed, compared) : {};
+  const verdict: BuildDecision = compared
+    ? await judgeSources(context, wanted, held, deployed, compared)
+    : {};
   const { kept, why, mustBuild = isForced } = verdict;
   const tellUnbuilt = (reason: string): void =>
     context.tell(`note: ${image} was not built, since ${reason}; add --build to deploy this folder's code`);

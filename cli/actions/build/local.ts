@@ -1,22 +1,21 @@
 /** Finds and builds images in the Docker of this machine. */
 import { randomUUID } from 'node:crypto';
+import { existsSync, globSync } from 'node:fs';
+import { join, matchesGlob } from 'node:path';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { imageRepository } from '../../../protocol/base/formats/image-name.ts';
 import { BUILT_IMAGE_LABEL, EXTRA_BUILD_ARGS_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { CommandError } from '../../base/failure.ts';
+import { isSetAsideName } from '../../../protocol/base/formats/standby.ts';
+import { shortList } from '../../../protocol/base/text/few-of.ts';
+import { badRequest, CommandError } from '../../base/failure.ts';
 import type { Io } from '../../base/io.ts';
+import { readTextFile } from '../../base/text/text-file.ts';
 import type { ImageBuild } from '../../compose/resolve/builds.ts';
 import type { Context } from '../../connection/context.ts';
 import { checksumOf } from './checksum.ts';
 import { hasBuildx, mustDocker, NoDocker, runDocker } from './docker.ts';
 import { askedPlatform, otherPlatform } from './platform.ts';
-import { existsSync, globSync } from 'node:fs';
-import { join, matchesGlob } from 'node:path';
-import { isSetAsideName } from '../../../protocol/base/formats/standby.ts';
-import { shortList } from '../../../protocol/base/text/few-of.ts';
-import { badRequest } from '../../base/failure.ts';
-import { readTextFile } from '../../base/text/text-file.ts';
 
 export interface LocalImage {
   id: string;
@@ -176,7 +175,11 @@ async function buildTagged(run: Run, wanted: ImageBuild, nameFlags: string[]): P
 }
 
 /** Builds the image and returns exactly the result of this build. */
-async function buildFor(context: Context, wanted: ImageBuild, platform: string | undefined): Promise<LocalImage> {
+async function buildFor(
+  context: Context,
+  wanted: ImageBuild,
+  platform: string | undefined,
+): Promise<LocalImage> {
   const { image } = wanted;
   if (platform) context.tell(`building ${image} for ${platform}, the platform of its hosts`);
   const run: Run = { context, platform, isBuildx: await hasBuildx(context.io), tags: [] };
@@ -196,7 +199,11 @@ async function buildFor(context: Context, wanted: ImageBuild, platform: string |
 const sharedBuilds = new WeakMap<Context, Map<string, LocalImage>>();
 
 /** Builds an image, or only tags it if this command has made the same build under another name. */
-export async function buildImage(context: Context, wanted: ImageBuild, users: ServiceSpec[]): Promise<LocalImage> {
+export async function buildImage(
+  context: Context,
+  wanted: ImageBuild,
+  users: ServiceSpec[],
+): Promise<LocalImage> {
   const { image, names } = wanted;
   const platform = askedPlatform(context, wanted) ? undefined : await otherPlatform(context, users);
   if (names.length === 1) return buildFor(context, wanted, platform);

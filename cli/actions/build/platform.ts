@@ -1,5 +1,5 @@
 /** Chooses the platform to build for, and asks the agent whether the hosts can run an image (rule N23). */
-import type { PlatformFit } from '../../../protocol/base/contract/images.ts';
+import type { BuildPlatforms } from '../../../protocol/base/contract/images.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { machineOf, runsNatively } from '../../../protocol/base/formats/platform.ts';
 import { CommandError } from '../../base/failure.ts';
@@ -8,7 +8,11 @@ import type { Context } from '../../connection/context.ts';
 import { runDocker } from './docker.ts';
 
 /** `platform` is the platform of the image that `services` name. If the agent refuses the request, no platform is ruled out, since the deploy will report the refusal. */
-export const askFit = (context: Context, services: ServiceSpec[], platform?: string): Promise<PlatformFit> =>
+export const askFit = (
+  context: Context,
+  services: ServiceSpec[],
+  platform?: string,
+): Promise<BuildPlatforms> =>
   context.call('POST /images/fit', { body: { services, ...(platform && { platform }) } }).then(
     ({ data }) => data,
     (error) => {

@@ -1,19 +1,19 @@
 /** Chooses the name under which the hosts know a build, and sends the build to the agent (rules N20, A12). */
 
 import { Readable } from 'node:stream';
-import { createArchiveIndex, countSharedLayers } from '../../../protocol/base/formats/image-archive.ts';
+import { countSharedLayers, createArchiveIndex } from '../../../protocol/base/formats/image-archive.ts';
 import { familiarImage, shortImageName, withoutDigest } from '../../../protocol/base/formats/image-name.ts';
-import { uploadName, parseUploadName } from '../../../protocol/base/formats/upload-name.ts';
+import { parseUploadName, uploadName } from '../../../protocol/base/formats/upload-name.ts';
+import { formatByteRate, formatBytes } from '../../../protocol/base/text/bytes.ts';
 import { badRequest, CommandError, messageOf } from '../../base/failure.ts';
 import { oneLine } from '../../base/output/output.ts';
+import { createProgress } from '../../base/output/progress.ts';
 import { isImageGone } from '../../base/words/images.ts';
 import { exactName } from '../../compose/resolve/builds.ts';
 import type { Context } from '../../connection/context.ts';
+import { createWaitDisplay } from '../../follow/wait/wait-display.ts';
 import { streamCopy } from '../copy/there.ts';
 import { imageArchive, mustDocker, savesOci } from './docker.ts';
-import { formatRate, formatBytes } from '../../../protocol/base/text/bytes.ts';
-import { createProgress } from '../../base/output/progress.ts';
-import { createWaitDisplay } from '../../follow/wait/wait-display.ts';
 
 /** A build as a service names it. */
 export interface Shipped {
@@ -71,7 +71,10 @@ async function send(context: Context, local: Local, name: string, shared: number
   // Print the cause here: the agent only sees that the upload broke off.
   stdin.once('error', (error) => context.tell(`docker save: ${oneLine(error.message)}`));
   try {
-    await streamCopy(context, await context.imageData({ image: name }), shown, { stdin, hasOwnProgress: true });
+    await streamCopy(context, await context.imageData({ image: name }), shown, {
+      stdin,
+      hasOwnProgress: true,
+    });
   } finally {
     // This ends the progress line and `docker save` if the agent has stopped reading.
     stdin.destroy();
@@ -138,7 +141,8 @@ async function* withUploadProgress(
   let firstAt: number | undefined;
   function show(): void {
     const ms = performance.now() - (firstAt ?? 0);
-    const detail = sent === 0 ? 'waiting for docker save' : `${formatBytes(sent)}, ${formatRate(sent, ms)}`;
+    const detail =
+      sent === 0 ? 'waiting for docker save' : `${formatBytes(sent)}, ${formatByteRate(sent, ms)}`;
     display.show([{ name, host: null, state: 'sending', message: null, detail, kind: 'wait' }]);
   }
   // A timer also shows an upload that has stalled or not yet begun.

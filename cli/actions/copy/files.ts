@@ -3,10 +3,10 @@ import { PassThrough } from 'node:stream';
 import { badRequest, CommandError, UsageError } from '../../base/failure.ts';
 import type { Sink } from '../../base/io.ts';
 import { type Context, sayJson } from '../../connection/context.ts';
-import { packLocal, localSource, localTarget, unpackLocal } from './here.ts';
+import { localSource, localTarget, packLocal, unpackLocal } from './here.ts';
 import { isContents, placeFor } from './place.ts';
 import { rebase } from './rebase.ts';
-import { copyInTask, statInTask, containerPath, containerTarget } from './there.ts';
+import { containerPath, containerTarget, copyInTask, statInTask } from './there.ts';
 
 interface InTask {
   target: string;
@@ -42,7 +42,10 @@ const copyOut = async (context: Context, { target, path }: InTask, to: string): 
   const { io } = context;
   const source = await statInTask(context, target, containerPath(path));
   if (!source)
-    throw new CommandError({ code: 'NOT_FOUND', message: `${containerPath(path)} does not exist in ${target}` });
+    throw new CommandError({
+      code: 'NOT_FOUND',
+      message: `${containerPath(path)} does not exist in ${target}`,
+    });
   const request = { target, path: containerPath(path), action: 'read' } as const;
   if (to === '-') {
     if (io.stdout.isTTY)

@@ -3,8 +3,8 @@
  * change, so sizes over 8 GiB and names that are not UTF-8 stay exact.
  */
 import { PassThrough, pipeline, Readable } from 'node:stream';
-import { TAR_BLOCK_BYTES, paddedTarSize } from '../../../protocol/base/formats/tar.ts';
-import { type Entry, headersOf, readEntry, type ReadBytes } from './tar-headers.ts';
+import { paddedTarSize, TAR_BLOCK_BYTES } from '../../../protocol/base/formats/tar.ts';
+import { type Entry, headersOf, type ReadBytes, readEntry } from './tar-headers.ts';
 
 const bare = (name: string): string => name.replace(/^(\.?\/)+|\/+$/g, '').replace(/^\.$/, '');
 

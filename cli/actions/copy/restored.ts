@@ -6,13 +6,12 @@ import type { ApiEnvelope, TaskInfo } from '../../../protocol/base/contract/api.
 import type { RestartedTask } from '../../../protocol/base/contract/sessions.ts';
 import { DEFAULT_WAIT_TIMEOUT_MS } from '../../../protocol/base/wait/waiting.ts';
 import { EXIT } from '../../base/failure.ts';
-import { durationText } from '../../base/output/output.ts';
+import { durationText, oneLine } from '../../base/output/output.ts';
 import { type Context, sayJson, show } from '../../connection/context.ts';
 import { taskTable } from '../../follow/task-table.ts';
 import { detachable } from '../../follow/wait/detachable.ts';
 import { orSilence } from '../../follow/wait/look.ts';
 import { parseTimeout, type WaitOptions } from '../../follow/wait/settle.ts';
-import { oneLine } from '../../base/output/output.ts';
 
 const POLL_MS = 250;
 /** The same containers must run for this long. A program that cannot read its files often ends just after its start. */

@@ -1,6 +1,6 @@
 /** Reads and writes the headers of tar entries (ustar, GNU and PAX). Names are bytes, held as Latin-1 text. */
 
-import { TAR_BLOCK_BYTES, paddedTarSize } from '../../../protocol/base/formats/tar.ts';
+import { paddedTarSize, TAR_BLOCK_BYTES } from '../../../protocol/base/formats/tar.ts';
 
 /** Limit for long names and extended attributes, as in Docker's reader. */
 const MAX_EXTENDED_BYTES = 1024 * 1024;

@@ -1,7 +1,7 @@
 /** Inspects, reads and writes files in a task's container through its agent. */
 import { posix } from 'node:path';
 import type { Duplex } from 'node:stream';
-import type { FileCopyRequest, FileInfo } from '../../../protocol/base/contract/api.ts';
+import type { ContainerPathStat, FileCopyRequest } from '../../../protocol/base/contract/api.ts';
 import { badRequest } from '../../base/failure.ts';
 import type { Sink, Source } from '../../base/io.ts';
 import { showTransfer } from '../../base/output/progress.ts';
@@ -54,7 +54,11 @@ export const streamCopy = async (
   throw badRequest(`${subject}: ${why || `the copy exited with code ${code}`}`);
 };
 
-export const statInTask = async (context: Context, target: string, path: string): Promise<FileInfo | null> => {
+export const statInTask = async (
+  context: Context,
+  target: string,
+  path: string,
+): Promise<ContainerPathStat | null> => {
   const stdout = collectingSink();
   await copyInTask(context, { target, path, action: 'look' }, { stdout });
   return JSON.parse(stdout.text());

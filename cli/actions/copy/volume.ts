@@ -47,7 +47,10 @@ export const restoreVolume = async (
   await streamCopy(context, connection, volume, { stdin, stdout }).catch((error) => {
     // The host says so if it has replaced nothing. Any other failure may have come after the files were replaced.
     if (!(error instanceof CommandError) || error.message.endsWith('nothing was replaced')) throw error;
-    throw new CommandError({ code: error.code, message: `${error.message}; ${unknownRestoreMessage(volume)}` });
+    throw new CommandError({
+      code: error.code,
+      message: `${error.message}; ${unknownRestoreMessage(volume)}`,
+    });
   });
   const answer = await context.call('GET /volumes/:volume', { params: { volume } });
   const text = `restored ${volume} on ${options.host ?? answer.data.host ?? 'this host'}`;

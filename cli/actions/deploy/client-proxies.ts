@@ -6,7 +6,7 @@ import type { Io } from '../../base/io.ts';
 import { readTextFile, TextFileError } from '../../base/text/text-file.ts';
 import { compareText } from '../../compose/convert/by-text.ts';
 import type { Context } from '../../connection/context.ts';
-import { notesOf, type AnyFinding } from '../../follow/findings.ts';
+import { type AnyFinding, notesOf } from '../../follow/findings.ts';
 
 /** Each setting gives its variable in upper and in lower case. */
 const VARIABLES = {

@@ -1,7 +1,7 @@
 /** `shoal deploy --dry-run`: shows what a deploy would do to services and tasks. */
 
-import type { DeployPlan, SpecDifference, PlannedTask } from '../../../protocol/base/contract/api.ts';
-import { BUILT_ID_LABEL, BUILD_SOURCES_LABEL } from '../../../protocol/base/formats/labels.ts';
+import type { DeployPlan, PlannedTask, SpecDifference } from '../../../protocol/base/contract/api.ts';
+import { BUILD_SOURCES_LABEL, BUILT_ID_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { restrictedUser } from '../../../protocol/base/formats/rights.ts';
 import { describeDeferredParts } from '../../../protocol/base/words/kept.ts';
 import { CommandError, EXIT } from '../../base/failure.ts';

@@ -1,7 +1,7 @@
 /** Names the services of a stack that a deploy leaves out: those that have left the file, and those of inactive profiles. */
 import type { Loaded } from '../../compose/load.ts';
 import type { Context } from '../../connection/context.ts';
-import { notesOf, type AnyFinding, tellFindings } from '../../follow/findings.ts';
+import { type AnyFinding, notesOf, tellFindings } from '../../follow/findings.ts';
 import type { Deploy } from './request.ts';
 
 type Inactive = Loaded['inactive'];

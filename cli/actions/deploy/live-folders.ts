@@ -1,7 +1,7 @@
 /** Finds out which of the project's read-only paths are mounted, and which are copied (rule D6). */
 
 import { realpathSync, statSync } from 'node:fs';
-import type { LiveFolder } from '../../../protocol/base/contract/local-files.ts';
+import type { DirectMountStatus } from '../../../protocol/base/contract/local-files.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { cleanPath } from '../../../protocol/base/formats/folder.ts';
@@ -23,7 +23,7 @@ export async function pathsOnHost(
   context: Context,
   projectPaths: Loaded['projectPaths'],
   abandon?: AbortSignal,
-): Promise<LiveFolder[]> {
+): Promise<DirectMountStatus[]> {
   const folders = [...projectPaths].flatMap(([key, path]) =>
     tryOr([], () => [{ key, path: realpathSync(path), inode: fileIdentity(statSync(path)) }]),
   );

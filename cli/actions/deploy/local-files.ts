@@ -1,25 +1,28 @@
 /** Asks the agent, before a deploy, whether the tasks would get the files that bind mounts name on this machine. */
 import { opendirSync, type Stats, statSync } from 'node:fs';
-import type { LocalBindSource } from '../../../protocol/base/contract/local-files.ts';
+import type { ClientBindSource } from '../../../protocol/base/contract/local-files.ts';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { isEmptyFolder } from '../../../protocol/base/formats/empty-folder.ts';
 import { familiarImage } from '../../../protocol/base/formats/image-name.ts';
 import { fileIdentity } from '../../../protocol/base/formats/local-files.ts';
 import type { BindSource } from '../../compose/resolve/folders.ts';
-import { notesOf, type AnyFinding } from '../../follow/findings.ts';
+import { type AnyFinding, notesOf } from '../../follow/findings.ts';
 import type { Deploy } from './request.ts';
 
 const statOf = (path: string): Stats | undefined => tryOr(undefined, () => statSync(path));
 
 /** Returns the bind mount's source if it is a file or a non-empty folder. An empty file counts, since a host would create a folder in its place. */
-export const nonEmptyBind = ({ localPath, ...source }: BindSource): LocalBindSource[] => {
+export const nonEmptyBind = ({ localPath, ...source }: BindSource): ClientBindSource[] => {
   const path = localPath ?? source.path;
   const found = statOf(path);
   const hasContent = found?.isFile() || (found?.isDirectory() && !isEmptyFolder(path, opendirSync));
   return found && hasContent ? [{ ...source, isFile: found.isFile(), inode: fileIdentity(found) }] : [];
 };
 
-function withBuilds(file: LocalBindSource, { builds, services, onHost }: Deploy['loaded']): LocalBindSource {
+function withBuilds(
+  file: ClientBindSource,
+  { builds, services, onHost }: Deploy['loaded'],
+): ClientBindSource {
   const images = builds.filter(({ context }) => onHost(context) === file.path).map(({ image }) => image);
   const built = services.filter(({ TaskTemplate }) =>
     images.includes(familiarImage(TaskTemplate.ContainerSpec.Image)),

@@ -1,7 +1,10 @@
 /** `shoal deploy --replace-compose`: asks the agent to replace a Compose project, and shows what it does. */
 
 import type { DeployPlan } from '../../../protocol/base/contract/api.ts';
-import type { ReplaceResult, ReplaceRequest } from '../../../protocol/base/contract/operations.ts';
+import type {
+  ReplaceComposeRequest,
+  ReplaceComposeResult,
+} from '../../../protocol/base/contract/operations.ts';
 import { EXIT } from '../../base/failure.ts';
 import { type Context, sayJson } from '../../connection/context.ts';
 import { untilDeployProtected } from '../../follow/domains/access-rules.ts';
@@ -14,12 +17,17 @@ import { uploadStackFile, watchBackups } from './apply.ts';
 import { planText } from './dry-run.ts';
 import type { Deploy, DeployBody, DeployOptions } from './request.ts';
 
-const anonymousLines = ({ unnamed }: ReplaceResult, verb: string): string[] =>
+const anonymousLines = ({ unnamed }: ReplaceComposeResult, verb: string): string[] =>
   unnamed.map(
     ({ task, path, volume }) => `${task} ${verb} the anonymous volume ${volume.slice(0, 12)} at ${path}`,
   );
 
-const dryText = (context: Context, stack: string, data: ReplaceResult, options: DeployOptions): string =>
+const dryText = (
+  context: Context,
+  stack: string,
+  data: ReplaceComposeResult,
+  options: DeployOptions,
+): string =>
   [
     `These containers of the Compose project ${stack} on ${data.host} would stop, in this order:`,
     ...data.stopped.map((name) => `  ${name}`),
@@ -30,7 +38,7 @@ const dryText = (context: Context, stack: string, data: ReplaceResult, options: 
 
 async function showReplacement(
   context: Context,
-  body: ReplaceRequest,
+  body: ReplaceComposeRequest,
   options: DeployOptions,
 ): Promise<void> {
   const lines = context.operation('POST /deploy/replace-compose', { body });

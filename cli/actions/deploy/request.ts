@@ -3,7 +3,7 @@
 import type { ApiRoutes } from '../../../protocol/base/contract/api.ts';
 import type { DeployQuery } from '../../../protocol/base/contract/results.ts';
 import type { PullChoice } from '../../../protocol/base/contract/spec.ts';
-import { DATA_FOLDERS_LABEL, MAY_FINISH_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { DATA_FOLDERS_LABEL, DONE_ON_EXIT_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { Loaded } from '../../compose/load.ts';
 import type { Context } from '../../connection/context.ts';
 import type { AnyFinding } from '../../follow/findings.ts';
@@ -71,7 +71,7 @@ export interface Deploy {
 function finishingServices({ services, withoutDeploy }: Loaded): Loaded['services'] {
   return services.map((spec) => {
     if (spec.TaskTemplate.RestartPolicy || !withoutDeploy.includes(spec.Name)) return spec;
-    return { ...spec, Labels: { ...spec.Labels, [MAY_FINISH_LABEL]: 'true' } };
+    return { ...spec, Labels: { ...spec.Labels, [DONE_ON_EXIT_LABEL]: 'true' } };
   });
 }
 
@@ -115,7 +115,11 @@ async function originsOf(context: Context, loaded: Loaded, options: DeployOption
   return origins;
 }
 
-export async function prepareDeploy(context: Context, given: Loaded, options: DeployOptions): Promise<Deploy> {
+export async function prepareDeploy(
+  context: Context,
+  given: Loaded,
+  options: DeployOptions,
+): Promise<Deploy> {
   await checkAgent(context);
   if (given.services.some(({ Labels }) => Labels?.[DATA_FOLDERS_LABEL]))
     await requireRelease(context, '0.8', '`x-shoal.data`');
@@ -129,7 +133,12 @@ export async function prepareDeploy(context: Context, given: Loaded, options: De
 }
 
 /** Builds and sends the images, and returns the request with them. A dry run only looks for those that exist. */
-export async function buildForDeploy({ context, loaded: { builds }, options, body }: Deploy): Promise<DeployBody> {
+export async function buildForDeploy({
+  context,
+  loaded: { builds },
+  options,
+  body,
+}: Deploy): Promise<DeployBody> {
   if (builds.length === 0) return body;
   const { buildImages } = await import('../build/images.ts');
   const usual = options.buildsChanged ? 'changed' : 'missing';

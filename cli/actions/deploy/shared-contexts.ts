@@ -3,14 +3,17 @@
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import { familiarImage } from '../../../protocol/base/formats/image-name.ts';
 import type { ImageBuild } from '../../compose/resolve/builds.ts';
-import { notesOf, type AnyFinding } from '../../follow/findings.ts';
+import { type AnyFinding, notesOf } from '../../follow/findings.ts';
 import type { Deploy } from './request.ts';
 
 /** Builds with the same Dockerfile count as one application, whose services are meant to change together. */
 const sharesOnlyContext = (a: ImageBuild, b: ImageBuild): boolean =>
   a.context === b.context && (a.dockerfile !== b.dockerfile || a.inline !== b.inline);
 
-export function sharedContextNotes({ loaded, options }: Deploy, results: readonly DeployResult[]): AnyFinding[] {
+export function sharedContextNotes(
+  { loaded, options }: Deploy,
+  results: readonly DeployResult[],
+): AnyFinding[] {
   if (options.build !== undefined) return [];
   const texts = results.flatMap(({ service, effect, changeList = [] }) => {
     if (effect?.kind !== 'restart' || !changeList.some(({ kind }) => kind === 'image')) return [];

@@ -35,7 +35,8 @@ async function compare(context: Context, { relativeMounts }: Loaded): Promise<Co
       stored: sourceAt(spec, one.mount.target),
       // A deployer's build is stored under the name of its upload.
       keepsImage:
-        imageRepository(Image) === imageRepository(one.image) || (one.isBuilt && parseUploadName(Image) !== null),
+        imageRepository(Image) === imageRepository(one.image) ||
+        (one.isBuilt && parseUploadName(Image) !== null),
     }));
   });
   return (await Promise.all(found)).flat();

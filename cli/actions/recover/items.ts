@@ -1,5 +1,5 @@
 /** Shows what a restore from a repository has done, or would do. */
-import type { RestoredStack, RecoveredItem } from '../../../protocol/base/contract/recover.ts';
+import type { RecoveredItem, RestoredStack } from '../../../protocol/base/contract/recover.ts';
 import { oneLine } from '../../base/output/output.ts';
 import { table } from '../../base/output/table.ts';
 import type { Context } from '../../connection/context.ts';

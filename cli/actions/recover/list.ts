@@ -1,12 +1,12 @@
 /** `shoal backups ls --from ADDRESS`: lists a repository that this mesh need not know. */
 import type { ResticRepo } from '../../../protocol/base/contract/backups.ts';
-import type { RepositoryEntry } from '../../../protocol/base/contract/recover.ts';
+import type { BackupInRepository } from '../../../protocol/base/contract/recover.ts';
 import { type Style, since } from '../../base/output/output.ts';
 import { table } from '../../base/output/table.ts';
 import { type Context, show } from '../../connection/context.ts';
 import { showOperation } from '../../follow/operation.ts';
 
-function overview(all: readonly RepositoryEntry[], style: Style): string {
+function overview(all: readonly BackupInRepository[], style: Style): string {
   const groups = Map.groupBy(all, ({ mesh, kind, name }) => `${mesh} ${kind} ${name}`);
   const rows = [...groups.values()].map((group) => {
     const { name, kind, at, mesh } = group[0]!;

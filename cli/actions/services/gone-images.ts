@@ -1,5 +1,5 @@
 /** Marks the versions of a service whose image no host has any more. */
-import type { VersionInfo } from '../../../protocol/base/contract/api.ts';
+import type { ServiceVersionInfo } from '../../../protocol/base/contract/api.ts';
 import { CommandError } from '../../base/failure.ts';
 import { isImageGone } from '../../base/words/images.ts';
 import type { Context } from '../../connection/context.ts';
@@ -8,9 +8,9 @@ import type { Context } from '../../connection/context.ts';
 const IMAGES_MS = 3_000;
 
 /** `isImageGone`: the image was built, and no host has it any more */
-export type Version = VersionInfo & { isImageGone?: true };
+export type Version = ServiceVersionInfo & { isImageGone?: true };
 
-export async function withGoneImages(context: Context, versions: VersionInfo[]): Promise<Version[]> {
+export async function withGoneImages(context: Context, versions: ServiceVersionInfo[]): Promise<Version[]> {
   if (versions.every(({ builtId }) => builtId === undefined)) return versions;
   const held = await context.call('GET /images', { deadlineMs: IMAGES_MS }).catch((error) => {
     if (!(error instanceof CommandError)) throw error;

@@ -24,7 +24,9 @@ const remark = (service: ServiceInfo): string => {
     conflict === null ? null : `an older service (${conflict}) has the same name`,
     message,
   ];
-  return [...parts, nextText(service), describeLastScaling(service.autoscale)].filter((part) => part).join('; ');
+  return [...parts, nextText(service), describeLastScaling(service.autoscale)]
+    .filter((part) => part)
+    .join('; ');
 };
 
 /** A scheduled job between its runs is neither good nor bad, unless its last run has failed. */

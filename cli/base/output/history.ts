@@ -1,9 +1,13 @@
 /** The tables of `shoal top --since`: mean and peak usage of hosts and services, busiest first. */
 
-import type { HistoryInfo, RequestSeries, UsageSeries } from '../../../protocol/base/contract/history.ts';
+import type {
+  RequestSeries,
+  UsageHistoryInfo,
+  UsageSeries,
+} from '../../../protocol/base/contract/history.ts';
 import { formatBytes } from '../../../protocol/base/text/bytes.ts';
 import { percent, summaryOf } from '../words/history.ts';
-import { oneLine, type Style, durationText } from './output.ts';
+import { durationText, oneLine, type Style } from './output.ts';
 import { table } from './table.ts';
 
 const HEAD = ['cpu', 'peak', 'memory', 'peak', 'net in', 'net out', 'restarts', 'measured'];
@@ -40,10 +44,10 @@ function requestCells({ perMinute, failedPerMinute, meanMs }: RequestSeries): st
   return [all.mean.toFixed(1), all.peak.toFixed(1), percent(failed), `${Math.round(ms)} ms`];
 }
 
-export function drawHistory(history: HistoryInfo, style: Style): string {
+export function drawHistory(history: UsageHistoryInfo, style: Style): string {
   const hosts = history.hosts.map(({ host, usage }) => ({ name: host, usage }));
   const services = history.services.map(({ service, usage }) => ({ name: service, usage }));
-  const silence = ({ host, reason }: HistoryInfo['silent'][number]): string => {
+  const silence = ({ host, reason }: UsageHistoryInfo['silent'][number]): string => {
     const by = history.hosts.find((one) => one.host === host)?.seenBy;
     const seen = by ? `, and the host's own figures are those that ${by} recorded` : '';
     return `no metrics from ${host}: ${oneLine(reason)}; the figures for services do not include its tasks${seen}`;

@@ -1,6 +1,6 @@
 /** Shows progress as lines that are redrawn in place. Prints nothing unless standard error is a terminal. */
 
-import { formatRate, formatBytes } from '../../../protocol/base/text/bytes.ts';
+import { formatByteRate, formatBytes } from '../../../protocol/base/text/bytes.ts';
 import { shorten } from '../../../protocol/base/text/shorten.ts';
 import type { Io } from '../io.ts';
 import { sanitizeLine } from './harmless.ts';
@@ -97,7 +97,7 @@ export async function showTransfer<T>(
   const begunAt = performance.now();
   let done = 0;
   const line = () =>
-    `${sanitizeLine(subject)}: copied ${formatBytes(done)}, ${formatRate(done, performance.now() - begunAt)}`;
+    `${sanitizeLine(subject)}: copied ${formatBytes(done)}, ${formatByteRate(done, performance.now() - begunAt)}`;
   const timer = setInterval(() => progress.show([line()]), TICK_MS).unref();
   try {
     return await transfer((size) => {

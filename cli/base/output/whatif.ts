@@ -1,6 +1,12 @@
 /** Shows the answer of `shoal whatif`: one case in full, or the loss of each host in one table. */
-import type { Outage, WhatIfReport, WhatIfCase, WhatIfTask } from '../../../protocol/base/contract/whatif.ts';
-import { WHATIF_HEADINGS, notesOf, scenarioText, TIGHT_FIT_NOTE, caseSummary } from '../words/whatif-words.ts';
+import type { Outage, WhatIfCase, WhatIfReport, WhatIfTask } from '../../../protocol/base/contract/whatif.ts';
+import {
+  caseSummary,
+  notesOf,
+  scenarioText,
+  TIGHT_FIT_NOTE,
+  WHATIF_HEADINGS,
+} from '../words/whatif-words.ts';
 import { count, oneLine, type Style } from './output.ts';
 import { type Cell, table } from './table.ts';
 
@@ -18,7 +24,13 @@ const darkRow = ({ type, name, service, isBrief }: Outage): string[] => [
   isBrief ? 'until its replacement runs' : 'stays unavailable',
 ];
 
-function frame(answer: WhatIfReport, parts: string[], notes: string[], verdict: string, style: Style): string {
+function frame(
+  answer: WhatIfReport,
+  parts: string[],
+  notes: string[],
+  verdict: string,
+  style: Style,
+): string {
   const { tasks, dark } = answer.today;
   const waiting = tasks.map(({ task, why }) => [task, why ?? '']);
   return [
@@ -44,7 +56,12 @@ export function caseText(answer: WhatIfReport, style: Style): string {
     const rows = having(one.tasks, outcome).map(({ task, from, to, why }) =>
       [task, from, ...(isMoved ? [to] : []), why].map((text) => text ?? ''),
     );
-    return section(WHATIF_HEADINGS[outcome], ['task', 'from', ...(isMoved ? ['to', 'note'] : ['why'])], rows, style);
+    return section(
+      WHATIF_HEADINGS[outcome],
+      ['task', 'from', ...(isMoved ? ['to', 'note'] : ['why'])],
+      rows,
+      style,
+    );
   });
   const dark = section('Would be unavailable', ['name', 'service', 'how long'], one.dark.map(darkRow), style);
   return frame(

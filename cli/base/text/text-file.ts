@@ -1,7 +1,8 @@
 /** Reads text files in UTF-8 and UTF-16 (as PowerShell writes it). Other encodings are refused, never guessed. */
+
+import { isUtf8 } from 'node:buffer';
 import { closeSync, openSync, readSync } from 'node:fs';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import { isUtf8 } from 'node:buffer';
 
 export const STDIN = 0;
 

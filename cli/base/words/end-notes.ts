@@ -6,7 +6,10 @@ import type { ServiceProgress } from '../../../protocol/base/wait/standing.ts';
 import { stoppedMessage } from '../../../protocol/base/words/stopped.ts';
 
 /** Servers have `restart: "no"` too, so only a service without ports and health check is taken for a job. */
-const isLikeJob = ({ Mode, TaskTemplate, EndpointSpec }: ServiceSpec, { arrived }: ServiceProgress): boolean =>
+const isLikeJob = (
+  { Mode, TaskTemplate, EndpointSpec }: ServiceSpec,
+  { arrived }: ServiceProgress,
+): boolean =>
   Boolean(Mode?.ReplicatedJob ?? Mode?.GlobalJob) ||
   (TaskTemplate.RestartPolicy?.Condition === 'none' &&
     !EndpointSpec?.Ports?.length &&

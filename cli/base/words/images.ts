@@ -1,11 +1,11 @@
 /** Tells whether the image of a version is gone. */
 
 import type { ImageList } from '../../../protocol/base/contract/images.ts';
-import type { VersionInfo } from '../../../protocol/base/contract/results.ts';
+import type { ServiceVersionInfo } from '../../../protocol/base/contract/results.ts';
 
 /** True if the image of a version was built, and all hosts say that they lack it (rule N22). */
 export const isImageGone = (
-  { image, builtId }: Pick<VersionInfo, 'image' | 'builtId'>,
+  { image, builtId }: Pick<ServiceVersionInfo, 'image' | 'builtId'>,
   { images, silent }: ImageList,
 ): boolean =>
   builtId !== undefined &&

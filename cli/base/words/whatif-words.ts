@@ -1,5 +1,5 @@
 /** The words in which the command line and the console tell an answer of `POST /whatif`. */
-import type { WhatIfReport, WhatIfCase, WhatIfTask } from '../../../protocol/base/contract/whatif.ts';
+import type { WhatIfCase, WhatIfReport, WhatIfTask } from '../../../protocol/base/contract/whatif.ts';
 
 /** The worst outcome comes first. */
 export const WHATIF_HEADINGS: Record<WhatIfTask['outcome'], string> = {
@@ -42,4 +42,5 @@ export function caseSummary({ tasks }: WhatIfCase, { today }: WhatIfReport): str
 export const TIGHT_FIT_NOTE =
   'there is little free capacity: whether all tasks fit depends on which one is placed first';
 
-export const notesOf = ({ isTight, notes }: WhatIfCase): string[] => (isTight ? [TIGHT_FIT_NOTE, ...notes] : notes);
+export const notesOf = ({ isTight, notes }: WhatIfCase): string[] =>
+  isTight ? [TIGHT_FIT_NOTE, ...notes] : notes;

@@ -3,7 +3,7 @@
 import { Command, type Option } from 'commander';
 import type { Context } from '../../connection/context.ts';
 import { COMMANDS } from '../index.ts';
-import { addSynonyms, subcommandNamed, GLOBAL_VALUE_FLAGS } from './other-words.ts';
+import { addSynonyms, GLOBAL_VALUE_FLAGS, subcommandNamed } from './other-words.ts';
 
 /** timeout for fetching names; short, since the user has just pressed the Tab key */
 const NAMES_MS = 700;

@@ -71,7 +71,8 @@ export const GLOBAL_VALUE_FLAGS = ['--socket', '-H'];
 /** Replaces an alias by its command. `volumes ls` becomes `volume ls`, without a second `ls`. */
 export function expandAlias(args: readonly string[]): readonly string[] {
   const at = args.findIndex(
-    (word, index) => !word.startsWith('-') && word !== 'help' && !GLOBAL_VALUE_FLAGS.includes(args[index - 1] ?? ''),
+    (word, index) =>
+      !word.startsWith('-') && word !== 'help' && !GLOBAL_VALUE_FLAGS.includes(args[index - 1] ?? ''),
   );
   const word = args[at] ?? '';
   if (/^(host|service|stack)s$/.test(word) && args[at + 1] === 'ls') return args.toSpliced(at + 1, 1);

@@ -44,7 +44,9 @@ async function refuseOutdated(
   loaded: Loaded,
   words: string[],
 ): Promise<void> {
-  const outdated = await findOutdatedCopies(context, loaded, (target) => namesPath(words, target)).catch(() => []);
+  const outdated = await findOutdatedCopies(context, loaded, (target) => namesPath(words, target)).catch(
+    () => [],
+  );
   if (outdated.length === 0) return;
   const paths = outdated.map(({ path }) => path).join(', ');
   throw badRequest(

@@ -1,7 +1,7 @@
 /** `shoal compose run SERVICE [COMMAND...]`: runs a one-off command with a service as the compose file has it now. */
 
 import { Option } from 'commander';
-import type { RunRequest, RunOverrides, ServiceToRun } from '../../../protocol/base/contract/run.ts';
+import type { RunOverrides, RunRequest, ServiceToRun } from '../../../protocol/base/contract/run.ts';
 import type { PullChoice, ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import {
   DEPENDS_ON_LABEL,

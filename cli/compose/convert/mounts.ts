@@ -114,7 +114,9 @@ export const sharedLabel = (
 ): [string, string][] => {
   const paths = volumes.flatMap(({ type, source, isShared }) => {
     const volume = type === 'volume' ? declared?.get(source) : undefined;
-    return (isShared ? source : volume?.isShared && isBindVolume(volume) && volume.options?.get('device')) || [];
+    return (
+      (isShared ? source : volume?.isShared && isBindVolume(volume) && volume.options?.get('device')) || []
+    );
   });
   return paths.length > 0 ? [[SHARED_FOLDERS_LABEL, JSON.stringify([...new Set(paths)].sort())]] : [];
 };

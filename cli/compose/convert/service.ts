@@ -18,6 +18,7 @@ import { dependsOnText } from '../../../protocol/base/formats/depends-on.ts';
 import { familiarImage } from '../../../protocol/base/formats/image-name.ts';
 import {
   ATTACHABLE_LABEL,
+  AUTO_UPDATE_LABEL,
   AUTOSCALE_LABEL,
   CREATE_OPTIONS_LABEL,
   DEFAULT_PORT_LABEL,
@@ -25,24 +26,26 @@ import {
   ENCRYPTED_NETWORKS_LABEL,
   EXTERNAL_VOLUMES_LABEL,
   INTERNAL_NETWORK_OPTION,
+  JOINED_SERVICES_LABEL,
+  LABEL_PREFIX,
   METRICS_LABEL,
-  RUN_ONCE_LABEL,
   OTHER_WRITERS_LABEL,
   PULL_POLICY_LABEL,
   REBALANCE_LABEL,
+  RUN_ONCE_LABEL,
   RUN_POLICY_LABEL,
   STACK_SITE_LABEL,
   UNHEALTHY_POLICY_LABEL,
-  AUTO_UPDATE_LABEL,
   WATCH_REQUESTS_LABEL,
 } from '../../../protocol/base/formats/labels.ts';
-import { IMAGE_LABEL, splitKeyPath, STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
+import { IMAGE_LABEL, STACK_LABEL, splitKeyPath } from '../../../protocol/base/formats/spec.ts';
 import type {
   DependencyDraft,
   DeployDraft,
   HealthcheckDraft,
   ProjectDraft,
   ServiceDraft,
+  ShareDraft,
   Variables,
 } from '../draft.ts';
 import { DEVICE_REQUESTS, type DeviceRequest } from '../keys/devices.ts';
@@ -52,17 +55,15 @@ import { fileName } from '../resolve/files.ts';
 import { compareText } from './by-text.ts';
 import {
   convertMount,
-  standbyCopiesLabel,
   dataLabel,
   externalVolumes,
   readsLabel,
   selinuxLabel,
   sharedLabel,
   socketMounts,
+  standbyCopiesLabel,
 } from './mounts.ts';
 import { convertPorts, PORT_ADDRESSES, portAddresses } from './ports.ts';
-import { JOINED_SERVICES_LABEL, LABEL_PREFIX } from '../../../protocol/base/formats/labels.ts';
-import type { ShareDraft } from '../draft.ts';
 
 /** network of services that list none */
 const DEFAULT = 'default';
@@ -187,7 +188,8 @@ const task = (stack: string, image: string, draft: ServiceDraft, project: Projec
   const addresses = portAddresses(draft.ports ?? []);
   if (addresses !== undefined) put(template, splitKeyPath(PORT_ADDRESSES), addresses);
   const labels = template.ContainerSpec.Labels;
-  if (labels?.[CREATE_OPTIONS_LABEL] !== undefined) labels[CREATE_OPTIONS_LABEL] = JSON.stringify(labels[CREATE_OPTIONS_LABEL]);
+  if (labels?.[CREATE_OPTIONS_LABEL] !== undefined)
+    labels[CREATE_OPTIONS_LABEL] = JSON.stringify(labels[CREATE_OPTIONS_LABEL]);
   const lists = {
     Mounts: [...mounts(stack, draft, project.volumes), ...socketMounts(draft)],
     Configs: fileUses(stack, 'Config', draft, project),

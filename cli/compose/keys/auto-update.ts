@@ -1,6 +1,10 @@
 /** Reads `x-shoal.update` of a service: automatic updates to new images of its tag. */
 import type { AutoUpdateSettings } from '../../../protocol/base/contract/auto-update.ts';
-import { DEFAULT_AUTO_UPDATE, AUTO_UPDATE_OFF, autoUpdateLabel } from '../../../protocol/base/formats/auto-update.ts';
+import {
+  AUTO_UPDATE_OFF,
+  autoUpdateLabel,
+  DEFAULT_AUTO_UPDATE,
+} from '../../../protocol/base/formats/auto-update.ts';
 import { parseMillis } from '../../base/text/duration.ts';
 import type { ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';

@@ -1,6 +1,6 @@
 /** Reads `x-shoal.backup` of the file or of a volume. `resolve/backups.ts` checks it against the services. */
 import { KEEP_RULES, type Retention } from '../../../protocol/base/contract/backups.ts';
-import { repositoryFault, MAX_RETENTION } from '../../../protocol/base/formats/backups.ts';
+import { MAX_RETENTION, repositoryFault } from '../../../protocol/base/formats/backups.ts';
 import type { BackupCommands, BackupDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import {

@@ -1,7 +1,7 @@
 /** Reads placement constraints and preferences, which say on which hosts a service may run. */
 import { didYouMean } from '../../../protocol/base/text/nearest.ts';
 import type { Value } from '../read/tree.ts';
-import { expected, readText, rejectUnsupported, reject, type Scope, within } from '../read/values.ts';
+import { expected, readText, reject, rejectUnsupported, type Scope, within } from '../read/values.ts';
 import { note } from '../report.ts';
 
 const FORM = /^\s*([^\s=!]+)\s*(==|!=)\s*(\S(?:.*\S)?)\s*$/;

@@ -1,15 +1,22 @@
 /** The keys under `deploy` and the maps in it. */
-import type { ResourceAmount } from '../../../protocol/base/contract/spec.ts';
+import type { ResourceAmount, UpdateConfig } from '../../../protocol/base/contract/spec.ts';
 import type { DeployDraft } from '../draft.ts';
-import { readBytes, readChoice, readCount, readList, readNanoCpus } from '../read/values.ts';
+import type { Value } from '../read/tree.ts';
+import {
+  readBytes,
+  readChoice,
+  readCount,
+  readList,
+  readNanoCpus,
+  readNanos,
+  readParsed,
+  type Scope,
+} from '../read/values.ts';
 import { readConstraint, readPreference } from './constraint.ts';
 import { readReservedDevices } from './devices.ts';
 import { field, honoured, type Keys, readKeys, refused } from './key.ts';
 import { readServiceLabels } from './labels.ts';
 import { RESTART_POLICY } from './restart.ts';
-import type { UpdateConfig } from '../../../protocol/base/contract/spec.ts';
-import type { Value } from '../read/tree.ts';
-import { readNanos, readParsed, type Scope } from '../read/values.ts';
 
 const AMOUNT_KEYS: Keys<ResourceAmount> = {
   cpus: field('NanoCPUs', readNanoCpus),
@@ -81,7 +88,6 @@ const readUpdates =
     readKeys(keys, value, draft, scope);
     return draft;
   };
-
 
 export const DEPLOY_KEYS: Keys<DeployDraft> = {
   endpoint_mode: field('endpointMode', (value, scope) => readChoice(value, scope, ['vip', 'dnsrr'])),

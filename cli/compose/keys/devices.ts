@@ -2,7 +2,16 @@
 import type { ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import { expected, readLabels, readList, readParsed, readText, reject, type Scope } from '../read/values.ts';
-import { addOption, createOption, field, honoured, createOptionPath, type Key, type Keys, readKeys } from './key.ts';
+import {
+  addOption,
+  createOption,
+  createOptionPath,
+  field,
+  honoured,
+  type Key,
+  type Keys,
+  readKeys,
+} from './key.ts';
 
 interface Device {
   PathOnHost: string;

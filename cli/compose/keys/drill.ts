@@ -1,5 +1,5 @@
 /** Reads `x-shoal.drill` of the file. `resolve/drill.ts` checks it against the services. */
-import { SAVED_SOURCES } from '../../../protocol/base/contract/clones.ts';
+import { DRILL_SOURCES } from '../../../protocol/base/contract/clones.ts';
 import { parseMillis } from '../../base/text/duration.ts';
 import type { DrillDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
@@ -19,7 +19,7 @@ const DRILL_KEYS: Keys<DrillDraft> = {
   timezone: field('timezone', readNonEmpty('a time zone, such as Europe/Berlin')),
   check: field('check', readCommands),
   from: field('from', (value, scope) =>
-    readParsed(value, scope, 'backup or standby', (text) => SAVED_SOURCES.find((one) => one === text)),
+    readParsed(value, scope, 'backup or standby', (text) => DRILL_SOURCES.find((one) => one === text)),
   ),
   timeout: field('timeoutMs', (value, scope) =>
     readParsed(value, scope, 'a duration from 1s to 24h', timeoutOf),

@@ -73,7 +73,8 @@ export const addOption = (draft: Pick<ServiceDraft, 'options'>, place: string, v
  * Returns the label for an option that Docker's ServiceSpec lacks. `place` is its path in the body of Docker's create
  * call: `HostConfig.CpuShares`.
  */
-export const createOptionPath = (place: string): string => `ContainerSpec.Labels.${CREATE_OPTIONS_LABEL}.${place}`;
+export const createOptionPath = (place: string): string =>
+  `ContainerSpec.Labels.${CREATE_OPTIONS_LABEL}.${place}`;
 
 export const createOption = (
   place: string,

@@ -1,7 +1,11 @@
 /** Reads `labels` and `deploy.labels` of a service, and checks the label with the service's domains. */
 
 import { DOMAINS_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { MAX_ROUTES_LABEL_LENGTH, readRoutes, TOO_MANY_ROUTES } from '../../../protocol/base/formats/route.ts';
+import {
+  MAX_ROUTES_LABEL_LENGTH,
+  readRoutes,
+  TOO_MANY_ROUTES,
+} from '../../../protocol/base/formats/route.ts';
 import type { Value } from '../read/tree.ts';
 import { readLabels, reject, type Scope, within } from '../read/values.ts';
 

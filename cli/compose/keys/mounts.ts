@@ -1,6 +1,11 @@
 /** Reads `volumes` and `tmpfs` of a service: named volumes, bind mounts and tmpfs mounts. */
 
-import { isBindPath, isSystemPath, isSystemDataPath, BIND_PROPAGATIONS } from '../../../protocol/base/formats/folder.ts';
+import {
+  BIND_PROPAGATIONS,
+  isBindPath,
+  isSystemDataPath,
+  isSystemPath,
+} from '../../../protocol/base/formats/folder.ts';
 import type { SelinuxRelabel } from '../../../protocol/base/formats/selinux.ts';
 import { VOLUME_NAME_PATTERN } from '../../../protocol/base/formats/spec.ts';
 import type { MountDraft, ServiceDraft } from '../draft.ts';
@@ -13,8 +18,8 @@ import {
   readInteger,
   readList,
   readText,
-  rejectUnsupported,
   reject,
+  rejectUnsupported,
   type Scope,
 } from '../read/values.ts';
 import { field, honoured, type Key, type Keys, needless, noEffect, readKeys, refused } from './key.ts';
@@ -153,7 +158,8 @@ const readLong = (value: Value, scope: Scope): MountDraft | undefined => {
   readKeys(LONG_MOUNT_KEYS, value, draft, scope);
   const { source, target, readOnly = false, isShared, isData } = draft;
   const type = TYPES.find((known) => known === (draft.type ?? 'volume'));
-  if (!type) return rejectUnsupported(value, scope, `type ${draft.type} is not supported; use a named volume`);
+  if (!type)
+    return rejectUnsupported(value, scope, `type ${draft.type} is not supported; use a named volume`);
   const foreign = TYPES.find((other) => other !== type && draft[other] !== undefined);
   if (foreign) return reject(value, scope, `${foreign} has no meaning with type: ${type}`);
   const fault = sourceFault(type, source) ?? dataFault(draft);

@@ -5,13 +5,14 @@ import { RUN_POLICY_SYNTAX, readRunPolicy } from '../../../protocol/base/formats
 import {
   ACCESS_LABEL,
   BUILT_ID_LABEL,
-  HTTP_CHECK_LABEL,
   ENGINE_SOCKET_LABEL,
+  HTTP_CHECK_LABEL,
   MESH_SOCKET_LABEL,
   SOCKET_ACCESS_LABEL,
 } from '../../../protocol/base/formats/labels.ts';
 import { parseUploadName } from '../../../protocol/base/formats/upload-name.ts';
 import { nearestName } from '../../../protocol/base/text/nearest.ts';
+import { parseMillis } from '../../base/text/duration.ts';
 import type { ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import { expected, readFlag, readParsed, readText, type Scope, within } from '../read/values.ts';
@@ -19,7 +20,6 @@ import { note, problem } from '../report.ts';
 import { readAutoUpdate } from './auto-update.ts';
 import { readAutoscale } from './autoscale.ts';
 import { addOption, honoured, type Key } from './key.ts';
-import { parseMillis } from '../../base/text/duration.ts';
 
 interface Setting {
   /** text for docs/reference/labels.md */
@@ -66,7 +66,6 @@ const readSchedule = reader('schedule', 'a cron expression in quotes, such as "3
 const readTimezone = reader('timezone', 'a time zone, such as Europe/Berlin', someText);
 const readTimeout = reader('timeout', 'a duration of 1s or more, such as 30m or 2h', wholeSeconds);
 
-
 /** Run `npm run docs` after a change. */
 export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
   [SOCKET]: flag(
@@ -110,7 +109,8 @@ export const SERVICE_SETTINGS: Readonly<Record<string, Setting>> = {
     about:
       'The id of an image that a deploy built, and that the hosts have, or its name if a deployer sent it. `shoal stack config` writes it in place of `build`.',
     read: (value, draft, scope) => {
-      const parse = (text: string) => (parseUploadName(text) ? text : /^sha256:[0-9a-f]{64}$/.exec(text)?.[0]);
+      const parse = (text: string) =>
+        parseUploadName(text) ? text : /^sha256:[0-9a-f]{64}$/.exec(text)?.[0];
       const built = readParsed(value, scope, 'the id of an image, sha256:...', parse);
       if (built === undefined) return;
       draft.built = built;

@@ -16,8 +16,8 @@ import {
   readList,
   readParsed,
   readText,
-  rejectUnsupported,
   reject,
+  rejectUnsupported,
   type Scope,
 } from '../read/values.ts';
 import { note } from '../report.ts';

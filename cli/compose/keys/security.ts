@@ -4,7 +4,7 @@ import { readTextFile, TextFileError } from '../../base/text/text-file.ts';
 import type { ServiceDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import { expected, readList, readText, reject, type Scope } from '../read/values.ts';
-import { addOption, honoured, createOptionPath, type Key } from './key.ts';
+import { addOption, createOptionPath, honoured, type Key } from './key.ts';
 
 /**
  * The security options that Docker's ServiceSpec has a field for, each with its part of `Privileges`. They may be

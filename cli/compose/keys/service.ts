@@ -1,17 +1,22 @@
 /** The keys of a service. The table contains the whole Compose specification, in alphabetical order. */
 
+import { imageNameFault } from '../../../protocol/base/formats/image-name.ts';
 import { PRIVILEGED_LABEL, SHM_SIZE_LABEL } from '../../../protocol/base/formats/labels.ts';
-import type { ServiceDraft } from '../draft.ts';
+import type { LinkDraft, ServiceDraft } from '../draft.ts';
+import { refuseTemplate } from '../read/template.ts';
 import type { Value } from '../read/tree.ts';
 import {
+  expected,
   readBytes,
   readChoice,
   readCount,
   readFlag,
   readInteger,
+  readLabels,
   readList,
   readNanoCpus,
   readNanos,
+  readOptional,
   readPairs,
   readParsed,
   readText,
@@ -30,7 +35,17 @@ import { readEnvironment } from './environment.ts';
 import { readExtraHosts } from './extra-hosts.ts';
 import { serviceFiles } from './files.ts';
 import { HEALTHCHECK_KEYS } from './healthcheck.ts';
-import { createOption, field, honoured, type Keys, needless, option, readKeys, refused } from './key.ts';
+import {
+  createOption,
+  field,
+  honoured,
+  type Key,
+  type Keys,
+  needless,
+  option,
+  readKeys,
+  refused,
+} from './key.ts';
 import { readServiceLabels } from './labels.ts';
 import { SERVICE_TMPFS, SERVICE_VOLUMES } from './mounts.ts';
 import { SERVICE_NETWORKS } from './networks.ts';
@@ -41,8 +56,8 @@ import {
   readMicros,
   readOomScore,
   readPlatform,
-  readSwap,
   readStringMap,
+  readSwap,
   readTrue,
 } from './plain.ts';
 import { readExpose, readPorts } from './ports.ts';
@@ -50,13 +65,6 @@ import { readRestart } from './restart.ts';
 import { SERVICE_SECURITY } from './security.ts';
 import { SERVICE_IPC, SERVICE_NETWORK_MODE, SERVICE_PID, SERVICE_VOLUMES_FROM } from './shares.ts';
 import { readUlimits } from './ulimits.ts';
-import { expected } from '../read/values.ts';
-import { imageNameFault } from '../../../protocol/base/formats/image-name.ts';
-import type { LinkDraft } from '../draft.ts';
-import { type Key } from './key.ts';
-import { readLabels } from '../read/values.ts';
-import { refuseTemplate } from '../read/template.ts';
-import { readOptional } from '../read/values.ts';
 
 /** -1 and 0 mean no limit. */
 const readPidsLimit = (value: Value, scope: Scope): number | undefined =>
@@ -165,11 +173,6 @@ const readHostname = (value: Value, scope: Scope): string | undefined => {
   return text;
 };
 
-
-
-
-
-
 export const SERVICE_KEYS: Keys<ServiceDraft> = {
   annotations: createOption('HostConfig.Annotations', readStringMap),
   attach: needless('it only affects the terminal output of `docker compose up`'),
@@ -177,7 +180,9 @@ export const SERVICE_KEYS: Keys<ServiceDraft> = {
   build: SERVICE_BUILD,
   cap_add: option('ContainerSpec.CapabilityAdd', readCapabilities),
   cap_drop: option('ContainerSpec.CapabilityDrop', readCapabilities),
-  cgroup: createOption('HostConfig.CgroupnsMode', (value, scope) => readChoice(value, scope, ['host', 'private'])),
+  cgroup: createOption('HostConfig.CgroupnsMode', (value, scope) =>
+    readChoice(value, scope, ['host', 'private']),
+  ),
   cgroup_parent: createOption('HostConfig.CgroupParent', readText),
   command: field('command', readWords),
   configs: serviceFiles('config'),

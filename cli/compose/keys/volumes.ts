@@ -1,11 +1,16 @@
 /** Reads `volumes` of the file: the named volumes that its services share. */
+
+import type { StandbySettings } from '../../../protocol/base/contract/standby.ts';
 import { VOLUME_NAME_PATTERN } from '../../../protocol/base/formats/spec.ts';
-import { mountTemplateFault, fillSlotTemplate } from '../../../protocol/base/formats/templates.ts';
+import { fillSlotTemplate, mountTemplateFault } from '../../../protocol/base/formats/templates.ts';
+import { parseMillis } from '../../base/text/duration.ts';
 import type { ProjectDraft, VolumeDraft } from '../draft.ts';
 import type { Value } from '../read/tree.ts';
 import {
   isMap,
   isNull,
+  readChoice,
+  readCount,
   readFlag,
   readLabels,
   readParsed,
@@ -17,9 +22,6 @@ import {
 import { readBackup } from './backup.ts';
 import { readExternal } from './external.ts';
 import { field, honoured, type Key, type Keys, readKeys } from './key.ts';
-import type { StandbySettings } from '../../../protocol/base/contract/standby.ts';
-import { parseMillis } from '../../base/text/duration.ts';
-import { readChoice, readCount } from '../read/values.ts';
 
 const readName = (value: Value, scope: Scope): string | undefined => {
   const fault = value.kind === 'scalar' ? mountTemplateFault(value.text) : undefined;
@@ -61,7 +63,6 @@ const STANDBY_SETTINGS: Keys<VolumeDraft> = {
   max_age: setting('maxAgeMs', readTime),
   max_pause: setting('maxPauseMs', readTime),
 };
-
 
 /** Settings that only shoal knows. */
 const OWN_KEYS: Keys<VolumeDraft> = {

@@ -1,13 +1,13 @@
 /** A file, or a part of one, as it is merged with others. Later layers win. */
 import { dirname, relative, resolve } from 'node:path';
+import { DEPLOY_KEYS, LIMIT_KEYS, PLACEMENT_KEYS, RESOURCE_KEYS } from '../keys/deploy.ts';
+import { HEALTHCHECK_KEYS } from '../keys/healthcheck.ts';
+import { SERVICE_KEYS } from '../keys/service.ts';
 import type { Source } from '../read/files.ts';
 import type { Lookup } from '../read/interpolate.ts';
 import type { MapValue, Value } from '../read/tree.ts';
 import type { Scope } from '../read/values.ts';
 import type { Report } from '../report.ts';
-import { DEPLOY_KEYS, LIMIT_KEYS, PLACEMENT_KEYS, RESOURCE_KEYS } from '../keys/deploy.ts';
-import { HEALTHCHECK_KEYS } from '../keys/healthcheck.ts';
-import { SERVICE_KEYS } from '../keys/service.ts';
 
 /** Everything that the values of a file depend on. */
 export interface Origin {
@@ -42,7 +42,6 @@ const SERVICE_KEY_PATHS: ReadonlyMap<string, string> = new Map(
     Object.keys(keys).map((name): [string, string] => [name, `${path}${name}`]),
   ),
 );
-
 
 export const scopeOf = ({ report, lookup, folder }: Origin, key = ''): Scope => ({
   report,

@@ -1,16 +1,15 @@
 /** Turns compose files into layers. `extends` and `include` insert further layers before the layer of their file. */
 
-import { readTree, type Source } from '../read/files.ts';
-import { MAX_LEVELS, refuseProject } from '../read/limits.ts';
-import { countUse, type Value } from '../read/tree.ts';
-import { extendedLayers } from './extends.ts';
-import type { Layer, Origin } from './layer.ts';
-import { applyResets } from './resets.ts';
 import { resolve } from 'node:path';
 import { type Inclusion, readInclude } from '../keys/include.ts';
-import { lookupWithFiles } from '../read/files.ts';
+import { lookupWithFiles, readTree, type Source } from '../read/files.ts';
+import { MAX_LEVELS, refuseProject } from '../read/limits.ts';
+import { countUse, type Value } from '../read/tree.ts';
 import { problem } from '../report.ts';
+import { extendedLayers } from './extends.ts';
+import type { Layer, Origin } from './layer.ts';
 import { fileFrom, scopeOf } from './layer.ts';
+import { applyResets } from './resets.ts';
 
 const layersOf = (tree: Value, origin: Origin): Layer[] => {
   if (origin.path.length > MAX_LEVELS)

@@ -9,7 +9,7 @@ import type { Value } from '../read/tree.ts';
 import { builtImage } from '../resolve/builds.ts';
 import { fileName } from '../resolve/files.ts';
 import { mergeLayers } from './merge.ts';
-import { withKeys, listOf, mapOf, pairsOf, plainOf, textOf, yamlOf } from './values.ts';
+import { listOf, mapOf, pairsOf, plainOf, textOf, withKeys, yamlOf } from './values.ts';
 
 type Kind = FileUseDraft['kind'];
 

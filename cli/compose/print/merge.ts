@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import type { Layer } from '../merge/layer.ts';
 import type { Value } from '../read/tree.ts';
 import { isNull } from '../read/values.ts';
-import { withVariables, listOf, mapOf, pairsOf, plainOf, textOf, yamlOf } from './values.ts';
+import { listOf, mapOf, pairsOf, plainOf, textOf, withVariables, yamlOf } from './values.ts';
 
 /** Paths have `*` for the name of a service, network, volume, config or secret. */
 const REPLACED =

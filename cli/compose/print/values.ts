@@ -32,9 +32,13 @@ export const withKeys = (value: Value | undefined, news: Record<string, Value | 
 
 /** Fills in the variables. Each value keeps its position, since the drafts find it by that. */
 export function withVariables(value: Value, lookup: Lookup): Value {
-  if (value.kind === 'list') return { ...value, items: value.items.map((item) => withVariables(item, lookup)) };
+  if (value.kind === 'list')
+    return { ...value, items: value.items.map((item) => withVariables(item, lookup)) };
   if (value.kind === 'map')
-    return { ...mapOf([...pairsOf(value)].map(([key, one]) => [key, withVariables(one, lookup)])), at: value.at };
+    return {
+      ...mapOf([...pairsOf(value)].map(([key, one]) => [key, withVariables(one, lookup)])),
+      at: value.at,
+    };
   // Keep a text that cannot be interpolated. It is unused, or the deploy would have failed.
   const text = escaped(tryOr(value.text, () => interpolate(value.text, lookup).text));
   return { ...value, text, quoted: value.quoted || text !== value.text };

@@ -6,7 +6,7 @@ import { delimiter, dirname, join, relative, resolve } from 'node:path';
 import { STDIN } from '../../base/text/text-file.ts';
 import type { Report } from '../report.ts';
 import { nearestFiles } from './default-files.ts';
-import { type Source, lookupWithFiles } from './files.ts';
+import { lookupWithFiles, type Source } from './files.ts';
 import type { Lookup } from './interpolate.ts';
 
 export interface ProjectArgs {
@@ -65,7 +65,8 @@ export const chooseProject = (given: ProjectArgs, report: Report): ProjectChoice
   return {
     files: files.map(sourceOf),
     folder,
-    lookup: envFiles || folder === start ? variables : lookupWithFiles(variables, [beside(folder)], report, true),
+    lookup:
+      envFiles || folder === start ? variables : lookupWithFiles(variables, [beside(folder)], report, true),
     profiles: given.profiles ?? listed(variables('COMPOSE_PROFILES'), ',') ?? [],
   };
 };

@@ -1,5 +1,6 @@
 /** Parses YAML into plain values with their positions. Aliases and merge keys are resolved here. */
 
+import type { YAMLParseError } from 'yaml';
 import {
   isAlias,
   isMap,
@@ -16,7 +17,6 @@ import { problem, type Report } from '../report.ts';
 import { type Parsed, parseYaml } from './document.ts';
 import { countSize, MAX_LEVELS, refuseProject, TOO_DEEP } from './limits.ts';
 import type { Position } from './position.ts';
-import type { YAMLParseError } from 'yaml';
 
 export type Value = (MapValue | ListValue | ScalarValue) & {
   /** the file wants this value instead of that of earlier files (`!override`), or none at all (`!reset`) */

@@ -4,19 +4,19 @@
  * run the service. So do files that a service writes, and dumps under `shoal deploy`, since a copy would never change.
  */
 
+import { spawnSync } from 'node:child_process';
 import { join, resolve } from 'node:path';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { isPlaceholderFile } from '../../../protocol/base/formats/empty-folder.ts';
 import { MAX_BYTES_BY_FILE_KIND as MOST_OF_KIND } from '../../../protocol/base/formats/files.ts';
 import { isSystemPath } from '../../../protocol/base/formats/folder.ts';
+import { DUMP_FILE_PATTERN, DUMP_FOLDER_PATTERN } from '../../../protocol/base/formats/word-lists.ts';
 import type { FileDraft, MountDraft, ProjectDraft } from '../draft.ts';
 import type { LoadOptions } from '../names.ts';
 import { MAX_FILES, type Packed, packPath, TooLarge } from '../read/folder.ts';
 import { note, type Report } from '../report.ts';
 import type { BindSource } from './folders.ts';
 import { type Writer, writersOf } from './writers.ts';
-import { spawnSync } from 'node:child_process';
-import { DUMP_FILE_PATTERN, DUMP_FOLDER_PATTERN } from '../../../protocol/base/formats/word-lists.ts';
 
 /** Size limit for all such files of a stack. The rest of the stack's limit is left for declared configs and secrets. */
 const MAX_BYTES = 1000 * 1024;

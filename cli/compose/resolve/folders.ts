@@ -1,6 +1,6 @@
 /** Resolves the paths of bind mounts, and notes which mounts tie services to hosts. */
 import { join, resolve } from 'node:path';
-import type { LocalBindSource } from '../../../protocol/base/contract/local-files.ts';
+import type { ClientBindSource } from '../../../protocol/base/contract/local-files.ts';
 import { isSystemPath } from '../../../protocol/base/formats/folder.ts';
 import type { MountDraft, ProjectDraft } from '../draft.ts';
 import { type FileNote, note, problem, type Report } from '../report.ts';
@@ -15,7 +15,7 @@ interface Use {
 }
 
 /** The source of a bind mount that is not copied to the hosts with its service. */
-export type BindSource = Pick<LocalBindSource, 'path' | 'written' | 'isOfProject'> & {
+export type BindSource = Pick<ClientBindSource, 'path' | 'written' | 'isOfProject'> & {
   /** the path on this machine, which may differ from `path` on the hosts */
   localPath?: string;
 };

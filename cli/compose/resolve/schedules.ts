@@ -2,8 +2,8 @@
 import { calendar } from '../../../agent/base/system/calendar.ts';
 import {
   DOMAINS_LABEL,
-  SCHEDULE_LABEL,
   JOB_TIMEOUT_LABEL,
+  SCHEDULE_LABEL,
   TIMEZONE_LABEL,
 } from '../../../protocol/base/formats/labels.ts';
 import type { ProjectDraft, ServiceDraft } from '../draft.ts';

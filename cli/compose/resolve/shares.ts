@@ -101,7 +101,8 @@ export const resolveShares = (project: ProjectDraft, report: Report): void => {
       if (fault !== undefined) problem(report, share.at, `services.${name}.${key}`, fault);
     }
     checkNetwork(name, draft, report);
-    for (const { service } of draft.volumesFrom ?? []) restartOnlyOnFailure(project.services.get(service ?? ''));
+    for (const { service } of draft.volumesFrom ?? [])
+      restartOnlyOnFailure(project.services.get(service ?? ''));
   }
 };
 

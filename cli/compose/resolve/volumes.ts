@@ -14,7 +14,8 @@ export const isBindVolume = (volume: VolumeDraft): boolean =>
   isLocal(volume) && wordsOf(volume).some((word) => word === 'bind' || word === 'rbind');
 
 /** True if Docker must hand the volume to a driver with options, instead of making a plain folder. */
-export const needsDriverConfig = (volume: VolumeDraft): boolean => !isLocal(volume) || (volume.options?.size ?? 0) > 0;
+export const needsDriverConfig = (volume: VolumeDraft): boolean =>
+  !isLocal(volume) || (volume.options?.size ?? 0) > 0;
 
 export const resolveVolumes = (project: ProjectDraft, report: Report): void => {
   const all = [...project.services.values()].flatMap(({ volumes = [] }) => volumes);

@@ -2,7 +2,7 @@
 import { realpathSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { tryOr } from '../../../protocol/base/failures/try-or.ts';
-import { isWithin, isSystemPath } from '../../../protocol/base/formats/folder.ts';
+import { isSystemPath, isWithin } from '../../../protocol/base/formats/folder.ts';
 import { READS_FOLDERS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { hasTemplate } from '../../../protocol/base/formats/templates.ts';
 import type { MountDraft, ProjectDraft, ServiceDraft } from '../draft.ts';

@@ -6,16 +6,16 @@ import { text as readText } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   API_PREFIX,
-  PROCESSING_HEADER,
-  type FileCopyRequest,
   type ApiEnvelope,
+  type ApiRoutes,
   type ErrorBody,
   type EventGap,
   type EventInfo,
   type ExecRequest,
+  type FileCopyRequest,
   type ImageUploadRequest,
   type LogLine,
-  type ApiRoutes,
+  PROCESSING_HEADER,
   type VolumeTarRequest,
 } from '../../../protocol/base/contract/api.ts';
 import type { ForwardRequest } from '../../../protocol/base/contract/sessions.ts';
@@ -24,8 +24,8 @@ import { EXEC_PROTOCOL } from '../../../protocol/base/formats/exec-frames.ts';
 import { badRequest, CommandError, ConnectionFault, messageOf, unreachable } from '../../base/failure.ts';
 import type { Io } from '../../base/io.ts';
 import { howToStart, socketErrorReasons } from './no-agent.ts';
+import { type AgentTransport, socketTransport } from './transport.ts';
 import { createCallLimiter } from './turns.ts';
-import { socketTransport, type AgentTransport } from './transport.ts';
 
 /** timeout of a read request, which the agent answers from memory */
 const DEADLINE_MS = 5_000;
@@ -349,10 +349,17 @@ const startExec = async (way: AgentTransport, route: Route, input: LooseInput, o
 };
 
 /** `agent`: path of the agent's socket on this machine, or another transport, such as ssh. */
-export const createClient = (agent: string | AgentTransport, onChange?: () => void, onBusy?: Io['onBusy']): Client => {
+export const createClient = (
+  agent: string | AgentTransport,
+  onChange?: () => void,
+  onBusy?: Io['onBusy'],
+): Client => {
   const way = typeof agent === 'string' ? socketTransport(agent) : agent;
   const inTurn = createCallLimiter(way.maxCalls);
-  async function call<R extends Route>(route: R, input: CallInput<R>): Promise<ApiEnvelope<ApiRoutes[R]['out']>>;
+  async function call<R extends Route>(
+    route: R,
+    input: CallInput<R>,
+  ): Promise<ApiEnvelope<ApiRoutes[R]['out']>>;
   async function call(route: string, input: LooseInput): Promise<ApiEnvelope<unknown>> {
     await way.ready();
     if (isChange(route) && !input.isPreview) onChange?.();

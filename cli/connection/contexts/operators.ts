@@ -12,7 +12,9 @@ import { changeContexts, type SavedContext } from './store.ts';
 /** A host that joined by itself has no saved login. It probably has the same user as the host in use. */
 export function likelyLogin(remote: string, host: HostInfo): string {
   const { user } = readSshAddress(remote, 'the address');
-  const labelled = readPublicAddresses(host.labels[PUBLIC_ADDRESS_LABEL] ?? '')?.find((one) => !one.includes(':'));
+  const labelled = readPublicAddresses(host.labels[PUBLIC_ADDRESS_LABEL] ?? '')?.find(
+    (one) => !one.includes(':'),
+  );
   return `ssh://${user === null ? '' : `${user}@`}${labelled ?? host.address}`;
 }
 

@@ -4,14 +4,18 @@ import { messageOf, unreachable } from '../../base/failure.ts';
 import { createClient } from '../client/client.ts';
 import type { AgentTransport } from '../client/transport.ts';
 import { readSshAddress } from '../ssh/address.ts';
-import { sshTransport, MAX_SSH_CALLS } from '../ssh/transport.ts';
+import { MAX_SSH_CALLS, sshTransport } from '../ssh/transport.ts';
 import { learnOperators, membersStamp, otherOperatorsAdvice } from './operators.ts';
 import { changeContexts, type SavedContext } from './store.ts';
 
 /** Shorter than with -H, since the context has other hosts to try. */
 export const CONTEXT_CONNECT_SECONDS = 5;
 
-export function contextTransport(context: SavedContext, env: NodeJS.ProcessEnv, tell: (line: string) => void): AgentTransport {
+export function contextTransport(
+  context: SavedContext,
+  env: NodeJS.ProcessEnv,
+  tell: (line: string) => void,
+): AgentTransport {
   const hosts = [...context.hosts];
   let way: AgentTransport | undefined;
   /** Concurrent requests share one search for a host. */
@@ -53,7 +57,9 @@ export function contextTransport(context: SavedContext, env: NodeJS.ProcessEnv, 
       }
     }
     const why = faults.join('; ') || 'it has no hosts';
-    throw unreachable(`no host of the context ${context.name} answers: ${why}; ${otherOperatorsAdvice(context)}`);
+    throw unreachable(
+      `no host of the context ${context.name} answers: ${why}; ${otherOperatorsAdvice(context)}`,
+    );
   };
 
   const searchOnce = (faults: string[]): Promise<void> => {

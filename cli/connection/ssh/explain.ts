@@ -1,5 +1,5 @@
 /** Explains in one line why ssh has ended. */
-import { isConnectUnsupported } from '../../../protocol/base/words/older.ts';
+import { isNoSuchCommandError } from '../../../protocol/base/words/older.ts';
 import { CommandError, unreachable } from '../../base/failure.ts';
 import type { SshAddress } from './address.ts';
 
@@ -48,7 +48,7 @@ export const explainEnd = (
     return new LoginFailure({ code: 'UNREACHABLE', message: whyNoLogin(address, last) });
   }
   const said = lines.findLast((line) => line.startsWith('shoal: '))?.replace(/^shoal: /, '');
-  if (said !== undefined && isConnectUnsupported(said))
+  if (said !== undefined && isNoSuchCommandError(said))
     return unreachable(`shoal on ${host} is too old for -H: upgrade it`);
   if (said !== undefined) return unreachable(`${host}: ${said}`);
   if (cause === NO_SUCH_COMMAND)

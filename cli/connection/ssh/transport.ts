@@ -11,7 +11,11 @@ export const MAX_SSH_CALLS = 6;
 
 type Connected = (error: Error | null, connection?: Duplex) => void;
 
-export const sshTransport = (address: SshAddress, env: NodeJS.ProcessEnv, connectSeconds = CONNECT_SECONDS): AgentTransport => {
+export const sshTransport = (
+  address: SshAddress,
+  env: NodeJS.ProcessEnv,
+  connectSeconds = CONNECT_SECONDS,
+): AgentTransport => {
   // Ends every ssh, even one that is still connecting.
   const over = new AbortController();
   // Allow any number of listeners: each connection adds one, and a wait keeps a connection open for each job's output.

@@ -32,7 +32,10 @@ export function agentAt(
   return {
     name: place,
     connect(over) {
-      const way = asCaller(address ? sshTransport(address, env, CONNECT_SECONDS) : socketTransport(place), caller);
+      const way = asCaller(
+        address ? sshTransport(address, env, CONNECT_SECONDS) : socketTransport(place),
+        caller,
+      );
       over.addEventListener('abort', way.close);
       return { ...createClient(way), ready: way.ready };
     },

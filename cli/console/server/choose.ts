@@ -4,7 +4,7 @@ import type { Caller, User } from '../../../protocol/base/contract/rights.ts';
 import { CommandError, messageOf } from '../../base/failure.ts';
 import type { Context } from '../../connection/context.ts';
 import { otherOperatorsAdvice } from '../../connection/contexts/operators.ts';
-import { type SavedContext, readContexts } from '../../connection/contexts/store.ts';
+import { readContexts, type SavedContext } from '../../connection/contexts/store.ts';
 import { type Agent, agentAt, probe } from './agents.ts';
 
 /** A context may have a hundred hosts, and each check is a login. */

@@ -1,5 +1,5 @@
 /** Hides values that look like passwords before they reach a browser, by the rule of `--show-values`. */
-import { REDACTED_TEXT, looksSecret } from '../../../protocol/base/formats/passwords.ts';
+import { looksSecret, REDACTED_TEXT } from '../../../protocol/base/formats/passwords.ts';
 import { IMAGE_LABEL } from '../../../protocol/base/formats/spec.ts';
 
 /** Keys of answers below which users' own settings lie. */

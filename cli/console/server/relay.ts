@@ -1,22 +1,23 @@
 /** Carries out one request of a tab. A change is sent once, and a lost answer is reported as such. */
 
+import { addAbortSignal, type Duplex, type Readable } from 'node:stream';
 import type { ApiRoutes } from '../../../protocol/base/contract/api.ts';
 import { API_ROUTES } from '../../../protocol/base/contract/routes.ts';
+import { EXEC_FRAME, execFrameReader, readExitFrame } from '../../../protocol/base/formats/exec-frames.ts';
 import { CommandError, isUnknownRoute, messageOf } from '../../base/failure.ts';
 import type { Client } from '../../connection/client/client.ts';
-import { UNKNOWN_OUTCOME_TEXT, type Request } from '../messages.ts';
+import { type Request, UNKNOWN_OUTCOME_TEXT } from '../messages.ts';
 import type { ActiveAgent } from './follow.ts';
 import { fileWithoutPasswords, withoutPasswords } from './passwords.ts';
 import type { Settings, Uplink } from './uplink.ts';
-import { addAbortSignal, type Duplex, type Readable } from 'node:stream';
-import { EXEC_FRAME, execFrameReader, readExitFrame } from '../../../protocol/base/formats/exec-frames.ts';
 
 /** Long, since measuring volumes takes minutes. Requests to a silent host end much sooner, when the console switches to another. */
 const DEADLINE_MS = 300_000;
 
 type ToAgent = Exclude<Request, { type: 'power' }>;
 
-const routeOf = (request: ToAgent): keyof ApiRoutes => (request.type === 'shell' ? 'POST /exec' : request.route);
+const routeOf = (request: ToAgent): keyof ApiRoutes =>
+  request.type === 'shell' ? 'POST /exec' : request.route;
 const isPrivileged = (request: Request): boolean =>
   request.type === 'power' || API_ROUTES[routeOf(request)].needs !== 'read';
 /** A plain stream only reads, whatever right it needs. */
@@ -86,7 +87,10 @@ function explained(error: unknown, { agent, lost }: ActiveAgent, isInDoubt: bool
   }
   if (error instanceof CommandError && !['UNREACHABLE', 'TIMED_OUT'].includes(error.code)) return error;
   const reason = lost.aborted ? `The connection to ${agent.name} is lost` : messageOf(error);
-  return new CommandError({ code: 'UNREACHABLE', message: isInDoubt ? `${reason}. ${UNKNOWN_OUTCOME_TEXT}` : reason });
+  return new CommandError({
+    code: 'UNREACHABLE',
+    message: isInDoubt ? `${reason}. ${UNKNOWN_OUTCOME_TEXT}` : reason,
+  });
 }
 
 /** The tab's side of one request. */

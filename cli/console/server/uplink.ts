@@ -4,7 +4,7 @@ import { applyStateChange } from '../../../protocol/base/formats/state.ts';
 import { CommandError } from '../../base/failure.ts';
 import type { Link, ToPage } from '../messages.ts';
 import type { Agent } from './agents.ts';
-import { type Follower, follow, type ActiveAgent } from './follow.ts';
+import { type ActiveAgent, type Follower, follow } from './follow.ts';
 import { withoutPasswords } from './passwords.ts';
 
 /** Switches the hosts of `npm start` off and on. */

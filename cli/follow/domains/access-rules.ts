@@ -1,5 +1,5 @@
 /** Waits until every proxy has confirmed access rules. */
-import type { AccessRuleInfo } from '../../../protocol/base/contract/access.ts';
+import type { ProtectedName } from '../../../protocol/base/contract/access.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { accessRuleText, serviceOrTaskLabel } from '../../../protocol/base/formats/access.ts';
 import { unconfirmedRuleMessage } from '../../../protocol/base/formats/domains.ts';
@@ -12,12 +12,15 @@ import { pollAgentUntil } from '../wait/look.ts';
 /** Returns the exit code. A host that is not alive is reported, and not waited for. */
 export async function untilProtected(
   context: Context,
-  isOwn: (accessRule: AccessRuleInfo) => boolean,
+  isOwn: (accessRule: ProtectedName) => boolean,
 ): Promise<number> {
   const look = async () => (await context.call('GET /access', {})).data.locks.filter(isOwn);
-  const isOver = ({ fault, unconfirmed }: AccessRuleInfo): boolean =>
+  const isOver = ({ fault, unconfirmed }: ProtectedName): boolean =>
     fault !== null || !unconfirmed.some(({ state }) => state === 'alive' || state === 'suspect');
-  const accessRules = await pollAgentUntil(look, (all) => all.every(isOver), { timeoutMs: 60_000, everyMs: 250 });
+  const accessRules = await pollAgentUntil(look, (all) => all.every(isOver), {
+    timeoutMs: 60_000,
+    everyMs: 250,
+  });
   const faults = accessRules.flatMap((accessRule) => {
     if (accessRule.fault !== null) return `${accessRule.name}: ${accessRule.fault}`;
     return accessRule.unconfirmed.length > 0
@@ -35,7 +38,7 @@ export async function untilServicesProtected(
   routed: readonly string[],
 ): Promise<number> {
   if (protectedNames.length + routed.length === 0) return EXIT.done;
-  const isOwn = ({ name, services = [] }: AccessRuleInfo): boolean =>
+  const isOwn = ({ name, services = [] }: ProtectedName): boolean =>
     protectedNames.includes(name) || services.some((one) => routed.includes(one));
   return untilProtected(context, isOwn);
 }

@@ -7,7 +7,7 @@ import { DOMAINS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { readRoutes } from '../../../protocol/base/formats/route.ts';
 import { foreignRecordsNote } from '../../../protocol/base/words/zones.ts';
 import { CommandError } from '../../base/failure.ts';
-import { oneLine, durationText } from '../../base/output/output.ts';
+import { durationText, oneLine } from '../../base/output/output.ts';
 import type { Context } from '../../connection/context.ts';
 import { detachable } from '../wait/detachable.ts';
 import { pollAgentUntil } from '../wait/look.ts';
@@ -24,9 +24,10 @@ export async function recordNotes(context: Context, services: readonly ServiceSp
   const isRead = (zone: ZoneInfo): boolean =>
     zone.faults.length > 0 || own(zone).every(({ state }) => state !== 'unchecked');
   const look = () => zonesOf(context);
-  const zones = await pollAgentUntil(look, (all) => all.every(isRead), { timeoutMs: 6_000, everyMs: 250 }).catch(
-    (error) => (error instanceof CommandError ? [] : Promise.reject(error)),
-  );
+  const zones = await pollAgentUntil(look, (all) => all.every(isRead), {
+    timeoutMs: 6_000,
+    everyMs: 250,
+  }).catch((error) => (error instanceof CommandError ? [] : Promise.reject(error)));
   const foreign = (zone: ZoneInfo): string[] =>
     own(zone).flatMap(({ name, state }) => (state === 'foreign' ? foreignRecordsNote(name) : []));
   return zones.flatMap((zone) => (own(zone).length > 0 ? [...zone.faults, ...foreign(zone)] : []));
@@ -54,7 +55,9 @@ export async function untilOutOfDns(context: Context, host: string): Promise<boo
     }
     const leftMs = Math.max(0, ...timesOf(zones).map(Number));
     if (leftMs === 0) return true;
-    show([`${host} was removed from public DNS, and resolvers may return it for ${durationText(leftMs)} more`]);
+    show([
+      `${host} was removed from public DNS, and resolvers may return it for ${durationText(leftMs)} more`,
+    ]);
     await sleep(leftMs);
     show([]);
     context.tell(`the TTL has expired: no visitor is sent to ${host}`);

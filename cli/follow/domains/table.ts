@@ -1,7 +1,7 @@
 /** Shows domains: one row for each route, and their faults below. */
 
 import type { CertificateInfo, DomainInfo } from '../../../protocol/base/contract/domains.ts';
-import { faultLines, NO_ROUTE_PORT, domainTableRoutes } from '../../../protocol/base/formats/domains.ts';
+import { domainTableRoutes, faultLines, NO_ROUTE_PORT } from '../../../protocol/base/formats/domains.ts';
 import { HEALTH_WORDS, outageLines } from '../../../protocol/base/words/address-health.ts';
 import { count, oneLine, type Style } from '../../base/output/output.ts';
 import { type Cell, table } from '../../base/output/table.ts';

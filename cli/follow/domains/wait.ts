@@ -10,7 +10,7 @@ import { EXIT } from '../../base/failure.ts';
 import { oneLine } from '../../base/output/output.ts';
 import { type Context, sayJson, show } from '../../connection/context.ts';
 import { detachable } from '../wait/detachable.ts';
-import { pollAgentUntil, orSilence } from '../wait/look.ts';
+import { orSilence, pollAgentUntil } from '../wait/look.ts';
 import { awaitOutcome, endWith, type WaitOptions } from '../wait/settle.ts';
 import { domainTable } from './table.ts';
 

@@ -1,4 +1,4 @@
-import type { DeployResult, ApiEnvelope } from '../../../protocol/base/contract/api.ts';
+import type { ApiEnvelope, DeployResult } from '../../../protocol/base/contract/api.ts';
 import type { DeployedService } from '../../../protocol/base/contract/results.ts';
 import { EXIT } from '../../base/failure.ts';
 import { type Context, show } from '../../connection/context.ts';

@@ -6,7 +6,7 @@ import { createJobLogTracker } from '../../../protocol/base/wait/job-output.ts';
 import type { WaitScope } from '../../../protocol/base/wait/scope.ts';
 import type { ServiceProgress } from '../../../protocol/base/wait/standing.ts';
 import { progressRowsOf } from '../../../protocol/base/wait/wait-rows.ts';
-import { createDeployWait, type WaitSnapshot, type WaitLimits } from '../../../protocol/base/wait/waiting.ts';
+import { createDeployWait, type WaitLimits, type WaitSnapshot } from '../../../protocol/base/wait/waiting.ts';
 import { sanitizeLine } from '../../base/output/harmless.ts';
 import type { Context } from '../../connection/context.ts';
 import { orSilence } from './look.ts';

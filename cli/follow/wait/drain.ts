@@ -1,23 +1,31 @@
 /** `shoal host drain`: asks the agent to drain a host, and shows what it does. */
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { ApiEnvelope, HostInfo } from '../../../protocol/base/contract/api.ts';
-import type { MoveProgressLine, DrainResult, DrainedLine } from '../../../protocol/base/contract/moves.ts';
-import { describeRemainder, drainLossLines } from '../../../protocol/base/words/moves.ts';
-import { CommandError, EXIT } from '../../base/failure.ts';
+import type {
+  DrainedLine,
+  DrainRemainder,
+  DrainResult,
+  MoveProgressLine,
+} from '../../../protocol/base/contract/moves.ts';
+import {
+  containerCountOn,
+  describeRemainder,
+  drainLossLines,
+  isDrainComplete,
+  remainderLines,
+} from '../../../protocol/base/words/moves.ts';
+import { CommandError, EXIT, unreachable } from '../../base/failure.ts';
+import { sanitizeLine } from '../../base/output/harmless.ts';
 import { durationText } from '../../base/output/output.ts';
 import { ask } from '../../connection/confirm.ts';
 import { type Context, sayJson, show } from '../../connection/context.ts';
 import { untilOutOfDns } from '../domains/records.ts';
 import { watchMoves } from '../moving.ts';
 import { showOperation } from '../operation.ts';
+import { detachable } from './detachable.ts';
 import { orSilence } from './look.ts';
 import type { WaitOptions } from './settle.ts';
-import { setTimeout as sleep } from 'node:timers/promises';
-import type { DrainRemainder } from '../../../protocol/base/contract/moves.ts';
-import { containerCountOn, isDrainComplete, remainderLines } from '../../../protocol/base/words/moves.ts';
-import { unreachable } from '../../base/failure.ts';
-import { sanitizeLine } from '../../base/output/harmless.ts';
-import { detachable } from './detachable.ts';
 
 export type DrainOptions = WaitOptions & { withData?: boolean; bwlimit?: number; yes?: boolean };
 
@@ -74,7 +82,9 @@ export async function drain(
   else if (converged) context.say(context.style.good(`${name} has no tasks left`));
   else {
     const more = tasks[0] ? `: \`shoal why ${tasks[0].name}\` shows the reason` : '';
-    context.tell(`shoal: ${name} is not empty after ${durationText(waitedMs)}: ${describeRemainder(data)}${more}`);
+    context.tell(
+      `shoal: ${name} is not empty after ${durationText(waitedMs)}: ${describeRemainder(data)}${more}`,
+    );
   }
   return converged && isOut !== false ? EXIT.done : EXIT.failed;
 }
@@ -110,7 +120,9 @@ const watchDrain = (
         throw unreachable(
           `${host.name} stays drained, but the agent no longer answers (${silence}): \`shoal ps\` on another host shows whether its tasks have moved`,
         );
-      progress.show(left ? remainderLines(left, host.name).map(sanitizeLine) : [`waiting for the agent: ${silence}`]);
+      progress.show(
+        left ? remainderLines(left, host.name).map(sanitizeLine) : [`waiting for the agent: ${silence}`],
+      );
       await sleep(POLL_MS);
     }
   });

@@ -3,14 +3,14 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ApiEnvelope } from '../../../protocol/base/contract/api.ts';
 import type { JobInfo, JobRunReceipt } from '../../../protocol/base/contract/jobs.ts';
 import {
-  isFailedResult,
-  isRunOver,
+  decisiveTaskOfRun,
   describeJobRun,
   firstRunSince,
-  decisiveTaskOfRun,
+  isFailedResult,
+  isRunOver,
 } from '../../../protocol/base/words/job-words.ts';
 import { CommandError, EXIT } from '../../base/failure.ts';
-import { oneLine, durationText } from '../../base/output/output.ts';
+import { durationText, oneLine } from '../../base/output/output.ts';
 import { endOnInterrupt } from '../../base/process/interrupt.ts';
 import { type Context, sayJson } from '../../connection/context.ts';
 import { logPrinter } from '../log-printer.ts';

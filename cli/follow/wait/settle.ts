@@ -3,14 +3,18 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { ApiEnvelope } from '../../../protocol/base/contract/api.ts';
 import type { Fix } from '../../../protocol/base/contract/problems.ts';
-import type { DowntimeOption, MonitorOptions, DeployedService } from '../../../protocol/base/contract/results.ts';
+import type {
+  DeployedService,
+  DowntimeOption,
+  RolloutOptions,
+} from '../../../protocol/base/contract/results.ts';
 import type { WaitScope } from '../../../protocol/base/wait/scope.ts';
 import { type ServiceProgress, unchangedService } from '../../../protocol/base/wait/standing.ts';
 import { shownTaskState, taskMessage } from '../../../protocol/base/wait/wait-rows.ts';
 import { DEFAULT_WAIT_TIMEOUT_MS, type WaitLimits } from '../../../protocol/base/wait/waiting.ts';
 import { mergeFixLists } from '../../../protocol/base/words/fixes.ts';
 import { EXIT } from '../../base/failure.ts';
-import { oneLine, durationText } from '../../base/output/output.ts';
+import { durationText, oneLine } from '../../base/output/output.ts';
 import { parseMillis } from '../../base/text/duration.ts';
 import { endNotes } from '../../base/words/end-notes.ts';
 import { causesOf, doneText, problemsOf, shortfallOf, warningsOf } from '../../base/words/end-words.ts';
@@ -90,12 +94,17 @@ export const withReleaseOptions = (command: Command): Command =>
     .option('-d, --detach', 'do not wait');
 
 /** The agents carry out an update, so they must hear of these options. */
-export const releaseQuery = ({ monitor, allowDowntime }: ReleaseOptions): MonitorOptions => ({
+export const releaseQuery = ({ monitor, allowDowntime }: ReleaseOptions): RolloutOptions => ({
   allowDowntime,
   monitorMs: monitor === undefined ? undefined : Math.round(monitor),
 });
 
-async function wait(context: Context, wanted: DeployedService[], limits: WaitLimits & WaitScope, isQuiet = false) {
+async function wait(
+  context: Context,
+  wanted: DeployedService[],
+  limits: WaitLimits & WaitScope,
+  isQuiet = false,
+) {
   const start = performance.now();
   const standings = await detachable(context, (progress) =>
     waitForServices(context, wanted, limits, createWaitDisplay(context, progress, isQuiet)),
@@ -112,7 +121,11 @@ function fixesAfter(standings: readonly ServiceProgress[], back?: RollbackAdvice
 }
 
 /** The problems of `shoal status`, then the reason, and last the fixes. */
-function failureLines(standings: ServiceProgress[], waitedMs: number, back?: RollbackAdvice | null): string[] {
+function failureLines(
+  standings: ServiceProgress[],
+  waitedMs: number,
+  back?: RollbackAdvice | null,
+): string[] {
   const { problems, what, why, advice } = shortfallOf(standings, back?.name);
   const lines = [
     ...problems,
@@ -136,7 +149,11 @@ function outcomeKeys(standings: readonly ServiceProgress[], back?: RollbackAdvic
 }
 
 /** Waits for the outcome of services whose version the command has not changed. `failure` has its last lines, if it fails. */
-export async function awaitOutcome(context: Context, names: readonly string[], limits: WaitLimits & WaitScope) {
+export async function awaitOutcome(
+  context: Context,
+  names: readonly string[],
+  limits: WaitLimits & WaitScope,
+) {
   const answers = await Promise.all(
     [...new Set(names)].map((service) => context.call('GET /services/:service', { params: { service } })),
   );

@@ -22,7 +22,8 @@ const REMINDER_MS = 30_000;
 /** The parts of a failure's line that change with each restart. */
 const COUNTERS = /\d+ failures|starts again in [\d.]+/g;
 
-const textOf = ({ message, detail }: ProgressRow): string => [message, detail].filter((text) => text).join(', ');
+const textOf = ({ message, detail }: ProgressRow): string =>
+  [message, detail].filter((text) => text).join(', ');
 
 /** Returns a function that tells whether a line was already printed since the first failure. A crashing task repeats the same lines at each restart. */
 function createRepeatCheck(): (row: ProgressRow) => boolean {

@@ -1,7 +1,7 @@
 /** `shoal host add`: turns a machine with SSH and sudo into a member of the mesh. Steps that are already done are skipped. */
 
 import type { HostInfo, PingInfo } from '../../../protocol/base/contract/api.ts';
-import { SITE_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { CONFIRMED_ATTR_PREFIX, SITE_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { isOlderVersion } from '../../../protocol/base/formats/releases.ts';
 import { SITES_NEED_ENCRYPTION, WIREGUARD_PORT } from '../../../protocol/base/words/encryption.ts';
 import { badRequest, CommandError, EXIT, UsageError } from '../../base/failure.ts';
@@ -15,19 +15,17 @@ import type { Addition, AddOptions } from './addition.ts';
 import { encryptionAt, publicAddressOf } from './encrypt.ts';
 import { createMesh, joinMesh, outerAddress, tellFirewall } from './enter.ts';
 import { dataOf, readFacts, runWithAgent } from './facts.ts';
-import { flagValue, mergeFlags, readFlags } from './flags.ts';
+import { flagValue, labelsIn, mergeFlags, readFlags } from './flags.ts';
 import { damagedVersion, install, restart } from './install.ts';
 import { type Job, readTarget, urlOf, withJob } from './job.ts';
-import { isMeshNamed, type Mesh, memberFinder, connectToHost, readMesh } from './members.ts';
+import { connectToHost, isMeshNamed, type Mesh, memberFinder, readMesh } from './members.ts';
 import { checkVersionMix } from './mix.ts';
-import { checkChains, checkMachine, checkConflicts, missingPackages, installMissing } from './needs.ts';
+import { checkChains, checkConflicts, checkMachine, installMissing, missingPackages } from './needs.ts';
 import { openPackages, type Packages } from './packages.ts';
 import { doctorOn, tryPaths } from './paths.ts';
 import { quote, reasonOf } from './shell.ts';
 import { moveToSite, prepareMembers } from './site.ts';
-import { placeVolumes, planVolumes, parseVolumeStorage } from './volumes.ts';
-import { CONFIRMED_LABEL_PREFIX } from '../../../protocol/base/formats/labels.ts';
-import { labelsIn } from './flags.ts';
+import { parseVolumeStorage, placeVolumes, planVolumes } from './volumes.ts';
 
 async function supply(host: Addition): Promise<void> {
   const { context, shell, options } = host;
@@ -339,7 +337,7 @@ async function confirmWorker(
   const { confirmed } = (await context.call('GET /hosts/:host', { params })).data;
   const news = facts.filter(([subject, value]) => confirmed && confirmed[subject] !== value);
   if (news.length === 0) return false;
-  const set = Object.fromEntries(news.map(([subject, value]) => [CONFIRMED_LABEL_PREFIX + subject, value]));
+  const set = Object.fromEntries(news.map(([subject, value]) => [CONFIRMED_ATTR_PREFIX + subject, value]));
   await context.call('POST /hosts/:host/labels', { params, body: { set } });
   return true;
 }

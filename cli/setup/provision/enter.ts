@@ -1,22 +1,20 @@
 /** Runs `shoal init` or `shoal join` on the host that `shoal host add` has set up. */
 
-import type { HostInfo, Membership } from '../../../protocol/base/contract/api.ts';
-import { SITE_LABEL } from '../../../protocol/base/formats/labels.ts';
+import type { HostInfo, JoinResult } from '../../../protocol/base/contract/api.ts';
+import { PUBLIC_ADDRESS_LABEL, SITE_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { isPublicIpv4 } from '../../../protocol/base/formats/public-address.ts';
 import { WIREGUARD_PORT } from '../../../protocol/base/words/encryption.ts';
 import { badRequest } from '../../base/failure.ts';
 import { oneLine } from '../../base/output/output.ts';
+import type { Context } from '../../connection/context.ts';
 import type { Addition } from './addition.ts';
 import { publicAddressOf } from './encrypt.ts';
 import { dataOf, readFacts, runWithAgent } from './facts.ts';
 import { addressesOf, isSet, natAddress } from './flags.ts';
-import type { Mesh } from './members.ts';
+import type { ConnectedHost, Mesh } from './members.ts';
 import { firewallAdvice } from './needs.ts';
 import { quote, reasonOf } from './shell.ts';
 import { agentPort, hasSites, isForwarded } from './site.ts';
-import { PUBLIC_ADDRESS_LABEL } from '../../../protocol/base/formats/labels.ts';
-import { isPublicIpv4 } from '../../../protocol/base/formats/public-address.ts';
-import type { Context } from '../../connection/context.ts';
-import type { ConnectedHost } from './members.ts';
 
 const INVITE_MS = 15 * 60_000;
 
@@ -36,7 +34,7 @@ function flagsOf({ context, shell, options }: Addition, outer: string | undefine
 }
 
 /** Takes the host's mesh from the answer of `init` or `join`, since a new member may be too busy for another question. */
-async function noteMembership(host: Addition, answer: Membership | undefined): Promise<void> {
+async function noteMembership(host: Addition, answer: JoinResult | undefined): Promise<void> {
   const { facts, shell } = host;
   if (facts.agent && answer)
     host.facts = { ...facts, agent: { ...facts.agent, mesh: answer.mesh, host: answer.host, id: answer.id } };
@@ -59,7 +57,7 @@ export async function createMesh(host: Addition): Promise<void> {
     throw badRequest(`${shell.name} is installed, but cannot create a mesh: ${reasonOf(ran)}${why}`);
   }
   host.changes.push('created');
-  await noteMembership(host, dataOf<Membership>(ran.out));
+  await noteMembership(host, dataOf<JoinResult>(ran.out));
   if (!isInDoubt || (await isForwarded(outer, host.facts))) await labelPublicAddress(host, outer, true);
   else
     context.tell(
@@ -82,7 +80,7 @@ export async function joinMesh(host: Addition, { hosts }: Mesh): Promise<void> {
     tellFirewall(host, hosts);
     throw badRequest(`${shell.name} is installed, but cannot join: ${reasonOf(ran)}`);
   }
-  const membership = dataOf<Membership>(ran.out);
+  const membership = dataOf<JoinResult>(ran.out);
   const { notes = [], isBehindNat } = membership ?? {};
   for (const note of notes) context.tell(`note: ${oneLine(note)}`);
   host.changes.push('joined');

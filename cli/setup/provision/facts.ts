@@ -4,7 +4,7 @@ import { tryOr } from '../../../protocol/base/failures/try-or.ts';
 import { badRequest } from '../../base/failure.ts';
 import { oneLine } from '../../base/output/output.ts';
 import type { Processor } from '../../install/archive.ts';
-import { type ScriptResult, reasonOf, type Shell } from './shell.ts';
+import { reasonOf, type ScriptResult, type Shell } from './shell.ts';
 
 export interface Facts {
   /** `uname -sm` */

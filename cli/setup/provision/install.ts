@@ -6,7 +6,7 @@ import { oneLine } from '../../base/output/output.ts';
 import { versionText } from '../../base/process/own-version.ts';
 import type { Context } from '../../connection/context.ts';
 import type { Package } from '../../install/archive.ts';
-import { quote, type ScriptResult, reasonOf, type Shell } from './shell.ts';
+import { quote, reasonOf, type ScriptResult, type Shell } from './shell.ts';
 
 const INSTALLER = new URL('../../install/install.sh', import.meta.url);
 

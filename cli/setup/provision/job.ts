@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { UsageError } from '../../base/failure.ts';
+import { oneLine } from '../../base/output/output.ts';
 import { endOnInterrupt } from '../../base/process/interrupt.ts';
 import type { Context } from '../../connection/context.ts';
 import { readSshAddress, type SshAddress } from '../../connection/ssh/address.ts';
-import { oneLine } from '../../base/output/output.ts';
 
 export interface JobOptions {
   package?: string[];

@@ -49,7 +49,11 @@ export const connectToHost = async (job: Job, address: SshAddress | null): Promi
  * Returns a function that logs in to a member. Remembered addresses come first, then the member's address in the mesh with
  * `user`. The agent that answers there must be that member.
  */
-export function memberFinder(job: Job, mesh: Mesh, user?: string): (host: HostInfo) => Promise<ConnectedHost> {
+export function memberFinder(
+  job: Job,
+  mesh: Mesh,
+  user?: string,
+): (host: HostInfo) => Promise<ConnectedHost> {
   const { remote, io } = job.context;
   const remembered = readContexts(io.env).contexts.find((one) => one.mesh === mesh.id)?.hosts ?? [];
   const known = [...(remote === null ? [] : [remote]), ...remembered].map(readTarget);
@@ -59,7 +63,9 @@ export function memberFinder(job: Job, mesh: Mesh, user?: string): (host: HostIn
     const key = address ? urlOf(address) : '';
     const attempt =
       tried.get(key) ??
-      connectToHost(job, address).catch((error) => (error instanceof CommandError ? error : Promise.reject(error)));
+      connectToHost(job, address).catch((error) =>
+        error instanceof CommandError ? error : Promise.reject(error),
+      );
     tried.set(key, attempt);
     return attempt;
   };
@@ -83,7 +89,12 @@ export function memberFinder(job: Job, mesh: Mesh, user?: string): (host: HostIn
 }
 
 /** Logs in to the hosts that the command names, by their name in the mesh or as USER@HOST. No name stands for all hosts. */
-export async function connectToMembers(job: Job, mesh: Mesh, names: string[], user?: string): Promise<Member[]> {
+export async function connectToMembers(
+  job: Job,
+  mesh: Mesh,
+  names: string[],
+  user?: string,
+): Promise<Member[]> {
   const find = memberFinder(job, mesh, user);
   const members = new Map<string, Member>();
   for (const name of names.length > 0 ? names : mesh.hosts.map(({ id }) => id)) {
@@ -92,7 +103,9 @@ export async function connectToMembers(job: Job, mesh: Mesh, names: string[], us
     const known = mesh.hosts.map((one) => one.name);
     if (!host)
       throw badRequest(
-        direct ? `no agent of this mesh answers at ${name}` : `there is no host ${name}${didYouMean(name, known)}`,
+        direct
+          ? `no agent of this mesh answers at ${name}`
+          : `there is no host ${name}${didYouMean(name, known)}`,
       );
     if (!direct && host.state !== 'alive')
       throw badRequest(

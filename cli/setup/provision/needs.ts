@@ -2,13 +2,13 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isOlderVersion } from '../../../protocol/base/formats/releases.ts';
-import { MISSING_CHAIN_PATTERN } from '../../../protocol/base/words/docker-chains.ts';
+import { IPTABLES_CHAIN_ERROR } from '../../../protocol/base/words/docker-chains.ts';
 import { badRequest } from '../../base/failure.ts';
 import type { Context } from '../../connection/context.ts';
 import type { Processor } from '../../install/archive.ts';
 import type { Facts } from './facts.ts';
 import { isSet } from './flags.ts';
-import { quote, type ScriptResult, reasonOf, type Shell } from './shell.ts';
+import { quote, reasonOf, type ScriptResult, type Shell } from './shell.ts';
 
 export interface MissingPackages {
   /** `has no Docker, nft` */
@@ -73,7 +73,7 @@ const TRY_NETWORK =
 /** Throws CommandError if a reload of the firewall has deleted Docker's chains, without which it makes no network. */
 export async function checkChains(shell: Shell, facts: Facts, flags: readonly string[]): Promise<void> {
   if (!facts.docker || facts.hasDockerChains || isSet('--engine', flags, facts)) return;
-  if (MISSING_CHAIN_PATTERN.test((await shell.run(TRY_NETWORK)).words))
+  if (IPTABLES_CHAIN_ERROR.test((await shell.run(TRY_NETWORK)).words))
     throw badRequest(
       `Docker's own firewall chains are gone on ${shell.name}, so it cannot create networks: run \`sudo systemctl restart docker\` there, which restarts its containers`,
     );

@@ -1,6 +1,6 @@
 /** Finds the package for a processor: from `--package`, this installation, its release, npm or a member, in that order. */
-import { createWriteStream, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { copyFileSync, createWriteStream, mkdirSync, statSync, writeFileSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { fileURLToPath } from 'node:url';
 import { badRequest } from '../../base/failure.ts';
@@ -10,8 +10,6 @@ import { hasMachineCode, makePackage, programOf, unpack } from '../../install/ma
 import type { Job } from './job.ts';
 import { downloadReleased } from './released.ts';
 import { reasonOf, type Shell } from './shell.ts';
-import { copyFileSync, mkdirSync, statSync } from 'node:fs';
-import { dirname } from 'node:path';
 
 /** Yields shells on members whose program may be copied for this processor. */
 type Members = (processor: Processor) => AsyncIterable<Shell>;

@@ -53,6 +53,8 @@ export async function downloadReleased(job: Job, processor: Processor): Promise<
     throw badRequest(`${shown} does not match its checksum: run this again, or use --package FILE`);
   const found = await readPackage(file).catch(() => null);
   if (found?.processor === processor && versionText(found) === versionText(OWN_VERSION)) return found;
-  context.tell(`note: ${shown} is not used, since it is not ${versionText(OWN_VERSION)} for linux-${processor}`);
+  context.tell(
+    `note: ${shown} is not used, since it is not ${versionText(OWN_VERSION)} for linux-${processor}`,
+  );
   return null;
 }

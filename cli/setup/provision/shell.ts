@@ -55,7 +55,12 @@ const shellCommand = (script: string): string => `sh -c ${quote(`${PRELUDE}; ${s
 export const reasonOf = ({ code, words }: ScriptResult): string =>
   oneLine(words.trim().split('\n').at(-1) ?? '').replace(/^shoal: /, '') || `exit code ${code}`;
 
-async function execute({ context, doing }: Job, name: string, argv: string[], inputs: Input[]): Promise<ScriptResult> {
+async function execute(
+  { context, doing }: Job,
+  name: string,
+  argv: string[],
+  inputs: Input[],
+): Promise<ScriptResult> {
   const [command = '', ...args] = argv;
   const child = spawn(command, args, { env: context.io.env });
   const chunks: Buffer[] = [];

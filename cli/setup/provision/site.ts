@@ -9,8 +9,8 @@ import type { Context } from '../../connection/context.ts';
 import { dataOf, type Facts, runWithAgent } from './facts.ts';
 import { flagValue } from './flags.ts';
 import type { Job } from './job.ts';
-import { type Mesh, memberFinder, type ConnectedHost } from './members.ts';
-import { missingPackages, installMissing } from './needs.ts';
+import { type ConnectedHost, type Mesh, memberFinder } from './members.ts';
+import { installMissing, missingPackages } from './needs.ts';
 import { quote, reasonOf } from './shell.ts';
 
 const DEFAULT_PORT = 7946;

@@ -10,7 +10,7 @@ import type { Package, Processor } from '../../install/archive.ts';
 import { dataOf, readFacts, runWithAgent } from './facts.ts';
 import { install } from './install.ts';
 import { type JobOptions, withJob } from './job.ts';
-import { type Member, type Mesh, connectToMembers, readMesh } from './members.ts';
+import { connectToMembers, type Member, type Mesh, readMesh } from './members.ts';
 import { checkVersionMix } from './mix.ts';
 import { checkMachine } from './needs.ts';
 import { openPackages, type Packages } from './packages.ts';
@@ -163,7 +163,12 @@ export function upgradeHosts(context: Context, names: string[], options: Upgrade
     // Only a member with this program's version can give its package.
     const members = async function* (processor: Processor) {
       for (const { shell, facts } of steps)
-        if (facts.isInstalled && facts.processor === processor && facts.agent && isSame(facts.agent, OWN_VERSION))
+        if (
+          facts.isInstalled &&
+          facts.processor === processor &&
+          facts.agent &&
+          isSame(facts.agent, OWN_VERSION)
+        )
           yield shell;
     };
     const packages = await openPackages(job, sources, members);

@@ -1,7 +1,7 @@
 /** `shoal host volumes` and `shoal host add --volumes`: puts Docker's volumes on xfs. `install/volumes.sh` has the steps. */
 
 import { readFileSync } from 'node:fs';
-import { HOST_ID_LABEL, PROXY_LABEL, RESTIC_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { HOST_ID_LABEL, PROXY_CONTAINER_LABEL, RESTIC_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { isOlderVersion, PREVIOUS_RELEASE } from '../../../protocol/base/formats/releases.ts';
 import { formatBytes } from '../../../protocol/base/text/bytes.ts';
 import { badRequest, EXIT, UsageError } from '../../base/failure.ts';
@@ -12,7 +12,7 @@ import { type Context, sayJson } from '../../connection/context.ts';
 import { readFacts } from './facts.ts';
 import { type JobOptions, withJob } from './job.ts';
 import { type ConnectedHost, connectToMembers, readMesh } from './members.ts';
-import { missingPackages, installMissing } from './needs.ts';
+import { installMissing, missingPackages } from './needs.ts';
 import { quote, reasonOf } from './shell.ts';
 
 export interface VolumesOptions extends JobOptions {
@@ -41,7 +41,11 @@ export function parseVolumeStorage(written: string): VolumeStorage {
 
 const rootOf = ({ facts }: ConnectedHost): string => facts.dockerRoot || '/var/lib/docker';
 
-async function run(host: ConnectedHost, action: 'check' | 'copy' | 'switch' | 'grow', room: VolumeStorage): Promise<string> {
+async function run(
+  host: ConnectedHost,
+  action: 'check' | 'copy' | 'switch' | 'grow',
+  room: VolumeStorage,
+): Promise<string> {
   const words = [action, rootOf(host), String(room)].map(quote).join(' ');
   const ran = await host.shell.run(`exec sh -c "$(cat)" sh ${words}`, readFileSync(SCRIPT, 'utf8'));
   if (ran.code !== 0) throw badRequest(`${host.shell.name}: ${reasonOf(ran)}`);
@@ -60,7 +64,9 @@ export async function planVolumes(host: ConnectedHost, room: VolumeStorage): Pro
   return plan;
 }
 
-const MARKS = [HOST_ID_LABEL, PROXY_LABEL, RESTIC_LABEL].map((label) => `{{index .Config.Labels "${label}"}}`);
+const MARKS = [HOST_ID_LABEL, PROXY_CONTAINER_LABEL, RESTIC_LABEL].map(
+  (label) => `{{index .Config.Labels "${label}"}}`,
+);
 const LIST = `export DOCKER_HOST=unix:///var/run/docker.sock; set -e; ids=$(docker ps --quiet)
 [ -z "$ids" ] || docker inspect --format '{{.Name}} {{.HostConfig.AutoRemove}} ${MARKS.join('')}' $ids`;
 

@@ -9,9 +9,9 @@ import { colocatedServices, colocatedSlots } from '../../model/services/groups.t
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import {
   type AnonymousRecord,
-  inheritedVolumes,
   anonymousDatabases,
   hasFiles,
+  inheritedVolumes,
   isAnonymousGivenUp,
 } from '../../model/volumes/anonymous.ts';
 import { homesOnOtherHosts } from '../../model/volumes/home.ts';

@@ -49,7 +49,10 @@ export const equivalentTasksOn = (host: Candidate, { antiAffinity: keys, service
 const relatedTasks = (host: Candidate, keys: AntiAffinity): number =>
   tasksOf(host, keys.image) - tasksOf(host, keys.command);
 
-export function antiAffinityAmong(service: Service, hosts: readonly Candidate[]): TaskRequest['antiAffinity'] {
+export function antiAffinityAmong(
+  service: Service,
+  hosts: readonly Candidate[],
+): TaskRequest['antiAffinity'] {
   const keys = antiAffinityOf(service);
   return keys && { ...keys, fewestRelated: Math.min(...hosts.map((host) => relatedTasks(host, keys))) };
 }

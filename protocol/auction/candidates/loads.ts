@@ -49,7 +49,7 @@ export const idleCpuNeeded = ({ autoscale, slots }: Service): number =>
   autoscale && slots.length > autoscale.min ? autoscale.cpus * 1e9 : 0;
 
 /** A task that replaces one on the same host gets the CPU of that one. */
-export const hasCpuFor = (host: Candidate, { slot, idleNanoCpus }: TaskRequest): boolean =>
+export const hasIdleCpuFor = (host: Candidate, { slot, idleNanoCpus }: TaskRequest): boolean =>
   !idleNanoCpus || host.slots.has(slot) || idleNanoCpus <= host.idleNanoCpus;
 
 /** Sets the loads that count for the score: those of the records, which are the same on every host. */

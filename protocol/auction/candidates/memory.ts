@@ -20,7 +20,10 @@ export const isInMeasuredLoad = (body: ClaimBody): boolean =>
 const largestUses = new WeakMap<readonly RowEntry[], { ofAll: number; withoutCache: number }>();
 
 /** Returns the largest measured memory use among the service's claims, of any version and host, or else the task's reservation. Figures from release 0.6, which include the page cache, count only until one task is measured again. */
-export function expectedMemory(state: State, { slot, memoryBytes }: Pick<TaskRequest, 'slot' | 'memoryBytes'>): number {
+export function expectedMemory(
+  state: State,
+  { slot, memoryBytes }: Pick<TaskRequest, 'slot' | 'memoryBytes'>,
+): number {
   const entries = entriesOfService(state.table, slotService(slot));
   let largest = largestUses.get(entries);
   if (largest === undefined) {

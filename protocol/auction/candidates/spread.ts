@@ -15,7 +15,10 @@ export const spreadZoneOf = (host: Candidate, attributes: readonly string[]): st
   attributes.map((attribute) => attributeOf(host, attribute)?.toLowerCase()).join('/');
 
 /** Returns one function for each `spread` preference, which counts the other replicas in the zone of a host. */
-export function zoneCounters(item: TaskRequest, hosts: readonly Candidate[]): ((host: Candidate) => number)[] {
+export function zoneCounters(
+  item: TaskRequest,
+  hosts: readonly Candidate[],
+): ((host: Candidate) => number)[] {
   return item.spreadOver.map((_, at) => {
     const attributes = item.spreadOver.slice(0, at + 1);
     const counts = new Map<string, number>();

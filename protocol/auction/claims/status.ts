@@ -3,8 +3,8 @@
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import {
-  endpointDeadSince,
   answersAtOwnAddress,
+  endpointDeadSince,
   lacksAgentOrEngine,
   tcpPort,
   unattendedSince,
@@ -58,7 +58,8 @@ function ownStatus(state: State, entry: ClaimEntry): ClaimStatus {
   return {
     counts: true,
     serves:
-      (state.now < opensAt ? answers(state, entry) : answersAtOwnAddress(state, entry)) && !hasEnded(state, entry),
+      (state.now < opensAt ? answers(state, entry) : answersAtOwnAddress(state, entry)) &&
+      !hasEnded(state, entry),
     opensAt,
   };
 }
@@ -69,7 +70,7 @@ const hasEnded = ({ local }: State, { body }: ClaimEntry): boolean =>
 const answers = (state: State, entry: ClaimEntry): boolean => endpointDeadSince(state, entry) === null;
 
 /** True if DNS lists the container only because it still answers at its own address, although its slot is open (rule V21). */
-export function isLastResort(state: State, entry: ClaimEntry): boolean {
+export function isDnsLastResort(state: State, entry: ClaimEntry): boolean {
   const { serves, opensAt } = claimStatus(state, entry);
   return serves && state.now >= opensAt;
 }

@@ -1,7 +1,7 @@
 /** Explains a claim to people in one line: its reasons in words, with host names. */
 
 import { type FailureRecord, followsFailure, type TaskReason } from '../../base/reasons/reason.ts';
-import { type ReasonContext, describeReason } from '../../base/reasons/words.ts';
+import { describeReason, type ReasonContext } from '../../base/reasons/words.ts';
 import type { State } from '../../base/state.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import { withMissingVolumeAdvice } from '../../model/volumes/advice.ts';

@@ -1,4 +1,4 @@
-import type { PlacementFilter, StaticHostFacts, HostNeeds } from './filter.ts';
+import type { HostNeeds, PlacementFilter, StaticHostFacts } from './filter.ts';
 
 /** Refuses a host with fewer cores than the task's CPU limit, since Docker would not create the container. */
 export const coresFilter: PlacementFilter<StaticHostFacts, HostNeeds> = {

@@ -1,6 +1,10 @@
 /** Checks the constraints that a service names. `services/constraints` parses them. */
-import { parseConstraint, unmetConstraint, unmetConstraintText } from '../../model/services/constraints/parse.ts';
-import type { PlacementFilter, StaticHostFacts, TaskRequest, HostNeeds } from './filter.ts';
+import {
+  parseConstraint,
+  unmetConstraint,
+  unmetConstraintText,
+} from '../../model/services/constraints/parse.ts';
+import type { HostNeeds, PlacementFilter, StaticHostFacts, TaskRequest } from './filter.ts';
 
 export const constraintFilter: PlacementFilter<StaticHostFacts, HostNeeds> = {
   name: 'constraint',

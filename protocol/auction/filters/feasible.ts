@@ -1,7 +1,7 @@
 /** Answers whether a host can run a group of services, for everybody who chooses a host outside an auction (rule C71). */
 
 import type { HostRequirement } from '../../base/engine.ts';
-import { isWithin, isBindPath } from '../../base/formats/folder.ts';
+import { isBindPath, isWithin } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { hostBody } from '../../membership/verdict/view.ts';
@@ -9,7 +9,7 @@ import { hostAttributes } from '../../model/services/constraints/describe.ts';
 import type { Service } from '../../model/services/read.ts';
 import { writersFoldersReadBy } from '../../model/services/read-folders.ts';
 import { volumeSources } from '../../model/volumes/of-slot.ts';
-import type { StaticHostFacts, HostNeeds } from './filter.ts';
+import type { HostNeeds, StaticHostFacts } from './filter.ts';
 import { whyInfeasible } from './index.ts';
 
 /** `hasData`: the host has the group's anonymous volumes, so only the requirements of its leader count. */
@@ -27,7 +27,9 @@ export function staticHostFacts(state: State, host: HostId): StaticHostFacts {
 /** Returns what a service needs of a host, without the required paths that come with the data of `group`. */
 export const hostNeedsOf = (service: Service, group: readonly Service[] = []): HostNeeds => ({
   constraints: service.constraints,
-  requirements: service.requirements.filter((one) => !group.some((user) => mayBeCreatedByTask(one, dataOf(user)))),
+  requirements: service.requirements.filter(
+    (one) => !group.some((user) => mayBeCreatedByTask(one, dataOf(user))),
+  ),
   limitNanoCpus: service.spec.TaskTemplate.Resources?.Limits?.NanoCPUs ?? 0,
 });
 

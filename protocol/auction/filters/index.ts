@@ -1,5 +1,5 @@
 /** All placement filters. The first one that refuses a host gives the reason. To add a filter, write its file and list it here. */
-import { addedReplica } from './added-replica.ts';
+import { autoscaleFilter } from './added-replica.ts';
 import { availabilityFilter } from './availability.ts';
 import { coresFilter } from './cores.ts';
 import { dataHomeFilter } from './data.ts';
@@ -7,7 +7,7 @@ import { diskFilter } from './disk.ts';
 import { engineFilter } from './engine.ts';
 import { constraintFilter } from './expression.ts';
 import { filesFilter } from './files.ts';
-import type { Candidate, PlacementFilter, StaticHostFacts, TaskRequest, HostNeeds } from './filter.ts';
+import type { Candidate, HostNeeds, PlacementFilter, StaticHostFacts, TaskRequest } from './filter.ts';
 import { leaderFilter } from './leader.ts';
 import { globalSlotFilter } from './own-host.ts';
 import { backOffFilter } from './pause.ts';
@@ -18,11 +18,32 @@ import { capacityFilter } from './room.ts';
 import { siteFilter } from './site.ts';
 
 const PERMANENT = [constraintFilter, requirementsFilter, coresFilter];
-const TEMPORARY = [filesFilter, availabilityFilter, engineFilter, diskFilter, backOffFilter, maxReplicasFilter, portsFilter, capacityFilter, addedReplica];
-const FILTERS: PlacementFilter[] = [globalSlotFilter, dataHomeFilter, leaderFilter, siteFilter, ...PERMANENT, ...TEMPORARY];
+const TEMPORARY = [
+  filesFilter,
+  availabilityFilter,
+  engineFilter,
+  diskFilter,
+  backOffFilter,
+  maxReplicasFilter,
+  portsFilter,
+  capacityFilter,
+  autoscaleFilter,
+];
+const FILTERS: PlacementFilter[] = [
+  globalSlotFilter,
+  dataHomeFilter,
+  leaderFilter,
+  siteFilter,
+  ...PERMANENT,
+  ...TEMPORARY,
+];
 
 /** Returns why the host could not run these tasks even if it were idle, or null (rule C71). `hasData`: it has their anonymous volumes. */
-export function whyInfeasible(host: StaticHostFacts, group: readonly HostNeeds[], hasData = false): string | null {
+export function whyInfeasible(
+  host: StaticHostFacts,
+  group: readonly HostNeeds[],
+  hasData = false,
+): string | null {
   const filters = PERMANENT.filter(({ outranksData }) => outranksData || !hasData);
   return group.flatMap((task) => filters.flatMap((filter) => filter.refuse(host, task) ?? []))[0] ?? null;
 }

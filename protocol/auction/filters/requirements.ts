@@ -1,6 +1,6 @@
 import type { HostRequirement } from '../../base/engine.ts';
 import { parseMountRequirement } from '../../model/services/shared-folders.ts';
-import type { PlacementFilter, StaticHostFacts, TaskRequest, HostNeeds } from './filter.ts';
+import type { HostNeeds, PlacementFilter, StaticHostFacts, TaskRequest } from './filter.ts';
 
 /** Refuses a host that lacks a file, device, runtime or processor which the task needs. */
 export const requirementsFilter: PlacementFilter<StaticHostFacts, HostNeeds> = {

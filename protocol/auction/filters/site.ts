@@ -9,4 +9,5 @@ export const siteFilter: PlacementFilter = {
       : null,
 };
 
-export const isAtRequestedSite = (candidate: Candidate, item: TaskRequest): boolean => candidate.site === item.site?.name;
+export const isAtRequestedSite = (candidate: Candidate, item: TaskRequest): boolean =>
+  candidate.site === item.site?.name;

@@ -10,7 +10,7 @@ import { hostAttributes } from '../../model/services/constraints/describe.ts';
 import { unmetConstraint } from '../../model/services/constraints/parse.ts';
 import { specImage } from '../../model/services/image.ts';
 import { hasBuiltImage } from '../../model/services/options/built.ts';
-import { isStopped, isOneOff, type Service } from '../../model/services/read.ts';
+import { isOneOff, isStopped, type Service } from '../../model/services/read.ts';
 import { type ImageStatusReport, MAX_IMAGE_NAME_LENGTH, MAX_IMAGE_REPORTS } from '../../rows/records/host.ts';
 
 type Status = ImageStatusReport['status'];
@@ -18,7 +18,8 @@ type Status = ImageStatusReport['status'];
 const MIN_RETRY_MS: Millis = 5_000;
 const MAX_RETRY_MS: Millis = 10 * 60_000;
 
-export const imageReportsOf = (state: State, host: HostId): ImageStatusReport[] => hostBody(state, host)?.images ?? [];
+export const imageReportsOf = (state: State, host: HostId): ImageStatusReport[] =>
+  hostBody(state, host)?.images ?? [];
 
 export const imageStatus = (state: State, host: HostId, image: string): Status | undefined =>
   imageReportsOf(state, host).find((report) => report.image === image)?.status;

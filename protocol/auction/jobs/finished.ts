@@ -5,14 +5,14 @@
 
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
-import { scheduleEvaluation, type State } from '../../base/state.ts';
+import { type State, scheduleEvaluation } from '../../base/state.ts';
 import { winnerBidWaitMs } from '../../gossip/bid-delay.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
 import { responsibleFor } from '../../membership/verdict/responsible.ts';
 import { hostBody, hostName, isDrained, liveHosts } from '../../membership/verdict/view.ts';
 import { containerJoins } from '../../model/services/options/joins.ts';
 import { isStopped, type Service } from '../../model/services/read.ts';
-import { NO_CONTAINER, CLAIM_PHASE } from '../../rows/records/claim.ts';
+import { CLAIM_PHASE, NO_CONTAINER_FIELDS } from '../../rows/records/claim.ts';
 import { type ClaimEntry, compareClaims } from '../claims/order.ts';
 import { writeClaim } from '../claims/write.ts';
 import { isWantedIn, wantedClaims } from '../slots/rollout-rows.ts';
@@ -78,14 +78,14 @@ function keepStoredSuccess(state: State, job: Service, slot: Slot): boolean {
   const stored = storedSuccess(state, job);
   if (!stored) return false;
   if (!isDrained(state, state.self) && takesTurn(state, slot, stored.host))
-    writeSuccess(state, job, slot, stored.endedAt);
+    writeSuccessClaim(state, job, slot, stored.endedAt);
   return true;
 }
 
 /** Records that the present version of a job has succeeded in this slot, and starts nothing. */
-export function writeSuccess(state: State, job: Service, slot: Slot, endedAt: number | undefined): void {
+export function writeSuccessClaim(state: State, job: Service, slot: Slot, endedAt: number | undefined): void {
   writeClaim(state, slot, job.generation, {
-    ...NO_CONTAINER,
+    ...NO_CONTAINER_FIELDS,
     run: CLAIM_PHASE.healthy,
     ran: true,
     finished: true,
@@ -132,7 +132,7 @@ function takeOverRecord(
 ): void {
   writeClaim(state, view.slot, generation, {
     ...body,
-    ...NO_CONTAINER,
+    ...NO_CONTAINER_FIELDS,
     ranOn: body.ranOn ?? hostName(state, row.origin),
     term: view.nextTerm,
     boot: state.facts.boot,

@@ -5,7 +5,7 @@ import { httpCheckOf } from '../../base/formats/check.ts';
 import type { State } from '../../base/state.ts';
 import { hlcOfStamp } from '../../base/time.ts';
 import { type FileUse, fileUses, withFileVersions } from '../../model/files/uses.ts';
-import { newestVersion, type FileVersion, fileVersionsOf } from '../../model/objects/files/versions.ts';
+import { type FileVersion, fileVersionsOf, newestVersion } from '../../model/objects/files/versions.ts';
 import { isOneOff, portsOf, type Service } from '../../model/services/read.ts';
 import { type ClaimBody, hasWon } from '../../rows/records/claim.ts';
 import { wantedClaims } from '../slots/rollout-rows.ts';
@@ -15,12 +15,13 @@ import { isDeployJob } from './former-runs.ts';
 /** True if the task has ended the way a job does. A migration may be a plain service with `restart: "no"`. A crashed server with that policy differs by having a port or a health check. */
 export function isEndOfJob(spec: ServiceSpec, { finished, exitCode }: ClaimBody): boolean {
   const mayServe =
-    portsOf(spec).length > 0 || (spec.TaskTemplate.ContainerSpec.Healthcheck ?? httpCheckOf(spec)) !== undefined;
+    portsOf(spec).length > 0 ||
+    (spec.TaskTemplate.ContainerSpec.Healthcheck ?? httpCheckOf(spec)) !== undefined;
   return finished && (exitCode === 0 || !mayServe);
 }
 
 /** True for a job that keeps its configs and secrets, since it has ended or is in its first try. A job that waits or keeps failing may need the new content. */
-export function keepsFiles(state: State, service: Service): boolean {
+export function jobKeepsOldFiles(state: State, service: Service): boolean {
   if (service.schedule) return false;
   const slots = specifiedSlots(state, service).map((slot) => wantedClaims(state, service, slot));
   if (isDeployJob(state, service))
@@ -32,10 +33,14 @@ export function keepsFiles(state: State, service: Service): boolean {
 
 /** True if the service may lack content that a command has set. */
 export const mayHaveOldFiles = (state: State, service: Service): boolean =>
-  isDeployJob(state, service) || keepsFiles(state, service);
+  isDeployJob(state, service) || jobKeepsOldFiles(state, service);
 
 /** Returns the newest version of a file that a server among `peers` has. */
-function servedVersion(state: State, { kind, name }: FileUse, peers: readonly Service[]): FileVersion | undefined {
+function servedVersion(
+  state: State,
+  { kind, name }: FileUse,
+  peers: readonly Service[],
+): FileVersion | undefined {
   const servers = peers.filter((one) => !isOneOff(one) && !mayHaveOldFiles(state, one));
   const used = new Set(servers.flatMap((one) => fileUses(one.spec)).map(({ id }) => id));
   return fileVersionsOf(state.table, kind, name).find(({ id }) => used.has(id));
@@ -46,7 +51,9 @@ export function withCurrentFiles(state: State, spec: ServiceSpec, peers: readonl
   return withFileVersions(spec, (use) => {
     const { kind, name, id } = use;
     const current = servedVersion(state, use, peers) ?? newestVersion(state.table, kind, name);
-    return current?.stack === null && (id === '' || hlcOfStamp(current.id) > hlcOfStamp(id)) ? current.id : id;
+    return current?.stack === null && (id === '' || hlcOfStamp(current.id) > hlcOfStamp(id))
+      ? current.id
+      : id;
   });
 }
 

@@ -9,8 +9,8 @@ import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { formatBytes } from '../../base/text/bytes.ts';
 import { equivalentTasksOn } from '../candidates/anti-affinity.ts';
-import { candidatesOf, taskRequest, reserveTask } from '../candidates/candidates.ts';
-import { hasCpuFor } from '../candidates/loads.ts';
+import { candidatesOf, reserveTask, taskRequest } from '../candidates/candidates.ts';
+import { hasIdleCpuFor } from '../candidates/loads.ts';
 import { hasMemoryFor } from '../candidates/memory.ts';
 import { replicasOn, spreadZoneOf } from '../candidates/spread.ts';
 import type { ClaimEntry } from '../claims/order.ts';
@@ -67,7 +67,9 @@ export function rebalanceGain(
   }
   if (source === item.pathsOn) return 0;
   // A host with more replicas gives first. Otherwise it would have to refill this host afterwards.
-  const besideTarget = hosts.filter((host) => spreadZoneOf(host, item.spreadOver) === spreadZoneOf(to, item.spreadOver));
+  const besideTarget = hosts.filter(
+    (host) => spreadZoneOf(host, item.spreadOver) === spreadZoneOf(to, item.spreadOver),
+  );
   if (besideTarget.some((host) => replicas(host) > replicas(from))) return 0;
   if (equivalentTasksOn(to, item) > equivalentTasksOn(from, item)) return 0;
   return hasReservations(item)
@@ -84,7 +86,7 @@ export function whyNotMoveTarget(host: Candidate, item: TaskRequest): string | n
   const refusal = host.quarantine.get(item.service) ?? filterRefusal(host, item)?.reason;
   if (refusal !== undefined) return refusal;
   if (host.strain.includes('memory') || host.headroomBytes <= 0) return 'its memory is nearly full';
-  if (!hasCpuFor(host, item)) return 'it has too little idle CPU';
+  if (!hasIdleCpuFor(host, item)) return 'it has too little idle CPU';
   return hasMemoryFor(host, item) ? null : `it cannot spare ${formatBytes(host.needOf(item))} of memory`;
 }
 

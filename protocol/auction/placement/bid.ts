@@ -11,7 +11,13 @@ import { floodWaitMs } from '../../gossip/spread.ts';
 import { hostBody, hostName, liveHosts } from '../../membership/verdict/view.ts';
 import { type Service, shortName } from '../../model/services/read.ts';
 import { rerunOrderOf } from '../../model/volumes/repeat.ts';
-import { type ClaimReasons, isHealthy, isReleased, NO_CONTAINER, CLAIM_PHASE } from '../../rows/records/claim.ts';
+import {
+  type AuctionRecord,
+  CLAIM_PHASE,
+  isHealthy,
+  isReleased,
+  NO_CONTAINER_FIELDS,
+} from '../../rows/records/claim.ts';
 import { bodyByOrigin } from '../../rows/records/table.ts';
 import { placementRequest } from '../candidates/candidates.ts';
 import type { ClaimWork } from '../claims/work.ts';
@@ -97,7 +103,7 @@ export function bidBody(state: State, service: Service, view: SlotView, nominati
     excludesCache: held?.excludesCache,
     kept: held?.kept,
     image: service.spec.TaskTemplate.ContainerSpec.Image,
-    ...NO_CONTAINER,
+    ...NO_CONTAINER_FIELDS,
     since: state.wall,
     attempts: attemptsIn(state, service, view.slot),
     crashLoop: held?.crashLoop,
@@ -129,7 +135,12 @@ function attemptsIn(state: State, service: Service, slot: Slot): number | undefi
   return Math.max(0, ...counts) || undefined;
 }
 
-export function createClaimWork(state: State, service: Service, view: SlotView, nomination: Nomination): ClaimWork {
+export function createClaimWork(
+  state: State,
+  service: Service,
+  view: SlotView,
+  nomination: Nomination,
+): ClaimWork {
   const alone = nomination.alone || liveHosts(state).length === 1;
   const delayMs = alone ? 0 : floodWaitMs(state) + bidDelayMs(state);
   const share = Math.max(MAX_EXPLAINED_BIDS, Math.floor(MAX_SHARED_BIDS / state.openSlots.size));
@@ -152,7 +163,7 @@ export function createClaimWork(state: State, service: Service, view: SlotView, 
  * Collects what `shoal why` shows later. Lists and numbers are cut to what a row may contain, since a mesh may be large and
  * hosts may report any load.
  */
-const reasonsOf = (nomination: Nomination, term: number, count: number): ClaimReasons => ({
+const reasonsOf = (nomination: Nomination, term: number, count: number): AuctionRecord => ({
   // Shows what every host would bid, since most of them write no bid (rule C14).
   bids: nomination.ranking.slice(0, count).map((ranked) => ({ ...ranked, term })),
   refused: nomination.refused

@@ -23,7 +23,7 @@ import { mayHandOverVolumes } from './pass-on.ts';
  * The facts at the time when the service was found idle. Once any of them changes, the service is evaluated
  * again.
  */
-export interface IdleService {
+export interface SettledService {
   service: Service;
   view: MembershipView;
   /** count of changes to the service's claims; while it waits for capacity, count of changes to all rows */
@@ -33,7 +33,7 @@ export interface IdleService {
   until: Millis;
 }
 
-export function isServiceIdle(state: State, service: Service): boolean {
+export function isServiceSettled(state: State, service: Service): boolean {
   const rest = state.atRest.get(service.id);
   return (
     rest !== undefined &&
@@ -51,7 +51,7 @@ const changedAt = ({ table }: State, service: Service, isWaiting: boolean): numb
  * Notes after an evaluation whether the service is idle. No service is idle before this host takes part in
  * auctions.
  */
-export function noteIfIdle(state: State, service: Service): void {
+export function noteIfSettled(state: State, service: Service): void {
   state.atRest.delete(service.id);
   if (!state.local.isReady) return;
   const desired = new Set(desiredSlots(state, service));

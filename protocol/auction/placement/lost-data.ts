@@ -6,9 +6,9 @@ import type { State } from '../../base/state.ts';
 import { confirmedSiteOf } from '../../membership/verdict/sites.ts';
 import { hostName, liveHosts } from '../../membership/verdict/view.ts';
 import { unmetConstraint } from '../../model/services/constraints/parse.ts';
-import { volumeHome, homesOnOtherHosts } from '../../model/volumes/home.ts';
+import { homesOnOtherHosts, volumeHome } from '../../model/volumes/home.ts';
 import { isLostHomeMarker, lostHostName } from '../../model/volumes/lost.ts';
-import { volumeUsers, slotVolumes } from '../../model/volumes/of-slot.ts';
+import { slotVolumes, volumeUsers } from '../../model/volumes/of-slot.ts';
 import { rowIds } from '../../rows/records/table.ts';
 import { volumeNameOfRowId } from '../../rows/records/volume.ts';
 import { emptyCandidate } from '../candidates/candidates.ts';
@@ -17,7 +17,7 @@ import { preferredSite } from './stack-site.ts';
 import { tasksTiedToVolume } from './volume-users.ts';
 
 /** Lists the live hosts that take tasks, meet the constraints of the volume's services, and have the other data of its tasks. */
-export function allowedHosts(state: State, volume: string): HostId[] {
+export function allowedRestoreHosts(state: State, volume: string): HostId[] {
   const users = volumeUsers(state, volume);
   const hasRest = (host: HostId): boolean =>
     users.every((service) =>
@@ -39,7 +39,7 @@ export function feasibleRestoreHosts(
   isAble: (host: HostId) => boolean = () => true,
 ): HostId[] {
   const group = tasksTiedToVolume(state, volume).map(({ service }) => service);
-  const allowed = allowedHosts(state, volume).filter(isAble);
+  const allowed = allowedRestoreHosts(state, volume).filter(isAble);
   const feasible = allowed.filter((host) => canRunGroup(state, host, group));
   return feasible.length > 0 ? feasible : allowed;
 }

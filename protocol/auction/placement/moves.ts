@@ -5,7 +5,7 @@
 
 import type { ReasonOf } from '../../base/reasons/reason.ts';
 import type { State } from '../../base/state.ts';
-import { isHealthy, highestTermRun } from '../../rows/records/claim.ts';
+import { highestTermRun, isHealthy } from '../../rows/records/claim.ts';
 import { entryOf } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 

@@ -13,9 +13,9 @@ import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
 import type { MembershipView } from '../../membership/verdict/state.ts';
 import {
   availabilityOf,
-  hostsChangedSince,
   hostBody,
   hostState,
+  hostsChangedSince,
   isKnownHost,
   knownHosts,
   membershipView,

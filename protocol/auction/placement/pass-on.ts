@@ -7,10 +7,10 @@ import { type Slot, slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { confirmedSiteOf } from '../../membership/verdict/sites.ts';
 import type { Service } from '../../model/services/read.ts';
-import { beginCommand } from '../../model/services/write.ts';
+import { beginCommandWrites } from '../../model/services/write.ts';
 import { copyHostsOf, volumeHome, writeHome } from '../../model/volumes/home.ts';
 import { remoteVolumesOf, volumeUsers } from '../../model/volumes/of-slot.ts';
-import { candidatesOf, whyDataElsewhere, placementRequest } from '../candidates/candidates.ts';
+import { candidatesOf, placementRequest, whyDataElsewhere } from '../candidates/candidates.ts';
 import type { Candidate } from '../filters/filter.ts';
 import { filterRefusal } from '../filters/index.ts';
 import { bestOf } from './rank.ts';
@@ -50,7 +50,7 @@ export function handOverRemoteVolumes(
   const near = able.filter(({ site }) => site === confirmedSiteOf(state, state.self));
   const best = bestOf(near.length > 0 ? near : able, item, candidates);
   if (!best) return;
-  beginCommand(state);
+  beginCommandWrites(state);
   for (const name of volumes) writeHome(state, name, best.host, true);
 }
 

@@ -5,7 +5,7 @@
 
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
-import { scheduleEvaluation, type State, startTimer } from '../../base/state.ts';
+import { type State, scheduleEvaluation, startTimer } from '../../base/state.ts';
 import { winnerBidWaitMs } from '../../gossip/bid-delay.ts';
 import { isEverybodyHeard } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';

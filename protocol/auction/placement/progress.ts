@@ -14,7 +14,7 @@ import { hasVolumes } from '../../model/volumes/of-slot.ts';
 import { isAnyJob } from '../jobs/former-runs.ts';
 import type { SlotView } from '../slots/slots.ts';
 import type { PassedOverHosts } from './nominate.ts';
-import type { OpenSlot, AuctionPlan } from './state.ts';
+import type { AuctionPlan, OpenSlot } from './state.ts';
 
 /** What a very slow host needs for each further slot, to read its service and to place it. */
 const PER_SLOT_MS = 100;
@@ -103,7 +103,7 @@ function dueAt({ config }: State, plan: AuctionPlan, waitMs: Millis): Millis {
 }
 
 /** Marks a plan as in doubt if its missing winners have all rows and are idle, since they will no longer bid. Called once a second. */
-export function noteIdleWinners(state: State): void {
+export function doubtStalledPlans(state: State): void {
   const { auction, membership, self } = state;
   for (const plan of auction.plans) {
     const isIdle = (host: HostId): boolean =>

@@ -2,9 +2,9 @@
 
 import { prefixHasher } from '../../base/random.ts';
 import { equivalentTasksOn } from '../candidates/anti-affinity.ts';
-import { hasCpuFor } from '../candidates/loads.ts';
+import { hasIdleCpuFor } from '../candidates/loads.ts';
 import { hasMemoryFor } from '../candidates/memory.ts';
-import { zoneCounters, otherReplicasOn } from '../candidates/spread.ts';
+import { otherReplicasOn, zoneCounters } from '../candidates/spread.ts';
 import type { Candidate, TaskRequest } from '../filters/filter.ts';
 import { oldTaskBlocksPort, scoreOf } from './score.ts';
 
@@ -32,7 +32,7 @@ const memory: Criterion = {
 const cpu: Criterion = {
   name: 'cpu',
   advantage: 'enough idle CPU for an added replica',
-  measures: (item) => (item.idleNanoCpus ? [(host) => Number(!hasCpuFor(host, item))] : []),
+  measures: (item) => (item.idleNanoCpus ? [(host) => Number(!hasIdleCpuFor(host, item))] : []),
 };
 
 const zones: Criterion = { name: 'zones', advantage: 'fewer replicas in its zone', measures: zoneCounters };
@@ -72,7 +72,17 @@ const paths: Criterion = {
 };
 
 /** The first criterion in which two hosts differ decides. If they differ in none, their scores do. */
-export const RANK_CRITERIA: readonly Criterion[] = [container, memory, cpu, zones, replicas, ports, alike, well, paths];
+export const RANK_CRITERIA: readonly Criterion[] = [
+  container,
+  memory,
+  cpu,
+  zones,
+  replicas,
+  ports,
+  alike,
+  well,
+  paths,
+];
 /** The criteria that spread a service evenly. Only these may move running tasks at any time (rule C65). */
 export const SPREAD_CRITERIA: readonly Criterion[] = [zones, replicas];
 
@@ -85,7 +95,11 @@ export interface RankMeasure {
   of(host: Candidate): number;
 }
 
-export const rankMeasures = (item: TaskRequest, hosts: readonly Candidate[], entries = RANK_CRITERIA): RankMeasure[] =>
+export const rankMeasures = (
+  item: TaskRequest,
+  hosts: readonly Candidate[],
+  entries = RANK_CRITERIA,
+): RankMeasure[] =>
   entries.flatMap(({ name, measures }) => measures(item, hosts).map((of) => ({ entry: name, of })));
 
 /** Returns the first criterion in which the hosts differ, with a lead that is positive if `a` is better. */
@@ -108,7 +122,10 @@ interface Contender {
   hash: number;
 }
 
-export const measureContenders = (hosts: readonly Candidate[], measures: readonly RankMeasure[]): Contender[] =>
+export const measureContenders = (
+  hosts: readonly Candidate[],
+  measures: readonly RankMeasure[],
+): Contender[] =>
   hosts.map((candidate) => ({
     candidate,
     counts: measures.map(({ of }) => of(candidate)),
@@ -117,7 +134,11 @@ export const measureContenders = (hosts: readonly Candidate[], measures: readonl
   }));
 
 /** `emptiest`: the first host by `byRankThenTasks`. */
-export function scoreContenders(contenders: readonly Contender[], item: TaskRequest, emptiest: Contender): void {
+export function scoreContenders(
+  contenders: readonly Contender[],
+  item: TaskRequest,
+  emptiest: Contender,
+): void {
   const hashOf = prefixHasher(`${item.slot}@`);
   for (const one of contenders) {
     const score = scoreOf(one.candidate, item, emptiest.candidate);
@@ -147,7 +168,11 @@ interface Ranked {
 }
 
 /** Sorts the best host first. The worse ones stay in the list, since they must bid if the best one does not. */
-export function rankHosts(takers: readonly Candidate[], item: TaskRequest, measures: readonly RankMeasure[]): Ranked[] {
+export function rankHosts(
+  takers: readonly Candidate[],
+  item: TaskRequest,
+  measures: readonly RankMeasure[],
+): Ranked[] {
   const contenders = measureContenders(takers, measures).sort(byRankThenTasks);
   const [emptiest] = contenders;
   if (!emptiest) return [];

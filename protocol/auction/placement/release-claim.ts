@@ -5,24 +5,24 @@
 
 import type { TaskReason } from '../../base/reasons/reason.ts';
 import { claimId, slotService } from '../../base/slot.ts';
-import { scheduleEvaluation, type State } from '../../base/state.ts';
+import { type State, scheduleEvaluation } from '../../base/state.ts';
 import { clampToPast } from '../../membership/verdict/past.ts';
 import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
 import { hostState, isDrained, isEverybodyHeard } from '../../membership/verdict/view.ts';
 import { ownOpenRun } from '../../model/schedules/runs.ts';
 import { isRollback } from '../../model/services/history.ts';
-import { isStopped, isGlobal, isOneOff, type Service } from '../../model/services/read.ts';
+import { isGlobal, isOneOff, isStopped, type Service } from '../../model/services/read.ts';
 import { writesAbandonedCopy } from '../../model/volumes/home.ts';
 import { isRunUndone } from '../../model/volumes/repeat.ts';
 import { isOnSupersededData } from '../../model/volumes/volume-failover.ts';
-import { hasWon, isBidding, isHealthy, isClaimStarting } from '../../rows/records/claim.ts';
-import { ableHosts, taskRequest, ownCandidateNow } from '../candidates/candidates.ts';
+import { hasWon, isBidding, isClaimStarting, isHealthy } from '../../rows/records/claim.ts';
+import { ableHosts, ownCandidateNow, taskRequest } from '../candidates/candidates.ts';
 import { type ClaimEntry, compareClaims } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
 import { hasTurnedUnhealthy } from '../claims/unhealthy.ts';
 import type { ClaimWork } from '../claims/work.ts';
 import { filterRefusal } from '../filters/index.ts';
-import { isForcedUpdate, isDeployJob } from '../jobs/former-runs.ts';
+import { isDeployJob, isForcedUpdate } from '../jobs/former-runs.ts';
 import { isRunningJob } from '../slots/one-off.ts';
 import { isWantedIn, mayStartIn, serviceAtGeneration } from '../slots/rollout-rows.ts';
 import type { SlotView } from '../slots/slots.ts';
@@ -44,7 +44,8 @@ export function reasonToRelease(
 ): TaskReason | null {
   // Each further write to data that was given up would be lost, so such a task waits for no successor (rule F5).
   if (!own.body.finished && isOnSupersededData(state, service, view.slot)) return { kind: 'taken-over' };
-  const version = own.row.group === service.generation ? service : serviceAtGeneration(state, service, own.row.group);
+  const version =
+    own.row.group === service.generation ? service : serviceAtGeneration(state, service, own.row.group);
   if (!own.body.finished && writesAbandonedCopy(state, version, view.slot))
     return { kind: 'unsuitable', hasEnded: false };
   // A scheduled task that has begun runs to its end: on a drained host, in an older version, and beside its twin from a partition.
@@ -163,7 +164,8 @@ function yieldedTo(state: State, own: ClaimEntry, rival: ClaimEntry): TaskReason
   const isRuledOut = own.body.placed === 'leaves';
   if (isRuledOut && rival.body.reason?.kind === 'awaits-end')
     return { kind: 'gives-way', to: rival.row.origin };
-  if (!isHealthy(rival.body) || isOnlyListener(state, own, rival) || !isRivalReached(state, rival)) return null;
+  if (!isHealthy(rival.body) || isOnlyListener(state, own, rival) || !isRivalReached(state, rival))
+    return null;
   if (isRuledOut) return { kind: 'unsuitable' };
   if (isShuttingDown(state, state.self)) return { kind: 'drained', to: rival.row.origin, isShutdown: true };
   return { kind: isLeaving(state, own) ? 'drained' : 'yielded', to: rival.row.origin };

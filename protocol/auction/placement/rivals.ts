@@ -3,9 +3,9 @@
 import type { ProbeOutcome } from '../../base/input.ts';
 import { splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { startTcpProbe, OTHER_SITE_CONNECT_MS } from '../../membership/verdict/probe.ts';
-import { isAtOtherSite } from '../../membership/verdict/sites.ts';
+import { OTHER_SITE_CONNECT_MS, startTcpProbe } from '../../membership/verdict/probe.ts';
 import { dialAddressOf } from '../../membership/verdict/reachability.ts';
+import { isAtOtherSite } from '../../membership/verdict/sites.ts';
 import { isOnOverlay } from '../../model/leases.ts';
 import type { ClaimBody } from '../../rows/records/claim.ts';
 import type { RowEntry } from '../../rows/records/kind.ts';
@@ -32,7 +32,8 @@ export function probeRival(state: State, rival: RowEntry<ClaimBody>, claim: stri
     return startTcpProbe(state, to, OTHER_SITE_CONNECT_MS, target);
   }
   startTcpProbe(state, { address: at.address, port: port.published }, confirmMs, target);
-  if (isOnOverlay(state, host, address)) startTcpProbe(state, { address, port: port.target }, confirmMs, target);
+  if (isOnOverlay(state, host, address))
+    startTcpProbe(state, { address, port: port.target }, confirmMs, target);
 }
 
 export function onRivalProbed(state: State, claim: string, outcome: ProbeOutcome): void {

@@ -7,7 +7,7 @@
  */
 
 import { sameImagePenalty } from '../candidates/anti-affinity.ts';
-import type { Candidate, TaskRequest, BinPacking } from '../filters/filter.ts';
+import type { BinPacking, Candidate, TaskRequest } from '../filters/filter.ts';
 
 /**
  * The term `tasks` fades as all hosts fill up. `excess` counts only the tasks above the emptiest host's, so one more task
@@ -57,7 +57,8 @@ export function scoreOf(candidate: Candidate, item: TaskRequest, emptiest = cand
   return Math.round(1_000_000 * value * fit);
 }
 
-export const hasReservations = ({ memoryBytes, nanoCpus }: TaskRequest): boolean => memoryBytes + nanoCpus > 0;
+export const hasReservations = ({ memoryBytes, nanoCpus }: TaskRequest): boolean =>
+  memoryBytes + nanoCpus > 0;
 
 function byLoad(candidate: Candidate, item: TaskRequest, emptiest: Candidate): Parts {
   const excess = Math.max(0, candidate.tasks - emptiest.tasks);

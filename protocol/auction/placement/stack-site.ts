@@ -7,10 +7,10 @@ import type { State } from '../../base/state.ts';
 import { confirmedSiteOf, hasSites } from '../../membership/verdict/sites.ts';
 import { presentHosts } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
-import { colocationLeader, colocatedServices } from '../../model/services/groups.ts';
+import { colocatedServices, colocationLeader } from '../../model/services/groups.ts';
 import { isGlobal, isOneOff, type Service } from '../../model/services/read.ts';
 import { anonymousDatabases } from '../../model/volumes/anonymous.ts';
-import { volumeHome, homesOnOtherHosts, lastFailover } from '../../model/volumes/home.ts';
+import { homesOnOtherHosts, lastFailover, volumeHome } from '../../model/volumes/home.ts';
 import { hasVolumes, slotVolumes } from '../../model/volumes/of-slot.ts';
 import { equivalentServices } from '../candidates/anti-affinity.ts';
 import { taskRequest } from '../candidates/candidates.ts';
@@ -18,7 +18,7 @@ import { canRunGroup } from '../filters/feasible.ts';
 import type { TaskRequest } from '../filters/filter.ts';
 import { viewSlot } from '../slots/slots.ts';
 
-export interface StackVolume {
+export interface VolumeSite {
   volume: string;
   host: HostId;
   site: string;
@@ -72,12 +72,15 @@ function stackOf(state: State, service: Service): Service[] {
 }
 
 /** Lists the stack's volumes that decide the site of a service. Leaves out those of services that cannot run at the configured site. */
-export function stackVolumesOf(state: State, service: Service): StackVolume[] {
+export function stackVolumeSites(state: State, service: Service): VolumeSite[] {
   const named = configuredSite(state, service);
   const present = presentHosts(state);
   return stackOf(state, service).flatMap((member) => {
     const homes = member.slots.flatMap((slot) => [
-      ...slotVolumes(state, member, slot).map(({ name }) => ({ volume: name, host: volumeHome(state, name) })),
+      ...slotVolumes(state, member, slot).map(({ name }) => ({
+        volume: name,
+        host: volumeHome(state, name),
+      })),
       ...anonymousDatabases(state, slot),
     ]);
     if (homes.length > 0 && named !== null && !suitsSite(state, member, named)) return [];
@@ -90,7 +93,7 @@ export function stackVolumesOf(state: State, service: Service): StackVolume[] {
 /** Returns the site at which the service's tasks belong, or null if any site will do. */
 export function preferredSite(state: State, service: Service): string | null {
   if (!hasSites(state) || isEverywhere(state, service)) return null;
-  const volumes = stackVolumesOf(state, service);
+  const volumes = stackVolumeSites(state, service);
   const named = configuredSite(state, service);
   const [latest] = volumes.toSorted(
     (a, b) => lastFailover(state, b.volume) - lastFailover(state, a.volume) || (a.volume < b.volume ? -1 : 1),
@@ -113,7 +116,11 @@ function siteForNewData(state: State, members: readonly Service[]): string | nul
 /** True if the task would create volumes, and waits for the site that its stack names (rule C62). */
 export function isBoundToSite(state: State, service: Service, slot: Slot, site: string): boolean {
   const users = colocatedServices(state, slot);
-  if (colocationLeader(state, slot) !== slot || !users.some(hasVolumes) || site !== configuredSite(state, service))
+  if (
+    colocationLeader(state, slot) !== slot ||
+    !users.some(hasVolumes) ||
+    site !== configuredSite(state, service)
+  )
     return false;
   if (homesOnOtherHosts(state, service, slot, '').length > 0) return false;
   const { maxReplicas } = taskRequest(service, slot);
@@ -123,7 +130,12 @@ export function isBoundToSite(state: State, service: Service, slot: Slot, site: 
 }
 
 /** Returns the site for the auction of one slot. `name`: the preferred site of its service. */
-export function auctionSiteFor(state: State, service: Service, slot: Slot, name: string): TaskRequest['site'] {
+export function auctionSiteFor(
+  state: State,
+  service: Service,
+  slot: Slot,
+  name: string,
+): TaskRequest['site'] {
   if (isBoundToSite(state, service, slot, name)) return { name, isBinding: true };
   // Drop the preference once the slot is overdue. The site's hosts may be backing off after a failure, which only they know.
   const openMs = state.now - (state.openSlots.get(slot)?.since ?? state.now);

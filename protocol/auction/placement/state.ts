@@ -49,4 +49,4 @@ export interface AuctionState {
   plans: AuctionPlan[];
 }
 
-export const createAuction = (): AuctionState => ({ queue: new Set(), plans: [] });
+export const createAuctionState = (): AuctionState => ({ queue: new Set(), plans: [] });

@@ -8,7 +8,7 @@ import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
 import { hostState, isDrained } from '../../membership/verdict/view.ts';
 import { allowsDowntime } from '../../model/services/downtime.ts';
 import { containerJoins } from '../../model/services/options/joins.ts';
-import { isStopped, isGlobal, type Service } from '../../model/services/read.ts';
+import { isGlobal, isStopped, type Service } from '../../model/services/read.ts';
 import { usesHostNetOrDevice } from '../../model/volumes/replacement.ts';
 import { entriesOfService } from '../../rows/records/table.ts';
 import { candidatesOf, placementRequest } from '../candidates/candidates.ts';
@@ -42,7 +42,9 @@ function servingSurplus(state: State, service: Service): ClaimEntry[] {
     .sort((a, b) => Number(slotIndex(a)) - Number(slotIndex(b)))
     .flatMap((slot) => servingClaim(state, slot) ?? [])
     .filter(({ row, body }) => !body.isJob && hostState(state, row.origin) !== 'suspect')
-    .filter(({ row }) => ![isDrained, isShuttingDown, lacksAgentOrEngine].some((is) => is(state, row.origin)));
+    .filter(
+      ({ row }) => ![isDrained, isShuttingDown, lacksAgentOrEngine].some((is) => is(state, row.origin)),
+    );
 }
 
 function unreadySlots(state: State, service: Service, surplus: readonly ClaimEntry[]): Slot[] {

@@ -5,10 +5,10 @@ import type { State } from '../../base/state.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
 import { colocatedSlots } from '../../model/services/groups.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
-import { beginCommand } from '../../model/services/write.ts';
-import { declineHomes, expectsData, volumeHome, volumeExists, writeHome } from '../../model/volumes/home.ts';
+import { beginCommandWrites } from '../../model/services/write.ts';
+import { declineHomes, expectsData, volumeExists, volumeHome, writeHome } from '../../model/volumes/home.ts';
 import { foldersReadBy, slotVolumes } from '../../model/volumes/of-slot.ts';
-import { taskGroupRequest, hasHostForGroup } from '../candidates/candidates.ts';
+import { hasHostForGroup, taskGroupRequest } from '../candidates/candidates.ts';
 import { staticHostFacts } from '../filters/feasible.ts';
 import type { TaskRequest } from '../filters/filter.ts';
 import { whyInfeasible } from '../filters/index.ts';
@@ -16,7 +16,7 @@ import { meetsRequirements } from './requirements.ts';
 import { tasksMovingWith, tasksTiedToVolume, whyCannotRunAll } from './volume-users.ts';
 
 /** Gives up the homes of volumes whose task group cannot run here, unless the group has data here. If only a follower cannot run here, another host must be able to take the whole group. */
-export function declineUnfitVolumeHomes(state: State, service: Service, slot: Slot): void {
+export function declineUnfitHomes(state: State, service: Service, slot: Slot): void {
   const item = taskGroupRequest(state, service, slot);
   if (isGlobal(service.spec) || meetsRequirements(state, item) === null) return;
   const group = [item, ...(item.followers ?? [])];
@@ -53,6 +53,6 @@ function nameSuccessor(state: State, volume: string): void {
     (host) => host !== state.self && whyCannotRunAll(state, host, users) === null,
   );
   if (successor === undefined) return;
-  beginCommand(state);
+  beginCommandWrites(state);
   for (const name of homed) writeHome(state, name, successor, false);
 }

@@ -1,6 +1,6 @@
 /** Finds the tasks that go to another host with a volume, and asks whether that host could run them. */
 
-import { isWithin, isBindPath } from '../../base/formats/folder.ts';
+import { isBindPath, isWithin } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
@@ -8,8 +8,8 @@ import { hostName } from '../../membership/verdict/view.ts';
 import { colocatedSlots } from '../../model/services/groups.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
 import { volumeHome } from '../../model/volumes/home.ts';
-import { foldersReadBy, volumeUsers, slotVolumes } from '../../model/volumes/of-slot.ts';
-import { emptyCandidate, candidatesOf, taskRequest, reserveTask } from '../candidates/candidates.ts';
+import { foldersReadBy, slotVolumes, volumeUsers } from '../../model/volumes/of-slot.ts';
+import { candidatesOf, emptyCandidate, reserveTask, taskRequest } from '../candidates/candidates.ts';
 import type { Candidate } from '../filters/filter.ts';
 import { filterRefusal } from '../filters/index.ts';
 import { servingClaim, specifiedSlots } from '../slots/slots.ts';

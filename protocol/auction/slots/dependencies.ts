@@ -4,17 +4,17 @@
  * change. So a waiting service costs nothing in between.
  */
 
-import type { DependsOnCondition, Dependency } from '../../base/contract/services.ts';
+import type { Dependency, DependsOnCondition } from '../../base/contract/services.ts';
 import type { ReasonOf } from '../../base/reasons/reason.ts';
 import type { Slot } from '../../base/slot.ts';
-import { scheduleEvaluation, type State } from '../../base/state.ts';
+import { type State, scheduleEvaluation } from '../../base/state.ts';
 import { hlcWall, type Millis } from '../../base/time.ts';
 import { clampToPast } from '../../membership/verdict/past.ts';
 import { type Service, stopChangedAt } from '../../model/services/read.ts';
-import { type ClaimBody, isReleased, highestTermRun } from '../../rows/records/claim.ts';
+import { type ClaimBody, highestTermRun, isReleased } from '../../rows/records/claim.ts';
 import type { Generation } from '../../rows/records/generation.ts';
 import { entriesOf, entriesOfService } from '../../rows/records/table.ts';
-import { repeatAwaitedDependency } from './repeats.ts';
+import { rerunWaitsFor } from './repeats.ts';
 
 /** The conditions that a service meets now, whether any of its tasks has failed, and whether an update of it is under way. */
 export type DependencyStatus = Record<DependsOnCondition | 'hasFailed' | 'isUpdating', boolean>;
@@ -48,7 +48,8 @@ function awaitedByNew(state: State, service: Service): ReasonOf<'waits-for'> | n
   // The former release of a dependency may meet its condition, but the first tasks need the new one (rule C27).
   const [first] = service.next && !service.next.spec ? service.next.awaits : [];
   const seen = state.order.releases.get(service.id);
-  if (first && seen !== null && !hasRun(state, service, service.generation)) return seen ?? waitsForReason(first);
+  if (first && seen !== null && !hasRun(state, service, service.generation))
+    return seen ?? waitsForReason(first);
   const missing = service.dependsOn.find((one) => one.required && !state.order.statuses.has(one.service));
   const leftMs = Math.min(ARRIVAL_MS, clampToPast(state, service.createdAt) + ARRIVAL_MS - state.wall);
   if (!missing || leftMs <= 0) return awaitedKnownDependency(state, service);
@@ -88,7 +89,8 @@ export const hasRun = (
       (!countsAsNeverRun(body as ClaimBody) || (orStopped && isOfStoppedRun(body as ClaimBody))),
   );
 
-const isOfStoppedRun = (body: ClaimBody): boolean => highestTermRun(body) >= 0 && body.reason?.kind === 'stopped';
+const isOfStoppedRun = (body: ClaimBody): boolean =>
+  highestTermRun(body) >= 0 && body.reason?.kind === 'stopped';
 
 export const countsAsNeverRun = (body: ClaimBody): boolean =>
   highestTermRun(body) < 0 || ['scaled-down', 'stopped', 'run-over'].includes(body.reason?.kind ?? '');
@@ -120,7 +122,7 @@ const isNewTask = (state: State, service: Service, slot: Slot): boolean =>
 /** Returns the dependency that keeps hosts from bidding for this slot, or null. */
 export function slotWaitsFor(state: State, service: Service, slot: Slot): ReasonOf<'waits-for'> | null {
   if (service.dependsOn.length === 0) return null;
-  const awaited = repeatAwaitedDependency(state, service, slot);
+  const awaited = rerunWaitsFor(state, service, slot);
   if (awaited) return waitsForReason(awaited);
   return isNewTask(state, service, slot) ? awaitedByNew(state, service) : null;
 }

@@ -3,8 +3,8 @@ import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Service } from '../../model/services/read.ts';
 import { orderDependsOnListening } from '../../model/services/update-policy.ts';
-import { passesOnVolumes } from '../../model/volumes/anonymous.ts';
-import { type TaskReplacement, replacementOf } from '../../model/volumes/replacement.ts';
+import { inheritsVolumes } from '../../model/volumes/anonymous.ts';
+import { replacementOf, type TaskReplacement } from '../../model/volumes/replacement.ts';
 import { hasWon } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 
@@ -16,5 +16,10 @@ export function takesNoRequests({ table }: State, service: Service, slot: Slot):
 }
 
 /** Says whether the slot's old task stops before the new one starts. With `host`, only anonymous volumes on that host count. */
-export const replacementInSlot = (state: State, service: Service, slot: Slot, host?: HostId): TaskReplacement =>
-  replacementOf(service, passesOnVolumes(state, slot, host), takesNoRequests(state, service, slot));
+export const replacementInSlot = (
+  state: State,
+  service: Service,
+  slot: Slot,
+  host?: HostId,
+): TaskReplacement =>
+  replacementOf(service, inheritsVolumes(state, slot, host), takesNoRequests(state, service, slot));

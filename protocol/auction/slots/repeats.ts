@@ -2,9 +2,9 @@
 
 import type { Dependency } from '../../base/contract/services.ts';
 import type { Slot } from '../../base/slot.ts';
-import { scheduleEvaluation, type State } from '../../base/state.ts';
-import { serviceIdOf, type Service } from '../../model/services/read.ts';
-import { volumeHome, lastFailover } from '../../model/volumes/home.ts';
+import { type State, scheduleEvaluation } from '../../base/state.ts';
+import { type Service, serviceIdOf } from '../../model/services/read.ts';
+import { lastFailover, volumeHome } from '../../model/volumes/home.ts';
 import { writtenVolumesOf } from '../../model/volumes/of-slot.ts';
 import { type JobRerunOrder, rerunOrderOf } from '../../model/volumes/repeat.ts';
 import { mustInstallStandby } from '../../model/volumes/volume-failover.ts';
@@ -39,13 +39,13 @@ export const slotsThatWrite = (state: State, service: Service, volume: string): 
   service.slots.filter((slot) => writtenVolumesOf(state, service, slot).includes(volume));
 
 /** Returns the order to run the job again after a failover, if this slot has not carried it out yet. */
-export function dueJobRepeat(state: State, job: Service, slot: Slot): JobRerunOrder | undefined {
+export function dueJobRerun(state: State, job: Service, slot: Slot): JobRerunOrder | undefined {
   const repeat = rerunOrderOf(state, job);
   return repeat && !wantedClaims(state, job, slot).some(({ body }) => body.finished) ? repeat : undefined;
 }
 
-export function repeatAwaitedDependency(state: State, job: Service, slot: Slot): Dependency | undefined {
-  const repeat = dueJobRepeat(state, job, slot);
+export function rerunWaitsFor(state: State, job: Service, slot: Slot): Dependency | undefined {
+  const repeat = dueJobRerun(state, job, slot);
   if (!repeat) return undefined;
   const unmet = jobDependencies(state, job).find(
     (needed) =>

@@ -9,14 +9,21 @@ import { availabilityOf, isDrained, liveHosts } from '../../membership/verdict/v
 import { type DueTask, dueJobTasks } from '../../model/schedules/due.ts';
 import { hostAttributes } from '../../model/services/constraints/describe.ts';
 import { unmetConstraint } from '../../model/services/constraints/parse.ts';
-import { isStopped, isGlobal, type Service } from '../../model/services/read.ts';
+import { isGlobal, isStopped, type Service } from '../../model/services/read.ts';
 import { runsOnOutdatedCopy } from '../../model/volumes/home.ts';
 import { isRunUndone } from '../../model/volumes/repeat.ts';
-import { hasWon, isHealthy, isReleased, isClaimStarting, MAX_CLAIM_TERM, highestTermRun } from '../../rows/records/claim.ts';
+import {
+  hasWon,
+  highestTermRun,
+  isClaimStarting,
+  isHealthy,
+  isReleased,
+  MAX_CLAIM_TERM,
+} from '../../rows/records/claim.ts';
 import type { Generation } from '../../rows/records/generation.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { type ClaimEntry, compareClaims } from '../claims/order.ts';
-import { claimStatus, isClaimAwaited, isLastResort } from '../claims/status.ts';
+import { claimStatus, isClaimAwaited, isDnsLastResort } from '../claims/status.ts';
 import { hasTurnedUnhealthy } from '../claims/unhealthy.ts';
 import { slotWaitsFor } from './dependencies.ts';
 import { isRunningJob } from './one-off.ts';
@@ -186,9 +193,9 @@ export function onceHealthyClaim(state: State, slot: Slot): ClaimEntry | undefin
 }
 
 /** Returns the slot's claim that DNS still answers with, although it no longer holds the slot (rule V21). */
-export function lastResortClaim(state: State, slot: Slot): ClaimEntry | undefined {
+export function dnsLastResortClaim(state: State, slot: Slot): ClaimEntry | undefined {
   const claim = servingClaim(state, slot);
-  return claim && isLastResort(state, claim) ? claim : undefined;
+  return claim && isDnsLastResort(state, claim) ? claim : undefined;
 }
 
 /**
@@ -196,9 +203,10 @@ export function lastResortClaim(state: State, slot: Slot): ClaimEntry | undefine
  * the container of the other one still runs, since its host may have restarted.
  */
 function isPreferred(state: State, entry: ClaimEntry, best: ClaimEntry): boolean {
-  if (isLastResort(state, entry) !== isLastResort(state, best)) return isLastResort(state, best);
+  if (isDnsLastResort(state, entry) !== isDnsLastResort(state, best)) return isDnsLastResort(state, best);
   if (entry.body.isNotListening !== best.body.isNotListening) return best.body.isNotListening === true;
-  if (isInFailingRelease(state, entry) !== isInFailingRelease(state, best)) return isInFailingRelease(state, best);
+  if (isInFailingRelease(state, entry) !== isInFailingRelease(state, best))
+    return isInFailingRelease(state, best);
   const [isHidden, isBestHidden] = [entry, best].map(({ row }) => lacksAgentOrEngine(state, row.origin));
   const isSameVersion = entry.row.group === best.row.group;
   return isSameVersion && isHidden !== isBestHidden ? !isHidden : compareClaims(entry, best) < 0;

@@ -5,7 +5,7 @@ import { STOP_MODES } from '../../base/formats/stop.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Service } from '../../model/services/read.ts';
-import { type ClaimBody, isReleased, MAX_CLAIM_TERM, NO_CONTAINER } from '../../rows/records/claim.ts';
+import { type ClaimBody, isReleased, MAX_CLAIM_TERM, NO_CONTAINER_FIELDS } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
 import { updateClaim } from '../claims/write.ts';
@@ -43,7 +43,7 @@ export function dropStoppedRecords(state: State, service: Service, { slot, holde
     const isWanted = stop === STOP_MODES.kept && !service.schedule && isSpecified(state, service, slot);
     const runsElsewhere = holder?.body.container && holder.row.origin !== state.self;
     const isRemoved = stop === STOP_MODES.removed && isReleased(entry.body);
-    if (isRemoved) updateClaim(state, entry, { ...NO_CONTAINER, kept: undefined });
+    if (isRemoved) updateClaim(state, entry, { ...NO_CONTAINER_FIELDS, kept: undefined });
     else if (!isWanted || runsElsewhere || stoppedContainerClaim(state, service, slot) !== entry)
       updateClaim(state, entry, { kept: undefined });
   }

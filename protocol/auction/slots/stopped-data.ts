@@ -18,7 +18,7 @@ export function serviceVolumes(state: State, service: Service): string[] {
 }
 
 /** Lists the data of stopped services that this host should have. */
-export function stoppedVolumesHere(state: State): string[] {
+export function stoppedServiceVolumes(state: State): string[] {
   const names = [...state.services.values()].filter(isStopped).flatMap((one) => serviceVolumes(state, one));
   return [...new Set(names)].filter(
     (name) =>

@@ -1,19 +1,24 @@
 /** Has the agent install, set aside and delete data, and records the results. */
 
 import type { LocalStandby, StandbyAction } from '../../base/contract/standby.ts';
-import type { CoreEvent } from '../../base/input.ts';
+import type { IncomingEvent } from '../../base/input.ts';
 import { hash32 } from '../../base/random.ts';
 import { emit, log, type State } from '../../base/state.ts';
 import { hlcWall } from '../../base/time.ts';
 import { emitEvent } from '../../membership/verdict/mesh-event.ts';
-import { recordLastWrite, undatedAbandonedCopies } from '../../model/volumes/abandoned.ts';
-import { setAsideVolumes, setAsideName, recordSetAside, recordedFailovers } from '../../model/volumes/aside.ts';
+import { dateAbandonedCopy, undatedAbandonedCopies } from '../../model/volumes/abandoned.ts';
 import {
-  volumeHome,
+  recordedFailovers,
+  recordSetAside,
+  setAsideName,
+  setAsideVolumes,
+} from '../../model/volumes/aside.ts';
+import {
   isCopySuperseded,
   lastFailover,
-  recordCopyGone,
   ownCopy,
+  recordCopyGone,
+  volumeHome,
   writeCopy,
 } from '../../model/volumes/home.ts';
 import { latestHomeRow } from '../../model/volumes/home-row.ts';
@@ -21,10 +26,10 @@ import { copyVolumeHostnames } from '../../model/volumes/hostnames.ts';
 import { slotVolumes } from '../../model/volumes/of-slot.ts';
 import { formerPrimary, mustInstallStandby } from '../../model/volumes/volume-failover.ts';
 import type { SetAsideInfo } from '../../rows/records/copy.ts';
-import { isMounted, ownFinalMark } from './final.ts';
-import { hasFirstVolumeLease } from './lease.ts';
-import { volumeSetOf, primaryCopyOf } from './sets.ts';
-import { standbyDisposal, noteStoredStandbys } from './standby-host.ts';
+import { isMounted, ownQuiesceMark } from './final.ts';
+import { isHomeConfirmed } from './lease.ts';
+import { primaryCopyOf, volumeSetOf } from './sets.ts';
+import { noteStoredStandbys, standbyDisposal } from './standby-host.ts';
 
 const RETRY_MS = 5_000;
 /** An action may have to finish a large journal first. */
@@ -52,7 +57,9 @@ export function dateAbandonedCopies(state: State): void {
   const { local, standbys } = state;
   const isAble = local.isReady && local.nextEpoch === null && local.engine !== null && local.hasInventory;
   if (!isAble || standbys.actions.size > 0) return;
-  const due = undatedAbandonedCopies(state).find(({ volume }) => mayTryStandbyAction(state, volume) && !isMounted(state, volume));
+  const due = undatedAbandonedCopies(state).find(
+    ({ volume }) => mayTryStandbyAction(state, volume) && !isMounted(state, volume),
+  );
   if (due) beginStandbyAction(state, { do: 'date', volume: due.volume });
 }
 
@@ -62,7 +69,9 @@ function nameForFormerData(state: State, volume: string): string {
   const isSame = (other: SetAsideInfo | undefined): boolean =>
     other?.takeover === stamp && other?.kind !== 'restore';
   if (stamp === undefined) return setAsideName(state, volume, at, isSame);
-  const begun = setAsideVolumes(state).find((one) => one.of === volume && one.host === state.self && isSame(one));
+  const begun = setAsideVolumes(state).find(
+    (one) => one.of === volume && one.host === state.self && isSame(one),
+  );
   // An install notes its name only afterwards, so that name must not depend on what this agent remembers.
   const time = at === 0 || mustInstallStandby(state, volume) ? hlcWall(stamp) : at;
   return begun?.name ?? setAsideName(state, volume, time, isSame);
@@ -74,7 +83,7 @@ export function dueStandbyAction(state: State, volume: string): StandbyAction | 
   const aside = (): string => nameForFormerData(state, volume);
   if (mustInstallStandby(state, volume)) {
     const { awaitsLease, fromAside } = latestHomeRow(state.table, volume) ?? {};
-    if (awaitsLease && !hasFirstVolumeLease(state, volume)) return null;
+    if (awaitsLease && !isHomeConfirmed(state, volume)) return null;
     const mounted = volumeSetOf(state, volume).users.flatMap(({ service, slot }) =>
       slotVolumes(state, service, slot),
     );
@@ -99,7 +108,12 @@ export function dueStandbyAction(state: State, volume: string): StandbyAction | 
     return {
       do: 'keep',
       volume,
-      as: setAsideName(state, volume, held?.takenAt ?? 0, (other) => (other?.kind ?? 'standby') === 'standby'),
+      as: setAsideName(
+        state,
+        volume,
+        held?.takenAt ?? 0,
+        (other) => (other?.kind ?? 'standby') === 'standby',
+      ),
     };
   return fate ? { do: 'discard', volume } : null;
 }
@@ -122,14 +136,18 @@ function formerData(state: State, of: string, writtenAt = 0): SetAsideInfo {
   let at = Math.max(writtenAt, state.standbys.leases.ranUntil.get(of) ?? taken?.until ?? 0);
   if (taken?.finalMark !== undefined) {
     const syncedAt = taken.until ?? 0;
-    const isUntouched = ownFinalMark(state, of) === taken.finalMark && writtenAt <= syncedAt;
+    const isUntouched = ownQuiesceMark(state, of) === taken.finalMark && writtenAt <= syncedAt;
     // The failover becomes a problem only if the time is in a later second than the reported one, so add a second (rule D43).
     at = isUntouched ? syncedAt : Math.max(at, syncedAt + 1_000);
   }
   return { of, kind: 'owner', at, takeover: taken?.stamp ?? lastFailover(state, of) };
 }
 
-function describe(state: State, action: Exclude<StandbyAction, { do: 'follow' }>, writtenAt?: number): SetAsideInfo {
+function describe(
+  state: State,
+  action: Exclude<StandbyAction, { do: 'follow' }>,
+  writtenAt?: number,
+): SetAsideInfo {
   const of = action.volume;
   return action.do === 'keep'
     ? { of, kind: 'standby', at: state.standbys.held?.get(of)?.takenAt ?? 0 }
@@ -141,7 +159,10 @@ function tellAside(state: State, as: string, aside: SetAsideInfo): void {
   emitEvent(state, { kind: 'volume.set-aside', detail: aside.of, cause: `it is now the volume ${as}` });
 }
 
-export function onStandbyOutcome(state: State, { token, outcome }: Extract<CoreEvent, { kind: 'duty' }>): void {
+export function onStandbyOutcome(
+  state: State,
+  { token, outcome }: Extract<IncomingEvent, { kind: 'duty' }>,
+): void {
   const { standbys } = state;
   const action = standbys.actions.get(token);
   if (!action) return;
@@ -167,7 +188,7 @@ function finish(state: State, action: StandbyAction, result: unknown): void {
   if (action.do === 'follow') return noteStoredStandbys(state, result as LocalStandby[]);
   const { volume } = action;
   const { isKept, writtenAt } = (result ?? {}) as { isKept?: boolean; writtenAt?: number };
-  if (action.do === 'date') return recordLastWrite(state, volume, writtenAt ?? 0);
+  if (action.do === 'date') return dateAbandonedCopy(state, volume, writtenAt ?? 0);
   const aside = describe(state, action, writtenAt);
   if (action.do === 'install') {
     if (isKept) tellAside(state, action.aside, aside);

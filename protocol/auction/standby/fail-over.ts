@@ -8,23 +8,23 @@ import type { Command } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { emitEvent } from '../../membership/verdict/mesh-event.ts';
-import { hostBody, hostName, hostState, hostArgument, liveHosts } from '../../membership/verdict/view.ts';
+import { hostArgument, hostBody, hostName, hostState, liveHosts } from '../../membership/verdict/view.ts';
 import { findHost, isFailure } from '../../model/services/find.ts';
 import { isStopped } from '../../model/services/read.ts';
 import { forgetVolumeAdvice, isHostGone } from '../../model/volumes/advice.ts';
 import { anonymousDatabases } from '../../model/volumes/anonymous.ts';
 import { recordFailover } from '../../model/volumes/aside.ts';
-import { failoverCommand, failoverArgOfVolume } from '../../model/volumes/failover-name.ts';
+import { failoverArgOfVolume, failoverCommand } from '../../model/volumes/failover-name.ts';
 import { fenceSuccessors, isFencedAgainst } from '../../model/volumes/fenced.ts';
-import { handoverOf, whyTwoWriters, writingServiceOf } from '../../model/volumes/handover.ts';
-import { volumeHome, volumeExists, lastFailover, writeHome } from '../../model/volumes/home.ts';
+import { handoverWriteRisk, whyTwoWriters, writingServiceOf } from '../../model/volumes/handover.ts';
+import { lastFailover, volumeExists, volumeHome, writeHome } from '../../model/volumes/home.ts';
 import { isLostHost, lostWritesText, standbysOf } from '../../model/volumes/standbys.ts';
 import { writeFailover } from '../../model/volumes/volume-failover.ts';
 import { whyCannotRunAll } from '../placement/volume-users.ts';
 import { haveOtherLeasesExpired } from './lease.ts';
-import { planJobRepeats } from './repeat-jobs.ts';
-import { isTaskHealthyOn, volumeSetOf, primaryCopyOf, type VolumeSet } from './sets.ts';
-import { isStandbyOutdated } from './standby-host.ts';
+import { orderJobReruns } from './repeat-jobs.ts';
+import { isTaskHealthyOn, primaryCopyOf, type VolumeSet, volumeSetOf } from './sets.ts';
+import { isStandbySuperseded } from './standby-host.ts';
 import { mergeVolumeSets, setsSyncedTogether } from './together.ts';
 
 /** True if `shoal volume use` with this host means its standby. */
@@ -48,19 +48,29 @@ export function failOver(
   const standbys = taken.flatMap((one) => standbysOf(state, one).filter((held) => held.host === host));
   const loss = `loses ${lostWritesText(state, volume, Math.max(...standbys.map(({ lostMs }) => lostMs)))}`;
   const from = primary === null ? null : hostName(state, primary);
-  const fate = primary === null || isHostGone(state, primary) ? null : handoverOf(state, volume, host).text;
+  const fate =
+    primary === null || isHostGone(state, primary) ? null : handoverWriteRisk(state, volume, host).text;
   for (const one of away) if (!taken.includes(one)) writeHome(state, one, host, false);
   writeFailovers(
     state,
     host,
     taken.map((one) => {
-      const awaitsLease = isAuto ? fenceSuccessors(state, one).includes(host) : doesFenceHold(state, one, host);
+      const awaitsLease = isAuto
+        ? fenceSuccessors(state, one).includes(host)
+        : doesFenceHold(state, one, host);
       return { volume: one, ...spanOf(state, one, host), how: awaitsLease ? { awaitsLease } : {} };
     }),
   );
   const cause = `${isAuto ? `\`failover: ${failoverModeOf(set.settings)}\`` : 'that'} ${loss}`;
   for (const detail of taken)
-    emitEvent(state, { kind: 'volume.taken-over', host, from, detail, cause, by: isAuto ? null : state.self });
+    emitEvent(state, {
+      kind: 'volume.taken-over',
+      host,
+      from,
+      detail,
+      cause,
+      by: isAuto ? null : state.self,
+    });
   const notes = [
     `${taken.join(', ')} ${taken.length > 1 ? 'fail' : 'fails'} over to the standby copy on ${hostName(state, host)}, which ${loss}`,
     ...new Set(standbys.flatMap(({ fault }) => fault ?? [])),
@@ -121,7 +131,7 @@ export function writeFailovers(
     };
   });
   const isWayBack = all.some(({ how }) => how?.fromAside);
-  planJobRepeats(state, taken, isWayBack);
+  orderJobReruns(state, taken, isWayBack);
   for (const one of taken)
     recordFailover(state, {
       ...one,
@@ -200,7 +210,7 @@ export function refuseFailover(state: State, set: VolumeSet, volume: string, hos
       'BUSY',
       `${hostName(state, primary)} is alive and has ${volume}, so a failover would lose writes: \`shoal volume move ${volume} --to ${hostArgument(state, host)}\` loses none`,
     );
-  const outdated = set.volumes.find((one) => isStandbyOutdated(state, one, host));
+  const outdated = set.volumes.find((one) => isStandbySuperseded(state, one, host));
   if (outdated !== undefined && primary && liveHosts(state).includes(primary))
     return failure(
       'BUSY',

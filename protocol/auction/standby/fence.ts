@@ -9,18 +9,18 @@ import type { HostId } from '../../base/identity.ts';
 import { slotService, splitClaimId } from '../../base/slot.ts';
 import { emit, type State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
-import { emitEvent } from '../../membership/verdict/mesh-event.ts';
 import { hasTooOldHost } from '../../membership/verdict/level.ts';
+import { emitEvent } from '../../membership/verdict/mesh-event.ts';
 import { hostName, hostState, presentHosts } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
 import { failoverCommand } from '../../model/volumes/failover-name.ts';
-import { volumeHome, homeChosenAt, isCopySuperseded } from '../../model/volumes/home.ts';
+import { homeChosenAt, isCopySuperseded, volumeHome } from '../../model/volumes/home.ts';
 import { latestHomeRow } from '../../model/volumes/home-row.ts';
 import { isLostHost, standbyPlan, standbyRow } from '../../model/volumes/standbys.ts';
 import { isOnSupersededData, mustInstallStandby } from '../../model/volumes/volume-failover.ts';
 import type { StandbyPlan } from '../../rows/records/standby.ts';
 import { slotVolumeNames } from './final.ts';
-import { askForLeases, hasLease, failoverHosts, mayRunUnderLease } from './lease.ts';
+import { askForLeases, failoverHosts, hasLease, mayRunUnderLease } from './lease.ts';
 import { volumeSetOf } from './sets.ts';
 import { volumesWithStandbyRows } from './write.ts';
 
@@ -106,7 +106,8 @@ export const whyFrozen = (state: State, container: ObservedContainer): string =>
 
 /** Warns an operator who chooses the primary of a fenced volume while it could fail over to other hosts. */
 export function unfencedPrimaryWarning(state: State, volume: string, host: HostId): string[] {
-  const away = standbyPlan(state, volume)?.fence?.heirs.filter((one) => hostState(state, one) !== 'alive') ?? [];
+  const away =
+    standbyPlan(state, volume)?.fence?.heirs.filter((one) => hostState(state, one) !== 'alive') ?? [];
   if (volumeHome(state, volume) !== host || away.length === 0) return [];
   const here = hostName(state, host);
   const there = away.map((one) => hostName(state, one)).join(' or ');
@@ -230,7 +231,7 @@ export function enforceFences(state: State): ObservedContainer[] {
  * Freezes the containers whose lease has ended while the loop waits for its store, and so takes no step. The
  * returned effects need no write. An earlier freeze is repeated, since it may be waiting for the store too.
  */
-export function freezeWhileWaiting(waiting: State, now: Millis, wall: Millis): Effect[] {
+export function freezeWhileStalled(waiting: State, now: Millis, wall: Millis): Effect[] {
   if (!waiting.table.kinds.get('standby')?.size) return [];
   // The core's own clock stays, so that its next step still notices how long it has waited.
   const state: State = { ...waiting, now, wall, out: { ...waiting.out, effects: [] } };

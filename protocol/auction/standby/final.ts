@@ -3,15 +3,15 @@
 import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { isStoppingAllTasks, integerWallMs } from '../../membership/verdict/shutdown.ts';
+import { integerWallMs, isStoppingAllTasks } from '../../membership/verdict/shutdown.ts';
 import { isDrained, liveHosts } from '../../membership/verdict/view.ts';
-import { volumeHome, isCopySuperseded } from '../../model/volumes/home.ts';
+import { isCopySuperseded, volumeHome } from '../../model/volumes/home.ts';
 import { slotVolumes } from '../../model/volumes/of-slot.ts';
 import { standbyPlan, standbyRow, standbysOf } from '../../model/volumes/standbys.ts';
 import { hasLease } from './lease.ts';
 import { volumesWithStandbyRows, writeStandbyRow } from './write.ts';
 
-export const ownFinalMark = (state: State, volume: string): number | undefined =>
+export const ownQuiesceMark = (state: State, volume: string): number | undefined =>
   standbyRow(state, volume, state.self)?.finalMark;
 
 export function slotVolumeNames(state: State, slot: Slot): string[] {
@@ -32,27 +32,28 @@ export function isMounted(state: State, volume: string): boolean {
 }
 
 /** Call this before a container of the slot starts. */
-export function dropFinalMarks(state: State, slot: Slot): void {
+export function dropQuiesceMarks(state: State, slot: Slot): void {
   if (!state.table.kinds.get('standby')?.size) return;
   for (const volume of slotVolumeNames(state, slot)) {
-    if (ownFinalMark(state, volume) !== undefined) writeStandbyRow(state, volume, { finalMark: undefined });
+    if (ownQuiesceMark(state, volume) !== undefined) writeStandbyRow(state, volume, { finalMark: undefined });
   }
 }
 
-export function reviewFinalMarks(state: State): void {
+export function reviewQuiesceMarks(state: State): void {
   if (state.local.engine === null || !state.local.hasInventory) return;
   for (const volume of volumesWithStandbyRows(state)) {
     const finalMark = nextMark(state, volume);
-    if (finalMark !== ownFinalMark(state, volume)) writeStandbyRow(state, volume, { finalMark });
+    if (finalMark !== ownQuiesceMark(state, volume)) writeStandbyRow(state, volume, { finalMark });
   }
 }
 
 function nextMark(state: State, volume: string): number | undefined {
-  const mark = ownFinalMark(state, volume);
+  const mark = ownQuiesceMark(state, volume);
   const isLeaving = isDrained(state, state.self) || isStoppingAllTasks(state);
   if ((mark === undefined && !isLeaving) || isMounted(state, volume)) return undefined;
   // A former primary needs its mark until it has set its data aside (rule D43).
-  if (volumeHome(state, volume) !== state.self) return isCopySuperseded(state, volume, state.self) ? mark : undefined;
+  if (volumeHome(state, volume) !== state.self)
+    return isCopySuperseded(state, volume, state.self) ? mark : undefined;
   if (isLeaving) return mark ?? integerWallMs(state);
   // A primary without a lease may not have heard of a failover yet.
   return hasLease(state, volume) ? undefined : mark;

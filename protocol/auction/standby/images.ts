@@ -4,7 +4,7 @@ import type { State } from '../../base/state.ts';
 import { shorten } from '../../base/text/shorten.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import { MAX_STANDBY_TEXT } from '../../rows/records/standby.ts';
-import { ensureImagePull, wasImageJustSeen, pullOf } from '../images/pull.ts';
+import { ensureImagePull, pullOf, wasImageJustSeen } from '../images/pull.ts';
 import { volumeSetOf } from './sets.ts';
 
 /** Docker's prune deletes an image that no container uses, so a standby host looks again after this time. */

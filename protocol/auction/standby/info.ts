@@ -14,7 +14,13 @@ import {
 } from '../../model/volumes/standbys.ts';
 import type { StandbyPlan } from '../../rows/records/standby.ts';
 import { whyTooFewStandbys } from './choose.ts';
-import { allVolumesWantingStandby, lateAfterMs, volumeSetsOf, primaryCopyOf, type VolumeSet } from './sets.ts';
+import {
+  allVolumesWantingStandby,
+  lateAfterMs,
+  primaryCopyOf,
+  type VolumeSet,
+  volumeSetsOf,
+} from './sets.ts';
 import { standbyAgeMs } from './standby-host.ts';
 import { jointlySyncedSet } from './together.ts';
 import { volumesWithStandbyRows } from './write.ts';
@@ -56,7 +62,10 @@ export function standbyOf(state: State, volume: string): StandbyInfo | null {
   const about = { settings, volumes: set.volumes, copies };
   if (!settings || !isHeard) return { ...about, isLate: false, why: null };
   const why = whyBehind(state, set, primary, plan);
-  const graceMs = Math.min(lateAfterMs(settings.everyMs), why === null ? Number.POSITIVE_INFINITY : HINDERED_MS);
+  const graceMs = Math.min(
+    lateAfterMs(settings.everyMs),
+    why === null ? Number.POSITIVE_INFINITY : HINDERED_MS,
+  );
   const isDue = plan !== null && Math.abs(state.wall - plan.since) >= graceMs;
   const isLate = isDue && copies.filter(({ stage }) => stage === 'current').length < settings.copies;
   const unready = isLate

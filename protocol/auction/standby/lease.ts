@@ -68,7 +68,7 @@ export const haveOtherLeasesExpired = (state: State, volume: string): boolean =>
   state.now - byMajority(state, answersIn(state.standbys.leases.clear, volume)) < RENEW_MS;
 
 /** True if a majority has stored that this host is the home, and so grants the former primary no lease again. */
-export function hasFirstVolumeLease(state: State, volume: string): boolean {
+export function isHomeConfirmed(state: State, volume: string): boolean {
   const { owned, clear } = state.standbys.leases;
   const both: Answers = (host) => {
     const at = answersIn(owned, volume)(host);

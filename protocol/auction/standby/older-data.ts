@@ -5,7 +5,7 @@ import { hlcWall, type Millis } from '../../base/time.ts';
 import { isOneOff, type Service } from '../../model/services/read.ts';
 import { type LostJobWork, outstandingLostWork, writeLostWork } from '../../model/volumes/lost-work.ts';
 import { recordDataRewind } from '../../model/volumes/rewinds.ts';
-import { firstJobSuccessAt, areDependantsRolledBack, currentJobRuns, affectsVolume } from './repeat-jobs.ts';
+import { affectsVolume, areDependantsRolledBack, currentJobRuns, firstJobSuccessAt } from './repeat-jobs.ts';
 
 export interface VolumeRewind {
   volume: string;
@@ -39,7 +39,9 @@ function lossesBy(state: State, job: Service, data: readonly VolumeRewind[]): Lo
 
 /** Lists the jobs whose work the present release needs, and this data lacks. */
 export const jobsMissingFromData = (state: State, data: readonly VolumeRewind[]): Service[] =>
-  jobsOn(state, data).filter((job) => lossesBy(state, job, data).length > 0 && !areDependantsRolledBack(state, job));
+  jobsOn(state, data).filter(
+    (job) => lossesBy(state, job, data).length > 0 && !areDependantsRolledBack(state, job),
+  );
 
 export function recordVolumeRewinds(state: State, data: readonly VolumeRewind[]): null {
   const now = Math.max(state.wall, hlcWall(state.meta.hlc));

@@ -1,7 +1,7 @@
 /** Keeps migrations with their data: a sync follows each of them, and a failover to older data repeats them (rules J9, J10). */
 
 import type { State } from '../../base/state.ts';
-import { type Hlc, type Millis, hlcOfStamp } from '../../base/time.ts';
+import { type Hlc, hlcOfStamp, type Millis } from '../../base/time.ts';
 import { isRollback } from '../../model/services/history.ts';
 import type { Service } from '../../model/services/read.ts';
 import { writeGroup } from '../../model/services/write.ts';
@@ -10,16 +10,16 @@ import { isVolumeUsedBy } from '../../model/volumes/of-slot.ts';
 import {
   claimEndedAt,
   hasClaimSucceeded,
-  mayLackJobWork,
   JOB_RERUN_GROUP,
   type JobRerunOrder,
+  mayLackJobWork,
   rerunOrderOf,
 } from '../../model/volumes/repeat.ts';
 import { lastRewindAt } from '../../model/volumes/rewinds.ts';
 import { type ClaimBody, hasWon } from '../../rows/records/claim.ts';
 import { isAwaitedJob } from '../jobs/former-runs.ts';
 import { isRunOnceJob } from '../jobs/once.ts';
-import { dueJobRepeat, jobDependencies, slotsThatWrite } from '../slots/repeats.ts';
+import { dueJobRerun, jobDependencies, slotsThatWrite } from '../slots/repeats.ts';
 import { wantedClaims } from '../slots/rollout-rows.ts';
 import { specifiedSlots } from '../slots/slots.ts';
 import type { VolumeSet } from './sets.ts';
@@ -37,8 +37,8 @@ interface Taken {
 export const currentJobRuns = (state: State, job: Service): ClaimBody[] =>
   specifiedSlots(state, job).flatMap((slot) => wantedClaims(state, job, slot).map(({ body }) => body));
 
-export const isJobRepeatDue = (state: State, job: Service): boolean =>
-  specifiedSlots(state, job).some((slot) => dueJobRepeat(state, job, slot));
+export const isJobRerunDue = (state: State, job: Service): boolean =>
+  specifiedSlots(state, job).some((slot) => dueJobRerun(state, job, slot));
 
 /** Returns the moment at which the job's present version first succeeded. A run that a failover has repeated brings nothing new. */
 export function firstJobSuccessAt(state: State, job: Service): Millis | undefined {
@@ -62,9 +62,11 @@ export function lastMigrationEnd(state: State, { users }: VolumeSet): Millis {
 }
 
 /** Orders the jobs to run again whose work these failovers may have given up. An undo takes such orders back. */
-export function planJobRepeats(state: State, taken: readonly Taken[], isUndo: boolean): void {
+export function orderJobReruns(state: State, taken: readonly Taken[], isUndo: boolean): void {
   for (const job of state.services.values()) {
-    const own = isMigration(state, job) ? taken.filter(({ volume }) => affectsVolume(state, job, volume)) : [];
+    const own = isMigration(state, job)
+      ? taken.filter(({ volume }) => affectsVolume(state, job, volume))
+      : [];
     if (own.length === 0) continue;
     if (isUndo) {
       if (rerunOrderOf(state, job)) writeGroup(state, job.id, JOB_RERUN_GROUP, null);
@@ -78,7 +80,7 @@ function mustRepeat(state: State, job: Service, taken: readonly Taken[]): boolea
   // A person has gone back to data without this job, so it may be the damage.
   if (outstandingLostWork(state, job, currentJobRuns(state, job)).length > 0) return false;
   const lossy = taken.filter(({ finalMark }) => finalMark === undefined);
-  if (lossy.length === 0) return isJobRepeatDue(state, job);
+  if (lossy.length === 0) return isJobRerunDue(state, job);
   const oldest = Math.min(...lossy.map(({ since }) => since));
   // An operator has restored data from after this run, so all of the run's writes had reached the disk.
   const isSettled = (run: ClaimBody): boolean =>
@@ -86,7 +88,7 @@ function mustRepeat(state: State, job: Service, taken: readonly Taken[]): boolea
   // A run that is under way may have done a part of its work on the data that is given up.
   const isLost = (run: ClaimBody): boolean =>
     run.finished ? mayLackJobWork(run, oldest) && !isSettled(run) : hasWon(run);
-  return isJobRepeatDue(state, job) || currentJobRuns(state, job).some(isLost);
+  return isJobRerunDue(state, job) || currentJobRuns(state, job).some(isLost);
 }
 
 /** True if services that await the job have rolled back. A rollback leaves a finished job itself in its version. */
@@ -99,7 +101,7 @@ export function areDependantsRolledBack(state: State, job: Service): boolean {
 }
 
 function orderFor(state: State, job: Service, taken: readonly Taken[]): JobRerunOrder {
-  const earlier = isJobRepeatDue(state, job) ? (rerunOrderOf(state, job)?.taken ?? []) : [];
+  const earlier = isJobRerunDue(state, job) ? (rerunOrderOf(state, job)?.taken ?? []) : [];
   const stamps = new Map([...earlier, ...taken].map(({ volume, stamp }) => [volume, stamp]));
   return {
     generation: job.generation,

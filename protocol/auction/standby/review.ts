@@ -1,9 +1,9 @@
 /** Looks at this host's standbys once a second. */
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { dueStandbyAction, beginStandbyAction, dateAbandonedCopies, mayTryStandbyAction } from './actions.ts';
+import { beginStandbyAction, dateAbandonedCopies, dueStandbyAction, mayTryStandbyAction } from './actions.ts';
 import { type FailoverExecutor, failOverIfDue, watchMajority } from './auto.ts';
-import { reviewFinalMarks } from './final.ts';
+import { reviewQuiesceMarks } from './final.ts';
 import { planStandbySyncs } from './sender.ts';
 import { standbySettingsOf } from './sets.ts';
 import { reportStandby } from './standby-host.ts';
@@ -14,11 +14,12 @@ export function reviewStandbys(state: State, carryOut: FailoverExecutor): void {
   const { local, standbys, table } = state;
   dateAbandonedCopies(state);
   const isUsed =
-    table.kinds.get('standby')?.size || [...state.services.values()].some(({ spec }) => standbySettingsOf(spec).size);
+    table.kinds.get('standby')?.size ||
+    [...state.services.values()].some(({ spec }) => standbySettingsOf(spec).size);
   // A row that waits for a new epoch would not count.
   if (!(isUsed || standbys.held) || !local.isReady || local.nextEpoch !== null) return;
   watchMajority(state);
-  reviewFinalMarks(state);
+  reviewQuiesceMarks(state);
   const sends = planStandbySyncs(state);
   const volumes = [...new Set([...volumesWithStandbyRows(state), ...(standbys.held?.keys() ?? [])])].sort();
   const running = [...standbys.actions.values()].map((action) => action.do);

@@ -16,9 +16,9 @@ import { MAX_STANDBY_TEXT, type StandbyPlan } from '../../rows/records/standby.t
 import { isStopping } from '../start-order/stopping.ts';
 import { chooseStandbyHosts } from './choose.ts';
 import { plannedFences } from './fence.ts';
-import { ownFinalMark } from './final.ts';
+import { ownQuiesceMark } from './final.ts';
 import { lastMigrationEnd } from './repeat-jobs.ts';
-import { allVolumesWantingStandby, volumeLineage, volumeSetsOf, primaryCopyOf } from './sets.ts';
+import { allVolumesWantingStandby, primaryCopyOf, volumeLineage, volumeSetsOf } from './sets.ts';
 import { jointlySyncedSet } from './together.ts';
 import { volumesWithStandbyRows, writeStandbyRow } from './write.ts';
 
@@ -41,7 +41,10 @@ export function planStandbySyncs(state: State): StandbySyncPlan[] {
     const isReady = (host: HostId): boolean =>
       liveHosts(state).includes(host) &&
       volumes.every((one) => standbyRow(state, one, host)?.accepts === primaryCopyOf(state, one)?.since);
-    const jobEndedAt = Math.max(lastMigrationEnd(state, set), ...volumes.map((one) => lastRewindAt(state, one)));
+    const jobEndedAt = Math.max(
+      lastMigrationEnd(state, set),
+      ...volumes.map((one) => lastRewindAt(state, one)),
+    );
     return {
       volumes,
       to: standbyHosts.filter(isReady),
@@ -70,7 +73,7 @@ function finalSync(
   volumes: string[],
   maxPauseMs = 0,
 ): Pick<StandbySyncPlan, 'finalMarks' | 'maxPauseMs'> {
-  const finalMarks = volumes.map((volume) => ownFinalMark(state, volume) ?? null);
+  const finalMarks = volumes.map((volume) => ownQuiesceMark(state, volume) ?? null);
   if (finalMarks.every((mark) => mark === null)) return {};
   if (finalMarks.includes(null)) return { finalMarks };
   return { finalMarks, maxPauseMs: Math.max(maxPauseMs, FINAL_PAUSE_MS) };

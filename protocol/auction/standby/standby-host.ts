@@ -10,7 +10,7 @@ import { latestHomeRow } from '../../model/volumes/home-row.ts';
 import { isLostHost, standbyPlan, standbyRow, standbysOf } from '../../model/volumes/standbys.ts';
 import type { StandbyRecord } from '../../rows/records/standby.ts';
 import { pullStandbyImages } from './images.ts';
-import { isTaskHealthyOn, lateAfterMs, volumeLineage, volumeSetOf, primaryCopyOf } from './sets.ts';
+import { isTaskHealthyOn, lateAfterMs, primaryCopyOf, volumeLineage, volumeSetOf } from './sets.ts';
 import { writeStandbyRow } from './write.ts';
 
 /** Two measurements of the lost time that differ by less count as equal. */
@@ -31,7 +31,7 @@ function isCovered(state: State, { volume, from, line, newFolder }: LocalStandby
 }
 
 /** True for a standby that an earlier failover has outdated, or whose data an undo has given up (rule F6). */
-export function isStandbyOutdated(state: State, volume: string, host: HostId): boolean {
+export function isStandbySuperseded(state: State, volume: string, host: HostId): boolean {
   const held = standbyRow(state, volume, host)?.held;
   if (!held || isCovered(state, { volume, ...held })) return false;
   const isUndone = latestHomeRow(state.table, volume)?.fromAside !== undefined;
@@ -90,7 +90,10 @@ export function whySyncRefused(
 }
 
 /** Returns the age of a copy by the clock that has dated it, if this host hears that clock. */
-export function standbyAgeMs(state: State, { from, takenAt }: Pick<LocalStandby, 'from' | 'takenAt'>): Millis {
+export function standbyAgeMs(
+  state: State,
+  { from, takenAt }: Pick<LocalStandby, 'from' | 'takenAt'>,
+): Millis {
   const peer = state.membership.peers.get(from);
   const ageMs = Math.abs(state.wall + ((peer && clockOffset(state, peer)) ?? 0) - takenAt);
   if (peer?.state !== 'alive' || heardClocks(state).some(({ host }) => host === from)) return ageMs;
@@ -99,7 +102,12 @@ export function standbyAgeMs(state: State, { from, takenAt }: Pick<LocalStandby,
 }
 
 /** Returns the time from the copy to the loss of its primary. While this host was cut off, the primary may have served on (rule F7). */
-function lossOf(state: State, copy: LocalStandby, primary: HostId, before: StandbyRecord | null): Millis | null {
+function lossOf(
+  state: State,
+  copy: LocalStandby,
+  primary: HostId,
+  before: StandbyRecord | null,
+): Millis | null {
   const earlier = before?.takenAt === copy.takenAt && !before.isCurrent ? before.lostMs : null;
   const peer = state.membership.peers.get(primary);
   if (!peer || hostState(state, primary) !== 'failed') return earlier ?? Math.ceil(standbyAgeMs(state, copy));
@@ -109,7 +117,11 @@ function lossOf(state: State, copy: LocalStandby, primary: HostId, before: Stand
 }
 
 /** Describes a standby so that its row stays the same while syncs come in time (rule F3). */
-function describe(state: State, copy: LocalStandby, before: StandbyRecord | null): Omit<StandbyRecord, 'fault'> {
+function describe(
+  state: State,
+  copy: LocalStandby,
+  before: StandbyRecord | null,
+): Omit<StandbyRecord, 'fault'> {
   const { volume, from, line, takenAt, finalMark } = copy;
   const exact = {
     from,
@@ -150,7 +162,10 @@ export function reportStandby(state: State, volume: string): void {
   const copy = held ? held.get(volume) : before && { volume, ...before };
   const accepts = isOpen(state, volume) ? (primaryCopyOf(state, volume)?.since ?? null) : null;
   const fault = accepts !== null || copy ? pullStandbyImages(state, volume) : undefined;
-  writeStandbyRow(state, volume, { accepts, held: copy ? { ...describe(state, copy, before), fault } : null });
+  writeStandbyRow(state, volume, {
+    accepts,
+    held: copy ? { ...describe(state, copy, before), fault } : null,
+  });
 }
 
 /** Records the agent's list of all complete standbys on this host. */

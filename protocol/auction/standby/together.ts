@@ -6,14 +6,14 @@ import { withoutDigest } from '../../base/formats/image-name.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { hostName, hostArgument, liveHosts, presentHosts } from '../../membership/verdict/view.ts';
+import { hostArgument, hostName, liveHosts, presentHosts } from '../../membership/verdict/view.ts';
 import { volumeHome } from '../../model/volumes/home.ts';
 import { writtenVolumesOf } from '../../model/volumes/of-slot.ts';
 import { standbyPlan } from '../../model/volumes/standbys.ts';
 import { isAnyJob } from '../jobs/former-runs.ts';
 import type { VolumeUser } from '../placement/volume-users.ts';
 import { whyUnfitAsStandby } from './choose.ts';
-import { volumesWantingStandby, volumeSetOf, volumeSetsOf, type VolumeSet } from './sets.ts';
+import { type VolumeSet, volumeSetOf, volumeSetsOf, volumesWantingStandby } from './sets.ts';
 
 /** The first volume of a set stands for all of them, since they share a host. */
 const firstVolume = (set: VolumeSet): string => set.volumes[0] ?? '';

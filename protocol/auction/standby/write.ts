@@ -5,7 +5,7 @@ import { sameValue } from '../../base/wire/same.ts';
 import { standbyRow } from '../../model/volumes/standbys.ts';
 import type { StandbyBody } from '../../rows/records/standby.ts';
 import { rowIds } from '../../rows/records/table.ts';
-import { volumeRowId, volumeNameOfRowId } from '../../rows/records/volume.ts';
+import { volumeNameOfRowId, volumeRowId } from '../../rows/records/volume.ts';
 import { writeRow } from '../../rows/records/write.ts';
 
 const EMPTY: StandbyBody = { plan: null, accepts: null, held: null };
@@ -18,4 +18,5 @@ export function writeStandbyRow(state: State, volume: string, change: Partial<St
 }
 
 /** Lists the volumes that have or once had standbys. */
-export const volumesWithStandbyRows = ({ table }: State): string[] => rowIds(table, 'standby').map(volumeNameOfRowId);
+export const volumesWithStandbyRows = ({ table }: State): string[] =>
+  rowIds(table, 'standby').map(volumeNameOfRowId);

@@ -2,9 +2,13 @@
 
 import type { DependsOnCondition } from '../../base/contract/services.ts';
 import type { State } from '../../base/state.ts';
-import { hlcWall, hlcOfStamp } from '../../base/time.ts';
-import { type AwaitedRelease, NEXT_RELEASE_GROUP, type NextRelease } from '../../model/services/next-release.ts';
-import { serviceIdOf, type Service } from '../../model/services/read.ts';
+import { hlcOfStamp, hlcWall } from '../../base/time.ts';
+import {
+  type AwaitedDependency,
+  NEXT_RELEASE_GROUP,
+  type NextRelease,
+} from '../../model/services/next-release.ts';
+import { type Service, serviceIdOf } from '../../model/services/read.ts';
 import { fieldGroupRow } from '../../model/services/rows.ts';
 import { type ClaimBody, hasWon, isHealthy } from '../../rows/records/claim.ts';
 import type { ClaimEntry } from '../claims/order.ts';
@@ -13,13 +17,17 @@ import { hasRolledBackSlot, wantedClaims } from '../slots/rollout-rows.ts';
 import { specifiedSlots } from '../slots/slots.ts';
 import { isProvenHealthy } from './unchecked.ts';
 
-export interface UnmetDependency extends AwaitedRelease {
+export interface UnmetDependency extends AwaitedDependency {
   /** the awaited release has failed for good, so only an operator can end the wait */
   hasFailed: boolean;
 }
 
 /** Returns the first dependency whose new release does not meet its condition yet, or null. */
-export function unmetDependency(state: State, next: NextRelease, skipped?: ReadonlySet<string>): UnmetDependency | null {
+export function unmetDependency(
+  state: State,
+  next: NextRelease,
+  skipped?: ReadonlySet<string>,
+): UnmetDependency | null {
   for (const awaited of next.awaits) {
     if (skipped?.has(awaited.service)) continue;
     const other = state.services.get(serviceIdOf(state.table, awaited.service) ?? '');
@@ -34,7 +42,7 @@ export function unmetDependency(state: State, next: NextRelease, skipped?: Reado
 /** `failing`: a task has failed and is tried again. */
 type Outcome = 'met' | 'open' | 'failing' | 'failed';
 
-function outcomeOf(state: State, other: Service, awaited: AwaitedRelease, next: NextRelease): Outcome {
+function outcomeOf(state: State, other: Service, awaited: AwaitedDependency, next: NextRelease): Outcome {
   const stamp = hlcOfStamp(other.generation);
   if (other.next?.spec) return 'open';
   if (stamp < awaited.since) {

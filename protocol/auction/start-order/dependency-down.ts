@@ -4,9 +4,9 @@ import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { clampToPast } from '../../membership/verdict/past.ts';
 import { hostState, presentHosts } from '../../membership/verdict/view.ts';
-import { isStopped, hasJobMode, isOneOff, type Service } from '../../model/services/read.ts';
+import { hasJobMode, isOneOff, isStopped, type Service } from '../../model/services/read.ts';
 import { isStateful } from '../slots/rollout-rows.ts';
-import { desiredSlots, servingClaim, type SlotView, viewSlot } from '../slots/slots.ts';
+import { desiredSlots, type SlotView, servingClaim, viewSlot } from '../slots/slots.ts';
 
 /** A database may refuse clients for this long after its container has started. */
 const WARM_UP_MS = 30_000;

@@ -6,13 +6,13 @@
 import type { Dependency } from '../../base/contract/services.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { isFromSameCommand, hlcOfStamp } from '../../base/time.ts';
+import { hlcOfStamp, isFromSameCommand } from '../../base/time.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { isHostRecordOutdated } from '../../membership/verdict/verdict.ts';
 import { hostBody } from '../../membership/verdict/view.ts';
 import { isSameAutoRelease } from '../../model/services/auto-release.ts';
 import { containerJoins } from '../../model/services/options/joins.ts';
-import { serviceIdOf, type Service } from '../../model/services/read.ts';
+import { type Service, serviceIdOf } from '../../model/services/read.ts';
 import { hasWon, isHealthy } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import type { ClaimEntry } from '../claims/order.ts';
@@ -20,7 +20,7 @@ import { claimStatus } from '../claims/status.ts';
 import type { DependencyStatus } from '../slots/dependencies.ts';
 import { wantedClaims } from '../slots/rollout-rows.ts';
 import { desiredSlots, servingClaim, specifiedSlots, viewSlot } from '../slots/slots.ts';
-import { isProvenHealthy, timeUncheckedContainers } from './unchecked.ts';
+import { isProvenHealthy, scheduleAssumedHealth } from './unchecked.ts';
 
 /** Stores a newly read service, and records its dependencies. Without that record it would wait for them for ever. */
 export function registerService(state: State, service: Service): void {
@@ -80,7 +80,7 @@ export function refreshDependencyStatus(state: State, name: string): void {
   const asked = [...waiting]
     .flatMap((id) => state.services.get(id)?.dependsOn ?? [])
     .filter((one) => one.service === name);
-  if (asksHealth(asked)) timeUncheckedContainers(state, name);
+  if (asksHealth(asked)) scheduleAssumedHealth(state, name);
   const status = service ? statusOf(state, service, asked) : former && REMOVED;
   if (!status || sameValue(former, status)) return;
   statuses.set(name, status);
@@ -161,7 +161,8 @@ export function updatingDependency(
     // Requests go to the other service's new container at once, and nothing would listen in its network (rule C40).
     if (containerJoins(spec).some((join) => join.part === 'network' && join.service === service)) continue;
     const other = restart && state.services.get(serviceIdOf(state.table, service) ?? '');
-    if (!other || !(isFromSameCommand(generation, other.generation) || isSameAutoRelease(own, other.auto))) continue;
+    if (!other || !(isFromSameCommand(generation, other.generation) || isSameAutoRelease(own, other.auto)))
+      continue;
     if (isUpdating(state, other)) return service;
   }
   return null;

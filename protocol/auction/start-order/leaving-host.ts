@@ -1,7 +1,7 @@
 /** Orders the stops on a host that is drained or shuts down (rules V26, V38). */
 
 import { type Slot, slotService, splitClaimId } from '../../base/slot.ts';
-import { scheduleEvaluation, type State } from '../../base/state.ts';
+import { type State, scheduleEvaluation } from '../../base/state.ts';
 import { isDrained } from '../../membership/verdict/view.ts';
 import { isGlobal, isOneOff, type Service } from '../../model/services/read.ts';
 import { slotVolumes } from '../../model/volumes/of-slot.ts';
@@ -29,7 +29,9 @@ export function tasksRunningHere(state: State): RunningTask[] {
     const service = state.services.get(slotService(id.slot));
     if (!service || container.state !== 'running') return [];
     const claim = ownClaim(state, id);
-    const isJob = Boolean(service.schedule || isOneOff(service) || (claim && isRunningJob(service, claim.body)));
+    const isJob = Boolean(
+      service.schedule || isOneOff(service) || (claim && isRunningJob(service, claim.body)),
+    );
     return { service, slot: id.slot, work: state.local.work.get(container.claim), isJob };
   });
 }
@@ -45,7 +47,7 @@ export function dependantsOf({ order, services }: State, service: Service): Set<
 }
 
 /** True while a task of a global service waits for this host's replicated tasks, unless one of them or a final sync waits for it. */
-export function stopsAfterReplicas(state: State, service: Service, slot: Slot): boolean {
+export function globalTaskStopsLast(state: State, service: Service, slot: Slot): boolean {
   if (!isGlobal(service.spec)) return false;
   const others = tasksRunningHere(state).filter((one) => !one.isJob && !isGlobal(one.service.spec));
   if (others.length === 0) return false;
@@ -56,7 +58,7 @@ export function stopsAfterReplicas(state: State, service: Service, slot: Slot): 
 /** True while a drained host keeps this claim of a global service. */
 export function isKeptDuringDrain(state: State, service: Service, { row, body }: ClaimEntry): boolean {
   if (!isDrained(state, state.self) || body.container === null) return false;
-  if (!stopsAfterReplicas(state, service, row.id)) return false;
+  if (!globalTaskStopsLast(state, service, row.id)) return false;
   scheduleEvaluation(state, service.id, state.now + LOOK_MS);
   return true;
 }

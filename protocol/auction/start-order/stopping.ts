@@ -2,8 +2,8 @@
 
 import type { HostId } from '../../base/identity.ts';
 import type { TaskReason } from '../../base/reasons/reason.ts';
-import { scheduleEvaluation, type State } from '../../base/state.ts';
-import { nanosToMs, type Millis } from '../../base/time.ts';
+import { type State, scheduleEvaluation } from '../../base/state.ts';
+import { type Millis, nanosToMs } from '../../base/time.ts';
 import { clampToPast } from '../../membership/verdict/past.ts';
 import { hostState, sortedNames } from '../../membership/verdict/view.ts';
 import { isStopped, type Service } from '../../model/services/read.ts';
@@ -59,7 +59,8 @@ function stoppedDependants({ order, services }: State, service: Service): Servic
 export function reasonToStop(state: State, service: Service, { body }: ClaimEntry): TaskReason | null {
   if (body.finished) return null;
   const dependants = body.container === null ? [] : stoppedDependants(state, service);
-  const isInTime = state.wall < clampToPast(state, service.stoppedAt ?? 0) + stopAllowanceMs(state, dependants);
+  const isInTime =
+    state.wall < clampToPast(state, service.stoppedAt ?? 0) + stopAllowanceMs(state, dependants);
   if (!isInTime || !dependants.some((one) => isStopping(state, one))) return { kind: 'stopped' };
   scheduleEvaluation(state, service.id, state.now + LOOK_MS);
   return null;

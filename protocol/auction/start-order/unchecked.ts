@@ -4,7 +4,7 @@
  */
 
 import { slotService } from '../../base/slot.ts';
-import { scheduleEvaluation, type State } from '../../base/state.ts';
+import { type State, scheduleEvaluation } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { serviceIdOf } from '../../model/services/read.ts';
 import { isHealthy } from '../../rows/records/claim.ts';
@@ -13,7 +13,7 @@ import type { ClaimEntry } from '../claims/order.ts';
 import { specifiedSlots } from '../slots/slots.ts';
 
 /** Notes when the running containers of the named service will count as healthy, and has it evaluated then. */
-export function timeUncheckedContainers(state: State, name: string): void {
+export function scheduleAssumedHealth(state: State, name: string): void {
   const service = state.services.get(serviceIdOf(state.table, name) ?? '');
   if (!service) return;
   const before = state.order.healthyAt.get(service.id);

@@ -21,7 +21,10 @@ export function blockingRelease(state: State, service: Service, next: NextReleas
 
 /** Like `updatingDependency`, without the members that wait for this service. */
 export function blockingUpdate(state: State, service: Service): string | null {
-  return updatingDependency(state, service) && updatingDependency(state, service, membersWaitingFor(state, service));
+  return (
+    updatingDependency(state, service) &&
+    updatingDependency(state, service, membersWaitingFor(state, service))
+  );
 }
 
 /** Returns the names of the members that this service's broken tasks hold back, also through other members. */
@@ -31,7 +34,8 @@ function membersWaitingFor(state: State, service: Service): Set<string> {
   const names = new Set<string>();
   function isWaiting(member: Service): boolean {
     const { next } = member;
-    if (next?.spec) return unmetDependency(state, next) !== null && unmetDependency(state, next, names) === null;
+    if (next?.spec)
+      return unmetDependency(state, next) !== null && unmetDependency(state, next, names) === null;
     const awaited = budgetBlockers(state, member, viewsOf(state, member));
     // A new version does not bring a lost host back.
     return awaited.some(({ slot, isHostLost }) => slotService(slot) === service.id && !isHostLost);

@@ -2,7 +2,7 @@
 
 import { withoutDigest } from '../../base/formats/image-name.ts';
 import type { State } from '../../base/state.ts';
-import { serviceIdOf, isGlobal, isJobModeOrOneOff, type Service } from '../../model/services/read.ts';
+import { isGlobal, isJobModeOrOneOff, type Service, serviceIdOf } from '../../model/services/read.ts';
 import { writtenSourcesOf } from '../../model/volumes/of-slot.ts';
 import { isDeployJob } from '../jobs/former-runs.ts';
 
@@ -48,7 +48,7 @@ export function otherClusterMembers(state: State, service: Service): Service[] {
 }
 
 /** Returns the ids of the services that this one depends on, also through others. Within a cycle there is no order, so it returns none. */
-export function transitiveDependencyIds(state: State, service: Service): Set<string> {
+export function allDependencyIds(state: State, service: Service): Set<string> {
   const directOf = (id: string): string[] =>
     (state.services.get(id)?.dependsOn ?? []).flatMap((one) => serviceIdOf(state.table, one.service) ?? []);
   const found = new Set(directOf(service.id));

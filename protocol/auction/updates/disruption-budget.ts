@@ -9,8 +9,8 @@ import { isFromSameCommand } from '../../base/time.ts';
 import { lacksAgentOrEngine } from '../../membership/verdict/endpoints.ts';
 import { clampToPast } from '../../membership/verdict/past.ts';
 import { allowsDowntime } from '../../model/services/downtime.ts';
-import { isGlobal, hasJobMode, type Service } from '../../model/services/read.ts';
-import { updateConfigKeyOf, updatePolicyOf, monitorTimesOf } from '../../model/services/update-policy.ts';
+import { hasJobMode, isGlobal, type Service } from '../../model/services/read.ts';
+import { monitorTimesOf, updateConfigKeyOf, updatePolicyOf } from '../../model/services/update-policy.ts';
 import { hasWon } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { ableHosts, taskRequest } from '../candidates/candidates.ts';
@@ -20,14 +20,14 @@ import { fitsOnlyAfterStop } from '../filters/room.ts';
 import { countsAsNeverRun } from '../slots/dependencies.ts';
 import { replacementInSlot, takesNoRequests } from '../slots/no-requests.ts';
 import {
-  rolloutAllowedSlots,
   isUpdatePaused,
   isWantedIn,
+  rolloutAllowedSlots,
   rolloutAllows,
   updateFailures,
 } from '../slots/rollout-rows.ts';
-import { desiredSlots, servingClaim, type SlotView } from '../slots/slots.ts';
-import { transitiveDependencyIds, otherClusterMembers } from './cluster.ts';
+import { desiredSlots, type SlotView, servingClaim } from '../slots/slots.ts';
+import { allDependencyIds, otherClusterMembers } from './cluster.ts';
 
 /** A slot that counts against the budget. It belongs to the service itself, or to another member of its cluster. */
 export interface Disruption {
@@ -47,7 +47,8 @@ interface Budget {
 }
 
 /** Jobs have no disruption budget, since they serve no requests. */
-export const hasDisruptionBudget = (service: Service): boolean => !hasJobMode(service.spec) && !service.schedule;
+export const hasDisruptionBudget = (service: Service): boolean =>
+  !hasJobMode(service.spec) && !service.schedule;
 
 /** `isInPlace`: the task restarts in its container, so it stops first whatever the service's update order. */
 export function disruptionBudget(state: State, service: Service, isInPlace = false): Budget {
@@ -65,7 +66,7 @@ export function disruptionBudget(state: State, service: Service, isInPlace = fal
 }
 
 /** Returns the slots whose old task waits for the steward's permission. One that has a holder needs none, since nobody may bid for it. */
-export function pendingSlots(state: State, service: Service, views: readonly SlotView[]): Slot[] {
+export function slotsAwaitingUpdate(state: State, service: Service, views: readonly SlotView[]): Slot[] {
   const allowed = rolloutAllowedSlots(state, service);
   return views
     .filter(({ slot, older, holder }) => older.length > 0 && !allowed.has(slot) && holder === undefined)
@@ -74,7 +75,7 @@ export function pendingSlots(state: State, service: Service, views: readonly Slo
 
 /** Returns what keeps the service's update from replacing any further task; nothing if the budget does not. */
 export function budgetBlockers(state: State, service: Service, views: readonly SlotView[]): Disruption[] {
-  const pending = pendingSlots(state, service, views);
+  const pending = slotsAwaitingUpdate(state, service, views);
   if (pending.length === 0 || allowsDowntime(state, service)) return [];
   const budget = disruptionBudget(state, service);
   const awaited = pending.map((slot) => budget.awaitedBy(slot));
@@ -96,7 +97,7 @@ function stopsFirstOrLacksRoom(state: State, service: Service, slot: Slot): bool
 
 function disruptionsAround(state: State, service: Service): Disruption[] {
   const others = otherClusterMembers(state, service);
-  const dependencies = others.length > 0 ? transitiveDependencyIds(state, service) : new Set();
+  const dependencies = others.length > 0 ? allDependencyIds(state, service) : new Set();
   return [service, ...others].flatMap((member) => {
     const isSameChange = isFromSameCommand(member.generation, service.generation);
     const relation = { isSameChange, isDependency: dependencies.has(member.id) };

@@ -6,12 +6,12 @@
 import type { HostId } from '../../base/identity.ts';
 import type { FailureRecord } from '../../base/reasons/reason.ts';
 import type { Slot } from '../../base/slot.ts';
-import { scheduleEvaluation, type State } from '../../base/state.ts';
+import { type State, scheduleEvaluation } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { isEngineGone } from '../../membership/verdict/endpoints.ts';
 import type { Service } from '../../model/services/read.ts';
-import { updatePolicyOf, type MonitorTimes, monitorTimesOf } from '../../model/services/update-policy.ts';
+import { type MonitorTimes, monitorTimesOf, updatePolicyOf } from '../../model/services/update-policy.ts';
 import { isHealthy } from '../../rows/records/claim.ts';
 import type { Generation } from '../../rows/records/generation.ts';
 import { entriesOf } from '../../rows/records/table.ts';
@@ -20,11 +20,11 @@ import type { ClaimEntry } from '../claims/order.ts';
 import { claimStatus } from '../claims/status.ts';
 import { lastFailureText } from '../claims/texts.ts';
 import {
-  updateConfigStamp,
-  rolledBackGeneration,
-  isUpdateGivenUp,
   isStateful,
+  isUpdateGivenUp,
+  rolledBackGeneration,
   rolloutAllows,
+  updateConfigStamp,
   updateFailures,
 } from '../slots/rollout-rows.ts';
 import { desiredSlots, type SlotView, viewSlot } from '../slots/slots.ts';
@@ -129,7 +129,13 @@ function hasRunFor(state: State, service: Service, since: Millis | null | undefi
 }
 
 /** Returns true if the new task of a slot became healthy less than `ms` ago. */
-export function isNewlyHealthy(state: State, service: Service, watch: UpdateWatch, slot: Slot, ms: Millis): boolean {
+export function isNewlyHealthy(
+  state: State,
+  service: Service,
+  watch: UpdateWatch,
+  slot: Slot,
+  ms: Millis,
+): boolean {
   const upAt = watch.slots.get(slot)?.upAt ?? null;
   return upAt !== null && !hasRunFor(state, service, upAt, ms);
 }

@@ -10,11 +10,11 @@ export interface AddressRange {
   bits: number;
 }
 
-export const BLOCK_BITS = 24;
+export const BLOCK_PREFIX_BITS = 24;
 /** Smallest and largest prefix: a /23 has blocks for two hosts, and no private range is wider than a /8. */
 export const RANGE_PREFIX_LIMITS = { min: 8, max: 23 } as const;
 
-export const blockCount = ({ bits }: AddressRange): number => 2 ** (BLOCK_BITS - bits);
+export const blockCount = ({ bits }: AddressRange): number => 2 ** (BLOCK_PREFIX_BITS - bits);
 
 export const isInRange = (range: AddressRange, block: IpBlock): boolean =>
   block >= range.first && block < range.first + blockCount(range);
@@ -28,7 +28,7 @@ export function ipBlockOf(address: string): IpBlock | undefined {
   return number === undefined ? undefined : number >>> 8;
 }
 
-export const blockCidr = (block: IpBlock): string => `${addressIn(block, 0)}/${BLOCK_BITS}`;
+export const blockCidr = (block: IpBlock): string => `${addressIn(block, 0)}/${BLOCK_PREFIX_BITS}`;
 
 export const rangeCidr = ({ first, bits }: AddressRange): string => `${addressIn(first, 0)}/${bits}`;
 
@@ -60,7 +60,8 @@ const CANDIDATES = [
 export const findFreeRange = (taken: readonly Subnet[]): AddressRange | undefined =>
   CANDIDATES.find((range) => !taken.some((subnet) => touches(subnet, range.first, range.bits)));
 
-export const overlapsBlock = (subnet: Subnet, block: IpBlock): boolean => touches(subnet, block, BLOCK_BITS);
+export const overlapsBlock = (subnet: Subnet, block: IpBlock): boolean =>
+  touches(subnet, block, BLOCK_PREFIX_BITS);
 
 function touches(subnet: Subnet, first: IpBlock, bits: number): boolean {
   const address = first * 256;

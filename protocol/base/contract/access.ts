@@ -2,7 +2,7 @@
 
 export interface AccessRoutes {
   /** Lists the access rules, what stands behind them, and the proxies that have not confirmed that. */
-  'GET /access': { out: AccessInfo };
+  'GET /access': { out: AccessRuleList };
   /** Creates an access rule, or changes the given parts of it. `notes` warns of a proxy that is not safe for the rule, and of rules that it replaces. */
   'POST /access': { body: AccessRuleChange; out: { name: string; notes?: string[] } };
   /** Removes an access rule that nothing uses. */
@@ -31,7 +31,7 @@ export interface AccessRuleChange {
   removeDomains?: string[];
 }
 
-export interface AccessRuleInfo {
+export interface ProtectedName {
   /** the name of a service, or a domain */
   name: string;
   isConsole: boolean;
@@ -50,7 +50,7 @@ export interface AccessRuleInfo {
   fault: string | null;
 }
 
-export interface AccessInfo {
+export interface AccessRuleList {
   rules: { name: string; allow: string[]; users: string[]; ask: string | null; headers: string[] }[];
-  locks: AccessRuleInfo[];
+  locks: ProtectedName[];
 }

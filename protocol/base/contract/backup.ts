@@ -37,7 +37,7 @@ export interface ServiceInBackup {
   /** when this job with `runs: once` has succeeded, in Unix ms */
   succeededAt?: number;
   /** absent if the service still has all defaults of 0.5 */
-  keptDefaults?: KeptDefaults;
+  keptDefaults?: LegacyDefaults;
   /** paths at which its tasks keep files in anonymous volumes, which no restore brings back */
   unnamed?: string[];
   /** digests that its automatic updates do not try again */
@@ -130,7 +130,7 @@ export interface BackupDocument {
 }
 
 /** The defaults of 0.5 that a service keeps. */
-export interface KeptDefaults {
+export interface LegacyDefaults {
   /** whether an admin's `shoal deploy` runs the job again for its bind mount; a deployer's never does */
   runs?: 'once' | 'repeated';
   /** the service restarts after exit code 0; `untold`: no deploy has asked for another behaviour yet */

@@ -2,8 +2,8 @@
 import type { OperationLine } from './operations.ts';
 import type { DeployedService } from './results.ts';
 
-export const SAVED_SOURCES = ['backup', 'standby'] as const;
-export const CLONE_SOURCES = ['live', ...SAVED_SOURCES] as const;
+export const DRILL_SOURCES = ['backup', 'standby'] as const;
+export const CLONE_SOURCES = ['live', ...DRILL_SOURCES] as const;
 export type CloneDataSource = (typeof CLONE_SOURCES)[number];
 
 export interface CloneOptions {
@@ -16,7 +16,7 @@ export interface CloneOptions {
 }
 
 export interface DrillOptions extends CloneOptions {
-  from?: (typeof SAVED_SOURCES)[number] | undefined;
+  from?: (typeof DRILL_SOURCES)[number] | undefined;
   /** for each service name, a command for `sh` that runs in each task of the service */
   check?: Record<string, string> | undefined;
   /** longest time until all tasks are healthy, and of each check */

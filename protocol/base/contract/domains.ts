@@ -22,18 +22,18 @@ export interface DomainRoutes {
   /** Orders or renews a certificate now, unless the CA has asked for a pause. `replaces` is the serial number of the present certificate. */
   'POST /domains/:name/retry': { out: { name: string; replaces: string | null } };
   /** Returns the CA, the e-mail address for it, the image of the proxy and the trusted proxies. */
-  'GET /domain-settings': { out: DomainSettings };
+  'GET /domain-settings': { out: IngressSettings };
   /** Changes the given settings, and keeps all other settings. */
-  'POST /domain-settings': { body: Partial<DomainSettings>; out: DomainSettings };
+  'POST /domain-settings': { body: Partial<IngressSettings>; out: IngressSettings };
   /** Lets each host try the domains and published ports of services. Takes some seconds. */
-  'GET /entry': { out: EntryCheckInfo };
+  'GET /entry': { out: IngressCheckInfo };
   /** Requests the front pages of a stack's or a service's domains from its tasks. Takes up to ten seconds. */
   'GET /visits/:name': { out: VisitInfo[] };
   /** Returns a line for each front page of a stack or a service that answers with status 500, also at published web ports. */
   'GET /visits/:name/errors': { out: string[] };
 }
 
-export interface DomainSettings {
+export interface IngressSettings {
   /** URL of the ACME directory */
   authority: string;
   /** PEM certificate by which the ACME server is trusted; null: the usual root CAs */
@@ -106,7 +106,7 @@ interface VisitInfo {
   faults: string[];
 }
 
-export interface EntryCheckInfo {
+export interface IngressCheckInfo {
   /** numbers of the domains and TCP ports that were tried, and of the hosts that tried them */
   names: number;
   ports: number;

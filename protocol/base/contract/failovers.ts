@@ -4,19 +4,19 @@ export interface FailoverRoutes {
   /** Tells what a stack still waits for after a failover or an undo. `notes` are about its jobs. */
   'GET /failovers/:stack': { out: FailoverProgress };
   /** Tells what `POST /failovers/:stack` would do and what it would cost, and changes nothing. */
-  'GET /failovers/:stack/plan': { query: { action?: FailoverAction; to?: string }; out: FailoverPlan };
+  'GET /failovers/:stack/plan': { query: { action?: FailoverSubcommand; to?: string }; out: FailoverPlan };
   /**
    * Fails a stack over to its standby copies, or keeps or undoes its failover. Deletes nothing. `:stack` may also be a service without a stack.
    * A failover of fenced volumes first waits up to 30 s until their primary has stopped writing.
    */
   'POST /failovers/:stack': {
-    body: { action?: FailoverAction; to?: string; force?: boolean };
+    body: { action?: FailoverSubcommand; to?: string; force?: boolean };
     out: FailoverPlan;
   };
 }
 
 /** `start` is the default. */
-export type FailoverAction = 'start' | 'keep' | 'undo';
+export type FailoverSubcommand = 'start' | 'keep' | 'undo';
 
 export interface FailoverPlan {
   /** what happens, and which writes that loses */

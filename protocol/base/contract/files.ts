@@ -1,9 +1,9 @@
 /** Configs, secrets and logins of registries, as the command line and the agent share them. */
 
-export type DomainFileKind = (typeof DOMAIN_FILE_KINDS)[number];
+export type AcmeFileKind = (typeof ACME_FILE_KINDS)[number];
 /** Kinds of the documents that domains need (`objects/types/`). */
-export const DOMAIN_FILE_KINDS = ['settings', 'account', 'challenge', 'order', 'certificate'] as const;
-export const FILE_KINDS = ['config', 'secret', 'login', ...DOMAIN_FILE_KINDS] as const;
+export const ACME_FILE_KINDS = ['settings', 'account', 'challenge', 'order', 'certificate'] as const;
+export const FILE_KINDS = ['config', 'secret', 'login', ...ACME_FILE_KINDS] as const;
 export type FileKind = (typeof FILE_KINDS)[number];
 
 /** The content of a file in a request. `folder` stands for several files, which are mounted together. */

@@ -15,10 +15,10 @@ export interface Finding {
 export type FindingLevel = 'info' | 'note' | 'warning' | 'ask' | 'refuse';
 
 /** Later releases may add kinds. */
-export type FindingKind = GuardKind | NoteKind | DifferenceKind | 'clean-exits' | 'partly-filled';
+export type FindingKind = GuardKind | NoteKind | RegressionKind | 'clean-exits' | 'partly-filled';
 
 /** How a new version answers, compared with the one before it. */
-export type DifferenceKind = 'changed-answers' | 'more-failures' | 'slower-answers';
+export type RegressionKind = 'changed-answers' | 'more-failures' | 'slower-answers';
 
 /** The guard that has found a fault. */
 export type GuardKind =

@@ -1,6 +1,6 @@
 /** The API of past usage. */
 
-export interface HistoryRoutes {
+export interface UsageHistoryRoutes {
   /**
    * Returns the past usage of all hosts and services, or of one `service` or `host`; with both, of the service on that host.
    * `sinceMs` is Unix time, by default an hour ago. `points` limits the number of steps: up to 1,000 (default 300) with `service` or
@@ -8,11 +8,11 @@ export interface HistoryRoutes {
    */
   'GET /history': {
     query: { service?: string; host?: string; sinceMs?: number; points?: number };
-    out: HistoryInfo;
+    out: UsageHistoryInfo;
   };
 }
 
-export interface HistoryInfo {
+export interface UsageHistoryInfo {
   /** Unix time at which the first step begins; at most 35 days ago */
   fromMs: number;
   stepMs: number;

@@ -27,10 +27,10 @@ export interface ImageRoutes {
   /** Says that shoal has built this image under the name `tag`, so that this host removes it once nothing needs it. With `from`, the host first gives that image this name too. */
   'POST /images/:image/built': { body: { tag: string; from?: string }; out: { image: string } };
   /** Tells which platform to build the image of these services for, and whether their hosts can run an image for `platform`. Changes nothing. */
-  'POST /images/fit': { body: { services: ServiceSpec[]; platform?: string }; out: PlatformFit };
+  'POST /images/fit': { body: { services: ServiceSpec[]; platform?: string }; out: BuildPlatforms };
 }
 
-export interface PlatformFit {
+export interface BuildPlatforms {
   /** platforms that each of the services has a host for, the most common one first */
   platforms: string[];
   /** why a deploy would be refused, in one line */

@@ -3,7 +3,7 @@ import type { FileInput } from './files.ts';
 import type { PartialDeploy } from './partial-deploy.ts';
 import type { ServiceSpec } from './spec.ts';
 
-export interface LocalFileRoutes {
+export interface ClientFileRoutes {
   /**
    * Refuses with BAD_SPEC if a task of this deploy would get an empty folder in place of the client's files. Changes nothing.
    * `notes` name the mounts for which tasks get a host's files instead of the client's.
@@ -14,28 +14,28 @@ export interface LocalFileRoutes {
       services: ServiceSpec[];
       prune?: boolean;
       files?: FileInput[];
-      local: LocalBindSource[];
+      local: ClientBindSource[];
     } & PartialDeploy;
     out: { notes: string[] };
   };
   /** Lists those of the client's files and folders that this host has too. Changes nothing. */
   'POST /deploy/live-folders': {
-    body: { folders: ProjectFolder[] };
-    out: LiveFolder[];
+    body: { folders: CopiedPath[] };
+    out: DirectMountStatus[];
   };
 }
 
 /** A file or folder on the client's machine that is sent as a copy. */
-export interface ProjectFolder {
+export interface CopiedPath {
   /** `KIND NAME` of the config or secret with the copy */
   key: string;
   path: string;
-  /** as in `LocalBindSource` */
+  /** as in `ClientBindSource` */
   inode: string;
 }
 
-export interface LiveFolder {
-  folder: ProjectFolder;
+export interface DirectMountStatus {
+  folder: CopiedPath;
   /** the last deploy has mounted this path itself, rather than a copy */
   isLive: boolean;
   /** every task that uses the copy also sees this path */
@@ -45,7 +45,7 @@ export interface LiveFolder {
 }
 
 /** The source of a bind mount that is a file, or a folder with files, on the client's machine. */
-export interface LocalBindSource {
+export interface ClientBindSource {
   path: string;
   /** the path as the compose file has it */
   written: string;

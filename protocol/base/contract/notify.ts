@@ -77,7 +77,14 @@ export interface NotifyRoutes {
    * `name` replaces the target that has it. `to` and `from` are for mail, `everyMs` is for a watcher.
    */
   'POST /notify': {
-    body: { url: string; name?: string; kind?: AlertTargetKind; to?: string[]; from?: string; everyMs?: number };
+    body: {
+      url: string;
+      name?: string;
+      kind?: AlertTargetKind;
+      to?: string[];
+      from?: string;
+      everyMs?: number;
+    };
     out: { name: string; kind: AlertTargetKind; replaced: boolean; notes: string[] };
   };
   /** Removes a target of alerts, and drops the messages that wait for it. */

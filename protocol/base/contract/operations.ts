@@ -3,7 +3,7 @@
 import type { ApiEnvelope } from './api.ts';
 import type { Failure } from './errors.ts';
 import type { FileInput } from './files.ts';
-import type { ProjectFolder } from './local-files.ts';
+import type { CopiedPath } from './local-files.ts';
 import type { DeployPlan, DeployResult } from './results.ts';
 import type { PullChoice, ServiceSpec } from './spec.ts';
 
@@ -18,7 +18,7 @@ export interface OperationRoutes {
    * Replaces the running Compose project named `stack` by these services, on whatever host it runs. If they do not run within
    * `timeoutMs` (default: 60 s after the last progress) and for `monitorMs`, the stack is removed and the project starts again. `dryRun` changes nothing.
    */
-  'POST /deploy/replace-compose': { body: ReplaceRequest; out: OperationLine<ReplaceResult> };
+  'POST /deploy/replace-compose': { body: ReplaceComposeRequest; out: OperationLine<ReplaceComposeResult> };
 }
 
 export interface OperationInfo {
@@ -58,13 +58,13 @@ export type OperationProgress =
   | { progress: string[]; rows?: ProgressRow[] | undefined }
   | { output: string };
 
-export interface ReplaceRequest {
+export interface ReplaceComposeRequest {
   stack: string;
   services: ServiceSpec[];
   files?: FileInput[];
   /** as in `POST /deploy` */
-  liveFolders?: ProjectFolder[];
-  copiedPaths?: ProjectFolder[];
+  liveFolders?: CopiedPath[];
+  copiedPaths?: CopiedPath[];
   prune?: boolean;
   pull?: PullChoice;
   timeoutMs?: number;
@@ -72,7 +72,7 @@ export interface ReplaceRequest {
   dryRun?: boolean;
 }
 
-export interface ReplaceResult {
+export interface ReplaceComposeResult {
   /** host of the Compose project */
   host: string;
   /** containers that ran, in the order in which they stop */

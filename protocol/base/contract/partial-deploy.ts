@@ -1,5 +1,5 @@
 /** The API for deploying only a part of a compose file (rule C56). */
-import type { ProjectFolder } from './local-files.ts';
+import type { CopiedPath } from './local-files.ts';
 import type { ServiceSpec } from './spec.ts';
 
 /** Further keys of a deploy. All names are full names, such as `shop_web`. */
@@ -19,15 +19,15 @@ export interface PartialDeploy {
   /** the sources of bind mounts that depend on the client's folder, each as the file has it; a service that the caller may not change keeps its stored ones */
   checkout?: Record<string, string>;
   /** files and folders that the agent's host mounts in place of their copies in `files`; ignored for a deployer */
-  liveFolders?: ProjectFolder[];
+  liveFolders?: CopiedPath[];
   /** files and folders that the agent's host only watches, to report an outdated copy; ignored for a deployer, and refused by agents before 0.6 */
-  copiedPaths?: ProjectFolder[];
+  copiedPaths?: CopiedPath[];
   /** agents before 0.6 refuse this key */
-  project?: ComposeProjectFacts;
+  project?: ComposeFileFacts;
 }
 
 /** What the compose files say besides their services. The guards use it for their findings. */
-export interface ComposeProjectFacts {
+export interface ComposeFileFacts {
   /** the stack that the folder or `name:` gives */
   ownStack?: string;
   /** variables for which the files give an empty default */

@@ -1,5 +1,5 @@
 /** Problems: what is wrong in the mesh now. */
-import type { FailoverAction } from './failovers.ts';
+import type { FailoverSubcommand } from './failovers.ts';
 import type { AddressHealth } from './status.ts';
 
 export type ProblemKind =
@@ -82,7 +82,7 @@ export interface Problem {
   /** the `key` of the problem that has caused this one, which has no `causedBy` itself; absent before 0.7 */
   causedBy?: string;
   /** what `POST /failovers/:stack` can do about it */
-  failover?: { stack: string; actions: FailoverAction[] };
+  failover?: { stack: string; actions: FailoverSubcommand[] };
   /** the rollback among its fixes; absent before 0.7 */
   rollback?: RollbackOffer;
   /** only for a service: the domains and published ports of its stack, if it has any; absent before 0.8 */

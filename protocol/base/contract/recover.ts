@@ -13,7 +13,7 @@ export interface RecoveryRoutes {
   /** Brings back all that one mesh has saved in a repository: settings, volumes, services, and then DNS names. It waits for the tasks. The same request continues a restore that broke off. */
   'POST /repository/restore': { body: MeshRestoreRequest; out: OperationLine<RestoredMesh> };
   /** Lists the backups in a repository, the newest first. It writes nothing. */
-  'POST /repository/list': { body: { from: ResticRepo }; out: OperationLine<RepositoryEntry[]> };
+  'POST /repository/list': { body: { from: ResticRepo }; out: OperationLine<BackupInRepository[]> };
   /** Fills one volume from a scheduled backup. The files take the volume's place only when all have arrived. */
   'POST /volumes/:volume/restore': { body: VolumeRestoreRequest; out: OperationLine<RestoredVolume> };
 }
@@ -99,7 +99,7 @@ export interface RestoredMesh {
   notes: string[];
 }
 
-export interface RepositoryEntry {
+export interface BackupInRepository {
   id: string;
   name: string;
   kind: 'mesh' | 'stack' | 'volume';

@@ -5,7 +5,7 @@ import type { Finding } from './findings.ts';
 import type { ReservedResources } from './hosts.ts';
 import type { RunOutcome } from './jobs.ts';
 import type { Problem, RollbackOffer } from './problems.ts';
-import type { DeployQuery, DeferredPart, MonitorOptions } from './results.ts';
+import type { DeferredRemoval, DeployQuery, RolloutOptions } from './results.ts';
 import type { ServiceSpec } from './spec.ts';
 
 export interface ServiceInfo {
@@ -60,7 +60,7 @@ export interface ServiceInfo {
   /** only if tasks without a check have refused connections at its ports since their start, 45 s ago or more: one line that says so */
   notListening?: string;
   /** only while it has something that the last file no longer has */
-  kept?: DeferredPart[];
+  kept?: DeferredRemoval[];
   /** only with `x-shoal: {autoscale: ...}` */
   autoscale?: AutoscaleInfo;
   /** only on request: whether its wanted version is good; absent before 0.6 */
@@ -118,10 +118,10 @@ export interface BlockingTask {
 }
 
 /** What a problem means for a release. A problem of weight `delays` may still heal, so a command waits until its timeout. */
-export type ProblemWeight = 'fails' | 'delays' | 'warns';
+export type ReleaseImpact = 'fails' | 'delays' | 'warns';
 
-export interface WeighedProblem extends Problem {
-  weight: ProblemWeight;
+export interface ReleaseProblem extends Problem {
+  weight: ReleaseImpact;
   /** for `not-listening`: the closed ports that domains lead to */
   ports?: number[];
 }
@@ -133,7 +133,7 @@ export interface ReleaseOutcome {
   /** the domains whose problems concern this release */
   domains: string[];
   /** the problems of `GET /status` that concern the release or its domains */
-  problems: WeighedProblem[];
+  problems: ReleaseProblem[];
   /** how it differs from the previous version, and crashes on a new volume */
   findings: Finding[];
   /** only if the state is not `good`, and an earlier release serves */
@@ -214,11 +214,11 @@ export interface TaskInfo {
   /** one line that explains a state other than `running`, or warns about a running task */
   message: string | null;
   /** only on request, and once the host of a task that pulls or starts has answered */
-  activity?: StartupActivity;
+  activity?: TaskStartProgress;
 }
 
 /** The progress of a starting task, as its host reports it. */
-export interface StartupActivity {
+export interface TaskStartProgress {
   isPulling?: boolean | undefined;
   /** the image that it waits for, or another condition of its start */
   step?: string | undefined;
@@ -228,7 +228,11 @@ export interface StartupActivity {
   moves?: number | undefined;
 }
 
-export const START_CONDITIONS = ['service_started', 'service_healthy', 'service_completed_successfully'] as const;
+export const START_CONDITIONS = [
+  'service_started',
+  'service_healthy',
+  'service_completed_successfully',
+] as const;
 export type DependsOnCondition = (typeof START_CONDITIONS)[number];
 
 export interface Dependency {
@@ -241,4 +245,4 @@ export interface Dependency {
   required: boolean;
 }
 
-export type ServiceUpdateQuery = MonitorOptions & Pick<DeployQuery, 'noBackup'>;
+export type ServiceUpdateQuery = RolloutOptions & Pick<DeployQuery, 'noBackup'>;

@@ -73,7 +73,7 @@ export interface VolumeMoveRequest {
   bytesPerSecond?: number;
 }
 
-export interface FileInfo {
+export interface ContainerPathStat {
   name: string;
   isFolder: boolean;
   /** true for a device, a pipe or a socket, which a copy must not replace */

@@ -2,7 +2,7 @@
 
 import type { Finding } from './findings.ts';
 import type { Problem } from './problems.ts';
-import type { DeferredPart } from './results.ts';
+import type { DeferredRemoval } from './results.ts';
 
 /** Something that would hurt on a bad day. */
 export interface Risk {
@@ -57,7 +57,7 @@ export interface StatusInfo {
   /** only if there are any: how releases on trial answer differently than their predecessors; these are not problems */
   differences?: Finding[];
   /** only if there are any: the services that have something which their last file no longer has */
-  kept?: { service: string; parts: DeferredPart[] }[] | undefined;
+  kept?: { service: string; parts: DeferredRemoval[] }[] | undefined;
 }
 
 export interface StatusRoutes {

@@ -115,7 +115,7 @@ export interface VolumeInfo {
 export type StandbyCopy = NonNullable<VolumeInfo['standby']>['copies'][number];
 
 /** One line of a list of volumes. Without `copy` it stands for the standbys that no host keeps. */
-export interface StandbyLine {
+export interface StandbyListRow {
   copy?: StandbyCopy;
   text: string;
   tone: 'ok' | 'busy' | 'idle' | 'bad';

@@ -32,5 +32,11 @@ export interface PlacementInfo {
   /** hosts that could not take the task, and the constraint that refused it */
   refused: { host: string; filter: string; reason: string }[];
   /** the loads by which hosts were ranked, and their age at that time; null: unknown, or placed before 0.6 */
-  loads: { host: string; load: HostLoad | null; ageMs: number | null; tasks: number; strain?: HostStrain[] }[];
+  loads: {
+    host: string;
+    load: HostLoad | null;
+    ageMs: number | null;
+    tasks: number;
+    strain?: HostStrain[];
+  }[];
 }

@@ -80,7 +80,8 @@ export function accessRuleFromText(text: string | undefined): AccessRule | undef
   return accessRule && 'why' in accessRule ? { rule: '?', except: [] } : accessRule;
 }
 
-export const accessRuleOf = (spec: ServiceSpec): AccessRule | undefined => accessRuleFromText(accessRuleText(spec));
+export const accessRuleOf = (spec: ServiceSpec): AccessRule | undefined =>
+  accessRuleFromText(accessRuleText(spec));
 
 export const PROXY_OPTIONS = ['sticky', 'strip-path', 'https-task', 'compress'] as const;
 export type ProxyOption = (typeof PROXY_OPTIONS)[number];
@@ -93,7 +94,9 @@ export const readProxyOptions = (text = ''): { option: string; route: string | u
   });
 
 export function proxyOptionsFault(text: string | undefined): string | null {
-  const wrong = readProxyOptions(text).find(({ option }) => !PROXY_OPTIONS.some((one) => one === option))?.option;
+  const wrong = readProxyOptions(text).find(
+    ({ option }) => !PROXY_OPTIONS.some((one) => one === option),
+  )?.option;
   if (wrong === undefined) return null;
   return `'${wrong.slice(0, 100)}' is not one of ${PROXY_OPTIONS.join(', ')}${didYouMean(wrong, PROXY_OPTIONS)}`;
 }

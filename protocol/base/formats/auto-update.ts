@@ -1,7 +1,11 @@
 /** Reads and writes the label that asks for automatic updates to new images. */
 import type { AutoUpdateSettings } from '../contract/auto-update.ts';
 
-export const DEFAULT_AUTO_UPDATE: AutoUpdateSettings = { everyMs: 3_600_000, minAgeMs: 0, withVolumes: false };
+export const DEFAULT_AUTO_UPDATE: AutoUpdateSettings = {
+  everyMs: 3_600_000,
+  minAgeMs: 0,
+  withVolumes: false,
+};
 
 /** Value of the label that keeps a service out of the updates of other services with its image. */
 export const AUTO_UPDATE_OFF = 'false';

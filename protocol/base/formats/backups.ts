@@ -1,5 +1,10 @@
 /** Checks and describes the settings of scheduled backups. */
-import { KEEP_RULES, type Retention, type ListedBackup, type MeshBackupSettings } from '../contract/backups.ts';
+import {
+  KEEP_RULES,
+  type ListedBackup,
+  type MeshBackupSettings,
+  type Retention,
+} from '../contract/backups.ts';
 
 export const TESTED_RESTIC_VERSION = '0.18.1';
 export const RESTIC_IMAGE = `restic/restic:${TESTED_RESTIC_VERSION}`;
@@ -31,7 +36,8 @@ export function repositoryFault(to: string): string | null {
 }
 
 /** Returns one spelling for all usual ways to write the address of a repository. */
-export const normalizeRepository = (to: string): string => to.replace(/^s3:https?:\/\//, 's3:').replace(/\/+$/, '');
+export const normalizeRepository = (to: string): string =>
+  to.replace(/^s3:https?:\/\//, 's3:').replace(/\/+$/, '');
 
 /** True if the repositories are the same, or one lies in the other. */
 export function repositoriesOverlap(one: string, other: string): boolean {

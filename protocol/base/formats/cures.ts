@@ -5,7 +5,7 @@ import type { ProblemKind } from '../contract/problems.ts';
 const FIXES = null;
 
 /** Each text is a cure that lies outside shoal, or in the user's files. It becomes the problem's only fix. */
-export const PROBLEM_CURES = {
+export const MANUAL_FIXES = {
   'host-rebooting': 'wait for the host',
   'host-failed': FIXES,
   'host-silent': FIXES,
@@ -63,5 +63,5 @@ export const PROBLEM_CURES = {
 } as const satisfies Record<ProblemKind, string | typeof FIXES>;
 
 export type KindWithFixes = {
-  [Kind in ProblemKind]: (typeof PROBLEM_CURES)[Kind] extends null ? Kind : never;
+  [Kind in ProblemKind]: (typeof MANUAL_FIXES)[Kind] extends null ? Kind : never;
 }[ProblemKind];

@@ -1,4 +1,4 @@
-import { START_CONDITIONS, type Dependency } from '../contract/services.ts';
+import { type Dependency, START_CONDITIONS } from '../contract/services.ts';
 
 export const dependsOnText = (dependencies: readonly Dependency[]): string =>
   dependencies

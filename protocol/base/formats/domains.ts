@@ -1,6 +1,6 @@
 /** The certificate authorities and the proxy image that shoal knows, and the faults of domains as lines. */
 
-import type { AccessRuleInfo } from '../contract/access.ts';
+import type { ProtectedName } from '../contract/access.ts';
 import type { KnownDomain } from '../contract/state.ts';
 
 /** Directories of the certificate authorities that have a short name. */
@@ -28,7 +28,7 @@ export function faultLines(all: readonly { name: string; faults: readonly string
 export const unconfirmedRuleMessage = ({
   name,
   unconfirmed,
-}: Pick<AccessRuleInfo, 'name' | 'unconfirmed'>): string =>
+}: Pick<ProtectedName, 'name' | 'unconfirmed'>): string =>
   `the access rule of ${name} has not been confirmed by ${unconfirmed.map(({ host, state }) => `${host} (${state})`).join(', ')}`;
 
 export const NO_ROUTE_PORT = -1;

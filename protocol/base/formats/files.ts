@@ -1,7 +1,8 @@
 /** The names and limits of configs, secrets and logins. */
-import { DOMAIN_FILE_KINDS, type DomainFileKind, type FileKind, type StoredFile } from '../contract/files.ts';
+import { ACME_FILE_KINDS, type AcmeFileKind, type FileKind, type StoredFile } from '../contract/files.ts';
 
-export const isDomainFileKind = (kind: string): kind is DomainFileKind => DOMAIN_FILE_KINDS.some((one) => one === kind);
+export const isAcmeFileKind = (kind: string): kind is AcmeFileKind =>
+  ACME_FILE_KINDS.some((one) => one === kind);
 
 const SMALL = 64 * 1024;
 /** Size limit of one version, as with Docker. */
@@ -25,5 +26,5 @@ export const REGISTRY_NAME_PATTERN = /^[a-zA-Z0-9][\w.-]{0,200}(:\d{1,5})?$/;
 /** Names a file in a list of files of all kinds. */
 export function storedFileTitle({ kind, name }: Pick<StoredFile, 'kind' | 'name'>): string {
   if (kind === 'account') return 'the ACME account';
-  return isDomainFileKind(kind) ? `the ${kind} of ${name}` : name;
+  return isAcmeFileKind(kind) ? `the ${kind} of ${name}` : name;
 }

@@ -20,8 +20,7 @@ export const isSystemDataPath = (path: string): boolean =>
   !/^\/(?:var\/lib\/(?:docker|containerd)|etc\/(?:localtime|timezone))(?:\/|$)/.test(path);
 
 /** True for paths such as `/library`, which `isSystemPath` matches only because its pattern also covers `/lib64`. */
-export const isFalseSystemPath = (path: string): boolean =>
-  /^\/lib(?!(?:x?32|64|exec)?(?:\/|$))/.test(path);
+export const isLibLookalikePath = (path: string): boolean => /^\/lib(?!(?:x?32|64|exec)?(?:\/|$))/.test(path);
 
 /** Normalizes an absolute path: without `.`, `..` and needless slashes. One folder must not count as two. */
 export function cleanPath(path: string): string {
@@ -45,7 +44,8 @@ export const isNetworkFileSystem = (type: string): boolean =>
   /^(nfs4?|cifs|smb3?|9p|ceph|glusterfs|fuse\..+)$/.test(type);
 
 /** True if a volume of this driver, with this `type` among its options, is the same on every host. Plugins count as file servers. */
-export const isRemoteDriver = (driver: string, type = ''): boolean => driver !== 'local' || isNetworkFileSystem(type);
+export const isRemoteDriver = (driver: string, type = ''): boolean =>
+  driver !== 'local' || isNetworkFileSystem(type);
 
 /** Docker's bind propagation modes: how later mounts below a folder spread between host and container. */
 export const BIND_PROPAGATIONS = ['private', 'rprivate', 'shared', 'rshared', 'slave', 'rslave'] as const;

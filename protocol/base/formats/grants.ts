@@ -39,14 +39,14 @@ export function normalizeGrant(typed: Grant): Grant | { why: string } {
 }
 
 /** Returns the name without the address of a port, the scheme of a domain, or the limits of a volume. */
-export function baseName({ kind, name }: Grant): string {
+export function bareGrantName({ kind, name }: Grant): string {
   if (kind === 'port') return name.replace(/^.*:/, '');
   if (kind === 'domain') return name.replace('http://', '').toLowerCase();
   return kind === 'volume' ? name.replace(/[/:].*/s, '') : name;
 }
 
 /** Returns a key that is equal for all grants of one port, domain, volume, network or file. */
-export const grantSubject = (grant: Grant): string => `${grant.kind} ${baseName(grant)}`;
+export const grantSubject = (grant: Grant): string => `${grant.kind} ${bareGrantName(grant)}`;
 
 export const grantText = ({ kind, name }: Grant): string => `the ${kind} ${name}`;
 
@@ -60,7 +60,8 @@ export const isExclusiveGrant = ({ kind }: Grant): boolean => kind === 'port' ||
 
 /** True if this text of `shoal.access` leaves a domain or some of its paths open. */
 export const leavesPathsOpen = (access: string | undefined): boolean =>
-  access !== undefined && (ruleUnlessPublic(access) === undefined || /[\s,](?:except|only)[\s,]/.test(access));
+  access !== undefined &&
+  (ruleUnlessPublic(access) === undefined || /[\s,](?:except|only)[\s,]/.test(access));
 
 export function grantCovers(held: Grant, needed: Grant): boolean {
   if (held.kind !== needed.kind) return false;
@@ -68,7 +69,7 @@ export function grantCovers(held: Grant, needed: Grant): boolean {
     const isFree = ruleUnlessPublic(held.access) === undefined && !leavesPathsOpen(needed.access);
     return held.name === needed.name && (isFree || held.access === needed.access);
   }
-  const base = baseName(needed);
+  const base = bareGrantName(needed);
   const readOnly = needed.name.endsWith(':ro') ? [`${base}:ro`, needed.name.replace(/:ro$/, '')] : [];
   return [needed.name, base, ...readOnly].includes(held.name);
 }

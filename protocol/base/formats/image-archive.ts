@@ -2,7 +2,7 @@
  * Removes the layers that the receiver has from an archive of `docker save`. `docker load` opens the file of a layer only if the engine
  * lacks that layer on the same parents.
  */
-import { tarSplitter, readTarText } from './tar.ts';
+import { readTarText, tarSplitter } from './tar.ts';
 
 /** The most chain keys that a receiver offers. */
 export const MAX_LAYER_CHAINS = 2_000;
@@ -41,7 +41,8 @@ export function createArchiveIndex(): ArchiveIndex {
     add(more) {
       for (const { name, size, bytes, isHeader } of split(more)) {
         files.add(name);
-        if (name === 'manifest.json' && !isHeader && size <= MAX_MANIFEST_BYTES) manifest += readTarText(bytes);
+        if (name === 'manifest.json' && !isHeader && size <= MAX_MANIFEST_BYTES)
+          manifest += readTarText(bytes);
       }
     },
     layerFiles: () => JSON.parse(manifest || '[]')?.[0]?.Layers ?? [],

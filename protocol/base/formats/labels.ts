@@ -12,12 +12,12 @@ export const LABEL_PREFIX = 'shoal.';
 /** The prefix of the mesh's labels that revoke the invites of a role (rule T6). */
 export const INVITE_ROTATION_PREFIX = 'shoal.rotated.';
 /** The prefix of the labels by which operators confirm an attribute of a worker, such as `node.hostname` (rule S3). */
-export const CONFIRMED_LABEL_PREFIX = 'shoal.confirmed.';
+export const CONFIRMED_ATTR_PREFIX = 'shoal.confirmed.';
 
 // ## Set by users on hosts
 
 /** `false`: this host runs no proxy for domains. */
-export const INGRESS_LABEL = 'shoal.ingress';
+export const RUNS_PROXY_LABEL = 'shoal.ingress';
 /** the addresses that [public DNS](../guides/dns-and-cdns.md#let-shoal-manage-your-records) lists for this host: IPv4, IPv6, or both with a comma */
 export const PUBLIC_ADDRESS_LABEL = 'shoal.public-address';
 /** the site of this host, such as `home`. Hosts of one site reach each other at their own addresses, and all hosts without the label form one site. */
@@ -32,7 +32,7 @@ export const ENGINE_SOCKET_LABEL = 'shoal.engine-socket';
 /** `x-shoal: {check: ...}`: port and path, such as `8080/healthz` */
 export const HTTP_CHECK_LABEL = 'shoal.check'; // rule C31
 /** the domains by which the check asks, such as `https://shop.example.com` */
-export const CHECK_ORIGINS_LABEL = 'shoal.check-origins'; // rule C31
+export const CHECK_DOMAINS_LABEL = 'shoal.check-origins'; // rule C31
 /** `x-shoal: {socket: ...}`: `read-only` */
 export const SOCKET_ACCESS_LABEL = 'shoal.socket';
 /** `privileged`: `true` or `false` */
@@ -75,7 +75,7 @@ export const INTERNAL_NETWORK_OPTION = 'shoal.internal';
 /** label of a host, for `docker node demote` and `promote`: with `worker` it does not meet `node.role==manager`; its rights stay */
 export const ROLE_LABEL = 'shoal.role';
 /** label of a host, for the name that a Docker client has given to the node */
-export const DOCKER_NAME_LABEL = 'shoal.name';
+export const NODE_NAME_LABEL = 'shoal.name';
 /** in a constraint: keeps a service away from hosts whose version of shoal lacks one of its options */
 export const NEEDED_FEATURE_LABEL = 'shoal.needs';
 
@@ -98,24 +98,24 @@ export const CLAIM_LABEL = 'shoal.claim';
 /** the name that the container was created with */
 export const CONTAINER_NAME_LABEL = 'shoal.container';
 /** `true` if `volumes_from` gives it an anonymous volume that outlives updates */
-export const BORROWS_DATA_LABEL = 'shoal.borrows-data';
+export const BORROWS_VOLUME_LABEL = 'shoal.borrows-data';
 /** the paths of its anonymous volumes, as JSON: `true` for those that outlive updates */
 export const ANONYMOUS_VOLUMES_LABEL = 'shoal.unnamed';
 /** the files and folders that its bind mounts led to at its start, as JSON */
 export const MOUNTED_FOLDERS_LABEL = 'shoal.folders';
 /** the start period that the service or image sets, in nanoseconds, if 0.7 has given the container another one */
-export const START_PERIOD_LABEL = 'shoal.given-start-period';
+export const GIVEN_START_PERIOD_LABEL = 'shoal.given-start-period';
 /** the containers whose network, processes or volumes this one shares, if any */
 export const JOINED_CONTAINERS_LABEL = 'shoal.joined';
 
 // ## On the engine's other objects
 
 /** the container of the proxy for domains */
-export const PROXY_LABEL = 'shoal.proxy';
+export const PROXY_CONTAINER_LABEL = 'shoal.proxy';
 /** a container of restic; the value names its backup, if it makes one */
 export const RESTIC_LABEL = 'shoal.restic';
 /** the host's bridge network for tasks; the value is its subnet */
-export const BRIDGE_NETWORK_LABEL = 'shoal.network';
+export const BRIDGE_SUBNET_LABEL = 'shoal.network';
 /** an image that `shoal deploy` has built */
 export const BUILT_IMAGE_LABEL = 'shoal.image';
 /** an image that `shoal compose build` has built with arguments that its file does not have; the value is its name */

@@ -47,7 +47,10 @@ export function matchesPlatform(platform: string, { os, arch }: MachineType): bo
 export function runsNatively(platform: string, machine: MachineType): boolean {
   if (machine.arch === 'armv6l' && partsOf(platform).variant === 'v7') return false;
   const older = OLDER[usual(machine.arch)];
-  return matchesPlatform(platform, machine) || (older !== undefined && matchesPlatform(platform, { ...machine, arch: older }));
+  return (
+    matchesPlatform(platform, machine) ||
+    (older !== undefined && matchesPlatform(platform, { ...machine, arch: older }))
+  );
 }
 
 /** The names under which QEMU may emulate this platform on a machine. */
@@ -59,4 +62,6 @@ export function emulatorNames(platform: string, machine: MachineType): string[] 
 
 /** True if the machine runs one of the platforms. Also true if there are no platforms, or the machine's architecture is unknown. */
 export const runsAnyPlatform = (platforms: readonly string[], machine: MachineType): boolean =>
-  platforms.length === 0 || machine.arch === '' || platforms.some((platform) => runsNatively(platform, machine));
+  platforms.length === 0 ||
+  machine.arch === '' ||
+  platforms.some((platform) => runsNatively(platform, machine));

@@ -49,7 +49,9 @@ export function withoutRedundantFixes(problems: readonly Problem[]): Problem[] {
 /** Returns the problem whose command helps most: data that waits needs a decision, and failing tasks have logs. */
 export const mostActionableProblem = ({ cause, effects }: ProblemGroup): Problem =>
   [cause, ...effects].find(isAboutData) ??
-  [cause, ...effects].find((one) => causalRoleOf(one) === 'failure' && problemSubjectId(one) === problemSubjectId(cause)) ??
+  [cause, ...effects].find(
+    (one) => causalRoleOf(one) === 'failure' && problemSubjectId(one) === problemSubjectId(cause),
+  ) ??
   cause;
 
 /** True if a fix runs this command, with or without more flags. */

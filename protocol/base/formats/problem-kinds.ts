@@ -1,6 +1,6 @@
 /** Declares how each kind of problem is treated. A new kind does not compile until it has every answer. */
 import type { Problem, ProblemKind } from '../contract/problems.ts';
-import type { ProblemWeight } from '../contract/services.ts';
+import type { ReleaseImpact } from '../contract/services.ts';
 
 interface Treatment {
   /** for how many seconds it must last before an alert is sent */
@@ -18,7 +18,7 @@ interface Treatment {
   /** problems of this kind that begin together make one alert, as after a power cut */
   isShared: boolean;
   /** the highest weight that such a problem can have for a service's release; null: none */
-  weight: ProblemWeight | null;
+  weight: ReleaseImpact | null;
   /** a reboot mutes it if the host affects its subject, has one of its standby copies, or is in the mesh at all; null: never */
   reboot: 'subject' | 'copies' | 'mesh' | null;
 }

@@ -1,7 +1,8 @@
 /** Compares the rights of callers (rules A5, A6). */
 import { RIGHTS, type Right, type User } from '../contract/rights.ts';
 
-export const hasRight = (held: Right, needed: Right): boolean => RIGHTS.indexOf(held) >= RIGHTS.indexOf(needed);
+export const hasRight = (held: Right, needed: Right): boolean =>
+  RIGHTS.indexOf(held) >= RIGHTS.indexOf(needed);
 
 /** Returns the user if it is limited to its stacks, and undefined for an admin. */
 export const restrictedUser = (user: User | undefined): User | undefined =>

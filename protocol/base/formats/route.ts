@@ -84,4 +84,5 @@ export const routeText = ({ name, path, port, isPlain, redirect }: DomainRoute):
   `${isPlain ? 'http://' : ''}${name}${port ? `:${port}` : ''}${path}${redirect ? ` -> ${redirect}` : ''}`;
 
 /** Two routes with one key would take the same requests. Caddy ignores the letter case of paths. */
-export const routeKey = ({ name, path }: Pick<DomainRoute, 'name' | 'path'>): string => name + path.toLowerCase();
+export const routeKey = ({ name, path }: Pick<DomainRoute, 'name' | 'path'>): string =>
+  name + path.toLowerCase();

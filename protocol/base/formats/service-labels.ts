@@ -29,7 +29,7 @@ export const RUN_ONCE_LABEL = 'shoal.once'; // rule C67
 /** `x-shoal: {runs: ...}`: `once`, `changed` or `always` */
 export const RUN_POLICY_LABEL = 'shoal.runs'; // rule C67
 /** written by `shoal compose up` for a service without `restart` or `deploy`: a task that exits with code 0 has finished */
-export const MAY_FINISH_LABEL = 'shoal.finishes'; // rule C67
+export const DONE_ON_EXIT_LABEL = 'shoal.finishes'; // rule C67
 /** `build`: the checksum of the sources, and the id of the image that was built from them */
 export const BUILD_SOURCES_LABEL = 'shoal.sources'; // rule N20
 /** `x-shoal: {autoscale: ...}`: such as `max=8,cpus=0.6` */
@@ -59,7 +59,7 @@ export const DATA_FOLDERS_LABEL = 'shoal.data-folders'; // rule D6
 /** written by each deploy: the folders that it reads and that a service of its file writes, as a list in JSON. It runs on their host. */
 export const READS_FOLDERS_LABEL = 'shoal.reads-folders'; // rule D6
 /** written by each deploy: the mount point that hosts have for each shared folder, as JSON */
-export const MOUNT_POINTS_LABEL = 'shoal.mount-points';
+export const SHARED_MOUNTS_LABEL = 'shoal.mount-points';
 /** `x-shoal: {drill: ...}` of the file: its settings as JSON, with `timeoutMs` for `timeout` */
 export const DRILL_LABEL = 'shoal.drill'; // rule Q6
 /** `depends_on`: `SERVICE:CONDITION[:restart][:optional]`, separated by commas */
@@ -77,7 +77,7 @@ export const ENCRYPTED_NETWORKS_LABEL = 'shoal.encrypted';
 /** the routes of `shoal domain add`; a deploy keeps them */
 export const ADDED_ROUTES_LABEL = 'shoal.exposed';
 /** the proxy options of `shoal domain add`; a deploy keeps them */
-export const ADDED_PROXY_OPTIONS_LABEL = 'shoal.exposed-options';
+export const ADDED_OPTIONS_LABEL = 'shoal.exposed-options';
 /** the access rule in force, from `shoal.access` or `shoal domain add --access` */
 export const ACCESS_RULE_LABEL = 'shoal.locked'; // rule E17
 /** written by `shoal stop`: the service runs no task. A deploy removes it. */

@@ -1,7 +1,7 @@
 /** Reads and writes the label that asks for standby copies. */
 
 import type { StandbyInput, StandbySettings } from '../contract/standby.ts';
-import { parseInterval, formatInterval } from './auto-update.ts';
+import { formatInterval, parseInterval } from './auto-update.ts';
 import { FENCED_LABEL, MAX_SYNC_PAUSE_LABEL, STANDBY_LABEL } from './labels.ts';
 
 export const MAX_STANDBY_COPIES = 3;
@@ -81,7 +81,8 @@ export function readStandbyLabels(
   for (const word of wordsIn(labels[MAX_SYNC_PAUSE_LABEL])) {
     const [, source = word, time = ''] = /^(.*)=(.*)$/.exec(word) ?? [];
     const [settings, maxPauseMs] = [found.get(source), parseInterval(time) ?? 0];
-    if (!isPause(maxPauseMs)) return `label ${MAX_SYNC_PAUSE_LABEL}: write '${word}' as VOLUME=10s, in ${PAUSES}`;
+    if (!isPause(maxPauseMs))
+      return `label ${MAX_SYNC_PAUSE_LABEL}: write '${word}' as VOLUME=10s, in ${PAUSES}`;
     if (!settings)
       return `label ${MAX_SYNC_PAUSE_LABEL}: give '${source}' a standby in the label ${STANDBY_LABEL}`;
     found.set(source, { ...settings, maxPauseMs });

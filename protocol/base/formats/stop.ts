@@ -5,5 +5,5 @@ import { STOPPED_LABEL } from './labels.ts';
 export const STOP_MODES = { kept: 'true', restored: 'restored', removed: 'removed' } as const;
 
 /** True after `compose rm`, until the service is started or deployed again. */
-export const hasRemovedContainers = (spec: ServiceSpec | undefined): boolean =>
+export const isStoppedAndRemoved = (spec: ServiceSpec | undefined): boolean =>
   spec?.Labels?.[STOPPED_LABEL] === STOP_MODES.removed;

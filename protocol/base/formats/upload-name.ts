@@ -40,4 +40,5 @@ export function parseUploadName(image: string): Upload | null {
 }
 
 /** Also true for other spellings by which Docker could find an upload, such as one with a digest. */
-export const isInUploadRegistry = (image: string): boolean => imageRegistry(image)?.toLowerCase() === REGISTRY;
+export const isInUploadRegistry = (image: string): boolean =>
+  imageRegistry(image)?.toLowerCase() === REGISTRY;

@@ -5,7 +5,8 @@ export const DATA_RESET_PATTERN =
   /seed|\b((re)?fresh|reset|clean|drop(all)?|rollback|redo|down(grade)?|loaddata|fixtures?)\b/i;
 
 export const DUMP_FOLDER_PATTERN = /[/_.-](backup|dump)s?(\/|$)/i;
-export const DUMP_FILE_PATTERN = /\.(sql|dump|pgdump|bak|backup|archive|rdb|db|sqlite3?|tar|tgz|zip|gz|bz2|xz|zst)$/i;
+export const DUMP_FILE_PATTERN =
+  /\.(sql|dump|pgdump|bak|backup|archive|rdb|db|sqlite3?|tar|tgz|zip|gz|bz2|xz|zst)$/i;
 
 export const MIGRATION_PATTERN = /migrat|flyway|liquibase|alembic/i;
 

@@ -4,7 +4,17 @@
  */
 import { START_CONDITIONS } from '../contract/services.ts';
 import type { HostId } from '../identity.ts';
-import { flag, integer, list, type TaggedUnion, object, taggedUnion, oneOf, optional, text } from '../wire/shape.ts';
+import {
+  flag,
+  integer,
+  list,
+  object,
+  oneOf,
+  optional,
+  type TaggedUnion,
+  taggedUnion,
+  text,
+} from '../wire/shape.ts';
 
 /** Longest text in a reason. Longer ones are cut in the middle, see claims/write.ts. */
 export const MAX_REASON_LENGTH = 500;

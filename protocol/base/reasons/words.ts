@@ -5,7 +5,7 @@ import { WATCH_REQUESTS_HINT } from '../formats/check.ts';
 import { SCHEDULE_LABEL } from '../formats/labels.ts';
 import type { HostId } from '../identity.ts';
 import { shortList } from '../text/few-of.ts';
-import type { TaskReason, ReasonOf } from './reason.ts';
+import type { ReasonOf, TaskReason } from './reason.ts';
 
 export interface ReasonContext {
   host(id: HostId): string;
@@ -103,5 +103,8 @@ const WORDS: { [K in TaskReason['kind']]: (reason: ReasonOf<K>, names: ReasonCon
   offered: ({ to }, { host }) => `moving to ${host(to)} to balance the hosts`,
 };
 
-export const describeReason = <K extends TaskReason['kind']>(reason: ReasonOf<K>, names: ReasonContext): string =>
+export const describeReason = <K extends TaskReason['kind']>(
+  reason: ReasonOf<K>,
+  names: ReasonContext,
+): string =>
   (WORDS[reason.kind as K] as (reason: ReasonOf<K>, names: ReasonContext) => string)(reason, names);

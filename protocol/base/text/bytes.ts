@@ -9,5 +9,5 @@ export const formatBytes = (count: number): string => {
 };
 
 /** Writes the average rate of a transfer. It counts at least a second, since the first bytes only fill buffers. */
-export const formatRate = (count: number, ms: number): string =>
+export const formatByteRate = (count: number, ms: number): string =>
   `${formatBytes(count / Math.max(1, ms / 1_000))}/s`;

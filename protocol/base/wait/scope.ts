@@ -1,10 +1,10 @@
 /** Decides which problems of a release's outcome count against a command. The command prints the other problems as warnings (rule C59). */
 import type { Problem } from '../contract/problems.ts';
 import type { DeployedService } from '../contract/results.ts';
-import type { ServiceInfo, TaskInfo, WeighedProblem } from '../contract/services.ts';
+import type { ReleaseProblem, ServiceInfo, TaskInfo } from '../contract/services.ts';
 import { causalRoleOf } from '../formats/problem-kinds.ts';
 import { hasChange } from '../words/older.ts';
-import { isRunningOrDone, changesVersion, type ServiceProgress } from './standing.ts';
+import { changesVersion, isRunningOrDone, type ServiceProgress } from './standing.ts';
 
 export interface WaitScope {
   /** the domains that must work; absent: a domain's problem counts only if it is new */
@@ -36,7 +36,7 @@ function answersFor({ domains, before = [] }: WaitScope, { key, kind, subject }:
 }
 
 /** True if a domain's ports were closed before the command. The problem belongs to the service, but is excused like an old problem of the domain. */
-function wasClosed({ domains, before = [] }: WaitScope, { key, ports = [] }: WeighedProblem): boolean {
+function wasClosed({ domains, before = [] }: WaitScope, { key, ports = [] }: ReleaseProblem): boolean {
   if (domains || ports.length === 0) return false;
   const earlier = before.flatMap(({ outcome }) => outcome?.problems ?? []).filter((old) => old.key === key);
   return ports.every((port) => earlier.some((old) => old.ports?.includes(port)));
@@ -54,10 +54,11 @@ export function withReleaseOutcomes(
     const { result } = wanted[index]!;
     const { outcome, isDone, isReplaced, wentBack } = standing;
     if (!outcome || isReplaced) return standing;
-    const isNew = result.result === 'created' || changesVersion(result.changed) || hasChange(result, 'domains');
+    const isNew =
+      result.result === 'created' || changesVersion(result.changed) || hasChange(result, 'domains');
     // Scaling or starting a bad release has still done what was asked.
     const isJudged = isNew || result.result === 'unchanged';
-    const counts = (problem: WeighedProblem): boolean => {
+    const counts = (problem: ReleaseProblem): boolean => {
       if (problem.weight === 'warns' || wasClosed(scope, problem)) return false;
       if (problem.kind === 'rolled-back') return wentBack;
       if (problem.subject.type === 'domain') return isJudged && answersFor(scope, problem);

@@ -74,7 +74,8 @@ export const assessProgress = (
   const own = tasks.filter(({ serviceId, state }) => awaited?.id === serviceId && state !== 'stopping');
   const { running = 0, desired = 0, update = null, progress = null } = awaited ?? {};
   const troubled = own.filter(
-    (task) => !isRunningOrDone(task) || (update === 'paused' && task.message !== null && task.message !== progress),
+    (task) =>
+      !isRunningOrDone(task) || (update === 'paused' && task.message !== null && task.message !== progress),
   );
   const arrived = own.filter((task) => isRunningOrDone(task) && !task.isFormer);
   const jobs = own.filter(
@@ -138,7 +139,10 @@ const restText = (jobs: readonly TaskInfo[], hasFormer: boolean, surplus?: TaskI
 };
 
 /** Pairs the specifications of a deploy with its results. */
-export const pairResults = (specs: readonly ServiceSpec[], results: readonly DeployResult[]): DeployedService[] =>
+export const pairResults = (
+  specs: readonly ServiceSpec[],
+  results: readonly DeployResult[],
+): DeployedService[] =>
   specs.flatMap((spec) => {
     const result = results.find(({ service, result }) => service === spec.Name && result !== 'removed');
     return result ? [{ result, spec }] : [];

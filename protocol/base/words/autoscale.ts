@@ -1,6 +1,6 @@
 /** The words for a service whose replicas follow its load, which the commands and the console share. */
 
-import type { AutoscaleInfo, AutoscaleChange } from '../contract/services.ts';
+import type { AutoscaleChange, AutoscaleInfo } from '../contract/services.ts';
 
 export function coresText(cpus: number): string {
   const rounded = Number(cpus.toFixed(cpus < 0.1 ? 3 : 2));

@@ -1,7 +1,7 @@
 /** Describes what a move has copied, and what is left on a drained host. */
 
 import type { HostInfo } from '../contract/hosts.ts';
-import type { MoveProgressLine, DrainRemainder } from '../contract/moves.ts';
+import type { DrainRemainder, MoveProgressLine } from '../contract/moves.ts';
 import type { VolumeInfo } from '../contract/volume-info.ts';
 import type { WhatIfCase } from '../contract/whatif.ts';
 import { formatBytes } from '../text/bytes.ts';
@@ -37,7 +37,8 @@ export const describeRemainder = ({ tasks, containers }: DrainRemainder): string
       ? 'the number of its remaining containers is not known yet'
       : `${containers} container${containers === 1 ? ' is still stopping' : 's are still stopping'}`;
 
-export const isDrainComplete = ({ tasks, containers }: DrainRemainder): boolean => tasks.length === 0 && containers === 0;
+export const isDrainComplete = ({ tasks, containers }: DrainRemainder): boolean =>
+  tasks.length === 0 && containers === 0;
 
 /** A report may be this much older than its arrival. */
 const REPORT_LAG_MS = 1_500;

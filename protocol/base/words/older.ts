@@ -1,7 +1,7 @@
 /** Reads the sentences that older rows and agents have in place of kinds. No other file may base a decision on the text of shoal's own messages. The texts here are fixed copies: they stay as they are when a message is reworded. */
 import type { FailureKind } from '../contract/errors.ts';
-import type { ChangeKind, DeployResult, SpecDifference, ListedChange } from '../contract/results.ts';
-import type { FailureRecord, FailureReason, TaskReason } from '../reasons/reason.ts';
+import type { ChangeKind, DeployResult, ListedChange, SpecDifference } from '../contract/results.ts';
+import type { FailureReason, FailureRecord, TaskReason } from '../reasons/reason.ts';
 
 /** Texts of a claim, as release 0.1 has stored them. */
 export interface LegacyClaimTexts {
@@ -100,7 +100,7 @@ const FAILURES: [FailureKind, RegExp][] = [
 export const failureKindFromMessage = (message: string): FailureKind | undefined => kindBy(FAILURES, message);
 
 /** True for the answer of a release that has no `shoal connect`. */
-export const isConnectUnsupported = (said: string): boolean => said.startsWith('no such command');
+export const isNoSuchCommandError = (said: string): boolean => said.startsWith('no such command');
 
 export const rollbackCause = ({ why, isOfRequests }: { why: string; isOfRequests: boolean | undefined }) => ({
   why,
@@ -116,4 +116,4 @@ export const isCleanExit = ({
 }): boolean => (cleanEnds === undefined ? text.startsWith('exited with code 0') : cleanEnds > 0);
 
 /** True if the reason of a standby host says that it only has to wait. */
-export const isWaitingReason = (reason: string): boolean => / yet$|is checking the images$/.test(reason);
+export const isStandbyWaiting = (reason: string): boolean => / yet$|is checking the images$/.test(reason);

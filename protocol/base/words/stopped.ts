@@ -1,6 +1,7 @@
 /** Words for a service or stack that an operator has stopped. */
 
-export const stoppedMessage = (name: string): string => `${name} is stopped: \`shoal start ${name}\` starts it`;
+export const stoppedMessage = (name: string): string =>
+  `${name} is stopped: \`shoal start ${name}\` starts it`;
 
 export const tasksStoppedMessage = (mayRunOn: readonly string[]): string =>
   mayRunOn.length === 0

@@ -1,15 +1,15 @@
 /** Describes the copies of a volume. */
 
-import type { RecoveryOption, StandbyLine, VolumeCopy, VolumeInfo } from '../contract/volume-info.ts';
+import type { RecoveryOption, StandbyListRow, VolumeCopy, VolumeInfo } from '../contract/volume-info.ts';
 import { isSetAsideName } from '../formats/standby.ts';
 import { shellQuote } from '../text/shell-word.ts';
 import { isoText } from '../time.ts';
 
 /** Describes the standbys of a volume. `ageOf` turns an ISO time into a span such as `40 s`. */
-export function standbyLines({ standby }: VolumeInfo, ageOf: (time: string) => string): StandbyLine[] {
+export function standbyLines({ standby }: VolumeInfo, ageOf: (time: string) => string): StandbyListRow[] {
   if (!standby) return [];
   const { wanted, isLate, copies } = standby;
-  const lines = copies.map((copy): StandbyLine => {
+  const lines = copies.map((copy): StandbyListRow => {
     const { stage, state, takenAt, fault } = copy;
     const isBehind = isLate && (stage === 'behind' || stage === 'first');
     const parts = [
@@ -50,7 +50,8 @@ const ASIDE = {
   restore: (of: string) => `${of} before the restore of`,
 };
 
-export const isRecoveryOffered = ({ isRejected, obstacle }: RecoveryOption): boolean => !isRejected && obstacle === null;
+export const isRecoveryOffered = ({ isRejected, obstacle }: RecoveryOption): boolean =>
+  !isRejected && obstacle === null;
 
 /** Names the data with its time, as in `the copy on h1 of 2026-03-01 14:05:09 UTC`. */
 export function describeRecovery({ kind, until }: RecoveryOption, host: string): string {

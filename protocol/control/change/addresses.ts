@@ -4,7 +4,7 @@ import { chooseServiceBlock } from '../../base/addresses/service-block.ts';
 import type { DeployResult } from '../../base/contract/results.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { ADDRESSES_GROUP, isVipMode, storedServiceBlock } from '../../model/services/addresses.ts';
+import { isVipMode, storedServiceBlock, VIP_BLOCK_GROUP } from '../../model/services/addresses.ts';
 import { changeFields } from '../../model/services/changes.ts';
 import { liveServiceIds } from '../../model/services/read.ts';
 import { writeGroup } from '../../model/services/write.ts';
@@ -17,7 +17,7 @@ export const takenVipBlocks = ({ table }: State): Set<number | null> =>
 function giveAddresses(state: State, id: string, name: string, taken: Set<number | null>): void {
   const block = chooseServiceBlock(name, taken);
   taken.add(block);
-  writeGroup(state, id, ADDRESSES_GROUP, block);
+  writeGroup(state, id, VIP_BLOCK_GROUP, block);
 }
 
 /** Gives virtual IPs to a new service, and to a service stored by an older shoal that now asks for them (rule L4). The row gets the stamp of the service's other rows, so that all make one event. */
@@ -38,5 +38,10 @@ export function assignVirtualIps(
   const { changeList = [] } = result;
   const mode = { kind: 'setting', text: 'endpoint mode' } as const;
   const changes = changeList.some((one) => sameValue(one, mode)) ? changeList : [...changeList, mode];
-  return { ...result, result: 'updated', changed: [...result.changed, ADDRESSES_GROUP], ...changeFields(changes) };
+  return {
+    ...result,
+    result: 'updated',
+    changed: [...result.changed, VIP_BLOCK_GROUP],
+    ...changeFields(changes),
+  };
 }

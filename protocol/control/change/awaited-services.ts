@@ -23,7 +23,11 @@ export function isServiceFailing(state: State, service: Service): boolean {
 }
 
 /** True if the service has deferred removals that wait for another service, which still fails and is not among `steps`. */
-export function waitsForFailingService(state: State, { deferred }: Service, steps: readonly ChangeStep[]): boolean {
+export function waitsForFailingService(
+  state: State,
+  { deferred }: Service,
+  steps: readonly ChangeStep[],
+): boolean {
   return (deferred?.awaits ?? [])
     .filter((name) => steps.every(({ spec }) => spec.Name !== name))
     .flatMap((name) => serviceNamed(state, name) ?? [])

@@ -16,7 +16,7 @@ import { createRestoreOffer } from '../../base/words/restore.ts';
 import { refuseUntilUpgraded, SINCE_0_8 } from '../../membership/verdict/level.ts';
 import { restartingDependants } from '../../model/autoupdate/followers.ts';
 import { meshBackupOf } from '../../model/objects/mesh-backup.ts';
-import { saveObject, loadObject } from '../../model/objects/store.ts';
+import { loadObject, saveObject } from '../../model/objects/store.ts';
 import { backedUpReleasesType } from '../../model/objects/types/backed-up-releases.ts';
 import { backupRequestType } from '../../model/objects/types/backup-request.ts';
 import { backupSettingsOf } from '../../model/services/backups.ts';
@@ -57,18 +57,22 @@ interface ReleasedStack {
 const imageKey = ({ TaskTemplate: { ContainerSpec } }: ServiceSpec): string =>
   `${ContainerSpec.Image} ${ContainerSpec.Labels?.[BUILT_ID_LABEL]}`;
 const stackIn = ({ spec }: ChangeStep): string | undefined => spec.Labels?.[STACK_LABEL];
-const stackSettings = ({ spec }: ChangeStep) => backupSettingsOf(spec).find(({ volume }) => volume === undefined);
+const stackSettings = ({ spec }: ChangeStep) =>
+  backupSettingsOf(spec).find(({ volume }) => volume === undefined);
 
 /** Call this before the change is written. */
 export function stacksBeingReleased(state: State, change: Change): ReleasedStack[] {
   if (!RELEASING.includes(change.origin) || backupPlans(state).length === 0) return [];
   const steps = change.services.filter(({ part, spec }) => !part && !spec.Labels?.[ONE_OFF_LABEL]);
-  const isRenewed = ({ held, spec }: ChangeStep) => !held || changesVersion(groupsToWrite(state, held.id, spec));
+  const isRenewed = ({ held, spec }: ChangeStep) =>
+    !held || changesVersion(groupsToWrite(state, held.id, spec));
   const renewed = steps.filter(isRenewed);
   const replaced = renewed.flatMap(({ held }) => held ?? []);
   const followers = restartingDependants(state, replaced).filter((held) => !change.spares?.(held));
   const restarted = [...renewed, ...followers.map((held) => ({ held, spec: held.spec }))];
-  const reruns = restarted.filter(({ held, spec }) => held && rerunOrRestartEffect(state, held, spec) === 'rerun');
+  const reruns = restarted.filter(
+    ({ held, spec }) => held && rerunOrRestartEffect(state, held, spec) === 'rerun',
+  );
   const newImages = renewed.filter(({ held, spec }) => !held || imageKey(held.spec) !== imageKey(spec));
   return [...new Set([...reruns, ...newImages].map(stackIn))].flatMap((stack) => {
     const plan = stackBackupPlan(state, stack ?? null);
@@ -119,7 +123,12 @@ function lastBackupText(state: State, plan: BackupPlan): string {
 }
 
 /** Stores which backup came before the release, and returns the note with the way back. */
-function recordBackup(state: State, released: ReleasedStack, backupAt: Millis, results: readonly DeployResult[]) {
+function recordBackup(
+  state: State,
+  released: ReleasedStack,
+  backupAt: Millis,
+  results: readonly DeployResult[],
+) {
   const { name: stack, settings } = released.plan;
   const services = results.flatMap(({ id, result }) => {
     const service = readService(state.table, id);
@@ -135,12 +144,18 @@ function recordBackup(state: State, released: ReleasedStack, backupAt: Millis, r
   };
   const all = [...(loadObject(state, backedUpReleasesType, stack) ?? []), release].slice(-MAX_RECORDED);
   // A full row loses its oldest releases.
-  for (const at of all.keys()) if (saveObject(state, backedUpReleasesType, stack, all.slice(at)) === null) break;
+  for (const at of all.keys())
+    if (saveObject(state, backedUpReleasesType, stack, all.slice(at)) === null) break;
   return fixText(createRestoreOffer(stack, release, released.movesBackups ? settings.to : undefined));
 }
 
 /** Call this once the change is written. */
-export function noteReleaseBackup(state: State, change: Change, released: ReleasedStack, results: DeployResult[]): void {
+export function noteReleaseBackup(
+  state: State,
+  change: Change,
+  released: ReleasedStack,
+  results: DeployResult[],
+): void {
   const { plan, wantsBackup, rerunsJob, backupAt } = released;
   const stack = plan.name;
   const note = (text: string): void => addNotes(results[0], 'release-backup', [text], { stack });

@@ -1,12 +1,22 @@
 /** Writes the count of a service with `autoscale`, and keeps it through changes of the service (rule U23). */
 
 import type { State } from '../../base/state.ts';
-import { AUTOSCALE_GROUP, type AutoscaleCount, autoscaleCounts, clampReplicas } from '../../model/services/autoscale.ts';
+import {
+  AUTOSCALE_GROUP,
+  type AutoscaleCount,
+  autoscaleCounts,
+  clampReplicas,
+} from '../../model/services/autoscale.ts';
 import { isStopped, readService, type Service } from '../../model/services/read.ts';
 import { writeGroup } from '../../model/services/write.ts';
 import { whyNotAutoscalable } from '../guards/autoscale.ts';
 
-export function writeAutoscaleCount(state: State, id: string, count: number, change?: AutoscaleCount['change']): void {
+export function writeAutoscaleCount(
+  state: State,
+  id: string,
+  count: number,
+  change?: AutoscaleCount['change'],
+): void {
   const others = autoscaleCounts(state.table, id).filter(({ row }) => row.origin !== state.self);
   const seen = Object.fromEntries(others.map(({ row }) => [row.origin, row.hlc]));
   writeGroup(state, id, AUTOSCALE_GROUP, change ? { count, seen, change } : { count, seen });

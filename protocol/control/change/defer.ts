@@ -13,13 +13,13 @@ import {
   hasDeferredRemovals,
   NO_REMOVALS,
 } from '../../model/services/deferred.ts';
-import { ownAddressSpec } from '../../model/services/owners.ts';
+import { wantedAddressSpec } from '../../model/services/owners.ts';
 import { publishedAddresses } from '../../model/services/published.ts';
 import { isGlobal, replicasOf, type Service } from '../../model/services/read.ts';
 import { writeGroup } from '../../model/services/write.ts';
 import { rowSizeFault } from '../../rows/records/write.ts';
 import { type Change, type ChangeStep, untouchedServices } from '../guards/change.ts';
-import { isServiceFailing, hasUnfinishedUpdate, waitsForFailingService } from './awaited-services.ts';
+import { hasUnfinishedUpdate, isServiceFailing, waitsForFailingService } from './awaited-services.ts';
 import { addressesForSuccessors, deferAddressRemovals, deferNetworkRemovals } from './kept-parts.ts';
 import { servicesPrunedLast } from './pruned-last.ts';
 import { groupsToWrite } from './spec-rows.ts';
@@ -76,7 +76,10 @@ function keepYielded(state: State, held: readonly Service[]): Deferral {
     const mates = [...state.services.values()].filter(
       (one) => one !== service && one.stack && one.stack === service.stack,
     );
-    removals.set(service, deferAddressRemovals(state, service, mates.map(ownAddressSpec).flatMap(publishedAddresses)));
+    removals.set(
+      service,
+      deferAddressRemovals(state, service, mates.map(wantedAddressSpec).flatMap(publishedAddresses)),
+    );
   }
   return { removals, awaits: [] };
 }
@@ -84,7 +87,9 @@ function keepYielded(state: State, held: readonly Service[]): Deferral {
 function deferRemovals(state: State, change: Change, mates: readonly Service[]): Deferral {
   const { services: steps, waits = false } = change;
   const hasTasks = (spec: ServiceSpec): boolean => isGlobal(spec) || replicasOf(spec) > 0;
-  const owners = waits ? [...steps.map(({ spec }) => spec), ...mates.map(ownAddressSpec)].filter(hasTasks) : [];
+  const owners = waits
+    ? [...steps.map(({ spec }) => spec), ...mates.map(wantedAddressSpec)].filter(hasTasks)
+    : [];
   const updating = steps.filter((step) => isUpdating(state, step));
   const { successors, dropped } = waits
     ? addressesForSuccessors(state, change)

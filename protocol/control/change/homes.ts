@@ -17,31 +17,35 @@ import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { confirmedSiteOf, hasSites } from '../../membership/verdict/sites.ts';
-import { findColocationGroups, colocationLeader, colocatedServices } from '../../model/services/groups.ts';
+import { colocatedServices, colocationLeader, findColocationGroups } from '../../model/services/groups.ts';
 import { isGlobal, isOneOff, readService, type Service } from '../../model/services/read.ts';
 import { writersFoldersReadBy } from '../../model/services/read-folders.ts';
-import { isServiceRow } from '../../model/services/rows.ts';
-import { volumeHome, volumeExists, writeHome, writeSharedFlag } from '../../model/volumes/home.ts';
+import { isServiceOrObjectRow } from '../../model/services/rows.ts';
+import { volumeExists, volumeHome, writeHome, writeSharedFlag } from '../../model/volumes/home.ts';
 import {
   decideSharing,
   hasVolumes,
-  storedSharing,
   remoteVolumesOf,
+  slotVolumes,
+  storedSharing,
   volumeSources,
   volumeUsers,
-  slotVolumes,
 } from '../../model/volumes/of-slot.ts';
 import type { VolumeFindings } from '../../model/volumes/search.ts';
 import { areFromDifferentFiles } from '../../model/volumes/sharers.ts';
-import { predecessorIdsOf } from '../../model/volumes/writers.ts';
+import { formerWriterIdsOf } from '../../model/volumes/writers.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import { isRemovedService } from '../../rows/records/service.ts';
 import { volumeNameOfRowId } from '../../rows/records/volume.ts';
 import { protectedSets } from '../../views/backups/companions.ts';
-import { hostForCompanions, type HostsLackingImage } from './one-host.ts';
+import { type HostsLackingImage, hostForCompanions } from './one-host.ts';
 
 /** Call this after the rows of a command were written. `found` lists the hosts that already have each volume: such a host becomes its home (rule D3). */
-export function chooseVolumeHomes(state: State, found: VolumeFindings['found'] = {}, lacking: HostsLackingImage = {}): void {
+export function chooseVolumeHomes(
+  state: State,
+  found: VolumeFindings['found'] = {},
+  lacking: HostsLackingImage = {},
+): void {
   const changed = [...servicesToPlace(state)].flatMap((id) => readService(state.table, id) ?? []);
   const isReader = ({ spec }: Service): boolean => writersFoldersReadBy(spec).length > 0;
   // Writers choose first, since the other volumes of their readers must follow them.
@@ -71,7 +75,7 @@ export function chooseVolumeHomes(state: State, found: VolumeFindings['found'] =
 function sharersOf(state: State, source: string): ServiceSpec[] {
   const users = volumeUsers(state, source).filter(({ id }) => !isRemovedService(state.table, id));
   const isReplacedBy = ({ id, ownName }: Service, other: Service): boolean =>
-    predecessorIdsOf(state, other.id).includes(id) ||
+    formerWriterIdsOf(state, other.id).includes(id) ||
     (other.id < id && (other.ownName === ownName || areFromDifferentFiles(state, id, other.id)));
   return users.filter((user) => !users.some((other) => isReplacedBy(user, other))).map(({ spec }) => spec);
 }
@@ -114,7 +118,7 @@ const servicesToPlace = (state: State): Set<string> =>
   new Set(
     state.out.written.flatMap(({ row }) => {
       if (row.kind === 'volume') return volumeUsers(state, volumeNameOfRowId(row.id)).map(({ id }) => id);
-      return isServiceRow(row) ? row.id : [];
+      return isServiceOrObjectRow(row) ? row.id : [];
     }),
   );
 
@@ -190,7 +194,8 @@ function nearTiedData(
   if (users.some(({ service }) => isGlobal(service.spec))) return hosts;
   const tied = users.flatMap(({ names }) => names).filter((name) => !volumes.includes(name));
   const services = [...new Set(users.map(({ service }) => service))];
-  const suitAll = (some: HostId[]): HostId[] => preferring(some, (host) => canRunGroup(state, host, services));
+  const suitAll = (some: HostId[]): HostId[] =>
+    preferring(some, (host) => canRunGroup(state, host, services));
   if (tied.length === 0) return suitAll(hosts);
   const holders = tied.flatMap((name) => volumeHome(state, name) ?? found[name] ?? []);
   const near = suitAll(preferring(hosts, (host) => holders.includes(host)));

@@ -7,11 +7,11 @@ import { routeKey } from '../../base/formats/route.ts';
 import type { State } from '../../base/state.ts';
 import { aliasesOf, networksOf } from '../../model/services/attachments.ts';
 import {
-  type DeferredRemovals,
-  deferredSpec,
-  NO_REMOVALS,
   activeAliasesOf,
   activeNetworksOf,
+  type DeferredRemovals,
+  deferredAddressSpec,
+  NO_REMOVALS,
 } from '../../model/services/deferred.ts';
 import { portKey, publishedAddresses, routesLabel } from '../../model/services/published.ts';
 import { hostPortsOf, type Service, shortName } from '../../model/services/read.ts';
@@ -28,7 +28,11 @@ import type { Change, ChangeStep } from '../guards/change.ts';
 import { isServiceFailing } from './awaited-services.ts';
 
 /** Keeps those of the service's addresses that other services have `asked` for, if it has a serving task. */
-export function deferAddressRemovals(state: State, service: Service, asked: readonly string[]): DeferredRemovals {
+export function deferAddressRemovals(
+  state: State,
+  service: Service,
+  asked: readonly string[],
+): DeferredRemovals {
   const releases = servedReleases(state, service);
   const Ports = servedPorts(releases).filter(
     (port) => port.PublishMode !== 'host' && asked.includes(portKey(port)),
@@ -110,7 +114,7 @@ export function deferNetworkRemovals(
 }
 
 const encryptedNetworksOf = (service: Service): string[] =>
-  [service.spec, deferredSpec(service)].flatMap(encryptedNetworks);
+  [service.spec, deferredAddressSpec(service)].flatMap(encryptedNetworks);
 
 const without = (all: readonly string[], some: readonly string[]): string[] =>
   all.filter((one) => !some.includes(one));

@@ -1,17 +1,17 @@
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { accessLabelOf, accessRuleOf, isInRuleScope, formatAccessRule } from '../../base/formats/access.ts';
+import { accessLabelOf, accessRuleOf, formatAccessRule, isInRuleScope } from '../../base/formats/access.ts';
 import {
   ACCESS_LABEL,
   ACCESS_RULE_LABEL,
+  ADDED_OPTIONS_LABEL,
   ADDED_ROUTES_LABEL,
-  ADDED_PROXY_OPTIONS_LABEL,
 } from '../../base/formats/labels.ts';
 import { withSpecLabels } from '../../model/services/write.ts';
 import { leavesOpen, protectsPath } from '../../network/domains/access/sites.ts';
 
 /** Keeps what `shoal expose` has set in a specification that comes from a file. */
 export function withExposedRoutes({ Labels = {} }: ServiceSpec, given: ServiceSpec): ServiceSpec {
-  const keys = [ADDED_ROUTES_LABEL, ADDED_PROXY_OPTIONS_LABEL].filter((key) => key in Labels);
+  const keys = [ADDED_ROUTES_LABEL, ADDED_OPTIONS_LABEL].filter((key) => key in Labels);
   return keys.length === 0
     ? given
     : withSpecLabels(given, Object.fromEntries(keys.map((key) => [key, Labels[key]])));

@@ -7,7 +7,13 @@ import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { specImage } from '../../model/services/image.ts';
 import type { VolumeFindings } from '../../model/volumes/search.ts';
-import { homeOfSet, companionSets, volumesInSet, type ProtectedSet, sameImageSets } from '../../views/backups/companions.ts';
+import {
+  companionSets,
+  homeOfSet,
+  type ProtectedSet,
+  sameImageSets,
+  volumesInSet,
+} from '../../views/backups/companions.ts';
 
 /** For each image name, the hosts that cannot get that image. */
 export type HostsLackingImage = Record<string, HostId[]>;
@@ -15,7 +21,8 @@ export type HostsLackingImage = Record<string, HostId[]>;
 /** A task that cannot get its image gives up the host of its new volume, which would separate that volume from its companions. */
 const hasImages = (host: HostId, { users }: ProtectedSet, lacking: HostsLackingImage): boolean =>
   !Object.entries(lacking).some(
-    ([image, hosts]) => hosts.includes(host) && users.some(({ service }) => specImage(service.spec) === image),
+    ([image, hosts]) =>
+      hosts.includes(host) && users.some(({ service }) => specImage(service.spec) === image),
   );
 
 /** Chooses the host in `ranked` (best first) that best keeps the slot's volumes with their companions. Returns undefined if they have none. */

@@ -12,7 +12,7 @@ import { volumeSources } from '../../model/volumes/of-slot.ts';
 import { replacementOf } from '../../model/volumes/replacement.ts';
 import { servingClaims } from '../../network/domains/served.ts';
 import type { Change, ChangeStep } from '../guards/change.ts';
-import { dnsNamesOf, deferAddressRemovals } from './kept-parts.ts';
+import { deferAddressRemovals, dnsNamesOf } from './kept-parts.ts';
 
 /** A service runs on if one of the `asked` addresses is still its own, or if a release that still runs depends on it. */
 export function servicesPrunedLast(

@@ -1,7 +1,7 @@
 /** Finds the services whose containers a deploy renews. */
 
 import { isDeployJob } from '../../auction/jobs/former-runs.ts';
-import { keepsFiles } from '../../auction/jobs/job-files.ts';
+import { jobKeepsOldFiles } from '../../auction/jobs/job-files.ts';
 import { hasSucceededOnce } from '../../auction/jobs/once.ts';
 import { isStateful, wantedClaims } from '../../auction/slots/rollout-rows.ts';
 import { slotsWhenStarted } from '../../auction/slots/slots.ts';
@@ -17,7 +17,11 @@ import type { ChangeStep } from '../guards/change.ts';
 import type { RenewedServices } from './release.ts';
 import { groupsToWrite } from './spec-rows.ts';
 
-export const findRenewedServices = (state: State, given: readonly ChangeStep[], found: RenewedServices['found']): RenewedServices => ({
+export const findRenewedServices = (
+  state: State,
+  given: readonly ChangeStep[],
+  found: RenewedServices['found'],
+): RenewedServices => ({
   names: new Set(
     given.flatMap(({ held, spec }) =>
       held && changesVersion(groupsToWrite(state, held.id, spec)) ? spec.Name : [],
@@ -44,7 +48,7 @@ export function rerunOrRestartEffect(
 ): DeployEffect['kind'] | undefined {
   if (held.schedule || (!isGlobal(spec) && replicasOf(spec) === 0)) return undefined;
   if (hasSucceededOnce(state, held, spec)) return undefined;
-  if (isDeployJob(state, held) || keepsFiles(state, held)) return 'rerun';
+  if (isDeployJob(state, held) || jobKeepsOldFiles(state, held)) return 'rerun';
   const hasData = isStateful(state, held) || writesData(held);
   return hasData && !isStopped(held) ? 'restart' : undefined;
 }

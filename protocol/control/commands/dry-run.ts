@@ -22,20 +22,20 @@ import type { State } from '../../base/state.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import { specDifferences } from '../../model/services/differences.ts';
 import { isFailure } from '../../model/services/find.ts';
-import { findColocationGroups, colocationLeader } from '../../model/services/groups.ts';
+import { colocationLeader, findColocationGroups } from '../../model/services/groups.ts';
 import { nextReleaseOf } from '../../model/services/next-release.ts';
 import { hostRequirementsOf } from '../../model/services/options/index.ts';
 import { readService, type Service } from '../../model/services/read.ts';
 import { volumeSources } from '../../model/volumes/of-slot.ts';
-import { specsAfterCommand } from '../../model/volumes/search.ts';
+import { specsChangedBy } from '../../model/volumes/search.ts';
 import { isClaimActive } from '../../rows/records/claim.ts';
 import { entriesOf, entriesOfService } from '../../rows/records/table.ts';
-import { keptPartsField } from '../../views/queries/kept.ts';
+import { oldReleasePartsField } from '../../views/queries/kept.ts';
 import { whyUnplaceable } from '../../views/queries/open-task.ts';
 import { applyPendingRelease } from '../change/release.ts';
-import { sharedSecretNotes } from '../notes/earlier-files.ts';
+import { splitSecretNotes } from '../notes/earlier-files.ts';
 import { addNotes } from '../notes/findings.ts';
-import { addRunNote } from '../notes/next-run.ts';
+import { addNextRunNote } from '../notes/next-run.ts';
 import { copyState } from './copy-state.ts';
 import { executeCommand, withAssumedBackup } from './execute.ts';
 import { readOnlyRefusal } from './state.ts';
@@ -48,12 +48,16 @@ export type UnmetByHost = ReadonlyMap<HostId, readonly HostRequirement[] | null>
  * a service of the deploy may still create is left out.
  */
 export function requirementsToCheck(state: State, command: Deploy): HostRequirement[] {
-  const specs = specsAfterCommand(state, command);
+  const specs = specsChangedBy(state, command);
   const written = specs.flatMap(volumeSources);
   return [...new Set(specs.flatMap(hostRequirementsOf))].filter((one) => !mayBeCreatedByTask(one, written));
 }
 
-export function dryRunDeploy(state: State, command: Deploy, lacks: UnmetByHost = new Map()): DeployPlan[] | Failure {
+export function dryRunDeploy(
+  state: State,
+  command: Deploy,
+  lacks: UnmetByHost = new Map(),
+): DeployPlan[] | Failure {
   if (state.commands.readOnly !== null) return readOnlyRefusal(state.commands);
   const after = copyState(state);
   after.foundLacks = lacks;
@@ -61,7 +65,10 @@ export function dryRunDeploy(state: State, command: Deploy, lacks: UnmetByHost =
   if (isFailure(results)) return results;
   const waits = new Map<string, string>();
   const kept = new Map(
-    results.map(({ id }) => [id, command.waits ? keptPartsField(after, readService(after.table, id)) : {}]),
+    results.map(({ id }) => [
+      id,
+      command.waits ? oldReleasePartsField(after, readService(after.table, id)) : {},
+    ]),
   );
   for (const { id, result } of results) {
     const next = nextReleaseOf(after.table, id);
@@ -86,8 +93,8 @@ export function dryRunDeploy(state: State, command: Deploy, lacks: UnmetByHost =
     const planned = tasks.get(result.id) ?? [];
     const service = after.services.get(result.id);
     const wait = waits.get(result.id);
-    addRunNote(after, result);
-    addNotes(result, 'shared-secret', sharedSecretNotes(state, after, result.id));
+    addNextRunNote(after, result);
+    addNotes(result, 'shared-secret', splitSecretNotes(state, after, result.id));
     if (wait) addNotes(result, 'waiting-release', [`the new version of ${result.service} is ${wait}`]);
     if (service) addNotes(result, 'unchecked-host', uncheckedNotes(state, service, planned, lacks));
     return {
@@ -100,7 +107,12 @@ export function dryRunDeploy(state: State, command: Deploy, lacks: UnmetByHost =
 }
 
 /** Names the hosts that would get a task, but have not told whether they meet its requirements. */
-function uncheckedNotes(state: State, service: Service, planned: PlannedTask[], lacks: UnmetByHost): string[] {
+function uncheckedNotes(
+  state: State,
+  service: Service,
+  planned: PlannedTask[],
+  lacks: UnmetByHost,
+): string[] {
   if (service.requirements.length === 0) return [];
   return [...lacks]
     .flatMap(([host, found]) => (found === null ? hostName(state, host) : []))

@@ -15,17 +15,17 @@ import { isFailure, serviceNamed } from '../../model/services/find.ts';
 import type { Service } from '../../model/services/read.ts';
 import { copyHostsOf } from '../../model/volumes/home.ts';
 import { anonymousUseOf, isOfSource } from '../../model/volumes/of-slot.ts';
-import { rulesEndingWithService, protectedByHand } from '../../network/domains/access/kept.ts';
-import { manualDomains } from '../../network/domains/routes.ts';
+import { protectedByHand, rulesEndingWithService } from '../../network/domains/access/kept.ts';
+import { commandDomains } from '../../network/domains/routes.ts';
 import { stackServices } from '../../views/queries/stacks.ts';
 import { listVolumes } from '../../views/queries/volumes.ts';
 import { copyState } from '../commands/copy-state.ts';
 import { executeCommand } from '../commands/execute.ts';
 import { readOnlyRefusal } from '../commands/state.ts';
-import { opensImplicitly, newlyPublicPaths } from '../guards/opened-paths.ts';
+import { newlyPublicPaths, opensImplicitly } from '../guards/opened-paths.ts';
 import { firstRefusal } from '../users/asked.ts';
 import { refuseRedeploy } from '../users/changes.ts';
-import { userRefusal, refuseAccess } from '../users/host-access.ts';
+import { refuseAccess, userRefusal } from '../users/host-access.ts';
 
 const namesOf = (all: readonly { name: string }[]): string[] => all.map(({ name }) => name);
 
@@ -49,7 +49,7 @@ export function planComposeDown(
   return {
     removed: namesOf(removed),
     left: namesOf(members.filter((one) => !removed.includes(one))),
-    domains: removed.flatMap(manualDomains),
+    domains: removed.flatMap(commandDomains),
     unprotected: meant.flatMap((one) => unprotectedDomains(state, one, removed)),
     deleted: volumes
       .filter((volume) => staysWith(volume).length === 0)
@@ -90,7 +90,7 @@ function refuseDown(
   if (!deployer) return null;
   for (const { id } of removed) after.services.delete(id);
   const specs = meant.map(({ spec, next }) => next?.spec ?? spec);
-  const [byHand] = meant.flatMap((one) => [...manualDomains(one), ...protectedByHand(one).map(routeKey)]);
+  const [byHand] = meant.flatMap((one) => [...commandDomains(one), ...protectedByHand(one).map(routeKey)]);
   const later = byHand
     ? userRefusal(deployer, `repeat the \`shoal domain add\` for the domain ${byHand}`)
     : (refuseRedeploy(after, deployer, stack, specs) ?? refuseReopening(after, deployer, specs));

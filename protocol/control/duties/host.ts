@@ -7,7 +7,7 @@ import { isTooOld } from '../../membership/verdict/level.ts';
 import { responsibleFor } from '../../membership/verdict/responsible.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
-import { dutyId, type DutySubject, dutyTurns } from '../../rows/records/duty.ts';
+import { type DutySubject, dutyId, dutyTurns } from '../../rows/records/duty.ts';
 import type { AnyDuty } from './duty.ts';
 
 /** Retries of a failed action rotate among only this many hosts, since each of them leaves a row. */

@@ -5,9 +5,16 @@ import { shorten } from '../../base/text/shorten.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { hasTooOldHost } from '../../membership/verdict/level.ts';
 import { isEverybodyHeard } from '../../membership/verdict/view.ts';
-import { type DutyBody, dutyId, MAX_DUTY_ERROR_LENGTH, MAX_DUTY_TURN, readDuty, dutyTurns } from '../../rows/records/duty.ts';
+import {
+  type DutyBody,
+  dutyId,
+  dutyTurns,
+  MAX_DUTY_ERROR_LENGTH,
+  MAX_DUTY_TURN,
+  readDuty,
+} from '../../rows/records/duty.ts';
 import { writeRow } from '../../rows/records/write.ts';
-import type { AnyDuty, ActionOutcome } from './duty.ts';
+import type { ActionOutcome, AnyDuty } from './duty.ts';
 import { canDoDuties, hostOfDuty } from './host.ts';
 import { DUTIES } from './index.ts';
 import type { AssignedDuty } from './state.ts';

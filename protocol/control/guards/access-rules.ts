@@ -7,23 +7,28 @@ import {
   accessRuleOf,
   accessRuleText,
   allLabelKeys,
-  proxyOptionsFault,
-  PUBLIC_ACCESS,
-  readAccessRule,
   formatAccessRule,
+  PUBLIC_ACCESS,
+  proxyOptionsFault,
+  readAccessRule,
   serviceOrTaskLabel,
 } from '../../base/formats/access.ts';
-import { ACCESS_LABEL, DOMAINS_LABEL, ONE_OFF_LABEL, PROXY_OPTIONS_LABEL } from '../../base/formats/labels.ts';
+import {
+  ACCESS_LABEL,
+  DOMAINS_LABEL,
+  ONE_OFF_LABEL,
+  PROXY_OPTIONS_LABEL,
+} from '../../base/formats/labels.ts';
 import { type DomainRoute, routeKey } from '../../base/formats/route.ts';
 import type { State } from '../../base/state.ts';
 import { nearestName } from '../../base/text/nearest.ts';
 import { declaredProxyOptions, routesOf } from '../../model/services/routes.ts';
-import { whyRuleUnsuitable, currentAccessPolicy } from '../../network/domains/access/fit.ts';
+import { currentAccessPolicy, whyRuleUnsuitable } from '../../network/domains/access/fit.ts';
 import { domainAccessRulesOf, hasDomainRule, nonRedirectRoutes } from '../../network/domains/access/names.ts';
 import { accessRuleFault, findAccessRule } from '../../network/domains/access/rules.ts';
 import { consoleRoute } from '../../network/domains/routes.ts';
-import { faultsPerService, type ChangeGuard, type ChangeStep } from './change.ts';
-import { fallsWithinStack, opensImplicitly, newlyPublicPaths } from './opened-paths.ts';
+import { type ChangeGuard, type ChangeStep, faultsPerService } from './change.ts';
+import { fallsWithinStack, newlyPublicPaths, opensImplicitly } from './opened-paths.ts';
 
 export const accessRulesGuard: ChangeGuard = (state, change) => [
   ...faultsOfServices(state, change),
@@ -67,7 +72,8 @@ const faultsOfServices: ChangeGuard = (state, change) =>
 function domainFaults(state: State, spec: ServiceSpec): (string | null)[] {
   return domainAccessRulesOf(state, spec).map((accessRule) => {
     const rule = findAccessRule(state, accessRule.rule);
-    const fault = typeof rule === 'string' ? rule : whyRuleUnsuitable(currentAccessPolicy(state), accessRule, spec);
+    const fault =
+      typeof rule === 'string' ? rule : whyRuleUnsuitable(currentAccessPolicy(state), accessRule, spec);
     return fault && `${fault} (${accessRule.domain} has the access rule ${accessRule.rule})`;
   });
 }

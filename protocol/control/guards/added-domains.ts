@@ -7,18 +7,21 @@ import { routeKey } from '../../base/formats/route.ts';
 import { publishedAddresses, routesLabel } from '../../model/services/published.ts';
 import type { Service } from '../../model/services/read.ts';
 import { routesOf } from '../../model/services/routes.ts';
-import { manualDomains } from '../../network/domains/routes.ts';
+import { commandDomains } from '../../network/domains/routes.ts';
 import type { Change, ChangeGuard } from './change.ts';
 
 /** Lists the removed services with those of their added domains that no service of the change has. */
-export function domainsGoingOffline({ services, removed = [] }: Change): { service: Service; domains: string[] }[] {
+export function domainsGoingOffline({
+  services,
+  removed = [],
+}: Change): { service: Service; domains: string[] }[] {
   const named = removed.length > 0 ? services.flatMap(({ spec }) => publishedAddresses(spec)) : [];
   return removed
-    .map((service) => ({ service, domains: manualDomains(service).filter((one) => !named.includes(one)) }))
+    .map((service) => ({ service, domains: commandDomains(service).filter((one) => !named.includes(one)) }))
     .filter(({ domains }) => domains.length > 0);
 }
 
-export const addedDomainsGuard: ChangeGuard = (_, change) => {
+export const lostDomainsGuard: ChangeGuard = (_, change) => {
   const successor = change.services.find(({ held }) => !held)?.spec.Name;
   if (successor === undefined || change.dropsDomains) return [];
   return domainsGoingOffline(change).map(({ service, domains }) => {

@@ -3,10 +3,16 @@
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { failure } from '../../base/failures/errors.ts';
 import type { State } from '../../base/state.ts';
-import { PINNED_IMAGE_FAULT, updateSetFault, serviceImage, autoUpdateRefusal, groupUpdateSets } from '../../model/autoupdate/sets.ts';
+import {
+  autoUpdateRefusal,
+  groupUpdateSets,
+  PINNED_IMAGE_FAULT,
+  serviceImage,
+  updateSetFault,
+} from '../../model/autoupdate/sets.ts';
 import { isImmutableImage } from '../../model/services/image.ts';
 import type { TagLookups } from '../../views/queries/tags.ts';
-import { type Change, type GuardFault, type ChangeStep, untouchedServices } from './change.ts';
+import { type Change, type ChangeStep, type GuardFault, untouchedServices } from './change.ts';
 
 /** Lists the services that would follow a tag together after the change. */
 export const autoUpdateSetsAfter = (state: State, change: Change) =>

@@ -15,7 +15,13 @@ import { awaitsCompletion, isDeclaredJob, isGlobal, replicasOf } from '../../mod
 import { scheduleOf } from '../../model/services/schedule.ts';
 import { decideSharing, volumeSources, writtenSourcesOf } from '../../model/volumes/of-slot.ts';
 import { needsHostPort } from '../../model/volumes/replacement.ts';
-import { type Change, faultsPerService, type ChangeGuard, type ChangeStep, specsAfterChange } from './change.ts';
+import {
+  type Change,
+  type ChangeGuard,
+  type ChangeStep,
+  faultsPerService,
+  specsAfterChange,
+} from './change.ts';
 
 /** Replicas must be able to use clearly more than their target, or they would never seem busy. */
 const MAX_TARGET_SHARE = 0.8;

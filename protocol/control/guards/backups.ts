@@ -18,7 +18,7 @@ import { backupSecretsOf, backupSettingsOf, parseBackupLabel } from '../../model
 import { hasJobMode } from '../../model/services/read.ts';
 import { dataMountsOf, whyNotBackedUp } from '../../views/backups/contents.ts';
 import { backupPlanName } from '../../views/backups/plans.ts';
-import { type Change, type GuardFault, faultsPerService } from './change.ts';
+import { type Change, faultsPerService, type GuardFault } from './change.ts';
 
 export function backupSettingsGuard(state: State, change: Change): GuardFault[] {
   /** For each name of a backup, whether it is that of a stack. */
@@ -29,7 +29,8 @@ export function backupSettingsGuard(state: State, change: Change): GuardFault[] 
     if (kinds.get(name) === !isOfStack)
       return `a stack and a volume both have backups named ${name}: rename the volume`;
     kinds.set(name, isOfStack);
-    const why = backupSettingsFault(state, settings) ?? accessFault(state, settings) ?? mountFault(spec, settings);
+    const why =
+      backupSettingsFault(state, settings) ?? accessFault(state, settings) ?? mountFault(spec, settings);
     return why && `the backup of ${name}: ${why}`;
   };
   return faultsPerService(change, ({ spec }) => {
@@ -81,7 +82,8 @@ function accessFault(state: State, { to, credentials }: BackupSettings): string 
 function mountFault(spec: ServiceSpec, settings: BackupSettings): string | null {
   const { volume, to, exclude = [], before, after } = settings;
   const sources = dataMountsOf(spec).filter((one) => (volume ?? one) === one && !exclude.includes(one));
-  if (!FILE_NAME_PATTERN.test(backupPlanName(spec, settings))) return 'the name must have at most 100 characters';
+  if (!FILE_NAME_PATTERN.test(backupPlanName(spec, settings)))
+    return 'the name must have at most 100 characters';
   if (volume === undefined && spec.Labels?.[STACK_LABEL] === undefined)
     return 'the service is not in a stack: specify a volume';
   if (volume !== undefined && settings.beforeRelease) return 'only a stack is backed up before its releases';

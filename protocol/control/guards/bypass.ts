@@ -4,4 +4,5 @@ import { ruleBypassFault } from '../../network/domains/access/guards.ts';
 import type { ChangeGuard } from './change.ts';
 import { faultsPerService } from './change.ts';
 
-export const accessBypassGuard: ChangeGuard = (_state, change) => faultsPerService(change, ({ spec }) => ruleBypassFault(spec));
+export const accessBypassGuard: ChangeGuard = (_state, change) =>
+  faultsPerService(change, ({ spec }) => ruleBypassFault(spec));

@@ -12,7 +12,7 @@ import type { Service } from '../../model/services/read.ts';
 import { fieldGroupsOf } from '../../model/services/write.ts';
 import { isHealthy } from '../../rows/records/claim.ts';
 import { canSeeListeningPorts } from '../../views/queries/closed-ports.ts';
-import { faultsPerService, type ChangeGuard } from './change.ts';
+import { type ChangeGuard, faultsPerService } from './change.ts';
 
 const replacesContainers = (before: ServiceSpec, after: ServiceSpec): boolean => {
   const [old, wanted] = [fieldGroupsOf(before), fieldGroupsOf(after)];

@@ -11,9 +11,14 @@ import { hostBody, hostName, knownHosts } from '../../membership/verdict/view.ts
 import { unmetConstraint } from '../../model/services/constraints/parse.ts';
 import { isGlobal, replicasOf } from '../../model/services/read.ts';
 import { writersFoldersReadBy } from '../../model/services/read-folders.ts';
-import { volumeHome, volumeExists } from '../../model/volumes/home.ts';
+import { volumeExists, volumeHome } from '../../model/volumes/home.ts';
 import { isLostHomeMarker } from '../../model/volumes/lost.ts';
-import { decideSharing, replicaVolumeName, remoteVolumesOf, volumeSources } from '../../model/volumes/of-slot.ts';
+import {
+  decideSharing,
+  remoteVolumesOf,
+  replicaVolumeName,
+  volumeSources,
+} from '../../model/volumes/of-slot.ts';
 import type { Change, GuardFault } from './change.ts';
 import { faultsPerService } from './change.ts';
 

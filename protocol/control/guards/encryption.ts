@@ -5,7 +5,7 @@ import { failure } from '../../base/failures/errors.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
 import { describeMixedEncryption } from '../../base/words/encryption.ts';
-import { encryptedNetworks, networksNeedingEncryption } from '../../network/overlay/needs-encryption.ts';
+import { encryptedNetworks, networksToEncrypt } from '../../network/overlay/needs-encryption.ts';
 import { encryptionInfo, unmetEncryptionText } from '../../views/queries/encryption.ts';
 import type { ChangeGuard } from './change.ts';
 
@@ -20,7 +20,7 @@ export function refuseUnencrypted(state: State, networks: readonly string[]): Fa
   if (networks.length === 0) return null;
   const unmet = unmetEncryptionText(state, networks);
   if (unmet !== null) return failure('NOT_ALLOWED', `${unmet} first`);
-  const present = networksNeedingEncryption(state);
+  const present = networksToEncrypt(state);
   const added = networks.filter((name) => !present.includes(name));
   const info = encryptionInfo(state);
   if (added.length === 0 || info.pairs.every(({ isAway }) => isAway)) return null;

@@ -3,7 +3,7 @@
 import { failure } from '../../base/failures/errors.ts';
 import type { State } from '../../base/state.ts';
 import { loadObject } from '../../model/objects/store.ts';
-import { stackVolumesType } from '../../model/objects/types/stack-volumes.ts';
+import { createdVolumesType } from '../../model/objects/types/stack-volumes.ts';
 import {
   foundVolumes,
   isSearchIncomplete,
@@ -19,7 +19,7 @@ export function stackExpiryGuard(
   state: State,
   { origin, stack, services, facts, expiresMs, replacesCompose }: Change,
 ): GuardFault[] {
-  const record = loadObject(state, stackVolumesType, stack ?? '');
+  const record = loadObject(state, createdVolumesType, stack ?? '');
   if (replacesCompose && record?.expiry)
     return [
       failure(

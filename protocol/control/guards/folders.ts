@@ -9,12 +9,12 @@ import type { HostId } from '../../base/identity.ts';
 import { slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { shellQuote } from '../../base/text/shell-word.ts';
-import { hostName, hostArgument } from '../../membership/verdict/view.ts';
+import { hostArgument, hostName } from '../../membership/verdict/view.ts';
 import { readPathListLabel, readSharedFolders } from '../../model/services/shared-folders.ts';
 import { folderPlansOf } from '../../model/volumes/folders.ts';
 import { isOfSource } from '../../model/volumes/of-slot.ts';
 import type { ChangeGuard } from './change.ts';
-import { type Change, faultsPerService, type ChangeStep } from './change.ts';
+import { type Change, type ChangeStep, faultsPerService } from './change.ts';
 
 export const bindFoldersGuard: ChangeGuard = (state, change) =>
   faultsPerService(change, (step) => [
@@ -24,12 +24,12 @@ export const bindFoldersGuard: ChangeGuard = (state, change) =>
   ]);
 
 /** The parts of a change that are known before its services are. */
-export type ChangeContext = Pick<Change, 'origin' | 'facts'>;
+export type OriginAndFacts = Pick<Change, 'origin' | 'facts'>;
 
 /** Lists the service's bind-mounted folders that were replaced, removed or unmounted under its containers. Only the deploy of a file is checked: Docker's clients send a whole service just to scale it, and a restore deploys what has run before. */
 export function staleFoldersOf(
   state: State,
-  { origin, facts }: ChangeContext,
+  { origin, facts }: OriginAndFacts,
   { held, spec }: ChangeStep,
 ): (StaleBindMount & { host: HostId })[] {
   if (!held || origin !== 'file') return [];
@@ -45,7 +45,7 @@ export function staleFoldersOf(
   );
 }
 
-export const FOLDER_CHANGE_TEXTS = {
+export const STALE_MOUNT_TEXTS = {
   replaced: 'was replaced',
   accepted: 'was replaced',
   gone: 'is gone',
@@ -71,7 +71,7 @@ function followingFault(spec: ServiceSpec): string | null {
 }
 
 /** Returns why a new container might not get the data that the running one has written. */
-function lossOf(state: State, source: ChangeContext, step: ChangeStep): string | null {
+function lossOf(state: State, source: OriginAndFacts, step: ChangeStep): string | null {
   const lost = staleFoldersOf(state, source, step).filter(
     ({ isWritten, change }) => isWritten && change !== 'accepted',
   );
@@ -82,5 +82,5 @@ function lossOf(state: State, source: ChangeContext, step: ChangeStep): string |
   const accept = `shoal volume accept ${shellQuote(path)}${isOnSeveral ? '' : ` --host ${shellQuote(hostArgument(state, host))}`}`;
   const back =
     change === 'bare' ? 'mount its disk again' : `put the old one back, or copy it out with \`shoal cp\``;
-  return `${path} on ${hostName(state, host)} ${FOLDER_CHANGE_TEXTS[change]}, and the task is still writing to the old one, which may have its data: ${back}. To continue with what is there now, run \`${accept}\``;
+  return `${path} on ${hostName(state, host)} ${STALE_MOUNT_TEXTS[change]}, and the task is still writing to the old one, which may have its data: ${back}. To continue with what is there now, run \`${accept}\``;
 }

@@ -5,13 +5,13 @@ import type { GuardKind } from '../../base/contract/findings.ts';
 import { failure } from '../../base/failures/errors.ts';
 import type { State } from '../../base/state.ts';
 import { accessRulesGuard } from './access-rules.ts';
-import { addedDomainsGuard } from './added-domains.ts';
+import { lostDomainsGuard } from './added-domains.ts';
 import { agentChecksGuard } from './agent-checks.ts';
 import { autoUpdatesGuard } from './auto-updates.ts';
 import { autoscaleGuard } from './autoscale.ts';
 import { backupSettingsGuard } from './backups.ts';
 import { accessBypassGuard } from './bypass.ts';
-import { type Change, type GuardFault, type ChangeGuard, CHANGE_ORIGINS, noOpChange } from './change.ts';
+import { CHANGE_ORIGINS, type Change, type ChangeGuard, type GuardFault, noOpChange } from './change.ts';
 import { closedPortGuard } from './closed-port.ts';
 import { dataApartGuard } from './data-apart.ts';
 import { compressionGuard, domainsGuard } from './domains.ts';
@@ -21,27 +21,27 @@ import { stackExpiryGuard } from './expiry.ts';
 import { bindFoldersGuard } from './folders.ts';
 import { imageNameGuard } from './image-name.ts';
 import { cloneIsolationGuard } from './isolation.ts';
-import { keptFoldersGuard } from './kept-folders.ts';
+import { folderRollbackGuard } from './kept-folders.ts';
 import { lostFilesGuard } from './lost-files.ts';
-import { otherFolderGuard } from './other-folder.ts';
+import { swappedVolumeGuard } from './other-folder.ts';
 import { otherStackGuard } from './other-stack.ts';
 import { overtakenGuard } from './overtaken.ts';
 import { portsGuard } from './ports.ts';
 import { architectureGuard } from './processors.ts';
-import { registryGuard } from './registry.ts';
+import { unresolvedTagGuard } from './registry.ts';
 import { releaseSizeGuard } from './release-size.ts';
 import { renamedStackGuard } from './renamed-stack.ts';
-import { reservedGuard } from './reserved.ts';
+import { grantClashGuard } from './reserved.ts';
 import { rowSizeGuard } from './row-size.ts';
-import { jobRunsGuard } from './runs.ts';
+import { runPolicyGuard } from './runs.ts';
 import { scheduleGuard } from './schedule.ts';
 import { specShapeGuard } from './shape.ts';
 import { knownSiteGuard } from './site.ts';
-import { dockerSocketGuard } from './socket.ts';
+import { readOnlySocketGuard } from './socket.ts';
 import { standbysGuard } from './standbys.ts';
 import { startOrderGuard } from './start-order.ts';
 import { unhealthySettingGuard } from './unhealthy.ts';
-import { volumeSearchGuard } from './volume-search.ts';
+import { volumeLocationGuard } from './volume-search.ts';
 import { rollbackClashGuard } from './way-back.ts';
 
 const REFUSE = 'refuse';
@@ -62,8 +62,8 @@ type Line = [ChangeGuard, GuardKind, ...OneForEach<typeof CHANGE_ORIGINS>];
  * - `rollbackClashGuard` only warns, because the update that it concerns may be the very repair.
  * - Nothing may keep an operator from taking a domain off the internet.
  * - Docker's clients may move a service to another stack.
- * - A release waits in one row only after a deploy, and `lostFilesGuard` and `keptFoldersGuard` concern only earlier versions.
- * - Only a file is planned before a build, or renames a service, so `overtaken` and `addedDomainsGuard` concern no other origin.
+ * - A release waits in one row only after a deploy, and `lostFilesGuard` and `folderRollbackGuard` concern only earlier versions.
+ * - Only a file is planned before a build, or renames a service, so `overtaken` and `lostDomainsGuard` concern no other origin.
  * - An operator may pin an image by hand although it has automatic updates, and those check their services themselves.
  */
 // biome-ignore format: the columns stay aligned
@@ -74,25 +74,25 @@ export const GUARDS: readonly Line[] = [
   [cloneIsolationGuard,         'isolation',        REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [drillSettingsGuard,            'drills',           REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [stackExpiryGuard,            'expiry-settings',  REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [volumeSearchGuard,      'volume-search',    REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [otherFolderGuard,       'other-folder',     REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, SKIP,    REFUSE, REFUSE,   REFUSE],
+  [volumeLocationGuard,      'volume-search',    REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [swappedVolumeGuard,       'other-folder',     REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, SKIP,    REFUSE, REFUSE,   REFUSE],
   [renamedStackGuard,      'renamed-stack',    REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [standbysGuard,          'standby-settings', REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
   [dataApartGuard,         'data-apart',       REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [registryGuard,          'registry',         REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
+  [unresolvedTagGuard,          'registry',         REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [otherStackGuard,        'other-stack',      REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [imageNameGuard,         'image-name',       REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [scheduleGuard,          'schedule',         REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
-  [dockerSocketGuard,            'socket',           REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [readOnlySocketGuard,            'socket',           REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
   [rowSizeGuard,           'row-size',         REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [releaseSizeGuard,       'release-size',     REFUSE, REFUSE, REFUSE, SKIP,   SKIP,   SKIP,   SKIP,    REFUSE, REFUSE,   REFUSE],
   [startOrderGuard,        'start-order',      REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [portsGuard,             'ports',            REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [closedPortGuard,        'closed-port',      REFUSE, WARN,   SKIP,   WARN,   SKIP,   REFUSE, SKIP,    SKIP,   SKIP,     SKIP],
-  [reservedGuard,          'reserved',         REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   SKIP],
+  [grantClashGuard,          'reserved',         REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   SKIP],
   [agentChecksGuard,       'agent-checks',     REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
   [unhealthySettingGuard,  'unhealthy',        REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
-  [jobRunsGuard,       'job-runs',         REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
+  [runPolicyGuard,       'job-runs',         REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
   [autoscaleGuard,         'autoscale',        REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
   [knownSiteGuard,         'unknown-site',     REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
   [autoUpdatesGuard,       'auto-updates',     REFUSE, REFUSE, SKIP,   WARN,   REFUSE, REFUSE, WARN,    REFUSE, SKIP,     REFUSE],
@@ -101,13 +101,13 @@ export const GUARDS: readonly Line[] = [
   [architectureGuard,        'processors',       REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, WARN,    REFUSE, REFUSE,   REFUSE],
   [domainsGuard,           'domains',          REFUSE, REFUSE, WARN,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   SKIP],
   [compressionGuard,       'domains',          REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, SKIP,    REFUSE, REFUSE,   SKIP],
-  [addedDomainsGuard,      'added-domains',    REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
+  [lostDomainsGuard,      'added-domains',    REFUSE, SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,    SKIP,   SKIP,     SKIP],
   [rollbackClashGuard,           'way-back',         WARN,   WARN,   WARN,   WARN,   WARN,   WARN,   WARN,    WARN,   WARN,     WARN],
   [accessRulesGuard,       'access-rules',     REFUSE, REFUSE, SKIP,   REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   SKIP],
   [accessBypassGuard,            'bypass',           REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [encryptionGuard, 'encryption',       REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE, REFUSE,  REFUSE, REFUSE,   REFUSE],
   [lostFilesGuard,         'lost-files',       SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   REFUSE,  SKIP,   SKIP,     SKIP],
-  [keptFoldersGuard,       'kept-folders',     SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   WARN,    SKIP,   SKIP,     SKIP],
+  [folderRollbackGuard,       'kept-folders',     SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   SKIP,   WARN,    SKIP,   SKIP,     SKIP],
 ];
 
 type Warning = GuardFault & { kind: GuardKind };

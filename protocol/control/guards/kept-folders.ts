@@ -6,7 +6,7 @@ import { readFileVersion } from '../../model/objects/files/versions.ts';
 import { storedFileOrigins } from '../../model/services/origins.ts';
 import { type ChangeGuard, rawFaultsPerService } from './change.ts';
 
-export const keptFoldersGuard: ChangeGuard = (state, change) =>
+export const folderRollbackGuard: ChangeGuard = (state, change) =>
   rawFaultsPerService(change, ({ held, spec }) =>
     fileUses(spec).map(({ id }) => {
       const origin = readFileVersion(state.table, id)?.origin;

@@ -1,12 +1,20 @@
 /** Compares where requests lead before and after a change, to find what is private now and would be open (rule E17). */
 
 import { accessLabelOf, accessRuleFromText, ruleUnlessPublic } from '../../base/formats/access.ts';
-import { baseName } from '../../base/formats/grants.ts';
+import { bareGrantName } from '../../base/formats/grants.ts';
 import { isWildcard, routeKey } from '../../base/formats/route.ts';
 import type { State } from '../../base/state.ts';
 import { routesInLabel, routesOf } from '../../model/services/routes.ts';
-import { explicitlyPublicRoutes, hasDomainRule, implicitlyOpenRoutes } from '../../network/domains/access/names.ts';
-import { isPathPublic, type RouteWithRule, routesWithRules } from '../../network/domains/access/ruled-routes.ts';
+import {
+  explicitlyPublicRoutes,
+  hasDomainRule,
+  implicitlyOpenRoutes,
+} from '../../network/domains/access/names.ts';
+import {
+  isPathPublic,
+  type RouteWithRule,
+  routesAndRules,
+} from '../../network/domains/access/ruled-routes.ts';
 import { ownRuleOf, protectsPath } from '../../network/domains/access/sites.ts';
 import { routeFor } from '../../network/domains/routes.ts';
 import { wildcardOver } from '../../network/domains/zones/records.ts';
@@ -29,7 +37,7 @@ export interface NewlyPublicPath {
 function droppedRoutes(state: State, served: readonly RouteWithRule[]): FormerRoute[] {
   const keys = new Set(served.map(routeKey));
   return storedGrants(state)
-    .filter((grant) => ruleUnlessPublic(grant.access) !== undefined && !keys.has(baseName(grant)))
+    .filter((grant) => ruleUnlessPublic(grant.access) !== undefined && !keys.has(bareGrantName(grant)))
     .flatMap(({ name, stack, access }) =>
       routesInLabel(name).map((route) => ({
         ...route,
@@ -56,10 +64,10 @@ function namesIn({ services, removed = [] }: Change): string[] {
 
 export function newlyPublicPaths(state: State, change: Change, names = namesIn(change)): NewlyPublicPath[] {
   if (names.length === 0) return [];
-  const served = routesWithRules([...state.services.values()].map(({ spec }) => spec));
+  const served = routesAndRules([...state.services.values()].map(({ spec }) => spec));
   const before: FormerRoute[] = [...served, ...droppedRoutes(state, served)];
   if (before.every(({ lock }) => !lock)) return [];
-  const after = routesWithRules(specsAfterChange(state, change));
+  const after = routesAndRules(specsAfterChange(state, change));
   return placesUnder(names, [...before, ...after]).flatMap(({ name, path }) => {
     const present = routeFor(served, name, path);
     const heir = routeFor(after, name, path);
@@ -109,7 +117,7 @@ export function fallsWithinStack(state: State, opened: NewlyPublicPath): boolean
 const isGrantedOpen = (state: State, route: RouteWithRule): boolean =>
   storedGrants(state)
     .filter(({ kind, stack, isByHand }) => kind === 'domain' && stack === route.stack && !isByHand)
-    .some((one) => baseName(one) === routeKey(route) && ruleUnlessPublic(one.access) === undefined);
+    .some((one) => bareGrantName(one) === routeKey(route) && ruleUnlessPublic(one.access) === undefined);
 
 /** True if a route that says nothing about access takes the place of a private one, or a part of it. */
 export function opensImplicitly(state: State, change: Change, { former, heir }: NewlyPublicPath): boolean {

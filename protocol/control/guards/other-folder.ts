@@ -15,13 +15,13 @@ import { specImage } from '../../model/services/image.ts';
 import { checkedMountsOf } from '../../model/services/options/mounts.ts';
 import { isGlobal, isOneOff, type Service } from '../../model/services/read.ts';
 import { isDatabasePath } from '../../model/volumes/anonymous.ts';
-import { volumeHome, volumeExists } from '../../model/volumes/home.ts';
+import { volumeExists, volumeHome } from '../../model/volumes/home.ts';
 import { sourcesByTarget, volumeSources } from '../../model/volumes/of-slot.ts';
 import { hostsWithData } from '../../model/volumes/search.ts';
 import type { Change, ChangeGuard } from './change.ts';
 import { faultsPerService, untouchedServices } from './change.ts';
 
-export const otherFolderGuard: ChangeGuard = (state, change) =>
+export const swappedVolumeGuard: ChangeGuard = (state, change) =>
   faultsPerService(change, ({ held: own, spec }) => {
     // A one-off command would create the empty volume, and the next deploy would then accept it.
     const held = own ?? serviceNamed(state, spec.Labels?.[ONE_OFF_LABEL] ?? '');

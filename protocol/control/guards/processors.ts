@@ -3,18 +3,18 @@
 import { runningClaims } from '../../auction/slots/slots.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { familiarImage, withoutDigest } from '../../base/formats/image-name.ts';
-import { emulatorNames, runsAnyPlatform, machineOf, platformOf } from '../../base/formats/platform.ts';
+import { emulatorNames, machineOf, platformOf, runsAnyPlatform } from '../../base/formats/platform.ts';
 import type { State } from '../../base/state.ts';
 import type { HostAttributes } from '../../model/services/constraints/parse.ts';
 import { containerOptions } from '../../model/services/options/index.ts';
 import { isGlobal } from '../../model/services/read.ts';
-import type { PlatformFindings, ImageChange } from '../../views/queries/platforms.ts';
+import type { ImageChange, PlatformFindings } from '../../views/queries/platforms.ts';
 import {
-  emulatedPlatformOf,
-  matchingHosts,
-  isNewImage,
   discoveredPlatforms,
+  emulatedPlatformOf,
+  isNewImage,
   joinHostNames,
+  matchingHosts,
   pinnedImageOf,
 } from '../../views/queries/platforms.ts';
 import type { ChangeGuard } from './change.ts';
@@ -23,7 +23,8 @@ import { rawFaultsPerService } from './change.ts';
 export const architectureGuard: ChangeGuard = (state, change) =>
   rawFaultsPerService(change, (step) => architectureFault(state, step, change.facts?.platforms));
 
-const platformsIn = (hosts: HostAttributes[]): string => [...new Set(hosts.map(platformOf))].sort().join(', ');
+const platformsIn = (hosts: HostAttributes[]): string =>
+  [...new Set(hosts.map(platformOf))].sort().join(', ');
 
 /** Returns one line if the service's processor and those of its hosts do not match. */
 export function architectureFault(

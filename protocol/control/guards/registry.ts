@@ -5,10 +5,13 @@ import { familiarImage } from '../../base/formats/image-name.ts';
 import { PULL_POLICY_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import type { ImageTagUse } from '../../views/queries/tags.ts';
-import { keepsSameTag, digestRequirement } from '../../views/queries/tags.ts';
+import { digestRequirement, keepsSameTag } from '../../views/queries/tags.ts';
 import type { Change, GuardFault } from './change.ts';
 
-export function registryGuard(state: State, { origin, facts = {}, replacesCompose }: Change): GuardFault[] {
+export function unresolvedTagGuard(
+  state: State,
+  { origin, facts = {}, replacesCompose }: Change,
+): GuardFault[] {
   const tags = new Map(Object.entries(facts.tags ?? {}));
   const failed = (facts.tagUses ?? []).flatMap((use) => {
     const finding = tags.get(use.image);

@@ -5,7 +5,7 @@ import type { State } from '../../base/state.ts';
 import { NEXT_RELEASE_GROUP } from '../../model/services/next-release.ts';
 import { rowSizeFault } from '../../rows/records/write.ts';
 import type { ChangeGuard } from './change.ts';
-import { rawFaultsPerService, type ChangeStep } from './change.ts';
+import { type ChangeStep, rawFaultsPerService } from './change.ts';
 
 /** Room for the hosts that have the release's new volumes, and for the caller's name. */
 const FOUND_BYTES = 2_000;

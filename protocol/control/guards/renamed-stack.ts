@@ -10,7 +10,7 @@ import { hasBuiltImage } from '../../model/services/options/built.ts';
 import { isOneOff, shortName } from '../../model/services/read.ts';
 import { writtenSourcesOf } from '../../model/volumes/of-slot.ts';
 import { allowsOtherWriters } from '../../model/volumes/writers.ts';
-import { faultsPerService, type ChangeGuard, untouchedServices } from './change.ts';
+import { type ChangeGuard, faultsPerService, untouchedServices } from './change.ts';
 
 export const renamedStackGuard: ChangeGuard = (state, change) =>
   faultsPerService(change, ({ held, spec }) => {
@@ -19,7 +19,10 @@ export const renamedStackGuard: ChangeGuard = (state, change) =>
     const key = shortName({ name: spec.Name, stack });
     const twins = untouchedServices(state, change).filter(
       (other) =>
-        other.stack !== null && other.stack !== stack && shortName(other) === key && hasBuiltImage(other.spec),
+        other.stack !== null &&
+        other.stack !== stack &&
+        shortName(other) === key &&
+        hasBuiltImage(other.spec),
     );
     return twins.map((twin) => {
       const volume = writtenSourcesOf(spec).find((source) => writtenSourcesOf(twin.spec).includes(source));

@@ -1,16 +1,22 @@
 /** Finds a port or domain that is granted to another stack, which may want it back (rule A10). */
-import { AUTO_PORT, baseName, grantCommand, grantText, grantSubject } from '../../base/formats/grants.ts';
+import {
+  AUTO_PORT,
+  bareGrantName,
+  grantCommand,
+  grantSubject,
+  grantText,
+} from '../../base/formats/grants.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
 import { exclusiveGrants, grantUsers, storedGrants } from '../../views/queries/grants.ts';
-import { faultsPerService, type ChangeGuard } from './change.ts';
+import { type ChangeGuard, faultsPerService } from './change.ts';
 
-export const reservedGuard: ChangeGuard = (state, change) => {
+export const grantClashGuard: ChangeGuard = (state, change) => {
   const granted = Map.groupBy(storedGrants(state), grantSubject);
   return faultsPerService(change, ({ spec }) =>
     exclusiveGrants(spec).map((wanted) => {
       const holders = granted.get(grantSubject(wanted)) ?? [];
       const isOwn = holders.some(({ stack }) => stack === spec.Labels?.[STACK_LABEL]);
-      if (isOwn || (wanted.kind === 'port' && baseName(wanted).startsWith(AUTO_PORT))) return null;
+      if (isOwn || (wanted.kind === 'port' && bareGrantName(wanted).startsWith(AUTO_PORT))) return null;
       // The guards of ports and domains judge those that are in use.
       const idle = holders.find((one) => grantUsers(state, one).every(({ stack }) => stack !== one.stack));
       if (!idle) return null;

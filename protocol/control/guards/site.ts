@@ -23,7 +23,8 @@ export const knownSiteGuard: ChangeGuard = (state, { services }) => {
         `x-shoal.site: only a worker says that it is at site '${site}': confirm that with \`${confirm}\``,
       );
     }
-    const fix = sites.length > 0 ? `use an existing site (${shortList(sites, MAX_NAMED)})` : 'remove the setting';
+    const fix =
+      sites.length > 0 ? `use an existing site (${shortList(sites, MAX_NAMED)})` : 'remove the setting';
     const add = `shoal host add USER@HOST --site ${shellQuote(site)}`;
     return failure('BAD_SPEC', `x-shoal.site: no host is at site '${site}': ${fix}, or run \`${add}\``);
   });

@@ -5,7 +5,7 @@ import { asksReadOnlySocket, isDockerSocket, rawMountsOf } from '../../model/ser
 import type { ChangeGuard } from './change.ts';
 import { faultsPerService } from './change.ts';
 
-export const dockerSocketGuard: ChangeGuard = (_state, change) =>
+export const readOnlySocketGuard: ChangeGuard = (_state, change) =>
   faultsPerService(change, ({ spec }) => {
     const { Labels } = spec.TaskTemplate.ContainerSpec;
     if (!asksReadOnlySocket(Labels)) return null;

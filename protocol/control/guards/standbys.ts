@@ -9,7 +9,8 @@ import { volumeDrivers, volumeSources } from '../../model/volumes/of-slot.ts';
 import type { ChangeGuard } from './change.ts';
 import { faultsPerService } from './change.ts';
 
-export const standbysGuard: ChangeGuard = (_state, change) => faultsPerService(change, ({ spec }) => faultOf(spec));
+export const standbysGuard: ChangeGuard = (_state, change) =>
+  faultsPerService(change, ({ spec }) => faultOf(spec));
 
 function faultOf(spec: ServiceSpec): string | null {
   // Docker's clients may send null for no labels.

@@ -1,7 +1,7 @@
 /** Finds an `x-shoal: {unhealthy: ...}` that is misspelled (rule C53). */
 
 import { UNHEALTHY_POLICY_LABEL } from '../../base/formats/labels.ts';
-import { faultsPerService, type ChangeGuard } from './change.ts';
+import { type ChangeGuard, faultsPerService } from './change.ts';
 
 export const unhealthySettingGuard: ChangeGuard = (_state, change) =>
   faultsPerService(change, ({ spec }) => {

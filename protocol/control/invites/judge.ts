@@ -4,8 +4,13 @@ import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { hostBody, hostName } from '../../membership/verdict/view.ts';
 import type { InviteRecord } from '../../model/objects/types/invite.ts';
-import { hasServiceRows } from '../../model/services/rows.ts';
-import { type MeshCertificate, decodeChain, sameBytes, formatDuration } from '../../rows/trust/certificate.ts';
+import { hasServiceOrObjectRows } from '../../model/services/rows.ts';
+import {
+  decodeChain,
+  formatDuration,
+  type MeshCertificate,
+  sameBytes,
+} from '../../rows/trust/certificate.ts';
 import { keyId } from '../../rows/trust/crypto.ts';
 import { isAdmissionFor } from './admission.ts';
 import { isInviteRevoked } from './records.ts';
@@ -39,7 +44,13 @@ export function whyNotAdmitted(
   if (!canJudgeJoins(state)) return null;
   // An admission replaces the invite. Otherwise a host that was away would refuse all hosts that have joined meanwhile.
   const hasAdmission = admissions.some((admission) => isAdmissionFor(state, host, admission));
-  return faultOfChain(state, inviteUsesIn(chain, crypto.hash), wall, allInviteUses(state, admitted), hasAdmission);
+  return faultOfChain(
+    state,
+    inviteUsesIn(chain, crypto.hash),
+    wall,
+    allInviteUses(state, admitted),
+    hasAdmission,
+  );
 }
 
 /** The whole chain counts, since the holder of an old invite could make up a host and let that host sign a new invite. */
@@ -81,5 +92,5 @@ export function canJudgeJoins({ gossip, identity, crypto, table }: State): boole
   if (inviters.length > 0)
     return inviters.some(({ subject }) => gossip.members.has(keyId(subject, crypto.hash)));
   // The first host has no inviter to look for. But each invite that it has created has left a row.
-  return [...gossip.members.keys()].some((host) => host !== identity.self) || hasServiceRows(table);
+  return [...gossip.members.keys()].some((host) => host !== identity.self) || hasServiceOrObjectRows(table);
 }

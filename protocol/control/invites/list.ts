@@ -57,7 +57,8 @@ export function overusedInviteWarnings(state: State): string[] {
 }
 
 /** Returns how many hosts this host's own invite may admit, or undefined if it has no limit. */
-export const ownInviteUseLimit = (state: State): number | undefined => inviteUsesOfMember(state, state.self)[0]?.invite.uses;
+export const ownInviteUseLimit = (state: State): number | undefined =>
+  inviteUsesOfMember(state, state.self)[0]?.invite.uses;
 
 /**
  * Returns one line if this joining host must give way, since other members have let in other hosts by the same invite at the same

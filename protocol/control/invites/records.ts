@@ -6,14 +6,20 @@ import type { State } from '../../base/state.ts';
 import { tombstoneCollector } from '../../gossip/collect.ts';
 import { agreedWall } from '../../membership/verdict/clocks.ts';
 import { hostState, isOnlyMember, knownHosts } from '../../membership/verdict/view.ts';
-import { loadObjects, objectsNamed, saveObject, loadObject, deleteObject } from '../../model/objects/store.ts';
+import {
+  deleteObject,
+  loadObject,
+  loadObjects,
+  objectsNamed,
+  saveObject,
+} from '../../model/objects/store.ts';
 import {
   type InviteRecord,
-  MAX_INVITES,
   inviteListType,
+  MAX_INVITES,
   removedInviteType,
 } from '../../model/objects/types/invite.ts';
-import { beginCommand } from '../../model/services/write.ts';
+import { beginCommandWrites } from '../../model/services/write.ts';
 import { lastInviteRotation } from '../../views/swarm/rotation.ts';
 
 /** A removal outlasts its invite by this time, for members whose clocks are slow. */
@@ -27,7 +33,9 @@ export const isInviteValid = (state: State, invite: InviteRecord): boolean =>
   state.wall <= invite.expiresAt && !isInviteRevoked(state, invite);
 
 export function recordInvite(state: State, invite: InviteRecord): Failure | null {
-  const others = (loadObject(state, inviteListType, state.self) ?? []).filter((other) => isInviteValid(state, other));
+  const others = (loadObject(state, inviteListType, state.self) ?? []).filter((other) =>
+    isInviteValid(state, other),
+  );
   if (others.length < MAX_INVITES) return saveObject(state, inviteListType, state.self, [...others, invite]);
   return failure(
     'BAD_REQUEST',
@@ -51,9 +59,11 @@ export function pruneExpiredInvites(state: State): void {
   const lists = loadObjects(state, inviteListType).filter(
     ({ name, value }) => value?.every(isOld) && (name === state.self || (isGone(name) && isCollector())),
   );
-  const removals = loadObjects(state, removedInviteType).filter(({ value }) => value && isOld(value) && isCollector());
+  const removals = loadObjects(state, removedInviteType).filter(
+    ({ value }) => value && isOld(value) && isCollector(),
+  );
   if (lists.length + removals.length === 0) return;
-  beginCommand(state);
+  beginCommandWrites(state);
   for (const { name } of lists) deleteObject(state, inviteListType, name);
   for (const { name } of removals) deleteObject(state, removedInviteType, name);
 }

@@ -6,7 +6,7 @@ import type { State } from '../../base/state.ts';
 import { isRevoked } from '../../membership/verdict/revoked.ts';
 import { hostName, sortedNames } from '../../membership/verdict/view.ts';
 import { knownInvites } from './list.ts';
-import { revokeInvite, isInviteValid } from './records.ts';
+import { isInviteValid, revokeInvite } from './records.ts';
 import { inviteUsesOfMember } from './uses.ts';
 
 /** With an operator's invite, whoever has the removed machine could take over the mesh. */

@@ -5,7 +5,7 @@ import type { Millis } from '../../base/time.ts';
 import { hostBody } from '../../membership/verdict/view.ts';
 import type { InviteRecord } from '../../model/objects/types/invite.ts';
 import { certificateChain } from '../../rows/records/member.ts';
-import { type MeshCertificate, decodeChain } from '../../rows/trust/certificate.ts';
+import { decodeChain, type MeshCertificate } from '../../rows/trust/certificate.ts';
 import { type Crypto, keyId } from '../../rows/trust/crypto.ts';
 import { rotationOf } from '../../views/swarm/rotation.ts';
 

@@ -10,7 +10,7 @@ import type { Change } from '../guards/change.ts';
 const hasOverlay = (state: State): boolean =>
   liveHosts(state).some((host) => blockOfHost(state, host) !== undefined);
 
-export function metricsNotes(state: State, { services }: Change): string[] {
+export function noMetricsNotes(state: State, { services }: Change): string[] {
   const readers = hasOverlay(state)
     ? []
     : services.filter(({ spec }) => spec.Labels?.[METRICS_LABEL] === 'true');

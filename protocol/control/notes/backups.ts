@@ -10,14 +10,15 @@ import { meshBackupOf } from '../../model/objects/mesh-backup.ts';
 import { isOperator } from '../../model/objects/readers.ts';
 import { backupSettingsOf } from '../../model/services/backups.ts';
 import { dataMountsOf, whyNotBackedUp } from '../../views/backups/contents.ts';
-import { backupPlans, backupPlanName } from '../../views/backups/plans.ts';
+import { backupPlanName, backupPlans } from '../../views/backups/plans.ts';
 import type { Change, ChangeStep } from '../guards/change.ts';
 
 /** Tells what a new or changed backup lacks. The services are not stored yet. */
 export function backupNotes(state: State, { services: deployed }: Change): string[] {
   const ending = meshBackupOf(state) ? 'no longer has a backup of its own' : 'is no longer backed up';
   return deployed.flatMap(({ spec, held }) => {
-    const names = (one: ServiceSpec) => backupSettingsOf(one).map((settings) => backupPlanName(one, settings));
+    const names = (one: ServiceSpec) =>
+      backupSettingsOf(one).map((settings) => backupPlanName(one, settings));
     const ended = (held ? names(held.spec) : [])
       .filter((name) => !deployed.some((one) => names(one.spec).includes(name)))
       .filter((name) => isAskedOnlyBy(state, name, deployed))

@@ -6,8 +6,8 @@ import { ACCESS_LABEL, DEFAULT_PORT_LABEL, DOMAINS_LABEL } from '../../base/form
 import { type DomainRoute, routeKey, routeText } from '../../base/formats/route.ts';
 import { mayServeHttp } from '../../base/formats/web-port.ts';
 import type { State } from '../../base/state.ts';
-import { defaultRoutePort, declaredRoutes, routesOf } from '../../model/services/routes.ts';
-import { openPortNotes, stillProtectedNotes } from '../../network/domains/access/notes.ts';
+import { declaredRoutes, defaultRoutePort, routesOf } from '../../model/services/routes.ts';
+import { accessBypassNotes, stillProtectedNotes } from '../../network/domains/access/notes.ts';
 import { bypassablePaths } from '../../network/domains/access/ruled-routes.ts';
 import { cloudflareDepthNotes } from '../../network/domains/zones/deep-names.ts';
 import { newlyPublicDomain } from '../guards/access-rules.ts';
@@ -26,7 +26,7 @@ export function defaultPortNotes(_state: State, spec: ServiceSpec): string[] {
 }
 
 /** Warns when a deploy moves a domain to another port. Versions that ignored `expose` used port 80, which may have been right. */
-export function movedRouteNotes(_state: State, { held, spec }: ChangeStep): string[] {
+export function changedPortNotes(_state: State, { held, spec }: ChangeStep): string[] {
   if (!held) return [];
   const [before, port] = [defaultRoutePort(held.spec), defaultRoutePort(spec)];
   const keys = new Set(
@@ -42,7 +42,7 @@ export function movedRouteNotes(_state: State, { held, spec }: ChangeStep): stri
   ];
 }
 
-export function accessRuleNotes(_state: State, spec: ServiceSpec): string[] {
+export function traefikAuthNotes(_state: State, spec: ServiceSpec): string[] {
   const label = allLabelKeys(spec).find((key) =>
     /^traefik\..*\.(basicauth|forwardauth|ip(allow|white)list)\./i.test(key),
   );
@@ -60,11 +60,11 @@ export function deepSubdomainNotes(state: State, { held, spec }: ChangeStep): st
   return routesOf(spec).flatMap(({ name }) => (old.includes(name) ? [] : cloudflareDepthNotes(state, name)));
 }
 
-export const domainRuleNotes = (state: State, spec: ServiceSpec): string[] =>
+export const stillPrivateNotes = (state: State, spec: ServiceSpec): string[] =>
   stillProtectedNotes(state, spec, accessLabelOf(spec));
 
 /** Names the public addresses at which anyone can reach content that is private under another domain. */
-export function openPathNotes(state: State, change: Change): string[] {
+export function pathBypassNotes(state: State, change: Change): string[] {
   const changed = change.services.map(({ spec }) => spec);
   const ofPaths = bypassablePaths(state, specsAfterChange(state, change))
     .filter(({ spec, closed }) => changed.includes(spec) || changed.includes(closed.spec))
@@ -82,8 +82,8 @@ export function openPathNotes(state: State, change: Change): string[] {
   return [...new Set([...ofPaths, ...ofNames])];
 }
 
-export function publishedPortNotes(state: State, change: Change): string[] {
+export function portBypassNotes(state: State, change: Change): string[] {
   const deployed = change.services.map(({ spec }) => spec);
   const others = untouchedServices(state, change).map(({ spec }) => spec);
-  return openPortNotes(state, deployed, others);
+  return accessBypassNotes(state, deployed, others);
 }

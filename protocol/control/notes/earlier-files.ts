@@ -28,7 +28,7 @@ export function failedUpdateNotes(state: State, { held }: ChangeStep): string[] 
 }
 
 /** A shared secret cannot have two values, so old tasks lose access as soon as another service has the new one. */
-export function sharedSecretNotes(before: State, after: State, id: string): string[] {
+export function splitSecretNotes(before: State, after: State, id: string): string[] {
   const secretsOf = (state: State, service: string): FileUse[] => {
     const spec = state.services.get(service)?.spec;
     return spec ? fileUses(spec).filter(({ kind }) => kind === 'secret') : [];

@@ -11,7 +11,7 @@ import { hostName, sortedNames } from '../../membership/verdict/view.ts';
 import { fileMountPlans } from '../../model/files/uses.ts';
 import { specImage } from '../../model/services/image.ts';
 import { isGlobal, isOneOff, type Service, shortName } from '../../model/services/read.ts';
-import { volumeHome, volumeExists } from '../../model/volumes/home.ts';
+import { volumeExists, volumeHome } from '../../model/volumes/home.ts';
 import { sourcesByTarget, volumeSources, volumeUsers } from '../../model/volumes/of-slot.ts';
 import { hostsWithData, type VolumeFindings } from '../../model/volumes/search.ts';
 import { listVolumes } from '../../views/queries/volumes.ts';
@@ -152,7 +152,7 @@ function listed(former: readonly Former[]): string {
 }
 
 /** Names the hosts that have files in a folder for which the command has chosen another host. */
-export function ignoredFilesNotes(state: State, { spec }: ChangeStep, { facts }: Change): string[] {
+export function filesElsewhereNotes(state: State, { spec }: ChangeStep, { facts }: Change): string[] {
   const volumes = facts?.volumes;
   if (!volumes) return [];
   return [...new Set(volumeSources(spec))].filter(isBindPath).flatMap((folder) => {

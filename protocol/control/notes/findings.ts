@@ -4,7 +4,7 @@ import type { Finding, FindingLevel, NoteKind } from '../../base/contract/findin
 import type { DeployResult } from '../../base/contract/results.ts';
 import type { State } from '../../base/state.ts';
 import { type Change, noOpChange } from '../guards/change.ts';
-import { NOTE_TABLE, ONCE_LEVEL } from './index.ts';
+import { NOTE_IF_NEW, NOTE_TABLE } from './index.ts';
 import type { NotePhase, StepWithResult } from './note.ts';
 
 export type NoteFields = Pick<DeployResult, 'notes' | 'infoNotes' | 'findings'>;
@@ -30,7 +30,7 @@ export function noteFindings(
   isOld = false,
 ): Finding[] {
   const [listed] = NOTE_TABLE[kind];
-  const level: FindingLevel = listed === ONCE_LEVEL ? 'note' : listed;
+  const level: FindingLevel = listed === NOTE_IF_NEW ? 'note' : listed;
   return texts.map((text) => ({ kind, subject, level: isOld ? 'info' : level, text }));
 }
 
@@ -62,7 +62,8 @@ export function prepareChangeNotes(state: State, change: Change): NoteAdder {
     const [level, origins, moment, find] = NOTE_TABLE[kind];
     if (!find || !origins?.includes(change.origin)) return [];
     const early = moment === 'before' ? find(state, change) : null;
-    const old = level === ONCE_LEVEL && early?.length !== 0 ? find(state, asBefore).map(({ text }) => text) : [];
+    const old =
+      level === NOTE_IF_NEW && early?.length !== 0 ? find(state, asBefore).map(({ text }) => text) : [];
     return { kind, level, moment, find, early, old };
   });
   return (now, results) => {
@@ -74,7 +75,7 @@ export function prepareChangeNotes(state: State, change: Change): NoteAdder {
         told.add(text);
         const stack = at === undefined ? change.stack : null;
         const isOnlyRestarted = (at ?? 0) >= change.services.length;
-        const isOld = level === ONCE_LEVEL && (isOnlyRestarted || old.includes(text));
+        const isOld = level === NOTE_IF_NEW && (isOnlyRestarted || old.includes(text));
         addNotes(services[at ?? 0]?.result, kind, [text], { stack, isOld });
       }
     }

@@ -8,20 +8,21 @@ import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { sortedNames } from '../../membership/verdict/view.ts';
 import { bindDeviceOf } from '../../model/services/options/mounts.ts';
-import { isGlobal, hasJobMode, isOneOff, replicasOf } from '../../model/services/read.ts';
+import { hasJobMode, isGlobal, isOneOff, replicasOf } from '../../model/services/read.ts';
 import { sharedFoldersOf } from '../../model/services/shared-folders.ts';
 import { folderPlansOf, unlistedDataPaths } from '../../model/volumes/folders.ts';
 import { volumeDrivers } from '../../model/volumes/of-slot.ts';
 import { claimsOfOrigin } from '../../rows/records/table.ts';
 import type { ChangeStep } from '../guards/change.ts';
-import { FOLDER_CHANGE_TEXTS, type ChangeContext, staleFoldersOf } from '../guards/folders.ts';
+import { type OriginAndFacts, STALE_MOUNT_TEXTS, staleFoldersOf } from '../guards/folders.ts';
 
-export const hostMountsAt = ({ facts }: ChangeContext, path: string) =>
+export const hostMountsAt = ({ facts }: OriginAndFacts, path: string) =>
   (facts?.volumes?.folders ?? []).flatMap(({ mounts }) => mounts.filter((mount) => mount.path === path));
 
-export const isFolderReplaced = ({ change }: StaleBindMount): boolean => change === 'replaced' || change === 'accepted';
+export const isFolderReplaced = ({ change }: StaleBindMount): boolean =>
+  change === 'replaced' || change === 'accepted';
 
-export function replacedFolderNotes(state: State, step: ChangeStep, source: ChangeContext): string[] {
+export function replacedFolderNotes(state: State, step: ChangeStep, source: OriginAndFacts): string[] {
   const { spec } = step;
   const stale = Map.groupBy(
     hasJobMode(spec) ? [] : staleFoldersOf(state, source, step),
@@ -38,11 +39,15 @@ export function replacedFolderNotes(state: State, step: ChangeStep, source: Chan
       isDevice && isFolderReplaced(first)
         ? '. Docker keeps the old folder while any container uses its volume: if several do, scale them to 0 first'
         : '';
-    return `${spec.Name}: ${first.path} on ${hosts} ${FOLDER_CHANGE_TEXTS[first.change]}, so ${then}${but}`;
+    return `${spec.Name}: ${first.path} on ${hosts} ${STALE_MOUNT_TEXTS[first.change]}, so ${then}${but}`;
   });
 }
 
-export function sharedFolderNotes(_state: State, { held, spec }: ChangeStep, source: ChangeContext): string[] {
+export function sharedFolderNotes(
+  _state: State,
+  { held, spec }: ChangeStep,
+  source: OriginAndFacts,
+): string[] {
   const notes = folderPlansOf(spec).flatMap(({ path, isWritten, sharedAt }) => {
     const server = hostMountsAt(source, path).find(({ type }) => isNetworkFileSystem(type));
     if (sharedAt === undefined)
@@ -75,12 +80,17 @@ export function systemFolderNotes(_state: State, spec: ServiceSpec): string[] {
   );
 }
 
-export function uncheckedFolderNotes(state: State, { held, spec }: ChangeStep, source: ChangeContext): string[] {
+export function uncheckedFolderNotes(
+  state: State,
+  { held, spec }: ChangeStep,
+  source: OriginAndFacts,
+): string[] {
   const runsOn = (host: HostId): boolean =>
     claimsOfOrigin(state.table, host).some(
       ({ row, body }) => slotService(row.id) === held?.id && body.container !== null,
     );
-  const silent = folderPlansOf(spec).length > 0 ? (source.facts?.volumes?.unjudged?.filter(runsOn) ?? []) : [];
+  const silent =
+    folderPlansOf(spec).length > 0 ? (source.facts?.volumes?.unjudged?.filter(runsOn) ?? []) : [];
   return sortedNames(state, silent).map(
     (host) =>
       `${spec.Name}: ${host} did not answer, so shoal could not check whether its bind mounts were replaced`,

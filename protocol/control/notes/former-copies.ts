@@ -4,7 +4,7 @@ import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { cleanPath } from '../../base/formats/folder.ts';
 import type { State } from '../../base/state.ts';
 import { fileMountPlans } from '../../model/files/uses.ts';
-import { writersFoldersReadBy, readOnlyBindsOf } from '../../model/services/read-folders.ts';
+import { readOnlyBindsOf, writersFoldersReadBy } from '../../model/services/read-folders.ts';
 import type { ChangeStep } from '../guards/change.ts';
 
 /** Returns the sources of those mounts. */
@@ -14,7 +14,7 @@ export function formerlyCopiedPaths(held: ServiceSpec | undefined, spec: Service
   return replacing.map(({ Source }) => Source);
 }
 
-export function formerCopyNotes(_state: State, { held, spec }: ChangeStep): string[] {
+export function copyToBindNotes(_state: State, { held, spec }: ChangeStep): string[] {
   const isFollower = writersFoldersReadBy(spec).length > 0;
   const how = isFollower ? ', and run on the host of the service that writes there' : ' from their host';
   return formerlyCopiedPaths(held?.spec, spec).map(

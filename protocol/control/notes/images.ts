@@ -5,11 +5,16 @@ import { runsAnyPlatform } from '../../base/formats/platform.ts';
 import type { State } from '../../base/state.ts';
 import { readImageCheck } from '../../model/autoupdate/checks.ts';
 import { whyDigestRefused } from '../../model/autoupdate/refused.ts';
-import { serviceImage, autoUpdateSets } from '../../model/autoupdate/sets.ts';
+import { autoUpdateSets, serviceImage } from '../../model/autoupdate/sets.ts';
 import { containerOptions } from '../../model/services/options/index.ts';
 import { storedPlatforms } from '../../model/services/platforms.ts';
 import { isGlobal } from '../../model/services/read.ts';
-import { matchingHosts, discoveredPlatforms, joinHostNames, pinnedImageOf } from '../../views/queries/platforms.ts';
+import {
+  discoveredPlatforms,
+  joinHostNames,
+  matchingHosts,
+  pinnedImageOf,
+} from '../../views/queries/platforms.ts';
 import type { Change, ChangeStep } from '../guards/change.ts';
 
 /** Warns that a deploy gives a service the digest that automatic updates have refused. */

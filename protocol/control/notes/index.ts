@@ -1,50 +1,56 @@
 /** Lists all kinds of notes on a change. Like a guard, a note looks at a change, but it never stops one. */
 
 import type { NoteKind } from '../../base/contract/findings.ts';
-import { openUserRouteNotes } from '../../network/domains/access/notes.ts';
+import { openDeployerRouteNotes } from '../../network/domains/access/notes.ts';
 import type { ChangeOrigin } from '../guards/change.ts';
-import { noVirtualIpNotes, metricsNotes } from './addresses.ts';
+import { noMetricsNotes, noVirtualIpNotes } from './addresses.ts';
 import { backupNotes } from './backups.ts';
 import {
-  accessRuleNotes,
-  defaultPortNotes,
-  domainRuleNotes,
+  changedPortNotes,
   deepSubdomainNotes,
-  openPathNotes,
-  publishedPortNotes,
-  movedRouteNotes,
+  defaultPortNotes,
+  pathBypassNotes,
+  portBypassNotes,
+  stillPrivateNotes,
+  traefikAuthNotes,
 } from './domains.ts';
 import { droppedOptionNotes } from './dropped-options.ts';
 import { earlierSecretNotes, failedUpdateNotes } from './earlier-files.ts';
 import { emptiedVariableNotes } from './emptied-variables.ts';
-import { emptyStartNotes, missingVolumeNotes, ignoredFilesNotes, swappedVolumeNotes, lostMountNotes } from './empty-start.ts';
+import {
+  emptyStartNotes,
+  filesElsewhereNotes,
+  lostMountNotes,
+  missingVolumeNotes,
+  swappedVolumeNotes,
+} from './empty-start.ts';
 import {
   replacedFolderNotes,
   sharedFolderNotes,
   systemFolderNotes,
   uncheckedFolderNotes,
 } from './folders.ts';
-import { formerCopyNotes } from './former-copies.ts';
+import { copyToBindNotes } from './former-copies.ts';
 import { platformNotes, refusedImageNotes } from './images.ts';
 import { type NoteFinder, type NotePhase, perChange, perSpec, perStep } from './note.ts';
 import { constraintNotes, ipv6Notes, updateOrderNotes, workerSecretNotes } from './placement.ts';
 import { duplicateStackNotes } from './project.ts';
 import { repeatedJobNotes } from './repeated-jobs.ts';
-import { siteNotes } from './site.ts';
+import { wrongSiteNotes } from './site.ts';
 import { dockerSocketNotes } from './socket-rights.ts';
-import { weakStandbyNotes, unfencedFailoverNotes } from './standbys.ts';
+import { unfencedFailoverNotes, weakStandbyNotes } from './standbys.ts';
 import { unknownLabelNotes } from './unknown-labels.ts';
-import { volumeDriverNotes, replicaVolumeNotes, silentHostNotes, otherWriterNotes } from './volumes.ts';
+import { otherWriterNotes, replicaVolumeNotes, silentHostNotes, volumeDriverNotes } from './volumes.ts';
 
 /** The level of a note that needs no action, so only `--verbose` prints it. */
 const INFO = 'info';
 /** The level of a note on a setting that its author may have meant. If the services had this note before the change, it is only information. */
-export const ONCE_LEVEL = 'once';
+export const NOTE_IF_NEW = 'once';
 /** The level of a note on what this very change does, or on something that does not work until the user acts. */
 const NOTE = 'note';
 /** The level of a note for which the command line asks for confirmation first. */
 const ASK = 'ask';
-type Level = typeof INFO | typeof ONCE_LEVEL | typeof NOTE | typeof ASK;
+type Level = typeof INFO | typeof NOTE_IF_NEW | typeof NOTE | typeof ASK;
 
 const AUTHORED: ChangeOrigin[] = ['file', 'docker'];
 const DEPLOYS: ChangeOrigin[] = [...AUTHORED, 'restore'];
@@ -59,59 +65,59 @@ export const NOTE_TABLE: Record<NoteKind, [Level] | [Level, ChangeOrigin[], Note
   'unresolved-tag':      [NOTE],
   'kept-port':           [INFO],
   'unknown-setting':     [NOTE, AUTHORED,  'before',  perSpec(unknownLabelNotes)],
-  'socket-access':       [ONCE_LEVEL, DEPLOYS,   'before',  perStep(dockerSocketNotes)],
+  'socket-access':       [NOTE_IF_NEW, DEPLOYS,   'before',  perStep(dockerSocketNotes)],
   'refused-image':       [NOTE, DEPLOYS,   'before',  perStep(refusedImageNotes)],
   'moved-tag':           [NOTE],
   'silent-host':         [NOTE, SEARCHING, 'before',  perStep(silentHostNotes)],
   'unmet-constraint':    [NOTE, DEPLOYS,   'before',  perSpec(constraintNotes)],
   'unreadable-secret':   [NOTE, DEPLOYS,   'before',  perSpec(workerSecretNotes)],
-  'stops-first':         [ONCE_LEVEL, DEPLOYS,   'before',  perSpec(updateOrderNotes)],
-  'ignored-option':      [ONCE_LEVEL, DEPLOYS,   'before',  perSpec(droppedOptionNotes)],
+  'stops-first':         [NOTE_IF_NEW, DEPLOYS,   'before',  perSpec(updateOrderNotes)],
+  'ignored-option':      [NOTE_IF_NEW, DEPLOYS,   'before',  perSpec(droppedOptionNotes)],
   'ipv4-only':           [INFO, DEPLOYS,   'before',  perSpec(ipv6Notes)],
-  'moved-route':         [NOTE, DEPLOYS,   'before',  perStep(movedRouteNotes)],
-  'unlikely-port':       [ONCE_LEVEL, DEPLOYS,   'before',  perSpec(defaultPortNotes)],
-  'ignored-protection':  [ONCE_LEVEL, DEPLOYS,   'before',  perSpec(accessRuleNotes)],
-  'open-domain':         [NOTE, DEPLOYS,   'before',  perSpec(openUserRouteNotes)],
+  'moved-route':         [NOTE, DEPLOYS,   'before',  perStep(changedPortNotes)],
+  'unlikely-port':       [NOTE_IF_NEW, DEPLOYS,   'before',  perSpec(defaultPortNotes)],
+  'ignored-protection':  [NOTE_IF_NEW, DEPLOYS,   'before',  perSpec(traefikAuthNotes)],
+  'open-domain':         [NOTE, DEPLOYS,   'before',  perSpec(openDeployerRouteNotes)],
   'found-port':          [NOTE],
   'rule-not-in-file':    [NOTE],
-  'still-private':       [ONCE_LEVEL, DEPLOYS,   'before',  perSpec(domainRuleNotes)],
+  'still-private':       [NOTE_IF_NEW, DEPLOYS,   'before',  perSpec(stillPrivateNotes)],
   'deep-name':           [NOTE, DEPLOYS,   'before',  perStep(deepSubdomainNotes)],
   'replaced-file':       [NOTE],
   'emptied-variable':    [NOTE, AUTHORED,  'before',  perStep(emptiedVariableNotes)],
-  'former-copy':         [NOTE, AUTHORED,  'before',  perStep(formerCopyNotes)],
+  'former-copy':         [NOTE, AUTHORED,  'before',  perStep(copyToBindNotes)],
   'replaced-folder':     [NOTE, AUTHORED,  'before',  perStep(replacedFolderNotes)],
   'unchecked-folder':    [NOTE, ['file'],  'before',  perStep(uncheckedFolderNotes)],
-  'shared-folder':       [ONCE_LEVEL, AUTHORED,  'before',  perStep(sharedFolderNotes)],
-  'system-folder':       [ONCE_LEVEL, AUTHORED,  'before',  perSpec(systemFolderNotes)],
+  'shared-folder':       [NOTE_IF_NEW, AUTHORED,  'before',  perStep(sharedFolderNotes)],
+  'system-folder':       [NOTE_IF_NEW, AUTHORED,  'before',  perSpec(systemFolderNotes)],
   'live-folder':         [NOTE],
-  'volume-driver':       [ONCE_LEVEL, DEPLOYS,   'written', perStep(volumeDriverNotes)],
+  'volume-driver':       [NOTE_IF_NEW, DEPLOYS,   'written', perStep(volumeDriverNotes)],
   'replica-volumes':     [NOTE, SCALING,   'written', perStep(replicaVolumeNotes)],
-  'unfit-platform':      [ONCE_LEVEL, DEPLOYS,   'before',  perStep(platformNotes)],
+  'unfit-platform':      [NOTE_IF_NEW, DEPLOYS,   'before',  perStep(platformNotes)],
   'other-writer':        [NOTE, DEPLOYS,   'written', perStep(otherWriterNotes)],
-  'backup':              [ONCE_LEVEL, AUTHORED,  'before',  perChange(backupNotes)],
+  'backup':              [NOTE_IF_NEW, AUTHORED,  'before',  perChange(backupNotes)],
   'release-backup':      [NOTE],
-  'open-port':           [ONCE_LEVEL, AUTHORED,  'before',  perChange(publishedPortNotes)],
-  'open-path':           [NOTE, DEPLOYS,   'before',  perChange(openPathNotes)],
+  'open-port':           [NOTE_IF_NEW, AUTHORED,  'before',  perChange(portBypassNotes)],
+  'open-path':           [NOTE, DEPLOYS,   'before',  perChange(pathBypassNotes)],
   'ended-rule':          [NOTE],
   'opened-path':         [NOTE],
-  'no-metrics':          [NOTE, DEPLOYS,   'before',  perChange(metricsNotes)],
+  'no-metrics':          [NOTE, DEPLOYS,   'before',  perChange(noMetricsNotes)],
   'no-virtual-ip':       [INFO, DEPLOYS,   'written', perChange(noVirtualIpNotes)],
   'kept-data':           [INFO],
   'early-prune':         [ASK],
   'lost-domain':         [NOTE],
   'shared-secret':       [NOTE],
-  'repeated-job':        [ONCE_LEVEL, AUTHORED,  'before',  perStep(repeatedJobNotes)],
+  'repeated-job':        [NOTE_IF_NEW, AUTHORED,  'before',  perStep(repeatedJobNotes)],
   'skipped-job':         [NOTE],
   'kept-default':        [NOTE],
   'host-ports':          [NOTE],
   'empty-start':         [NOTE, AUTHORED,  'before',  perStep(emptyStartNotes)],
   'swapped-volume':      [NOTE, MOUNTING,  'before',  perStep(swappedVolumeNotes)],
   'lost-mount':          [ASK,  AUTHORED,  'before',  perStep(lostMountNotes)],
-  'ignored-files':       [NOTE, DEPLOYS,   'placed',  perStep(ignoredFilesNotes)],
+  'ignored-files':       [NOTE, DEPLOYS,   'placed',  perStep(filesElsewhereNotes)],
   'missing-volume':      [NOTE, DEPLOYS,   'before',  perStep(missingVolumeNotes)],
   'weak-standby':        [NOTE, DEPLOYS,   'placed',  perStep(weakStandbyNotes)],
-  'unfenced-failover':   [ONCE_LEVEL, DEPLOYS,   'placed',  perStep(unfencedFailoverNotes)],
-  'other-site':          [NOTE, DEPLOYS,   'placed',  perStep(siteNotes)],
+  'unfenced-failover':   [NOTE_IF_NEW, DEPLOYS,   'placed',  perStep(unfencedFailoverNotes)],
+  'other-site':          [NOTE, DEPLOYS,   'placed',  perStep(wrongSiteNotes)],
   'expires':             [NOTE],
   'lost-grant':          [NOTE],
   'kept-settings':       [NOTE],

@@ -8,7 +8,7 @@ import { jobInfo } from '../../views/queries/jobs.ts';
 import { addNotes } from './findings.ts';
 
 /** Adds when a deployed job runs next. A deploy waits for no run, so the note also says if no host could take one. */
-export function addRunNote(state: State, result: DeployResult): void {
+export function addNextRunNote(state: State, result: DeployResult): void {
   const service = state.services.get(result.id);
   if (!service?.schedule) return;
   // A version that waits for its migration may bring another schedule.

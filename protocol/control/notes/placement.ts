@@ -14,7 +14,7 @@ import { hasObjectKey } from '../../model/objects/keys.ts';
 import { isOperator } from '../../model/objects/readers.ts';
 import { confirmAdvice, unconfirmedConstraints } from '../../model/services/constraints/confirmed.ts';
 import { unmetConstraint } from '../../model/services/constraints/parse.ts';
-import { isGlobal, ingressPortsOf } from '../../model/services/read.ts';
+import { ingressPortsOf, isGlobal } from '../../model/services/read.ts';
 import { cannotOverlap } from '../../model/volumes/replacement.ts';
 
 export function constraintNotes(state: State, { Name, TaskTemplate }: ServiceSpec): string[] {

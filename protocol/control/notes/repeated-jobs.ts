@@ -6,18 +6,20 @@ import type { State } from '../../base/state.ts';
 import { awaitsCompletion } from '../../model/services/parts.ts';
 import type { Service } from '../../model/services/read.ts';
 import { scheduleOf } from '../../model/services/schedule.ts';
-import { hasBindMount } from '../../model/volumes/folders.ts';
+import { hasNonSystemBind } from '../../model/volumes/folders.ts';
 import { type Change, type ChangeStep, specsAfterChange, untouchedServices } from '../guards/change.ts';
 
 /** True if the default of 0.5 decides instead (rule C68). A deploy may not have stored that yet. */
 function keepsOlderRuns(state: State, held: Service | undefined): boolean {
   if (!held) return false;
-  return held.kept ? held.kept.runs !== undefined : isAwaitedJob(state, held) && hasBindMount(held.spec);
+  return held.kept ? held.kept.runs !== undefined : isAwaitedJob(state, held) && hasNonSystemBind(held.spec);
 }
 
 function repeatsIfAwaited(state: State, { held, spec }: ChangeStep): boolean {
   const hasChosen = (spec.Labels?.[RUN_POLICY_LABEL] ?? spec.Labels?.[RUN_ONCE_LABEL]) !== undefined;
-  return !hasChosen && hasBindMount(spec) && !scheduleOf(spec.TaskTemplate) && !keepsOlderRuns(state, held);
+  return (
+    !hasChosen && hasNonSystemBind(spec) && !scheduleOf(spec.TaskTemplate) && !keepsOlderRuns(state, held)
+  );
 }
 
 const textOf = ({ spec }: ChangeStep): string =>

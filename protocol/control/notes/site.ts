@@ -1,6 +1,6 @@
 /** Says when a deployed stack will not run at the site that it names (rules C61, C62). */
 
-import { hostsAt, configuredSite, stackVolumesOf } from '../../auction/placement/stack-site.ts';
+import { configuredSite, hostsAt, stackVolumeSites } from '../../auction/placement/stack-site.ts';
 import { strayReplicas } from '../../auction/placement/strays.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
 import type { State } from '../../base/state.ts';
@@ -14,7 +14,7 @@ import { type StepWithResult, serviceAfterStep } from './note.ts';
 
 const MAX_NAMED = 3;
 
-export function siteNotes(state: State, step: StepWithResult): string[] {
+export function wrongSiteNotes(state: State, step: StepWithResult): string[] {
   const service = hasSites(state) && serviceAfterStep(state, step);
   const note = service && noteOf(state, service);
   return note ? [note] : [];
@@ -23,7 +23,7 @@ export function siteNotes(state: State, step: StepWithResult): string[] {
 function noteOf(state: State, service: Service): string | null {
   const site = configuredSite(state, service);
   if (site === null) return null;
-  const away = stackVolumesOf(state, service).filter((one) => one.site !== site);
+  const away = stackVolumeSites(state, service).filter((one) => one.site !== site);
   if (away.length > 0) {
     const places = new Set(away.map(({ volume, host }) => `${volume} on ${hostName(state, host)}`));
     const moves = moveCommandsToSite(state, away, site);

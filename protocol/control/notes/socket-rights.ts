@@ -16,7 +16,9 @@ const WITH_SOCKETS = /^(\/|\/var|(\/var)?\/run(\/shoal(\/shoal\.sock)?)?)$/;
 const REMEDY = `\`x-shoal: {socket: read-only}\`, or the container label ${SOCKET_ACCESS_LABEL}=read-only, makes it read-only`;
 
 export function dockerSocketNotes(_state: State, { held, spec }: ChangeStep): string[] {
-  const binds = rawMountsOf(spec).filter((mount): mount is SpecMount & { Type: 'bind' } => mount.Type === 'bind');
+  const binds = rawMountsOf(spec).filter(
+    (mount): mount is SpecMount & { Type: 'bind' } => mount.Type === 'bind',
+  );
   if (asksReadOnlySocket(labelsOf(spec)))
     return binds
       .filter(({ Source }) => WITH_SOCKETS.test(cleanPath(Source)))

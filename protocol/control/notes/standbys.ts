@@ -1,7 +1,7 @@
 /** Says which of the standby copies that a deploy asks for the hosts cannot give it yet (rule F1). */
 
 import { chooseStandbyHosts, whyTooFewStandbys } from '../../auction/standby/choose.ts';
-import { volumesWantingStandby, volumeSetsOf, type VolumeSet } from '../../auction/standby/sets.ts';
+import { type VolumeSet, volumeSetsOf, volumesWantingStandby } from '../../auction/standby/sets.ts';
 import { splitSyncWarnings } from '../../auction/standby/together.ts';
 import { failoverModeOf } from '../../base/formats/standby.ts';
 import type { State } from '../../base/state.ts';
@@ -30,7 +30,9 @@ export function weakStandbyNotes(state: State, step: StepWithResult): string[] {
   const service = serviceOf(state, step);
   const sets = service ? volumeSetsOf(state, volumesWantingStandby(state, service)) : [];
   if (!service || sets.length === 0) return [];
-  const moments = splitSyncWarnings(state, service.stack, colocationMoves(state, [service])).map(({ text }) => text);
+  const moments = splitSyncWarnings(state, service.stack, colocationMoves(state, [service])).map(
+    ({ text }) => text,
+  );
   return [...sets.flatMap((set) => notesOf(state, set)), ...moments];
 }
 
@@ -39,7 +41,13 @@ function notesOf(state: State, set: VolumeSet): string[] {
   const [first = ''] = volumes;
   const primary = volumeHome(state, first);
   if (!settings || primary === null) return [];
-  const standbyHosts = chooseStandbyHosts(state, set, settings, primary, standbyPlan(state, first)?.keepers ?? []);
+  const standbyHosts = chooseStandbyHosts(
+    state,
+    set,
+    settings,
+    primary,
+    standbyPlan(state, first)?.keepers ?? [],
+  );
   const isFew = presentHosts(state).length < 3;
   const hasOperator = standbyHosts.length === 0 || standbyHosts.some((host) => isOperator(state, host));
   const failover = `\`failover: ${failoverModeOf(settings)}\``;

@@ -8,7 +8,12 @@ import { volumeHome } from '../../model/volumes/home.ts';
 import { driverNotesForSpec } from '../../model/volumes/notes.ts';
 import { replicaSharingNotes } from '../../model/volumes/replicas.ts';
 import { unansweredSearchNotes } from '../../model/volumes/search.ts';
-import { mayWriteBeside, volumeWrittenByBoth, soleWriterPlanOf, whyBlockedByWriter } from '../../model/volumes/writers.ts';
+import {
+  mayWriteBeside,
+  soleWriterPlanOf,
+  volumeWrittenByBoth,
+  whyBlockedByWriter,
+} from '../../model/volumes/writers.ts';
 import type { Change, ChangeStep } from '../guards/change.ts';
 import { type StepWithResult, serviceAfterStep } from './note.ts';
 
@@ -24,7 +29,11 @@ export function replicaVolumeNotes(state: State, { held, spec }: ChangeStep, { s
   return replicaSharingNotes(state, held?.spec, spec, specs);
 }
 
-export function otherWriterNotes(state: State, step: StepWithResult, { facts, removed = [] }: Change): string[] {
+export function otherWriterNotes(
+  state: State,
+  step: StepWithResult,
+  { facts, removed = [] }: Change,
+): string[] {
   const writers = facts?.volumes?.writers ?? [];
   const service = writers.length > 0 && serviceAfterStep(state, step);
   if (!service) return [];
@@ -35,7 +44,13 @@ export function otherWriterNotes(state: State, step: StepWithResult, { facts, re
     return writers.flatMap(({ host, ...writer }) => {
       const volume = task && volumeWrittenByBoth(task, writer);
       const isOwn = writer.claim !== null && ending.includes(slotService(writer.claim));
-      if (!task || !volume || isOwn || mayWriteBeside(task, writer) || (volumeHome(state, volume) ?? host) !== host)
+      if (
+        !task ||
+        !volume ||
+        isOwn ||
+        mayWriteBeside(task, writer) ||
+        (volumeHome(state, volume) ?? host) !== host
+      )
         return [];
       const blocked = whyBlockedByWriter(task, [writer]);
       const on = `${service.name} on ${hostName(state, host)}`;

@@ -4,14 +4,14 @@ import type { Failure } from '../../base/contract/errors.ts';
 import type { User } from '../../base/contract/rights.ts';
 import type { ServiceSpec, TaskTemplate } from '../../base/contract/spec.ts';
 import { BUILT_ID_LABEL } from '../../base/formats/labels.ts';
-import { isInUploadRegistry, uploadName, parseUploadName } from '../../base/formats/upload-name.ts';
+import { isInUploadRegistry, parseUploadName, uploadName } from '../../base/formats/upload-name.ts';
 import type { Deploy } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { rollbackCandidates } from '../../model/services/history.ts';
-import { specsAfterCommand } from '../../model/volumes/search.ts';
+import { specsChangedBy } from '../../model/volumes/search.ts';
 import { stackServices } from '../../views/queries/stacks.ts';
-import { userRefusal, refuseStackAccess, specsOf, whyAdminOnly } from './host-access.ts';
+import { refuseStackAccess, specsOf, userRefusal, whyAdminOnly } from './host-access.ts';
 
 export function refuseImageUpload(user: User, image: string): Failure | null {
   const upload = parseUploadName(image);
@@ -51,7 +51,7 @@ const NO_ID = `sha256:${'0'.repeat(64)}`;
 /** A dry run comes before the build, so its image has the id `none`. That image is judged as the upload that the build will become. */
 export function withPlannedUploads(state: State, command: Deploy): Deploy {
   const { stack } = command;
-  if (stack === null || specsAfterCommand(state, command).length < command.services.length) return command;
+  if (stack === null || specsChangedBy(state, command).length < command.services.length) return command;
   const services = command.services.map((spec) => {
     const { image, id } = buildIn(spec.TaskTemplate);
     if (id !== 'none') return spec;

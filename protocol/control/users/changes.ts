@@ -8,7 +8,7 @@ import type { User } from '../../base/contract/rights.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { accessRuleText } from '../../base/formats/access.ts';
 import { isBindPath } from '../../base/formats/folder.ts';
-import { baseName } from '../../base/formats/grants.ts';
+import { bareGrantName } from '../../base/formats/grants.ts';
 import { isStackOfUser } from '../../base/formats/rights.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
 import type { State } from '../../base/state.ts';
@@ -27,30 +27,45 @@ import {
 import { KEPT_DEFAULTS_GROUP } from '../../model/services/kept-defaults.ts';
 import { ORIGINS_GROUP } from '../../model/services/origins.ts';
 import { PLATFORMS_GROUP } from '../../model/services/platforms.ts';
-import { SERVICE_GROUPS, readService, type Service } from '../../model/services/read.ts';
+import { readService, SERVICE_GROUPS, type Service } from '../../model/services/read.ts';
 import { specOfVersion } from '../../model/services/releases.ts';
-import { isRepeatedRow, isServiceRow } from '../../model/services/rows.ts';
+import { isRepeatedRow, isServiceOrObjectRow } from '../../model/services/rows.ts';
 import { foundVolumes, isSearchIncomplete, VOLUME_SEARCH_FAILURE } from '../../model/volumes/fresh.ts';
 import { replicaVolumeName } from '../../model/volumes/of-slot.ts';
 import type { VolumeFindings } from '../../model/volumes/search.ts';
 import { SHARERS_GROUP } from '../../model/volumes/sharers.ts';
-import { PREDECESSORS_GROUP } from '../../model/volumes/writers.ts';
+import { FORMER_WRITERS_GROUP } from '../../model/volumes/writers.ts';
 import type { Row } from '../../rows/records/row.ts';
 import { firstRefusal, refuseDeployerCommand } from './asked.ts';
 import { effectiveGrants, latestSpec } from './grants.ts';
-import { rootSettings, userRefusal, refuseAccess, refuseStackAccess, specsOf, whyAdminOnly } from './host-access.ts';
-import { rootObstacles, type DeployObstacle, refuseObstacles, grantObstacles } from './obstacles.ts';
+import {
+  refuseAccess,
+  refuseStackAccess,
+  rootSettings,
+  specsOf,
+  userRefusal,
+  whyAdminOnly,
+} from './host-access.ts';
+import { type DeployObstacle, grantObstacles, refuseObstacles, rootObstacles } from './obstacles.ts';
 import { dataProtectionOf } from './reach.ts';
 import { withoutReruns } from './repeats.ts';
 import { stackOwnsFile, type UserScope } from './shared-resources.ts';
 
 /** A deploy writes these groups for unchanged services too. They change no container. */
-const NOTES = [DEFERRED_REMOVALS_GROUP, KEPT_DEFAULTS_GROUP, ORIGINS_GROUP, PLATFORMS_GROUP, SHARERS_GROUP, PREDECESSORS_GROUP];
+const NOTES = [
+  DEFERRED_REMOVALS_GROUP,
+  KEPT_DEFAULTS_GROUP,
+  ORIGINS_GROUP,
+  PLATFORMS_GROUP,
+  SHARERS_GROUP,
+  FORMER_WRITERS_GROUP,
+];
 
 /** Adds the version that a failed update would go back to. A forced update makes no version, so that may be one of an admin. */
 function specsToJudge({ table }: State, service: Service, rows: readonly Row[]): ServiceSpec[] {
   const updates = rows.some(
-    ({ id, group }) => id === service.id && [SERVICE_GROUPS.task, SERVICE_GROUPS.update].some((one) => one === group),
+    ({ id, group }) =>
+      id === service.id && [SERVICE_GROUPS.task, SERVICE_GROUPS.update].some((one) => one === group),
   );
   const former = updates && asksAutoRollback(service.spec.UpdateConfig) && previousSetup(table, service.id);
   if (!former) return specsOf(service);
@@ -91,7 +106,9 @@ function refuseBarred(state: State, trial: State, user: User, held: readonly Ser
 /** Refuses a volume that no record knows although a host has it, unless it is granted. */
 function refuseFound(state: State, user: User, stacks: string[], findings?: VolumeFindings): Failure | null {
   const hasGrant = (stack: string, name: string): boolean =>
-    effectiveGrants(state, stack).some((one) => one.kind === 'volume' && replicaVolumeName(baseName(one), 1) === name);
+    effectiveGrants(state, stack).some(
+      (one) => one.kind === 'volume' && replicaVolumeName(bareGrantName(one), 1) === name,
+    );
   const found = foundVolumes(findings).find(
     (name) => !isBindPath(name) && !stacks.some((stack) => hasGrant(stack, name)),
   );
@@ -99,7 +116,12 @@ function refuseFound(state: State, user: User, stacks: string[], findings?: Volu
 }
 
 /** Judges the deploy that would create these services again. `state` is a copy from which they were removed. */
-export function refuseRedeploy(state: State, user: User, stack: string, specs: ServiceSpec[]): Failure | null {
+export function refuseRedeploy(
+  state: State,
+  user: User,
+  stack: string,
+  specs: ServiceSpec[],
+): Failure | null {
   const place = { state, user, stack, created: specs.map(({ Name }) => Name) };
   return (
     refuseDeployerCommand(state, user, { command: 'deploy', stack, services: specs }) ??
@@ -137,7 +159,7 @@ export function refuseDeployerWrites(
   findings?: VolumeFindings,
 ): Failure | null {
   const all = [...trial.gossip.outbox.values()].filter(
-    (row) => isServiceRow(row) && !NOTES.includes(row.group) && !isRepeatedRow(trial.table, row),
+    (row) => isServiceOrObjectRow(row) && !NOTES.includes(row.group) && !isRepeatedRow(trial.table, row),
   );
   const rows = withoutReruns(state, trial, dueJobs, all);
   const ids = [...new Set(rows.map(({ id }) => id))];

@@ -10,11 +10,11 @@ import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { unpackFolder } from '../../model/files/folder.ts';
 import { DEFAULT_FILE_MODE, type FileUse, fileUses } from '../../model/files/uses.ts';
-import { type StoredFileContent, readFileContent } from '../../model/objects/files/content.ts';
+import { readFileContent, type StoredFileContent } from '../../model/objects/files/content.ts';
 import { serviceNamed } from '../../model/services/find.ts';
 import { rawMountsOf } from '../../model/services/options/mesh-socket.ts';
 import { withSpecLabels } from '../../model/services/write.ts';
-import { specsAfterCommand } from '../../model/volumes/search.ts';
+import { specsChangedBy } from '../../model/volumes/search.ts';
 import { latestSpec } from './grants.ts';
 import { whyAdminOnly } from './host-access.ts';
 
@@ -95,7 +95,7 @@ function pairUses(given: ServiceSpec, stored: ServiceSpec): [FileUse, FileUse][]
 }
 
 function storedParts(state: State, user: User, command: Deploy): Partial<Deploy> {
-  const specs = specsAfterCommand(state, command);
+  const specs = specsChangedBy(state, command);
   if (!isStackOfUser(user, command.stack) || specs.length < command.services.length) return {};
   const checkout = new Map(Object.entries(command.checkout ?? {}));
   const pairs: [FileUse, FileUse][] = [];
@@ -121,7 +121,11 @@ function storedParts(state: State, user: User, command: Deploy): Partial<Deploy>
   return { services, files };
 }
 
-export function withStoredCheckout<Given extends Command>(state: State, user: User, given: Given): Given {
+export function withStoredPathsAndModes<Given extends Command>(
+  state: State,
+  user: User,
+  given: Given,
+): Given {
   const command: Command = given;
   return command.command === 'deploy' ? { ...given, ...storedParts(state, user, command) } : given;
 }

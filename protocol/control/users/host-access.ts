@@ -16,7 +16,12 @@ import { backupSecretsOf } from '../../model/services/backups.ts';
 import { checkSpec } from '../../model/services/check.ts';
 import { rollbackCandidates, withSetup } from '../../model/services/history.ts';
 import { containerJoins } from '../../model/services/options/joins.ts';
-import { checkedMountsOf, driverOf, hostPathOf, type SpecMount } from '../../model/services/options/mounts.ts';
+import {
+  checkedMountsOf,
+  driverOf,
+  hostPathOf,
+  type SpecMount,
+} from '../../model/services/options/mounts.ts';
 import { isOnHostNetwork } from '../../model/services/options/network-mode.ts';
 import type { Service } from '../../model/services/read.ts';
 import { writersFoldersReadBy } from '../../model/services/read-folders.ts';
@@ -31,7 +36,7 @@ export const specsOf = ({ spec, next }: Service): ServiceSpec[] => (next?.spec ?
 const allSpecs = ({ services }: State): ServiceSpec[] => [...services.values()].flatMap(specsOf);
 
 /** Finds a mount above or below a folder. The container of the upper one could put a symbolic link in place of the lower one. */
-export function nestedMountOf(state: State, path: string): string | undefined {
+export function overlappingMount(state: State, path: string): string | undefined {
   const mounted = allSpecs(state).flatMap(({ TaskTemplate }) =>
     checkedMountsOf(TaskTemplate).map((one) => ({
       folder: hostPathOf(one),
@@ -50,7 +55,7 @@ export function nestedMountOf(state: State, path: string): string | undefined {
 const bindText = (path: string): string => `the bind mount ${path}`;
 
 /** Names the bind mounts that may hold ordinary files, as `rootSettings` does. */
-export function describeFileBinds(spec: ServiceSpec): string[] {
+export function describeDataBinds(spec: ServiceSpec): string[] {
   const sources = checkedMountsOf(spec.TaskTemplate).flatMap((mount) =>
     mount.Type === 'bind' ? mount.Source : [],
   );
@@ -69,7 +74,7 @@ function hostMount(state: State, { mounts }: User, mount: SpecMount): string[] {
     return isPlain ? [] : [`the volume ${mount.Source || mount.Target} with a driver or options`];
   }
   const { Source, ReadOnly, BindOptions } = mount;
-  const isGranted = mounts.includes(Source) && nestedMountOf(state, Source) === undefined;
+  const isGranted = mounts.includes(Source) && overlappingMount(state, Source) === undefined;
   const isHarmless = isGranted || (ReadOnly && TIME_ZONE.includes(Source));
   return isHarmless && !BindOptions?.Propagation?.endsWith('shared') ? [] : [bindText(Source)];
 }
@@ -83,7 +88,9 @@ export const rootSettings = (state: State, user: User, spec: ServiceSpec): strin
   ...checkedMountsOf(spec.TaskTemplate).flatMap((mount) => hostMount(state, user, mount)),
   ...writersFoldersReadBy(spec).flatMap((path) => (user.mounts.includes(path) ? [] : bindText(path))),
   ...settingsWithReach(spec).flatMap(({ reach, what }) => (reach === 'host' ? what : [])),
-  ...fileUses(spec).flatMap((use) => (isBackupSecret(state, use) ? `the secret ${use.name} of a backup` : [])),
+  ...fileUses(spec).flatMap((use) =>
+    isBackupSecret(state, use) ? `the secret ${use.name} of a backup` : [],
+  ),
   ...loadObjects(state, accessRuleType).flatMap(({ name, value }) =>
     value?.ask?.service === spec.Name ? `control of the sign-in for the access rule ${name}` : [],
   ),
@@ -92,7 +99,9 @@ export const rootSettings = (state: State, user: User, spec: ServiceSpec): strin
 /** Containers of a former version count for as long as they run. */
 function accessOf(state: State, user: User, service: Service): string | undefined {
   const among = (specs: ServiceSpec[]) => specs.flatMap((spec) => rootSettings(state, user, spec))[0];
-  const former = among(rollbackCandidates(state.table, service.id).map((made) => withSetup(service.spec, made)));
+  const former = among(
+    rollbackCandidates(state.table, service.id).map((made) => withSetup(service.spec, made)),
+  );
   return (
     among(specsOf(service)) ??
     (specsOf(service).some((spec) => 'why' in checkSpec({ ...spec, Name: service.ownName }))
@@ -119,7 +128,8 @@ export const whyAdminOnly = (state: State, user: User, service: Service): string
 
 /** Like `whyAdminOnly`, but for the time after the updates that are under way. */
 export const isLatestSpecAdminOnly = (state: State, user: User, service: Service): boolean =>
-  whyTied(state, user, service, ({ spec, next }) => rootSettings(state, user, next?.spec ?? spec)[0]) !== null;
+  whyTied(state, user, service, ({ spec, next }) => rootSettings(state, user, next?.spec ?? spec)[0]) !==
+  null;
 
 function whyTied(
   state: State,

@@ -4,16 +4,16 @@ import type { Failure } from '../../base/contract/errors.ts';
 import type { User } from '../../base/contract/rights.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { Grant } from '../../base/contract/users.ts';
-import { baseName, grantCommand, grantText, leavesPathsOpen } from '../../base/formats/grants.ts';
+import { bareGrantName, grantCommand, grantText, leavesPathsOpen } from '../../base/formats/grants.ts';
 import { ACCESS_LABEL, EXTERNAL_VOLUMES_LABEL, ONE_OFF_LABEL } from '../../base/formats/labels.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import type { Service } from '../../model/services/read.ts';
 import { withSpecLabels } from '../../model/services/write.ts';
 import { foundVolumes } from '../../model/volumes/fresh.ts';
 import { adminOnlyHolder, effectiveGrants, isCovered } from './grants.ts';
-import { describeFileBinds, isBackupSecret, userRefusal, specsOf, whyAdminOnly } from './host-access.ts';
+import { describeDataBinds, isBackupSecret, specsOf, userRefusal, whyAdminOnly } from './host-access.ts';
 import { labelAsSetting } from './reach.ts';
-import { type UserScope, sharedResourcesOf, type SharedResource } from './shared-resources.ts';
+import { type SharedResource, sharedResourcesOf, type UserScope } from './shared-resources.ts';
 
 export interface DeployObstacle {
   stack: string;
@@ -28,7 +28,11 @@ export interface DeployObstacle {
 }
 
 /** Lists the shared resources that the service may keep. A one-off command may have those of its service, except ports, and the one-off label on its containers removes all domains. If that service is only in a file, the command may have no more than a new service, plus that label. */
-function thingsHeld(place: UserScope, held: Service | undefined, { Labels, TaskTemplate }: ServiceSpec): SharedResource[] {
+function thingsHeld(
+  place: UserScope,
+  held: Service | undefined,
+  { Labels, TaskTemplate }: ServiceSpec,
+): SharedResource[] {
   const { state, user, stack } = place;
   const name = Labels?.[ONE_OFF_LABEL];
   const isNewRun = !held && TaskTemplate.ContainerSpec.Labels?.[ONE_OFF_LABEL] === name;
@@ -38,22 +42,32 @@ function thingsHeld(place: UserScope, held: Service | undefined, { Labels, TaskT
     return (held ? specsOf(held) : []).flatMap((spec) => sharedResourcesOf(place, spec));
   const spec = withSpecLabels({ ...original.spec, EndpointSpec: {} }, { [ONE_OFF_LABEL]: name });
   // Only a command from a file says which of its volumes are external.
-  return [spec, withSpecLabels(spec, { [EXTERNAL_VOLUMES_LABEL]: undefined })].flatMap((one) => sharedResourcesOf(place, one));
+  return [spec, withSpecLabels(spec, { [EXTERNAL_VOLUMES_LABEL]: undefined })].flatMap((one) =>
+    sharedResourcesOf(place, one),
+  );
 }
 
-function explain(place: UserScope, grants: Grant[], { what, grant }: SharedResource): Omit<DeployObstacle, 'stack' | 'service'> {
+function explain(
+  place: UserScope,
+  grants: Grant[],
+  { what, grant }: SharedResource,
+): Omit<DeployObstacle, 'stack' | 'service'> {
   if (!grant || leavesPathsOpen(grant.access)) return { what };
   const holder = adminOnlyHolder(place, grant);
   if (holder) return { what: `${what}, which belongs to ${holder.name}` };
   const rule = grants.find((one) => grantText(one) === grantText(grant))?.access;
   if (rule !== undefined)
     return { what: `${what} without the label \`${ACCESS_LABEL}: ${rule}\``, lacksRule: true };
-  const isFound = grant.kind === 'volume' && foundVolumes(place.findings).includes(baseName(grant));
+  const isFound = grant.kind === 'volume' && foundVolumes(place.findings).includes(bareGrantName(grant));
   return { what: isFound ? `${what}, which already exists on a host` : what, grant };
 }
 
 /** Lists the shared resources that a specification newly uses, and that are neither the stack's own nor granted. */
-export function grantObstacles(place: UserScope, held: Service | undefined, spec: ServiceSpec): DeployObstacle[] {
+export function grantObstacles(
+  place: UserScope,
+  held: Service | undefined,
+  spec: ServiceSpec,
+): DeployObstacle[] {
   const { state, stack } = place;
   const had = thingsHeld(place, held, spec);
   const added = sharedResourcesOf(place, spec).filter(
@@ -71,13 +85,17 @@ export function grantObstacles(place: UserScope, held: Service | undefined, spec
   });
 }
 
-export const rootObstacles = (stack: string, spec: ServiceSpec, settings: readonly string[]): DeployObstacle[] =>
+export const rootObstacles = (
+  stack: string,
+  spec: ServiceSpec,
+  settings: readonly string[],
+): DeployObstacle[] =>
   settings.map((what) => ({
     stack,
     service: spec.Name,
     what,
     isRoot: true,
-    isBindOfFiles: describeFileBinds(spec).includes(what),
+    isBindOfFiles: describeDataBinds(spec).includes(what),
   }));
 
 const wordsOf = (all: readonly DeployObstacle[]): string[] => [...new Set(all.map(({ what }) => what))];

@@ -1,7 +1,7 @@
 /** Says what becomes of private paths that lose their route or their rule (rule E17). */
 
 import type { Finding } from '../../base/contract/findings.ts';
-import { baseName } from '../../base/formats/grants.ts';
+import { bareGrantName } from '../../base/formats/grants.ts';
 import { routeKey } from '../../base/formats/route.ts';
 import type { State } from '../../base/state.ts';
 import type { NewlyPublicPath } from '../guards/opened-paths.ts';
@@ -18,7 +18,7 @@ export function openedPathNotes(
   const changed = opened.filter(({ former, canStayClosed }) => former.spec || !canStayClosed);
   const findings = changed.flatMap(({ path, former, heir, canStayClosed }) => {
     const grants = isByDeployer && former.stack !== null ? ownStackGrants(state, former.stack) : [];
-    const staysClosed = canStayClosed && grants.map(baseName).includes(routeKey(former));
+    const staysClosed = canStayClosed && grants.map(bareGrantName).includes(routeKey(former));
     const text = staysClosed
       ? `${path} answers with status 503 until it is deployed again`
       : `${heir.spec.Name} now answers ${path} for everybody`;

@@ -4,8 +4,8 @@ import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { AUTO_UPDATE_OFF } from '../../base/formats/auto-update.ts';
 import { labelsOfClass } from '../../base/formats/label-classes.ts';
 import * as label from '../../base/formats/labels.ts';
-import { IMAGE_LABEL, splitKeyPath, STACK_LABEL } from '../../base/formats/spec.ts';
-import { SPEC_OPTIONS, optionsSetIn } from '../../model/services/options/index.ts';
+import { IMAGE_LABEL, STACK_LABEL, splitKeyPath } from '../../base/formats/spec.ts';
+import { optionsSetIn, SPEC_OPTIONS } from '../../model/services/options/index.ts';
 import type { SettingReach } from '../../model/services/options/option.ts';
 import { isGlobal } from '../../model/services/read.ts';
 import { volumeSources } from '../../model/volumes/of-slot.ts';
@@ -23,7 +23,7 @@ const OF_LABELS: Record<Exclude<SettingReach, 'host'>, (string | undefined)[]> =
     ...[
       label.AWAITS_ATTACH_LABEL,
       label.HTTP_CHECK_LABEL,
-      label.CHECK_ORIGINS_LABEL,
+      label.CHECK_DOMAINS_LABEL,
       label.DEFAULT_PORT_LABEL,
       label.LISTEN_PORTS_LABEL,
       label.ENCRYPTED_NETWORKS_LABEL,
@@ -32,7 +32,7 @@ const OF_LABELS: Record<Exclude<SettingReach, 'host'>, (string | undefined)[]> =
     ],
     ...[
       label.AUTOSCALE_LABEL,
-      label.MAY_FINISH_LABEL,
+      label.DONE_ON_EXIT_LABEL,
       label.RUN_ONCE_LABEL,
       label.RUN_POLICY_LABEL,
       label.REBALANCE_LABEL,
@@ -44,7 +44,7 @@ const OF_LABELS: Record<Exclude<SettingReach, 'host'>, (string | undefined)[]> =
       label.TIMEZONE_LABEL,
       label.UNHEALTHY_POLICY_LABEL,
     ],
-    ...[label.WATCH_REQUESTS_LABEL, label.ADDED_PROXY_OPTIONS_LABEL, STACK_LABEL, IMAGE_LABEL],
+    ...[label.WATCH_REQUESTS_LABEL, label.ADDED_OPTIONS_LABEL, STACK_LABEL, IMAGE_LABEL],
     // These labels are not judged themselves, but what they name or set is.
     ...[
       label.ACCESS_LABEL,
@@ -62,7 +62,7 @@ const OF_LABELS: Record<Exclude<SettingReach, 'host'>, (string | undefined)[]> =
     ],
   ],
   mesh: [
-    ...[label.ATTACHABLE_LABEL, label.CHOSEN_PORTS_LABEL, label.METRICS_LABEL, label.MOUNT_POINTS_LABEL],
+    ...[label.ATTACHABLE_LABEL, label.CHOSEN_PORTS_LABEL, label.METRICS_LABEL, label.SHARED_MOUNTS_LABEL],
     ...[
       label.ONE_OFF_LABEL,
       label.OTHER_WRITERS_LABEL,
@@ -89,13 +89,15 @@ export const labelAsSetting = (key: string, value: string): Setting => ({
 const OPTING_OUT = ['traefik.enable=false', `${label.AUTO_UPDATE_LABEL}=${AUTO_UPDATE_OFF}`];
 
 export function settingsWithReach(spec: ServiceSpec): Setting[] {
-  const options = optionsSetIn(spec).flatMap(({ option: { reach = 'host', needs, key }, value }): Setting[] => {
-    const what = `\`${needs ?? splitKeyPath(key).at(-1)}\``;
-    if (value === undefined) return [{ reach: 'host', what: `${what} with this value` }];
-    return reach === 'named'
-      ? []
-      : [{ reach: typeof reach === 'string' ? reach : reach.of(value), what, value }];
-  });
+  const options = optionsSetIn(spec).flatMap(
+    ({ option: { reach = 'host', needs, key }, value }): Setting[] => {
+      const what = `\`${needs ?? splitKeyPath(key).at(-1)}\``;
+      if (value === undefined) return [{ reach: 'host', what: `${what} with this value` }];
+      return reach === 'named'
+        ? []
+        : [{ reach: typeof reach === 'string' ? reach : reach.of(value), what, value }];
+    },
+  );
   const labels = [spec.Labels, spec.TaskTemplate.ContainerSpec.Labels].flatMap((all) =>
     Object.entries(all ?? {}).filter((one) => !OPTING_OUT.includes(one.join('='))),
   );

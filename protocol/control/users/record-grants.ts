@@ -2,19 +2,31 @@
 
 import type { DeployResult } from '../../base/contract/results.ts';
 import type { User } from '../../base/contract/rights.ts';
-import { baseName, grantCovers, grantText, grantSubject, uniqueGrants } from '../../base/formats/grants.ts';
+import {
+  bareGrantName,
+  grantCovers,
+  grantSubject,
+  grantText,
+  uniqueGrants,
+} from '../../base/formats/grants.ts';
 import { isStackOfUser, restrictedUser } from '../../base/formats/rights.ts';
 import type { Command } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';
-import { saveObject, loadObject, deleteObject } from '../../model/objects/store.ts';
+import { deleteObject, loadObject, saveObject } from '../../model/objects/store.ts';
 import { type StoredGrant, stackGrantsType } from '../../model/objects/types/stack-grants.ts';
 import { knownUsers } from '../../model/objects/users.ts';
 import { readService } from '../../model/services/read.ts';
-import { isServiceRow } from '../../model/services/rows.ts';
+import { isServiceOrObjectRow } from '../../model/services/rows.ts';
 import { grantSubjects } from '../../views/queries/grants.ts';
 import { stackServices } from '../../views/queries/stacks.ts';
 import { addNotes } from '../notes/findings.ts';
-import { grantsInUse, effectiveGrants, ownStackGrants, latestSpec, withCurrentAccessRules } from './grants.ts';
+import {
+  effectiveGrants,
+  grantsInUse,
+  latestSpec,
+  ownStackGrants,
+  withCurrentAccessRules,
+} from './grants.ts';
 import { grantObstacles } from './obstacles.ts';
 import { isUserDomain } from './shared-resources.ts';
 
@@ -44,7 +56,7 @@ function restoredGrants(before: State, after: State, stack: string): StoredGrant
   const held = effectiveGrants(before, stack);
   const users = knownUsers(before).filter((user) => isStackOfUser(user, stack));
   const isOfUser = (one: StoredGrant): boolean =>
-    one.kind === 'domain' && users.some((user) => isUserDomain(user, baseName(one).replace(/\/.*/, '')));
+    one.kind === 'domain' && users.some((user) => isUserDomain(user, bareGrantName(one).replace(/\/.*/, '')));
   const added = missingIn(grantsInUse(before, stack), grantsInUse(after, stack));
   return added.filter((one) => !isOfUser(one) && !held.some((other) => grantCovers(other, one)));
 }
@@ -92,7 +104,9 @@ export function prepareGrantRecord(state: State, command: Command): (answer: unk
   // A command updates only some of `state.services`; the others follow when the step ends.
   const before = { ...state, services: new Map(state.services) };
   return (answer) => {
-    const ids = state.out.written.slice(start).flatMap(({ row }) => (isServiceRow(row) ? row.id : []));
+    const ids = state.out.written
+      .slice(start)
+      .flatMap(({ row }) => (isServiceOrObjectRow(row) ? row.id : []));
     const stacks = new Set(command.command === 'deploy' ? [command.stack] : []);
     const after = { ...state, services: new Map(state.services) };
     for (const id of new Set(ids)) {

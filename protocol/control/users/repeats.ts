@@ -6,12 +6,17 @@ import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { asksAutoRollback } from '../../model/services/history.ts';
 import { NEXT_RELEASE_GROUP } from '../../model/services/next-release.ts';
-import { SERVICE_GROUPS, readService, type Service } from '../../model/services/read.ts';
+import { readService, SERVICE_GROUPS, type Service } from '../../model/services/read.ts';
 import type { Row } from '../../rows/records/row.ts';
 import { latestSpec } from './grants.ts';
 import { whyAdminOnly } from './host-access.ts';
 
-const OF_A_REPEAT: string[] = [SERVICE_GROUPS.task, SERVICE_GROUPS.monitor, SERVICE_GROUPS.downtime, NEXT_RELEASE_GROUP];
+const OF_A_REPEAT: string[] = [
+  SERVICE_GROUPS.task,
+  SERVICE_GROUPS.monitor,
+  SERVICE_GROUPS.downtime,
+  NEXT_RELEASE_GROUP,
+];
 
 function definitionOf(state: State, held: Service, service: Service) {
   const spec = specForNextRun(state, held, latestSpec(service));
@@ -27,7 +32,9 @@ const followersOf = ({ services }: State, { ownName }: Service): Service[] =>
 export function mayRerunJob(state: State, user: User, job: Service): boolean {
   const due = new Set([job]);
   for (const held of due) for (const other of followersOf(state, held)) due.add(other);
-  return ![...due].some((held) => asksAutoRollback(held.spec.UpdateConfig) && whyAdminOnly(state, user, held));
+  return ![...due].some(
+    (held) => asksAutoRollback(held.spec.UpdateConfig) && whyAdminOnly(state, user, held),
+  );
 }
 
 /** Leaves out the rows that only repeat these jobs, or restart the services that follow them (rule C26). */

@@ -4,7 +4,7 @@ import type { User } from '../../base/contract/rights.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { Grant } from '../../base/contract/users.ts';
 import { accessRuleText, serviceOrTaskLabel } from '../../base/formats/access.ts';
-import { baseName, grantText, leavesPathsOpen } from '../../base/formats/grants.ts';
+import { bareGrantName, grantText, leavesPathsOpen } from '../../base/formats/grants.ts';
 import { ACCESS_LABEL, EXTERNAL_VOLUMES_LABEL } from '../../base/formats/labels.ts';
 import { isWildcard } from '../../base/formats/route.ts';
 import type { State } from '../../base/state.ts';
@@ -12,9 +12,9 @@ import { fileUses } from '../../model/files/uses.ts';
 import { type FileVersion, fileVersionsOf } from '../../model/objects/files/versions.ts';
 import { loadObject } from '../../model/objects/store.ts';
 import { networkType } from '../../model/objects/types/network.ts';
-import { stackVolumesType } from '../../model/objects/types/stack-volumes.ts';
+import { createdVolumesType } from '../../model/objects/types/stack-volumes.ts';
 import { aliasesOf, networksOf } from '../../model/services/attachments.ts';
-import { deferredSpec } from '../../model/services/deferred.ts';
+import { deferredAddressSpec } from '../../model/services/deferred.ts';
 import { containerJoins } from '../../model/services/options/joins.ts';
 import { declaredDependencies } from '../../model/services/parts.ts';
 import { isOneOff, type Service } from '../../model/services/read.ts';
@@ -28,9 +28,9 @@ import { wildcardOver } from '../../network/domains/zones/records.ts';
 import {
   domainGrant,
   exclusiveGrants,
+  namedMounts,
   portGrants,
   storedGrants,
-  namedMounts,
 } from '../../views/queries/grants.ts';
 import { foreignBuildOf } from './builds.ts';
 import { isBackupSecret, specsOf, whyAdminOnly } from './host-access.ts';
@@ -58,9 +58,12 @@ export interface SharedResource {
   isImplied?: boolean;
 }
 
-const servicesWith = ({ state }: UserScope, has: (spec: ServiceSpec, service: Service) => boolean): Service[] =>
+const servicesWith = (
+  { state }: UserScope,
+  has: (spec: ServiceSpec, service: Service) => boolean,
+): Service[] =>
   [...state.services.values()].filter((service) =>
-    [...specsOf(service), deferredSpec(service)].some((spec) => has(spec, service)),
+    [...specsOf(service), deferredAddressSpec(service)].some((spec) => has(spec, service)),
   );
 
 const isOwn = ({ state, user, stack }: UserScope, service: Service): boolean =>
@@ -82,7 +85,7 @@ function isPlainVolume(place: UserScope, source: string): boolean {
 }
 
 const isRecorded = ({ state, stack }: UserScope, source: string): boolean =>
-  loadObject(state, stackVolumesType, stack)?.volumes.includes(source) ?? false;
+  loadObject(state, createdVolumesType, stack)?.volumes.includes(source) ?? false;
 
 function ownsVolume(place: UserScope, source: string): boolean {
   if (!isPlainVolume(place, source)) return false;
@@ -91,7 +94,11 @@ function ownsVolume(place: UserScope, source: string): boolean {
 }
 
 /** A volume with the stack's prefix becomes its own once it is mounted as such, so that needs a grant without limits. */
-function volumeGrant(place: UserScope, spec: ServiceSpec, mount: ReturnType<typeof namedMounts>[number]): Grant {
+function volumeGrant(
+  place: UserScope,
+  spec: ServiceSpec,
+  mount: ReturnType<typeof namedMounts>[number],
+): Grant {
   const { Source, ReadOnly, VolumeOptions } = mount;
   const users = servicesWith(place, (one) => namedMounts(one).some((other) => other.Source === Source));
   const isWhole =
@@ -106,7 +113,10 @@ function ownsNetwork(place: UserScope, name: string): boolean {
   return mayName(place, name) && (isFree || users.some((one) => isOwn(place, one)));
 }
 
-export const servicesUsingFile = (place: UserScope, { kind, name }: Pick<FileVersion, 'kind' | 'name'>): Service[] =>
+export const servicesUsingFile = (
+  place: UserScope,
+  { kind, name }: Pick<FileVersion, 'kind' | 'name'>,
+): Service[] =>
   servicesWith(place, (spec) => fileUses(spec).some((use) => use.kind === kind && use.name === name));
 
 /** Matches the copies of files that a one-off command gets, such as `shop_run-x1y2-1`. */
@@ -137,7 +147,7 @@ export const isUserDomain = ({ domains }: User, name: string): boolean =>
 
 const isReserved = ({ state, stack }: UserScope, name: string): boolean =>
   storedGrants(state).some(
-    (one) => one.kind === 'domain' && one.stack !== stack && baseName(one).split('/')[0] === name,
+    (one) => one.kind === 'domain' && one.stack !== stack && bareGrantName(one).split('/')[0] === name,
   );
 
 function ownsDomain(place: UserScope, spec: ServiceSpec, name: string): boolean {
@@ -179,7 +189,9 @@ export function grantsToRedeploy(place: UserScope, spec: ServiceSpec): Grant[] {
   const isPrivate = ({ name }: Grant): boolean => {
     const users = servicesWith(place, (one, { stack }) => networksOf({ spec: one, stack }).includes(name));
     return (
-      mayName(place, name) && !loadObject(place.state, networkType, name) && users.every((one) => isOwn(place, one))
+      mayName(place, name) &&
+      !loadObject(place.state, networkType, name) &&
+      users.every((one) => isOwn(place, one))
     );
   };
   const volumes = namedMounts(spec).filter(

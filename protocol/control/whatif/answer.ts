@@ -1,8 +1,10 @@
 /** Answers what the loss or the drain of hosts would do. Each case is simulated on a copy of the state (a `trial`), and is compared with the present. */
 
+import { taskRequest } from '../../auction/candidates/candidates.ts';
+import { hasReservations } from '../../auction/placement/score.ts';
 import { desiredSlots } from '../../auction/slots/slots.ts';
 import type { Failure } from '../../base/contract/errors.ts';
-import type { Outage, WhatIfReport, WhatIfCase, WhatIfTask } from '../../base/contract/whatif.ts';
+import type { Outage, WhatIfCase, WhatIfReport, WhatIfTask } from '../../base/contract/whatif.ts';
 import { failure } from '../../base/failures/errors.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
@@ -21,18 +23,16 @@ import { findHost, isFailure, notFound } from '../../model/services/find.ts';
 import type { StandbySyncTimes } from '../../model/volumes/standbys.ts';
 import { isPublicEntrance } from '../../network/domains/entrances.ts';
 import { type Domain, domainsOf } from '../../network/domains/routes.ts';
-import { whyJobCannotRun } from '../../views/queries/job-room.ts';
-import { outagesIn } from './outages.ts';
-import type { ImageCopies } from './images.ts';
-import { fencedTaskFates } from './paused.ts';
-import { simulateAuctions, type Pausable, type VacantSlot, listVacantSlots } from './place.ts';
-import { quorumNotes } from './quorum.ts';
-import { whatIfStandbyNotes } from './standbys.ts';
-import { type TaskFate, fateOfSlot, globalTaskFates } from './tasks.ts';
-import { type WhatIfScenario, whatIfSnapshot, stateForScenario } from './scenario.ts';
-import { taskRequest } from '../../auction/candidates/candidates.ts';
-import { hasReservations } from '../../auction/placement/score.ts';
 import { entriesOf } from '../../rows/records/table.ts';
+import { whyJobCannotRun } from '../../views/queries/job-room.ts';
+import type { ImageCopies } from './images.ts';
+import { outagesIn } from './outages.ts';
+import { fencedTaskFates } from './paused.ts';
+import { listVacantSlots, type Pausable, simulateAuctions, type VacantSlot } from './place.ts';
+import { serviceQuorumNotes } from './quorum.ts';
+import { stateForScenario, type WhatIfScenario, whatIfSnapshot } from './scenario.ts';
+import { whatIfStandbyNotes } from './standbys.ts';
+import { fateOfSlot, globalTaskFates, type TaskFate } from './tasks.ts';
 
 interface Mesh {
   snapshot: State;
@@ -114,7 +114,11 @@ function* answer(mesh: Mesh, questions: readonly WhatIfScenario[], notes: string
 }
 
 /** `order` has the vacancies of an earlier attempt at the same scenario, in a different order. */
-function* attempt({ snapshot, copies, times }: Mesh, question: WhatIfScenario, order?: VacantSlot[]): Pausable<Tried> {
+function* attempt(
+  { snapshot, copies, times }: Mesh,
+  question: WhatIfScenario,
+  order?: VacantSlot[],
+): Pausable<Tried> {
   yield;
   const trial = stateForScenario(snapshot, question);
   const vacancies = order?.map((one) => ({ ...one, nomination: null })) ?? (yield* listVacantSlots(trial));
@@ -135,7 +139,8 @@ const unplacedIn = ({ fates }: Tried): number => fates.filter(({ outcome }) => o
 function* tryCase(mesh: Mesh, question: WhatIfScenario, now: Today): Pausable<WhatIfCase> {
   const hosts = [...question.lose, ...question.drain];
   const usual = yield* attempt(mesh, question);
-  const orders = unplacedIn(usual) > unplacedIn(now) ? [] : otherPlacementOrders(usual.trial, hosts, usual.vacancies);
+  const orders =
+    unplacedIn(usual) > unplacedIn(now) ? [] : otherPlacementOrders(usual.trial, hosts, usual.vacancies);
   for (const order of orders) {
     const other = yield* attempt(mesh, question, order);
     if (unplacedIn(other) > unplacedIn(usual))
@@ -159,7 +164,7 @@ function caseOf(mesh: Mesh, question: WhatIfScenario, now: Today, then: Tried): 
     ...dependantNotes(then.trial, dark),
     ...jobNotes(now.trial, then.trial),
     ...whatIfStandbyNotes(then.trial, question.lose),
-    ...quorumNotes(mesh.snapshot, question.lose, stranded),
+    ...serviceQuorumNotes(mesh.snapshot, question.lose, stranded),
   ];
   return { lose, drain, fits: allFit(tasks), isTight: false, tasks, dark, notes };
 }

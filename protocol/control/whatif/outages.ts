@@ -7,14 +7,14 @@ import type { Outage } from '../../base/contract/whatif.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { hostState, isDrained, knownHosts } from '../../membership/verdict/view.ts';
-import { isStopped, isGlobal, hasJobMode, portsOf, type Service } from '../../model/services/read.ts';
+import { hasJobMode, isGlobal, isStopped, portsOf, type Service } from '../../model/services/read.ts';
 import { routesOf } from '../../model/services/routes.ts';
 import { remoteVolumesOf } from '../../model/volumes/of-slot.ts';
 import { isPublicEntrance } from '../../network/domains/entrances.ts';
 import type { Domain } from '../../network/domains/routes.ts';
 import { isHealthy } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
-import { type TaskFate, isClaimRunning } from './tasks.ts';
+import { isClaimRunning, type TaskFate } from './tasks.ts';
 
 /** A task that is still starting counts, unless it has failed before. */
 const isServing = (trial: State, claim: ClaimEntry): boolean =>
@@ -33,8 +33,16 @@ function isFinishedJob(trial: State, service: Service): boolean {
 }
 
 /** Returns null if the service answers all the time, or is not meant to answer. */
-function outageOf(trial: State, service: Service, fates: readonly TaskFate[]): Pick<Outage, 'isBrief'> | null {
-  if (hasJobMode(service.spec) || isStopped(service) || (!isGlobal(service.spec) && service.slots.length === 0))
+function outageOf(
+  trial: State,
+  service: Service,
+  fates: readonly TaskFate[],
+): Pick<Outage, 'isBrief'> | null {
+  if (
+    hasJobMode(service.spec) ||
+    isStopped(service) ||
+    (!isGlobal(service.spec) && service.slots.length === 0)
+  )
     return null;
   if (isFinishedJob(trial, service)) return null;
   const paused = fates.flatMap(({ slot, outcome }) => (outcome === 'paused' ? slot : []));

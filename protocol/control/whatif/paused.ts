@@ -10,13 +10,15 @@ import { hostName, liveHosts, presentHosts } from '../../membership/verdict/view
 import { slotVolumes } from '../../model/volumes/of-slot.ts';
 import { standbyPlan } from '../../model/volumes/standbys.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
-import { type TaskFate, isClaimRunning } from './tasks.ts';
+import { isClaimRunning, type TaskFate } from './tasks.ts';
 
 function volumesWithoutLease(trial: State): string[] {
   const live = liveHosts(trial);
   if (2 * live.length > presentHosts(trial).length) return [];
   const isSilent = (host: HostId): boolean => !live.includes(host) && !isRemovedHost(trial.table, host);
-  return volumesWithStandbyRows(trial).filter((volume) => standbyPlan(trial, volume)?.fence?.heirs.some(isSilent));
+  return volumesWithStandbyRows(trial).filter((volume) =>
+    standbyPlan(trial, volume)?.fence?.heirs.some(isSilent),
+  );
 }
 
 /** Leaves out the tasks that have one of the `known` fates. */

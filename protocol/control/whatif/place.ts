@@ -17,7 +17,7 @@ import { isGlobal, type Service } from '../../model/services/read.ts';
 import { volumeHome } from '../../model/volumes/home.ts';
 import { hasVolumes, remoteVolumesOf } from '../../model/volumes/of-slot.ts';
 import { removeRow } from '../../rows/records/table.ts';
-import { MISSING_IMAGE_FILTER, type ImageCopies, whyImageUnavailable } from './images.ts';
+import { type ImageCopies, MISSING_IMAGE_FILTER, whyImageUnavailable } from './images.ts';
 import { stateAsHost, writableTable } from './scenario.ts';
 
 /** A computation that pauses often, so that the agent can do its other work in between. */
@@ -54,7 +54,11 @@ export function* listVacantSlots(trial: State): Pausable<VacantSlot[]> {
 }
 
 /** Sets the nomination of each open vacancy. Tasks that follow another task or a volume get further rounds. */
-export function* simulateAuctions(trial: State, copies: ImageCopies, vacancies: readonly VacantSlot[]): Pausable<void> {
+export function* simulateAuctions(
+  trial: State,
+  copies: ImageCopies,
+  vacancies: readonly VacantSlot[],
+): Pausable<void> {
   let open = vacancies.filter(({ service, view }) => view.open && !hasOneOffBegun(trial, service, view.slot));
   if (open.length === 0) return;
   const auctions: Auctions = { trial, copies, candidates: candidatesOf(trial) };
@@ -71,7 +75,8 @@ export function* simulateAuctions(trial: State, copies: ImageCopies, vacancies: 
     if (round > 0 && placed.length === 0) return;
     // A drained host releases a task once its replacement runs. Only then may co-located tasks follow.
     for (const { view } of placed)
-      if (trial.groups.has(view.slot)) for (const { row } of view.leaving) removeRow(writableTable(trial), row);
+      if (trial.groups.has(view.slot))
+        for (const { row } of view.leaving) removeRow(writableTable(trial), row);
     open = left.filter((one) => isTied(trial, one));
   }
 }
@@ -90,7 +95,10 @@ function sameRefusal(trial: State, previous: VacantSlot | undefined, vacancy: Va
 }
 
 /** A host that cannot get the image may win a real auction, but then fails and leaves the task to the other hosts. */
-function auction({ trial, copies, candidates }: Auctions, { service, view: { slot } }: VacantSlot): Nomination {
+function auction(
+  { trial, copies, candidates }: Auctions,
+  { service, view: { slot } }: VacantSlot,
+): Nomination {
   const possible = isGlobal(service.spec)
     ? candidates.filter(({ host }) => host === slotIndex(slot))
     : candidates;

@@ -9,7 +9,7 @@ import type { State } from '../../base/state.ts';
 import { isStopped } from '../../model/services/read.ts';
 
 /** `stranded`: the slots that no other host would take over, so that a drain stops them too. */
-export const quorumNotes = (
+export const serviceQuorumNotes = (
   today: State,
   lose: readonly HostId[],
   stranded: readonly Slot[] = [],

@@ -3,9 +3,15 @@
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { createPeer, GRACE_OVER, type PeerState } from '../../membership/verdict/state.ts';
-import { hostState, knownHosts, noteHostChanged, peerOf, membershipView } from '../../membership/verdict/view.ts';
+import {
+  hostState,
+  knownHosts,
+  membershipView,
+  noteHostChanged,
+  peerOf,
+} from '../../membership/verdict/view.ts';
 import { isOperator } from '../../model/objects/readers.ts';
-import { beginCommand } from '../../model/services/write.ts';
+import { beginCommandWrites } from '../../model/services/write.ts';
 import { createLocalState } from '../../reconcile/containers/local.ts';
 import { copyTable, type Table } from '../../rows/records/table.ts';
 import { writeAtStamp } from '../../rows/records/write.ts';
@@ -58,7 +64,12 @@ const ownPeer = ({ now, membership, commands }: State): PeerState => ({
 });
 
 function fail(state: State, host: HostId): void {
-  state.membership.peers.set(host, { ...peerOf(state, host), state: 'failed', opensAt: GRACE_OVER, load: null });
+  state.membership.peers.set(host, {
+    ...peerOf(state, host),
+    state: 'failed',
+    opensAt: GRACE_OVER,
+    load: null,
+  });
   noteHostChanged(state, host);
 }
 
@@ -72,7 +83,7 @@ export function stateForScenario(snapshot: State, { lose, drain }: WhatIfScenari
   for (const host of lose) if (hostState(trial, host) !== 'left') fail(trial, host);
   for (const host of drain) {
     const writer = stateAsHost(trial, host);
-    beginCommand(writer);
+    beginCommandWrites(writer);
     writeAtStamp(writer, 'node', host, 'availability', { value: 'drain' });
   }
   return trial;

@@ -18,8 +18,8 @@ import { volumeHome } from '../../model/volumes/home.ts';
 import {
   bestStandby,
   isLostHost,
-  standbyPlan,
   type StandbySyncTimes,
+  standbyPlan,
   volumeToFailOver,
 } from '../../model/volumes/standbys.ts';
 import { formatDuration } from '../../rows/trust/certificate.ts';

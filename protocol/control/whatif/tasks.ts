@@ -16,7 +16,7 @@ import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
 import { hostName, isDrained, liveHosts } from '../../membership/verdict/view.ts';
-import { isGlobal, hasJobMode, type Service } from '../../model/services/read.ts';
+import { hasJobMode, isGlobal, type Service } from '../../model/services/read.ts';
 import { inheritedVolumes, isScratchPath } from '../../model/volumes/anonymous.ts';
 import { homesOnOtherHosts } from '../../model/volumes/home.ts';
 import { whyDataLost } from '../../model/volumes/lost.ts';
@@ -26,8 +26,8 @@ import { entriesOf } from '../../rows/records/table.ts';
 import { whyUnplaceable } from '../../views/queries/open-task.ts';
 import { MISSING_IMAGE_FILTER } from './images.ts';
 import type { VacantSlot } from './place.ts';
-import { describeStandbyFailover } from './standbys.ts';
 import { NO_HOST_ID } from './scenario.ts';
+import { describeStandbyFailover } from './standbys.ts';
 
 export interface TaskFate extends WhatIfTask {
   slot: Slot;
@@ -64,7 +64,12 @@ function fate(
   };
 }
 
-export function fateOfSlot(snapshot: State, trial: State, vacancy: VacantSlot, times: StandbySyncTimes): TaskFate {
+export function fateOfSlot(
+  snapshot: State,
+  trial: State,
+  vacancy: VacantSlot,
+  times: StandbySyncTimes,
+): TaskFate {
   const { service, view } = vacancy;
   const claim = entriesOf(snapshot.table, 'claim', view.slot).find((one) => isClaimRunning(snapshot, one));
   const ending = endingOf(trial, vacancy, claim);
@@ -111,7 +116,8 @@ function awaitedData(trial: State, service: Service, slot: Slot): string | null 
     .concat(pinningDatabase(trial, slot)?.host ?? [])
     .find((home) => isDrained(trial, home) || !liveHosts(trial).includes(home));
   return (
-    whyDataLost(trial, service, slot) ?? (away === undefined ? null : `its data is on ${hostName(trial, away)}`)
+    whyDataLost(trial, service, slot) ??
+    (away === undefined ? null : `its data is on ${hostName(trial, away)}`)
   );
 }
 
@@ -124,7 +130,9 @@ function moveOf(
   const failed = isHealthy(claim?.body) ? undefined : lastFailure(trial, service, view.slot);
   const isOld = claim !== undefined && !isWantedIn(trial, service, view.slot, claim.row.group);
   const updateFault = isOld ? updateFailures(trial, service).why : null;
-  const left = inheritedVolumes(trial, view.slot).filter(({ host, path }) => host !== to && !isScratchPath(path));
+  const left = inheritedVolumes(trial, view.slot).filter(
+    ({ host, path }) => host !== to && !isScratchPath(path),
+  );
   const warnings = [
     failed && `is already failing: ${lastFailureText(trial, failed)}`,
     isOld && `gets the new version${updateFault ? `, which has failed: ${updateFault}` : ' immediately'}`,

@@ -3,7 +3,7 @@ import type { HostId } from '../../base/identity.ts';
 import type { HostLoad } from '../../base/load.ts';
 import { hash32 } from '../../base/random.ts';
 import type { Millis } from '../../base/time.ts';
-import { hostIdPrefix, hostIdHash } from './packet.ts';
+import { hostIdHash, hostIdPrefix } from './packet.ts';
 import { type ArrivalStats, createArrivalStats, feelerIntervalMs, type HeartbeatTunables } from './timing.ts';
 import type { HeartbeatDigest, HeartbeatPeer } from './types.ts';
 

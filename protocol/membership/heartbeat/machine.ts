@@ -5,19 +5,19 @@
  * a peer may be accepted once, until the peer sends its next one. The core's TCP probes cover that.
  */
 import { type Millis, msUntilAlignedTick } from '../../base/time.ts';
-import { syncLinksWithPeers, type HeartbeatLink, type HeartbeatTime } from './link.ts';
+import { type HeartbeatLink, type HeartbeatTime, syncLinksWithPeers } from './link.ts';
 import { receiveHeartbeat } from './receive.ts';
 import { sendHeartbeat } from './send.ts';
-import type { HeartbeatState, HeartbeatInputOf } from './state.ts';
+import type { HeartbeatInputOf, HeartbeatState } from './state.ts';
 import {
   FEELERS_PER_TICK,
   feelerIntervalMs,
+  HEARTBEAT_TICK_MS,
+  LATE_AFTER_BEATS,
   LATE_PEER_FEELER_MS,
-  LATE_AFTER_PERIODS,
   SILENT_REPORT_REPEAT_MS,
   STALL_THRESHOLD_MS,
   silenceThresholdMs,
-  HEARTBEAT_TICK_MS,
 } from './timing.ts';
 import { type HeartbeatEffect, type HeartbeatInput, startCountAbove } from './types.ts';
 
@@ -59,9 +59,11 @@ export function stepHeartbeat(state: HeartbeatState, input: HeartbeatInput): Hea
 function nextTickAt(state: HeartbeatState, now: Millis): Millis {
   const { heartbeatMs } = state.tunables;
   if (state.lastTickAt === undefined) return now;
-  let at = state.lastTickAt + LATE_AFTER_PERIODS * heartbeatMs;
+  let at = state.lastTickAt + LATE_AFTER_BEATS * heartbeatMs;
   for (const link of state.links.active) {
-    const lateAt = link.peer.watch ? silentSince(link) + state.stalledMs + LATE_AFTER_PERIODS * heartbeatMs : at;
+    const lateAt = link.peer.watch
+      ? silentSince(link) + state.stalledMs + LATE_AFTER_BEATS * heartbeatMs
+      : at;
     at = Math.min(at, link.beatAt, link.feelAt, lateAt);
   }
   return Math.max(at, state.lastTickAt + HEARTBEAT_TICK_MS, now);
@@ -83,7 +85,12 @@ function noteStall(state: HeartbeatState, now: Millis): void {
   for (const link of state.links.active) link.sent = [];
 }
 
-function tick(state: HeartbeatState, input: HeartbeatInputOf<'tick'>, at: HeartbeatTime, effects: HeartbeatEffect[]): void {
+function tick(
+  state: HeartbeatState,
+  input: HeartbeatInputOf<'tick'>,
+  at: HeartbeatTime,
+  effects: HeartbeatEffect[],
+): void {
   state.lastTickAt = at.now;
   // The main loop was frozen together with this worker, and that time does not count as its own stall.
   const stalledMs = Math.max(0, input.mainAgeMs - state.stalledSinceTickMs);
@@ -122,7 +129,7 @@ function watch(
 ): void {
   const forMs = live - silentSince(link);
   const { heartbeatMs, silenceCeilingMs } = state.tunables;
-  const isLate = forMs > LATE_AFTER_PERIODS * heartbeatMs && forMs < silenceCeilingMs;
+  const isLate = forMs > LATE_AFTER_BEATS * heartbeatMs && forMs < silenceCeilingMs;
   if (isLate && now - link.lateFeelerAt >= LATE_PEER_FEELER_MS) {
     link.lateFeelerAt = now;
     sendHeartbeat(state, link, 'feeler', input, effects);
@@ -140,7 +147,11 @@ function watch(
 }
 
 /** Sends feelers to failed hosts, the longest overdue first, so that each gets its turn. */
-function feelFailed(state: HeartbeatState, input: HeartbeatInputOf<'tick'>, effects: HeartbeatEffect[]): void {
+function feelFailed(
+  state: HeartbeatState,
+  input: HeartbeatInputOf<'tick'>,
+  effects: HeartbeatEffect[],
+): void {
   const due = state.links.active.filter((link) => link.peer.feel && input.now >= link.feelAt);
   if (due.length > FEELERS_PER_TICK) due.sort((a, b) => a.feelAt - b.feelAt);
   for (const link of due.slice(0, FEELERS_PER_TICK)) {

@@ -32,12 +32,12 @@ import type { Millis } from '../../base/time.ts';
 import type { HeartbeatDigest, PairMac } from './types.ts';
 
 export const MAX_HEARTBEAT_BYTES = 160;
-export const TAG_BYTES = 8;
+export const MAC_BYTES = 8;
 const VERSION = 1;
 const PREFIX_LENGTH = 8;
 const RELAYS_OFFSET = 54;
 const RELAY_BYTES = 10;
-const MIN_PACKET_BYTES = RELAYS_OFFSET + TAG_BYTES;
+const MIN_PACKET_BYTES = RELAYS_OFFSET + MAC_BYTES;
 const RELAY_AGE_UNIT_MS = 250;
 const MAX_U16 = 0xffff;
 const MAX_U32 = 0xffffffff;
@@ -77,7 +77,8 @@ export interface OpenedPacket {
 }
 
 /** The part of an id that names the sender in a datagram. */
-export const hostIdPrefix = (host: HostId): string => host.slice(0, PREFIX_LENGTH).padEnd(PREFIX_LENGTH, '\0');
+export const hostIdPrefix = (host: HostId): string =>
+  host.slice(0, PREFIX_LENGTH).padEnd(PREFIX_LENGTH, '\0');
 /** The part of an id that goes with a relayed load. */
 export const hostIdHash = (host: HostId): number => hash32(host);
 
@@ -93,8 +94,8 @@ export function sealPacket(packet: HeartbeatPacket, receiver: HostId, mac: PairM
   const length = encodeBody(packet);
   const tag = mac(receiver, withReceiver(length, receiver));
   if (tag === undefined) return undefined;
-  const bytes = signed.slice(0, length + TAG_BYTES);
-  for (let i = 0; i < TAG_BYTES; i++) bytes[length + i] = tag[i] ?? 0;
+  const bytes = signed.slice(0, length + MAC_BYTES);
+  for (let i = 0; i < MAC_BYTES; i++) bytes[length + i] = tag[i] ?? 0;
   return bytes;
 }
 
@@ -109,7 +110,7 @@ export function isAuthentic(
   const expected = mac(sender, withReceiver(opened.body.length, self));
   if (expected === undefined) return undefined;
   let difference = 0;
-  for (let i = 0; i < TAG_BYTES; i++) difference |= (expected[i] ?? 0) ^ (opened.tag[i] ?? 0);
+  for (let i = 0; i < MAC_BYTES; i++) difference |= (expected[i] ?? 0) ^ (opened.tag[i] ?? 0);
   return difference === 0;
 }
 
@@ -119,7 +120,7 @@ export function isAuthentic(
  */
 export function openPacket(bytes: Uint8Array): OpenedPacket | undefined {
   if (bytes.length < MIN_PACKET_BYTES || bytes.length > MAX_HEARTBEAT_BYTES) return undefined;
-  const body = bytes.subarray(0, bytes.length - TAG_BYTES);
+  const body = bytes.subarray(0, bytes.length - MAC_BYTES);
   const type = TYPES[body[1]! - 1];
   const relays = body[53]!;
   if (body[0] !== VERSION || type === undefined) return undefined;

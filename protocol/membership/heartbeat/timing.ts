@@ -12,7 +12,7 @@ export const STALL_THRESHOLD_MS = 500;
  * a watched peer that is later than this many periods gets a feeler before it counts as silent; so a lost
  * datagram costs a round trip and no false accusation
  */
-export const LATE_AFTER_PERIODS = 1.3;
+export const LATE_AFTER_BEATS = 1.3;
 /** time between such feelers: four or five fit in before the shortest silence that is reported */
 export const LATE_PEER_FEELER_MS = 200;
 /** a peer gets at most one answer in this time, whatever it sends */

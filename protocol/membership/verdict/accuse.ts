@@ -12,20 +12,28 @@ import type { AlertBody } from '../../rows/records/alert.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import { bodyByOrigin } from '../../rows/records/table.ts';
 import { writeRow } from '../../rows/records/write.ts';
-import { neighboursOf, currentObservers } from './observers.ts';
-import { startTcpProbe, OTHER_SITE_CONNECT_MS } from './probe.ts';
+import { currentObservers, neighboursOf } from './observers.ts';
+import { OTHER_SITE_CONNECT_MS, startTcpProbe } from './probe.ts';
+import { dialAddressOf } from './reachability.ts';
 import { isAtOtherSite } from './sites.ts';
 import type { HostProbe, PeerState } from './state.ts';
 import {
-  alertsAbout,
-  isHeard,
   hasObjection,
+  isHeard,
   isRecordOfOtherStart,
   isStartWindowOver,
   reportsStalled,
+  votesAbout,
 } from './verdict.ts';
-import { hostBody, hostName, hostState, touchDirectPeer, directPeers, peerOf, membershipView } from './view.ts';
-import { dialAddressOf } from './reachability.ts';
+import {
+  directPeers,
+  hostBody,
+  hostName,
+  hostState,
+  membershipView,
+  peerOf,
+  touchDirectPeer,
+} from './view.ts';
 
 const SECOND_REFUSAL_MS = 300;
 const FIRST_PAUSE_MS = 1_000;
@@ -35,7 +43,7 @@ const UNKNOWN_PAUSE_MS = 5_000;
 /** A former neighbour is dropped from `near` after this time. No heartbeat counts for that long. */
 const NEAR_MS = 20_000;
 
-export const isObserver = (state: State, host: HostId): boolean =>
+export const observesHost = (state: State, host: HostId): boolean =>
   currentObservers(state, host).includes(state.self);
 
 /** Handles the report of the heartbeat machine that an observed host has been silent for `forMs`. */
@@ -52,7 +60,7 @@ export function onSilent(state: State, host: HostId, forMs: Millis): void {
 export function onLinkLost(state: State, host: HostId): void {
   const peer = touchDirectPeer(state, host);
   log(state, 'info', `link to ${hostName(state, host)} closed`, { peer: host });
-  if (peer.hostProbe || !isObserver(state, host) || ['failed', 'left'].includes(hostState(state, host)))
+  if (peer.hostProbe || !observesHost(state, host) || ['failed', 'left'].includes(hostState(state, host)))
     return;
   startHostProbe(state, host, peer);
 }
@@ -142,7 +150,7 @@ export function pingIfFailed(state: State, host: HostId): void {
 
 /** Only observers accuse, and never a host that has left the mesh. */
 const mayAccuse = (state: State, host: HostId): boolean =>
-  isObserver(state, host) && hostState(state, host) !== 'left';
+  observesHost(state, host) && hostState(state, host) !== 'left';
 
 /**
  * Stops probing a host that has left, or that other hosts observe since the rings changed: its heartbeats now
@@ -251,7 +259,7 @@ function unreachableIfFailed(state: State, host: HostId, says: 'stalled' | 'agen
 }
 
 const isAccusedAsUnreachable = (state: State, host: HostId): boolean =>
-  [...alertsAbout(state, host)].some(([by, alert]) => by !== state.self && alert.says === 'unreachable');
+  [...votesAbout(state, host)].some(([by, alert]) => by !== state.self && alert.says === 'unreachable');
 
 /**
  * Writes an accusation or objection, unless the same one is held already. A host that has left and only waits for its
@@ -278,7 +286,7 @@ function writeAlert(state: State, host: HostId, says: AlertBody['says']): void {
  * correct it: failed hosts are not observed.
  */
 export function accuseFailed(state: State, host: HostId): void {
-  if (alertsAbout(state, host).has(state.self)) writeAlert(state, host, 'unreachable');
+  if (votesAbout(state, host).has(state.self)) writeAlert(state, host, 'unreachable');
 }
 
 /** Ends the silence of a host after an authentic datagram or a pong that it sent at time `at`. */
@@ -296,14 +304,14 @@ export function onHeard(state: State, host: HostId, at = state.now): void {
   const linkJustBroke = hostProbe !== null && state.now - hostProbe.startedAt < 2 * SECOND_REFUSAL_MS;
   if (!refusedLately && !linkJustBroke) peer.hostProbe = null;
   if (reportsStalled(state, peer)) {
-    if (isObserver(state, host)) writeAlert(state, host, 'stalled');
+    if (observesHost(state, host)) writeAlert(state, host, 'stalled');
     return;
   }
   const record = hostBody(state, host);
   if (refusedLately || (record && isRecordOfOtherStart(state, record, peer))) return;
-  const alerts = alertsAbout(state, host);
+  const alerts = votesAbout(state, host);
   const ours = alerts.get(state.self);
   const othersAccuse = [...alerts].some(([by, alert]) => by !== state.self && alert.says !== 'alive');
-  if (ours ? ours.says !== 'alive' : othersAccuse && isObserver(state, host))
+  if (ours ? ours.says !== 'alive' : othersAccuse && observesHost(state, host))
     writeAlert(state, host, 'alive');
 }

@@ -5,9 +5,9 @@ import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
 import { shellQuote } from '../../base/text/shell-word.ts';
-import { confirmedSiteOf, hasSites, isSameSite, siteOf } from './sites.ts';
-import { hostBody, hostArgument, labelsOf, presentHosts, sortedNames } from './view.ts';
 import { publicIpOf, reachabilityBetween } from './reachability.ts';
+import { confirmedSiteOf, hasSites, isSameSite, siteOf } from './sites.ts';
+import { hostArgument, hostBody, labelsOf, presentHosts, sortedNames } from './view.ts';
 
 export const ONE_NAT_SITE_MESSAGE = 'only one site can be behind NAT';
 

@@ -6,7 +6,7 @@ import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { type Hlc, hlcWall, type Millis } from '../../base/time.ts';
 import type { PeerState } from './state.ts';
-import { hostBody, directPeers } from './view.ts';
+import { directPeers, hostBody } from './view.ts';
 
 /** Clocks heard longer ago than this are ignored: they may have been set since. */
 const FRESH_MS = 10_000;
@@ -40,7 +40,8 @@ export const plausibleClocks = (state: State): HeardClock[] =>
       !hasGoneBack(state, host, state.wall + offsetMs, state.table.hosts.get(host)?.row.hlc ?? 0),
   );
 
-export const clockOffsets = (state: State): Millis[] => plausibleClocks(state).map(({ offsetMs }) => offsetMs);
+export const clockOffsets = (state: State): Millis[] =>
+  plausibleClocks(state).map(({ offsetMs }) => offsetMs);
 
 /**
  * True if a clock shows a time before `stamp`, which its host has already read or written.

@@ -1,6 +1,6 @@
 /** The attributes of a worker that operators have set or confirmed, as opposed to those of its own record (rule S3). */
 
-import { CONFIRMED_LABEL_PREFIX } from '../../base/formats/labels.ts';
+import { CONFIRMED_ATTR_PREFIX } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { isWorker } from '../../rows/records/member.ts';
@@ -18,13 +18,13 @@ export const entriesUnder = (prefix: string, facts: Record<string, string | null
 
 /** Returns the attributes of a host that operators have confirmed, by their names in constraints. */
 export const confirmedAttributes = (state: State, host: HostId): Record<string, string> =>
-  entriesUnder(CONFIRMED_LABEL_PREFIX, operatorLabels(state, host));
+  entriesUnder(CONFIRMED_ATTR_PREFIX, operatorLabels(state, host));
 
 /** Returns the labels that count for secrets. A label that an operator has removed is empty. */
 export function confirmedLabels(state: State, host: HostId): Record<string, string> {
   if (!isWorker(state.table, host)) return labelsOf(state, host);
   const set = operatorLabels(state, host);
-  const labels = { ...entriesUnder(CONFIRMED_LABEL_PREFIX + NODE_LABELS_PREFIX, set), ...set };
+  const labels = { ...entriesUnder(CONFIRMED_ATTR_PREFIX + NODE_LABELS_PREFIX, set), ...set };
   return Object.fromEntries(Object.entries(labels).map(([key, value]) => [key, value ?? '']));
 }
 

@@ -5,7 +5,7 @@ import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { isWorker } from '../../rows/records/member.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
-import { hostName, hostArgument, knownHosts, labelsOf } from './view.ts';
+import { hostArgument, hostName, knownHosts, labelsOf } from './view.ts';
 
 export const isDemotedOperator = (state: State, host: HostId): boolean =>
   labelsOf(state, host)[ROLE_LABEL] === 'worker' &&

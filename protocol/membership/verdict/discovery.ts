@@ -5,8 +5,8 @@
  * answers there still has to prove its identity.
  */
 
-import { spendBudget } from '../../base/budget.ts';
-import type { SocketAddress, HostId } from '../../base/identity.ts';
+import { takeTokens } from '../../base/budget.ts';
+import type { HostId, SocketAddress } from '../../base/identity.ts';
 import { emit, log, type State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { decode, encode } from '../../base/wire/codec.ts';
@@ -16,6 +16,7 @@ import { decodeChain } from '../../rows/trust/certificate.ts';
 import { keyId } from '../../rows/trust/crypto.ts';
 import { type MemberIdentity, memberFromChain } from '../../rows/trust/members.ts';
 import { feelerIntervalMs } from '../heartbeat/timing.ts';
+import { dialAddressOf } from './reachability.ts';
 import {
   hostAddressOf,
   hostBody,
@@ -23,10 +24,9 @@ import {
   isKnownHost,
   knownHosts,
   liveHosts,
-  noteHostChanged,
   membershipView,
+  noteHostChanged,
 } from './view.ts';
-import { dialAddressOf } from './reachability.ts';
 
 /**
  * Pause between announcements while no host is missing. Hosts announce even then, to test that multicast
@@ -120,7 +120,7 @@ export function hearAnnouncement(state: State, announcement: Uint8Array, address
     ? isMissing(state, host) || hostState(state, host) === 'left'
     : !state.gossip.peers.has(host);
   if (!isWanted) return;
-  if (!spendBudget(state.gossip.budgets, `dial ${host}`, 1, state.now, DIAL)) return;
+  if (!takeTokens(state.gossip.budgets, `dial ${host}`, 1, state.now, DIAL)) return;
   log(state, 'info', 'a missing host has announced itself on this network: dialling it', {
     peer: host,
     address,

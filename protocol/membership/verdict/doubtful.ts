@@ -8,8 +8,8 @@ import { isInSortedList } from '../../base/sorted-list.ts';
 import type { State } from '../../base/state.ts';
 import { lacksAgentOrEngine } from './endpoints.ts';
 import { GRACE_OVER } from './state.ts';
-import { alertsAbout, isAccused, isStillFailed, reportsStalled, isObserverSilenceTrusted } from './verdict.ts';
-import { hostBody, hostState, isKnownHost, directPeers, membershipView } from './view.ts';
+import { isAccused, isObserverSilenceTrusted, isStillFailed, reportsStalled, votesAbout } from './verdict.ts';
+import { directPeers, hostBody, hostState, isKnownHost, membershipView } from './view.ts';
 
 /** A host counts as lately started for this long after its time to resume tasks, so that two more reviews see it. */
 const AFTER_START_MS = 2_000;
@@ -70,7 +70,7 @@ function isCertain(state: State, host: HostId): boolean {
 
 /** True if any observer reports less than `unreachable`. */
 const isContradicted = (state: State, host: HostId): boolean =>
-  [...alertsAbout(state, host).values()].some(({ says }) => says !== 'unreachable');
+  [...votesAbout(state, host).values()].some(({ says }) => says !== 'unreachable');
 
 /**
  * Returns true if a host is in doubt, or has started lately. Its state and the status of its claims can then

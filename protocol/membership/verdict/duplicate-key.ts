@@ -7,11 +7,11 @@
  */
 
 import { tryOr } from '../../base/failures/try-or.ts';
-import type { SocketAddress, HostId } from '../../base/identity.ts';
+import type { HostId, SocketAddress } from '../../base/identity.ts';
 import { log, type State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { decode } from '../../base/wire/codec.ts';
-import { type HostBody, hostKind, MAX_AGENT_STARTS } from '../../rows/records/host.ts';
+import { type HostBody, hostKind, MAX_AGENT_START_COUNT } from '../../rows/records/host.ts';
 import type { Row } from '../../rows/records/row.ts';
 import { rowFingerprint } from '../../rows/records/table.ts';
 
@@ -124,7 +124,7 @@ export function raiseStartCount({ membership: { twin }, wall }: State, isAgain: 
 
 /** Limits the count, so that no clock and no other host can make it too large for the own record. */
 function setStarts(twin: DuplicateKeyState, starts: number): void {
-  twin.starts = Math.min(MAX_AGENT_STARTS, starts);
+  twin.starts = Math.min(MAX_AGENT_START_COUNT, starts);
 }
 
 /**

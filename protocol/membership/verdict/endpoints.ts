@@ -7,21 +7,21 @@
  */
 
 import { ipBlockOf } from '../../base/addresses/range.ts';
-import type { SocketAddress, HostId } from '../../base/identity.ts';
+import type { HostId, SocketAddress } from '../../base/identity.ts';
 import type { ProbeOutcome } from '../../base/input.ts';
 import { isInSortedList } from '../../base/sorted-list.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { type ClaimBody, hasWon, isHealthy } from '../../rows/records/claim.ts';
 import type { RowEntry } from '../../rows/records/kind.ts';
-import { claimsOfOrigin, entriesOf, bodyByOrigin } from '../../rows/records/table.ts';
+import { bodyByOrigin, claimsOfOrigin, entriesOf } from '../../rows/records/table.ts';
 import { writeRow } from '../../rows/records/write.ts';
-import { isObserver } from './accuse.ts';
-import { startTcpProbe, OTHER_SITE_CONNECT_MS } from './probe.ts';
+import { observesHost } from './accuse.ts';
+import { OTHER_SITE_CONNECT_MS, startTcpProbe } from './probe.ts';
 import { isAtOtherSite } from './sites.ts';
 import type { EndpointProbe } from './state.ts';
-import { alertsAbout, votersOn } from './verdict.ts';
-import { hostAddressOf, hostBody, hostState, peerOf, membershipView } from './view.ts';
+import { votersOn, votesAbout } from './verdict.ts';
+import { hostAddressOf, hostBody, hostState, membershipView, peerOf } from './view.ts';
 
 const claimName = (entry: RowEntry<ClaimBody>): string => `${entry.row.id}|${entry.row.group}`;
 
@@ -87,7 +87,7 @@ export function probeEndpoints(state: State): void {
     if (
       isInSortedList(members, host) &&
       lacksAgentOrEngine(state, host) &&
-      (host === state.self || isObserver(state, host))
+      (host === state.self || observesHost(state, host))
     )
       probeEndpointsOf(state, host);
 }
@@ -171,7 +171,7 @@ export function noteDeadEndpoints(state: State, host: HostId): void {
  */
 function isAgreedDead(state: State, host: HostId, claim: string, hasPort: boolean): boolean {
   const voters = votersOn(state, host);
-  const alerts = alertsAbout(state, host);
+  const alerts = votesAbout(state, host);
   const votes = voters.filter(
     (o) =>
       (hasPort && alerts.get(o)?.says === 'unreachable') ||

@@ -21,7 +21,8 @@ export function fullDiskOf(state: State, host: HostId): DiskFullness | undefined
   return load ? fullDiskIn(load) : hostBody(state, host)?.fullDisk;
 }
 
-export const fullDiskForRecord = (state: State): DiskFullness | undefined => fullDiskIn(state.membership.load);
+export const fullDiskForRecord = (state: State): DiskFullness | undefined =>
+  fullDiskIn(state.membership.load);
 
 /** Returns the nearly full data disks for the host record; heartbeats do not carry them. Keeps those in `held` until the first measurement after a start. */
 export function fullDataDisksForRecord(

@@ -6,7 +6,7 @@ import { PREVIOUS_RELEASE } from '../../base/formats/releases.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
-import { hostBody, hostState, hostArgument, presentHosts, sortedNames } from './view.ts';
+import { hostArgument, hostBody, hostState, presentHosts, sortedNames } from './view.ts';
 
 /** The level that this host writes into its record. Feature gates never compare with it, since the next release would close them again. */
 export const RELEASE_LEVEL = 13;
@@ -31,7 +31,10 @@ export const releaseLevelOf = (state: State, host: HostId): number => hostBody(s
 const ownLevel = (state: State): number => state.facts.level ?? 0;
 
 export const meshLevel = (state: State): number =>
-  presentHosts(state).reduce((lowest, host) => Math.min(lowest, releaseLevelOf(state, host)), ownLevel(state));
+  presentHosts(state).reduce(
+    (lowest, host) => Math.min(lowest, releaseLevelOf(state, host)),
+    ownLevel(state),
+  );
 
 /** True if the host runs a release before the previous one. */
 export const isTooOld = (state: State, host: HostId): boolean =>

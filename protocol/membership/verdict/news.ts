@@ -8,7 +8,7 @@ import type { HeartbeatReport } from '../heartbeat/types.ts';
 import { onHeard, onSilent, PING_PAUSE_MS, ping } from './accuse.ts';
 import { isAtOtherSite } from './sites.ts';
 import type { PeerState } from './state.ts';
-import { hostBody, hostState, directPeers, noteHostChanged, peerOf } from './view.ts';
+import { directPeers, hostBody, hostState, noteHostChanged, peerOf } from './view.ts';
 
 /**
  * A longer gap between inputs means that the event loop was blocked, since ticks come more often. The second

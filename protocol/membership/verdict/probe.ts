@@ -1,5 +1,5 @@
 /** TCP connects to other hosts. The core asks for one, and the outcome comes back as an input. */
-import type { SocketAddress, HostId } from '../../base/identity.ts';
+import type { HostId, SocketAddress } from '../../base/identity.ts';
 import { emit, type State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 

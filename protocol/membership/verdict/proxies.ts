@@ -1,6 +1,6 @@
 /** Tells which hosts serve domains. */
 
-import { INGRESS_LABEL } from '../../base/formats/labels.ts';
+import { RUNS_PROXY_LABEL } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { confirmedLabels } from './confirmed.ts';
@@ -11,4 +11,4 @@ import { labelsOf } from './view.ts';
  * by dropping a label that an operator has confirmed (rule S3).
  */
 export const hasProxy = (state: State, host: HostId): boolean =>
-  [labelsOf, confirmedLabels].every((read) => read(state, host)[INGRESS_LABEL]?.toLowerCase() !== 'false');
+  [labelsOf, confirmedLabels].every((read) => read(state, host)[RUNS_PROXY_LABEL]?.toLowerCase() !== 'false');

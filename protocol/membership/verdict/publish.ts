@@ -3,22 +3,22 @@
  * which get heartbeats or feelers. Sends only changes.
  */
 
-import type { LinkTarget } from '../../base/effect.ts';
+import type { PeerEndpoint } from '../../base/effect.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { HostLoad } from '../../base/load.ts';
 import { type SortedListKind, updateSorted } from '../../base/sorted-list.ts';
 import { emit, type State } from '../../base/state.ts';
-import { type TableDigest, isSameDigest } from '../../rows/records/table.ts';
+import { isSameDigest, type TableDigest } from '../../rows/records/table.ts';
 import { sameBytes } from '../../rows/trust/certificate.ts';
 import type { HeartbeatFeed, HeartbeatPeer } from '../heartbeat/types.ts';
-import { isObserver } from './accuse.ts';
+import { observesHost } from './accuse.ts';
 import { releaseLevelOf } from './level.ts';
 import { neighboursOf } from './observers.ts';
+import { dialAddressOf, reachabilityBetween, reachabilityOf } from './reachability.ts';
 import { isAtOtherSite } from './sites.ts';
 import type { MembershipView } from './state.ts';
-import { alertsAbout } from './verdict.ts';
-import { hostsChangedSince, hostState, isKnownHost, membershipView } from './view.ts';
-import { dialAddressOf, reachabilityBetween, reachabilityOf } from './reachability.ts';
+import { votesAbout } from './verdict.ts';
+import { hostState, hostsChangedSince, isKnownHost, membershipView } from './view.ts';
 
 /** Number of failed hosts that are also tried by TCP, in case UDP to them is blocked. */
 const FAILED_LINKS = 4;
@@ -27,14 +27,14 @@ const ALL_FEEL_UP_TO = 16;
 /** The placeholder address of a host behind NAT, which must open the connection itself. */
 const NOWHERE = { address: '', port: 0 };
 
-export function publishLinks(state: State): void {
+export function emitPeerLists(state: State): void {
   const view = membershipView(state);
   const { published } = state.membership;
   if (view !== published.view || state.table.hostChanges !== published.hostChanges) deriveLinks(state, view);
   publishFeed(state);
 }
 
-const TARGETS: SortedListKind<LinkTarget> = {
+const TARGETS: SortedListKind<PeerEndpoint> = {
   idOf: ({ host }) => host,
   isSame: (a, b) => a.address === b.address && a.port === b.port,
 };
@@ -93,14 +93,14 @@ function changedWays({ self }: State, view: MembershipView, earlier: MembershipV
  * of them are alive and none hears the host (rule V20).
  */
 function isToFeel(state: State, { members }: MembershipView, host: HostId): boolean {
-  const alerts = alertsAbout(state, host);
-  if (members.length <= ALL_FEEL_UP_TO || alerts.has(state.self) || isObserver(state, host)) return true;
+  const alerts = votesAbout(state, host);
+  if (members.length <= ALL_FEEL_UP_TO || alerts.has(state.self) || observesHost(state, host)) return true;
   const ofLive = [...alerts].filter(([by]) => hostState(state, by) === 'alive');
   return ofLive.length === 0 || ofLive.some(([, { says }]) => says !== 'unreachable');
 }
 
 /** Returns how another member is reached; undefined for this host, and for hosts that are gone. */
-function linkTarget(state: State, host: HostId): LinkTarget | undefined {
+function linkTarget(state: State, host: HostId): PeerEndpoint | undefined {
   if (host === state.self || hostState(state, host) === 'left' || !isKnownHost(state, host)) return undefined;
   const member = state.gossip.members.get(host);
   const at = dialAddressOf(state, host) ?? NOWHERE;
@@ -129,7 +129,12 @@ function publishFeed(state: State): void {
   emit(state, { kind: 'heartbeat', feed: published.feed });
 }
 
-const isSameFeed = (published: HeartbeatFeed, digest: TableDigest, incarnation: number, load: HostLoad): boolean =>
+const isSameFeed = (
+  published: HeartbeatFeed,
+  digest: TableDigest,
+  incarnation: number,
+  load: HostLoad,
+): boolean =>
   published.incarnation === incarnation &&
   isSameDigest(published.digest, digest) &&
   published.load.cpuMille === load.cpuMille &&
@@ -147,7 +152,8 @@ function heartbeatPeer(state: State, host: HostId, roles: Roles): HeartbeatPeer 
   if (!at || !dh) return undefined;
   const watch = roles.observed.includes(host);
   // A router lets in only the heartbeats of hosts that this one sends to (rule V33).
-  const beat = roles.observers.includes(host) || (watch && reachabilityBetween(state, host, state.self) === 'tunnel');
+  const beat =
+    roles.observers.includes(host) || (watch && reachabilityBetween(state, host, state.self) === 'tunnel');
   const { address, port } = reachabilityOf(state, host) === 'tunnel' ? NOWHERE : at;
   const isEncrypted = isAtOtherSite(state, host) && releaseLevelOf(state, host) >= SITES_LEVEL;
   return { host, address, port, dh, beat, watch, feel: roles.felt.has(host), isEncrypted };

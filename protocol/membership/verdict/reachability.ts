@@ -2,8 +2,8 @@
 
 import { addressIn } from '../../base/addresses/range.ts';
 import { PUBLIC_ADDRESS_LABEL } from '../../base/formats/labels.ts';
-import { readPublicAddresses, isPublicIpv4 } from '../../base/formats/public-address.ts';
-import type { SocketAddress, HostId } from '../../base/identity.ts';
+import { isPublicIpv4, readPublicAddresses } from '../../base/formats/public-address.ts';
+import type { HostId, SocketAddress } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { bodyByOrigin } from '../../rows/records/table.ts';
 import { isSameSite } from './sites.ts';
@@ -21,7 +21,8 @@ export function reachabilityBetween(state: State, from: HostId, to: HostId): Hos
   return publicIpOf(state, from) === undefined ? 'none' : 'tunnel';
 }
 
-export const reachabilityOf = (state: State, host: HostId): HostReachability => reachabilityBetween(state, state.self, host);
+export const reachabilityOf = (state: State, host: HostId): HostReachability =>
+  reachabilityBetween(state, state.self, host);
 
 /** Returns the IPv4 address at which other sites reach the host; undefined behind NAT. A worker's unconfirmed claim is enough, since the host that answers there must still prove its key. */
 export function publicIpOf(state: State, host: HostId): string | undefined {

@@ -1,27 +1,26 @@
 /** Judges hosts, acts on changed verdicts, and opens the slots of failed hosts after their grace (rule C8). */
 import type { HostState } from '../../base/contract/api.ts';
+import type { EventKind } from '../../base/event-kinds.ts';
 import type { HostId } from '../../base/identity.ts';
 import { emit, log, type State } from '../../base/state.ts';
 import { accuseFailed } from './accuse.ts';
 import { hostsToRejudge } from './doubtful.ts';
 import { noteDeadEndpoints } from './endpoints.ts';
+import { emitEvent } from './mesh-event.ts';
+import { isShuttingDown } from './shutdown.ts';
 import { GRACE_OVER, type PeerState } from './state.ts';
-import { alertsAbout, judgeHost } from './verdict.ts';
+import { judgeHost, votersOn, votesAbout } from './verdict.ts';
 import {
+  directPeers,
   hostBody,
   hostName,
   hostState,
   isKnownHost,
-  directPeers,
+  membershipView,
   noteHostChanged,
   peerOf,
-  membershipView,
+  sortedNames,
 } from './view.ts';
-import type { EventKind } from '../../base/event-kinds.ts';
-import { emitEvent } from './mesh-event.ts';
-import { isShuttingDown } from './shutdown.ts';
-import { votersOn } from './verdict.ts';
-import { sortedNames } from './view.ts';
 
 /**
  * Limit of rounds per judgement. Chains of verdicts that depend on each other are shorter, so a verdict that
@@ -112,7 +111,7 @@ function noteFailed(state: State, host: HostId, peer: PeerState): void {
 
 function noteAccused(state: State, host: HostId, peer: PeerState): void {
   let longestMs = -1;
-  for (const { says, silentMs } of alertsAbout(state, host).values())
+  for (const { says, silentMs } of votesAbout(state, host).values())
     if (says !== 'alive') longestMs = Math.max(longestMs, silentMs);
   if (longestMs < 0) {
     peer.accusedSince = null;
@@ -238,7 +237,7 @@ function causeOf(state: State, host: HostId, from: HostState, to: HostState): st
   if (to === 'left') return null;
   if (to === 'failed' && isShuttingDown(state, host)) return 'it was shut down cleanly';
   if (to === 'agent-down' && hostBody(state, host)?.away) return 'its agent was stopped cleanly';
-  const alerts = alertsAbout(state, host);
+  const alerts = votesAbout(state, host);
   const accusers = [...alerts].filter(([, alert]) => alert.says !== 'alive').map(([by]) => by);
   if (accusers.length === 0) return null;
   const voters = votersOn(state, host).length;

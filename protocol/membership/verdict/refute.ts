@@ -4,7 +4,7 @@ import { logNotice } from '../../base/notices.ts';
 import type { State } from '../../base/state.ts';
 import { writeRow } from '../../rows/records/write.ts';
 import { raiseStartCount } from './duplicate-key.ts';
-import { alertsAbout, OBJECTION_WINDOW_MS, votersOn } from './verdict.ts';
+import { OBJECTION_WINDOW_MS, votersOn, votesAbout } from './verdict.ts';
 import { hostBody, hostState } from './view.ts';
 
 const PAUSE_MS = 1_000;
@@ -19,7 +19,7 @@ export function refute(state: State): void {
   const { membership } = state;
   const body = hostBody(state, state.self);
   if (!body || body.left) return;
-  const alerts = [...alertsAbout(state, state.self)].filter(([by]) => hostState(state, by) !== 'failed');
+  const alerts = [...votesAbout(state, state.self)].filter(([by]) => hostState(state, by) !== 'failed');
   const accusers = alerts.flatMap(([by, { says }]) => (says === 'alive' ? [] : [by]));
   membership.accusedAt = accusers.length === 0 ? null : (membership.accusedAt ?? state.now);
   if (membership.accusedAt === null || mayBeContradicted(state, accusers, membership.accusedAt)) return;
@@ -40,4 +40,6 @@ export function refute(state: State): void {
  * Objections arrive within `OBJECTION_WINDOW_MS`.
  */
 const mayBeContradicted = (state: State, accusers: HostId[], accusedAt: number): boolean =>
-  accusers.length === 1 && votersOn(state, state.self).length > 1 && state.now - accusedAt < OBJECTION_WINDOW_MS;
+  accusers.length === 1 &&
+  votersOn(state, state.self).length > 1 &&
+  state.now - accusedAt < OBJECTION_WINDOW_MS;

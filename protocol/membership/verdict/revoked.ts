@@ -7,10 +7,10 @@ import { encode } from '../../base/wire/codec.ts';
 import type { RowEntry } from '../../rows/records/kind.ts';
 import { certificateChain } from '../../rows/records/member.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
-import { REVOCATION_HASH_BYTES, type RevocationBody } from '../../rows/records/revocation.ts';
+import { type KeyRevocationBody, REVOCATION_HASH_BYTES } from '../../rows/records/revocation.ts';
 import { type Row, rowKey } from '../../rows/records/row.ts';
 import { entriesOf } from '../../rows/records/table.ts';
-import { type MeshCertificate, decodeChain } from '../../rows/trust/certificate.ts';
+import { decodeChain, type MeshCertificate } from '../../rows/trust/certificate.ts';
 import { keyId } from '../../rows/trust/crypto.ts';
 
 /** The union of the keep lists in all revocations of one key. `isComplete`: all pieces of at least one list are here. */
@@ -30,7 +30,7 @@ export function revocationKeepList({ table }: State, host: HostId): Kept | undef
   return kept;
 }
 
-function unite(entries: readonly RowEntry<RevocationBody>[]): Kept {
+function unite(entries: readonly RowEntry<KeyRevocationBody>[]): Kept {
   const hashes = new Set<string>();
   for (const { body } of entries)
     for (let at = 0; at < body.kept.length; at += REVOCATION_HASH_BYTES)
@@ -52,7 +52,8 @@ export const rowHash = (state: State, row: Row): Uint8Array =>
 /** Identifies a row by its key alone. In a keep list it means that some version of the row stays valid. */
 export const rowKeyHash = (state: State, row: Row): Uint8Array => hashOf(state, ['key', rowKey(row)]);
 
-export const survivesRevocation = ({ hashes }: Kept, hash: Uint8Array): boolean => hashes.has(toBase64url(hash));
+export const survivesRevocation = ({ hashes }: Kept, hash: Uint8Array): boolean =>
+  hashes.has(toBase64url(hash));
 
 /** One step of a chain: `by` has signed the invite of `host`. `hash` stands for the certificate of `host`. */
 interface ChainStep {
@@ -96,14 +97,17 @@ const isVoidStep = (state: State, step: ChainStep): boolean =>
 
 /** True if a revoked key has admitted a host of this verified chain, and no revocation lists that host. */
 export const isChainRevoked = (state: State, chain: Uint8Array | undefined): boolean =>
-  state.table.kinds.has('revocation') && admissionStepsOf(state, chain).some((step) => isVoidStep(state, step));
+  state.table.kinds.has('revocation') &&
+  admissionStepsOf(state, chain).some((step) => isVoidStep(state, step));
 
 const isRemoved = (state: State, host: HostId): boolean =>
   isRemovedHost(state.table, host) || revocationKeepList(state, host) !== undefined;
 
 /** True if the host was removed, or is void together with the host that admitted it. */
 export const isRevoked = (state: State, host: HostId): boolean =>
-  isRemoved(state, host) || state.gossip.voided.has(host) || isChainRevoked(state, certificateChain(state.table, host));
+  isRemoved(state, host) ||
+  state.gossip.voided.has(host) ||
+  isChainRevoked(state, certificateChain(state.table, host));
 
 /**
  * True if the verified chain of a host or invite proves nothing any more. While the list of a removed inviter is missing, only

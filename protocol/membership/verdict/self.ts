@@ -4,17 +4,17 @@ import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { isReleased } from '../../rows/records/claim.ts';
-import { type HostBody, MAX_REPORTED_LINKS, truncateMissingRequirements } from '../../rows/records/host.ts';
+import { type HostBody, MAX_REPORTED_LINKS, truncateRequirements } from '../../rows/records/host.ts';
 import type { RecordBodies } from '../../rows/records/index.ts';
 import type { RowEntry } from '../../rows/records/kind.ts';
-import { claimsOfOrigin, entriesOf, bodyByOrigin } from '../../rows/records/table.ts';
+import { bodyByOrigin, claimsOfOrigin, entriesOf } from '../../rows/records/table.ts';
 import { writeRow } from '../../rows/records/write.ts';
 import { strainForRecord } from './condition.ts';
+import { boundedWall, ownStartNonce } from './duplicate-key.ts';
 import { fullDataDisksForRecord, fullDiskForRecord } from './full-disk.ts';
 import { clockSetBackForRecord } from './set-back.ts';
 import { markShutdownEnded } from './shutdown.ts';
 import { steadyLoadForRecord } from './steady-load.ts';
-import { boundedWall, ownStartNonce } from './duplicate-key.ts';
 import { hostBody, knownHosts } from './view.ts';
 
 /**
@@ -88,7 +88,9 @@ function describeHost(state: State, held: HostBody | undefined): HostBody {
     shut: state.network.up?.blocked?.slice(0, 50).map((line) => line.slice(0, 300)),
     noOverlay: state.network.failure?.slice(0, 300),
     unlinked: state.gossip.unlinked.length > 0 ? state.gossip.unlinked : undefined,
-    narrow: state.network.up?.narrow?.length ? state.network.up.narrow.slice(0, MAX_REPORTED_LINKS) : undefined,
+    narrow: state.network.up?.narrow?.length
+      ? state.network.up.narrow.slice(0, MAX_REPORTED_LINKS)
+      : undefined,
     fullDisk: fullDiskForRecord(state),
     fullDataDisks: fullDataDisksForRecord(state, held),
     proxyFails: state.local.proxyFault !== null || undefined,
@@ -122,7 +124,7 @@ function lacksOf({ local }: State): HostBody['lacks'] {
   const missing = [...local.requirements.known]
     .flatMap(([requirement, isHere]) => (isHere ? [] : requirement))
     .sort();
-  return missing.length > 0 ? truncateMissingRequirements(missing) : undefined;
+  return missing.length > 0 ? truncateRequirements(missing) : undefined;
 }
 
 /**

@@ -6,7 +6,7 @@ import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { hlcWall, type Millis } from '../../base/time.ts';
 import type { HostBody } from '../../rows/records/host.ts';
-import { heardClocks, EARLIEST_VALID_WALL_MS } from './clocks.ts';
+import { EARLIEST_VALID_WALL_MS, heardClocks } from './clocks.ts';
 import { hostBody, presentHosts } from './view.ts';
 
 type SetBack = HostBody['setBack'];

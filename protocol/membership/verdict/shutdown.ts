@@ -10,7 +10,7 @@ import { hostBody, hostState, isDrained } from './view.ts';
 /** A host that reboots is expected back within this time. */
 export const REBOOT_ALLOWANCE_MS = 600_000;
 /** After a reboot, the host's tasks have this long to start. */
-export const REBOOT_RECOVERY_MS = 120_000;
+export const START_AFTER_REBOOT_MS = 120_000;
 
 /** Times are by this host's monotonic clock. */
 export interface ObservedShutdown {
@@ -22,7 +22,7 @@ export interface ObservedShutdown {
 
 /** A host that reboots again and again gets no more time than for one reboot, whatever its record says. */
 const isOverdue = ({ now, local }: State, host: HostId): boolean =>
-  now - (local.shutdowns.get(host)?.since ?? now) >= REBOOT_ALLOWANCE_MS + REBOOT_RECOVERY_MS;
+  now - (local.shutdowns.get(host)?.since ?? now) >= REBOOT_ALLOWANCE_MS + START_AFTER_REBOOT_MS;
 
 export const integerWallMs = ({ wall }: State): Millis => Math.max(0, Math.floor(wall));
 
@@ -38,15 +38,19 @@ export function shutdownOf(state: State, host: HostId): HostShutdown | undefined
 export const isShuttingDown = (state: State, host: HostId): boolean => shutdownOf(state, host) !== undefined;
 
 /** True once this host stops the tasks that stay, and starts no more. */
-export const isStoppingAllTasks = (state: State): boolean => shutdownOf(state, state.self)?.isStopping === true;
+export const isStoppingAllTasks = (state: State): boolean =>
+  shutdownOf(state, state.self)?.isStopping === true;
 
-export const markShutdownEnded = (state: State, shutdown: HostShutdown | undefined): HostShutdown | undefined =>
-  shutdown && { ...shutdown, backAt: shutdown.backAt ?? integerWallMs(state) };
+export const markShutdownEnded = (
+  state: State,
+  shutdown: HostShutdown | undefined,
+): HostShutdown | undefined => shutdown && { ...shutdown, backAt: shutdown.backAt ?? integerWallMs(state) };
 
 /** Returns the host's shutdown while its absence is expected. A host that was powered off without a drain is not expected back. */
 export function expectedShutdown(state: State, host: HostId): HostShutdown | undefined {
   const shutdown = shutdownOf(state, host);
-  if (!shutdown || msSince(state, shutdown.since) >= REBOOT_ALLOWANCE_MS || isOverdue(state, host)) return undefined;
+  if (!shutdown || msSince(state, shutdown.since) >= REBOOT_ALLOWANCE_MS || isOverdue(state, host))
+    return undefined;
   const isOffForGood = shutdown.isPowerOff && hostState(state, host) === 'failed' && !isDrained(state, host);
   return isOffForGood ? undefined : shutdown;
 }
@@ -58,7 +62,8 @@ export function msSinceReboot(state: State, host: HostId): Millis {
   return state.now - (state.local.shutdowns.get(host)?.backSince ?? state.now);
 }
 
-export const isJustRebooted = (state: State, host: HostId): boolean => msSinceReboot(state, host) < REBOOT_RECOVERY_MS;
+export const isJustRebooted = (state: State, host: HostId): boolean =>
+  msSinceReboot(state, host) < START_AFTER_REBOOT_MS;
 
 /** True from the beginning of an expected absence until the host has had time to start its tasks. */
 export const isRebooting = (state: State, host: HostId): boolean =>

@@ -4,16 +4,16 @@
  */
 
 import type { HostState } from '../../base/contract/api.ts';
-import type { LinkTarget } from '../../base/effect.ts';
+import type { PeerEndpoint } from '../../base/effect.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { HostLoad } from '../../base/load.ts';
 import type { Millis } from '../../base/time.ts';
 import type { HostBody } from '../../rows/records/host.ts';
 import type { Availability } from '../../rows/records/node.ts';
 import type { HeartbeatFeed, HeartbeatPeer } from '../heartbeat/types.ts';
+import { createDuplicateKeyState, type DuplicateKeyState } from './duplicate-key.ts';
 import type { ProbeTarget } from './probe.ts';
 import { createRings, type Rings } from './rings.ts';
-import { createDuplicateKeyState, type DuplicateKeyState } from './duplicate-key.ts';
 
 /** Value of `opensAt` after the grace. The slots then stay open, whichever hosts fail later. */
 export const GRACE_OVER = Number.NEGATIVE_INFINITY;
@@ -117,8 +117,8 @@ interface Published {
   /** the view and the table's `hostChanges` from which links and peers were computed */
   view: MembershipView;
   hostChanges: number;
-  ring: readonly LinkTarget[];
-  known: readonly LinkTarget[];
+  ring: readonly PeerEndpoint[];
+  known: readonly PeerEndpoint[];
   peers: readonly HeartbeatPeer[];
   /** hosts among `peers` that get datagrams or are watched */
   active: readonly HostId[];

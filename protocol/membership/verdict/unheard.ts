@@ -1,6 +1,6 @@
 /** Warns when hosts are connected by TCP but their heartbeats do not arrive, usually because a firewall blocks UDP. */
 import type { State } from '../../base/state.ts';
-import { isObserver } from './accuse.ts';
+import { observesHost } from './accuse.ts';
 import { hostName, hostState, knownHosts } from './view.ts';
 
 /** Heartbeats come every second, so a silence of this length means that they are blocked. */
@@ -10,7 +10,7 @@ const SILENCE_MS = 10_000;
 export function blockedUdpWarning(state: State): string | null {
   const silent = knownHosts(state).filter((host) => {
     const peer = state.membership.peers.get(host);
-    const isUp = hostState(state, host) === 'alive' && isObserver(state, host);
+    const isUp = hostState(state, host) === 'alive' && observesHost(state, host);
     return isUp && peer?.clockOriginMs === null && state.now - peer.stateSince > SILENCE_MS;
   });
   if (silent.length === 0) return null;

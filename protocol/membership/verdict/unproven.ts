@@ -1,13 +1,13 @@
 /** Lists the members with which a joining host has not yet verified that it can communicate. */
 
-import type { SocketAddress, HostId } from '../../base/identity.ts';
+import type { HostId, SocketAddress } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { neighboursOf } from './observers.ts';
-import { alertsAbout } from './verdict.ts';
-import { hostBody, hostName, hostState, knownHosts } from './view.ts';
 import { dialAddressOf, reachabilityOf } from './reachability.ts';
+import { votesAbout } from './verdict.ts';
+import { hostBody, hostName, hostState, knownHosts } from './view.ts';
 
-export interface UnverifiedMember extends SocketAddress {
+export interface UnreachedMember extends SocketAddress {
   host: HostId;
   name: string;
   /** `starting`: the member is joining too, or has never had an engine; `down`: other members miss it too */
@@ -18,7 +18,7 @@ export interface UnverifiedMember extends SocketAddress {
   isBehindNat: boolean;
 }
 
-export function unverifiedMembers(state: State): UnverifiedMember[] {
+export function unreachedMembers(state: State): UnreachedMember[] {
   const { observed, observers } = neighboursOf(state);
   // A mesh in which no host has an engine yet must be checked too.
   const hasWorker = knownHosts(state).some(
@@ -44,12 +44,13 @@ export function unverifiedMembers(state: State): UnverifiedMember[] {
 }
 
 /** True if the host has never had an engine. A joining host starts its engine only after checking its connections. */
-export const isHostJoining = (state: State, host: HostId): boolean => hostBody(state, host)?.engineStart === '';
+export const isHostJoining = (state: State, host: HostId): boolean =>
+  hostBody(state, host)?.engineStart === '';
 
 /** Accusations of joining hosts do not count, since the fault may be their own. */
 function isDown(state: State, host: HostId): boolean {
   if (hostBody(state, host)?.away) return true;
-  const isAccused = [...alertsAbout(state, host)].some(
+  const isAccused = [...votesAbout(state, host)].some(
     ([by, { says }]) => says !== 'alive' && by !== state.self && !isHostJoining(state, by),
   );
   return isAccused && ['failed', 'agent-down', 'stalled'].includes(hostState(state, host));

@@ -1,7 +1,7 @@
 /** The membership as the rest of the core reads it: which hosts exist, their verdicts, labels and addresses. */
 
 import type { HostState } from '../../base/contract/api.ts';
-import { CONFIRMED_LABEL_PREFIX, SITE_LABEL } from '../../base/formats/labels.ts';
+import { CONFIRMED_ATTR_PREFIX, SITE_LABEL } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { HostLoad } from '../../base/load.ts';
 import { ID_LIST_KIND, isInSortedList, updateSorted } from '../../base/sorted-list.ts';
@@ -13,7 +13,7 @@ import { isRemovedHost } from '../../rows/records/merge.ts';
 import type { Availability } from '../../rows/records/node.ts';
 import { entriesOf, latestEntry } from '../../rows/records/table.ts';
 import { createRings } from './rings.ts';
-import { createPeer, type PeerState, type MembershipView } from './state.ts';
+import { createPeer, type MembershipView, type PeerState } from './state.ts';
 
 /**
  * Returns all hosts that have a host record and were not removed by an operator, this host included. Sorted, so
@@ -24,7 +24,9 @@ export function knownHosts({ table, membership }: State): readonly HostId[] {
   const hosts = [...table.unlisted].sort();
   table.unlisted = new Set();
   const exists = (host: HostId): boolean => table.hosts.has(host) && !isRemovedHost(table, host);
-  table.knownHosts = updateSorted(ID_LIST_KIND, table.knownHosts, hosts, (host) => (exists(host) ? host : undefined));
+  table.knownHosts = updateSorted(ID_LIST_KIND, table.knownHosts, hosts, (host) =>
+    exists(host) ? host : undefined,
+  );
   for (const host of hosts) noteHostChanged({ membership }, host);
   return table.knownHosts;
 }
@@ -128,7 +130,11 @@ export function membershipView(state: State): MembershipView {
   return membership.view;
 }
 
-function revisedSites(state: State, before: MembershipView['sites'], changed: readonly HostId[]): MembershipView['sites'] {
+function revisedSites(
+  state: State,
+  before: MembershipView['sites'],
+  changed: readonly HostId[],
+): MembershipView['sites'] {
   const moved = changed.filter((host) => readSite(state, host) !== (before.get(host) ?? ''));
   if (moved.length === 0) return before;
   const hosts = [...before.keys(), ...moved].sort();
@@ -198,7 +204,7 @@ export function labelsOf(state: State, host: HostId): Record<string, string> {
 
 function readLabels(state: State, host: HostId): Record<string, string> {
   const labels = Object.entries({ ...hostBody(state, host)?.labels, ...operatorLabels(state, host) }).filter(
-    (label): label is [string, string] => label[1] !== null && !label[0].startsWith(CONFIRMED_LABEL_PREFIX),
+    (label): label is [string, string] => label[1] !== null && !label[0].startsWith(CONFIRMED_ATTR_PREFIX),
   );
   // Sort the labels, so that their order does not depend on the order in which rows arrived.
   return Object.fromEntries(labels.sort(([a], [b]) => (a < b ? -1 : 1)));
@@ -210,7 +216,10 @@ export function operatorLabels({ table }: State, host: HostId): Record<string, s
   const labels = [...groups]
     .filter(isLabelGroup)
     .sort()
-    .map((group) => [labelKeyOfGroup(group), latestEntry(table, 'node', host, group)?.body.value ?? null] as const);
+    .map(
+      (group) =>
+        [labelKeyOfGroup(group), latestEntry(table, 'node', host, group)?.body.value ?? null] as const,
+    );
   return Object.fromEntries(labels);
 }
 

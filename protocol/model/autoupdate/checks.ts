@@ -6,8 +6,8 @@ import { integer, list, nullable, object, optional, text } from '../../base/wire
 import { readDuty } from '../../rows/records/duty.ts';
 import { MAX_PLATFORMS } from '../services/platforms.ts';
 
-export const MAX_SWITCHED_SERVICES = 100;
-export const MAX_UNFIT_SERVICES = 20;
+export const MAX_SERVICES_OFF_DIGEST = 100;
+export const MAX_UNFIT_FOR_DIGEST = 20;
 export const MAX_CHECK_ERROR_LENGTH = 500;
 
 const shape = object({
@@ -20,11 +20,13 @@ const shape = object({
   /** empty: the platforms are not known */
   platforms: list(text(40), MAX_PLATFORMS),
   /** ids of the services that have switched away from this digest; their history forgets that after ten versions */
-  left: list(text(30), MAX_SWITCHED_SERVICES),
+  left: list(text(30), MAX_SERVICES_OFF_DIGEST),
   /** services whose hosts cannot run this digest */
-  unfit: list(object({ id: text(30), why: text(MAX_CHECK_ERROR_LENGTH) }), MAX_UNFIT_SERVICES),
+  unfit: list(object({ id: text(30), why: text(MAX_CHECK_ERROR_LENGTH) }), MAX_UNFIT_FOR_DIGEST),
   /** the stacks whose backup before a release is not made yet, each with its last failure (rule G14) */
-  backups: optional(list(object({ stack: text(300), error: nullable(text(MAX_CHECK_ERROR_LENGTH)) }), MAX_UNFIT_SERVICES)),
+  backups: optional(
+    list(object({ stack: text(300), error: nullable(text(MAX_CHECK_ERROR_LENGTH)) }), MAX_UNFIT_FOR_DIGEST),
+  ),
 });
 export type LastImageCheck = ReturnType<typeof shape>;
 
@@ -36,4 +38,5 @@ export const imageCheckSubject = (tag: string): { name: string; id: string } => 
   id: 'tag',
 });
 
-export const readImageCheck = ({ table }: State, tag: string) => readDuty(table, IMAGE_CHECK_DUTY, imageCheckSubject(tag));
+export const readImageCheck = ({ table }: State, tag: string) =>
+  readDuty(table, IMAGE_CHECK_DUTY, imageCheckSubject(tag));

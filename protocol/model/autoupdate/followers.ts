@@ -1,7 +1,7 @@
 /** Finds the services that an automatic update changes, and the order among them. */
 import type { Dependency } from '../../base/contract/services.ts';
 import type { State } from '../../base/state.ts';
-import { serviceIdOf, type Service } from '../services/read.ts';
+import { type Service, serviceIdOf } from '../services/read.ts';
 
 /** Returns the other services that restart after these, by `restart: true` in `depends_on` (rule C26). */
 export function restartingDependants({ services }: State, updated: readonly Service[]): Service[] {

@@ -6,8 +6,8 @@ import { MAX_REFUSED_DIGESTS, restoredRefusedDigests } from '../services/auto-re
 import { serviceVersions } from '../services/history.ts';
 import { droppedReleaseImage } from '../services/next-release.ts';
 import type { Service } from '../services/read.ts';
-import { readImageCheck, type LastImageCheck } from './checks.ts';
-import { serviceImage, type AutoUpdateSet } from './sets.ts';
+import { type LastImageCheck, readImageCheck } from './checks.ts';
+import { type AutoUpdateSet, serviceImage } from './sets.ts';
 
 /** True if the service has this digest, or a release that waits will give it to the service. */
 export const hasImageDigest = (service: Service, digest: string): boolean =>

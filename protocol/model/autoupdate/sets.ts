@@ -1,10 +1,10 @@
 /** Finds the services that get the new images of one tag together, and says why some may not (rule I1). */
 import type { AutoUpdateSettings } from '../../base/contract/auto-update.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { readAutoUpdateLabel, AUTO_UPDATE_OFF } from '../../base/formats/auto-update.ts';
+import { AUTO_UPDATE_OFF, readAutoUpdateLabel } from '../../base/formats/auto-update.ts';
 import { httpCheckOf } from '../../base/formats/check.ts';
 import { familiarImage, isImageId, withoutDigest } from '../../base/formats/image-name.ts';
-import { PULL_POLICY_LABEL, AUTO_UPDATE_LABEL } from '../../base/formats/labels.ts';
+import { AUTO_UPDATE_LABEL, PULL_POLICY_LABEL } from '../../base/formats/labels.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
 import type { State } from '../../base/state.ts';
 import { hasBuiltImage } from '../services/options/built.ts';
@@ -17,7 +17,8 @@ interface Specified {
 }
 
 /** All services of a stack with one tag, of which at least one has the label. A service without a stack is a set of its own. */
-export interface AutoUpdateSet<T extends Specified = Service> extends Omit<AutoUpdateSettings, 'withVolumes'> {
+export interface AutoUpdateSet<T extends Specified = Service>
+  extends Omit<AutoUpdateSettings, 'withVolumes'> {
   tag: string;
   stack: string | null;
   members: T[];
@@ -32,7 +33,8 @@ const mayFollow = (service: Specified): boolean => labelOf(service) !== AUTO_UPD
 export const asksForAutoUpdates = (service: Specified): boolean =>
   labelOf(service) !== undefined && mayFollow(service);
 
-const settingsOf = (service: Specified): AutoUpdateSettings | null => readAutoUpdateLabel(labelOf(service) ?? '');
+const settingsOf = (service: Specified): AutoUpdateSettings | null =>
+  readAutoUpdateLabel(labelOf(service) ?? '');
 
 export function groupUpdateSets<T extends Specified>(services: readonly T[]): AutoUpdateSet<T>[] {
   if (!services.some(asksForAutoUpdates)) return [];
@@ -48,7 +50,8 @@ export function groupUpdateSets<T extends Specified>(services: readonly T[]): Au
   });
 }
 
-export const autoUpdateSets = ({ services }: State): AutoUpdateSet[] => groupUpdateSets([...services.values()]);
+export const autoUpdateSets = ({ services }: State): AutoUpdateSet[] =>
+  groupUpdateSets([...services.values()]);
 
 /**
  * True for the job modes, and for a service that another member waits for to complete, such as a migration. It ignores `runs`:
@@ -84,7 +87,8 @@ export function autoUpdateRefusal(member: Specified, members: readonly Specified
 }
 
 function imageFault(member: Specified): string | null {
-  if (hasBuiltImage(member.spec)) return 'its image is built and not in a registry: push it, and remove `build`';
+  if (hasBuiltImage(member.spec))
+    return 'its image is built and not in a registry: push it, and remove `build`';
   if (member.spec.Labels?.[PULL_POLICY_LABEL] === 'never')
     return 'hosts never pull its image: remove `pull_policy: never`';
   return tagOf(member).includes('@') || isImageId(tagOf(member)) ? PINNED_IMAGE_FAULT : null;

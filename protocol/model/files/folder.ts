@@ -2,13 +2,13 @@
 import { decode, encode } from '../../base/wire/codec.ts';
 import {
   bytes,
-  type Validator,
   integer,
   list,
   object,
   optional,
   ShapeError,
   text,
+  type Validator,
 } from '../../base/wire/shape.ts';
 
 /** Maximum number of files and folders in one packed folder. */

@@ -18,7 +18,8 @@ export function isExposedToRemoved(state: State, kind: FileKind, name: string): 
 }
 
 /** Lists the targets of alerts whose address removed hosts could read, with the names of these hosts. */
-export const exposedAlertTargets = (state: State) => objectsExposedToRemoved<AlertTarget>(state, alertTargetType);
+export const exposedAlertTargets = (state: State) =>
+  objectsExposedToRemoved<AlertTarget>(state, alertTargetType);
 
 export const objectsExposedToRemoved = <T>(
   state: State,

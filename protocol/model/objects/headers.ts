@@ -2,7 +2,7 @@
 
 import { hlcOfStamp } from '../../base/time.ts';
 import { FILE_GROUPS, NETWORK_GROUP, OBJECT_GROUP } from '../../rows/records/object.ts';
-import { rowIds, latestEntry, type Table } from '../../rows/records/table.ts';
+import { latestEntry, rowIds, type Table } from '../../rows/records/table.ts';
 import type { ObjectHeader } from './formats/format.ts';
 
 const GROUPS = [FILE_GROUPS.about, OBJECT_GROUP, NETWORK_GROUP];

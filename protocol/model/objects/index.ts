@@ -9,18 +9,18 @@ import { alertPauseType } from './types/alert-pause.ts';
 import { backedUpReleasesType } from './types/backed-up-releases.ts';
 import { backupRequestType } from './types/backup-request.ts';
 import { certificateType } from './types/certificate.ts';
-import { acmeChallengeType } from './types/challenge.ts';
+import { acmeThumbprintType } from './types/challenge.ts';
 import { configType } from './types/config.ts';
 import { dataRewindsType } from './types/data-returns.ts';
-import { dnsZoneType, zoneCheckType } from './types/dns-zone.ts';
+import { publicZoneType, zoneCheckRequestType } from './types/dns-zone.ts';
 import { domainSettingsType } from './types/domain-settings.ts';
 import { drillResultType } from './types/drill-result.ts';
 import { encryptionType } from './types/encryption.ts';
 import { failoverType } from './types/failover.ts';
 import { inviteListType, removedInviteType } from './types/invite.ts';
 import { registryLoginType } from './types/login.ts';
-import { backupHoldType, meshBackupType, meshBackupKeyType } from './types/mesh-backup.ts';
-import { meshSettingType } from './types/mesh-setting.ts';
+import { backupHoldType, meshBackupKeyType, meshBackupType } from './types/mesh-backup.ts';
+import { swarmSettingType } from './types/mesh-setting.ts';
 import { muteType } from './types/mute.ts';
 import { networkType } from './types/network.ts';
 import { acmeOrderType } from './types/order.ts';
@@ -28,29 +28,29 @@ import { secretType } from './types/secret.ts';
 import { stackDeploysType } from './types/stack-deploys.ts';
 import { stackFileType } from './types/stack-file.ts';
 import { stackGrantsType } from './types/stack-grants.ts';
-import { stackVolumesType } from './types/stack-volumes.ts';
+import { createdVolumesType } from './types/stack-volumes.ts';
 import { alertTargetType } from './types/target.ts';
-import { removedUserType, meshUserType } from './types/user.ts';
+import { meshUserType, removedUserType } from './types/user.ts';
 
 /** the types that the API serves under `/files`, by their `kind` there */
-export const FILE_OBJECT_TYPES = {
+export const FILES_API_TYPES = {
   config: configType,
   secret: secretType,
   login: registryLoginType,
   settings: domainSettingsType,
   account: acmeAccountType,
-  challenge: acmeChallengeType,
+  challenge: acmeThumbprintType,
   order: acmeOrderType,
   certificate: certificateType,
 } satisfies Record<FileKind, ObjectType>;
 
 // biome-ignore format: one line for each type
 export const OBJECT_TYPES: ObjectType[] = [
-  ...Object.values(FILE_OBJECT_TYPES),
+  ...Object.values(FILES_API_TYPES),
   encryptionType,
   inviteListType,
   removedInviteType,
-  meshSettingType,
+  swarmSettingType,
   networkType,
   alertTargetType,
   alertPauseType,
@@ -66,16 +66,17 @@ export const OBJECT_TYPES: ObjectType[] = [
   abandonedCopyType,
   stackDeploysType,
   stackFileType,
-  dnsZoneType,
-  zoneCheckType,
+  publicZoneType,
+  zoneCheckRequestType,
   accessRuleType,
   domainRuleType,
   publishedConsoleType,
   meshUserType,
   removedUserType,
-  stackVolumesType,
+  createdVolumesType,
   stackGrantsType,
 ];
 
 /** Undefined for a type that only a later version knows. */
-export const objectTypeNamed = (word: string): ObjectType | undefined => OBJECT_TYPES.find(({ type }) => type === word);
+export const objectTypeNamed = (word: string): ObjectType | undefined =>
+  OBJECT_TYPES.find(({ type }) => type === word);

@@ -92,7 +92,8 @@ export function writeObjectKeys(
   }
   // Write only a change. No key can be encrypted for a host whose certificate has an invalid X25519 key, so
   // the row would otherwise be written again and again.
-  if (!sameValue(boxes, own)) writeAtStamp(state, 'service', id, OBJECT_KEYS_GROUP, { writes: 1, value: boxes });
+  if (!sameValue(boxes, own))
+    writeAtStamp(state, 'service', id, OBJECT_KEYS_GROUP, { writes: 1, value: boxes });
 }
 
 /**

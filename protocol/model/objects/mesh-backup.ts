@@ -6,12 +6,19 @@ import type { State } from '../../base/state.ts';
 import { shellQuote } from '../../base/text/shell-word.ts';
 import { isOperator } from './readers.ts';
 import { loadObject } from './store.ts';
-import { backupHoldType, type BackupHold, meshBackupType, meshBackupKeyType, MESH_OBJECT_NAME } from './types/mesh-backup.ts';
+import {
+  type BackupHold,
+  backupHoldType,
+  MESH_BACKUP_OBJECT_NAME,
+  meshBackupKeyType,
+  meshBackupType,
+} from './types/mesh-backup.ts';
 
-export const meshBackupOf = (state: State): MeshBackupSettings | null => loadObject(state, meshBackupType, MESH_OBJECT_NAME);
+export const meshBackupOf = (state: State): MeshBackupSettings | null =>
+  loadObject(state, meshBackupType, MESH_BACKUP_OBJECT_NAME);
 
 export function isMeshBackupPassword(state: State, password: string): boolean {
-  const key = loadObject(state, meshBackupKeyType, MESH_OBJECT_NAME);
+  const key = loadObject(state, meshBackupKeyType, MESH_BACKUP_OBJECT_NAME);
   return key !== null && isSameResticPassword(key.password, password);
 }
 
@@ -22,9 +29,10 @@ export function mayOpenRepository(state: State, { to, password }: ResticRepo, ho
   return isOperator(state, host) || !(isOwnAddress || isMeshBackupPassword(state, password));
 }
 
-export const backupHoldsOf = (state: State): BackupHold[] => loadObject(state, backupHoldType, MESH_OBJECT_NAME) ?? [];
+export const backupHoldsOf = (state: State): BackupHold[] =>
+  loadObject(state, backupHoldType, MESH_BACKUP_OBJECT_NAME) ?? [];
 
-export const isHoldFrom = ({ addresses: [first = ''] }: BackupHold, from: string): boolean =>
+export const isHoldFromRepo = ({ addresses: [first = ''] }: BackupHold, from: string): boolean =>
   normalizeRepository(first) === normalizeRepository(from);
 
 /** Returns why nothing may be written at an address, or null. */

@@ -10,11 +10,11 @@ import { OBJECT_GROUP } from '../../rows/records/object.ts';
 import { fileUses } from '../files/uses.ts';
 import { confirmAdvice, unconfirmedConstraints } from '../services/constraints/confirmed.ts';
 import type { Service } from '../services/read.ts';
-import { beginCommand } from '../services/write.ts';
-import { readFileVersion, allFileVersions } from './files/versions.ts';
+import { beginCommandWrites } from '../services/write.ts';
+import { allFileVersions, readFileVersion } from './files/versions.ts';
 import type { ObjectHeader } from './formats/format.ts';
 import { objectHeadersOf } from './headers.ts';
-import { FILE_OBJECT_TYPES, OBJECT_TYPES } from './index.ts';
+import { FILES_API_TYPES, OBJECT_TYPES } from './index.ts';
 import { hasObjectKey, openObjectKey, writeObjectKeys } from './keys.ts';
 import type { ObjectType } from './type.ts';
 import { stackFileType } from './types/stack-file.ts';
@@ -48,7 +48,11 @@ export function secretsReadableBy(state: State, host: HostId): string[] {
 }
 
 /** Returns why this host cannot have the files of a service, or null. */
-export function whyFilesUnreadable(state: State, { spec, constraints }: Service, host: HostId): string | null {
+export function whyFilesUnreadable(
+  state: State,
+  { spec, constraints }: Service,
+  host: HostId,
+): string | null {
   for (const { kind, name, id } of fileUses(spec)) {
     if (!readFileVersion(state.table, id))
       return `${kind} ${name} is missing: run \`shoal ${kind} set ${name}\`, or deploy its stack again`;
@@ -68,7 +72,7 @@ export function whyFilesUnreadable(state: State, { spec, constraints }: Service,
 export function shareObjectKeys(state: State): void {
   if (state.commands.readOnly !== null) return;
   for (const { id, kind } of allFileVersions(state.table)) {
-    const type = FILE_OBJECT_TYPES[kind];
+    const type = FILES_API_TYPES[kind];
     const isAble = (host: HostId): boolean => hasObjectKey(state, id, host);
     if (type.sealedFor && maintainerOf(state, isAble) === state.self) shareKey(state, type, id);
   }
@@ -83,7 +87,7 @@ function shareKey(state: State, type: ObjectType, id: string): void {
   const missing = objectReadersOf(state, type, id).filter((host) => !hasObjectKey(state, id, host));
   const key = missing.length > 0 ? openObjectKey(state, id) : null;
   if (!key) return;
-  beginCommand(state);
+  beginCommandWrites(state);
   writeObjectKeys(state, id, key, missing);
 }
 

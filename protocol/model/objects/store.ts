@@ -1,4 +1,4 @@
-/** Lists, reads, writes and removes the objects of any type. Writes belong into a command, after `beginCommand`. */
+/** Lists, reads, writes and removes the objects of any type. Writes belong into a command, after `beginCommandWrites`. */
 import type { Failure } from '../../base/contract/errors.ts';
 import { failure } from '../../base/failures/errors.ts';
 import type { State } from '../../base/state.ts';
@@ -7,13 +7,18 @@ import { sameValue } from '../../base/wire/same.ts';
 import { ShapeError } from '../../base/wire/shape.ts';
 import type { Row } from '../../rows/records/row.ts';
 import { documentStorageFormat, fileStorageFormat } from './formats/file.ts';
-import type { StorageFormat, ObjectHeader } from './formats/format.ts';
+import type { ObjectHeader, StorageFormat } from './formats/format.ts';
 import { labelStorageFormat } from './formats/label.ts';
 import { networkStorageFormat } from './formats/network.ts';
 import { objectStorageFormat } from './formats/object.ts';
 import type { ObjectType } from './type.ts';
 
-const OLDER = { file: fileStorageFormat, document: documentStorageFormat, network: networkStorageFormat, label: labelStorageFormat };
+const OLDER = {
+  file: fileStorageFormat,
+  document: documentStorageFormat,
+  network: networkStorageFormat,
+  label: labelStorageFormat,
+};
 
 const formatOf = ({ format }: ObjectType): StorageFormat => (format ? OLDER[format] : objectStorageFormat);
 

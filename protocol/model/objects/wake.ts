@@ -4,7 +4,7 @@ import type { State } from '../../base/state.ts';
 import { decode } from '../../base/wire/codec.ts';
 import { markAllServicesDirty } from '../../rows/records/changed.ts';
 import type { Row } from '../../rows/records/row.ts';
-import { objectHeader, isObjectHeaderGroup, objectTypeInRow } from './headers.ts';
+import { isObjectHeaderGroup, objectHeader, objectTypeInRow } from './headers.ts';
 import { objectTypeNamed } from './index.ts';
 
 export function markDirtyForObjects(state: State): void {
@@ -17,6 +17,8 @@ export function markDirtyForObjects(state: State): void {
 
 /** A row that names an object is decoded, since the table has it no more if the object was removed. */
 function typeOfRow({ table }: State, { id, group, body }: Row): string | undefined {
-  const type = isObjectHeaderGroup(group) ? objectTypeInRow(group, Object(decode(body)).value) : objectHeader(table, id)?.type;
+  const type = isObjectHeaderGroup(group)
+    ? objectTypeInRow(group, Object(decode(body)).value)
+    : objectHeader(table, id)?.type;
   return typeof type === 'string' ? type : undefined;
 }

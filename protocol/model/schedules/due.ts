@@ -5,12 +5,19 @@
 
 import { type Slot, slotIndex } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { hlcWall, type Millis, hlcOfStamp } from '../../base/time.ts';
+import { hlcOfStamp, hlcWall, type Millis } from '../../base/time.ts';
 import { clampToPast } from '../../membership/verdict/past.ts';
 import { MAX_RUN_TASKS } from '../../rows/records/run.ts';
 import { serviceChangedAt } from '../services/auto-release.ts';
 import { previousSetup } from '../services/history.ts';
-import { concurrencyOf, SERVICE_GROUPS, isStopped, isGlobal, type Service, stopChangedAt } from '../services/read.ts';
+import {
+  concurrencyOf,
+  isGlobal,
+  isStopped,
+  SERVICE_GROUPS,
+  type Service,
+  stopChangedAt,
+} from '../services/read.ts';
 import { fieldGroupRow } from '../services/rows.ts';
 import { RUN_NOW_GROUP, type Schedule, scheduleOf } from '../services/schedule.ts';
 import { type ScheduledRun, scheduledRuns } from './runs.ts';
@@ -106,7 +113,9 @@ function scheduledSince(
   { expression, zone }: Schedule,
   past: (at: Millis) => Millis,
 ): Millis {
-  const deployedAt = past(service.back?.at ?? serviceChangedAt(table, service.id, hlcOfStamp(service.generation)));
+  const deployedAt = past(
+    service.back?.at ?? serviceChangedAt(table, service.id, hlcOfStamp(service.generation)),
+  );
   const former = previousSetup(table, service.id);
   const before = former && scheduleOf(former.task);
   const isKept = before?.expression === expression && before.zone === zone;

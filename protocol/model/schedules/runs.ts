@@ -9,7 +9,7 @@ import { lacksAgentOrEngine, unattendedSince } from '../../membership/verdict/en
 import { hostBody, hostState } from '../../membership/verdict/view.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import type { RunRecord } from '../../rows/records/run.ts';
-import { entriesOf, bodyByOrigin } from '../../rows/records/table.ts';
+import { bodyByOrigin, entriesOf } from '../../rows/records/table.ts';
 import type { Service } from '../services/read.ts';
 
 const RUNS_KEPT = 10;

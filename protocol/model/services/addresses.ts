@@ -7,11 +7,11 @@ import { hasNetworkMode } from './options/network-mode.ts';
 import { isJobModeOrOneOff } from './parts.ts';
 
 /** The field group with the block of a service. The block is no part of the specification, so a new one replaces no container. */
-export const ADDRESSES_GROUP = 'Addresses';
+export const VIP_BLOCK_GROUP = 'Addresses';
 
 /** Null: an older version has created the service, and no deploy has asked for addresses since (rule L4). */
 export function storedServiceBlock(table: Table, id: string): IpBlock | null {
-  const block = latestEntry(table, 'service', id, ADDRESSES_GROUP)?.body.value;
+  const block = latestEntry(table, 'service', id, VIP_BLOCK_GROUP)?.body.value;
   return isServiceBlock(block) ? block : null;
 }
 

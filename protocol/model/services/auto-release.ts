@@ -48,12 +48,20 @@ export function serviceChangedAt(table: Table, id: string, stamp: Hlc): Millis {
 }
 
 /** Returns the generation that an operator wanted to keep, if the last automatic update did not know of that (rule I2). */
-export function keptGeneration(table: Table, id: string, { stamp }: AutoRelease): Generation | undefined {
+export function operatorKeptGeneration(
+  table: Table,
+  id: string,
+  { stamp }: AutoRelease,
+): Generation | undefined {
   const entry = latestEntry(table, 'service', id, AUTO_ENDED_GROUP);
-  return entry && entry.row.hlc > stamp ? readIfValid(text(80), entry.body.value, AUTO_ENDED_GROUP) : undefined;
+  return entry && entry.row.hlc > stamp
+    ? readIfValid(text(80), entry.body.value, AUTO_ENDED_GROUP)
+    : undefined;
 }
 
 export function restoredRefusedDigests(table: Table, id: string): string[] {
   const entry = latestEntry(table, 'service', id, AUTO_REFUSED_GROUP);
-  return (entry && readIfValid(list(text(140), MAX_REFUSED_DIGESTS), entry.body.value, AUTO_REFUSED_GROUP)) ?? [];
+  return (
+    (entry && readIfValid(list(text(140), MAX_REFUSED_DIGESTS), entry.body.value, AUTO_REFUSED_GROUP)) ?? []
+  );
 }

@@ -61,4 +61,5 @@ export const backupSecretsOf = (spec: ServiceSpec): string[] =>
     credentials === undefined ? password : [password, credentials],
   );
 
-export const backupPlanId = (kind: 'stack' | 'volume' | 'mesh', to: string): string => `${kind} ${hash32(to)}`;
+export const backupPlanId = (kind: 'stack' | 'volume' | 'mesh', to: string): string =>
+  `${kind} ${hash32(to)}`;

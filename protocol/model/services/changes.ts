@@ -5,8 +5,10 @@ import type { PortConfig, ServiceSpec, TaskTemplate } from '../../base/contract/
 import { shortImageName } from '../../base/formats/image-name.ts';
 import {
   ATTACHABLE_LABEL,
+  AUTO_UPDATE_LABEL,
   AUTOSCALE_LABEL,
   BACKUP_LABEL,
+  BUILD_SOURCES_LABEL,
   BUILT_ID_LABEL,
   CHOSEN_PORTS_LABEL,
   CLONE_LABEL,
@@ -15,37 +17,35 @@ import {
   DEFAULT_PORT_LABEL,
   DEPENDS_ON_LABEL,
   DOMAINS_LABEL,
+  DONE_ON_EXIT_LABEL,
   DRILL_LABEL,
   ENCRYPTED_NETWORKS_LABEL,
   EXTERNAL_VOLUMES_LABEL,
   FENCED_LABEL,
-  MAY_FINISH_LABEL,
   LABEL_PREFIX,
   LISTEN_PORTS_LABEL,
   MAX_SYNC_PAUSE_LABEL,
   MESH_SOCKET_LABEL,
   METRICS_LABEL,
-  MOUNT_POINTS_LABEL,
-  RUN_ONCE_LABEL,
   OTHER_WRITERS_LABEL,
   PULL_POLICY_LABEL,
   READS_FOLDERS_LABEL,
   REBALANCE_LABEL,
+  RUN_ONCE_LABEL,
   RUN_POLICY_LABEL,
   SELINUX_LABEL,
   SHARED_FOLDERS_LABEL,
+  SHARED_MOUNTS_LABEL,
   SOCKET_ACCESS_LABEL,
-  BUILD_SOURCES_LABEL,
   STACK_SITE_LABEL,
   STANDBY_LABEL,
   STOPPED_LABEL,
   UNHEALTHY_POLICY_LABEL,
-  AUTO_UPDATE_LABEL,
 } from '../../base/formats/labels.ts';
 import { sameValue } from '../../base/wire/same.ts';
-import { byKey, type ChangedKey, type SpecComparison, compareSpecs, changedKeys } from './compare.ts';
+import { byKey, type ChangedKey, changedKeys, compareSpecs, type SpecComparison } from './compare.ts';
 import { parseCreateLabel } from './options/created.ts';
-import { isGlobal, hasJobMode, portsOf, replicasOf } from './parts.ts';
+import { hasJobMode, isGlobal, portsOf, replicasOf } from './parts.ts';
 
 /** The parts of a specification that containers are made of. A change of them replaces the containers. */
 export interface ContainerSetup {
@@ -137,7 +137,8 @@ function containerLabelChanges({ containerLabels, hasNewImage }: SpecComparison)
     // This label also changes when a built image gives way to one that was not built.
     if (key === BUILT_ID_LABEL && hasNewImage) return [];
     if (key === CREATE_OPTIONS_LABEL) return changedKeys(partsIn(before), partsIn(after)).map(setting);
-    if (key === MESH_SOCKET_LABEL && containerLabels.some((one) => one.key === SOCKET_ACCESS_LABEL)) return [];
+    if (key === MESH_SOCKET_LABEL && containerLabels.some((one) => one.key === SOCKET_ACCESS_LABEL))
+      return [];
     const text = key.startsWith(LABEL_PREFIX)
       ? key.slice(LABEL_PREFIX.length).replaceAll('-', ' ')
       : 'labels';
@@ -191,7 +192,7 @@ const LABELS: Record<string, string> = {
   [LISTEN_PORTS_LABEL]: 'exposed ports',
   [RUN_ONCE_LABEL]: 'repeated runs',
   [RUN_POLICY_LABEL]: 'repeated runs',
-  [MAY_FINISH_LABEL]: 'restart after exit code 0',
+  [DONE_ON_EXIT_LABEL]: 'restart after exit code 0',
   [BUILD_SOURCES_LABEL]: 'build sources',
   [REBALANCE_LABEL]: 'rebalancing',
   [AUTOSCALE_LABEL]: 'autoscaling',
@@ -203,7 +204,7 @@ const LABELS: Record<string, string> = {
   [SHARED_FOLDERS_LABEL]: 'shared folders',
   [DATA_FOLDERS_LABEL]: 'system paths with data',
   [READS_FOLDERS_LABEL]: 'written folders that it reads',
-  [MOUNT_POINTS_LABEL]: 'mount points of shared folders',
+  [SHARED_MOUNTS_LABEL]: 'mount points of shared folders',
   [AUTO_UPDATE_LABEL]: 'automatic updates',
   [BACKUP_LABEL]: 'backups',
   [DRILL_LABEL]: 'drills',

@@ -1,20 +1,19 @@
 /** Checks whether shoal can run a specification. */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { readAutoUpdateLabel, AUTO_UPDATE_OFF } from '../../base/formats/auto-update.ts';
+import { AUTO_UPDATE_OFF, readAutoUpdateLabel } from '../../base/formats/auto-update.ts';
 import { imageNameFault } from '../../base/formats/image-name.ts';
 import {
-  MAY_FINISH_LABEL,
-  INTERNAL_NETWORK_OPTION,
-  RUN_ONCE_LABEL,
-  REBALANCE_LABEL,
   AUTO_UPDATE_LABEL,
+  DONE_ON_EXIT_LABEL,
+  INTERNAL_NETWORK_OPTION,
+  REBALANCE_LABEL,
+  RUN_ONCE_LABEL,
 } from '../../base/formats/labels.ts';
 import { MAX_PORTS } from '../../base/formats/ports.ts';
 import { MAX_REPLICAS } from '../../base/formats/spec.ts';
 import { escapeBreaks } from '../../base/text/line-breaks.ts';
 import {
-  type Validator,
   dictionary,
   integer,
   list,
@@ -24,13 +23,14 @@ import {
   plainObject,
   ShapeError,
   text,
+  type Validator,
 } from '../../base/wire/shape.ts';
 import { parseConstraint } from './constraints/parse.ts';
 import { containerOptionConflict } from './options/conflicts.ts';
 import { withParsedCreateLabel } from './options/created.ts';
-import { containerOptions, checkSpecOptions } from './options/index.ts';
+import { checkSpecOptions, containerOptions } from './options/index.ts';
 import { isObject } from './parts.ts';
-import { taskTemplateFault } from './templates.ts';
+import { placeholderFault } from './templates.ts';
 import { unsupportedKeyFault } from './unapplied.ts';
 import { rollbackConfigShape, updateConfigShape } from './update-policy.ts';
 
@@ -132,7 +132,7 @@ function readUpdatePolicy(value: unknown, known: Record<string, unknown>): void 
 
 function wrongSwitch({ Labels }: ServiceSpec): string | null {
   const isWrong = (key: string): boolean => !['true', 'false', undefined].includes(Labels?.[key]);
-  const key = [REBALANCE_LABEL, RUN_ONCE_LABEL, MAY_FINISH_LABEL].find(isWrong);
+  const key = [REBALANCE_LABEL, RUN_ONCE_LABEL, DONE_ON_EXIT_LABEL].find(isWrong);
   return key ? `label ${key}: expected true or false, found '${Labels?.[key]}'` : null;
 }
 
@@ -154,7 +154,7 @@ export const checkSpec = (value: unknown): Verdict =>
     return (
       wrongSwitch(whole) ??
       wrongUpdate(whole) ??
-      taskTemplateFault((value as ServiceSpec).TaskTemplate) ??
+      placeholderFault((value as ServiceSpec).TaskTemplate) ??
       unsupportedKeyFault(whole, known) ??
       containerOptionConflict(containerOptions(whole))
     );

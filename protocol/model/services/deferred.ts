@@ -4,7 +4,13 @@ import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { Hlc } from '../../base/time.ts';
 import { list, object, oneOf, optional, plainObject, readIfValid, text } from '../../base/wire/shape.ts';
 import { latestEntry, type Table } from '../../rows/records/table.ts';
-import { aliasesOf, attachmentsOrDefault, isInternalOnly, networksOf, withAttachments } from './attachments.ts';
+import {
+  aliasesOf,
+  attachmentsOrDefault,
+  isInternalOnly,
+  networksOf,
+  withAttachments,
+} from './attachments.ts';
 import type { Service } from './read.ts';
 import { withSettings } from './release-settings.ts';
 import { withFormerAccessRule } from './releases.ts';
@@ -47,9 +53,14 @@ export const NO_REMOVALS: DeferredRemovals = {
 };
 
 /** `stamp` is that of the deploy. */
-export function readDeferredRemovals(table: Table, id: string): (DeferredRemovals & { stamp: Hlc }) | undefined {
+export function readDeferredRemovals(
+  table: Table,
+  id: string,
+): (DeferredRemovals & { stamp: Hlc }) | undefined {
   const entry = latestEntry(table, 'service', id, DEFERRED_REMOVALS_GROUP);
-  const removals = entry?.body.value ? readIfValid(shape, entry.body.value, DEFERRED_REMOVALS_GROUP) : undefined;
+  const removals = entry?.body.value
+    ? readIfValid(shape, entry.body.value, DEFERRED_REMOVALS_GROUP)
+    : undefined;
   return entry && removals && { ...removals, stamp: entry.row.hlc };
 }
 
@@ -86,7 +97,7 @@ export function withDeferredNetworks(service: Service, spec: ServiceSpec): Servi
 }
 
 /** Returns a specification that has only the addresses whose removal is deferred, and all present networks. If nothing is deferred, it returns the wanted specification. */
-export function deferredSpec(service: Service): ServiceSpec {
+export function deferredAddressSpec(service: Service): ServiceSpec {
   const { spec, deferred } = service;
   if (!deferred) return spec;
   const addressed = withSettings(spec, { ...deferred.settings, Networks: spec.Networks });

@@ -3,11 +3,11 @@
 import type { SpecDifference } from '../../base/contract/results.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import * as labels from '../../base/formats/labels.ts';
-import { REDACTED_TEXT, looksSecret } from '../../base/formats/passwords.ts';
+import { looksSecret, REDACTED_TEXT } from '../../base/formats/passwords.ts';
 import { IMAGE_LABEL, STACK_LABEL } from '../../base/formats/spec.ts';
 import { shorten } from '../../base/text/shorten.ts';
 import { specKeyInWords } from './changes.ts';
-import { byKey, type ChangedKey, compareSpecs, changedKeys } from './compare.ts';
+import { byKey, type ChangedKey, changedKeys, compareSpecs } from './compare.ts';
 import { isObject } from './parts.ts';
 
 const MAX_VALUE = 200;

@@ -1,7 +1,7 @@
 /** `--allow-downtime` lets one change go ahead without the disruption budget. It is stored in a row, since stewards change (rule C84). */
 
 import type { State } from '../../base/state.ts';
-import { hlcWall, hlcOfStamp } from '../../base/time.ts';
+import { hlcOfStamp, hlcWall } from '../../base/time.ts';
 import { AUTOSCALE_GROUP } from './autoscale.ts';
 import { SERVICE_GROUPS, type Service } from './read.ts';
 import { fieldGroupRow } from './rows.ts';

@@ -25,7 +25,9 @@ export function slotToColocateWith(slot: Slot, other: Service): Slot | undefined
 }
 
 export function findColocationGroups(services: ReadonlyMap<string, Service>): ColocationGroups {
-  const joining = [...services.values()].filter(({ spec }) => !isGlobal(spec) && containerJoins(spec).length > 0);
+  const joining = [...services.values()].filter(
+    ({ spec }) => !isGlobal(spec) && containerJoins(spec).length > 0,
+  );
   if (joining.length === 0) return NO_COLOCATION_GROUPS;
   const byName = new Map([...services.values()].map((service) => [service.name, service]));
   const groups = new Map<Slot, Slot[]>();
@@ -56,4 +58,5 @@ export const colocatedServices = (state: Pick<State, 'groups' | 'services'>, slo
   colocatedSlots(state, slot).flatMap((one) => state.services.get(slotService(one)) ?? []);
 
 /** Returns the leader of this slot's group, which decides the host; the slot itself if it has no group. */
-export const colocationLeader = ({ groups }: { groups: ColocationGroups }, slot: Slot): Slot => groups.get(slot)?.[0] ?? slot;
+export const colocationLeader = ({ groups }: { groups: ColocationGroups }, slot: Slot): Slot =>
+  groups.get(slot)?.[0] ?? slot;

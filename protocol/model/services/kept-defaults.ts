@@ -1,14 +1,19 @@
-/** A service that release 0.5 has stored keeps the defaults of 0.5 for the runs of jobs, the restart policy and the update order, until its file says otherwise (rule C68). Such a service has no `KeptDefaults` row until a deploy stores these defaults there. */
+/** A service that release 0.5 has stored keeps the defaults of 0.5 for the runs of jobs, the restart policy and the update order, until its file says otherwise (rule C68). Such a service has no `LegacyDefaults` row until a deploy stores these defaults there. */
 
-import type { KeptDefaults } from '../../base/contract/backup.ts';
+import type { LegacyDefaults } from '../../base/contract/backup.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { MAY_FINISH_LABEL, RUN_ONCE_LABEL, RUN_POLICY_LABEL } from '../../base/formats/labels.ts';
-import { MIGRATION_PATTERN, DATA_RESET_PATTERN, SCHEDULER_NAME_PATTERN, SCHEDULER_COMMANDS } from '../../base/formats/word-lists.ts';
+import { DONE_ON_EXIT_LABEL, RUN_ONCE_LABEL, RUN_POLICY_LABEL } from '../../base/formats/labels.ts';
+import {
+  DATA_RESET_PATTERN,
+  MIGRATION_PATTERN,
+  SCHEDULER_COMMANDS,
+  SCHEDULER_NAME_PATTERN,
+} from '../../base/formats/word-lists.ts';
 import { object, oneOf, optional, readIfValid } from '../../base/wire/shape.ts';
 import type { Table } from '../../rows/records/table.ts';
 import { hasJobMode } from './parts.ts';
 import type { Service } from './read.ts';
-import { isPublished, declaresPort } from './requests.ts';
+import { declaresPort, isPublished } from './requests.ts';
 import { fieldGroupRow } from './rows.ts';
 
 export const KEPT_DEFAULTS_GROUP = 'KeptDefaults';
@@ -19,7 +24,7 @@ const shape = object({
   order: optional(oneOf('stop-first', 'start-first')),
 });
 
-export function readKeptDefaults(table: Table, id: string): KeptDefaults | undefined {
+export function readKeptDefaults(table: Table, id: string): LegacyDefaults | undefined {
   const value = fieldGroupRow(table, id, KEPT_DEFAULTS_GROUP)?.body.value;
   return value ? (readIfValid(shape, value, KEPT_DEFAULTS_GROUP) ?? undefined) : undefined;
 }
@@ -36,7 +41,7 @@ function runsScheduler(spec: ServiceSpec): boolean {
 }
 
 /** Returns the update order that a service keeps from 0.5. Undefined if the present default applies. */
-export function keptUpdateOrder({ spec, kept }: Pick<Service, 'spec' | 'kept'>): KeptDefaults['order'] {
+export function keptUpdateOrder({ spec, kept }: Pick<Service, 'spec' | 'kept'>): LegacyDefaults['order'] {
   if (kept) return kept.order;
   return runsScheduler(spec) ? 'stop-first' : 'start-first';
 }
@@ -60,10 +65,10 @@ function isMigration({ TaskTemplate }: ServiceSpec, { action, written }: Facts):
 }
 
 /** Returns what the defaults of 0.5 mean for this service, as far as the present defaults may differ. */
-export function deriveKeptDefaults(spec: ServiceSpec, facts: Facts): KeptDefaults {
-  const kept: KeptDefaults = {};
+export function deriveKeptDefaults(spec: ServiceSpec, facts: Facts): LegacyDefaults {
+  const kept: LegacyDefaults = {};
   if (facts.isRepeatable) kept.runs = isMigration(spec, facts) ? 'repeated' : 'once';
-  if (!hasJobMode(spec) && !spec.Labels?.[MAY_FINISH_LABEL]) kept.restart = 'untold';
+  if (!hasJobMode(spec) && !spec.Labels?.[DONE_ON_EXIT_LABEL]) kept.restart = 'untold';
   if (facts.mustStopFirst) return kept;
   if (runsScheduler(spec)) kept.order = 'stop-first';
   else if (!declaresPort(spec) && !facts.isListening) kept.order = 'start-first';
@@ -71,11 +76,15 @@ export function deriveKeptDefaults(spec: ServiceSpec, facts: Facts): KeptDefault
 }
 
 /** Drops the kept defaults that the given specification sets itself. */
-export function remainingDefaults({ runs, restart, order }: KeptDefaults, given: ServiceSpec): KeptDefaults {
-  const kept: KeptDefaults = {};
-  if (runs && (given.Labels?.[RUN_POLICY_LABEL] ?? given.Labels?.[RUN_ONCE_LABEL]) === undefined) kept.runs = runs;
+export function remainingDefaults(
+  { runs, restart, order }: LegacyDefaults,
+  given: ServiceSpec,
+): LegacyDefaults {
+  const kept: LegacyDefaults = {};
+  if (runs && (given.Labels?.[RUN_POLICY_LABEL] ?? given.Labels?.[RUN_ONCE_LABEL]) === undefined)
+    kept.runs = runs;
   if (restart && !given.TaskTemplate.RestartPolicy)
-    kept.restart = given.Labels?.[MAY_FINISH_LABEL] ? 'always' : restart;
+    kept.restart = given.Labels?.[DONE_ON_EXIT_LABEL] ? 'always' : restart;
   if (order && !given.UpdateConfig?.Order) kept.order = order;
   return kept;
 }
@@ -92,7 +101,7 @@ const TEXTS = {
     'its old and new tasks overlap in an update: write `order: start-first` under `deploy.update_config` to keep that, or `stop-first` if it must not run twice',
 };
 
-export function describeKeptDefaults(name: string, { runs, restart, order }: KeptDefaults = {}): string[] {
+export function describeKeptDefaults(name: string, { runs, restart, order }: LegacyDefaults = {}): string[] {
   return [runs, restart, order].flatMap((answer) =>
     answer && answer !== 'untold' ? `${name} keeps a default of shoal 0.5, so ${TEXTS[answer]}` : [],
   );

@@ -5,12 +5,12 @@ import { generationFloor } from '../../rows/records/rollout.ts';
 import type { Table } from '../../rows/records/table.ts';
 import type { ContainerSetup } from './changes.ts';
 import {
+  containerSetup,
   equivalentGenerations,
   formerVersions,
   isOnlyForceUpdate,
   isSameSetup,
   lastWorking,
-  containerSetup,
   type ServiceVersion,
   versionBeforeLastChange,
 } from './history.ts';
@@ -39,7 +39,8 @@ const withoutSecrets = ({ task, hostPorts }: ContainerSetup): ContainerSetup => 
   hostPorts,
 });
 
-const isSameButForSecrets = (a: ContainerSetup, b: ContainerSetup): boolean => isSameSetup(withoutSecrets(a), withoutSecrets(b));
+const isSameButForSecrets = (a: ContainerSetup, b: ContainerSetup): boolean =>
+  isSameSetup(withoutSecrets(a), withoutSecrets(b));
 
 /** Returns the version that a plain rollback leads to. A second rollback undoes the first, even if the first has left a failed version. */
 export function rollbackTarget(

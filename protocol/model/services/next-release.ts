@@ -4,7 +4,7 @@
  */
 
 import { MAX_CALLER_CHARACTERS } from '../../base/contract/rights.ts';
-import { START_CONDITIONS, type Dependency } from '../../base/contract/services.ts';
+import { type Dependency, START_CONDITIONS } from '../../base/contract/services.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { HostId } from '../../base/identity.ts';
 import { type Hlc, hlcOfStamp } from '../../base/time.ts';
@@ -27,12 +27,12 @@ import { isReadableSpec } from './check.ts';
 export const NEXT_RELEASE_GROUP = 'NextRelease';
 
 /** A dependency whose release must be at least as new as `since`. */
-export interface AwaitedRelease extends Omit<Dependency, 'restart'> {
+export interface AwaitedDependency extends Omit<Dependency, 'restart'> {
   since: Hlc;
 }
 
 export interface NextReleaseValue {
-  awaits: AwaitedRelease[];
+  awaits: AwaitedDependency[];
   /** absent if the service had never run: its specification is in place, and its first tasks wait */
   spec?: ServiceSpec;
   /** hosts that had the release's new volumes at the time of the deploy (rule D3) */
@@ -78,7 +78,11 @@ export function callerOfRelease(table: Table, id: string, stamp: Hlc) {
 
 /** Returns the image of the release that was given up last, unless another one has waited since. */
 export const droppedReleaseImage = (table: Table, id: string): string | undefined =>
-  readIfValid(text(600), Object(latestEntry(table, 'service', id, NEXT_RELEASE_GROUP)?.body.value).dropped, 'dropped');
+  readIfValid(
+    text(600),
+    Object(latestEntry(table, 'service', id, NEXT_RELEASE_GROUP)?.body.value).dropped,
+    'dropped',
+  );
 
 /** Members may write anything, so an unreadable value counts as none. */
 function readValue(value: unknown): NextReleaseValue | undefined {

@@ -15,7 +15,7 @@ export interface AddressOwner {
 }
 
 /** Returns the specification with only the addresses that the service's latest file asks for. Of its other addresses the service is only the old owner. */
-export function ownAddressSpec({ spec, failedSpec = spec, deferred, next }: Service): ServiceSpec {
+export function wantedAddressSpec({ spec, failedSpec = spec, deferred, next }: Service): ServiceSpec {
   if (deferred?.pruned) return withoutAddresses(spec, publishedAddresses(spec));
   if (!deferred || !next?.spec) return failedSpec;
   // The present release still names what the waiting one has given to another service.
@@ -25,7 +25,7 @@ export function ownAddressSpec({ spec, failedSpec = spec, deferred, next }: Serv
 }
 
 /** Sorts owners so that, of two whose addresses clash, the first one answers. If their ranks are equal, the older service comes first. */
-export function sortByPrecedence<T extends AddressOwner>(
+export function sortAddressOwners<T extends AddressOwner>(
   all: readonly T[],
   clash: (one: T, other: T) => boolean,
 ): T[] {
@@ -45,8 +45,8 @@ const isStranger = ({ service: one }: AddressOwner, { service: other }: AddressO
 
 /** Removes the addresses that other services have asked for since. A command that writes a rolled-back release must not take them back. */
 export function withoutYieldedAddresses(state: State, held: Service, spec: ServiceSpec): ServiceSpec {
-  const own = publishedAddresses(ownAddressSpec(held));
-  const asked = [...state.services.values()].map(ownAddressSpec).flatMap(publishedAddresses);
+  const own = publishedAddresses(wantedAddressSpec(held));
+  const asked = [...state.services.values()].map(wantedAddressSpec).flatMap(publishedAddresses);
   const yielded = asked.filter((address) => !own.includes(address));
   return withoutAddresses(spec, yielded);
 }

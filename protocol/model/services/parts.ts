@@ -32,7 +32,8 @@ type Moded = Pick<ServiceSpec, 'Mode'>;
 /** Clients may send null for the modes that a service does not have. */
 export const isGlobal = ({ Mode }: Moded): boolean => (Mode?.Global ?? Mode?.GlobalJob ?? null) !== null;
 /** True for the modes `replicated-job` and `global-job`, which every scheduled job has. Services of other modes may be jobs too. */
-export const hasJobMode = ({ Mode }: Moded): boolean => (Mode?.ReplicatedJob ?? Mode?.GlobalJob ?? null) !== null;
+export const hasJobMode = ({ Mode }: Moded): boolean =>
+  (Mode?.ReplicatedJob ?? Mode?.GlobalJob ?? null) !== null;
 
 /** True if the specification itself says that its tasks run to their end: by its mode, or by `runs`. */
 export const isDeclaredJob = (spec: ServiceSpec): boolean =>

@@ -19,7 +19,10 @@ interface ImagePlatforms {
   platforms: string[];
 }
 
-const shape = list(object({ image: text(500), platforms: list(text(40), MAX_PLATFORMS) }), MAX_PLATFORM_IMAGES);
+const shape = list(
+  object({ image: text(500), platforms: list(text(40), MAX_PLATFORMS) }),
+  MAX_PLATFORM_IMAGES,
+);
 
 /** The latest image comes first. */
 export function storedPlatforms(table: Table, id: string): ImagePlatforms[] {

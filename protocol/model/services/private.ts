@@ -1,6 +1,6 @@
 /** A service with an access rule has its routes in field groups that releases before 0.4 do not read, so that a host of those releases serves none of them (rule E17). */
 
-import { ACCESS_RULE_LABEL, DOMAINS_LABEL, ADDED_ROUTES_LABEL } from '../../base/formats/labels.ts';
+import { ACCESS_RULE_LABEL, ADDED_ROUTES_LABEL, DOMAINS_LABEL } from '../../base/formats/labels.ts';
 import { labelGroup } from '../../rows/records/label.ts';
 import { latestEntry, type Table } from '../../rows/records/table.ts';
 
@@ -43,5 +43,5 @@ export function labelFieldGroups(labels: Labels): [group: string, value: string 
 }
 
 /** True if an ordinary label of the service has a route, which a host before 0.4 would serve without an access rule. */
-export const hasUnprotectedRoutes = (table: Table, id: string): boolean =>
+export const hasOrdinaryRouteLabel = (table: Table, id: string): boolean =>
   [DOMAINS_LABEL, ADDED_ROUTES_LABEL].some((label) => textIn(table, id, labelGroup(label)));

@@ -1,9 +1,9 @@
 /** Reads and removes the addresses of a release: its ports on every host, such as `8080/tcp`, and its domains with their paths. */
 
 import type { PortConfig, ServiceSpec } from '../../base/contract/spec.ts';
-import { DEFAULT_PORT_LABEL, DOMAINS_LABEL, ADDED_ROUTES_LABEL } from '../../base/formats/labels.ts';
+import { ADDED_ROUTES_LABEL, DEFAULT_PORT_LABEL, DOMAINS_LABEL } from '../../base/formats/labels.ts';
 import { type DomainRoute, routeKey, routeText } from '../../base/formats/route.ts';
-import { portsOf, ingressPortsOf } from './parts.ts';
+import { ingressPortsOf, portsOf } from './parts.ts';
 import { defaultRoutePort, routesInLabel, routesOf } from './routes.ts';
 
 export const portKey = ({ PublishedPort = 0, Protocol = 'tcp' }: PortConfig): string =>
@@ -73,7 +73,8 @@ export function withPortsAndRoutes(
   const Ports = [...ports.filter((port) => !own.includes(portKey(port))), ...portsOf(spec)];
   const added = routes.filter((route) => !own.includes(routeKey(route)));
   const Labels = { ...spec.Labels };
-  if (added.length > 0) Labels[DOMAINS_LABEL] = routesLabel([...routesInLabel(Labels[DOMAINS_LABEL]), ...added]);
+  if (added.length > 0)
+    Labels[DOMAINS_LABEL] = routesLabel([...routesInLabel(Labels[DOMAINS_LABEL]), ...added]);
   return { ...spec, Labels, EndpointSpec: { ...spec.EndpointSpec, Ports } };
 }
 
@@ -86,4 +87,6 @@ export function withoutPorts(spec: ServiceSpec, closed: readonly PortConfig[]): 
 
 /** Lists the ports that lead to one of the `locked` container ports, and so bypass their access rule. */
 export const bypassingPorts = (spec: ServiceSpec, locked: readonly number[]): PortConfig[] =>
-  ingressPortsOf(spec).filter(({ Protocol, TargetPort }) => Protocol !== 'udp' && locked.includes(TargetPort));
+  ingressPortsOf(spec).filter(
+    ({ Protocol, TargetPort }) => Protocol !== 'udp' && locked.includes(TargetPort),
+  );

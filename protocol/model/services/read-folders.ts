@@ -22,4 +22,6 @@ export const readOnlyBindsOf = ({ TaskTemplate }: ServiceSpec): { Source: string
  * It creates nothing inside a writer's folder, since the writer may want a file there.
  */
 export const foldersCreatedByReader = (spec: ServiceSpec): string[] =>
-  writersFoldersReadBy(spec).filter((path) => readOnlyBindsOf(spec).some(({ Source }) => isWithin(path, Source)));
+  writersFoldersReadBy(spec).filter((path) =>
+    readOnlyBindsOf(spec).some(({ Source }) => isWithin(path, Source)),
+  );

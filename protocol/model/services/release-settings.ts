@@ -8,7 +8,7 @@ import { classOfLabel } from '../../base/formats/label-classes.ts';
 import { isLabelGroup, labelGroup, labelKeyOfGroup } from '../../rows/records/label.ts';
 import { isReadableSpec } from './check.ts';
 import { changedKeys } from './compare.ts';
-import { portsOf, ingressPortsOf } from './parts.ts';
+import { ingressPortsOf, portsOf } from './parts.ts';
 
 /** Each label has its own key, `label.KEY`. Null stands for a setting that is absent. */
 export type ReleaseSettings = Record<string, unknown>;
@@ -30,7 +30,7 @@ export function releaseSettings(spec: ServiceSpec): ReleaseSettings {
 }
 
 /** Returns the earlier values of the settings that differ. */
-export function changedReleaseSettings(earlier: ServiceSpec, later: ServiceSpec): ReleaseSettings {
+export function replacedSettings(earlier: ServiceSpec, later: ServiceSpec): ReleaseSettings {
   const changed = changedKeys(releaseSettings(earlier), releaseSettings(later));
   return Object.fromEntries(changed.map(({ key, before }) => [key, before ?? null]));
 }

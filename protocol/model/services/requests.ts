@@ -3,15 +3,17 @@
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { serviceOrTaskLabel } from '../../base/formats/access.ts';
 import {
+  ADDED_ROUTES_LABEL,
   DEFAULT_PORT_LABEL,
   DOMAINS_LABEL,
-  ADDED_ROUTES_LABEL,
   LISTEN_PORTS_LABEL,
 } from '../../base/formats/labels.ts';
 
 export const isPublished = (spec: ServiceSpec): boolean =>
   Boolean(
-    spec.EndpointSpec?.Ports?.length || serviceOrTaskLabel(spec, DOMAINS_LABEL) || spec.Labels?.[ADDED_ROUTES_LABEL],
+    spec.EndpointSpec?.Ports?.length ||
+      serviceOrTaskLabel(spec, DOMAINS_LABEL) ||
+      spec.Labels?.[ADDED_ROUTES_LABEL],
   );
 
 /** True if it has `ports`, `expose` or a domain. */

@@ -19,8 +19,8 @@ import {
   isProxyPort,
   portKey,
   publishedAddresses,
-  withPortsAndRoutes,
   withoutPorts,
+  withPortsAndRoutes,
 } from './published.ts';
 import { releaseSettings } from './release-settings.ts';
 import { specOfVersion, withFormerAccessRule } from './releases.ts';
@@ -54,7 +54,10 @@ export function rolledBackSpec(
   const spec = specOfVersion(failed, { ...version, settings });
   if (!version.isWhole) return spec;
   const joined = withNetworksOf(failed, spec, readDeferredRemovals(table, id)?.handedOver ?? []);
-  return withDomainsForPorts(failed, isLater(DOMAINS) ? joined : withFormerAccessRule(joined, version.accessRule));
+  return withDomainsForPorts(
+    failed,
+    isLater(DOMAINS) ? joined : withFormerAccessRule(joined, version.accessRule),
+  );
 }
 
 /** A dropped port does not return if it would bypass an access rule, or if the proxy has it now. The failed file's domains stay in its place. */

@@ -1,16 +1,21 @@
 /** Reads the domains of one specification, with their container ports and proxy options. */
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
-import { PROXY_OPTIONS, type ProxyOption, readProxyOptions, serviceOrTaskLabel } from '../../base/formats/access.ts';
 import {
+  PROXY_OPTIONS,
+  type ProxyOption,
+  readProxyOptions,
+  serviceOrTaskLabel,
+} from '../../base/formats/access.ts';
+import {
+  ADDED_OPTIONS_LABEL,
+  ADDED_ROUTES_LABEL,
   DEFAULT_PORT_LABEL,
   DOMAINS_LABEL,
-  ADDED_ROUTES_LABEL,
-  ADDED_PROXY_OPTIONS_LABEL,
   ONE_OFF_LABEL,
   PROXY_OPTIONS_LABEL,
 } from '../../base/formats/labels.ts';
-import { HTTP_PORT, isPortText, type DomainRoute, readRoutes, routeKey } from '../../base/formats/route.ts';
+import { type DomainRoute, HTTP_PORT, isPortText, readRoutes, routeKey } from '../../base/formats/route.ts';
 import { mayServeHttp } from '../../base/formats/web-port.ts';
 import { portsOf } from './parts.ts';
 
@@ -24,13 +29,17 @@ export function routesInLabel(label: string | undefined): DomainRoute[] {
   return 'why' in routes ? [] : routes;
 }
 
-export const routesFromFile = (spec: ServiceSpec): DomainRoute[] => routeLabelsFromFile(spec).flatMap(routesInLabel);
-export const routesFromCommand = (spec: ServiceSpec): DomainRoute[] => routesInLabel(spec.Labels?.[ADDED_ROUTES_LABEL]);
+export const routesFromFile = (spec: ServiceSpec): DomainRoute[] =>
+  routeLabelsFromFile(spec).flatMap(routesInLabel);
+export const routesFromCommand = (spec: ServiceSpec): DomainRoute[] =>
+  routesInLabel(spec.Labels?.[ADDED_ROUTES_LABEL]);
 
 /** A route in the file wins over one of `shoal domain add`. A command of `shoal run` has the labels of its service, but no routes. */
 export function declaredRoutes(spec: ServiceSpec): DomainRoute[] {
   if (spec.TaskTemplate.ContainerSpec.Labels?.[ONE_OFF_LABEL] !== undefined) return [];
-  const all = new Map([...routesFromCommand(spec), ...routesFromFile(spec)].map((one) => [routeKey(one), one]));
+  const all = new Map(
+    [...routesFromCommand(spec), ...routesFromFile(spec)].map((one) => [routeKey(one), one]),
+  );
   return [...all.values()];
 }
 
@@ -51,7 +60,7 @@ export const routedPorts = (spec: ServiceSpec): number[] => [
 ];
 
 export const declaredProxyOptions = (spec: ServiceSpec) =>
-  [serviceOrTaskLabel(spec, PROXY_OPTIONS_LABEL), spec.Labels?.[ADDED_PROXY_OPTIONS_LABEL]].flatMap((text) =>
+  [serviceOrTaskLabel(spec, PROXY_OPTIONS_LABEL), spec.Labels?.[ADDED_OPTIONS_LABEL]].flatMap((text) =>
     readProxyOptions(text),
   );
 

@@ -5,12 +5,12 @@ import type { RowEntry } from '../../rows/records/kind.ts';
 import { isOwnEditOverwritten } from '../../rows/records/overwritten.ts';
 import type { Row } from '../../rows/records/row.ts';
 import type { ServiceBody } from '../../rows/records/service.ts';
-import { entriesOf, entryOf, rowIds, latestEntry, type Table } from '../../rows/records/table.ts';
+import { entriesOf, entryOf, latestEntry, rowIds, type Table } from '../../rows/records/table.ts';
 
 type Group = RowEntry<ServiceBody>;
 
 /** True for the rows of services and of objects. */
-export const isServiceRow = ({ kind }: Pick<Row, 'kind'>): boolean => kind === 'service';
+export const isServiceOrObjectRow = ({ kind }: Pick<Row, 'kind'>): boolean => kind === 'service';
 
 export const serviceRows = (table: Table, id: string): readonly Group[] => entriesOf(table, 'service', id);
 
@@ -25,7 +25,7 @@ export const isServiceOverwritten = (state: State, id: string, groups: string[])
   isOwnEditOverwritten(state, 'service', id, groups);
 
 /** True once any service or object was stored, even if it has been removed since. */
-export const hasServiceRows = (table: Table): boolean => rowIds(table, 'service').length > 0;
+export const hasServiceOrObjectRows = (table: Table): boolean => rowIds(table, 'service').length > 0;
 
 /** True for a row that changed nothing on the host that wrote it (rule R2). */
 export const isRepeatedRow = (table: Table, { id, group, origin }: Row): boolean =>

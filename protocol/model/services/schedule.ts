@@ -1,7 +1,12 @@
 /** The schedule of a job. Its labels are part of the task template, so they arrive in one row with the constraint that requires this feature (rule J5). */
 
 import type { ServiceSpec, TaskTemplate } from '../../base/contract/spec.ts';
-import { ONE_OFF_LABEL, SCHEDULE_LABEL, JOB_TIMEOUT_LABEL, TIMEZONE_LABEL } from '../../base/formats/labels.ts';
+import {
+  JOB_TIMEOUT_LABEL,
+  ONE_OFF_LABEL,
+  SCHEDULE_LABEL,
+  TIMEZONE_LABEL,
+} from '../../base/formats/labels.ts';
 import { escapeBreaks } from '../../base/text/line-breaks.ts';
 import type { Millis } from '../../base/time.ts';
 import { MAX_RUN_TASKS } from '../../rows/records/run.ts';

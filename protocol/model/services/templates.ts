@@ -22,7 +22,7 @@ export const usesTemplates = (task: TaskTemplate): boolean =>
   [...textsOf(task), ...textsIn(task, 'Source')].some(hasTemplate);
 
 /** Returns one line about the first template that no host could fill in, or null. */
-export const taskTemplateFault = (task: TaskTemplate): string | null =>
+export const placeholderFault = (task: TaskTemplate): string | null =>
   [
     ...textsOf(task).map(templateFault),
     ...textsIn(task, 'Source').map((source) => templateFault(source) ?? mountTemplateFault(source)),

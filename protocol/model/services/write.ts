@@ -2,17 +2,17 @@
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
-import { hlcFromWall, hlcTick, hlcWall, formatStamp } from '../../base/time.ts';
+import { formatStamp, hlcFromWall, hlcTick, hlcWall } from '../../base/time.ts';
 import { isBeyondClockSkew } from '../../membership/verdict/past.ts';
 import { REMOVED_GROUP } from '../../rows/records/service.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { writeAtStamp } from '../../rows/records/write.ts';
 import { withFeatureNeeds } from './needs.ts';
 import { labelFieldGroups } from './private.ts';
-import { SERVICE_GROUPS, hostPortsOf, unknownSpecKeysOf, ingressPortsOf } from './read.ts';
+import { hostPortsOf, ingressPortsOf, SERVICE_GROUPS, unknownSpecKeysOf } from './read.ts';
 
 /** Call this once before the writes of a command: they all share one stamp. */
-export function beginCommand(state: State): void {
+export function beginCommandWrites(state: State): void {
   // Readers distinguish commands by their milliseconds, which do not advance after the clock was set back.
   if (isBeyondClockSkew(state, hlcWall(state.meta.hlc))) state.meta.hlc += hlcFromWall(1);
   state.meta.hlc = hlcTick(state.meta.hlc, state.wall);

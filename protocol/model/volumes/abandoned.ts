@@ -8,15 +8,15 @@ import { meshLevel, SINCE_0_8 } from '../../membership/verdict/level.ts';
 import { hostState, presentHosts } from '../../membership/verdict/view.ts';
 import { volumeRowId } from '../../rows/records/volume.ts';
 import { writeRow } from '../../rows/records/write.ts';
-import { loadObjects, saveObject, deleteObject } from '../objects/store.ts';
+import { deleteObject, loadObjects, saveObject } from '../objects/store.ts';
 import { type AbandonedCopy, abandonedCopyType } from '../objects/types/abandoned-copy.ts';
-import { beginCommand } from '../services/write.ts';
-import { setAsideVolumes, hasLostWrites, recordedFailovers } from './aside.ts';
-import { copiesOf, volumeHome, isCopySuperseded, mayHaveOwnWrites, ownCopy } from './home.ts';
+import { beginCommandWrites } from '../services/write.ts';
+import { awaitsSetAside, recordedFailovers, setAsideVolumes } from './aside.ts';
+import { copiesOf, isCopySuperseded, mayHaveOwnWrites, ownCopy, volumeHome } from './home.ts';
 import { homeRows } from './home-row.ts';
 
 /** `keptIn`: the volume that has these writes now */
-export type LostWrites = AbandonedCopy & { wroteUntil: Millis; keptIn: string };
+export type AbandonedWrites = AbandonedCopy & { wroteUntil: Millis; keptIn: string };
 
 /** The path of a bind mount is not a valid name for an object. */
 const nameOf = (volume: string, host: HostId): string => hashText(`${host} ${volume}`, 16);
@@ -39,7 +39,7 @@ const isStillThere = (state: State, { volume, host, since }: AbandonedCopy): boo
 /** Lists the volumes that went on without the latest writes on this host, by an operator's choice or a failover. */
 export function volumesAbandonedOn(state: State, host: HostId): string[] {
   const abandoned = allAbandoned(state).filter((one) => one.host === host && isStillThere(state, one));
-  const failedOver = recordedFailovers(state).filter(({ volume }) => hasLostWrites(state, volume, host));
+  const failedOver = recordedFailovers(state).filter(({ volume }) => awaitsSetAside(state, volume, host));
   return [...new Set([...abandoned, ...failedOver].map(({ volume }) => volume))].sort();
 }
 
@@ -49,7 +49,12 @@ export function recordAbandonedCopy(state: State, volume: string): void {
   if (host === null || hostState(state, host) === 'alive' || !presentHosts(state).includes(host)) return;
   const since = copyOn(state, volume, host)?.since;
   if (since === undefined) return;
-  saveObject(state, abandonedCopyType, nameOf(volume, host), { volume, host, since, at: Math.ceil(state.wall) });
+  saveObject(state, abandonedCopyType, nameOf(volume, host), {
+    volume,
+    host,
+    since,
+    at: Math.ceil(state.wall),
+  });
 }
 
 /**
@@ -70,7 +75,7 @@ export function recordOverruledCopy(state: State, volume: string): void {
   if (!chooser || isHeard) return;
   const ownChoice = losers.find(({ body }) => body.host === self);
   const at = Math.min(winner.body.since, ownChoice?.body.since ?? since);
-  beginCommand(state);
+  beginCommandWrites(state);
   saveObject(state, abandonedCopyType, ownNameOf(volume, self), { volume, host: self, since, at });
 }
 
@@ -80,7 +85,7 @@ export const undatedAbandonedCopies = (state: State): AbandonedCopy[] =>
     .filter((one) => one.host === state.self && isStillThere(state, one))
     .filter(({ volume, at }) => (ownCopy(state, volume)?.wroteUntil ?? 0) < at);
 
-export function recordLastWrite(state: State, volume: string, writtenAt: Millis): void {
+export function dateAbandonedCopy(state: State, volume: string, writtenAt: Millis): void {
   const abandoned = undatedAbandonedCopies(state).find((one) => one.volume === volume);
   const copy = ownCopy(state, volume);
   if (!abandoned || !copy) return;
@@ -89,7 +94,7 @@ export function recordLastWrite(state: State, volume: string, writtenAt: Millis)
 }
 
 /** Returns when an abandoned copy was last written, and which volume has those writes. After a later failover the host has set its copy aside, and the set-aside volume has the time. */
-function writesOn(state: State, abandoned: AbandonedCopy): Omit<LostWrites, keyof AbandonedCopy> {
+function writesOn(state: State, abandoned: AbandonedCopy): Omit<AbandonedWrites, keyof AbandonedCopy> {
   const { volume, host, at } = abandoned;
   if (isStillThere(state, abandoned))
     return { wroteUntil: copyOn(state, volume, host)?.wroteUntil ?? 0, keptIn: volume };
@@ -99,17 +104,18 @@ function writesOn(state: State, abandoned: AbandonedCopy): Omit<LostWrites, keyo
   return { wroteUntil: aside?.at ?? 0, keptIn: aside?.name ?? volume };
 }
 
-export const allLostWrites = (state: State): LostWrites[] =>
+export const allAbandonedWrites = (state: State): AbandonedWrites[] =>
   allAbandoned(state)
     .map((one) => ({ ...one, ...writesOn(state, one) }))
     .filter(({ wroteUntil, at }) => wroteUntil > at);
 
-export const lostWritesOf = (state: State, volume: string): LostWrites[] =>
-  allLostWrites(state).filter((one) => one.volume === volume);
+export const abandonedWritesOf = (state: State, volume: string): AbandonedWrites[] =>
+  allAbandonedWrites(state).filter((one) => one.volume === volume);
 
 /** Removes the records of the lost writes that shoal has reported, since a person has dealt with them. Also removes that of the copy on `chosen`, which is in use again. */
-export function closeLostWrites(state: State, volume: string, chosen?: HostId): void {
-  const hosts = lostWritesOf(state, volume).map(({ host }) => host);
+export function closeAbandonedWrites(state: State, volume: string, chosen?: HostId): void {
+  const hosts = abandonedWritesOf(state, volume).map(({ host }) => host);
   for (const host of chosen === undefined ? hosts : [...hosts, chosen])
-    for (const name of [nameOf(volume, host), ownNameOf(volume, host)]) deleteObject(state, abandonedCopyType, name);
+    for (const name of [nameOf(volume, host), ownNameOf(volume, host)])
+      deleteObject(state, abandonedCopyType, name);
 }

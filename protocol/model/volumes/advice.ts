@@ -10,20 +10,26 @@ import type { State } from '../../base/state.ts';
 import { shellQuote } from '../../base/text/shell-word.ts';
 import type { Millis } from '../../base/time.ts';
 import { fixText, manualFix } from '../../base/words/fixes.ts';
-import { isRecoveryOffered, describeRecovery, formatUtc } from '../../base/words/volume-info.ts';
+import { describeRecovery, formatUtc, isRecoveryOffered } from '../../base/words/volume-info.ts';
 import {
+  hostArgument,
   hostBody,
   hostName,
   hostState,
-  hostArgument,
   liveHosts,
   presentHosts,
 } from '../../membership/verdict/view.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
-import { copiesOf, copyHostsOf, volumeHome, volumeExists, hasOwnCopy, mayHaveOwnWrites } from './home.ts';
+import { copiesOf, copyHostsOf, hasOwnCopy, mayHaveOwnWrites, volumeExists, volumeHome } from './home.ts';
 import { isOnEachHost, knownVolumeNames } from './known.ts';
 import { isRemoteVolume, volumeUsers } from './of-slot.ts';
-import { copyCurrentUntil, firstVolumeToRecover, lostCompanionVolumes, recoveriesOf, whyNotOn } from './recoveries.ts';
+import {
+  copyCurrentUntil,
+  firstVolumeToRecover,
+  lostCompanionVolumes,
+  recoveriesOf,
+  whyVolumeUnusableOn,
+} from './recoveries.ts';
 import { bestStandby, failoverAdvice, isFailoverDue, volumeToFailOver } from './standbys.ts';
 
 /** True for a host that no task may wait for, since it does not come back by itself. */
@@ -125,7 +131,7 @@ export function lostHomeAdvice(state: State, volume: string, lost: HostId): stri
 }
 
 /** Returns the volume whose failover would bring a waiting task back. Undefined: there is none, or other data is newer and no failover is due. */
-export function volumeBestRecoveredByFailover(state: State, slot: Slot): string | undefined {
+export function volumeBestFailedOver(state: State, slot: Slot): string | undefined {
   const lost = firstVolumeToRecover(state, slot);
   const first = lost && recoveriesOf(state, lost).find((one) => isRecoveryOffered(one) && one.until !== null);
   if (!lost || !first) return volumeToFailOver(state, slot);
@@ -159,13 +165,13 @@ export function rejoinedHostFix(state: State, volume: string, lost: HostId): Fix
     request: { route: 'POST /volumes/:volume/use', params: { volume }, body: { host } },
   };
   const obstacle = liveHosts(state).includes(host)
-    ? whyNotOn(state, volume, host, null)
+    ? whyVolumeUnusableOn(state, volume, host, null)
     : `${name} is ${hostState(state, host)}`;
   return obstacle === null ? fix : manualFix(`${obstacle}: once you have changed that, ${fixText(fix)}`);
 }
 
 /** True if this host's files may have writes of their own. If it has joined again, they are listed under its former id. */
-export const mayHaveUnsavedFiles = (state: State, volume: string): boolean =>
+export const mayHaveOwnWritesHere = (state: State, volume: string): boolean =>
   copiesOf(state, volume)
     .map(({ row }) => row.group)
     .filter((host) => (hasOwnCopy(state, volume) ? host === state.self : isHostGone(state, host)))

@@ -15,7 +15,7 @@ import { isRemovedHost } from '../../rows/records/merge.ts';
 import { anonymousCopyEntries, bodyByOrigin } from '../../rows/records/table.ts';
 import { checkedMountsOf } from '../services/options/mounts.ts';
 import type { Service } from '../services/read.ts';
-import { homeWithData, copyHostsOf } from './home.ts';
+import { copyHostsOf, homeWithData } from './home.ts';
 import { asksToStartFirst, cannotOverlap } from './replacement.ts';
 
 export interface AnonymousRecord extends AnonymousVolumeUse {
@@ -49,7 +49,8 @@ export const allAnonymousVolumes = (state: State): AnonymousRecord[] =>
   [...state.table.unnamedBySlot.keys()].flatMap((slot) => anonymousVolumesOf(state, slot));
 
 /** True if the service asks for new tasks beside the old ones, and nothing else rules that out. */
-export const asksAndCanStartFirst = (service: Service): boolean => asksToStartFirst(service) && !cannotOverlap(service);
+export const asksAndCanStartFirst = (service: Service): boolean =>
+  asksToStartFirst(service) && !cannotOverlap(service);
 
 /** Lists the volumes that a new container of this generation takes over. An update that starts first leaves them to the old container. */
 export function inheritedVolumes(state: State, slot: Slot, generation?: Generation): AnonymousRecord[] {
@@ -62,7 +63,7 @@ export function inheritedVolumes(state: State, slot: Slot, generation?: Generati
 }
 
 /** True if an update hands anonymous volumes from the slot's old container to its new one. `host`: only on that host. */
-export function passesOnVolumes(state: State, slot: Slot, host?: HostId): boolean {
+export function inheritsVolumes(state: State, slot: Slot, host?: HostId): boolean {
   const service = state.table.unnamedBySlot.has(slot) && state.services.get(slotService(slot));
   if (!service || asksAndCanStartFirst(service)) return false;
   return inheritedVolumes(state, slot).some((one) => host === undefined || one.host === host);
@@ -93,12 +94,12 @@ function isNowInMemory(state: State, { slot, path }: AnonymousRecord): boolean {
 
 /** Lists the anonymous volumes for which the slot waits as it does for named volumes. Most Redis snapshots belong to caches, so a volume with one counts only while its host is drained, also during the reboot for which it was drained. */
 export const anonymousDatabases = (state: State, slot: Slot): AnonymousRecord[] =>
-  anonymousKeptInDrain(state, slot).filter(
+  anonymousBlockingDrain(state, slot).filter(
     (one) => isDatabase(one) || (isDrained(state, one.host) && !isRemovedHost(state.table, one.host)),
   );
 
 /** Lists the anonymous volumes from which no drain or move may separate the slot. A volume that the slot has left already, as under an older version, does not count. */
-export function anonymousKeptInDrain(state: State, slot: Slot): AnonymousRecord[] {
+export function anonymousBlockingDrain(state: State, slot: Slot): AnonymousRecord[] {
   const all = inheritedVolumes(state, slot);
   return all.filter(
     (one) =>

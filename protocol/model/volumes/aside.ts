@@ -13,7 +13,7 @@ import { volumeRowId } from '../../rows/records/volume.ts';
 import { writeRow } from '../../rows/records/write.ts';
 import { loadObjects, saveObject } from '../objects/store.ts';
 import { failoverType, type VolumeFailover } from '../objects/types/failover.ts';
-import { volumeHome, isCopySuperseded, ownCopy } from './home.ts';
+import { isCopySuperseded, ownCopy, volumeHome } from './home.ts';
 import { copyVolumeHostnames } from './hostnames.ts';
 
 /** Leaves room for the end of a set-aside name. */
@@ -111,7 +111,8 @@ export function isOpenFailover({ aside, until, isLossAccepted, isDataAccepted }:
   return !isLossAccepted || aside.at > toldUntil;
 }
 
-export const openVolumeFailovers = (state: State): FailoverWithAside[] => allVolumeFailovers(state).filter(isOpenFailover);
+export const openVolumeFailovers = (state: State): FailoverWithAside[] =>
+  allVolumeFailovers(state).filter(isOpenFailover);
 
 export function closeFailovers(state: State, open: readonly FailoverWithAside[]): void {
   for (const { aside, ...one } of open)
@@ -125,7 +126,7 @@ export function closeFailoversOf(state: State, volumes: readonly string[]): void
 }
 
 /** True for a former primary that has not set its data aside yet. */
-export const hasLostWrites = (state: State, volume: string, host: HostId): boolean =>
+export const awaitsSetAside = (state: State, volume: string, host: HostId): boolean =>
   isCopySuperseded(state, volume, host) &&
   recordedFailovers(state).some(
     (one) => one.volume === volume && one.fromId === host && one.finalMark === undefined,

@@ -25,7 +25,7 @@ export interface ComposeContainer {
 }
 
 /** An anonymous volume of a container, and the replica that takes it over. */
-export interface AnonymousHandover {
+export interface AdoptedAnonymousVolume {
   service: string;
   replica: number;
   path: string;

@@ -1,7 +1,7 @@
 /** Groups the failovers of volumes into those of stacks (rules D27, D28). */
 import type { State } from '../../base/state.ts';
 import { formatUtc } from '../../base/words/volume-info.ts';
-import { setAsideVolumes, openVolumeFailovers, type FailoverWithAside } from './aside.ts';
+import { type FailoverWithAside, openVolumeFailovers, setAsideVolumes } from './aside.ts';
 import { failoverArgOfVolume } from './failover-name.ts';
 import { lastFailover } from './home.ts';
 

@@ -1,13 +1,18 @@
 /** Lists the files and folders of hosts that tasks mount (rules D25, D26). */
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { BindMountPlan } from '../../base/engine.ts';
-import { isBindPath, isSystemPath, isKernelOrSocketPath, isSystemDataPath } from '../../base/formats/folder.ts';
+import {
+  isBindPath,
+  isKernelOrSocketPath,
+  isSystemDataPath,
+  isSystemPath,
+} from '../../base/formats/folder.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { isSystemPathOf } from '../services/data-folders.ts';
-import { checkedMountsOf, bindDeviceOf, hostPathOf } from '../services/options/mounts.ts';
+import { bindDeviceOf, checkedMountsOf, hostPathOf } from '../services/options/mounts.ts';
 import { isGlobal } from '../services/parts.ts';
-import { sharedMountPointOf, sharedFoldersOf } from '../services/shared-folders.ts';
+import { sharedFoldersOf, sharedMountPointOf } from '../services/shared-folders.ts';
 import { volumeHome } from './home.ts';
 import { multiHostVolumes, slotVolumes } from './of-slot.ts';
 
@@ -24,7 +29,7 @@ export function folderPlansOf(spec: ServiceSpec): BindMountPlan[] {
 }
 
 /** Lists the writable system paths that may hold data of the service, whether or not it lists them as data. */
-export function possibleDataPaths(spec: ServiceSpec): string[] {
+export function dataLikeSystemPaths(spec: ServiceSpec): string[] {
   const written = checkedMountsOf(spec.TaskTemplate).flatMap((mount) =>
     mount.Type === 'bind' && !mount.ReadOnly ? mount.Source : [],
   );
@@ -33,10 +38,10 @@ export function possibleDataPaths(spec: ServiceSpec): string[] {
 
 /** Lists the writable system paths that may hold data and that the service does not list as data, so that nothing protects them. A global service has none, since it is meant to use each host's own files. */
 export const unlistedDataPaths = (spec: ServiceSpec): string[] =>
-  isGlobal(spec) ? [] : possibleDataPaths(spec).filter((path) => isSystemPathOf(spec, path));
+  isGlobal(spec) ? [] : dataLikeSystemPaths(spec).filter((path) => isSystemPathOf(spec, path));
 
 /** True if the service mounts a path of the host. A system path does not count even if it holds data, or listing it as data would run a finished job again. */
-export const hasBindMount = (spec: ServiceSpec): boolean =>
+export const hasNonSystemBind = (spec: ServiceSpec): boolean =>
   folderPlansOf(spec).some(({ path }) => !isSystemPath(path));
 
 /** Names the volumes of this host's tasks, each by its folder if it binds one. A task that a full disk keeps from running counts too. */

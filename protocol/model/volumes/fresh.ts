@@ -7,13 +7,14 @@ import type { State } from '../../base/state.ts';
 import { hostState } from '../../membership/verdict/view.ts';
 import { copiesOf, volumeHome } from './home.ts';
 import { knownVolumeNames } from './known.ts';
-import { isOfSource, volumeDrivers, replicaVolumeName } from './of-slot.ts';
+import { isOfSource, replicaVolumeName, volumeDrivers } from './of-slot.ts';
 import type { VolumeFindings } from './search.ts';
 
 /** Lists the volumes of all replicas that the records know with data, or with a host that is to create them. */
 export const recordedVolumes = (state: State, source: string): string[] =>
   knownVolumeNames(state).filter(
-    (name) => isOfSource(source, name) && (volumeHome(state, name) !== null || copiesOf(state, name).length > 0),
+    (name) =>
+      isOfSource(source, name) && (volumeHome(state, name) !== null || copiesOf(state, name).length > 0),
   );
 
 /** Lists the volumes that hosts have although no record says so (rule D3). */

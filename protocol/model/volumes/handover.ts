@@ -6,10 +6,10 @@ import type { HostId } from '../../base/identity.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import {
+  hostArgument,
   hostBody,
   hostName,
   hostState,
-  hostArgument,
   liveHosts,
   presentHosts,
   sortedNames,
@@ -54,7 +54,7 @@ export const hasUnattendedWriter = (state: State, volume: string): boolean =>
   !isOnEachHost(state, volume) &&
   writingServiceOf(state, volume) !== undefined;
 
-export function handoverOf(state: State, volume: string, next: HostId): PrimaryHandover {
+export function handoverWriteRisk(state: State, volume: string, next: HostId): PrimaryHandover {
   const primary = volumeHome(state, volume) ?? next;
   if (primary === next) return { canWrite: 'no', text: null };
   const name = hostName(state, primary);
@@ -84,13 +84,14 @@ export function handoverOf(state: State, volume: string, next: HostId): PrimaryH
 
 /** Returns why one of the volumes may have two writers once `next` is its primary, or null. */
 export const whyTwoWriters = (state: State, volumes: readonly string[], next: HostId): string | null =>
-  volumes.map((one) => handoverOf(state, one, next)).find(({ canWrite }) => canWrite === 'yes')?.text ?? null;
+  volumes.map((one) => handoverWriteRisk(state, one, next)).find(({ canWrite }) => canWrite === 'yes')
+    ?.text ?? null;
 
 /** Warns of the primaries of which nobody knows whether they still write. */
 export function handoverWarnings(state: State, volumes: readonly string[], next: HostId): string[] {
   const doubts = volumes
     .filter((volume) => presentHosts(state).includes(volumeHome(state, volume) ?? ''))
-    .map((volume) => handoverOf(state, volume, next))
+    .map((volume) => handoverWriteRisk(state, volume, next))
     .filter(({ canWrite }) => canWrite !== 'no');
   return [...new Set(doubts.flatMap(({ text }) => text ?? []))];
 }

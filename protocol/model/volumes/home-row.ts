@@ -6,11 +6,11 @@ import { entriesOf, latestEntry, type Table } from '../../rows/records/table.ts'
 import { type VolumeBody, volumeRowId } from '../../rows/records/volume.ts';
 
 /** The entry of `forgotten` that has the stamp of the last failover. Older hosts pass that list on, but would drop a field. */
-export const FAILOVER_KEY = 'takeover:';
+export const FAILOVER_STAMP_KEY = 'takeover:';
 
 /** 0: the volume has never failed over. */
 export const failoverStampIn = (home: VolumeBody | undefined): Hlc =>
-  home?.forgotten.findLast(([host]) => host === FAILOVER_KEY)?.[1] ?? 0;
+  home?.forgotten.findLast(([host]) => host === FAILOVER_STAMP_KEY)?.[1] ?? 0;
 
 /** Returns the stamp of the choice that a row makes or repeats (rule D23). */
 export const homeChoiceStamp = ({ row, body }: RowEntry<VolumeBody>): Hlc =>

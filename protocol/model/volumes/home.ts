@@ -9,14 +9,19 @@ import { hostState } from '../../membership/verdict/view.ts';
 import type { CopyBody } from '../../rows/records/copy.ts';
 import type { RowEntry } from '../../rows/records/kind.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
-import { entriesOf, entryOf, bodyByOrigin } from '../../rows/records/table.ts';
-import { MAX_FORGOTTEN_COPIES, MAX_LEFT_BEHIND_COPIES, type VolumeBody, volumeRowId } from '../../rows/records/volume.ts';
+import { bodyByOrigin, entriesOf, entryOf } from '../../rows/records/table.ts';
+import {
+  MAX_FORGOTTEN_COPIES,
+  MAX_LEFT_BEHIND_COPIES,
+  type VolumeBody,
+  volumeRowId,
+} from '../../rows/records/volume.ts';
 import { writeAtStamp, writeRow } from '../../rows/records/write.ts';
 import { colocatedSlots } from '../services/groups.ts';
 import { hasRemoteDriver } from '../services/options/mounts.ts';
 import { isGlobal, type Service } from '../services/read.ts';
 import { writersFoldersReadBy } from '../services/read-folders.ts';
-import { homeChoiceStamp, failoverStampIn, homeRows, latestHomeRow, latestSharedFlag } from './home-row.ts';
+import { failoverStampIn, homeChoiceStamp, homeRows, latestHomeRow, latestSharedFlag } from './home-row.ts';
 import { foldersReadBy, hasVolumes, slotVolumes, writtenVolumesOf } from './of-slot.ts';
 import { lastRewindAt } from './rewinds.ts';
 
@@ -263,7 +268,8 @@ export const ownCopy = ({ table, self }: State, volume: string): CopyBody | unde
 export const hasOwnCopy = (state: State, volume: string): boolean => ownCopy(state, volume)?.gone === false;
 
 /** Returns the stamp of the volume's last failover, or 0. */
-export const lastFailover = ({ table }: State, volume: string): Hlc => failoverStampIn(latestHomeRow(table, volume));
+export const lastFailover = ({ table }: State, volume: string): Hlc =>
+  failoverStampIn(latestHomeRow(table, volume));
 
 /** True if the host has a copy from before the last failover, which it must set aside (rule F5). */
 export function isCopySuperseded(state: State, volume: string, host: HostId): boolean {

@@ -2,7 +2,7 @@
 
 import type { State } from '../../base/state.ts';
 import { MAX_DATE_MS } from '../../base/time.ts';
-import { type TaskHostnames, MAX_HOSTNAMES } from '../../rows/records/hostname.ts';
+import { MAX_HOSTNAMES, type TaskHostnames } from '../../rows/records/hostname.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { volumeRowId } from '../../rows/records/volume.ts';
 import { writeRow } from '../../rows/records/write.ts';

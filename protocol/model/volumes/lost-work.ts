@@ -24,7 +24,9 @@ export function recordedLostWork(state: State, job: Service): LostJobWork[] {
 
 /** Returns the losses that none of these runs has made up for. */
 export const outstandingLostWork = (state: State, job: Service, runs: readonly ClaimBody[]): LostJobWork[] =>
-  recordedLostWork(state, job).filter(({ at }) => !runs.some((run) => hasClaimSucceeded(run) && claimEndedAt(run) > at));
+  recordedLostWork(state, job).filter(
+    ({ at }) => !runs.some((run) => hasClaimSucceeded(run) && claimEndedAt(run) > at),
+  );
 
 export function writeLostWork(state: State, job: Service, losses: LostJobWork[]): void {
   if (losses.length > 0) writeGroup(state, job.id, GROUP, { generation: job.generation, losses });

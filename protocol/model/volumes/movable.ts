@@ -1,7 +1,7 @@
 /** Tells from the records which bind mounts cannot move to another host (rule M12). */
 import type { Failure } from '../../base/contract/errors.ts';
 import { failure } from '../../base/failures/errors.ts';
-import { isWithin, isBindPath, isSystemPath } from '../../base/formats/folder.ts';
+import { isBindPath, isSystemPath, isWithin } from '../../base/formats/folder.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { folderPlansOf } from './folders.ts';
@@ -21,7 +21,8 @@ export function foldersWrittenOn(state: State, hosts: readonly HostId[]): string
   });
 }
 
-export const foldersOverlap = (one: string, other: string): boolean => isWithin(one, other) || isWithin(other, one);
+export const foldersOverlap = (one: string, other: string): boolean =>
+  isWithin(one, other) || isWithin(other, one);
 
 export const folderOverlapError = (folder: string, other: string): string =>
   `${folder} cannot move, because it overlaps ${other}, which tasks also write: mount folders that lie side by side, or use named volumes`;

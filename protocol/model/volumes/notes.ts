@@ -9,7 +9,7 @@ import { sameValue } from '../../base/wire/same.ts';
 import { hasRemoteDriver } from '../services/options/mounts.ts';
 import { isGlobal } from '../services/read.ts';
 import { volumeExists } from './home.ts';
-import { multiHostSourcesOf, volumeDrivers, remoteVolumesOf } from './of-slot.ts';
+import { multiHostSourcesOf, remoteVolumesOf, volumeDrivers } from './of-slot.ts';
 
 export function driverNotesForSpec(state: State, held: ServiceSpec | undefined, spec: ServiceSpec): string[] {
   const remote = remoteVolumesOf({ spec });

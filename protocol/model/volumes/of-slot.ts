@@ -4,23 +4,23 @@ import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { VolumePlan } from '../../base/engine.ts';
 import { isBindPath } from '../../base/formats/folder.ts';
 import { EXTERNAL_VOLUMES_LABEL, SAME_HOST_LABEL, SHARED_VOLUME_LABEL } from '../../base/formats/labels.ts';
-import { hasTemplate, fillSlotTemplate } from '../../base/formats/templates.ts';
+import { fillSlotTemplate, hasTemplate } from '../../base/formats/templates.ts';
 import { type Slot, slotIndex, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { readIfValid } from '../../base/wire/shape.ts';
 import type { AnonymousVolumeUse } from '../../rows/records/copy.ts';
-import { entriesOf, rowIds, latestEntry } from '../../rows/records/table.ts';
+import { entriesOf, latestEntry, rowIds } from '../../rows/records/table.ts';
 import { isSystemPathOf } from '../services/data-folders.ts';
 import { containerJoins } from '../services/options/joins.ts';
 import {
   checkedMountsOf,
   driverOf,
-  hostPathOf,
   hasAnonymousVolumes,
-  isAnonymousMount,
   hasRemoteDriver,
-  type SpecMount,
+  hostPathOf,
+  isAnonymousMount,
   mountsOption,
+  type SpecMount,
 } from '../services/options/mounts.ts';
 import { isGlobal, isOneOff, replicasOf, type Service } from '../services/read.ts';
 import { writersFoldersReadBy } from '../services/read-folders.ts';
@@ -49,7 +49,8 @@ const mountsOf = (spec: ServiceSpec): readonly DataMount[] =>
  */
 const isFree = (spec: ServiceSpec, mount: DataMount): boolean =>
   sharedFoldersOf(spec).includes(hostPathOf(mount) ?? '') ||
-  (hasRemoteDriver(driverOf(mount)) && (replicasOf(spec) > 1 || labelsOf(mount)?.[SHARED_VOLUME_LABEL] === 'true'));
+  (hasRemoteDriver(driverOf(mount)) &&
+    (replicasOf(spec) > 1 || labelsOf(mount)?.[SHARED_VOLUME_LABEL] === 'true'));
 
 const labelsOf = (mount: DataMount): Record<string, string> | undefined =>
   mount.Type === 'volume' ? mount.VolumeOptions?.Labels : undefined;
@@ -146,7 +147,9 @@ export const volumeDrivers = (spec: ServiceSpec): [name: string, made: VolumePla
 
 /** Volumes of this service that every host reaches, but only one may write. */
 export const remoteVolumesOf = ({ spec }: Pick<Service, 'spec'>): string[] =>
-  mountsOf(spec).flatMap((mount) => (hasRemoteDriver(driverOf(mount)) ? replicaVolumeName(mount.Source, 1) : []));
+  mountsOf(spec).flatMap((mount) =>
+    hasRemoteDriver(driverOf(mount)) ? replicaVolumeName(mount.Source, 1) : [],
+  );
 
 export const isRemoteVolume = (state: State, volume: string): boolean =>
   volumeUsers(state, volume).some((service) => remoteVolumesOf(service).includes(volume));
@@ -205,16 +208,18 @@ function mustShare(specs: readonly ServiceSpec[], source: string): boolean {
 export function decideSharing(state: State, source: string, specs = specsIn(state)): boolean {
   if (hasTemplate(source)) return false;
   if (storedSharing(state, source) === true || specs.some((spec) => asksToShare(spec, source))) return true;
-  return extraReplicaVolumes(state, source).length === 0 && mustShare(specs, source);
+  return otherReplicaVolumes(state, source).length === 0 && mustShare(specs, source);
 }
 
 const asksToShare = (spec: ServiceSpec, source: string): boolean =>
   mountsOf(spec).some((mount) => mount.Source === source && labelsOf(mount)?.[SAME_HOST_LABEL] === 'true');
 
 /** Returns the volumes that further replicas have in place of `source`. */
-export const extraReplicaVolumes = ({ table }: State, source: string): string[] =>
+export const otherReplicaVolumes = ({ table }: State, source: string): string[] =>
   rowIds(table, 'volume')
-    .filter((name) => isOfReplica(name, source) && latestEntry(table, 'volume', name, 'home')?.body.host !== null)
+    .filter(
+      (name) => isOfReplica(name, source) && latestEntry(table, 'volume', name, 'home')?.body.host !== null,
+    )
     .sort();
 
 /** Services that have this volume, or had it when they ran more tasks. */
@@ -251,10 +256,13 @@ export const isOfSource = (source: string, volume: string): boolean =>
 /** Returns true if a task of the service has this volume now. */
 export const isVolumeUsedBy = (state: State, service: Service, volume: string): boolean =>
   service.slots.some((slot) =>
-    [...slotVolumes(state, service, slot), ...multiHostVolumes(service, slot)].some(({ name }) => name === volume),
+    [...slotVolumes(state, service, slot), ...multiHostVolumes(service, slot)].some(
+      ({ name }) => name === volume,
+    ),
   ) ||
   service.slots.includes(slotOfAnonymous(state, volume) ?? '') ||
-  (isGlobal(service.spec) && (volumeSources(service.spec).includes(volume) || !!slotOfAnonymous(state, volume)));
+  (isGlobal(service.spec) &&
+    (volumeSources(service.spec).includes(volume) || !!slotOfAnonymous(state, volume)));
 
 /** Returns the bind mounts that this service reads and that another service writes on a single host. */
 export const foldersReadBy = (state: State, { spec, requirements }: Service): string[] => [

@@ -5,7 +5,7 @@ import { checkedMountsOf } from '../services/options/mounts.ts';
 
 export const REDIS_SERVER_PATTERN = /\b(?:redis|valkey)-server\b/;
 /** The official images start the server if the command begins with an option or a config file. */
-export const REDIS_ARGS_PATTERN = /^-|\.conf$/;
+export const REDIS_BARE_ARGS_PATTERN = /^-|\.conf$/;
 export const REDIS_DIR_PATTERN = /--dir\s+['"]?([^\s'"]+)/;
 const ASKS_TO_SAVE = /--appendonly\s+yes\b|--save\s+\d+\s+\d/i;
 
@@ -14,7 +14,7 @@ export function redisSavesWithoutMount(template: TaskTemplate, declared: readonl
   const { Command, Args } = template.ContainerSpec;
   const command = [Command ?? [], Args ?? []].flat().join(' ').replace(/['"]/g, '');
   const words = command.split(/\s+/);
-  const isServer = REDIS_SERVER_PATTERN.test(command) || REDIS_ARGS_PATTERN.test(words[0] ?? '');
+  const isServer = REDIS_SERVER_PATTERN.test(command) || REDIS_BARE_ARGS_PATTERN.test(words[0] ?? '');
   if (!isServer || !ASKS_TO_SAVE.test(command)) return false;
   const writable = checkedMountsOf(template).filter((mount) => mount.Type === 'tmpfs' || !mount.ReadOnly);
   const paths = [...declared, ...writable.map(({ Target }) => Target)];

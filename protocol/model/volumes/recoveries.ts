@@ -9,9 +9,9 @@ import { shellQuote } from '../../base/text/shell-word.ts';
 import type { Millis } from '../../base/time.ts';
 import { isRecoveryOffered } from '../../base/words/volume-info.ts';
 import {
+  hostArgument,
   hostName,
   hostState,
-  hostArgument,
   isDrained,
   liveHosts,
   presentHosts,
@@ -20,16 +20,16 @@ import { isWorker } from '../../rows/records/member.ts';
 import { hostAttributes } from '../services/constraints/describe.ts';
 import { unmetConstraint } from '../services/constraints/parse.ts';
 import { colocatedSlots } from '../services/groups.ts';
-import { setAsideVolumes, allVolumeFailovers } from './aside.ts';
-import { failoverCommand, failoverArgOfVolume } from './failover-name.ts';
+import { allVolumeFailovers, setAsideVolumes } from './aside.ts';
+import { failoverArgOfVolume, failoverCommand } from './failover-name.ts';
 import { refuseHandover, whyTwoWriters } from './handover.ts';
-import { copiesOf, copyHostsOf, volumeHome, volumeExists, copyLeftBehindAt } from './home.ts';
+import { copiesOf, copyHostsOf, copyLeftBehindAt, volumeExists, volumeHome } from './home.ts';
 import { isOnEachHost, knownVolumeNames } from './known.ts';
-import { isRemoteVolume, volumeUsers, slotVolumes } from './of-slot.ts';
-import { isDiscardedByRewind, dataRewindsOf } from './rewinds.ts';
-import { latestBackupOf, type LatestVolumeBackup } from './saved.ts';
+import { isRemoteVolume, slotVolumes, volumeUsers } from './of-slot.ts';
+import { dataRewindsOf, isDiscardedByRewind } from './rewinds.ts';
+import { type LatestVolumeBackup, latestBackupOf } from './saved.ts';
 import { bestStandby, isLostHost, isUndoneStandby, standbysOf } from './standbys.ts';
-import { setAsideWith, dataPointOf } from './way-back.ts';
+import { dataPointOf, setAsideWith } from './way-back.ts';
 
 /** Data on a host. `along`: the volumes that its command brings back together, or null if each has a command of its own. */
 type Kept = RecoveryOption & { host: HostId; until: Millis; along: string[] | null };
@@ -141,7 +141,7 @@ const keptOf = (state: State, volume: string): Kept[] =>
     .sort((a, b) => b.until - a.until);
 
 /** Returns why the volume's tasks could not run on this host, or null. A volume that is lost too may follow by a command of its own. */
-export function whyNotOn(
+export function whyVolumeUnusableOn(
   state: State,
   volume: string,
   host: HostId,
@@ -150,7 +150,9 @@ export function whyNotOn(
   const name = hostName(state, host);
   if (isDrained(state, host)) return `${name} is drained`;
   const tied = tiedTo(state, volume);
-  const constraints = tied.flatMap((one) => volumeUsers(state, one)).flatMap((service) => service.constraints);
+  const constraints = tied
+    .flatMap((one) => volumeUsers(state, one))
+    .flatMap((service) => service.constraints);
   const unmet = unmetConstraint(hostAttributes(state, host), constraints);
   if (unmet !== null) return `the constraints of its tasks rule out ${name}, a host ${unmet}`;
   const apart = tied
@@ -180,7 +182,8 @@ function targetsFor(state: State, volume: string, { isOfMesh }: LatestVolumeBack
     wanted.includes(host) ? 0 : 1 + Number(tied.some((one) => hasCopy(state, one, host)));
   return liveHosts(state)
     .filter(
-      (host) => !(isOfMesh && isWorker(state.table, host)) && whyNotOn(state, volume, host, null) === null,
+      (host) =>
+        !(isOfMesh && isWorker(state.table, host)) && whyVolumeUnusableOn(state, volume, host, null) === null,
     )
     .sort((a, b) => rankOf(a) - rankOf(b) || (hostName(state, a) < hostName(state, b) ? -1 : 1));
 }
@@ -233,7 +236,7 @@ export function recoveriesOf(state: State, volume: string): RecoveryOption[] {
     const { host, obstacle } = one;
     if (!isLive(state, host))
       return { ...one, obstacle: `${hostName(state, host)} is ${hostState(state, host)}` };
-    return { ...one, obstacle: obstacle ?? whyNotOn(state, volume, host, along) };
+    return { ...one, obstacle: obstacle ?? whyVolumeUnusableOn(state, volume, host, along) };
   });
   return [...kept, ...backupIn(state, volume)].sort((a, b) => (b.until ?? -1) - (a.until ?? -1));
 }

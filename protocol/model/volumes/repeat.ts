@@ -30,7 +30,9 @@ export function rerunOrderOf(state: State, job: Service): JobRerunOrder | undefi
   const stored = fieldGroupRow(state.table, job.id, JOB_RERUN_GROUP)?.body.value;
   const repeat = stored ? readIfValid(shape, stored, JOB_RERUN_GROUP) : undefined;
   if (repeat?.generation !== job.generation) return undefined;
-  const restored = setAsideVolumes(state).filter(({ kind, at }) => kind === 'restore' && at > hlcWall(repeat.stamp));
+  const restored = setAsideVolumes(state).filter(
+    ({ kind, at }) => kind === 'restore' && at > hlcWall(repeat.stamp),
+  );
   const isRestored = repeat.taken.some(({ volume }) => restored.some(({ of }) => of === volume));
   return isRestored ? undefined : repeat;
 }

@@ -5,9 +5,15 @@ import { SAME_HOST_LABEL } from '../../base/formats/labels.ts';
 import { hasTemplate } from '../../base/formats/templates.ts';
 import type { State } from '../../base/state.ts';
 import { isRemovedService } from '../../rows/records/service.ts';
-import { serviceIdOf, isGlobal, replicasOf } from '../services/read.ts';
-import { decideSharing, storedSharing, replicaVolumeName, extraReplicaVolumes, volumeSources } from './of-slot.ts';
-import { predecessorIdsOf } from './writers.ts';
+import { isGlobal, replicasOf, serviceIdOf } from '../services/read.ts';
+import {
+  decideSharing,
+  otherReplicaVolumes,
+  replicaVolumeName,
+  storedSharing,
+  volumeSources,
+} from './of-slot.ts';
+import { formerWriterIdsOf } from './writers.ts';
 
 /**
  * Call this before the command chooses homes. `held`: the service's specification so far. `changed`: all
@@ -21,7 +27,7 @@ export function replicaSharingNotes(
 ): string[] {
   if (isGlobal(spec)) return [];
   // A service that is removed or renamed shares nothing with its successor.
-  const former = predecessorIdsOf(state, serviceIdOf(state.table, spec.Name) ?? '');
+  const former = formerWriterIdsOf(state, serviceIdOf(state.table, spec.Name) ?? '');
   const others = [...state.services.values()]
     .filter(({ id }) => !former.includes(id) && !isRemovedService(state.table, id))
     .filter(({ ownName }) => changed.every(({ Name }) => Name !== ownName));
@@ -29,7 +35,7 @@ export function replicaSharingNotes(
   // A name with `{{.Task.Slot}}` asks for one volume a replica.
   const sources = [...new Set(volumeSources(spec))].filter((source) => !hasTemplate(source));
   return sources.flatMap((source) => {
-    const own = extraReplicaVolumes(state, source);
+    const own = otherReplicaVolumes(state, source);
     if (decideSharing(state, source, all)) {
       if (storedSharing(state, source) === true || own.length === 0) return [];
       return `${spec.Name}: all replicas use ${source} from now on; files that exist only in ${own.join(', ')} stay there until you delete them with \`shoal volume rm\``;

@@ -3,7 +3,7 @@
 import { hashText } from '../../base/random.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
-import { saveObject, loadObject } from '../objects/store.ts';
+import { loadObject, saveObject } from '../objects/store.ts';
 import { type DataRewind, dataRewindsType, MAX_DATA_REWINDS } from '../objects/types/data-returns.ts';
 
 /** The path of a bind mount is not a valid name for an object. */

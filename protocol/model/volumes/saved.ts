@@ -7,11 +7,11 @@ import { integer, list, object, optional } from '../../base/wire/shape.ts';
 import { readDuty } from '../../rows/records/duty.ts';
 import { isWorker } from '../../rows/records/member.ts';
 import { meshBackupOf } from '../objects/mesh-backup.ts';
-import { backupSettingsOf, backupPlanId } from '../services/backups.ts';
+import { backupPlanId, backupSettingsOf } from '../services/backups.ts';
 import { dataSince, volumeHome } from './home.ts';
 import { isOnEachHost } from './known.ts';
 import { isOfSource, volumeDrivers, volumeUsers } from './of-slot.ts';
-import { isDiscardedByRewind, dataRewindsOf } from './rewinds.ts';
+import { dataRewindsOf, isDiscardedByRewind } from './rewinds.ts';
 
 /** The part of the duty's memory that lists the backups, the newest first. */
 const LISTED = {

@@ -9,11 +9,11 @@ import { sortedNames } from '../../membership/verdict/view.ts';
 import { isVolumeName } from '../../rows/records/volume.ts';
 import { checkStoredSpec } from '../services/check.ts';
 import { findService, isFailure } from '../services/find.ts';
-import { isGlobal, replicasOf, modeScaledTo } from '../services/read.ts';
+import { isGlobal, modeScaledTo, replicasOf } from '../services/read.ts';
 import { writersFoldersReadBy } from '../services/read-folders.ts';
 import { unlistedDataPaths } from './folders.ts';
 import { volumeHome } from './home.ts';
-import { decideSharing, isOfSource, replicaVolumeName, remoteVolumesOf, volumeSources } from './of-slot.ts';
+import { decideSharing, isOfSource, remoteVolumesOf, replicaVolumeName, volumeSources } from './of-slot.ts';
 
 /** What the hosts have answered about their volumes, just before a command. */
 export interface VolumeFindings {
@@ -42,7 +42,7 @@ export interface VolumeFindings {
  * host, so it needs no search.
  */
 export function volumesToFind(state: State, command: Command): string[] {
-  const changed = specsAfterCommand(state, command);
+  const changed = specsChangedBy(state, command);
   const names = new Set(changed.map(({ Name }) => Name));
   const others = [...state.services.values()].filter(({ ownName }) => !names.has(ownName));
   const all = [...changed, ...others.map(({ spec }) => spec)];
@@ -62,7 +62,7 @@ export const hostsWithData = ({ found, empty }: VolumeFindings, name: string): H
 /** Returns the `external` volumes of a deploy that have no record, so that a search must find them on some host. A restore needs none, since it brings its own data. */
 export function externalVolumesToFind(state: State, command: Command): string[] {
   if (command.command !== 'deploy' || command.exact) return [];
-  const sources = specsAfterCommand(state, command).flatMap(
+  const sources = specsChangedBy(state, command).flatMap(
     ({ Labels }) => Labels?.[EXTERNAL_VOLUMES_LABEL]?.split(',') ?? [],
   );
   const names = sources.map((source) => replicaVolumeName(source, 1));
@@ -71,12 +71,12 @@ export function externalVolumesToFind(state: State, command: Command): string[] 
 
 /** Returns all volumes of a deploy. The operator is warned of containers that write them now. */
 export function volumesOfDeploy(state: State, command: Command): string[] {
-  const specs = command.command === 'deploy' ? specsAfterCommand(state, command) : [];
+  const specs = command.command === 'deploy' ? specsChangedBy(state, command) : [];
   return [...new Set(specs.flatMap((spec) => volumesIn(state, spec, specs)))];
 }
 
 /** Specifications that the command creates or changes, as far as volumes depend on them. */
-export function specsAfterCommand(state: State, command: Command): ServiceSpec[] {
+export function specsChangedBy(state: State, command: Command): ServiceSpec[] {
   if (command.command === 'deploy')
     return command.services.flatMap((candidate) => {
       const checked = checkStoredSpec(candidate);

@@ -4,7 +4,7 @@ import type { HostId } from '../../base/identity.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
-import { isWaitingReason } from '../../base/words/older.ts';
+import { isStandbyWaiting } from '../../base/words/older.ts';
 import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
 import {
   hostBody,
@@ -15,14 +15,14 @@ import {
   presentHosts,
 } from '../../membership/verdict/view.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
-import type { StandbyRecord, StandbyBody, StandbyPlan } from '../../rows/records/standby.ts';
-import { entriesOf, bodyByOrigin } from '../../rows/records/table.ts';
+import type { StandbyBody, StandbyPlan, StandbyRecord } from '../../rows/records/standby.ts';
+import { bodyByOrigin, entriesOf } from '../../rows/records/table.ts';
 import { volumeRowId } from '../../rows/records/volume.ts';
 import { formatDuration } from '../../rows/trust/certificate.ts';
 import { colocatedSlots } from '../services/groups.ts';
 import { failoverCommand } from './failover-name.ts';
 import { whyTwoWriters } from './handover.ts';
-import { copiesOf, volumeHome, lastFailover } from './home.ts';
+import { copiesOf, lastFailover, volumeHome } from './home.ts';
 import { latestHomeRow } from './home-row.ts';
 import { slotVolumes } from './of-slot.ts';
 import { dataRewindsOf } from './rewinds.ts';
@@ -86,9 +86,14 @@ export function standbysOf(state: State, volume: string): KnownStandby[] {
 }
 
 /** True for a standby with writes that the volume's last undo or revert has given up: it was not made from the copy that came back (rule F7). */
-export function isUndoneStandby(state: State, volume: string, { from, line, takenAt }: StandbyRecord): boolean {
+export function isUndoneStandby(
+  state: State,
+  volume: string,
+  { from, line, takenAt }: StandbyRecord,
+): boolean {
   const home = latestHomeRow(state.table, volume);
-  if (home?.fromAside === undefined || takenAt <= (dataRewindsOf(state, volume).at(-1)?.since ?? 0)) return false;
+  if (home?.fromAside === undefined || takenAt <= (dataRewindsOf(state, volume).at(-1)?.since ?? 0))
+    return false;
   const source = copiesOf(state, volume).find(({ row }) => row.group === from)?.body;
   return from !== home.host || source?.takeover !== lastFailover(state, volume) || line < source.since;
 }
@@ -122,7 +127,8 @@ export function lostWritesText(state: State, volume: string, lostMs: Millis): st
 }
 
 /** True if the volume will fail over to this standby automatically. */
-export const isFailoverDue = ({ waits, isDue }: KnownStandby): boolean => isDue ?? isWaitingReason(waits ?? '');
+export const isFailoverDue = ({ waits, isDue }: KnownStandby): boolean =>
+  isDue ?? isStandbyWaiting(waits ?? '');
 
 /** Names the command that fails over, and what it gives up, unless that could give two writers (rule D30). Null: no live host has a standby. */
 export function failoverAdvice(state: State, volume: string): string | null {

@@ -7,8 +7,8 @@ import { bodyByOrigin } from '../../rows/records/table.ts';
 import { MAX_FORGOTTEN_COPIES, type VolumeBody, volumeRowId } from '../../rows/records/volume.ts';
 import { writeAtStamp } from '../../rows/records/write.ts';
 import { isGlobal, type Service } from '../services/read.ts';
-import { copiesOf, dataSince, copyHostsOf, volumeHome, isCopySuperseded, lastFailover } from './home.ts';
-import { FAILOVER_KEY, latestHomeRow, latestSharedFlag } from './home-row.ts';
+import { copiesOf, copyHostsOf, dataSince, isCopySuperseded, lastFailover, volumeHome } from './home.ts';
+import { FAILOVER_STAMP_KEY, latestHomeRow, latestSharedFlag } from './home-row.ts';
 import { slotVolumes } from './of-slot.ts';
 import { standbyRow } from './standbys.ts';
 
@@ -27,7 +27,10 @@ export function writeFailover(
     .filter(({ row }) => holders.includes(row.group))
     .sort((a, b) => Number(a.row.group === primary) - Number(b.row.group === primary))
     .map(({ row, body }): [HostId, Millis] => [row.group, body.since]);
-  const stamp: [HostId, number] = [FAILOVER_KEY, Math.max(state.meta.hlc, lastFailover(state, volume) + 1)];
+  const stamp: [HostId, number] = [
+    FAILOVER_STAMP_KEY,
+    Math.max(state.meta.hlc, lastFailover(state, volume) + 1),
+  ];
   writeAtStamp(state, 'volume', volumeRowId(volume), 'home', {
     host,
     since: state.wall,
@@ -36,7 +39,9 @@ export function writeFailover(
     isStandby: true,
     dataSince: dataSince(state, volume),
     ...how,
-    forgotten: [...forgotten.filter(([one]) => one !== FAILOVER_KEY), ...given, stamp].slice(-MAX_FORGOTTEN_COPIES),
+    forgotten: [...forgotten.filter(([one]) => one !== FAILOVER_STAMP_KEY), ...given, stamp].slice(
+      -MAX_FORGOTTEN_COPIES,
+    ),
   });
 }
 
@@ -45,7 +50,8 @@ export function mustInstallStandby(state: State, volume: string, host = state.se
   const home = latestHomeRow(state.table, volume);
   if (!home?.isStandby || home.host !== host) return false;
   const isInstalled =
-    bodyByOrigin(state.table, 'copy', volumeRowId(volume), host, host)?.takeover === lastFailover(state, volume);
+    bodyByOrigin(state.table, 'copy', volumeRowId(volume), host, host)?.takeover ===
+    lastFailover(state, volume);
   return !isInstalled && !copyHostsOf(state, volume).includes(host);
 }
 
@@ -57,7 +63,7 @@ export const isFailingOver = (state: State, volume: string, host: HostId): boole
 /** Returns the host whose data the last failover has given up, as long as that data is in its place. */
 export function formerPrimary(state: State, volume: string): HostId | undefined {
   const { forgotten = [] } = latestHomeRow(state.table, volume) ?? {};
-  const [host] = forgotten[forgotten.findLastIndex(([one]) => one === FAILOVER_KEY) - 1] ?? [];
+  const [host] = forgotten[forgotten.findLastIndex(([one]) => one === FAILOVER_STAMP_KEY) - 1] ?? [];
   return host !== undefined && isCopySuperseded(state, volume, host) ? host : undefined;
 }
 

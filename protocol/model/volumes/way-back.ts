@@ -2,7 +2,7 @@
 
 import type { State } from '../../base/state.ts';
 import { hlcWall, type Millis } from '../../base/time.ts';
-import { setAsideVolumes, type SetAsideVolume } from './aside.ts';
+import { type SetAsideVolume, setAsideVolumes } from './aside.ts';
 import { volumeUsers, writtenVolumesOf } from './of-slot.ts';
 
 /** Returns the volumes that the same failover or restore has set aside. Their data is of one moment, so they are reverted together. */

@@ -3,7 +3,12 @@
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { SoleWriterPlan, VolumeWriter } from '../../base/engine.ts';
 import { imageRepository } from '../../base/formats/image-name.ts';
-import { CLAIM_LABEL, ONE_OFF_LABEL, OTHER_WRITERS_LABEL, SERVICE_NAME_LABEL } from '../../base/formats/labels.ts';
+import {
+  CLAIM_LABEL,
+  ONE_OFF_LABEL,
+  OTHER_WRITERS_LABEL,
+  SERVICE_NAME_LABEL,
+} from '../../base/formats/labels.ts';
 import { STACK_LABEL } from '../../base/formats/spec.ts';
 import { type Slot, slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
@@ -13,10 +18,10 @@ import { writtenVolumesOf } from './of-slot.ts';
 import { areFromDifferentFiles } from './sharers.ts';
 
 /** The field group with the ids of services that had left the compose file when this one came, and that write its volumes. */
-export const PREDECESSORS_GROUP = 'Succeeds';
+export const FORMER_WRITERS_GROUP = 'Succeeds';
 
-export function predecessorIdsOf({ table }: State, id: string): string[] {
-  const ids = fieldGroupRow(table, id, PREDECESSORS_GROUP)?.body.value;
+export function formerWriterIdsOf({ table }: State, id: string): string[] {
+  const ids = fieldGroupRow(table, id, FORMER_WRITERS_GROUP)?.body.value;
   return Array.isArray(ids) ? ids.filter((one) => typeof one === 'string') : [];
 }
 
@@ -49,8 +54,8 @@ export function soleWriterPlanOf(
     other.stack === stack &&
     other.ownName !== ownName &&
     !areFromDifferentFiles(state, id, other.id) &&
-    !predecessorIdsOf(state, id).includes(other.id) &&
-    !predecessorIdsOf(state, other.id).includes(id);
+    !formerWriterIdsOf(state, id).includes(other.id) &&
+    !formerWriterIdsOf(state, other.id).includes(id);
   return {
     volumes,
     slot: isGlobal(spec) ? null : slot,
@@ -105,7 +110,10 @@ export function whyBlockedByWriter(task: SoleWriterPlan, writers: readonly Volum
   return null;
 }
 
-function causeOf(task: SoleWriterPlan, { container, image, claim, service, stack }: VolumeWriter): string | null {
+function causeOf(
+  task: SoleWriterPlan,
+  { container, image, claim, service, stack }: VolumeWriter,
+): string | null {
   const id = claim === null ? null : slotService(splitClaimId(claim).slot);
   const living = id === null ? undefined : task.living[id];
   const isOfStack = stack !== null && stack === task.stack;

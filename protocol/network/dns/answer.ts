@@ -4,23 +4,23 @@
  */
 import { type DnsClient, dnsClientAt } from './client.ts';
 import { composeDnsReply, type DnsResolution } from './compose.ts';
-import { type NameLookup, lookUpName } from './lookup.ts';
+import { lookUpName, type NameLookup } from './lookup.ts';
 import type { NameOwner } from './owners.ts';
 import type { RecordSet } from './record.ts';
-import { readCacheableQuery, writeCachedReply, cacheReply } from './replies.ts';
+import { cacheReply, readCacheableQuery, writeCachedReply } from './replies.ts';
 import { recordSetFor } from './sets.ts';
 import { RECORD_TYPES, recordTypeByCode } from './types/index.ts';
 import {
   CLASS_IN,
-  type Edns,
   DNS_FLAG,
+  type DnsQuery,
+  type Edns,
   MAX_TCP_BYTES,
   MAX_UDP_BYTES,
   MIN_UDP_BYTES,
   OPCODE_MASK,
   parseQuery,
   QTYPE,
-  type DnsQuery,
   RCODE,
   type Rcode,
 } from './wire.ts';
@@ -141,9 +141,16 @@ function faultOf(query: DnsQuery): Rcode | undefined {
   return undefined;
 }
 
-function setAt(zone: MeshZone, owner: NameOwner, code: number, client: DnsClient): { set?: RecordSet; type?: number } {
+function setAt(
+  zone: MeshZone,
+  owner: NameOwner,
+  code: number,
+  client: DnsClient,
+): { set?: RecordSet; type?: number } {
   if (code === QTYPE.ANY) {
-    const hasAnyRecord = RECORD_TYPES.some((type) => recordSetFor(zone, owner, type, client).records.length > 0);
+    const hasAnyRecord = RECORD_TYPES.some(
+      (type) => recordSetFor(zone, owner, type, client).records.length > 0,
+    );
     return hasAnyRecord ? { set: MINIMAL_ANY, type: HINFO } : {};
   }
   const type = recordTypeByCode(code);

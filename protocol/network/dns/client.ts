@@ -4,8 +4,8 @@
  */
 
 import { contains, isSingleAddress, parseIpv4, unmapIpv4 } from '../../base/addresses/subnet.ts';
-import type { ZoneServiceEntry, NameSubject } from './owners.ts';
-import type { TaskAtAddress, MeshZone } from './zone.ts';
+import type { NameSubject, ZoneServiceEntry } from './owners.ts';
+import type { MeshZone, TaskAtAddress } from './zone.ts';
 
 /** First byte of `127.x.y.z`. */
 const LOOPBACK = 127;
@@ -39,7 +39,7 @@ export interface DnsClient {
 }
 
 /** All clients since the last change of the zone. */
-export interface DnsClientCache {
+export interface KnownDnsClients {
   byAddress: Map<string, DnsClient>;
   /** one object for all clients in the same place */
   byStanding: Map<string, DnsClient>;
@@ -48,14 +48,14 @@ export interface DnsClientCache {
   keptBytes: number;
 }
 
-export const createDnsClientCache = (): DnsClientCache => ({
+export const createDnsClientCache = (): KnownDnsClients => ({
   byAddress: new Map(),
   byStanding: new Map(),
   kept: new Uint8Array(0),
   keptBytes: 0,
 });
 
-export function clearDnsClients(clients: DnsClientCache): void {
+export function clearDnsClients(clients: KnownDnsClients): void {
   clients.byAddress.clear();
   clients.byStanding.clear();
   clients.keptBytes = 0;
@@ -98,7 +98,8 @@ function standpointOf(zone: MeshZone, plain: string): ClientLocation {
   if (address === undefined) return CLIENT_LOCATION.outside;
   const around = zone.localSubnets.filter((subnet) => contains(subnet, address));
   // A client at any address of this host is this host.
-  if (around.some(isSingleAddress) || (around.length > 0 && address >>> 24 === LOOPBACK)) return CLIENT_LOCATION.host;
+  if (around.some(isSingleAddress) || (around.length > 0 && address >>> 24 === LOOPBACK))
+    return CLIENT_LOCATION.host;
   if (zone.flat.has(address >>> 8)) return CLIENT_LOCATION.flat;
   return around.length > 0 ? CLIENT_LOCATION.bridge : CLIENT_LOCATION.outside;
 }

@@ -6,12 +6,12 @@ import { aRecordType } from './types/a.ts';
 import { soaRecordType } from './types/soa.ts';
 import {
   DNS_FLAG,
+  type DnsQuery,
+  type DnsWriter,
   HEADER_BYTES,
   OPCODE_MASK,
   OPT_BYTES,
-  type DnsQuery,
   type Rcode,
-  type DnsWriter,
   writeHeader,
   writeOpt,
   writeRecord,
@@ -128,7 +128,8 @@ function lowestCommonMultiple(one: number, other: number): number {
 
 function writeSoa(writer: DnsWriter, zone: MeshZone): number {
   const apex = zone.nodes.get('')!.owners[0]!;
-  const { parts } = recordSet(zone, apex, soaRecordType, CLIENT_LOCATION.outside, CLIENT_RELATION.none).records[0]!;
+  const { parts } = recordSet(zone, apex, soaRecordType, CLIENT_LOCATION.outside, CLIENT_RELATION.none)
+    .records[0]!;
   const record = { ownerAt: writer.domainAt, type: soaRecordType.code, ttlSeconds: TTL_SECONDS, parts };
   return writeRecord(writer, record) === 0 ? 0 : 1;
 }

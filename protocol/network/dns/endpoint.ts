@@ -3,8 +3,8 @@
  * host's address and port.
  */
 import { CLIENT_LOCATION, type ClientLocation } from './client.ts';
-import { currentVips, isReachableOnOverlay, type VipTarget } from './vips.ts';
 import { DNS_DISTANCE, type DnsDistance } from './record.ts';
+import { currentVips, isReachableOnOverlay, type VipTarget } from './vips.ts';
 import { isZoneHostDown, type MeshZone } from './zone.ts';
 import type { ZonePort, ZoneService, ZoneTask } from './zone-view.ts';
 
@@ -16,7 +16,12 @@ export interface TaskEndpoint {
 }
 
 /** Docker separates its networks: containers on the overlay network do not reach those on other networks of their host. */
-function endpointOf(zone: MeshZone, service: ZoneService, task: ZoneTask, from: ClientLocation): TaskEndpoint {
+function endpointOf(
+  zone: MeshZone,
+  service: ZoneService,
+  task: ZoneTask,
+  from: ClientLocation,
+): TaskEndpoint {
   const isFar = from === CLIENT_LOCATION.outside || from === CLIENT_LOCATION.apart;
   const distance = isFar ? DNS_DISTANCE.elsewhere : distanceTo(zone, service, task);
   const isDirect = task.flat ? isOpen(zone, task, from) : isNextDoor(zone, task, from);
@@ -33,7 +38,11 @@ const isKeptInside = (task: ZoneTask, from: ClientLocation): boolean =>
 const ZONE_LABEL = 'zone';
 
 /** Nearness counts only where the user has asked for it, or where a task belongs to its host (rule N27). */
-export function distanceTo(zone: MeshZone, { isHostBound }: ZoneService, { host, isFar }: ZoneTask): DnsDistance {
+export function distanceTo(
+  zone: MeshZone,
+  { isHostBound }: ZoneService,
+  { host, isFar }: ZoneTask,
+): DnsDistance {
   if (isHostBound && host === zone.self) return DNS_DISTANCE.host;
   if (isFar) return DNS_DISTANCE.elsewhere;
   const [own, theirs] = [zone.self, host].map((id) => zone.hosts.get(id)?.labels?.[ZONE_LABEL]);

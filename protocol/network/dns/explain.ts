@@ -3,12 +3,12 @@ import { parseIpv4 } from '../../base/addresses/subnet.ts';
 import type { DnsAnswer, ServiceAddresses } from '../../base/contract/names.ts';
 import { dnsClientAt } from './client.ts';
 import { answeredVips } from './endpoint.ts';
-import { type VipTarget, vipTargetOf } from './vips.ts';
-import { type NameLookup, lookUpName, serviceAtVip } from './lookup.ts';
+import { lookUpName, type NameLookup, serviceAtVip } from './lookup.ts';
 import { lowerCase, relativeName } from './name.ts';
 import { TTL_SECONDS } from './record.ts';
 import { recordSetFor } from './sets.ts';
 import { RECORD_TYPES, recordTypeByName } from './types/index.ts';
+import { type VipTarget, vipTargetOf } from './vips.ts';
 import type { MeshZone } from './zone.ts';
 import type { ZoneService } from './zone-view.ts';
 

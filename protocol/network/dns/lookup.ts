@@ -3,19 +3,19 @@
 import { ipBlockOf } from '../../base/addresses/range.ts';
 import { isServiceBlock } from '../../base/addresses/service-block.ts';
 import { contains, parseIpv4 } from '../../base/addresses/subnet.ts';
-import { type DnsClient, CLIENT_LOCATION, sharesNetwork } from './client.ts';
+import { CLIENT_LOCATION, type DnsClient, sharesNetwork } from './client.ts';
 import { lowerCase, relativeName } from './name.ts';
 import {
   createNameOwner,
   isPortNumber,
   type NameOwner,
-  type ZoneServiceEntry,
   type NameSubject,
   serviceDnsName,
   taskDnsName,
+  type ZoneServiceEntry,
 } from './owners.ts';
-import { isLocalhost, isSiteLocalName, isPrivateDnsName, reversedAddress } from './special.ts';
-import { subjectsOfTaskName, outranksTaskNames } from './task-names.ts';
+import { isIntranetName, isLocalhost, isPrivateDnsName, reversedAddress } from './special.ts';
+import { outranksTaskNames, subjectsOfTaskName } from './task-names.ts';
 import type { MeshZone } from './zone.ts';
 
 /** The result of a search. `ours`: the name is in the mesh's domain, where we are the authority. */
@@ -47,7 +47,7 @@ export function lookUpName(zone: MeshZone, name: string, client: DnsClient): Nam
   // A parent of our domain must exist: otherwise a resolver would take all names below it for missing (RFC 8020).
   if (relativeName(name, zone.domain) !== undefined) return { kind: 'empty', ours: false };
   const isOurs = address === undefined ? zone.nodes.has(name) : isOwnAddress(zone, address);
-  return isOurs || !isSiteLocalName(name) ? { kind: 'missing', ours: false } : { kind: 'site' };
+  return isOurs || !isIntranetName(name) ? { kind: 'missing', ours: false } : { kind: 'site' };
 }
 
 /** Prefix of a service's name that stands for one task or port. */
@@ -80,7 +80,9 @@ function taskOwners(zone: MeshZone, name: string, client: DnsClient): NameOwner[
   const subjects = subjectsOfTaskName(zone, name, client).filter((subject) => !isHidden(subject, client));
   if (subjects.length === 0) return [];
   const others = zone.nodes.get(name)?.owners ?? [];
-  const isTaken = others.some(({ subject }) => !isHidden(subject, client) && outranksTaskNames(subject, client));
+  const isTaken = others.some(
+    ({ subject }) => !isHidden(subject, client) && outranksTaskNames(subject, client),
+  );
   return isTaken ? [] : subjects.map(createNameOwner);
 }
 
@@ -91,7 +93,11 @@ function isOwnAddress({ flat, localSubnets }: MeshZone, text: string): boolean {
   return flat.has(block) || isServiceBlock(block) || localSubnets.some((subnet) => contains(subnet, address));
 }
 
-function findOurs(zone: MeshZone, relative: string, client: DnsClient): Extract<NameLookup, { ours: boolean }> {
+function findOurs(
+  zone: MeshZone,
+  relative: string,
+  client: DnsClient,
+): Extract<NameLookup, { ours: boolean }> {
   const ofPort = numberedPortOwner(zone, relative, client);
   if (ofPort) return { kind: 'owner', ours: true, owner: ofPort };
   const ofTasks = taskOwners(zone, relative, client);

@@ -47,7 +47,7 @@ export interface NameOwner {
 
 export const createNameOwner = (subject: NameSubject): NameOwner => ({ subject, sets: new Map(), epoch: 0 });
 
-export const METRICS_NAME = '_metrics._tcp.hosts';
+export const METRICS_SRV_NAME = '_metrics._tcp.hosts';
 /** `host`: such as `h1.hosts` */
 export const agentDnsName = (host: string): string => `agent.${host}`;
 

@@ -3,11 +3,11 @@
  * of the zone. Id, flags, letter case and EDNS are the client's own. Unusual queries take the complete path, so both
  * give the same bytes.
  */
-import { type DnsClient, type DnsClientCache, clearDnsClients } from './client.ts';
+import { clearDnsClients, type DnsClient, type KnownDnsClients } from './client.ts';
 import type { ComposedReply, ReplyBuffer } from './compose.ts';
 import {
-  type Edns,
   DNS_FLAG,
+  type Edns,
   HEADER_BYTES,
   OPCODE_MASK,
   OPT_BYTES,
@@ -46,7 +46,8 @@ const LOWER = Uint8Array.from({ length: 256 }, (_, byte) =>
 
 /** Reads a plain query. Undefined: any other query. The name is not checked here; it is compared with that of a kept message. */
 export function readCacheableQuery(packet: Uint8Array): PlainQuery | undefined {
-  if (packet.length < HEADER_BYTES || readUint16(packet, 2) & (DNS_FLAG.response | OPCODE_MASK)) return undefined;
+  if (packet.length < HEADER_BYTES || readUint16(packet, 2) & (DNS_FLAG.response | OPCODE_MASK))
+    return undefined;
   if (readUint16(packet, 4) !== 1 || readUint16(packet, 6) !== 0 || readUint16(packet, 8) !== 0)
     return undefined;
   let hash = 0;
@@ -70,7 +71,7 @@ export function readCacheableQuery(packet: Uint8Array): PlainQuery | undefined {
  * undefined.
  */
 export function writeCachedReply(
-  { kept }: DnsClientCache,
+  { kept }: KnownDnsClients,
   client: DnsClient,
   packet: Uint8Array,
   query: PlainQuery,
@@ -107,7 +108,7 @@ export function writeCachedReply(
 
 /** Keeps a successful reply for all clients like this one. */
 export function cacheReply(
-  clients: DnsClientCache,
+  clients: KnownDnsClients,
   { replies }: DnsClient,
   { hash, nameEnd, edns }: PlainQuery,
   { out, rotation }: ReplyBuffer,
@@ -131,7 +132,7 @@ export function cacheReply(
  * Finds the place for the messages of a question. They lie side by side, since reading scattered memory takes longer
  * than writing the message again. Undefined: there is no room left.
  */
-function placeFor(clients: DnsClientCache, known: number | undefined, orders: number, length: number) {
+function placeFor(clients: KnownDnsClients, known: number | undefined, orders: number, length: number) {
   const { kept, keptBytes: at } = clients;
   if (known !== undefined && kept[known] === orders && readUint16(kept, known + 1) === length) return known;
   const end = at + COUNTS_BYTES + orders * length;

@@ -15,7 +15,7 @@ const MAX_NAMES = 1_000;
  * Lists host names, and names and aliases of services, which are often host names too. Those of the service's own
  * stack come first.
  */
-export function reservedNames(state: State, { stack }: Pick<Service, 'stack'>): string[] {
+export function namesMaskedFromDocker(state: State, { stack }: Pick<Service, 'stack'>): string[] {
   const services = [...state.services.values()];
   const ordered = [
     ...services.filter((service) => service.stack === stack),

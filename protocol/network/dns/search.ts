@@ -2,21 +2,21 @@
  * Completes a container's short name by the search domains of its host (rule N10). The agent does this itself: the search list of a
  * running container cannot change, and musl ignores it on Docker's networks.
  */
-import { dnsClientAt, CLIENT_LOCATION } from './client.ts';
-import { questionEndOffset, readUpstreamAnswer, TTL_TO_RDATA, upstreamReply } from './upstream-answer.ts';
+import { CLIENT_LOCATION, dnsClientAt } from './client.ts';
 import { lookUpName } from './lookup.ts';
 import { encodeName } from './name.ts';
 import { isPrivateDnsName } from './special.ts';
 import { aRecordType } from './types/a.ts';
 import { aaaaRecordType } from './types/aaaa.ts';
+import { questionEndOffset, readUpstreamAnswer, TTL_TO_RDATA, upstreamReply } from './upstream-answer.ts';
 import {
+  type DnsQuery,
+  type DnsWriter,
   HEADER_BYTES,
   MAX_TCP_BYTES,
   parseQuery,
-  type DnsQuery,
   RCODE,
   readUint16,
-  type DnsWriter,
   writeRecord,
 } from './wire.ts';
 import type { MeshZone } from './zone.ts';
@@ -65,7 +65,8 @@ export function planSearch(
 
 /** A name below a stack or a private domain is complete, and must not reach a public resolver as part of another name. */
 function mayBeShort(zone: MeshZone, { name, type }: DnsQuery): boolean {
-  if (!zone.loaded || name === '' || (type !== aRecordType.code && type !== aaaaRecordType.code)) return false;
+  if (!zone.loaded || name === '' || (type !== aRecordType.code && type !== aaaaRecordType.code))
+    return false;
   const labels = name.split('.');
   if (labels.length === 1) return true;
   return labels.length <= MAX_LABELS && !isPrivateDnsName(name) && !zone.nodes.has(labels.at(-1)!);
@@ -97,5 +98,10 @@ export function cnameReply(
   const written = addresses.map((one) => writeRecord(writer, { ownerAt, type, ttlSeconds, parts: [one] }));
   const ttlsAt = [ownerAt, ...written].filter((at) => at > 0).map((at) => at - start - TTL_TO_RDATA);
   const counts = [ttlsAt.length, 0] as const;
-  return upstreamReply({ ...found, counts, ttlsAt, records: bytes.subarray(start, writer.at) }, refusal, 0, limit);
+  return upstreamReply(
+    { ...found, counts, ttlsAt, records: bytes.subarray(start, writer.at) },
+    refusal,
+    0,
+    limit,
+  );
 }

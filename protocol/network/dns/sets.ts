@@ -1,22 +1,27 @@
 /** Builds the records that a client gets at a name, in the order in which they are sent. */
 import {
-  type DnsClient,
   CLIENT_LOCATION,
   CLIENT_RELATION,
-  type ClientRelation,
-  relationTo,
   type ClientLocation,
+  type ClientRelation,
   clientLocationFor,
+  type DnsClient,
+  relationTo,
 } from './client.ts';
 import { lowerCase } from './name.ts';
 import type { NameOwner } from './owners.ts';
 import { DNS_DISTANCE, type RecordSet, type ZoneRecord } from './record.ts';
-import { aRecordType, addressRecords } from './types/a.ts';
+import { addressRecords, aRecordType } from './types/a.ts';
 import type { RecordType } from './types/record-type.ts';
 import type { MeshZone } from './zone.ts';
 
 /** Returns the records for one client. A task gets its own address first for its own names, from its first moment (rule N11). */
-export function recordSetFor(zone: MeshZone, owner: NameOwner, type: RecordType, client: DnsClient): RecordSet {
+export function recordSetFor(
+  zone: MeshZone,
+  owner: NameOwner,
+  type: RecordType,
+  client: DnsClient,
+): RecordSet {
   const { subject } = owner;
   const set = recordSet(zone, owner, type, clientLocationFor(client, subject), relationTo(client, subject));
   if (type !== aRecordType || (subject.kind !== 'service' && subject.kind !== 'slot')) return set;

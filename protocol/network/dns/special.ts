@@ -42,7 +42,7 @@ const NOWHERE = ['localhost', 'invalid', 'onion', CANARY];
  * True for private names that a site may use for its own machines, as clouds do below `.internal` and companies below
  * `.local`.
  */
-export const isSiteLocalName = (name: string): boolean =>
+export const isIntranetName = (name: string): boolean =>
   isPrivateDnsName(name) && !NOWHERE.some((domain) => relativeName(domain, name) !== undefined);
 
 /**

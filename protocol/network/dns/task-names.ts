@@ -2,9 +2,9 @@
  * The names that Docker gives a container: `shop-web-1`, its short id and its hostname (rule N28). They are kept apart from the zone's
  * tree, since they exist only for clients on a shared network.
  */
-import { type DnsClient, CLIENT_LOCATION, sharesNetwork } from './client.ts';
+import { CLIENT_LOCATION, type DnsClient, sharesNetwork } from './client.ts';
 import { lowerCase } from './name.ts';
-import type { ZoneServiceEntry, ServiceNameSubject, NameSubject } from './owners.ts';
+import type { NameSubject, ServiceNameSubject, ZoneServiceEntry } from './owners.ts';
 import type { MeshZone } from './zone.ts';
 import type { ZoneService } from './zone-view.ts';
 

@@ -98,7 +98,12 @@ export const questionEndOffset = (refusal: Uint8Array): number =>
 const hasOpt = (refusal: Uint8Array): boolean => readUint16(refusal, 10) === 1;
 
 /** Builds the reply for a client from an upstream answer and the `refusal` that `answerDnsQuery` prepared. `ageSeconds` reduces the times to live, to one second at least. A reply over `limit` bytes keeps the whole records that fit, and is marked as truncated (rule N29). */
-export function upstreamReply(finding: UpstreamAnswer, refusal: Uint8Array, ageSeconds: number, limit: number): Uint8Array {
+export function upstreamReply(
+  finding: UpstreamAnswer,
+  refusal: Uint8Array,
+  ageSeconds: number,
+  limit: number,
+): Uint8Array {
   const questionEnd = questionEndOffset(refusal);
   const room = limit - refusal.length;
   const isWhole = finding.records.length <= room;

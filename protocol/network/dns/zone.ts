@@ -6,16 +6,16 @@
 import type { IpBlock } from '../../base/addresses/range.ts';
 import { parseSubnet, type Subnet } from '../../base/addresses/subnet.ts';
 import type { HostId } from '../../base/identity.ts';
-import { type DnsClientCache, createDnsClientCache, clearDnsClients } from './client.ts';
+import { clearDnsClients, createDnsClientCache, type KnownDnsClients } from './client.ts';
 import { encodeName, isDnsName, lowerCase, parentName } from './name.ts';
 import {
   agentDnsName,
   createNameOwner,
-  METRICS_NAME,
+  METRICS_SRV_NAME,
   type NameOwner,
+  type NameSubject,
   serviceDnsNames,
   type ZoneServiceEntry,
-  type NameSubject,
 } from './owners.ts';
 import { forgetTaskNames, indexTaskNames } from './task-names.ts';
 import type { ZoneDelta, ZoneHost, ZoneService } from './zone-view.ts';
@@ -64,7 +64,7 @@ export interface MeshZone {
   /** services by the names that Docker would give their tasks */
   taskNames: Map<string, Set<ZoneServiceEntry>>;
   /** clients since the last change, with their replies */
-  readonly clients: DnsClientCache;
+  readonly clients: KnownDnsClients;
 }
 
 /**
@@ -216,7 +216,7 @@ function setHosts(zone: MeshZone, hosts: readonly ZoneHost[]): void {
     const agent: [string, NameSubject] = [agentDnsName(name), { kind: 'agent', hosts: named }];
     return [[name, { kind: 'host', hosts: named }], ...(hasAgent ? [agent] : [])];
   });
-  if (subjects.length > byName.size) subjects.push([METRICS_NAME, { kind: 'metrics' }]);
+  if (subjects.length > byName.size) subjects.push([METRICS_SRV_NAME, { kind: 'metrics' }]);
   zone.hostOwners = subjects
     .map(([name, subject]): [string, NameOwner] => [name, createNameOwner(subject)])
     .filter(([name, owner]) => link(zone, name, owner));

@@ -39,7 +39,10 @@ export const emptyResponseCounts = () => ({
 });
 
 export type StatusCounts = ReturnType<typeof emptyResponseCounts>;
-export type ResponseClass = Exclude<keyof StatusCounts, 'denied' | 'logMs' | 'logMsSquared' | 'bodies' | 'targets'>;
+export type ResponseClass = Exclude<
+  keyof StatusCounts,
+  'denied' | 'logMs' | 'logMsSquared' | 'bodies' | 'targets'
+>;
 /** Response counts by domain, and then by the keys of `pathPrefixKeys`. */
 export type StatusCountTable = Record<string, Record<string, StatusCounts>>;
 /** The name under which all paths of a domain count. */
@@ -75,8 +78,10 @@ export function sumStatusCounts(counts: readonly StatusCounts[], weight = 1): St
 }
 
 export const goodResponses = ({ ok, redirect }: StatusCounts): number => ok + redirect;
-export const failedResponses = ({ error, gateway, stray, none }: StatusCounts): number => error + gateway + stray + none;
-export const totalResponses = (answers: StatusCounts): number => goodResponses(answers) + answers.refused + failedResponses(answers);
+export const failedResponses = ({ error, gateway, stray, none }: StatusCounts): number =>
+  error + gateway + stray + none;
+export const totalResponses = (answers: StatusCounts): number =>
+  goodResponses(answers) + answers.refused + failedResponses(answers);
 
 export type Proportion = [part: number, all: number];
 

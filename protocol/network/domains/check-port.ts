@@ -2,13 +2,14 @@
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { httpCheckOf, readHttpCheck } from '../../base/formats/check.ts';
-import { HTTP_CHECK_LABEL, CHECK_ORIGINS_LABEL } from '../../base/formats/labels.ts';
-import { isWildcard, type DomainRoute } from '../../base/formats/route.ts';
+import { CHECK_DOMAINS_LABEL, HTTP_CHECK_LABEL } from '../../base/formats/labels.ts';
+import { type DomainRoute, isWildcard } from '../../base/formats/route.ts';
 import { defaultRoutePort, routedPorts, routesOf } from '../../model/services/routes.ts';
 
 const MAX_ORIGINS = 3;
 
-export const routeOrigin = ({ isPlain, name }: DomainRoute): string => `${isPlain ? 'http' : 'https'}://${name}`;
+export const routeOrigin = ({ isPlain, name }: DomainRoute): string =>
+  `${isPlain ? 'http' : 'https'}://${name}`;
 
 /** Lists the routes that lead to the tasks by a known name. */
 export const visitableRoutes = (spec: ServiceSpec) =>
@@ -28,6 +29,6 @@ export function httpCheckLabels(spec: ServiceSpec): Record<string, string> {
       .filter((route) => route.port === port)
       .map(routeOrigin),
   );
-  if (origins.size > 0) labels[CHECK_ORIGINS_LABEL] = [...origins].slice(0, MAX_ORIGINS).join(' ');
+  if (origins.size > 0) labels[CHECK_DOMAINS_LABEL] = [...origins].slice(0, MAX_ORIGINS).join(' ');
   return labels;
 }

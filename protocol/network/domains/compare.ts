@@ -1,19 +1,19 @@
 /** Finds how the answers at a path differ from those of the previous release, beyond chance (rule C59). */
 
-import type { DifferenceKind } from '../../base/contract/findings.ts';
+import type { RegressionKind } from '../../base/contract/findings.ts';
 import {
-  type StatusCounts,
-  totalResponses,
-  type ResponseForms,
   failedProportion,
   goodResponses,
-  OTHER_RESPONSE_FORM,
   gTestOfRise,
+  OTHER_RESPONSE_FORM,
+  type ResponseForms,
+  type StatusCounts,
+  totalResponses,
   WITH_BODY_FORM,
 } from './answers.ts';
 
 export interface ResponseDifference {
-  kind: DifferenceKind;
+  kind: RegressionKind;
   /** the words that follow the path */
   change: string;
   /** the number of requests that show it */
@@ -38,7 +38,8 @@ export const compareStatusClasses: Comparison = (before, now) => {
   if (!was || !is || was === is || now[is] < MIN_ANSWERS) return undefined;
   // A recovery needs no warning, but a page that has lost its protection does.
   if (was === 'refused' && is === 'ok' && before.denied === 0) return undefined;
-  if (gTestOfRise([before[is], totalResponses(before)], [now[is], totalResponses(now)]) < NOTABLE) return undefined;
+  if (gTestOfRise([before[is], totalResponses(before)], [now[is], totalResponses(now)]) < NOTABLE)
+    return undefined;
   const change = `answered ${STATUSES[was]}, and now answers ${STATUSES[is]}`;
   return { kind: 'changed-answers', change, size: now[is] };
 };
@@ -48,7 +49,9 @@ const STEADY_SHARE = 0.9;
 
 function formAbove(share: number, forms: ResponseForms) {
   const all = Object.values(forms).reduce((sum, count) => sum + count, 0);
-  const found = Object.entries(forms).find(([form, count]) => form !== OTHER_RESPONSE_FORM && count > share * all);
+  const found = Object.entries(forms).find(
+    ([form, count]) => form !== OTHER_RESPONSE_FORM && count > share * all,
+  );
   return found && { form: found[0], count: found[1], all };
 }
 
@@ -70,7 +73,8 @@ export const compareResponseForms: Comparison = (before, now) =>
 export const compareFailureRates: Comparison = (before, now) => {
   const [failedBefore, allBefore] = failedProportion(before);
   const [failed, all] = failedProportion(now);
-  if (failed < MIN_ANSWERS || gTestOfRise([failedBefore, allBefore], [failed, all]) < NOTABLE) return undefined;
+  if (failed < MIN_ANSWERS || gTestOfRise([failedBefore, allBefore], [failed, all]) < NOTABLE)
+    return undefined;
   const percent = (share: number): string => `${Number((100 * share).toPrecision(2))} %`;
   const change = `failed ${percent(failedBefore / allBefore)} of its requests, and now fails ${percent(failed / all)}`;
   return { kind: 'more-failures', change, size: failed };

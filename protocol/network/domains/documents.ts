@@ -1,34 +1,41 @@
 /** Reads and stores the objects of domains: settings, the ACME account, orders and certificates. */
 
-import type { DomainSettings } from '../../base/contract/domains.ts';
-import type { DomainFileKind } from '../../base/contract/files.ts';
+import type { IngressSettings } from '../../base/contract/domains.ts';
+import type { AcmeFileKind } from '../../base/contract/files.ts';
 import { ACME_DIRECTORIES, DEFAULT_PROXY_IMAGE } from '../../base/formats/domains.ts';
 import type { Command } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';
-import { FILE_OBJECT_TYPES } from '../../model/objects/index.ts';
+import { FILES_API_TYPES } from '../../model/objects/index.ts';
 import { loadObject } from '../../model/objects/store.ts';
 import type { ObjectValueOf } from '../../model/objects/type.ts';
 
-type Document<K extends DomainFileKind> = ObjectValueOf<(typeof FILE_OBJECT_TYPES)[K]>;
+type Document<K extends AcmeFileKind> = ObjectValueOf<(typeof FILES_API_TYPES)[K]>;
 export type AcmeOrder = Document<'order'>;
 export type TlsCertificate = Document<'certificate'>;
 
 /** Name of the documents that exist only once in a mesh. */
-export const SINGLETON_NAME = 'domains';
+export const DOMAIN_SINGLETON_NAME = 'domains';
 
 /** Returns the newest version that this host can read, so that a certificate keeps serving while the rows of its successor arrive. */
-export const readDocument = <K extends DomainFileKind>(state: State, kind: K, name = SINGLETON_NAME): Document<K> | null =>
-  loadObject<unknown>(state, FILE_OBJECT_TYPES[kind], name) as Document<K> | null;
+export const readDocument = <K extends AcmeFileKind>(
+  state: State,
+  kind: K,
+  name = DOMAIN_SINGLETON_NAME,
+): Document<K> | null => loadObject<unknown>(state, FILES_API_TYPES[kind], name) as Document<K> | null;
 
 /** Makes the command that stores a document. */
-export const documentCommand = <K extends DomainFileKind>(kind: K, name: string, document: Document<K>): Command => ({
+export const documentCommand = <K extends AcmeFileKind>(
+  kind: K,
+  name: string,
+  document: Document<K>,
+): Command => ({
   command: 'putObject',
   type: kind,
   name,
   value: document,
 });
 
-export function domainSettings(state: State): DomainSettings {
+export function domainSettings(state: State): IngressSettings {
   const set = readDocument(state, 'settings');
   return {
     authority: set?.authority ?? ACME_DIRECTORIES.letsencrypt,
@@ -41,11 +48,12 @@ export function domainSettings(state: State): DomainSettings {
 }
 
 /** False until the mesh has stored its image. Each proxy then keeps the image that it has (rule E9). */
-export const isProxyImageSet = (state: State): boolean => readDocument(state, 'settings')?.image !== undefined;
+export const isProxyImageStored = (state: State): boolean =>
+  readDocument(state, 'settings')?.image !== undefined;
 
 /** Makes the command that changes some settings, and leaves the others as they are stored. */
 export const domainSettingsCommand = (state: State, changes: Partial<Document<'settings'>>): Command =>
-  documentCommand('settings', SINGLETON_NAME, {
+  documentCommand('settings', DOMAIN_SINGLETON_NAME, {
     authority: undefined,
     root: null,
     email: null,

@@ -3,10 +3,10 @@ import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
 import { hasProxy } from '../../membership/verdict/proxies.ts';
+import { reachabilityBetween } from '../../membership/verdict/reachability.ts';
 import { isRebooting } from '../../membership/verdict/shutdown.ts';
 import { hasSites } from '../../membership/verdict/sites.ts';
 import { hostState, knownHosts, presentHosts, sortedNames } from '../../membership/verdict/view.ts';
-import { reachabilityBetween } from '../../membership/verdict/reachability.ts';
 
 /** Visitors do not get through to the proxy of a host behind NAT. */
 export function isPublicEntrance(state: State, host: HostId): boolean {

@@ -4,7 +4,7 @@ import { DEFAULT_CADDY_VERSION, DEFAULT_PROXY_IMAGE } from '../../base/formats/d
 import type { State } from '../../base/state.ts';
 import { hostBody } from '../../membership/verdict/view.ts';
 import { allRuleBindings } from './access/guards.ts';
-import { isProxyImageSet, domainSettings } from './documents.ts';
+import { domainSettings, isProxyImageStored } from './documents.ts';
 import { proxyHosts } from './zones/hosts.ts';
 
 /** Docker's official image, with a version. A tag such as `2.11` follows that line, and counts as its newest release. */
@@ -28,7 +28,7 @@ export const isOldProxy = (image: string): boolean => isBelow(image, DEFAULT_CAD
 
 /** Until the mesh has stored an image, each proxy keeps the one that it was started with. */
 function imagesOf(state: State): string[] {
-  if (isProxyImageSet(state)) return [domainSettings(state).image];
+  if (isProxyImageStored(state)) return [domainSettings(state).image];
   const running = proxyHosts(state).flatMap((host) => hostBody(state, host)?.proxyImage ?? []);
   return running.sort();
 }

@@ -1,8 +1,8 @@
 /** Decides which host orders the certificate of a name, and when (rules E6, E7). */
 
-import type { DomainFileKind } from '../../base/contract/files.ts';
+import type { AcmeFileKind } from '../../base/contract/files.ts';
 import { ACME_DIRECTORIES } from '../../base/formats/domains.ts';
-import { isDomainFileKind } from '../../base/formats/files.ts';
+import { isAcmeFileKind } from '../../base/formats/files.ts';
 import { isWildcard } from '../../base/formats/route.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
@@ -12,17 +12,17 @@ import { responsibleFor } from '../../membership/verdict/responsible.ts';
 import { hostState, isEverybodyHeard, knownHosts, presentHosts } from '../../membership/verdict/view.ts';
 import { isExposedToRemoved } from '../../model/objects/exposed.ts';
 import { isFileAvailable } from '../../model/objects/files/content.ts';
-import { newestVersion, type FileVersion, allFileVersions } from '../../model/objects/files/versions.ts';
+import { allFileVersions, type FileVersion, newestVersion } from '../../model/objects/files/versions.ts';
 import { hasObjectKey } from '../../model/objects/keys.ts';
 import { isOperator } from '../../model/objects/readers.ts';
 import {
-  type TlsCertificate,
-  certificateOf,
-  isProxyImageSet,
-  SINGLETON_NAME,
   type AcmeOrder,
-  readDocument,
+  certificateOf,
+  DOMAIN_SINGLETON_NAME,
   domainSettings,
+  isProxyImageStored,
+  readDocument,
+  type TlsCertificate,
 } from './documents.ts';
 import { type Domain, domainsOf } from './routes.ts';
 import { wildcardOver } from './zones/records.ts';
@@ -157,7 +157,7 @@ const longestPause = (certificate: TlsCertificate | null): Millis =>
     : MAX_PAUSE;
 
 /** True if a document exists, and another host is about to send its missing pieces or its key. */
-function isOnItsWay(state: State, kind: DomainFileKind, name: string): boolean {
+function isOnItsWay(state: State, kind: AcmeFileKind, name: string): boolean {
   const id = newestVersion(state.table, kind, name)?.id;
   if (id === undefined || isFileAvailable(state, id)) return false;
   return orderers(state).some(
@@ -170,7 +170,9 @@ const mayAct = (state: State): boolean =>
 
 const orderedNames = (state: State): Set<string> =>
   new Set(
-    domainsOf(state).flatMap((domain) => (usesAcme(state, domain) ? certificateName(state, domain.name) : [])),
+    domainsOf(state).flatMap((domain) =>
+      usesAcme(state, domain) ? certificateName(state, domain.name) : [],
+    ),
   );
 
 /** Returns the names for which this host is to ask the CA now, the longest overdue first. */
@@ -179,8 +181,8 @@ export function dueCertificateNames(state: State): string[] {
   const isAwaited = (name: string): boolean =>
     [name, name.replace(/^[^.]+/, '*')].some((one) => isOnItsWay(state, 'certificate', one)) ||
     isOnItsWay(state, 'order', name) ||
-    isOnItsWay(state, 'account', SINGLETON_NAME) ||
-    isOnItsWay(state, 'settings', SINGLETON_NAME);
+    isOnItsWay(state, 'account', DOMAIN_SINGLETON_NAME) ||
+    isOnItsWay(state, 'settings', DOMAIN_SINGLETON_NAME);
   return [...orderedNames(state)]
     .filter((name) => acmeHostFor(state, name) === state.self)
     .map((name) => ({ name, at: nextAcmeRequestAt(state, name) }))
@@ -191,7 +193,9 @@ export function dueCertificateNames(state: State): string[] {
 
 /** True on the one host that is to replace an account whose key a removed host has (rule S2). */
 export const mayReplaceAcmeAccount = (state: State): boolean =>
-  isExposedToRemoved(state, 'account', SINGLETON_NAME) && mayAct(state) && responsibleFor(null, orderers(state)) === state.self;
+  isExposedToRemoved(state, 'account', DOMAIN_SINGLETON_NAME) &&
+  mayAct(state) &&
+  responsibleFor(null, orderers(state)) === state.self;
 
 /** True on the one host that tidies up, and only while it hears all operator hosts. */
 const tidiesUp = (state: State): boolean =>
@@ -199,18 +203,18 @@ const tidiesUp = (state: State): boolean =>
 
 /** True if the mesh has domains but no stored image, and this host is the one to store it (rule E9). */
 export const mayPinProxyImage = (state: State): boolean =>
-  !isProxyImageSet(state) &&
+  !isProxyImageStored(state) &&
   state.network.backends.size > 0 &&
   tidiesUp(state) &&
   knownHosts(state).every((host) => ['alive', 'left'].includes(hostState(state, host))) &&
-  !isOnItsWay(state, 'settings', SINGLETON_NAME);
+  !isOnItsWay(state, 'settings', DOMAIN_SINGLETON_NAME);
 
 /**
  * Returns the documents of former domains that this host is to remove. A certificate stays while it is valid,
  * in case its domain returns.
  */
 export function obsoleteAcmeDocuments(state: State): FileVersion[] {
-  const documents = allFileVersions(state.table).filter(({ kind }) => isDomainFileKind(kind));
+  const documents = allFileVersions(state.table).filter(({ kind }) => isAcmeFileKind(kind));
   if (documents.length === 0 || !tidiesUp(state)) return [];
   const used = new Set([...domainsOf(state).map(({ name }) => name), ...orderedNames(state)]);
   return documents.filter(({ kind, name }) => {

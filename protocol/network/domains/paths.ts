@@ -46,4 +46,5 @@ export const MIN_RECENT_REQUESTS = 2 * MIN_PATH_FAILURES - 1;
 /** At most one request in five fails. A path that fails more often would fail most of them now and then by chance. */
 export const isWorking = ({ good, failed }: PathCount): boolean => good > 0 && good >= 4 * failed;
 
-export const isPathFailing = ({ good, failed }: PathCount): boolean => failed >= MIN_PATH_FAILURES && failed > good;
+export const isPathFailing = ({ good, failed }: PathCount): boolean =>
+  failed >= MIN_PATH_FAILURES && failed > good;

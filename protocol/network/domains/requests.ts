@@ -1,19 +1,23 @@
 /** The tests that tell whether the requests for a domain fail at one proxy. Each count is of one second (rules C29, E11). */
 
 import {
-  type StatusCounts,
-  totalResponses,
-  failedResponses,
   failedProportion,
+  failedResponses,
   goodResponses,
   gTestOfRise,
   type Proportion,
   SIGNIFICANT_G_VALUE,
+  type StatusCounts,
   sumStatusCounts,
+  totalResponses,
 } from './answers.ts';
 
 /** Returns the fewest of the newest counts whose sizes add up to `enough`. */
-function newest(counts: readonly StatusCounts[], sizeOf: (count: StatusCounts) => number, enough: number): StatusCounts[] {
+function newest(
+  counts: readonly StatusCounts[],
+  sizeOf: (count: StatusCounts) => number,
+  enough: number,
+): StatusCounts[] {
   let first = counts.length;
   for (let size = 0; first > 0 && size < enough; first--) size += sizeOf(counts[first - 1]!);
   return counts.slice(first);
@@ -36,19 +40,24 @@ const RECOVERED_RUN = 8;
 const LASTING_SECONDS = 120;
 
 const areMostlyBad = (seconds: readonly StatusCounts[]): boolean =>
-  seconds.filter((count) => failedResponses(count) > totalResponses(count) * FAILING_SHARE).length > seconds.length / 2;
+  seconds.filter((count) => failedResponses(count) > totalResponses(count) * FAILING_SHARE).length >
+  seconds.length / 2;
 
 /** Looks only at the latest requests, whatever is usual for the domain. */
 export function areLatestFailing(counts: readonly StatusCounts[], wasFailing: boolean): boolean {
   const recent = sumStatusCounts(newest(counts, totalResponses, RECENT_REQUESTS));
   const toleratedShare = wasFailing ? RECOVERED_SHARE : FAILING_SHARE;
-  return totalResponses(recent) >= MIN_REQUESTS && failedResponses(recent) > totalResponses(recent) * toleratedShare;
+  return (
+    totalResponses(recent) >= MIN_REQUESTS &&
+    failedResponses(recent) > totalResponses(recent) * toleratedShare
+  );
 }
 
 /** True if the domain's requests are failing. Only the last `own` counts are judged; the earlier ones show what is usual for the domain. */
 export function isDomainFailing(counts: readonly StatusCounts[], own: number, wasFailing: boolean): boolean {
   if (own === 0 || !areLatestFailing(counts.slice(-own), wasFailing)) return false;
-  if (newest(counts, answersOfTasks, RECOVERED_RUN).every((count) => failedResponses(count) === 0)) return false;
+  if (newest(counts, answersOfTasks, RECOVERED_RUN).every((count) => failedResponses(count) === 0))
+    return false;
   if (wasFailing) return true;
   const seconds = counts.slice(-LASTING_SECONDS);
   if (areMostlyBad(seconds) && areMostlyBad(seconds.slice(-own))) return true;
@@ -66,7 +75,8 @@ interface Baseline {
 
 const RECENT_ANSWERS = 30;
 
-const errorShareOf = (count: StatusCounts): number => errorsOfTasks(count) / Math.max(1, answersOfTasks(count));
+const errorShareOf = (count: StatusCounts): number =>
+  errorsOfTasks(count) / Math.max(1, answersOfTasks(count));
 
 export function baselineOf(counts: readonly StatusCounts[]): Baseline {
   const total = sumStatusCounts(counts);

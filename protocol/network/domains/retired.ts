@@ -4,16 +4,16 @@ import { readPublicAddresses } from '../../base/formats/public-address.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
+import { publicIpOf } from '../../membership/verdict/reachability.ts';
 import {
+  displayedAddress,
   hostName,
   hostState,
   knownHosts,
-  displayedAddress,
   presentHosts,
   sortedNames,
 } from '../../membership/verdict/view.ts';
-import { publicIpOf } from '../../membership/verdict/reachability.ts';
-import { rowIds, latestEntry } from '../../rows/records/table.ts';
+import { latestEntry, rowIds } from '../../rows/records/table.ts';
 import { isPublicEntrance } from './entrances.ts';
 import { publicAddressesOf } from './zones/hosts.ts';
 
@@ -53,7 +53,10 @@ function decidingRecords(records: readonly string[]): readonly string[] {
 }
 
 /** Returns a message if all records lead to former hosts, else null. */
-export function staleRecordsFault(records: readonly string[], former: readonly FormerAddress[]): string | null {
+export function staleRecordsFault(
+  records: readonly string[],
+  former: readonly FormerAddress[],
+): string | null {
   const deciding = decidingRecords(records);
   const found = deciding.flatMap((record) => former.find(({ address }) => address === record) ?? []);
   if (found.length === 0 || found.length < deciding.length) return null;

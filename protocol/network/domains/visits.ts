@@ -2,7 +2,7 @@
 
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { type Validator, flag, list, object, optional, text } from '../../base/wire/shape.ts';
+import { flag, list, object, optional, text, type Validator } from '../../base/wire/shape.ts';
 import { strainText } from '../../base/words/strain.ts';
 import { overloadStrains } from '../../membership/verdict/condition.ts';
 import { hostName, hostState } from '../../membership/verdict/view.ts';
@@ -74,4 +74,5 @@ export const authAdmitsEverybody = (state: State, ask: AuthService): boolean =>
 export const authServiceText = ({ service, port, path }: AuthService): string => `${service}:${port}${path}`;
 
 /** Replaces `_` in the service's name, since Django, and with it Authentik, refuses a `Host` with `_`. */
-export const authHostHeader = ({ service, port }: AuthService): string => `${service.replaceAll('_', '-')}:${port}`;
+export const authHostHeader = ({ service, port }: AuthService): string =>
+  `${service.replaceAll('_', '-')}:${port}`;

@@ -22,7 +22,8 @@ export function taskAddressOwner(state: State, slot: Slot): number {
   return hash32(service && writesVolumes(service) ? slot : slotService(slot));
 }
 
-export const guestAddressOwner = ({ names }: Pick<GuestContainerRecord, 'names'>): number => hash32(`guest ${names[0]}`);
+export const guestAddressOwner = ({ names }: Pick<GuestContainerRecord, 'names'>): number =>
+  hash32(`guest ${names[0]}`);
 
 /** Takes the wanted address, else a former one of the owner, else one never used, else the one unused for longest. Those of stopped containers, and of tasks between two containers, come last (rules C70, L14). Null: all are in use. */
 export function takeAddress(

@@ -2,13 +2,13 @@
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { type IpBlock, ipBlockOf } from '../../base/addresses/range.ts';
-import type { EngineAttachment } from '../../base/engine.ts';
+import type { NetworkAttachment } from '../../base/engine.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { clonedFrom } from '../../model/services/options/clone.ts';
 import { isOnMeshNetwork } from '../../model/services/options/network-mode.ts';
 import type { Service } from '../../model/services/read.ts';
-import { reusableAddress, lastAddress, takeAddress, taskAddressOwner } from './address-owners.ts';
+import { lastAddress, reusableAddress, takeAddress, taskAddressOwner } from './address-owners.ts';
 
 /** The hardware addresses of a clone's containers begin with these bytes, by which the firewall knows them (rule Q2). */
 export const CLONE_MAC_PREFIX = '02:5c:10:4e:a1';
@@ -24,7 +24,7 @@ export function overlayAttachmentOf(
   { spec }: Service,
   claim: ClaimEntry,
   wanted?: string | null,
-): EngineAttachment | undefined {
+): NetworkAttachment | undefined {
   const { up } = state.network;
   if (!up || !isOnMeshNetwork(spec)) return undefined;
   const address = addressAtStart(state, up.block, claim, wanted);
@@ -59,7 +59,12 @@ export const reserveClaimAddress = (
   wanted?: string | null,
 ): string | null =>
   state.network.up && isOnMeshNetwork(spec)
-    ? takeAddress(state, state.network.up.block, taskAddressOwner(state, slot), wanted ?? lastAddress(state, slot))
+    ? takeAddress(
+        state,
+        state.network.up.block,
+        taskAddressOwner(state, slot),
+        wanted ?? lastAddress(state, slot),
+      )
     : null;
 
 /** Lists this host's containers of a service that the engine is starting, each with its slot. */

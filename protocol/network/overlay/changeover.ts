@@ -6,7 +6,7 @@ import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
 import { INSTALL_WIREGUARD_ADVICE } from '../../base/words/encryption.ts';
 import { refuseWhileTooOld } from '../../membership/verdict/level.ts';
-import { hostState, presentHosts, sortedNames, membershipView } from '../../membership/verdict/view.ts';
+import { hostState, membershipView, presentHosts, sortedNames } from '../../membership/verdict/view.ts';
 import { blockLeasesOf } from '../../model/leases.ts';
 import { isEncrypted } from './encrypted.ts';
 import { pairEncryption, wireGuardOf } from './encryption.ts';
@@ -52,7 +52,8 @@ export function hostEncryption(state: State, host: HostId): HostEncryption {
   return { wireGuard, traffic: open.has(host) ? 'mixed' : isOn ? 'encrypted' : 'plain' };
 }
 
-export const listHostNames = (state: State, hosts: readonly HostId[]): string => shortList(sortedNames(state, hosts));
+export const listHostNames = (state: State, hosts: readonly HostId[]): string =>
+  shortList(sortedNames(state, hosts));
 
 /** Says in one line why these hosts cannot encrypt, and what to do. Null: there is no such host. */
 export function cannotEncryptText(state: State, hosts: readonly HostId[]): string | null {
@@ -71,6 +72,6 @@ export function cannotEncryptText(state: State, hosts: readonly HostId[]): strin
 }
 
 /** Returns why encryption cannot be turned on now, or null. */
-export const whyCannotEncrypt = (state: State): string | null =>
+export const whyMeshCannotEncrypt = (state: State): string | null =>
   refuseWhileTooOld(state, 'encryption cannot be turned on')?.message ??
   cannotEncryptText(state, encryptionProgress(state).unable);

@@ -6,7 +6,7 @@
 import { addressIn } from '../../base/addresses/range.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { blockOfHost, blockLeasesOf } from '../../model/leases.ts';
+import { blockLeasesOf, blockOfHost } from '../../model/leases.ts';
 import type { GuestContainerRecord } from '../../rows/records/lease.ts';
 import type { OverlayEndpoints } from './member-sets.ts';
 import type { BlockLeases } from './state.ts';

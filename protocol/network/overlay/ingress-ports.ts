@@ -1,7 +1,7 @@
 /** Keeps the targets of the ingress ports, which are open on every host. `dns/` notes them for each service together with its names, so that a task leaves both at the same time (rule E3). */
 
 import type { State } from '../../base/state.ts';
-import { sortByPrecedence } from '../../model/services/owners.ts';
+import { sortAddressOwners } from '../../model/services/owners.ts';
 import { isProxyPort } from '../../model/services/published.ts';
 
 /** A port that every host opens, with the tasks that take its connections. */
@@ -62,7 +62,7 @@ function ownersInOrder({ network, services }: State) {
       isServed: entry.to.length > 0,
     })),
   );
-  return sortByPrecedence(all, (one, other) => one.port === other.port);
+  return sortAddressOwners(all, (one, other) => one.port === other.port);
 }
 
 /** True if a service has asked for a port that the proxy would need. */

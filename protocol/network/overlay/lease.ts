@@ -5,13 +5,13 @@
  */
 
 import {
-  type IpBlock,
-  blockCount,
-  blockCidr,
-  ipBlockOf,
   type AddressRange,
-  rangeCidr,
+  blockCidr,
+  blockCount,
+  type IpBlock,
+  ipBlockOf,
   overlapsBlock,
+  rangeCidr,
 } from '../../base/addresses/range.ts';
 import { hash32 } from '../../base/random.ts';
 import { log, type State } from '../../base/state.ts';
@@ -20,11 +20,11 @@ import { sameValue } from '../../base/wire/same.ts';
 import { publishHost } from '../../membership/verdict/self.ts';
 import { hostAddressOf, hostBody, knownHosts, liveHosts } from '../../membership/verdict/view.ts';
 import { blockLeasesOf } from '../../model/leases.ts';
-import { MAX_AWAITED_HANDSHAKES, MAX_WIREGUARD_FAULT_LENGTH } from '../../rows/records/lease.ts';
+import { MAX_AWAITED_NAT_PEERS, MAX_WIREGUARD_FAULT_LENGTH } from '../../rows/records/lease.ts';
 import { entriesOf, rowIds } from '../../rows/records/table.ts';
 import { writeRow } from '../../rows/records/write.ts';
 import { leaseEncryptionFields } from './plain-with.ts';
-import { type BlockLease, RANGE_NEVER_FULL, type NetworkConfig } from './state.ts';
+import { type BlockLease, FULL_AT_UNSET, type OverlayConfig } from './state.ts';
 
 /**
  * Blocks that are tried by hash before the first free one is taken, so that hosts on both sides of a partition hardly
@@ -48,7 +48,7 @@ export function maintainBlockLease(state: State): void {
       : undefined;
   if (!own && isAskingItsWay(state)) return;
   if (!own || blockLeasesOf(state).holders.get(own.block) !== own) return claimBlock(state, config.network);
-  if (network.fullAt !== RANGE_NEVER_FULL) Object.assign(network, { failure: null, fullAt: RANGE_NEVER_FULL });
+  if (network.fullAt !== FULL_AT_UNSET) Object.assign(network, { failure: null, fullAt: FULL_AT_UNSET });
   if (own.settled) return keepPath(state, own, config.network);
   network.settlesAt ??= state.now + config.tunables.leaseSettleMs;
   if (state.now < network.settlesAt && liveHosts(state).length > 1) return;
@@ -66,7 +66,7 @@ function isAskingItsWay({ gossip, membership, now, config }: State): boolean {
 }
 
 /** Updates the lease if the agent was started with another path, or the MTU of its network or its encryption has changed. */
-function keepPath(state: State, own: BlockLease, config: NetworkConfig): void {
+function keepPath(state: State, own: BlockLease, config: OverlayConfig): void {
   const [path, mtu] = [config.path, state.network.up?.mtu ?? config.mtu];
   const { wireGuard, plainWith } = leaseEncryptionFields(state, blockLeasesOf(state), own);
   const isSame =
@@ -77,7 +77,7 @@ function keepPath(state: State, own: BlockLease, config: NetworkConfig): void {
   if (own.path !== path || own.mtu !== mtu || !isSame) writeLease(state, { ...own, path, mtu });
 }
 
-function claimBlock(state: State, config: NetworkConfig): void {
+function claimBlock(state: State, config: OverlayConfig): void {
   const { network } = state;
   if (network.failure !== null && network.fullAt === state.table.leaseChanges) return;
   const { range: agreed, of } = blockLeasesOf(state);
@@ -107,7 +107,8 @@ function writeLease(state: State, { host, ...body }: BlockLease): void {
   });
 }
 
-const awaitedBlocks = ({ network }: State): IpBlock[] | undefined => network.up?.awaits?.slice(0, MAX_AWAITED_HANDSHAKES);
+const awaitedBlocks = ({ network }: State): IpBlock[] | undefined =>
+  network.up?.awaits?.slice(0, MAX_AWAITED_NAT_PEERS);
 
 /** Returns why this host cannot encrypt, unless it only lacks the programs. */
 function ownObstacle({ network: { up, failure } }: State): string | undefined {
@@ -115,7 +116,7 @@ function ownObstacle({ network: { up, failure } }: State): string | undefined {
   return why && shorten(why, MAX_WIREGUARD_FAULT_LENGTH);
 }
 
-function freeBlock(state: State, config: NetworkConfig, range: AddressRange): IpBlock | undefined {
+function freeBlock(state: State, config: OverlayConfig, range: AddressRange): IpBlock | undefined {
   const count = blockCount(range);
   // A route to a block with a member's own address in it would cut that member off.
   const members = knownHosts(state).map((host) => ipBlockOf(hostAddressOf(state, host)?.address ?? ''));

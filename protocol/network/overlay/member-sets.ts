@@ -8,10 +8,10 @@ import { canonicalIpv4 } from '../../base/addresses/subnet.ts';
 import { METRICS_LABEL } from '../../base/formats/labels.ts';
 import { splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { nanosToMs, type Millis } from '../../base/time.ts';
+import { type Millis, nanosToMs } from '../../base/time.ts';
 import { isOnOverlay } from '../../model/leases.ts';
 import { isInternalOnly } from '../../model/services/attachments.ts';
-import { deferredSpec, activeNetworksOf } from '../../model/services/deferred.ts';
+import { activeNetworksOf, deferredAddressSpec } from '../../model/services/deferred.ts';
 import { portsOf, type Service } from '../../model/services/read.ts';
 import { specOfTask } from '../../model/services/releases.ts';
 import { hasWon } from '../../rows/records/claim.ts';
@@ -20,14 +20,14 @@ import { entriesOf, entriesOfService } from '../../rows/records/table.ts';
 import { startingAddresses } from './address.ts';
 
 /** The addresses of all containers on one network, in the whole mesh. */
-export interface MemberSet {
+export interface NetworkMembers {
   members: string[];
   /** ports of members that published ports lead to, so that a host may have changed the addresses of their packets */
   targets: number[];
 }
 
 /** A container of this host, with the positions of its networks in the list of member sets. */
-export interface LocalMember {
+export interface LocalNetworkMember {
   address: string;
   circles: number[];
   /** all its networks are internal, so it does not reach out of the mesh */
@@ -100,7 +100,7 @@ export function serviceOverlayEndpoints(state: State, service: Service): Overlay
   );
   const generations = new Set(won.map(({ row }) => row.group));
   const specs = [...generations].sort().map((generation) => specOfTask(state.table, service, generation));
-  const ports = [service.spec, ...specs, deferredSpec(service)].flatMap(portsOf);
+  const ports = [service.spec, ...specs, deferredAddressSpec(service)].flatMap(portsOf);
   const { StopGracePeriod } = service.spec.TaskTemplate.ContainerSpec;
   return {
     networks: activeNetworksOf(service),
@@ -131,7 +131,7 @@ export function buildMemberSets(placed: readonly OverlayEndpoints[], isOwn: (add
       for (const port of one.targets) network.targets.add(port);
     }
   }
-  const circles: MemberSet[] = [];
+  const circles: NetworkMembers[] = [];
   const own = new Map<string, number[]>();
   for (const { members, targets } of networks.values()) {
     const here = [...members].filter(isOwn);
@@ -142,7 +142,7 @@ export function buildMemberSets(placed: readonly OverlayEndpoints[], isOwn: (add
   const enclosed = new Set(placed.flatMap((one) => one.enclosed ?? []));
   const addressed = new Set(placed.flatMap((one) => (one.isAddressed ? one.addresses : [])));
   const residents = [...own].map(
-    ([address, circles]): LocalMember => ({
+    ([address, circles]): LocalNetworkMember => ({
       address,
       circles,
       ...(enclosed.has(address) && { isEnclosed: true }),

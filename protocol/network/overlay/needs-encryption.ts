@@ -7,7 +7,7 @@ import { asksForEncryption } from '../../base/words/encryption.ts';
 import { loadObjects } from '../../model/objects/store.ts';
 import { networkType } from '../../model/objects/types/network.ts';
 import { attachmentsOf } from '../../model/services/attachments.ts';
-import { deferredSpec } from '../../model/services/deferred.ts';
+import { deferredAddressSpec } from '../../model/services/deferred.ts';
 
 /** Lists the networks of a service that its compose file calls `encrypted`. */
 export function encryptedNetworks(spec: ServiceSpec): string[] {
@@ -15,11 +15,14 @@ export function encryptedNetworks(spec: ServiceSpec): string[] {
   return named.filter((name) => attachmentsOf(spec).some((one) => one.network === name));
 }
 
-export function networksNeedingEncryption(state: State): string[] {
+export function networksToEncrypt(state: State): string[] {
   const declared = loadObjects(state, networkType).filter(({ value }) =>
     asksForEncryption(value?.options?.['encrypted']),
   );
-  const specs = [...state.services.values()].flatMap((service) => [service.spec, deferredSpec(service)]);
+  const specs = [...state.services.values()].flatMap((service) => [
+    service.spec,
+    deferredAddressSpec(service),
+  ]);
   const named = specs.flatMap(encryptedNetworks);
   return [...new Set([...declared.map(({ name }) => name), ...named])].sort();
 }

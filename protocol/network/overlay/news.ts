@@ -1,5 +1,5 @@
 /** Takes news of this host's part of the overlay network from its driver. */
-import type { CoreEvent } from '../../base/input.ts';
+import type { IncomingEvent } from '../../base/input.ts';
 import type { State } from '../../base/state.ts';
 import { publishHost } from '../../membership/verdict/self.ts';
 import { hostBody } from '../../membership/verdict/view.ts';
@@ -19,7 +19,7 @@ export function noteEncryptionSetting(state: State): void {
   markAllServicesDirty(state);
 }
 
-export function onOverlayStatus(state: State, { up, failure }: CoreEvent & { kind: 'network' }): void {
+export function onOverlayStatus(state: State, { up, failure }: IncomingEvent & { kind: 'network' }): void {
   const { network, dirty } = state;
   if ((up?.lost ?? []).join() !== (network.up?.lost ?? []).join()) {
     // The addresses of all tasks may change, so look at every service again.

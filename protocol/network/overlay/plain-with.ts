@@ -28,7 +28,8 @@ export function leaseEncryptionFields(
     // A host without a key would never make a handshake.
     return peer?.wireGuard !== undefined && isPresent(state, peer.host) && !up?.encryptedTo?.includes(block);
   };
-  const plain = (lease: BlockLease): IpBlock[] => (lease.settled && allowsUnencrypted(lease, own) ? [lease.block] : []);
+  const plain = (lease: BlockLease): IpBlock[] =>
+    lease.settled && allowsUnencrypted(lease, own) ? [lease.block] : [];
   const before = own.plainWith ?? [...holders.values()].flatMap(plain).slice(0, MAX_UNENCRYPTED_PEERS);
   return { wireGuard, plainWith: before.filter(isWaitedFor) };
 }

@@ -2,19 +2,30 @@
 
 import { type IpBlock, ipBlockOf, rangeCidr } from '../../base/addresses/range.ts';
 import { ipv4Bytes, parseIpv4 } from '../../base/addresses/subnet.ts';
-import type { SocketAddress, HostId } from '../../base/identity.ts';
+import type { HostId, SocketAddress } from '../../base/identity.ts';
 import { hash32 } from '../../base/random.ts';
 import { emit, type State } from '../../base/state.ts';
+import {
+  dialAddressOf,
+  type HostReachability,
+  publicIpOf,
+  reachabilityOf,
+} from '../../membership/verdict/reachability.ts';
 import { hostBody, hostState, knownHosts, membershipView } from '../../membership/verdict/view.ts';
-import { dialAddressOf, publicIpOf, type HostReachability, reachabilityOf } from '../../membership/verdict/reachability.ts';
-import { blockOfHost, isOnOverlay, leasedBlocks, blockLeasesOf } from '../../model/leases.ts';
+import { blockLeasesOf, blockOfHost, isOnOverlay, leasedBlocks } from '../../model/leases.ts';
 import type { LeaseBody } from '../../rows/records/lease.ts';
 import { refreshAddressOwners } from './address-owners.ts';
 import { type LocalBackend, localBackends } from './backends.ts';
-import { type MemberSet, buildMemberSets, type OverlayEndpoints, serviceOverlayEndpoints, type LocalMember } from './member-sets.ts';
-import { type PeerEncryption, encryptionBetweenSites, encryptionWith } from './encryption.ts';
-import { type IngressPort, ingressPortsToOpen } from './ingress-ports.ts';
+import { encryptionBetweenSites, encryptionWith, type PeerEncryption } from './encryption.ts';
 import { guestOverlayEndpoints } from './guests.ts';
+import { type IngressPort, ingressPortsToOpen } from './ingress-ports.ts';
+import {
+  buildMemberSets,
+  type LocalNetworkMember,
+  type NetworkMembers,
+  type OverlayEndpoints,
+  serviceOverlayEndpoints,
+} from './member-sets.ts';
 import { lackingSecondaryResolver } from './spare-resolver.ts';
 import { type VipTranslation, vipTranslationsFor } from './translations.ts';
 
@@ -33,9 +44,9 @@ export interface NetworkPlan {
   isEncrypted?: true;
   /** present if hosts of other sites reach this one only through tunnels that it keeps open */
   isBehindNat?: true;
-  circles: MemberSet[];
+  circles: NetworkMembers[];
   /** this host's own containers */
-  residents: LocalMember[];
+  residents: LocalNetworkMember[];
   /** addresses in the member sets whose containers have just left DNS, and may have ended */
   leaving?: string[];
   /** own containers that can ask no other host's resolver, and so wait for this one (rule N13) */

@@ -1,17 +1,17 @@
 /** This host's knowledge of its own part of the overlay network. None of it is sent to other hosts. */
 
-import type { IpBlock, AddressRange } from '../../base/addresses/range.ts';
+import type { AddressRange, IpBlock } from '../../base/addresses/range.ts';
 import type { Subnet } from '../../base/addresses/subnet.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { Millis } from '../../base/time.ts';
 import type { MembershipView } from '../../membership/verdict/state.ts';
 import type { LeaseBody, WireGuardEnd } from '../../rows/records/lease.ts';
 import type { Backend } from './backends.ts';
-import type { LeavingEndpoints, OverlayEndpoints } from './member-sets.ts';
 import type { ServiceIngressPorts } from './ingress-ports.ts';
+import type { LeavingEndpoints, OverlayEndpoints } from './member-sets.ts';
 import type { VipTranslation } from './translations.ts';
 
-export interface NetworkConfig {
+export interface OverlayConfig {
   path: LeaseBody['path'];
   /** range to use when no lease of the mesh names another (rule L2) */
   range: AddressRange;
@@ -90,7 +90,7 @@ export interface NetworkState {
   told: string;
 }
 
-export const RANGE_NEVER_FULL = -1;
+export const FULL_AT_UNSET = -1;
 
 export const createNetworkState = (): NetworkState => ({
   up: null,
@@ -99,7 +99,7 @@ export const createNetworkState = (): NetworkState => ({
   movesAt: 0,
   leases: { range: null, holders: new Map(), of: new Map() },
   countedAt: -1,
-  fullAt: RANGE_NEVER_FULL,
+  fullAt: FULL_AT_UNSET,
   placed: new Map(),
   leaving: new Map(),
   entries: null,

@@ -34,7 +34,8 @@ export function noteVipTranslation({ network }: State, id: string, translation: 
 
 /** Lists the translations that containers in this block can use. If two services have one block, the older one keeps it. */
 export function vipTranslationsFor({ network }: State, own: IpBlock): VipTranslation[] {
-  const isHere = ({ addresses }: OverlayEndpoints): boolean => addresses.some((address) => ipBlockOf(address) === own);
+  const isHere = ({ addresses }: OverlayEndpoints): boolean =>
+    addresses.some((address) => ipBlockOf(address) === own);
   const here = [...network.placed.values(), ...network.leaving.values()].filter(isHere);
   const networks = new Set(here.flatMap((placed) => placed.networks));
   const reached = [...network.translations]

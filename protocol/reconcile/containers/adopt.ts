@@ -4,9 +4,9 @@
  * has heard the other hosts (rules C3, C4).
  */
 
-import { taskRequest, ownCandidateNow } from '../../auction/candidates/candidates.ts';
+import { ownCandidateNow, taskRequest } from '../../auction/candidates/candidates.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
-import { setPhase, type ClaimWork } from '../../auction/claims/work.ts';
+import { type ClaimWork, setPhase } from '../../auction/claims/work.ts';
 import { updateClaim } from '../../auction/claims/write.ts';
 import { capacityFilter } from '../../auction/filters/room.ts';
 import { releaseClaim } from '../../auction/placement/auction.ts';
@@ -22,8 +22,15 @@ import { log, type State } from '../../base/state.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
 import { isOnlyMember } from '../../membership/verdict/view.ts';
 import { ownOpenRun } from '../../model/schedules/runs.ts';
-import { isStopped, isOneOff, type Service } from '../../model/services/read.ts';
-import { hasWon, isBidding, isHealthy, isReleased, NO_CONTAINER, CLAIM_PHASE } from '../../rows/records/claim.ts';
+import { isOneOff, isStopped, type Service } from '../../model/services/read.ts';
+import {
+  CLAIM_PHASE,
+  hasWon,
+  isBidding,
+  isHealthy,
+  isReleased,
+  NO_CONTAINER_FIELDS,
+} from '../../rows/records/claim.ts';
 import { handleTaskEnd } from './failed.ts';
 import { dropEndedOldContainer, onContainerChanged } from './observe.ts';
 import { commitNewVersion } from './put-back.ts';
@@ -217,7 +224,7 @@ function resumeClaim(state: State, service: Service, entry: ClaimEntry): boolean
   // Remove the earlier container from the claim. Otherwise an agent that restarts now would report it as lost.
   updateClaim(state, entry, {
     ...presentBoot(state),
-    ...NO_CONTAINER,
+    ...NO_CONTAINER_FIELDS,
     run: CLAIM_PHASE.started,
     reason: awaited ?? { kind: 'resumed' },
   });

@@ -15,7 +15,7 @@ import { specOfTask } from '../../model/services/releases.ts';
 import { writesData } from '../../model/volumes/of-slot.ts';
 import { servingClaims } from '../../network/domains/served.ts';
 import { entriesOf } from '../../rows/records/table.ts';
-import { isNetworkJoinedByOthers, declaredTcpPorts, declaredPortsDiffer } from './listening.ts';
+import { declaredPortsDiffer, declaredTcpPorts, isNetworkJoinedByOthers } from './listening.ts';
 import { mayRestart, restartPolicyOf } from './restart-policy.ts';
 
 /** The kernel chooses ports from here on, so they differ from one start to the next. */

@@ -1,20 +1,19 @@
 /** Hands each event of the engine to the code that deals with it. */
 
+import { ownClaim, updateClaim } from '../../auction/claims/write.ts';
 import { onRequirementsChecked } from '../../auction/placement/requirements.ts';
-import type { EngineEvent } from '../../base/engine.ts';
+import { taskFields } from '../../auction/slots/task-name.ts';
+import type { EngineEvent, ObservedContainer } from '../../base/engine.ts';
 import { logNotice } from '../../base/notices.ts';
 import { splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
+import { killedMessage } from '../../base/words/old-tasks.ts';
 import { emitEvent } from '../../membership/verdict/mesh-event.ts';
 import { publishHost } from '../../membership/verdict/self.ts';
 import { adoptInventory } from './adopt.ts';
-import { deferClaimToBatch, staysInClaimBatch, flushClaimBatch } from './claim-batch.ts';
+import { deferClaimToBatch, flushClaimBatch, staysInClaimBatch } from './claim-batch.ts';
 import { onContainerChanged, onContainerGone, onPullFailed, onStartFailed } from './observe.ts';
 import { onPulled } from './work.ts';
-import { taskFields } from '../../auction/slots/task-name.ts';
-import type { ObservedContainer } from '../../base/engine.ts';
-import { killedMessage } from '../../base/words/old-tasks.ts';
-import { ownClaim, updateClaim } from '../../auction/claims/write.ts';
 
 export function onEngineEvent(state: State, event: EngineEvent): void {
   state.dirty.works = true;

@@ -6,31 +6,35 @@
 import { candidatesOf, taskRequest } from '../../auction/candidates/candidates.ts';
 import { crashLoopFailures } from '../../auction/candidates/quarantine.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
-import { failureText } from '../../auction/claims/texts.ts';
-import { setPhase, type ClaimWork } from '../../auction/claims/work.ts';
+import { failureText, reasonText } from '../../auction/claims/texts.ts';
+import { type ClaimWork, setPhase } from '../../auction/claims/work.ts';
 import { updateClaim } from '../../auction/claims/write.ts';
 import { releaseClaim } from '../../auction/placement/auction.ts';
 import { containerName } from '../../auction/placement/bid.ts';
 import { filterCandidates } from '../../auction/placement/nominate.ts';
 import { hasTriedOneOff } from '../../auction/slots/one-off.ts';
 import { taskFields } from '../../auction/slots/task-name.ts';
-import type { FailureRecord, FailureReason, TaskReason } from '../../base/reasons/reason.ts';
+import type { FailureReason, FailureRecord, TaskReason } from '../../base/reasons/reason.ts';
 import { claimId, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
+import { log } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
 import { emitEvent } from '../../membership/verdict/mesh-event.ts';
 import { hostBody } from '../../membership/verdict/view.ts';
 import { ownOpenRun } from '../../model/schedules/runs.ts';
 import { isOneOff, type Service } from '../../model/services/read.ts';
 import { declineHomes } from '../../model/volumes/home.ts';
-import { type ClaimBody, MAX_RESTART_ATTEMPTS, NO_CONTAINER, CLAIM_PHASE } from '../../rows/records/claim.ts';
-import { backOffMs, type TaskEndKind, noteTaskFailure } from './failures.ts';
+import {
+  CLAIM_PHASE,
+  type ClaimBody,
+  MAX_RESTART_ATTEMPTS,
+  NO_CONTAINER_FIELDS,
+} from '../../rows/records/claim.ts';
+import { backOffMs, noteTaskFailure, type TaskEndKind } from './failures.ts';
 import { lastExitRecord, volumeInitCrashOf } from './last-exit.ts';
 import { commitNewVersion, rollBackTask } from './put-back.ts';
 import { countedRestarts, mayRestart, restartDelayMs, restartPolicyOf } from './restart-policy.ts';
 import { endScheduledRun } from './runs.ts';
-import { reasonText } from '../../auction/claims/texts.ts';
-import { log } from '../../base/state.ts';
 
 /**
  * Handles the end or failure of a container. The restart policy may say that the task is over. Other hosts get a task that
@@ -96,7 +100,11 @@ export function handleTaskEnd(
   else {
     work.container = containerName(state, service, work.slot);
     const isJob = (kind === 'ended well' && policy === undefined) || undefined;
-    const pause: TaskReason = { kind: 'starts-again', pauseMs: Math.round(failures.retryAt - state.now), isJob };
+    const pause: TaskReason = {
+      kind: 'starts-again',
+      pauseMs: Math.round(failures.retryAt - state.now),
+      isJob,
+    };
     startLater(state, work, entry, failures.retryAt, { ...news, reason: pause });
   }
 }
@@ -114,7 +122,7 @@ function startLater(state: State, work: ClaimWork, entry: ClaimEntry, at: Millis
   updateClaim(state, entry, {
     ...news,
     run: CLAIM_PHASE.started,
-    ...NO_CONTAINER,
+    ...NO_CONTAINER_FIELDS,
   });
 }
 
@@ -148,7 +156,7 @@ function finish(
     exitCode: ended?.exitCode ?? -1,
     ...why,
     // Name the container here: one that ended at once was never seen running, so the claim does not have it yet.
-    ...NO_CONTAINER,
+    ...NO_CONTAINER_FIELDS,
     ...(ended && { container: ended.name, containerId: ended.id }),
   });
   setPhase(work, 'up');

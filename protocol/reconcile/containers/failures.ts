@@ -13,7 +13,12 @@ import type { ClaimFailures } from './local.ts';
  */
 export type TaskEndKind = 'crash' | 'ended well' | 'no start';
 
-export function noteTaskFailure(state: State, claim: ClaimId, reason: FailureReason, kind: TaskEndKind): ClaimFailures {
+export function noteTaskFailure(
+  state: State,
+  claim: ClaimId,
+  reason: FailureReason,
+  kind: TaskEndKind,
+): ClaimFailures {
   const { slot } = splitClaimId(claim);
   const { quarantineWindowMs } = state.config.tunables;
   const isRecent = (at: Millis): boolean => state.now - at < quarantineWindowMs;

@@ -17,7 +17,12 @@ export interface JoinedContainer {
  * Returns the containers that the task joins; null: one of them does not run yet. `isSteady`: count only
  * healthy containers.
  */
-export function joinedContainers(state: State, service: Service, slot: Slot, isSteady = false): JoinedContainer[] | null {
+export function joinedContainers(
+  state: State,
+  service: Service,
+  slot: Slot,
+  isSteady = false,
+): JoinedContainer[] | null {
   const joins = containerJoins(service.spec);
   const joined = joins.flatMap((join): JoinedContainer[] => {
     const container = containerOf(state, service, slot, join, isSteady);
@@ -50,7 +55,9 @@ function containerHere(
   isSteady: boolean,
 ): ObservedContainer | undefined {
   const wanted =
-    isGlobal(other.spec) || isGlobal(service.spec) ? slotOf(other.id, state.self) : slotToColocateWith(slot, other);
+    isGlobal(other.spec) || isGlobal(service.spec)
+      ? slotOf(other.id, state.self)
+      : slotToColocateWith(slot, other);
   if (wanted === undefined) return undefined;
   const [latest] = entriesOf(state.table, 'claim', wanted)
     .filter(({ row, body }) => row.origin === state.self && hasWon(body))

@@ -37,8 +37,10 @@ export function mayRetainContainer(state: State, { claim, name }: ObservedContai
   return isKnown && !isDiskTight(membership.load.disk, config.tunables);
 }
 
-export const isDiskTight = (disk: DiskFullness | undefined, { diskTightMille }: { diskTightMille: number }): boolean =>
-  (disk?.usedMille ?? 0) >= diskTightMille;
+export const isDiskTight = (
+  disk: DiskFullness | undefined,
+  { diskTightMille }: { diskTightMille: number },
+): boolean => (disk?.usedMille ?? 0) >= diskTightMille;
 
 /** Containers that ended at the same moment are sorted by name, so that the order is always the same. */
 const latestFirst = (a: ObservedContainer, b: ObservedContainer): number =>

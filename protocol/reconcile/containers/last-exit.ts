@@ -13,9 +13,9 @@ import { writtenVolumesOf } from '../../model/volumes/of-slot.ts';
 import {
   type ClaimBody,
   isHealthy,
-  MAX_RECORDED_CRASHES,
-  MAX_LATE_CRASHES,
   MAX_CLAIM_TEXT,
+  MAX_LATE_CRASHES,
+  MAX_RECORDED_CRASHES,
 } from '../../rows/records/claim.ts';
 import type { TaskEndKind } from './failures.ts';
 
@@ -67,7 +67,8 @@ export function volumeInitCrashOf(
   if (body.lastExit || wasReady || !isOwnCrash(state, service, end)) return body.fillCrash;
   const startedAt = state.wall - end.ranMs;
   const volume = writtenVolumesOf(state, service, row.id).find(
-    (name) => homeWithData(state, name) === null && (ownCopy(state, name)?.since ?? 0) >= startedAt - NOTED_MS,
+    (name) =>
+      homeWithData(state, name) === null && (ownCopy(state, name)?.since ?? 0) >= startedAt - NOTED_MS,
   );
   if (volume === undefined) return undefined;
   const text = shorten(reasonText(state, end.reason), MAX_CLAIM_TEXT);

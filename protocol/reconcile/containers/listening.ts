@@ -12,7 +12,7 @@ import { isRollback } from '../../model/services/history.ts';
 import { containerJoins } from '../../model/services/options/joins.ts';
 import { hasNoNetwork } from '../../model/services/options/network-mode.ts';
 import { tcpPortsByAddress } from '../../model/services/published.ts';
-import { portsOf, type Service, ingressPortsOf } from '../../model/services/read.ts';
+import { ingressPortsOf, portsOf, type Service } from '../../model/services/read.ts';
 import { specOfTask } from '../../model/services/releases.ts';
 import { routedPorts } from '../../model/services/routes.ts';
 import type { ClaimBody } from '../../rows/records/claim.ts';

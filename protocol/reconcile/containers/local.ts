@@ -1,14 +1,14 @@
 /** This host's knowledge of its own engine, and of the claims that it works on. None of it is sent to other hosts. */
 
 import type { ClaimWork } from '../../auction/claims/work.ts';
-import { type NewcomerState, createNewcomers } from '../../auction/placement/newcomers.ts';
+import { createNewcomers, type NewcomerState } from '../../auction/placement/newcomers.ts';
 import type {
   ClaimId,
   EngineInfo,
   EngineOp,
+  HostRequirement,
   ObservedContainer,
   PathStatus,
-  HostRequirement,
 } from '../../base/engine.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { DataDisk, DiskSpace } from '../../base/load.ts';
@@ -21,7 +21,12 @@ import type { SteadyLoadWatch } from '../../membership/verdict/steady-load.ts';
 import type { StatusCounts } from '../../network/domains/answers.ts';
 import type { PathCount } from '../../network/domains/paths.ts';
 import type { TrialCounts } from '../../network/domains/requests.ts';
-import type { FailingDomainAlarm, ImageStatusReport, PathDifference, PathReport } from '../../rows/records/host.ts';
+import type {
+  FailingDomainAlarm,
+  ImageStatusReport,
+  PathDifference,
+  PathReport,
+} from '../../rows/records/host.ts';
 import type { CpuRates } from './used-cpu.ts';
 
 export interface ClaimFailures {
@@ -65,7 +70,7 @@ interface Rebalancing {
 }
 
 /** The requests at this host's proxy during one update (rule C29). */
-export interface RequestWatch {
+export interface UpdateRequestWatch {
   countsFrom: Millis;
   domains: Map<string, { before: StatusCounts[]; trial: TrialCounts }>;
 }
@@ -134,7 +139,7 @@ export interface LocalState {
     release?: string;
     /** by the id of a service with a domain: the last time at which its wanted version was not the serving one */
     changedAt: Map<string, Millis>;
-    watches: Map<string, RequestWatch>;
+    watches: Map<string, UpdateRequestWatch>;
     paths: Map<string, PathWatch>;
     pathReports: PathReport[];
     /** by the id of a service with a domain: when its requests last had another reason to fail than a release */

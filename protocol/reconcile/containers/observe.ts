@@ -2,7 +2,7 @@
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { failedCheckIn } from '../../auction/claims/unhealthy.ts';
-import { setPhase, type ClaimWork } from '../../auction/claims/work.ts';
+import { type ClaimWork, setPhase } from '../../auction/claims/work.ts';
 import { ownClaim, updateClaim } from '../../auction/claims/write.ts';
 import { notePullEnded } from '../../auction/images/pull.ts';
 import { isDeployJob } from '../../auction/jobs/former-runs.ts';
@@ -17,11 +17,17 @@ import { slotService, splitClaimId } from '../../base/slot.ts';
 import { log, type State } from '../../base/state.ts';
 import { emitEvent } from '../../membership/verdict/mesh-event.ts';
 import { displayedAddress } from '../../membership/verdict/view.ts';
-import { isOneOff, type Service, ingressPortsOf } from '../../model/services/read.ts';
+import { ingressPortsOf, isOneOff, type Service } from '../../model/services/read.ts';
 import { recordCopiesInUse } from '../../model/volumes/home.ts';
 import { claimedHostname } from '../../network/dns/task-names.ts';
 import { giveUpAddress } from '../../network/overlay/address-owners.ts';
-import { type ClaimPort, isHealthy, isReleased, NO_CONTAINER, CLAIM_PHASE } from '../../rows/records/claim.ts';
+import {
+  CLAIM_PHASE,
+  type ClaimPort,
+  isHealthy,
+  isReleased,
+  NO_CONTAINER_FIELDS,
+} from '../../rows/records/claim.ts';
 import { noteEarlyCheckHarm } from './early-check.ts';
 import { handleTaskEnd } from './failed.ts';
 import { endReason } from './failures.ts';
@@ -116,7 +122,7 @@ export function dropEndedOldContainer(state: State, work: ClaimWork): void {
   work.replaces = undefined;
   updateClaim(state, entry, {
     run: CLAIM_PHASE.started,
-    ...NO_CONTAINER,
+    ...NO_CONTAINER_FIELDS,
     reason: { kind: 'address-lost' },
   });
   const successor = containers.get(work.container);
@@ -156,7 +162,8 @@ function onRunning(
   else if (!wasHealthy) work.dueAt = state.now + state.config.tunables.steadyMs;
   const failure = detectFailedCheck(state, service, work, entry, seen);
   if (!failure) work.replacedAt = undefined;
-  else if (mustStopUnhealthy(state, service, work, entry, failure)) return handleTaskEnd(state, work, entry, failure);
+  else if (mustStopUnhealthy(state, service, work, entry, failure))
+    return handleTaskEnd(state, work, entry, failure);
   if (isFormerServing) return;
   const isClosed = healthy && isHealthyButNotListening(state, service, seen);
   updateClaim(state, entry, {
@@ -171,7 +178,8 @@ function onRunning(
     // The service that awaits a job may have arrived after the bid.
     ...(work.generation === service.generation && { isJob: isDeployJob(state, service) || undefined }),
     isChecked: seen.health !== 'none' || undefined,
-    isNotListening: isRollbackNotListening(state, service, work.slot, seen) || isClosed || seen.isNotListening,
+    isNotListening:
+      isRollbackNotListening(state, service, work.slot, seen) || isClosed || seen.isNotListening,
     listening: seen.listening?.length ? seen.listening.slice(0, MAX_LISTEN_PORTS) : undefined,
     hasNoPorts: seen.listening?.length === 0 || undefined,
     probed: seen.probed,
@@ -226,7 +234,8 @@ const entryPorts = ({ spec }: Service): ClaimPort[] =>
 
 /** The address of the container whose network this one uses. */
 const sharedAddress = (state: State, service: Service, { slot }: ClaimWork): string | null =>
-  joinedContainers(state, service, slot)?.find(({ join }) => join.part === 'network')?.container.address ?? null;
+  joinedContainers(state, service, slot)?.find(({ join }) => join.part === 'network')?.container.address ??
+  null;
 
 function onEnded(
   state: State,

@@ -3,12 +3,12 @@
 import type { ClaimWork } from '../../auction/claims/work.ts';
 import { isDeployJob } from '../../auction/jobs/former-runs.ts';
 import { isWantedIn, mayStartIn } from '../../auction/slots/rollout-rows.ts';
-import type { LiveMount, PathStatus } from '../../base/engine.ts';
+import type { DirectMount, PathStatus } from '../../base/engine.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { hostBody, liveHosts } from '../../membership/verdict/view.ts';
 import { fileUses } from '../../model/files/uses.ts';
-import { liveMountTasks, fileOriginsOf, isMountCurrent } from '../../model/objects/files/live-path.ts';
+import { fileOriginsOf, isMountCurrent, liveMountTasks } from '../../model/objects/files/live-path.ts';
 import { readFileVersion } from '../../model/objects/files/versions.ts';
 import { storedFileOrigins } from '../../model/services/origins.ts';
 import type { Service } from '../../model/services/read.ts';
@@ -65,7 +65,7 @@ export const changedProjectPaths = (state: State, service: Service) =>
   });
 
 /** A deleted file stays mounted with its content, whereas a deleted folder is empty. */
-function isGone({ local, table, now }: State, { startedAt }: ClaimWork, live: LiveMount): boolean {
+function isGone({ local, table, now }: State, { startedAt }: ClaimWork, live: DirectMount): boolean {
   const look = local.paths.get(live.path);
   if (!look || isMountCurrent(live, look) || now - Math.max(look.since, startedAt) < GONE_MS) return false;
   return readFileVersion(table, live.version)?.isFolder ?? false;
@@ -77,7 +77,7 @@ export function remountProjectPaths(state: State): void {
   for (const service of state.services.values()) {
     const origins = fileUses(service.spec).length > 0 && storedFileOrigins(state.table, service.id);
     if (!origins || isDeployJob(state, service)) continue;
-    const isRolledBack = ({ slot, generation }: ClaimWork, live: LiveMount): boolean =>
+    const isRolledBack = ({ slot, generation }: ClaimWork, live: DirectMount): boolean =>
       !service.next &&
       isWantedIn(state, service, slot, generation) &&
       !origins.some(({ version }) => version === live.version);

@@ -12,10 +12,10 @@ import { releaseClaim } from '../../auction/placement/auction.ts';
 import { containerName } from '../../auction/placement/bid.ts';
 import {
   canRollBackTo,
+  isKeptForRollback,
   isOfFallback,
   isUpdatePaused,
   mayRollBackSlot,
-  isKeptForRollback,
   serviceAtGeneration,
   serviceInSlot,
 } from '../../auction/slots/rollout-rows.ts';
@@ -27,7 +27,7 @@ import { log, type State } from '../../base/state.ts';
 import { versionOfGeneration } from '../../model/services/history.ts';
 import type { Service } from '../../model/services/read.ts';
 import { updatePolicyOf } from '../../model/services/update-policy.ts';
-import { NO_CONTAINER, CLAIM_PHASE } from '../../rows/records/claim.ts';
+import { CLAIM_PHASE, NO_CONTAINER_FIELDS } from '../../rows/records/claim.ts';
 import type { Generation } from '../../rows/records/generation.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 
@@ -57,7 +57,7 @@ export function rollBackTask(
   // Without data any host may run the old version, so the auction places it.
   if (!former) return true;
   updateClaim(state, former, {
-    ...NO_CONTAINER,
+    ...NO_CONTAINER_FIELDS,
     run: CLAIM_PHASE.started,
     boot: state.facts.boot,
     engineStart: state.local.engine?.startId ?? '',

@@ -4,18 +4,23 @@
  */
 
 import { antiAffinityOf } from '../../auction/candidates/anti-affinity.ts';
-import { taskRequest, ownCandidate } from '../../auction/candidates/candidates.ts';
+import { ownCandidate, taskRequest } from '../../auction/candidates/candidates.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { updateClaim, writeClaim } from '../../auction/claims/write.ts';
 import type { Candidate } from '../../auction/filters/filter.ts';
 import { filterRefusal } from '../../auction/filters/index.ts';
 import { servicesWithoutImage } from '../../auction/images/reports.ts';
 import { releaseClaim } from '../../auction/placement/auction.ts';
-import { rebalanceGain, candidatesAfterMoves, isMoveTarget } from '../../auction/placement/balance.ts';
+import { candidatesAfterMoves, isMoveTarget, rebalanceGain } from '../../auction/placement/balance.ts';
 import { bidBody, canBid, createClaimWork } from '../../auction/placement/bid.ts';
 import { areMovesPaused, forgetDeclinedMoves, pauseMoves } from '../../auction/placement/move-pauses.ts';
 import { moveOfferIn, offerSuccessor } from '../../auction/placement/moves.ts';
-import { isMeshUnsettled, noteNewcomers, noteNewcomerTookTask, isRebalanceHost } from '../../auction/placement/newcomers.ts';
+import {
+  isMeshUnsettled,
+  isRebalanceHost,
+  noteNewcomers,
+  noteNewcomerTookTask,
+} from '../../auction/placement/newcomers.ts';
 import { nominate } from '../../auction/placement/nominate.ts';
 import { decidingCriterion, rankMeasures, SPREAD_CRITERIA } from '../../auction/placement/rank.ts';
 import { isRivalReached } from '../../auction/placement/release-claim.ts';
@@ -32,7 +37,7 @@ import { liveHosts } from '../../membership/verdict/view.ts';
 import { hostWithLivePaths } from '../../model/objects/files/live-path.ts';
 import type { Service } from '../../model/services/read.ts';
 import { reserveClaimAddress } from '../../network/overlay/address.ts';
-import { isHealthy, CLAIM_PHASE } from '../../rows/records/claim.ts';
+import { CLAIM_PHASE, isHealthy } from '../../rows/records/claim.ts';
 import type { MoveOffer } from './local.ts';
 import { isBeingPlaced, isMovable, isServiceSteady, mayRebalanceForSpread } from './movable.ts';
 import { pullAndStart } from './work.ts';
@@ -134,11 +139,16 @@ function accept(state: State, holder: ClaimEntry): void {
   const { id: slot, group: generation, origin: from } = holder.row;
   const service = serviceOf(state, holder);
   const id = claimId(slot, generation);
-  if (!service || state.local.work.has(id) || !isRebalanceHost(state, state.self) || isMeshUnsettled(state)) return;
+  if (!service || state.local.work.has(id) || !isRebalanceHost(state, state.self) || isMeshUnsettled(state))
+    return;
   const view = viewSlot(state, service, slot);
   if (view.holder !== holder || view.nextTerm !== moveOfferIn(holder)?.term) return;
   // If the move fails, this host gives way again, and for that it must reach the holder (rule C10).
-  if (!isMovable(state, service) || meetsRequirements(state, service) !== true || !isRivalReached(state, holder))
+  if (
+    !isMovable(state, service) ||
+    meetsRequirements(state, service) !== true ||
+    !isRivalReached(state, holder)
+  )
     return;
   const accepted = offersOf(state).filter((one) => offerSuccessor(state, one));
   if (
@@ -200,7 +210,8 @@ function ownMovable(state: State): Movable[] {
   return [...Map.groupBy(healthy, (claim) => serviceOf(state, claim))].flatMap(([service, claims]) => {
     if (!service) return [];
     const mayBeCrowded = claims.length > 1 || taskRequest(service, '').spreadOver.length > 0;
-    if (!(mayBeCrowded || hasNewcomers) || !isMovable(state, service) || !isServiceSteady(state, service)) return [];
+    if (!(mayBeCrowded || hasNewcomers) || !isMovable(state, service) || !isServiceSteady(state, service))
+      return [];
     const evensOut = mayBeCrowded && mayRebalanceForSpread(state, service) && !isBeingPlaced(state, service);
     return { service, evensOut, claims: claims.filter((claim) => isOnlyClaim(state, service, claim)) };
   });
@@ -213,7 +224,9 @@ function offerTasks(state: State): void {
   const movable = ownMovable(state);
   while (movable.length > 0 && rebalancing.offers.size < MAX_OFFERS) {
     // Offers of other hosts count only once they are accepted. Otherwise two offers could each be justified only by the other.
-    const planned = offersOf(state).filter((one) => one.row.origin === state.self || offerSuccessor(state, one));
+    const planned = offersOf(state).filter(
+      (one) => one.row.origin === state.self || offerSuccessor(state, one),
+    );
     const hosts = candidatesAfterMoves(state, planned);
     const moves = movable.flatMap((one) => movesOf(state, one, hosts));
     const [best] = moves.filter(({ gain }) => gain > 0).sort((a, b) => b.gain - a.gain);

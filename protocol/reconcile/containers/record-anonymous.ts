@@ -12,7 +12,11 @@ import { sameValue } from '../../base/wire/same.ts';
 import { emitEvent } from '../../membership/verdict/mesh-event.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
-import { type AnonymousRecord, allAnonymousVolumes, anonymousVolumesOf } from '../../model/volumes/anonymous.ts';
+import {
+  type AnonymousRecord,
+  allAnonymousVolumes,
+  anonymousVolumesOf,
+} from '../../model/volumes/anonymous.ts';
 import { volumeSources } from '../../model/volumes/of-slot.ts';
 import { hasWon, isHealthy } from '../../rows/records/claim.ts';
 import type { AnonymousVolumeUse } from '../../rows/records/copy.ts';
@@ -127,7 +131,9 @@ function recordAll(state: State, containers: readonly ObservedContainer[]): void
     const volumes = keptOf(container)
       .filter(({ volume }) => containers.find((one) => has(one, volume)) === container)
       .filter(({ volume }) =>
-        isPresent ? container.state === 'running' || !isRetiredVolume(state, volume) : !ownCopy(state, volume),
+        isPresent
+          ? container.state === 'running' || !isRetiredVolume(state, volume)
+          : !ownCopy(state, volume),
       );
     recordAnonymousVolumes(state, of.slot, of.generation, volumes, !isPresent);
   }

@@ -4,8 +4,8 @@
  */
 
 import type { RestartPolicy, ServiceSpec } from '../../base/contract/spec.ts';
-import { MAY_FINISH_LABEL } from '../../base/formats/labels.ts';
-import { nanosToMs, type Millis } from '../../base/time.ts';
+import { DONE_ON_EXIT_LABEL } from '../../base/formats/labels.ts';
+import { type Millis, nanosToMs } from '../../base/time.ts';
 import { isDeclaredJob } from '../../model/services/parts.ts';
 import { scheduleOf } from '../../model/services/schedule.ts';
 import type { ClaimBody } from '../../rows/records/claim.ts';
@@ -16,7 +16,7 @@ export function restartPolicyOf(spec: ServiceSpec): RestartPolicy | undefined {
   // A scheduled job tries again at its next tick, unless it asks for restarts after a failure.
   if (scheduleOf(spec.TaskTemplate) && RestartPolicy?.Condition !== 'on-failure')
     return { Condition: 'none' };
-  const mayFinish = isDeclaredJob(spec) || spec.Labels?.[MAY_FINISH_LABEL] === 'true';
+  const mayFinish = isDeclaredJob(spec) || spec.Labels?.[DONE_ON_EXIT_LABEL] === 'true';
   return mayFinish && (RestartPolicy?.Condition ?? 'any') === 'any'
     ? { ...RestartPolicy, Condition: 'on-failure' }
     : RestartPolicy;
@@ -38,11 +38,7 @@ export const alwaysRestarts = (spec: ServiceSpec): boolean =>
   mayRestart(restartPolicyOf(spec), 0, Number.POSITIVE_INFINITY);
 
 /** Returns the restarts that count towards `MaxAttempts`. The count returns to 0 once a container has run for the whole window. */
-export function countedRestarts(
-  policy: RestartPolicy | undefined,
-  attempts: number,
-  ranMs: Millis,
-): number {
+export function countedRestarts(policy: RestartPolicy | undefined, attempts: number, ranMs: Millis): number {
   const windowMs = nanosToMs(policy?.Window ?? 0);
   return windowMs > 0 && ranMs >= windowMs ? 0 : attempts;
 }
@@ -51,7 +47,11 @@ export function countedRestarts(
  * Returns the policy's own delay, or `backOffMs` if it has none. Tasks that fail again and again wait for the longer of the
  * two.
  */
-export function restartDelayMs(policy: RestartPolicy | undefined, backOffMs: Millis, keepsFailing: boolean): Millis {
+export function restartDelayMs(
+  policy: RestartPolicy | undefined,
+  backOffMs: Millis,
+  keepsFailing: boolean,
+): Millis {
   if (policy?.Delay === undefined) return backOffMs;
   const delayMs = nanosToMs(policy.Delay);
   return keepsFailing ? Math.max(delayMs, backOffMs) : delayMs;

@@ -1,7 +1,7 @@
 /** Starts the stopped container of a task again, or says that the task has got a new one (rule C70). */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
-import { setPhase, type ClaimWork } from '../../auction/claims/work.ts';
+import { type ClaimWork, setPhase } from '../../auction/claims/work.ts';
 import { ownClaim, updateClaim } from '../../auction/claims/write.ts';
 import { containerName } from '../../auction/placement/bid.ts';
 import { stoppedContainerClaim } from '../../auction/slots/stopped-container.ts';
@@ -10,7 +10,7 @@ import type { ObservedContainer } from '../../base/engine.ts';
 import type { State } from '../../base/state.ts';
 import { emitEvent } from '../../membership/verdict/mesh-event.ts';
 import type { Service } from '../../model/services/read.ts';
-import { type ClaimBody, hasWon, NO_CONTAINER, CLAIM_PHASE } from '../../rows/records/claim.ts';
+import { CLAIM_PHASE, type ClaimBody, hasWon, NO_CONTAINER_FIELDS } from '../../rows/records/claim.ts';
 import { isRetiredVolume } from './record-anonymous.ts';
 
 /** Returns the container that this task is to start again. It may still be stopping. */
@@ -38,7 +38,7 @@ export function restartWithoutFailure(
   work.address = undefined;
   work.resumes = undefined;
   setPhase(work, 'waiting', state.now);
-  updateClaim(state, entry, { ...NO_CONTAINER, run: CLAIM_PHASE.started, reason: undefined, ...news });
+  updateClaim(state, entry, { ...NO_CONTAINER_FIELDS, run: CLAIM_PHASE.started, reason: undefined, ...news });
 }
 
 /** True if the engine only repeats how the container had ended before this start. */

@@ -6,32 +6,40 @@
 import { ableHosts } from '../../auction/candidates/candidates.ts';
 import { claimStatus } from '../../auction/claims/status.ts';
 import {
-  rolloutAllowedSlots,
-  updateConfigStamp,
-  isSlotFallingBack,
-  isUpdateGivenUp,
   hasRolledBackSlot,
   holderMayRollBack,
+  isSlotFallingBack,
+  isUpdateGivenUp,
+  rolloutAllowedSlots,
   rollsBackOnFailure,
   type UpdateFailures,
+  updateConfigStamp,
   updateFailures,
 } from '../../auction/slots/rollout-rows.ts';
-import { servingClaim, type SlotView } from '../../auction/slots/slots.ts';
+import { type SlotView, servingClaim } from '../../auction/slots/slots.ts';
 import { blockingUpdate } from '../../auction/updates/broken-first.ts';
 import { otherClusterMembers } from '../../auction/updates/cluster.ts';
-import { disruptionBudget, hasDisruptionBudget, pendingSlots } from '../../auction/updates/disruption-budget.ts';
-import { rollbackNeedsOperator, obstacleToRollback, workingGeneration } from '../../auction/updates/rollback.ts';
 import {
-  whyNewTaskFailed,
+  disruptionBudget,
+  hasDisruptionBudget,
+  slotsAwaitingUpdate,
+} from '../../auction/updates/disruption-budget.ts';
+import {
+  obstacleToRollback,
+  rollbackNeedsOperator,
+  workingGeneration,
+} from '../../auction/updates/rollback.ts';
+import {
   hasUnrecoveredTask,
   isNewlyHealthy,
   isUnrecovered,
-  viewsOf,
   type UpdateWatch,
+  viewsOf,
   watchUpdate,
+  whyNewTaskFailed,
 } from '../../auction/updates/watch.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
-import { scheduleEvaluation, type State } from '../../base/state.ts';
+import { type State, scheduleEvaluation } from '../../base/state.ts';
 import { shorten } from '../../base/text/shorten.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { claimsOfHost, lacksAgentOrEngine } from '../../membership/verdict/endpoints.ts';
@@ -46,7 +54,7 @@ import { currentGeneration, type Generation } from '../../rows/records/generatio
 import { isWorker } from '../../rows/records/member.ts';
 import type { RollbackCause } from '../../rows/records/rollout.ts';
 import { isRolloutComplete, nextAutoRollbackCount, type RolloutBody } from '../../rows/records/rollout.ts';
-import { entriesOfService, bodyByOrigin } from '../../rows/records/table.ts';
+import { bodyByOrigin, entriesOfService } from '../../rows/records/table.ts';
 import { writeRow } from '../../rows/records/write.ts';
 
 /**
@@ -88,7 +96,7 @@ export function driveRollout(state: State, service: Service): void {
 
 /** Returns the slots that may move now: the broken ones, and as many others as the disruption budget allows (rule C80). */
 function nextSlots(state: State, service: Service, watched: Watched, failed: UpdateFailures): Slot[] {
-  const pending = pendingSlots(state, service, watched.views);
+  const pending = slotsAwaitingUpdate(state, service, watched.views);
   if (pending.length === 0) return [];
   const next = hasDisruptionBudget(service) ? pending.filter((slot) => !servingClaim(state, slot)) : [];
   const allowed = new Set([...rolloutAllowedSlots(state, service), ...next]);
@@ -161,7 +169,8 @@ function isBusy(
   const isNew = allowed.has(view.slot) || view.older.length === 0 || view.holder !== undefined;
   if (isNew && !isMoved(state, view)) return isOnItsWay(state, service, view);
   return (
-    allowed.has(view.slot) && (!watch.isProven || isNewlyHealthy(state, service, watch, view.slot, policy.delayMs))
+    allowed.has(view.slot) &&
+    (!watch.isProven || isNewlyHealthy(state, service, watch, view.slot, policy.delayMs))
   );
 }
 
@@ -215,7 +224,11 @@ function goBack(state: State, service: Service, { why, isOfRequests }: UpdateFai
   const to = workingGeneration(state, service);
   const obstacle = obstacleToRollback(state, service);
   if (obstacle) scheduleEvaluation(state, service.id, obstacle.until);
-  if (to === null || obstacle || (state.identity.role !== 'operator' && rollbackNeedsOperator(state, service)))
+  if (
+    to === null ||
+    obstacle ||
+    (state.identity.role !== 'operator' && rollbackNeedsOperator(state, service))
+  )
     return;
   writeRollback(state, service, to, { why: why ?? '', isOfRequests });
 }

@@ -12,7 +12,7 @@ import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
 import { unmetConstraint } from '../../model/services/constraints/parse.ts';
 import { hasWon } from '../../rows/records/claim.ts';
 import { isServiceSteady } from './movable.ts';
-import { noteHostDownTimes, mustReturnToSite } from './site-return.ts';
+import { mustReturnToSite, noteHostDownTimes } from './site-return.ts';
 import { isFollowerStranded, mustMoveForFollower } from './stranded.ts';
 
 /** Called once a second. */

@@ -8,7 +8,7 @@ import { dueTaskIn, specifiedSlots } from '../../auction/slots/slots.ts';
 import { taskFields } from '../../auction/slots/task-name.ts';
 import type { FailureReason } from '../../base/reasons/reason.ts';
 import { claimId, type Slot, slotIndex, slotOf, splitClaimId } from '../../base/slot.ts';
-import { scheduleEvaluation, type State } from '../../base/state.ts';
+import { type State, scheduleEvaluation } from '../../base/state.ts';
 import { shorten } from '../../base/text/shorten.ts';
 import { isoText, type Millis } from '../../base/time.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
@@ -42,7 +42,13 @@ export function beginScheduledRun(state: State, service: Service, { slot, contai
 }
 
 /** Records how a task has ended, and gives up its slot. A container that still runs, but is not healthy, is stopped. */
-export function endScheduledRun(state: State, service: Service, work: ClaimWork, entry: ClaimEntry, reason: FailureReason): void {
+export function endScheduledRun(
+  state: State,
+  service: Service,
+  work: ClaimWork,
+  entry: ClaimEntry,
+  reason: FailureReason,
+): void {
   const run = ownOpenRun(state, service, work.slot);
   const seen = state.local.containers.get(work.container);
   const ended = seen?.state === 'exited' ? seen : undefined;

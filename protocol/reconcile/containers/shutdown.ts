@@ -10,17 +10,17 @@ import { taskName } from '../../auction/slots/task-name.ts';
 import { isMounted, missingFinalSyncs, slotVolumeNames } from '../../auction/standby/final.ts';
 import {
   dependantsOf,
+  globalTaskStopsLast,
   type RunningTask,
   tasksRunningHere,
-  stopsAfterReplicas,
 } from '../../auction/start-order/leaving-host.ts';
 import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
 import {
-  markShutdownEnded,
   isJustRebooted,
   isShuttingDown,
+  markShutdownEnded,
   msSince,
   watchShutdowns,
 } from '../../membership/verdict/shutdown.ts';
@@ -102,7 +102,7 @@ function stopTasks(state: State, isInOrder: boolean): void {
   for (const { service, slot, work } of running) {
     const dependants = dependantsOf(state, service);
     const isNeeded = running.some((other) => dependants.has(other.service));
-    const waits = isInOrder && (isNeeded || stopsAfterReplicas(state, service, slot));
+    const waits = isInOrder && (isNeeded || globalTaskStopsLast(state, service, slot));
     if (work && !waits) stopInPlace(state, service, work);
   }
 }

@@ -1,8 +1,8 @@
 /** Decides when a replica of this host returns to the site of its stack (rule C63). */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
-import { stackVolumesOf } from '../../auction/placement/stack-site.ts';
-import { strayReplicas, eligibleHostsAtSite } from '../../auction/placement/strays.ts';
+import { stackVolumeSites } from '../../auction/placement/stack-site.ts';
+import { eligibleHostsAtSite, strayReplicas } from '../../auction/placement/strays.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { confirmedSiteOf, hasSites } from '../../membership/verdict/sites.ts';
@@ -39,7 +39,7 @@ export function mustReturnToSite(
   if (claim.body.placed !== 'leaves' && !isServiceSteady(state, service)) return false;
   const { rebalanceAfterMs, siteReturnMs } = state.config.tunables;
   // A stack depends on the site of its data anyway, so waiting would only keep it slow.
-  const hasData = stackVolumesOf(state, service).some((one) => one.site === site);
+  const hasData = stackVolumeSites(state, service).some((one) => one.site === site);
   const since = state.now - (hasData ? rebalanceAfterMs : siteReturnMs);
   const hasStayedUp = (host: HostId): boolean => (state.local.downAt.get(host) ?? since) <= since;
   return eligibleHostsAtSite(state, service, claim.row.id, site).some(hasStayedUp);

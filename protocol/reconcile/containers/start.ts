@@ -1,15 +1,15 @@
 /** Has the container of a task started, once all gates let it pass. */
 
-import { setPhase, type ClaimWork } from '../../auction/claims/work.ts';
+import { type ClaimWork, setPhase } from '../../auction/claims/work.ts';
 import { ownClaim, updateClaim } from '../../auction/claims/write.ts';
 import { releaseClaim } from '../../auction/placement/auction.ts';
-import { dropFinalMarks } from '../../auction/standby/final.ts';
+import { dropQuiesceMarks } from '../../auction/standby/final.ts';
 import type { Effect } from '../../base/effect.ts';
 import type { ContainerPlan } from '../../base/engine.ts';
 import { invariant } from '../../base/invariants.ts';
 import { requestFromEngine, type State } from '../../base/state.ts';
 import type { Service } from '../../model/services/read.ts';
-import { reservedNames } from '../../network/dns/reserved-names.ts';
+import { namesMaskedFromDocker } from '../../network/dns/reserved-names.ts';
 import { overlayAttachmentOf } from '../../network/overlay/address.ts';
 import { secondaryResolver } from '../../network/overlay/spare-resolver.ts';
 import { isBidding } from '../../rows/records/claim.ts';
@@ -54,14 +54,17 @@ function planToResume(state: State, service: Service, work: ClaimWork): Containe
   if (!kept) return undefined;
   work.container = kept.name;
   work.resumes = { endedAt: kept.endedAt };
-  return { ...containerPlan(state, service, work, joinedContainers(state, service, work.slot) ?? []), isKept: true };
+  return {
+    ...containerPlan(state, service, work, joinedContainers(state, service, work.slot) ?? []),
+    isKept: true,
+  };
 }
 
 function start(state: State, service: Service, work: ClaimWork, plan: ContainerPlan): void {
   const claim = ownClaim(state, work);
   invariant(!isBidding(claim?.body), 'a slot is taken before its container starts');
   setPhase(work, 'starting');
-  dropFinalMarks(state, work.slot);
+  dropQuiesceMarks(state, work.slot);
   beginScheduledRun(state, service, work);
   const attach = claim && overlayAttachmentOf(state, service, claim, plan.isKept && claim.body.kept?.address);
   if (attach?.address && claim?.body.container === null)
@@ -71,7 +74,11 @@ function start(state: State, service: Service, work: ClaimWork, plan: ContainerP
   work.address = attach?.address;
   const spare = plan.dns.length > 0 ? secondaryResolver(state) : [];
   const container = attach
-    ? { ...plan, attach: { ...attach, leftNames: reservedNames(state, service) }, dns: [...plan.dns, ...spare] }
+    ? {
+        ...plan,
+        attach: { ...attach, leftNames: namesMaskedFromDocker(state, service) },
+        dns: [...plan.dns, ...spare],
+      }
     : plan;
   requestFromEngine(state, plan.claim, { op: 'start', container });
 }

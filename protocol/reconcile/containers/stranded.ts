@@ -3,9 +3,9 @@
 import {
   ableHosts,
   candidatesOf,
-  taskGroupRequest,
   hasHostForGroup,
   reservesCapacity,
+  taskGroupRequest,
 } from '../../auction/candidates/candidates.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { filterRefusal } from '../../auction/filters/index.ts';
@@ -15,7 +15,7 @@ import { viewSlot } from '../../auction/slots/slots.ts';
 import { hasLeaderMovedAway, isGroupLeaderHere } from '../../auction/slots/together.ts';
 import { type Slot, slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { colocationLeader, colocatedSlots } from '../../model/services/groups.ts';
+import { colocatedSlots, colocationLeader } from '../../model/services/groups.ts';
 import type { Service } from '../../model/services/read.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { isServiceSteady } from './movable.ts';
@@ -59,7 +59,8 @@ const lacksFollower = (state: State, leader: Slot): boolean =>
 
 function hasBetterHost(state: State, service: Service, { row, body }: ClaimEntry): boolean {
   const item = taskGroupRequest(state, service, row.id);
-  if (!item.required || !body.movesWithGroup || whyTaskIsPinned(state, service, row.id) !== null) return false;
+  if (!item.required || !body.movesWithGroup || whyTaskIsPinned(state, service, row.id) !== null)
+    return false;
   const jobs = followersOf(state, row.id).filter(({ isJob }) => isJob);
   const runs = jobs.flatMap(({ slot }) => entriesOf(state.table, 'claim', slot));
   if (runs.some((run) => reservesCapacity(state, run))) return false;
@@ -72,6 +73,7 @@ function hasBetterHost(state: State, service: Service, { row, body }: ClaimEntry
 /** True if this follower holds its slot for a leader that will not come. */
 export function isFollowerStranded(state: State, { row, body }: ClaimEntry): boolean {
   const leader = colocationLeader(state, row.id);
-  if (leader === row.id || body.reason?.kind !== 'waits-for' || isGroupLeaderHere(state, row.id)) return false;
+  if (leader === row.id || body.reason?.kind !== 'waits-for' || isGroupLeaderHere(state, row.id))
+    return false;
   return hasLeaderMovedAway(state, row.id, state.self) || isStranded(state, leader);
 }

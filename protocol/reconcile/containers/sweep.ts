@@ -3,7 +3,7 @@
  * it is stopped.
  */
 
-import { taskRequest, ownCandidateNow } from '../../auction/candidates/candidates.ts';
+import { ownCandidateNow, taskRequest } from '../../auction/candidates/candidates.ts';
 import type { ClaimEntry } from '../../auction/claims/order.ts';
 import type { ClaimWork } from '../../auction/claims/work.ts';
 import { ownClaim, writeClaim } from '../../auction/claims/write.ts';
@@ -17,11 +17,11 @@ import { claimId, slotService, splitClaimId } from '../../base/slot.ts';
 import { requestFromEngine, type State } from '../../base/state.ts';
 import { ownOpenRun } from '../../model/schedules/runs.ts';
 import { isStopped, reservationsOf } from '../../model/services/read.ts';
-import { isServiceRow } from '../../model/services/rows.ts';
-import { hasWon, isClaimActive, CLAIM_PHASE } from '../../rows/records/claim.ts';
+import { isServiceOrObjectRow } from '../../model/services/rows.ts';
+import { CLAIM_PHASE, hasWon, isClaimActive } from '../../rows/records/claim.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import { isRemovedService } from '../../rows/records/service.ts';
-import { retainedContainers, mayRetainContainer } from './kept.ts';
+import { mayRetainContainer, retainedContainers } from './kept.ts';
 import { onContainerChanged } from './observe.ts';
 import { stopGraceOf } from './plan.ts';
 import { alwaysRestarts } from './restart-policy.ts';
@@ -135,7 +135,7 @@ export const runsUnknownService = (state: State): boolean =>
   [...state.local.containers.values()].some((container) => isOfUnknownService(state, container));
 
 function isHeldAside({ table }: State, service: string): boolean {
-  for (const row of table.aside.values()) if (isServiceRow(row) && row.id === service) return true;
+  for (const row of table.aside.values()) if (isServiceOrObjectRow(row) && row.id === service) return true;
   return false;
 }
 

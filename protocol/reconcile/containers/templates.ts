@@ -10,7 +10,11 @@ import type { Service } from '../../model/services/read.ts';
 export type TemplateFiller = (text: string) => string;
 
 /** Returns the function that fills in templates for one container. As with Docker, each container has its own task name and id. */
-export function templateFiller(state: State, service: Service, { slot, container }: ClaimWork): TemplateFiller {
+export function templateFiller(
+  state: State,
+  service: Service,
+  { slot, container }: ClaimWork,
+): TemplateFiller {
   const { name, id, spec } = service;
   const { os = '', arch = '' } = state.local.engine ?? {};
   const facts: TemplateContext = {
@@ -22,7 +26,10 @@ export function templateFiller(state: State, service: Service, { slot, container
 }
 
 /** Fills in the templates in the hostname and in the source and target of mounts. */
-export function fillOptionTemplates({ HostConfig, ...rest }: ContainerOptions, fill: TemplateFiller): ContainerOptions {
+export function fillOptionTemplates(
+  { HostConfig, ...rest }: ContainerOptions,
+  fill: TemplateFiller,
+): ContainerOptions {
   const { Hostname } = rest;
   const { Mounts, Tmpfs } = HostConfig ?? {};
   const filled = {

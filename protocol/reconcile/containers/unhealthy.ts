@@ -9,13 +9,13 @@ import { whyKeptIfUnhealthy } from '../../auction/updates/left-running.ts';
 import type { ObservedContainer } from '../../base/engine.ts';
 import { UNHEALTHY_POLICY_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
-import { nanosToMs, type Millis } from '../../base/time.ts';
+import { type Millis, nanosToMs } from '../../base/time.ts';
 import { lacksAgentOrEngine } from '../../membership/verdict/endpoints.ts';
 import type { Service } from '../../model/services/read.ts';
-import { type ClaimBody, isHealthy, isClaimStarting } from '../../rows/records/claim.ts';
+import { type ClaimBody, isClaimStarting, isHealthy } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { missingPorts } from './listening.ts';
-import { checkRoundMs, startAllowanceMs } from './plan.ts';
+import { checkRoundMs, healthDeadlineMs } from './plan.ts';
 import { mayRestart, restartPolicyOf } from './restart-policy.ts';
 
 /** The time allowed for a start doubles up to this limit. */
@@ -59,7 +59,7 @@ export function startLimitMs(
 function usualStartMs(state: State, service: Service, work: ClaimWork, seen: ObservedContainer): Millis {
   const { name, health, healthcheck = service.spec.TaskTemplate.ContainerSpec.Healthcheck } = seen;
   if (health === 'unhealthy') return 0;
-  if (health === 'starting') return startAllowanceMs(state, service, name);
+  if (health === 'starting') return healthDeadlineMs(state, service, name);
   // With a check, the time for the ports begins when that has passed.
   const checkMs = (work.passedAt ?? work.startedAt) - work.startedAt;
   return checkMs + state.config.tunables.startDeadlineMs + nanosToMs(healthcheck?.StartPeriod);
@@ -125,7 +125,8 @@ function isNextToReplace(state: State, service: Service, own: ClaimEntry): boole
     .filter(({ row }) => !lacksAgentOrEngine(state, row.origin));
   if (unwell.some(({ body }) => !failedCheckIn(body))) return false;
   const first = unwell.find(
-    (claim) => hasTurnedUnhealthy(claim.body) && !whyUnhealthyStays(state, service, claim, { kind: 'unhealthy' }),
+    (claim) =>
+      hasTurnedUnhealthy(claim.body) && !whyUnhealthyStays(state, service, claim, { kind: 'unhealthy' }),
   );
   return first?.row.id === own.row.id;
 }

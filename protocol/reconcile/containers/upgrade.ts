@@ -1,13 +1,17 @@
 /** Confirms the attributes and rollbacks that workers have stated, once, when an operator host opens a store of release 0.1 or 0.2. Otherwise the upgrade would keep new secrets from them, and undo their rollbacks (rules S3, T12). */
 
-import { CONFIRMED_LABEL_PREFIX } from '../../base/formats/labels.ts';
+import { CONFIRMED_ATTR_PREFIX } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { NODE_LABELS_PREFIX } from '../../membership/verdict/confirmed.ts';
 import { releaseLevelOf } from '../../membership/verdict/level.ts';
 import { hostBody, knownHosts } from '../../membership/verdict/view.ts';
 import { fileUses } from '../../model/files/uses.ts';
-import { UNIVERSAL_ATTRIBUTES, selfReportedValue, unconfirmedConstraints } from '../../model/services/constraints/confirmed.ts';
+import {
+  selfReportedValue,
+  UNIVERSAL_ATTRIBUTES,
+  unconfirmedConstraints,
+} from '../../model/services/constraints/confirmed.ts';
 import { hostAttributes } from '../../model/services/constraints/describe.ts';
 import { ENGINE_LABEL_PREFIX } from '../../model/services/constraints/engine-label.ts';
 import { attributeOf } from '../../model/services/constraints/parse.ts';
@@ -18,11 +22,11 @@ import { labelGroup } from '../../rows/records/label.ts';
 import { isWorker } from '../../rows/records/member.ts';
 import { MAX_LABEL_LENGTH } from '../../rows/records/node.ts';
 import { autoRollbackFrom } from '../../rows/records/rollout.ts';
-import { hasEntry, bodyByOrigin } from '../../rows/records/table.ts';
-import { rowSizeFault, writeAtStamp, writeRow, withEarlierStamp } from '../../rows/records/write.ts';
+import { bodyByOrigin, hasEntry } from '../../rows/records/table.ts';
+import { rowSizeFault, withEarlierStamp, writeAtStamp, writeRow } from '../../rows/records/write.ts';
 
 /** A row of the mesh without a value, which says that the workers have been confirmed. */
-const DONE_GROUP = labelGroup(`${CONFIRMED_LABEL_PREFIX}at-upgrade`);
+const DONE_GROUP = labelGroup(`${CONFIRMED_ATTR_PREFIX}at-upgrade`);
 /** The rows get the oldest stamp, so that every command of an operator wins over them, even if a host repeats them late. */
 const OLDEST = 1;
 /** The level of 0.3, the first release that asks for confirmations. */
@@ -34,7 +38,7 @@ const isDue = (state: State): boolean =>
   !hasEntry(state.table, 'node', state.identity.mesh, DONE_GROUP);
 
 /** Call this before the host publishes its new record. */
-export const predatesConfirmations = (state: State): boolean =>
+export const needsWorkerConfirmation = (state: State): boolean =>
   releaseLevelOf(state, state.self) < CONFIRMING_LEVEL;
 
 export function confirmWorkersAtUpgrade(state: State): void {
@@ -52,12 +56,13 @@ export function confirmWorkersAtUpgrade(state: State): void {
 
 function confirmHost(state: State, host: HostId, services: readonly Service[]): void {
   const confirm = (subject: string, value = ''): void => {
-    const group = labelGroup(CONFIRMED_LABEL_PREFIX + subject);
+    const group = labelGroup(CONFIRMED_ATTR_PREFIX + subject);
     if (value && value.length <= MAX_LABEL_LENGTH && !rowSizeFault(state.config.tunables, group, { value }))
       writeAtStamp(state, 'node', host, group, { value });
   };
   const { labels = {}, engineLabels = {} } = hostBody(state, host) ?? {};
-  for (const subject of UNIVERSAL_ATTRIBUTES) confirm(subject, attributeOf(hostAttributes(state, host), subject));
+  for (const subject of UNIVERSAL_ATTRIBUTES)
+    confirm(subject, attributeOf(hostAttributes(state, host), subject));
   for (const [key, value] of Object.entries(labels)) confirm(NODE_LABELS_PREFIX + key, value);
   for (const [key, value] of Object.entries(engineLabels)) confirm(ENGINE_LABEL_PREFIX + key, value);
   // Only the role is left. A worker stays a manager only if a service has given it a secret in that role.

@@ -14,7 +14,7 @@ export interface CpuRates {
   at: Millis;
 }
 
-export interface LoadReport {
+export interface AutoscaleReport {
   /** of the whole host, in thousandths of all cores */
   cpuMille: number;
   /** the room that it has for further replicas */
@@ -37,8 +37,8 @@ export function noteUsedCpu({ local, services, now }: State, rates: Record<strin
   }
 }
 
-export function loadReport(state: State): LoadReport {
-  const replicas: LoadReport['replicas'] = {};
+export function autoscaleReport(state: State): AutoscaleReport {
+  const replicas: AutoscaleReport['replicas'] = {};
   for (const [id, { last, before, at }] of state.local.cpuRates) {
     if (!before || state.now - at > MAX_AGE_MS) continue;
     // The age at the first of the two intervals counts, so that neither has the container's start-up in it.

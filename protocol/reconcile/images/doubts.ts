@@ -3,11 +3,11 @@
 import { ensureImagePull, pullPolicyOf } from '../../auction/images/pull.ts';
 import {
   hostsWithFailedPull,
-  imageStatus,
-  needsImageReports,
-  mayNeedImage,
-  reportImage,
   imageReportsOf,
+  imageStatus,
+  mayNeedImage,
+  needsImageReports,
+  reportImage,
 } from '../../auction/images/reports.ts';
 import { digestOf } from '../../base/formats/image-name.ts';
 import { emit, type State } from '../../base/state.ts';
@@ -35,7 +35,7 @@ function isInDoubt(state: State, service: Service): boolean {
 }
 
 /** Called at intervals. A host whose pull has failed tries again. The others only look, since a spare copy would cost them disk space. */
-export function reviewImages(state: State): void {
+export function reviewImageReports(state: State): void {
   const { local, now, self } = state;
   if (!local.isReady || local.engine === null || now < local.nextImageReviewAt) return;
   local.nextImageReviewAt = now + REVIEW_MS;

@@ -23,7 +23,12 @@ export interface ImageNeed {
 }
 
 export function imageNeeds(state: State): ImageNeed[] {
-  const proxy: ImageNeed = { image: domainSettings(state).image, builtId: null, service: null, version: 'current' };
+  const proxy: ImageNeed = {
+    image: domainSettings(state).image,
+    builtId: null,
+    service: null,
+    version: 'current',
+  };
   return [proxy, ...liveServiceIds(state.table).flatMap((service) => needsOf(state, service))];
 }
 
@@ -51,7 +56,9 @@ function needsOf({ table, services }: State, service: string): ImageNeed[] {
 }
 
 /** Returns a function that finds the needs for an image, by its id and its names. */
-export function createImageNeedFinder(needs: readonly ImageNeed[]): (id: string, names: readonly string[]) => ImageNeed[] {
+export function createImageNeedFinder(
+  needs: readonly ImageNeed[],
+): (id: string, names: readonly string[]) => ImageNeed[] {
   const keyOf = (name: string): string => digestOf(name) ?? familiarImage(name);
   const byKey = Map.groupBy(needs, ({ image }) => keyOf(image));
   const byBuild = Map.groupBy(needs, ({ builtId }) => builtId);

@@ -4,8 +4,8 @@
  */
 
 import { integer, object, oneOf } from '../../base/wire/shape.ts';
-import type { RowEntry, RecordKind } from './kind.ts';
-import { hasEntry, bodyByOrigin, type Table } from './table.ts';
+import type { RecordKind, RowEntry } from './kind.ts';
+import { bodyByOrigin, hasEntry, type Table } from './table.ts';
 
 /** `silentMs`: how long the host had been silent when this was written. */
 const parse = object({

@@ -9,7 +9,6 @@ import { failureRecordShape, portListShape, taskReasonShape } from '../../base/r
 import { slotService } from '../../base/slot.ts';
 import { MAX_DATE_MS } from '../../base/time.ts';
 import {
-  type Validator,
   dictionary,
   flag,
   integer,
@@ -20,10 +19,11 @@ import {
   optional,
   pair,
   text,
+  type Validator,
 } from '../../base/wire/shape.ts';
-import { type LegacyClaimTexts, type TaskReasons, readClaimReasons } from '../../base/words/older.ts';
+import { type LegacyClaimTexts, readClaimReasons, type TaskReasons } from '../../base/words/older.ts';
 import { currentGeneration } from './generation.ts';
-import type { RowEntry, RecordKind } from './kind.ts';
+import type { RecordKind, RowEntry } from './kind.ts';
 import { generationFloor } from './rollout.ts';
 import { rowKey } from './row.ts';
 import { isRemovedService } from './service.ts';
@@ -195,7 +195,9 @@ const shape = object({
   /** when the kernel last killed a process for memory while its container ran on */
   oomAt: optional(time),
   /** the stopped container that the next start uses again; `turn` rises with each stop of the slot (rule C70) */
-  kept: optional(object({ container: text(300), address: nullable(text(60)), turn: integer(0, MAX_CLAIM_TERM) })),
+  kept: optional(
+    object({ container: text(300), address: nullable(text(60)), turn: integer(0, MAX_CLAIM_TERM) }),
+  ),
   /** the last stop after which the task has started here, and whether it got the same container */
   resumed: optional(object({ turn: integer(0, MAX_CLAIM_TERM), isKept: flag })),
   container: nullable(text(300)),
@@ -254,10 +256,10 @@ const parse = (value: unknown, path: string): ClaimBody => {
   return { ...body, ...readClaimReasons(body, body) };
 };
 
-export type ClaimReasons = NonNullable<ClaimBody['why']>;
+export type AuctionRecord = NonNullable<ClaimBody['why']>;
 
 /** Fields of a claim without a container. */
-export const NO_CONTAINER = {
+export const NO_CONTAINER_FIELDS = {
   container: null,
   containerId: null,
   hostname: undefined,

@@ -7,9 +7,9 @@ import type { RecordKind } from './kind.ts';
  * now on is later than `upTo`.
  */
 const parse = object({ upTo: integer(), known: bytes(16, 64) });
-export type ConfirmationBody = ReturnType<typeof parse>;
+export type GcConfirmationBody = ReturnType<typeof parse>;
 
-export const confirmationKind: RecordKind<ConfirmationBody> = {
+export const gcConfirmationKind: RecordKind<GcConfirmationBody> = {
   writer: 'owner',
   retention: 'disk',
   parse,

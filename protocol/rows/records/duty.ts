@@ -2,15 +2,15 @@
 import type { HostId } from '../../base/identity.ts';
 import { MAX_DATE_MS } from '../../base/time.ts';
 import {
-  type Validator,
   dictionary,
   integer,
   nullable,
   object,
   readIfValid,
   text,
+  type Validator,
 } from '../../base/wire/shape.ts';
-import type { RowEntry, RecordKind } from './kind.ts';
+import type { RecordKind, RowEntry } from './kind.ts';
 import { isWorker } from './member.ts';
 import { entriesOf, type Table } from './table.ts';
 

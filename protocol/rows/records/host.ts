@@ -2,11 +2,11 @@
 
 import type { HostRequirement } from '../../base/engine.ts';
 import { dictionary, flag, integer, list, object, oneOf, optional, text } from '../../base/wire/shape.ts';
-import type { RowEntry, RecordKind } from './kind.ts';
+import type { RecordKind, RowEntry } from './kind.ts';
 import { entriesOf } from './table.ts';
 
 /** Limit of agent starts: they are sent as 32 bits, and the count must still be able to rise. */
-export const MAX_AGENT_STARTS = 4_000_000_000;
+export const MAX_AGENT_START_COUNT = 4_000_000_000;
 
 const MAX_LACKS = 500;
 /** The missing requirements may take up this many characters in the record. */
@@ -16,7 +16,7 @@ const MAX_LACKS_LENGTH = 16_000;
  * Cuts the list of missing requirements to what fits into the record. For a requirement that was cut, the
  * host refuses a task only after it has won the slot.
  */
-export function truncateMissingRequirements(requirements: HostRequirement[]): HostRequirement[] {
+export function truncateRequirements(requirements: HostRequirement[]): HostRequirement[] {
   let length = 0;
   return requirements.slice(0, MAX_LACKS).filter((one) => {
     length += one.length;
@@ -25,7 +25,8 @@ export function truncateMissingRequirements(requirements: HostRequirement[]): Ho
 }
 
 /** Requirements of kinds that only later versions know are kept unchanged. */
-const requirement = (value: unknown, path: string): HostRequirement => text(4_200)(value, path) as HostRequirement;
+const requirement = (value: unknown, path: string): HostRequirement =>
+  text(4_200)(value, path) as HostRequirement;
 
 export const MAX_FAILING_DOMAINS = 20;
 export const MAX_DATA_DISKS = 5;
@@ -97,7 +98,10 @@ export const MAX_IMAGE_REPORTS = 50;
 export const MAX_IMAGE_NAME_LENGTH = 500;
 
 /** `absent`: the host lacks the image, and has not tried to get it; `failed`: its last try has failed */
-const imageReport = object({ image: text(MAX_IMAGE_NAME_LENGTH), status: oneOf('present', 'absent', 'failed') });
+const imageReport = object({
+  image: text(MAX_IMAGE_NAME_LENGTH),
+  status: oneOf('present', 'absent', 'failed'),
+});
 export type ImageStatusReport = ReturnType<typeof imageReport>;
 
 const parse = object({
@@ -133,7 +137,7 @@ const parse = object({
    * the count of agent starts in this host's datagrams, once it has heard another host with its key; the host
    * that keeps the key continues above this count
    */
-  starts: optional(integer(0, MAX_AGENT_STARTS)),
+  starts: optional(integer(0, MAX_AGENT_START_COUNT)),
   /** the needs of services that this host meets (`services/needs.ts`) */
   meets: optional(list(text(40), 200)),
   /** the level of this host's version; hosts of 0.1 and 0.2 write none (rule K6) */

@@ -2,7 +2,7 @@
 
 import { type AlertBody, alertKind } from './alert.ts';
 import { type ClaimBody, claimKind } from './claim.ts';
-import { type ConfirmationBody, confirmationKind } from './confirmation.ts';
+import { type GcConfirmationBody, gcConfirmationKind } from './confirmation.ts';
 import { type CopyBody, copyKind } from './copy.ts';
 import { type DutyBody, dutyKind } from './duty.ts';
 import { type HostBody, hostKind } from './host.ts';
@@ -11,8 +11,8 @@ import type { RecordKind } from './kind.ts';
 import { type LeaseBody, leaseKind } from './lease.ts';
 import { type MemberBody, memberKind } from './member.ts';
 import { type NodeBody, nodeKind } from './node.ts';
-import { type ProbeBody, probeKind } from './probe.ts';
-import { type RevocationBody, revocationKind } from './revocation.ts';
+import { type EndpointProbeBody, endpointProbeKind } from './probe.ts';
+import { type KeyRevocationBody, keyRevocationKind } from './revocation.ts';
 import { type RolloutBody, rolloutKind } from './rollout.ts';
 import type { Row } from './row.ts';
 import { type ServiceBody, serviceKind } from './service.ts';
@@ -23,7 +23,7 @@ import { type WatermarkBody, watermarkKind } from './watermark.ts';
 export interface RecordBodies {
   alert: AlertBody;
   claim: ClaimBody;
-  confirmation: ConfirmationBody;
+  confirmation: GcConfirmationBody;
   copy: CopyBody;
   duty: DutyBody;
   host: HostBody;
@@ -31,8 +31,8 @@ export interface RecordBodies {
   lease: LeaseBody;
   member: MemberBody;
   node: NodeBody;
-  probe: ProbeBody;
-  revocation: RevocationBody;
+  probe: EndpointProbeBody;
+  revocation: KeyRevocationBody;
   rollout: RolloutBody;
   service: ServiceBody;
   standby: StandbyBody;
@@ -45,7 +45,7 @@ export type KindName = keyof RecordBodies;
 export const RECORD_KINDS: { [K in KindName]: RecordKind<RecordBodies[K]> } = {
   alert: alertKind,
   claim: claimKind,
-  confirmation: confirmationKind,
+  confirmation: gcConfirmationKind,
   copy: copyKind,
   duty: dutyKind,
   host: hostKind,
@@ -53,8 +53,8 @@ export const RECORD_KINDS: { [K in KindName]: RecordKind<RecordBodies[K]> } = {
   lease: leaseKind,
   member: memberKind,
   node: nodeKind,
-  probe: probeKind,
-  revocation: revocationKind,
+  probe: endpointProbeKind,
+  revocation: keyRevocationKind,
   rollout: rolloutKind,
   service: serviceKind,
   standby: standbyKind,
@@ -67,9 +67,11 @@ export const isKindName = (name: string): name is KindName => Object.hasOwn(RECO
 /**
  * True if rows of this kind are stored on disk. Rows of unknown kinds, from later versions, are stored too.
  */
-export const isKindOnDisk = (kind: string): boolean => !isKindName(kind) || RECORD_KINDS[kind].retention === 'disk';
+export const isKindOnDisk = (kind: string): boolean =>
+  !isKindName(kind) || RECORD_KINDS[kind].retention === 'disk';
 
-export const isOperatorRow = ({ kind }: Row): boolean => isKindName(kind) && RECORD_KINDS[kind].writer === 'operator';
+export const isOperatorRow = ({ kind }: Row): boolean =>
+  isKindName(kind) && RECORD_KINDS[kind].writer === 'operator';
 
 /** True for the rows of a host about itself that end when it takes a new epoch. */
 export const rowEndsWithEpoch = ({ kind }: Row): boolean =>

@@ -4,16 +4,16 @@
  */
 import { isPrivateRange, RANGE_PREFIX_LIMITS } from '../../base/addresses/range.ts';
 import {
-  type Validator,
   flag,
   integer,
   list,
   object,
   oneOf,
-  refine,
   optional,
+  refine,
   ShapeError,
   text,
+  type Validator,
 } from '../../base/wire/shape.ts';
 import type { RecordKind } from './kind.ts';
 
@@ -54,7 +54,7 @@ export type WireGuardEnd = ReturnType<typeof wireGuard>;
 
 /** Most hosts that a lease lists as plain. The others are sent encrypted packets without waiting for a handshake. */
 export const MAX_UNENCRYPTED_PEERS = 1_000;
-export const MAX_AWAITED_HANDSHAKES = 1_000;
+export const MAX_AWAITED_NAT_PEERS = 1_000;
 export const MAX_WIREGUARD_FAULT_LENGTH = 500;
 
 const parse = object({
@@ -82,7 +82,7 @@ const parse = object({
   /** blocks of the hosts that this one may still send plain packets to; absent: all, since encryption is off (rule X2) */
   plainWith: optional(list(block, MAX_UNENCRYPTED_PEERS)),
   /** blocks of the hosts behind NAT whose handshake this host's WireGuard waits for (rule X7) */
-  awaits: optional(list(block, MAX_AWAITED_HANDSHAKES)),
+  awaits: optional(list(block, MAX_AWAITED_NAT_PEERS)),
 });
 type Parsed = ReturnType<typeof parse>;
 type Optional = 'guests' | 'wireGuard' | 'obstacle' | 'plainWith' | 'awaits';

@@ -4,16 +4,16 @@
  */
 import type { HostId } from '../../base/identity.ts';
 import { decode } from '../../base/wire/codec.ts';
-import { isKindName, RECORD_KINDS, type KindName } from './index.ts';
-import type { RowEntry, RecordKind } from './kind.ts';
+import { isKindName, type KindName, RECORD_KINDS } from './index.ts';
+import type { RecordKind, RowEntry } from './kind.ts';
 import { compareOperatorRows, compareOwnerRows, type Row, type RowKey, rowKey } from './row.ts';
 import {
   countOriginBytes,
   entriesOfOrigin,
   hasEntry,
-  rowIds,
   insertEntry,
   removeRow,
+  rowIds,
   type Table,
   updateDigest,
 } from './table.ts';
@@ -45,7 +45,9 @@ export function mergeRow(table: Table, row: Row): MergeResult {
 
 /** Compares rows of one key; the later one wins. Operators' rows go by stamp, all others by (epoch, sequence). */
 export function compareRows(a: Row, b: Row): number {
-  return isKindName(a.kind) && RECORD_KINDS[a.kind].writer === 'operator' ? compareOperatorRows(a, b) : compareOwnerRows(a, b);
+  return isKindName(a.kind) && RECORD_KINDS[a.kind].writer === 'operator'
+    ? compareOperatorRows(a, b)
+    : compareOwnerRows(a, b);
 }
 
 /**
@@ -123,7 +125,9 @@ const isOfEndedEpoch = (table: Table, row: Row): boolean =>
 export const isRemovedHost = (table: Table, host: HostId): boolean => removedHosts(table).has(host);
 
 export function removedHosts(table: Table): ReadonlySet<HostId> {
-  table.removedHosts ??= new Set(rowIds(table, 'node').filter((id) => hasEntry(table, 'node', id, 'removed')));
+  table.removedHosts ??= new Set(
+    rowIds(table, 'node').filter((id) => hasEntry(table, 'node', id, 'removed')),
+  );
   return table.removedHosts;
 }
 

@@ -5,7 +5,7 @@
 
 import type { HostId } from '../../base/identity.ts';
 import { list, object, optional, text } from '../../base/wire/shape.ts';
-import type { RowEntry, RecordKind } from './kind.ts';
+import type { RecordKind, RowEntry } from './kind.ts';
 import { isLabelGroup } from './label.ts';
 import type { Row } from './row.ts';
 import { entriesOf, entriesOfOrigin, type Table } from './table.ts';

@@ -18,4 +18,7 @@ export const isFilePieceGroup = (group: string): boolean => group.startsWith(FIL
 
 /** True for the groups that name an object or decide which hosts can read it. */
 export const isHeaderOrKeysGroup = (group: string): boolean =>
-  group === FILE_GROUPS.about || group === OBJECT_KEYS_GROUP || group === OBJECT_GROUP || group === NETWORK_GROUP;
+  group === FILE_GROUPS.about ||
+  group === OBJECT_KEYS_GROUP ||
+  group === OBJECT_GROUP ||
+  group === NETWORK_GROUP;

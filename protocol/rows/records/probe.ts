@@ -11,9 +11,9 @@ const parse = object({
   /** a container without a published TCP port answers at its own address (rule V21) */
   reached: optional(flag),
 });
-export type ProbeBody = ReturnType<typeof parse>;
+export type EndpointProbeBody = ReturnType<typeof parse>;
 
-export const probeKind: RecordKind<ProbeBody> = {
+export const endpointProbeKind: RecordKind<EndpointProbeBody> = {
   writer: 'owner',
   retention: 'memory',
   parse,

@@ -17,9 +17,9 @@ const parse = object({
   at: optional(object({ address: text(255), port: integer(1, 65_535) })),
   block: optional(integer()),
 });
-export type RevocationBody = ReturnType<typeof parse>;
+export type KeyRevocationBody = ReturnType<typeof parse>;
 
-export const revocationKind: RecordKind<RevocationBody> = {
+export const keyRevocationKind: RecordKind<KeyRevocationBody> = {
   writer: 'operator',
   retention: 'disk',
   parse,

@@ -28,7 +28,9 @@ const parse = object({
   /** Unix ms at which the update to `generation` was complete, and its trial began (rule C59) */
   completedAt: optional(integer(0, MAX_DATE_MS)),
   /** a path that worked before this release has mostly failed since; `at`: Unix ms of a recent failure */
-  failingPath: optional(object({ ...PATH_REPORT_FIELDS, bystanders: bystandersShape, at: integer(0, MAX_DATE_MS) })),
+  failingPath: optional(
+    object({ ...PATH_REPORT_FIELDS, bystanders: bystandersShape, at: integer(0, MAX_DATE_MS) }),
+  ),
   /**
    * the service has rolled back from the failed version `from` to version `to` (rule C24); `times`: number of
    * automatic rollbacks since it was created; `at`: Unix ms, shown to people

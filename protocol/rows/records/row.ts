@@ -40,7 +40,8 @@ export function rowKey(row: Readonly<Pick<Row, 'kind' | 'id' | 'group' | 'origin
 const keys = new WeakMap<object, RowKey>();
 
 /** Compares rows of one key that a host wrote about itself, never by clock (rule R5). */
-export const compareOwnerRows = (a: Row, b: Row): number => a.epoch - b.epoch || a.seq - b.seq || sigOrder(a, b);
+export const compareOwnerRows = (a: Row, b: Row): number =>
+  a.epoch - b.epoch || a.seq - b.seq || sigOrder(a, b);
 
 /** Compares rows of one key that operators wrote: by stamp first, like readers that compare different origins. */
 export const compareOperatorRows = (a: Row, b: Row): number => a.hlc - b.hlc || compareOwnerRows(a, b);

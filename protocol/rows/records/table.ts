@@ -2,7 +2,7 @@
 import type { HostId } from '../../base/identity.ts';
 import { hash32 } from '../../base/random.ts';
 import { slotService } from '../../base/slot.ts';
-import type { RecordBodies, KindName } from './index.ts';
+import type { KindName, RecordBodies } from './index.ts';
 import type { RowEntry } from './kind.ts';
 import { type Row, type RowKey, rowKey } from './row.ts';
 
@@ -268,8 +268,11 @@ function noteChangeIn(
 }
 
 /** Returns the present rows of an object. The list does not change while it is read. */
-export const entriesOf = <K extends KindName>(table: Table, kind: K, id: string): readonly RowEntry<RecordBodies[K]>[] =>
-  asKind(kind, table.kinds.get(kind)?.get(id));
+export const entriesOf = <K extends KindName>(
+  table: Table,
+  kind: K,
+  id: string,
+): readonly RowEntry<RecordBodies[K]>[] => asKind(kind, table.kinds.get(kind)?.get(id));
 
 /** Returns the row of that group and origin. */
 export function entryOf<K extends KindName>(
@@ -281,7 +284,8 @@ export function entryOf<K extends KindName>(
 ): RowEntry<RecordBodies[K]> | undefined {
   const object = table.kinds.get(kind)?.get(id);
   // Searching a short list is faster than building the key, and nearly all objects have few rows.
-  if (object && object.size > FEW) return object.get(`${group}/${origin}`) as RowEntry<RecordBodies[K]> | undefined;
+  if (object && object.size > FEW)
+    return object.get(`${group}/${origin}`) as RowEntry<RecordBodies[K]> | undefined;
   for (const entry of asKind(kind, object))
     if (entry.row.group === group && entry.row.origin === origin) return entry;
   return undefined;
@@ -331,5 +335,7 @@ export const claimsOfOrigin = (
 ): readonly RowEntry<RecordBodies['claim']>[] => asKind('claim', claimsByOrigin.get(origin));
 
 /** Gives entries the body type of their kind. That is safe, since merge.ts parses each body before it is inserted. */
-const asKind = <K extends KindName>(_kind: K, held: Entries | undefined): readonly RowEntry<RecordBodies[K]>[] =>
-  listOf(held) as readonly RowEntry<RecordBodies[K]>[];
+const asKind = <K extends KindName>(
+  _kind: K,
+  held: Entries | undefined,
+): readonly RowEntry<RecordBodies[K]>[] => listOf(held) as readonly RowEntry<RecordBodies[K]>[];

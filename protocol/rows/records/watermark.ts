@@ -6,7 +6,7 @@
 
 import { type Hlc, hlcOfStamp } from '../../base/time.ts';
 import { integer, list, object, text } from '../../base/wire/shape.ts';
-import type { RowEntry, RecordKind } from './kind.ts';
+import type { RecordKind, RowEntry } from './kind.ts';
 import { rowKey } from './row.ts';
 import { entriesOf, entriesOfService, rowIds, type Table } from './table.ts';
 

@@ -6,7 +6,7 @@ import { log, type State } from '../../base/state.ts';
 import { type Hlc, hlcTick } from '../../base/time.ts';
 import { encode } from '../../base/wire/codec.ts';
 import { markDirtyForRow, markObjectDirty, queuePersist, queueRemove } from './changed.ts';
-import { type RecordBodies, RECORD_KINDS, type KindName } from './index.ts';
+import { type KindName, RECORD_KINDS, type RecordBodies } from './index.ts';
 import { mergeRow } from './merge.ts';
 import { MAX_ROW_NAME, type Row, rowKey } from './row.ts';
 import { signRow } from './sign.ts';
@@ -83,7 +83,8 @@ export const rowSizeFault = (tunables: Tunables, group: string, body: unknown): 
   lengthFault(tunables, group, encode(body).length);
 
 function lengthFault({ maxBodyBytes }: Tunables, group: string, length: number): string | null {
-  if (group.length > MAX_ROW_NAME) return `the name '${group.slice(0, 40)}…' is over ${MAX_ROW_NAME} characters`;
+  if (group.length > MAX_ROW_NAME)
+    return `the name '${group.slice(0, 40)}…' is over ${MAX_ROW_NAME} characters`;
   return length > maxBodyBytes ? `${group} has ${length} bytes, at most ${maxBodyBytes} are allowed` : null;
 }
 

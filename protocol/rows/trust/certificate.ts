@@ -9,7 +9,6 @@ import type { Millis } from '../../base/time.ts';
 import { decode, encode } from '../../base/wire/codec.ts';
 import {
   bytes,
-  type Validator,
   integer,
   list,
   oneOf,
@@ -17,6 +16,7 @@ import {
   plainObject,
   ShapeError,
   text,
+  type Validator,
 } from '../../base/wire/shape.ts';
 import { type Crypto, keyId } from './crypto.ts';
 
@@ -104,7 +104,8 @@ export const encodeChain = (chain: MeshCertificate[]): Uint8Array => encode(chai
 export const decodeChain = (data: Uint8Array): MeshCertificate[] => chainShape(decode(data), 'chain');
 
 /** Reads a chain inside another message. Throws a ShapeError. */
-export const chainShape: Validator<MeshCertificate[]> = (value, path) => list(readCertificate, MAX_CHAIN_LENGTH)(value, path);
+export const chainShape: Validator<MeshCertificate[]> = (value, path) =>
+  list(readCertificate, MAX_CHAIN_LENGTH)(value, path);
 
 const key = bytes(32, 32);
 const instant = integer();
@@ -128,7 +129,8 @@ const readCertificate: Validator<MeshCertificate> = (value, path) => {
   const source = plainObject(value, path);
   const extra = Object.keys(source).find((name) => !Object.hasOwn(READERS, name));
   if (extra !== undefined) throw new ShapeError(`${path}.${extra}: not a field of a version 1 certificate`);
-  const field = <T>(name: keyof typeof READERS, check: Validator<T>): T => check(source[name], `${path}.${name}`);
+  const field = <T>(name: keyof typeof READERS, check: Validator<T>): T =>
+    check(source[name], `${path}.${name}`);
   const dh = field('dh', READERS.dh);
   const uses = field('uses', READERS.uses);
   return {
@@ -160,7 +162,8 @@ export function verifyChain(
 ): ChainVerdict {
   const leaf = chain[0];
   if (!leaf) return refuse('no certificate');
-  if (chain.length > MAX_CHAIN_LENGTH) return refuse(`chain of ${chain.length} certificates, at most ${MAX_CHAIN_LENGTH}`);
+  if (chain.length > MAX_CHAIN_LENGTH)
+    return refuse(`chain of ${chain.length} certificates, at most ${MAX_CHAIN_LENGTH}`);
   let judgedAt = wall;
   for (const [i, certificate] of chain.entries()) {
     // A host that got its certificate by a clock that was ahead can invite others at once (rule R20).

@@ -2,7 +2,7 @@
 
 import type { RestoreOffer } from '../../base/contract/backups.ts';
 import type { Fix } from '../../base/contract/problems.ts';
-import type { VersionInfo } from '../../base/contract/results.ts';
+import type { ServiceVersionInfo } from '../../base/contract/results.ts';
 import type { StackDeployInfo } from '../../base/contract/stacks.ts';
 import { hashText } from '../../base/random.ts';
 import type { State } from '../../base/state.ts';
@@ -19,7 +19,7 @@ import { stackHistory } from '../queries/stacks.ts';
 import { backupContents } from './contents.ts';
 import { keptBackups } from './info.ts';
 import { type BackupPlan, backsUpBeforeRelease, servicesOfPlan, stackBackupPlan } from './plans.ts';
-import { backupStatus, backupDemand, backupMemory } from './status.ts';
+import { backupDemand, backupMemory, backupStatus } from './status.ts';
 import { supersededFields } from './superseded.ts';
 
 const MAX_AGE_MS = 300_000;
@@ -73,7 +73,11 @@ export function deploysWithRestoreOffers(state: State, stack: string): StackDepl
 const findRelease = (all: BackedUpRelease[], { id }: Service, version: number) =>
   all.findLast(({ services }) => services.some((one) => one.id === id && one.version === version));
 
-export function withRestoreOffers(state: State, service: Service, all: VersionInfo[]): VersionInfo[] {
+export function withRestoreOffers(
+  state: State,
+  service: Service,
+  all: ServiceVersionInfo[],
+): ServiceVersionInfo[] {
   const releases = releasesIn(state, service.stack);
   return all.map((info) => {
     const release = findRelease(releases, service, info.number);

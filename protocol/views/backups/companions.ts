@@ -1,7 +1,7 @@
 /** Finds companions: the volumes of a stack that belong on one host, so that their standbys and backups are from one point in time (rules D32, D33). */
 
-import { standbySettingsOf, volumeSetsOf, type VolumeSet } from '../../auction/standby/sets.ts';
-import { writerImageOf, stackWritingSet } from '../../auction/standby/together.ts';
+import { standbySettingsOf, type VolumeSet, volumeSetsOf } from '../../auction/standby/sets.ts';
+import { stackWritingSet, writerImageOf } from '../../auction/standby/together.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';

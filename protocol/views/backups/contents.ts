@@ -15,7 +15,13 @@ import { isGlobal, type Service } from '../../model/services/read.ts';
 import { sharedFoldersOf } from '../../model/services/shared-folders.ts';
 import { dataSince } from '../../model/volumes/home.ts';
 import { knownVolumeNames } from '../../model/volumes/known.ts';
-import { multiHostSourcesOf, isOfSource, volumeDrivers, volumeSources, writableSystemPaths } from '../../model/volumes/of-slot.ts';
+import {
+  isOfSource,
+  multiHostSourcesOf,
+  volumeDrivers,
+  volumeSources,
+  writableSystemPaths,
+} from '../../model/volumes/of-slot.ts';
 import { isWorker } from '../../rows/records/member.ts';
 import { volumeInfo } from '../queries/volumes.ts';
 import { type BackupPlan, servicesOfPlan } from './plans.ts';

@@ -8,16 +8,16 @@ import { whyBackupsPaused } from '../../model/objects/mesh-backup.ts';
 import { backupPlanId } from '../../model/services/backups.ts';
 import { backupContents } from './contents.ts';
 import { type BackupPlan, backsUpBeforeRelease } from './plans.ts';
+import { repositoryTestStatus } from './repository-test.ts';
 import {
   type BackupMemory,
   type BackupStatus,
-  backupStatus,
   backupMemory,
-  SHORT_BACKUP_ID_LENGTH,
+  backupStatus,
   backupTicks,
+  SHORT_BACKUP_ID_LENGTH,
 } from './status.ts';
 import { supersededFields } from './superseded.ts';
-import { repositoryTestStatus } from './repository-test.ts';
 
 function stateOf({ memory, error, isRunning, isLate }: BackupStatus): BackupInfo['state'] {
   if (isLate) return 'late';
@@ -34,8 +34,12 @@ const shown = ({ id, at, dataAt, isBeforeRelease }: BackupMemory['backups'][numb
 
 /** Leaves out the backups that the mesh's backup has deleted since the list was made. */
 export function keptBackups(state: State, plan: BackupPlan): BackupMemory['backups'] {
-  const gone = new Set(backupMemory(state, { name: MESH_BACKUP_NAME, id: backupPlanId('mesh', plan.settings.to) })?.gone);
-  return (backupMemory(state, plan)?.backups ?? []).filter(({ id }) => !gone.has(id.slice(0, SHORT_BACKUP_ID_LENGTH)));
+  const gone = new Set(
+    backupMemory(state, { name: MESH_BACKUP_NAME, id: backupPlanId('mesh', plan.settings.to) })?.gone,
+  );
+  return (backupMemory(state, plan)?.backups ?? []).filter(
+    ({ id }) => !gone.has(id.slice(0, SHORT_BACKUP_ID_LENGTH)),
+  );
 }
 
 export function backupInfo(state: State, plan: BackupPlan): BackupInfo {

@@ -9,11 +9,15 @@ import { fillSlotTemplate } from '../../base/formats/templates.ts';
 import type { State } from '../../base/state.ts';
 import { hlcWall, type Millis } from '../../base/time.ts';
 import { isMeshBackupPassword } from '../../model/objects/mesh-backup.ts';
-import { loadObjects, loadObject } from '../../model/objects/store.ts';
-import { meshBackupType, meshBackupKeyType, MESH_OBJECT_NAME } from '../../model/objects/types/mesh-backup.ts';
+import { loadObject, loadObjects } from '../../model/objects/store.ts';
+import {
+  MESH_BACKUP_OBJECT_NAME,
+  meshBackupKeyType,
+  meshBackupType,
+} from '../../model/objects/types/mesh-backup.ts';
 import { secretType } from '../../model/objects/types/secret.ts';
-import { stackVolumesType } from '../../model/objects/types/stack-volumes.ts';
-import { backupSettingsOf, backupPlanId } from '../../model/services/backups.ts';
+import { createdVolumesType } from '../../model/objects/types/stack-volumes.ts';
+import { backupPlanId, backupSettingsOf } from '../../model/services/backups.ts';
 import { clonedFrom } from '../../model/services/options/clone.ts';
 import { isOneOff, type Service } from '../../model/services/read.ts';
 
@@ -74,7 +78,9 @@ function plansOfLabels({ services }: State): BackupPlan[] {
 
 /** Names the previews and clones. */
 export function temporaryStacks(state: State): Set<string> {
-  const previews = loadObjects(state, stackVolumesType).flatMap(({ name, value }) => (value?.expiry ? name : []));
+  const previews = loadObjects(state, createdVolumesType).flatMap(({ name, value }) =>
+    value?.expiry ? name : [],
+  );
   const clones = [...state.services.values()].filter(({ spec }) => clonedFrom(spec) !== undefined);
   return new Set([...previews, ...clones.flatMap(({ stack }) => stack ?? [])]);
 }
@@ -101,7 +107,14 @@ function plansOfMesh(state: State, own: readonly BackupPlan[]): BackupPlan[] {
   for (const [stack, services] of Map.groupBy(lasting, (one) => one.stack)) {
     if (stack === null || skipped.has(stack)) continue;
     const since = Math.max(setAt, Math.min(...services.map(({ createdAt }) => createdAt)));
-    plans.push({ ...common, name: stack, id: backupPlanId('stack', settings.to), kind: 'stack', stack, since });
+    plans.push({
+      ...common,
+      name: stack,
+      id: backupPlanId('stack', settings.to),
+      kind: 'stack',
+      stack,
+      since,
+    });
   }
   return plans;
 }
@@ -119,7 +132,7 @@ export const backsUpBeforeRelease = ({ settings, members }: BackupPlan): boolean
   [settings, ...members.map((one) => one.settings)].some(({ beforeRelease }) => beforeRelease);
 
 /** Returns the stacks whose backups go to the mesh's repository. */
-export const stackPlansOfMesh = (state: State): BackupPlan[] =>
+export const stackPlansInMeshRepo = (state: State): BackupPlan[] =>
   backupPlans(state).filter(({ isOfMesh, kind }) => isOfMesh && kind === 'stack');
 
 /** Returns the services whose volumes a backup covers. */
@@ -142,7 +155,7 @@ function secretText(state: State, name: string): string {
 export function repositoryOfPlan(state: State, { settings }: BackupPlan): ResticRepo | string {
   const { to, image, password, credentials } = settings;
   if (password === undefined) {
-    const key = loadObject(state, meshBackupKeyType, MESH_OBJECT_NAME);
+    const key = loadObject(state, meshBackupKeyType, MESH_BACKUP_OBJECT_NAME);
     return key?.to === to
       ? { ...key, image }
       : `this host lacks the password for ${to}: if that lasts, run \`shoal backups set\` again`;
@@ -158,6 +171,7 @@ export function repositoryOfPlan(state: State, { settings }: BackupPlan): Restic
 /** Like `repositoryOfPlan`, but no other backup may use the mesh's password (rule U13). */
 export function checkedRepositoryOf(state: State, plan: BackupPlan): ResticRepo | string {
   const found = repositoryOfPlan(state, plan);
-  if (typeof found === 'string' || plan.isOfMesh || !isMeshBackupPassword(state, found.password)) return found;
+  if (typeof found === 'string' || plan.isOfMesh || !isMeshBackupPassword(state, found.password))
+    return found;
   return `the secret ${plan.settings.password} has the password of another repository: choose a new one`;
 }

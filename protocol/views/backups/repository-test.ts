@@ -1,17 +1,17 @@
 /** Decides whether the settings of a backup still have to be tested, on which hosts, and whether that may create the repository (rules U10, U11). */
 
 import type { RepositoryTest } from '../../base/contract/backups.ts';
-import { repositoryKind, normalizeRepository } from '../../base/formats/backups.ts';
+import { normalizeRepository, repositoryKind } from '../../base/formats/backups.ts';
 import type { HostId } from '../../base/identity.ts';
 import { hash32 } from '../../base/random.ts';
 import type { State } from '../../base/state.ts';
-import { hlcWall, hlcOfStamp } from '../../base/time.ts';
+import { hlcOfStamp, hlcWall } from '../../base/time.ts';
 import { integer, list, nullable, object, text } from '../../base/wire/shape.ts';
 import { isBeyondClockSkew } from '../../membership/verdict/past.ts';
 import { liveHosts } from '../../membership/verdict/view.ts';
 import { newestVersion } from '../../model/objects/files/versions.ts';
 import { whyBackupsPaused } from '../../model/objects/mesh-backup.ts';
-import { MAX_DUTY_ERROR_LENGTH, readDuty, type DutySubject } from '../../rows/records/duty.ts';
+import { type DutySubject, MAX_DUTY_ERROR_LENGTH, readDuty } from '../../rows/records/duty.ts';
 import { backupContents, NO_DATA_YET_REASON } from './contents.ts';
 import { type BackupPlan, backupPlans } from './plans.ts';
 import { BACKUP_MEMORY, backupDemand, backupMemory } from './status.ts';
@@ -67,7 +67,10 @@ export function repositoryTestHosts(state: State, plan: BackupPlan): HostId[] | 
 }
 
 /** `tried` is the last test of exactly these settings. */
-export function repositoryTestStatus(state: State, plan: BackupPlan): RepositoryTest & { tried: RepositoryTestRecord | undefined } {
+export function repositoryTestStatus(
+  state: State,
+  plan: BackupPlan,
+): RepositoryTest & { tried: RepositoryTestRecord | undefined } {
   const { to, image } = plan.settings;
   const versions = secretVersions(state, plan);
   const id = String(hash32(JSON.stringify([to, image, versions])));
@@ -82,7 +85,8 @@ export function repositoryTestStatus(state: State, plan: BackupPlan): Repository
   if (whyBackupsPaused(state, to) !== null) return is('waiting');
   const lastAt = backupMemory(state, plan)?.last?.at ?? 0;
   // A backup from before the clocks were set back proves nothing about later settings and tests.
-  const succeededAt = isBeyondClockSkew(state, lastAt) && !isBeyondClockSkew(state, tried?.at ?? 0) ? 0 : lastAt;
+  const succeededAt =
+    isBeyondClockSkew(state, lastAt) && !isBeyondClockSkew(state, tried?.at ?? 0) ? 0 : lastAt;
   const error = tried && tried.at >= succeededAt ? tried.error : null;
   const { request } = backupDemand(state, plan);
   const isAsked = request !== null && request.id !== tried?.asked && (request.mayInit || error !== null);

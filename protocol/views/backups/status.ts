@@ -11,15 +11,20 @@ import { backupRequestType } from '../../model/objects/types/backup-request.ts';
 import { unixMsShape } from '../../model/objects/types/shapes.ts';
 import { scheduleNow, ticksAround } from '../../model/schedules/ticks.ts';
 import type { CronCalendar, Schedule } from '../../model/services/schedule.ts';
-import { MAX_DUTY_ERROR_LENGTH, readDuty, type DutySubject } from '../../rows/records/duty.ts';
-import { type BackupPlan, stackPlansOfMesh } from './plans.ts';
+import { type DutySubject, MAX_DUTY_ERROR_LENGTH, readDuty } from '../../rows/records/duty.ts';
+import { type BackupPlan, stackPlansInMeshRepo } from './plans.ts';
 
 export const MAX_LISTED_BACKUPS = 100;
 export const MAX_DELETED_BACKUPS = 20;
 export const MAX_GONE_BACKUP_IDS = 2_000;
 export const SHORT_BACKUP_ID_LENGTH = 8;
 const id = text(64);
-const listed = object({ id, at: unixMsShape, dataAt: optional(unixMsShape), isBeforeRelease: optional(flag) });
+const listed = object({
+  id,
+  at: unixMsShape,
+  dataAt: optional(unixMsShape),
+  isBeforeRelease: optional(flag),
+});
 
 const shape = object({
   /** when the mesh first saw this plan */
@@ -74,7 +79,11 @@ export const planFirstSeenAt = ({ members, isOfMesh, since }: BackupPlan): Milli
 /** Ticks up to this time need no backup. A stack that was removed and deployed again does not catch up on the ticks in between. */
 function coveredUntil(state: State, plan: BackupPlan, memory: BackupMemory | null): Millis {
   const now = scheduleNow(state);
-  const times = [memory?.since ?? planFirstSeenAt(plan), memory?.coveredAt ?? memory?.last?.at ?? 0, plan.since];
+  const times = [
+    memory?.since ?? planFirstSeenAt(plan),
+    memory?.coveredAt ?? memory?.last?.at ?? 0,
+    plan.since,
+  ];
   return Math.max(...times.map((at) => clampToPast(state, at, now)));
 }
 
@@ -92,7 +101,7 @@ export function backupDemand(state: State, plan: BackupPlan) {
 /** The mesh's own snapshot comes last, but a stack that fails or is late does not hold it up (rule U12). */
 export const awaitsStackBackups = (state: State, { kind }: BackupPlan): boolean =>
   kind === 'mesh' &&
-  stackPlansOfMesh(state).some((plan) => {
+  stackPlansInMeshRepo(state).some((plan) => {
     const { error, isRunning, isLate } = backupStatus(state, plan);
     const { request, isDue } = backupDemand(state, plan);
     return (request !== null && !request.isRenewal) || (!isLate && (isRunning || (isDue && error === null)));

@@ -4,7 +4,7 @@ import type { ListedBackup } from '../../base/contract/backups.ts';
 import type { State } from '../../base/state.ts';
 import { isStopped } from '../../model/services/read.ts';
 import { isCopySuperseded } from '../../model/volumes/home.ts';
-import { isDiscardedByRewind, dataRewindsOf } from '../../model/volumes/rewinds.ts';
+import { dataRewindsOf, isDiscardedByRewind } from '../../model/volumes/rewinds.ts';
 import { mustInstallStandby } from '../../model/volumes/volume-failover.ts';
 import { backupContents, backupParts } from './contents.ts';
 import { type BackupPlan, servicesOfPlan } from './plans.ts';
@@ -18,14 +18,18 @@ export function supersededFields(
 ): Pick<ListedBackup, 'isSuperseded' | 'supersededFor'> | null {
   const names = volumes
     .map(({ name }) => name)
-    .filter((name) => [at, dataAt].every((moment) => isDiscardedByRewind(dataRewindsOf(state, name), moment)));
+    .filter((name) =>
+      [at, dataAt].every((moment) => isDiscardedByRewind(dataRewindsOf(state, name), moment)),
+    );
   if (names.length === 0) return null;
   return { isSuperseded: true, ...(names.length < volumes.length && { supersededFor: names }) };
 }
 
 export function isLastBackupSuperseded(state: State, plan: BackupPlan): boolean {
   const newest = backupMemory(state, plan)?.backups[0];
-  return newest !== undefined && supersededFields(state, backupContents(state, plan).volumes, newest) !== null;
+  return (
+    newest !== undefined && supersededFields(state, backupContents(state, plan).volumes, newest) !== null
+  );
 }
 
 /** True once the older data is in place and in use. A stopped stack may still lack the release that fits that data. */
@@ -33,6 +37,8 @@ export function isRevertedDataInUse(state: State, plan: BackupPlan): boolean {
   const parts = backupParts(state, plan);
   if (typeof parts === 'string' || servicesOfPlan(state, plan).every(isStopped)) return false;
   return !parts.some(({ host, volumes }) =>
-    volumes.some((volume) => isCopySuperseded(state, volume, host) || mustInstallStandby(state, volume, host)),
+    volumes.some(
+      (volume) => isCopySuperseded(state, volume, host) || mustInstallStandby(state, volume, host),
+    ),
   );
 }

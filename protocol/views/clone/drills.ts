@@ -1,6 +1,6 @@
 /** Finds the stacks that have settings for drills, and their last results. */
 
-import { type DrillInfo, type DrillSettings, SAVED_SOURCES } from '../../base/contract/clones.ts';
+import { DRILL_SOURCES, type DrillInfo, type DrillSettings } from '../../base/contract/clones.ts';
 import { tryOr } from '../../base/failures/try-or.ts';
 import { DRILL_LABEL } from '../../base/formats/labels.ts';
 import { hash32 } from '../../base/random.ts';
@@ -11,12 +11,12 @@ import { isBeyondClockSkew } from '../../membership/verdict/past.ts';
 import { loadObjects as listObjects, loadObject } from '../../model/objects/store.ts';
 import { drillResultType } from '../../model/objects/types/drill-result.ts';
 import { scheduleNow, ticksAround } from '../../model/schedules/ticks.ts';
-import { isStopped, isOneOff, type Service } from '../../model/services/read.ts';
+import { isOneOff, isStopped, type Service } from '../../model/services/read.ts';
 
 const names = optional(list(text(4_096), 200));
 
 export const drillSettingsShape = object({
-  from: optional(oneOf(...SAVED_SOURCES)),
+  from: optional(oneOf(...DRILL_SOURCES)),
   without: names,
   empty: names,
   check: optional(dictionary(text(4_096), 200)),

@@ -3,18 +3,18 @@
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { cleanPath } from '../../base/formats/folder.ts';
 import {
+  ADDED_ROUTES_LABEL,
+  AUTO_UPDATE_LABEL,
   BACKUP_LABEL,
   CREATE_OPTIONS_LABEL,
   DOMAINS_LABEL,
   DRILL_LABEL,
-  ADDED_ROUTES_LABEL,
   IPC_LABEL,
   NETWORK_MODE_LABEL,
   PID_MODE_LABEL,
   PRIVILEGED_LABEL,
   SCHEDULE_LABEL,
   STANDBY_LABEL,
-  AUTO_UPDATE_LABEL,
 } from '../../base/formats/labels.ts';
 import { attachmentsOf } from '../../model/services/attachments.ts';
 import { parseCreateLabel } from '../../model/services/options/created.ts';
@@ -40,7 +40,9 @@ function doorOf(mount: SpecMount): string[] {
 /** Returns what a service does that no firewall could contain, as the rest of a sentence about it. */
 export function whyNotIsolatable(spec: ServiceSpec): string | undefined {
   const { Labels = {}, CapabilityAdd } = spec.TaskTemplate.ContainerSpec;
-  const { Devices, DeviceCgroupRules } = Object(parseCreateLabel(Labels[CREATE_OPTIONS_LABEL])?.['HostConfig']);
+  const { Devices, DeviceCgroupRules } = Object(
+    parseCreateLabel(Labels[CREATE_OPTIONS_LABEL])?.['HostConfig'],
+  );
   const mode = Labels[NETWORK_MODE_LABEL] ?? 'none';
   const capabilities = Array.isArray(CapabilityAdd) ? CapabilityAdd : [];
   return [

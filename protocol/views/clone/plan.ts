@@ -40,11 +40,11 @@ const MAX_NAME = 63;
 const refuse = (why: string): Failure => failure('BAD_REQUEST', why);
 
 /** Users may write a name of the stack with or without its prefix. */
-export const matchesStackName = (stack: string, given: string, whole: string): boolean =>
+export const matchesNameInStack = (stack: string, given: string, whole: string): boolean =>
   given === whole || `${stack}_${given}` === whole;
 
 function unknownOf(stack: string, given: readonly string[], known: readonly string[]): string | undefined {
-  const name = given.find((one) => !known.some((whole) => matchesStackName(stack, one, whole)));
+  const name = given.find((one) => !known.some((whole) => matchesNameInStack(stack, one, whole)));
   return name === undefined ? undefined : `${name}${didYouMean(name, new Set(known))}`;
 }
 
@@ -52,7 +52,9 @@ function serviceFault(service: Service, { as, services }: Omit<CloneContext, 'st
   const advice = `omit it with --without ${shortName(service)}`;
   const access = whyNotIsolatable(service.spec);
   if (access) return `${service.name} ${access}, so no clone of it can be isolated: ${advice}`;
-  const joined = containerJoins(service.spec).find((one) => !services.some(({ name }) => name === one.service));
+  const joined = containerJoins(service.spec).find(
+    (one) => !services.some(({ name }) => name === one.service),
+  );
   if (joined)
     return `${service.name} shares a namespace or volumes with ${joined.service}, which is not cloned: ${advice}`;
   const name = nameInClone(as, service);
@@ -144,7 +146,12 @@ function successesIn(state: State, { as, services, stores }: CloneContext, copie
 }
 
 /** `choice.from` is absent for a drill without a preference. */
-export function planClone(state: State, stack: string, as: string, choice: CloneOptions): ClonePlan | Failure {
+export function planClone(
+  state: State,
+  stack: string,
+  as: string,
+  choice: CloneOptions,
+): ClonePlan | Failure {
   const { without = [], empty = [], from } = choice;
   const found = findStack(state, stack);
   if (isFailure(found)) return found;
@@ -155,7 +162,7 @@ export function planClone(state: State, stack: string, as: string, choice: Clone
     all.map(({ name }) => name),
   );
   if (stranger) return refuse(`${stack} has no service named ${stranger} to omit`);
-  const wanted = all.filter(({ name }) => !without.some((one) => matchesStackName(stack, one, name)));
+  const wanted = all.filter(({ name }) => !without.some((one) => matchesNameInStack(stack, one, name)));
   const services = wanted.filter(({ schedule }) => !schedule);
   if (services.length === 0) return refuse(`no service of ${stack} is left to clone`);
   const [fault] = services.flatMap((one) => serviceFault(one, { stack, as, services }) ?? []);
@@ -176,7 +183,7 @@ export function planClone(state: State, stack: string, as: string, choice: Clone
     stores,
     from,
     ({ source, isBlank = false }) =>
-      (isBlank && from !== 'live') || empty.some((one) => matchesStackName(stack, one, source)),
+      (isBlank && from !== 'live') || empty.some((one) => matchesNameInStack(stack, one, source)),
   );
   if (typeof data === 'string') return refuse(data);
   if (from !== 'live' && !data.copies.some((copy) => (from ?? copy.from) === copy.from))

@@ -12,11 +12,11 @@ import { isOperator } from '../../model/objects/readers.ts';
 import { unmetConstraint } from '../../model/services/constraints/parse.ts';
 import { colocatedServices } from '../../model/services/groups.ts';
 import { CLONES_FEATURE } from '../../model/services/options/clone.ts';
-import { volumeHome, volumeExists } from '../../model/volumes/home.ts';
+import { volumeExists, volumeHome } from '../../model/volumes/home.ts';
 import { lostHostName } from '../../model/volumes/lost.ts';
 import { bestStandby } from '../../model/volumes/standbys.ts';
 import { backupContents } from '../backups/contents.ts';
-import { backupPlans, stackPlansOfMesh } from '../backups/plans.ts';
+import { backupPlans, stackPlansInMeshRepo } from '../backups/plans.ts';
 import type { CloneStorage } from './stores.ts';
 
 export interface CloneCopy {
@@ -36,9 +36,13 @@ export function whyUnfitForClone(state: State, host: HostId): string | null {
 }
 
 /** Volumes that were on one host stay together, also if that host is gone. */
-function hostForBackup(state: State, stores: readonly CloneStorage[], home: HostId | null): HostId | undefined {
+function hostForBackup(
+  state: State,
+  stores: readonly CloneStorage[],
+  home: HostId | null,
+): HostId | undefined {
   const stacks = stores.flatMap(({ users }) => users.map(({ stack }) => stack));
-  const isOfMesh = stackPlansOfMesh(state).some(({ stack }) => stacks.includes(stack));
+  const isOfMesh = stackPlansInMeshRepo(state).some(({ stack }) => stacks.includes(stack));
   // No worker may open the mesh's repository (rule U13).
   const isFit = (host: HostId): boolean =>
     whyUnfitForClone(state, host) === null && (!isOfMesh || isOperator(state, host));

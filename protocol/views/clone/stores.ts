@@ -12,9 +12,9 @@ import { inheritedVolumes, isScratchPath } from '../../model/volumes/anonymous.t
 import {
   decideSharing,
   multiHostSourcesOf,
+  replicaVolumeName,
   storedSharing,
   volumeDrivers,
-  replicaVolumeName,
   volumeSources,
 } from '../../model/volumes/of-slot.ts';
 
@@ -70,7 +70,8 @@ function obstacleOf(source: string, users: readonly Service[]): string | undefin
 function namedStore(state: State, source: string, as: string, users: Service[]): CloneStorage {
   const obstacle = obstacleOf(source, users);
   const isShared =
-    !users.some(({ spec }) => isGlobal(spec)) && (storedSharing(state, source) ?? decideSharing(state, source));
+    !users.some(({ spec }) => isGlobal(spec)) &&
+    (storedSharing(state, source) ?? decideSharing(state, source));
   const length = isShared ? 1 : Math.max(1, ...users.map(({ spec }) => replicasOf(spec)));
   const volumes = Array.from({ length }, (_, at) => ({
     name: replicaVolumeName(source, at + 1),
@@ -102,7 +103,12 @@ function anonymousStores(state: State, service: Service, nameOf: (source: string
   });
 }
 
-export function cloneStorageOf(state: State, stack: string, clone: string, services: readonly Service[]): CloneStorage[] {
+export function cloneStorageOf(
+  state: State,
+  stack: string,
+  clone: string,
+  services: readonly Service[],
+): CloneStorage[] {
   const nameOf = namer(stack, clone);
   // The stack's own volumes come first, so that they keep their short names.
   const rank = (source: string): number => (source.startsWith(`${stack}_`) ? 0 : isBindPath(source) ? 2 : 1);

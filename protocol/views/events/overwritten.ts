@@ -20,7 +20,12 @@ import { isHistoryGroup } from '../../model/services/history.ts';
 import { ORIGINS_GROUP } from '../../model/services/origins.ts';
 import { PLATFORMS_GROUP } from '../../model/services/platforms.ts';
 import { SERVICE_GROUPS } from '../../model/services/read.ts';
-import { fieldGroupRow, fieldGroupRowBy, isRepeatedRow, isServiceRow } from '../../model/services/rows.ts';
+import {
+  fieldGroupRow,
+  fieldGroupRowBy,
+  isRepeatedRow,
+  isServiceOrObjectRow,
+} from '../../model/services/rows.ts';
 import { RUN_NOW_GROUP } from '../../model/services/schedule.ts';
 import { FILE_GROUPS, NETWORK_GROUP, OBJECT_GROUP } from '../../rows/records/object.ts';
 import type { Row } from '../../rows/records/row.ts';
@@ -46,7 +51,12 @@ function lossOf(state: State, row: Row): EventDraft | undefined {
     if (id === state.identity.mesh) return { kind: 'mesh.overwritten', detail };
     return { kind: 'host.overwritten', host: id, detail, by: state.self };
   }
-  if (!isServiceRow(row) || group === SERVICE_GROUPS.pin || group === PLATFORMS_GROUP || isHistoryGroup(group))
+  if (
+    !isServiceOrObjectRow(row) ||
+    group === SERVICE_GROUPS.pin ||
+    group === PLATFORMS_GROUP ||
+    isHistoryGroup(group)
+  )
     return undefined;
   if (group === RUN_NOW_GROUP || group === ORIGINS_GROUP || isRepeatedRow(state.table, row)) return undefined;
   if (group === FILE_GROUPS.about || group === FILE_GROUPS.details) return fileLoss(state, row);
@@ -59,7 +69,7 @@ function lossOf(state: State, row: Row): EventDraft | undefined {
 
 function losesToOwn({ table, self }: State, row: Row): boolean {
   const rowBy = (origin: HostId) =>
-    isServiceRow(row)
+    isServiceOrObjectRow(row)
       ? fieldGroupRowBy(table, row.id, row.group, origin)
       : entryOf(table, 'node', row.id, row.group, origin);
   const [own, lost] = [rowBy(self), rowBy(row.origin)];

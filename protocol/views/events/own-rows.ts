@@ -1,15 +1,14 @@
 /** Makes events of the claims and updates that this host has written in this step. */
 
-import type { State } from '../../base/state.ts';
-import { entryOf } from '../../rows/records/table.ts';
-import { recordClaimEvents } from './tasks.ts';
 import { isUpdatePaused } from '../../auction/slots/rollout-rows.ts';
 import { desiredSlots } from '../../auction/slots/slots.ts';
+import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { emitEvent } from '../../membership/verdict/mesh-event.ts';
 import type { RowEntry } from '../../rows/records/kind.ts';
 import type { RolloutBody } from '../../rows/records/rollout.ts';
-import { entriesOf } from '../../rows/records/table.ts';
+import { entriesOf, entryOf } from '../../rows/records/table.ts';
+import { recordClaimEvents } from './tasks.ts';
 
 export function recordOwnRowEvents(state: State): void {
   for (const { row, before } of state.out.written) {
@@ -26,7 +25,11 @@ export function recordOwnRowEvents(state: State): void {
 }
 
 /** Makes events of updates from the steward's row. */
-function recordRolloutEvents(state: State, before: RolloutBody | undefined, after: RowEntry<RolloutBody>): void {
+function recordRolloutEvents(
+  state: State,
+  before: RolloutBody | undefined,
+  after: RowEntry<RolloutBody>,
+): void {
   const { id } = after.row;
   const { generation, floor, back, failed } = after.body;
   const service = state.services.get(id);

@@ -6,9 +6,12 @@
 import { ROLE_LABEL } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
-import { type Hlc, hlcFromWall, formatStamp } from '../../base/time.ts';
+import { formatStamp, type Hlc, hlcFromWall, hlcWall } from '../../base/time.ts';
 import { demotionAdvice } from '../../membership/verdict/demoted.ts';
 import { emitEvent } from '../../membership/verdict/mesh-event.ts';
+import { objectHeader } from '../../model/objects/headers.ts';
+import { openObject } from '../../model/objects/store.ts';
+import { type InviteRecord, inviteListType, removedInviteType } from '../../model/objects/types/invite.ts';
 import { autoReleaseOf } from '../../model/services/auto-release.ts';
 import { describeContainerChanges, specKeyInWords } from '../../model/services/changes.ts';
 import { isHistoryGroup, PREVIOUS_GROUP, readSetup } from '../../model/services/history.ts';
@@ -16,27 +19,23 @@ import { KEPT_DEFAULTS_GROUP } from '../../model/services/kept-defaults.ts';
 import { callerOfRelease, NEXT_RELEASE_GROUP } from '../../model/services/next-release.ts';
 import { ORIGINS_GROUP } from '../../model/services/origins.ts';
 import { PLATFORMS_GROUP } from '../../model/services/platforms.ts';
-import { SERVICE_GROUPS, storedServiceName, readService, STOPPED_GROUP } from '../../model/services/read.ts';
-import { fieldGroupRowBy, isRepeatedRow, isServiceRow } from '../../model/services/rows.ts';
+import { readService, SERVICE_GROUPS, STOPPED_GROUP, storedServiceName } from '../../model/services/read.ts';
+import { fieldGroupRowBy, isRepeatedRow, isServiceOrObjectRow } from '../../model/services/rows.ts';
 import { RUN_NOW_GROUP } from '../../model/services/schedule.ts';
 import { RENEW_ANONYMOUS_GROUP } from '../../model/volumes/anonymous.ts';
 import { SHARERS_GROUP } from '../../model/volumes/sharers.ts';
-import { PREDECESSORS_GROUP } from '../../model/volumes/writers.ts';
+import { FORMER_WRITERS_GROUP } from '../../model/volumes/writers.ts';
 import { isLabelGroup, labelGroup } from '../../rows/records/label.ts';
 import { certificateChain, isWorker } from '../../rows/records/member.ts';
 import type { Row } from '../../rows/records/row.ts';
 import { REMOVED_GROUP } from '../../rows/records/service.ts';
 import { entryOf } from '../../rows/records/table.ts';
-import { decodeChain } from '../../rows/trust/certificate.ts';
+import { decodeChain, formatDuration } from '../../rows/trust/certificate.ts';
 import { fieldGroupText, serviceNameForEvent } from './names.ts';
 import { recordOverwriteEvent } from './overwritten.ts';
-import { hlcWall } from '../../base/time.ts';
-import { objectHeader } from '../../model/objects/headers.ts';
-import { openObject } from '../../model/objects/store.ts';
-import { type InviteRecord, inviteListType, removedInviteType } from '../../model/objects/types/invite.ts';
-import { formatDuration } from '../../rows/trust/certificate.ts';
 
-const isTold = (row: Row): boolean => isServiceRow(row) || row.kind === 'node' || row.kind === 'member';
+const isTold = (row: Row): boolean =>
+  isServiceOrObjectRow(row) || row.kind === 'node' || row.kind === 'member';
 /** True for rows that are kept for a rollback or a later release, or that describe what runs: they are no changes. */
 const isUntold = (group: string): boolean => UNTOLD.has(group) || isHistoryGroup(group);
 const UNTOLD = new Set([
@@ -44,7 +43,7 @@ const UNTOLD = new Set([
   SERVICE_GROUPS.monitor,
   SERVICE_GROUPS.downtime,
   RENEW_ANONYMOUS_GROUP,
-  PREDECESSORS_GROUP,
+  FORMER_WRITERS_GROUP,
   SHARERS_GROUP,
   KEPT_DEFAULTS_GROUP,
   NEXT_RELEASE_GROUP,
@@ -57,12 +56,12 @@ export function recordRowEvents(state: State, rows: Row[]): void {
   if (!rows.some(isTold)) return;
   tellServices(
     state,
-    rows.filter((row) => isServiceRow(row) && !isRepeatedRow(state.table, row)),
+    rows.filter((row) => isServiceOrObjectRow(row) && !isRepeatedRow(state.table, row)),
   );
   for (const row of rows) {
     if (row.kind === 'node') tellNode(state, row);
     else if (row.kind === 'member') tellMember(state, row.id);
-    else if (isServiceRow(row)) recordInviteEvents(state, row);
+    else if (isServiceOrObjectRow(row)) recordInviteEvents(state, row);
     recordOverwriteEvent(state, row);
   }
 }
@@ -157,7 +156,13 @@ function tellNode(state: State, { id, hlc, origin, group }: Row): void {
     certificateChain(state.table, id) &&
     !isWorker(state.table, id)
   )
-    emitEvent(state, { kind: 'host.demoted', host: id, by: origin, shared, cause: demotionAdvice(state, id) });
+    emitEvent(state, {
+      kind: 'host.demoted',
+      host: id,
+      by: origin,
+      shared,
+      cause: demotionAdvice(state, id),
+    });
   if (group !== 'availability') return;
   const kind = value === 'drain' ? 'host.drained' : value === 'pause' ? 'host.paused' : 'host.activated';
   emitEvent(state, { kind, host: id, by: origin, shared });
@@ -168,7 +173,11 @@ function tellMember(state: State, host: HostId): void {
   const chain = certificateChain(state.table, host);
   const begun = chain && decodeChain(chain)[0]?.notBefore;
   if (begun === undefined) return;
-  emitEvent(state, { kind: 'host.joined', host, shared: { id: `joined/${host}`, stamp: hlcFromWall(begun) } });
+  emitEvent(state, {
+    kind: 'host.joined',
+    host,
+    shared: { id: `joined/${host}`, stamp: hlcFromWall(begun) },
+  });
 }
 
 /** Derives events from the rows of invites, so every host reports them, even when the host that created the invite is gone. */

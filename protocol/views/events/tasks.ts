@@ -1,7 +1,7 @@
 /** Makes events of this host's own claims. Only the host that holds a slot reports what happens to its task. */
 
 import type { ClaimEntry } from '../../auction/claims/order.ts';
-import { claimStatus, isLastResort, isClaimLost } from '../../auction/claims/status.ts';
+import { claimStatus, isClaimLost, isDnsLastResort } from '../../auction/claims/status.ts';
 import { claimText } from '../../auction/claims/texts.ts';
 import { failedCheckIn } from '../../auction/claims/unhealthy.ts';
 import { moveOfferIn } from '../../auction/placement/moves.ts';
@@ -13,7 +13,7 @@ import { type EventDraft, emitEvent } from '../../membership/verdict/mesh-event.
 import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
 import { hostName, hostState, isDrained } from '../../membership/verdict/view.ts';
 import { hasVolumes } from '../../model/volumes/of-slot.ts';
-import { type ClaimBody, hasWon, isHealthy, isReleased, highestTermRun } from '../../rows/records/claim.ts';
+import { type ClaimBody, hasWon, highestTermRun, isHealthy, isReleased } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 
 export function recordClaimEvents(state: State, before: ClaimBody | undefined, entry: ClaimEntry): void {
@@ -147,6 +147,6 @@ function whyLost(state: State, held: ClaimEntry): string {
   }
   const lost = LOST[hostState(state, host)];
   if (lost) return `${name} ${lost}`;
-  if (isLastResort(state, held)) return `no agent is managing the task on ${name}`;
+  if (isDnsLastResort(state, held)) return `no agent is managing the task on ${name}`;
   return isClaimLost(state, held) ? `the task no longer answers on ${name}` : `${name} has restarted`;
 }

@@ -1,8 +1,8 @@
 /** Keeps the lists of `GET /state` up to date, and computes again only what may have changed. */
 
-import { isServiceIdle } from '../../auction/placement/idle.ts';
+import { isServiceSettled } from '../../auction/placement/idle.ts';
 import type { HostInfo, TaskInfo, TaskState } from '../../base/contract/api.ts';
-import type { WithListKey, MeshState } from '../../base/contract/state.ts';
+import type { MeshState, WithListKey } from '../../base/contract/state.ts';
 import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { membershipView } from '../../membership/verdict/view.ts';
@@ -15,7 +15,7 @@ import { listHosts } from '../queries/hosts.ts';
 import { type ServiceReport, serviceReport } from '../queries/services.ts';
 import { listVolumes } from '../queries/volumes.ts';
 import { reuseUnchanged } from './change.ts';
-import { isSameExceptMetrics, hasSimilarLoad } from './hosts.ts';
+import { hasSimilarLoad, isSameExceptMetrics } from './hosts.ts';
 
 /** Values that are compared by identity. While they stay the same, so does what was computed from them. */
 type Marks = readonly unknown[];
@@ -55,7 +55,7 @@ const GRAINS = {
   loads: (a: HostInfo, b: HostInfo) => isSameExceptMetrics(a, b) && hasSimilarLoad(a, b),
   exact: sameValue,
 };
-export type HostComparison = keyof typeof GRAINS;
+export type HostCompareMode = keyof typeof GRAINS;
 
 const isSame = (a: Marks, b: Marks): boolean => a.length === b.length && a.every((one, at) => one === b[at]);
 
@@ -71,7 +71,7 @@ const marksOf = (state: State): Marks => [
 /** A cheap test for changes. Changes of load, and those by time alone, are found only by `nextOverview`. */
 export const isOverviewStale = (state: State, { marks }: Overview): boolean => !isSame(marks, marksOf(state));
 
-export function nextOverview(state: State, last: Overview, grain: HostComparison): Overview {
+export function nextOverview(state: State, last: Overview, grain: HostCompareMode): Overview {
   const services = new Map(
     [...state.services].map(([id, service]) => [id, describe(state, service, last.services.get(id))]),
   );
@@ -113,7 +113,7 @@ function describe(state: State, service: Service, last: Described | undefined): 
   const { table, atRest } = state;
   // The next run of a scheduled job becomes due by time alone.
   const marks =
-    isServiceIdle(state, service) && !service.schedule
+    isServiceSettled(state, service) && !service.schedule
       ? [atRest.get(service.id), table.servicesChangedAt, table.hostChanges, table.leaseChanges]
       : null;
   if (marks && last?.marks && isSame(marks, last.marks)) return last;

@@ -1,7 +1,7 @@
 /** Answers "is all well?" for the mesh or for one stack. */
 
 import type { Problem } from '../../base/contract/problems.ts';
-import type { StatusInfo, ReleaseTrialStatus } from '../../base/contract/status.ts';
+import type { ReleaseTrialStatus, StatusInfo } from '../../base/contract/status.ts';
 import { PROBLEM_KINDS } from '../../base/formats/problem-kinds.ts';
 import type { State } from '../../base/state.ts';
 import { hostState, presentHosts } from '../../membership/verdict/view.ts';

@@ -8,7 +8,7 @@ import {
   type RuleBinding,
   serviceRuleBinding,
 } from '../../network/domains/access/guards.ts';
-import { domainsOverlap, domainAccessRules } from '../../network/domains/access/names.ts';
+import { domainAccessRules, domainsOverlap } from '../../network/domains/access/names.ts';
 import type { Domain } from '../../network/domains/routes.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { type ProblemCheck, shoalCommand } from './finding.ts';
@@ -36,14 +36,16 @@ const accessFault: ProblemCheck<RuleBinding | undefined> = (state, guard) => {
   };
 };
 
-export const serviceAccessProblem: ProblemCheck<ServiceReport> = (state, { service }) =>
+export const serviceAccessRuleProblem: ProblemCheck<ServiceReport> = (state, { service }) =>
   accessFault(state, serviceRuleBinding(state, service));
 
-export const domainAccessProblem: ProblemCheck<Domain> = (state, { name }) => {
+export const domainAccessRuleProblem: ProblemCheck<Domain> = (state, { name }) => {
   const accessRules = domainAccessRules(state).filter(({ domain }) => domainsOverlap(domain, name));
-  const found = accessRules.flatMap((accessRule) => accessFault(state, domainRuleBinding(state, accessRule)) ?? []);
+  const found = accessRules.flatMap(
+    (accessRule) => accessFault(state, domainRuleBinding(state, accessRule)) ?? [],
+  );
   return found.find(({ severity }) => severity === 'critical') ?? found[0] ?? null;
 };
 
-export const consoleAccessProblem: ProblemCheck<Domain> = (state, { consoleRule }) =>
+export const consoleAccessRuleProblem: ProblemCheck<Domain> = (state, { consoleRule }) =>
   consoleRule === undefined ? null : accessFault(state, consoleRuleBinding(state));

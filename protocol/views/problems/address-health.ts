@@ -3,7 +3,7 @@
 import { isAnyJob } from '../../auction/jobs/former-runs.ts';
 import { isStateful } from '../../auction/slots/rollout-rows.ts';
 import type { SlotView } from '../../auction/slots/slots.ts';
-import { withDependencies, exitsOnPurpose, stackMates } from '../../auction/start-order/dependency-down.ts';
+import { exitsOnPurpose, stackMates, withDependencies } from '../../auction/start-order/dependency-down.ts';
 import { viewsOf } from '../../auction/updates/watch.ts';
 import type { Problem } from '../../base/contract/problems.ts';
 import type { PortConfig } from '../../base/contract/spec.ts';
@@ -23,7 +23,7 @@ import { isSwitchedOff, servedPorts, servedReleases, servingClaims } from '../..
 import { domainVisitFault } from '../../network/domains/visits.ts';
 import type { ClaimBody } from '../../rows/records/claim.ts';
 import { closedPorts } from '../queries/closed-ports.ts';
-import { probeResults, domainRejectionMessage } from '../queries/probed.ts';
+import { domainRejectionMessage, probeResults } from '../queries/probed.ts';
 import { unopenedPorts } from '../queries/services.ts';
 import { domainAlarms } from './requests-fail.ts';
 
@@ -150,7 +150,7 @@ export function listAddressHealth(state: State, services = [...state.services.va
 }
 
 /** Gives each problem of a service the domains and ports of its stack. */
-export function withAddressHealth(state: State, problems: Problem[]): Problem[] {
+export function withStackAddresses(state: State, problems: Problem[]): Problem[] {
   const stacks = problems.map((problem) => {
     const service = problem.subject.type === 'service' && state.services.get(problemSubjectId(problem));
     return service ? stackMates(state, service) : [];

@@ -6,7 +6,7 @@ import { manualFix } from '../../base/words/fixes.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
 import { hostArgForCopy } from '../../model/volumes/advice.ts';
-import { inheritedVolumes, hasFiles, isAnonymousGivenUp } from '../../model/volumes/anonymous.ts';
+import { hasFiles, inheritedVolumes, isAnonymousGivenUp } from '../../model/volumes/anonymous.ts';
 import { volumeSources } from '../../model/volumes/of-slot.ts';
 import { isLostHost } from '../../model/volumes/standbys.ts';
 import { backupContents } from '../backups/contents.ts';
@@ -28,7 +28,13 @@ export const beganEmptyProblem: ProblemCheck<ServiceReport> = (state, { service 
       all.some(({ slot, path, host }) => slot === one.slot && path === one.path && !isLostHost(state, host)),
   );
   if (!lost) return null;
-  const forget = shoalCommand('volume', 'forget', lost.volume, '--host', hostArgForCopy(state, lost.volume, lost.host));
+  const forget = shoalCommand(
+    'volume',
+    'forget',
+    lost.volume,
+    '--host',
+    hostArgForCopy(state, lost.volume, lost.host),
+  );
   return {
     kind: 'began-empty',
     severity: 'warning',
@@ -48,10 +54,13 @@ function savedVolume(state: State, service: Service): string | undefined {
   const saved = backupPlans(state)
     .filter((plan) => servicesOfPlan(state, plan).includes(service))
     .flatMap((plan) => backupContents(state, plan).volumes.map(({ name }) => name));
-  return volumesWantingStandby(state, service)[0] ?? volumeSources(service.spec).find((source) => saved.includes(source));
+  return (
+    volumesWantingStandby(state, service)[0] ??
+    volumeSources(service.spec).find((source) => saved.includes(source))
+  );
 }
 
-export const unsavedDataProblem: ProblemCheck<ServiceReport> = (state, { service }) => {
+export const anonymousDataProblem: ProblemCheck<ServiceReport> = (state, { service }) => {
   const found = anonymousIn(state, service).find((one) => hasFiles(one) && !isLostHost(state, one.host));
   const saved = found && savedVolume(state, service);
   if (!found || saved === undefined) return null;

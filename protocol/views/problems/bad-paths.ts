@@ -1,20 +1,20 @@
 /** Paths between live hosts that carry nothing, or only small packets. The hosts at their ends report them in their records (rules V29, V31, V36). */
 
-import type { SocketAddress, HostId } from '../../base/identity.ts';
+import type { HostId, SocketAddress } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
 import { manualFix } from '../../base/words/fixes.ts';
-import { hostAddressOf, hostBody, hostName, hostState, liveHosts } from '../../membership/verdict/view.ts';
 import { publicIpOf, reachabilityBetween } from '../../membership/verdict/reachability.ts';
+import { hostAddressOf, hostBody, hostName, hostState, liveHosts } from '../../membership/verdict/view.ts';
 import { blockOfHost } from '../../model/leases.ts';
 import { type ProblemCheck, shoalCommand } from './finding.ts';
-import { brokenHostPaths } from './reports.ts';
+import { unreachedHostReports } from './reports.ts';
 
 export const reporterNames = (state: State, reports: { by: HostId }[]): string =>
   shortList(reports.map(({ by }) => hostName(state, by)).sort());
 
 export function noHeartbeatsCheck(state: State): ProblemCheck<HostId> {
-  const all = brokenHostPaths(state).filter(({ isSilent }) => isSilent);
+  const all = unreachedHostReports(state).filter(({ isSilent }) => isSilent);
   return (_, host) => {
     const reports = all.filter((report) => report.host === host);
     if (reports.length === 0) return null;

@@ -6,13 +6,13 @@ import { shortList } from '../../base/text/few-of.ts';
 import { shellQuote } from '../../base/text/shell-word.ts';
 import { manualFix } from '../../base/words/fixes.ts';
 import {
-  unreachableHostAdvice,
   hostsOutOfReach,
   ONE_NAT_SITE_MESSAGE,
   suggestedNatSite,
+  unreachableHostAdvice,
 } from '../../membership/verdict/behind-nat.ts';
 import { siteOf } from '../../membership/verdict/sites.ts';
-import { hostBody, hostName, hostState, hostArgument, sortedNames } from '../../membership/verdict/view.ts';
+import { hostArgument, hostBody, hostName, hostState, sortedNames } from '../../membership/verdict/view.ts';
 import { type ProblemCheck, shoalCommand } from './finding.ts';
 
 export const noCallBackProblem: ProblemCheck<HostId> = (state, host) => {

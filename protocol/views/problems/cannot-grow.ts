@@ -19,16 +19,24 @@ const unmet = object({
 });
 export type UnmetDemand = ReturnType<typeof unmet>;
 
-export const AUTOSCALE_MEMORY: DutyMemorySpec<UnmetDemand[]> = { type: 'autoscale', shape: list(unmet, MAX_UNMET_DEMANDS) };
+export const AUTOSCALE_MEMORY: DutyMemorySpec<UnmetDemand[]> = {
+  type: 'autoscale',
+  shape: list(unmet, MAX_UNMET_DEMANDS),
+};
 
 /** An entry applies only while the service has the count and the maximum that it was recorded for. */
-export const findUnmetDemand = (all: readonly UnmetDemand[], { id, autoscale }: Service): UnmetDemand | undefined =>
+export const findUnmetDemand = (
+  all: readonly UnmetDemand[],
+  { id, autoscale }: Service,
+): UnmetDemand | undefined =>
   all.find(
     ({ service, count, max }) => service === id && count === autoscale?.count && max === autoscale.max,
   );
 
 export const cannotGrowProblem: ProblemCheck<ServiceReport> = ({ table }, { service }) => {
-  const found = service.autoscale && findUnmetDemand(readDuty(table, AUTOSCALE_MEMORY, MESH_SUBJECT)?.memory ?? [], service);
+  const found =
+    service.autoscale &&
+    findUnmetDemand(readDuty(table, AUTOSCALE_MEMORY, MESH_SUBJECT)?.memory ?? [], service);
   if (!found) return null;
   const replicas = found.count === 1 ? 'its replica is' : `its ${found.count} replicas are`;
   return {

@@ -34,7 +34,9 @@ const ofTopics = ({ problems }: Look, id: string | undefined, ...topics: string[
   topics.flatMap((topic) => problems.get(`${topic}:${id}`) ?? []);
 
 const ofAwaited = (look: Look, awaited: { service: string } | null): Causes =>
-  awaited ? ofTopics(look, serviceIdOf(look.state.table, awaited.service), 'tasks', 'update', 'listening') : [];
+  awaited
+    ? ofTopics(look, serviceIdOf(look.state.table, awaited.service), 'tasks', 'update', 'listening')
+    : [];
 
 const slotsDown = ({ state }: Look, { slots }: ServiceReport): Slot[] =>
   [...slots].filter((slot) => !servingClaim(state, slot));

@@ -3,7 +3,7 @@
 import type { ServiceReport } from '../queries/services.ts';
 import { repeatedCrashes } from '../trial/crashes.ts';
 import { versionText } from '../trial/info.ts';
-import { type ProblemCheck, alertEndText, severityOf, shoalCommand } from './finding.ts';
+import { alertEndText, type ProblemCheck, severityOf, shoalCommand } from './finding.ts';
 import { failingReleaseFixes } from './rollback-offer.ts';
 
 /** One rule finds both kinds. They differ only in how long the last container had run. */

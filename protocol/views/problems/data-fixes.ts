@@ -8,20 +8,20 @@ import type { Slot } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
 import { fixText, manualFix } from '../../base/words/fixes.ts';
-import { isRecoveryOffered, formatUtc } from '../../base/words/volume-info.ts';
+import { formatUtc, isRecoveryOffered } from '../../base/words/volume-info.ts';
 import { expectedShutdown } from '../../membership/verdict/shutdown.ts';
-import { hostName, hostArgument, isDrained, liveHosts } from '../../membership/verdict/view.ts';
+import { hostArgument, hostName, isDrained, liveHosts } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
 import { volumesAbandonedOn } from '../../model/volumes/abandoned.ts';
 import {
-  forgetVolumeEffect,
   blockedRecoveryText,
+  forgetVolumeEffect,
   hostArgForCopy,
   isHostGone,
   rejoinedAs,
   rejoinedHostFix,
 } from '../../model/volumes/advice.ts';
-import { volumeHome, homesOnOtherHosts } from '../../model/volumes/home.ts';
+import { homesOnOtherHosts, volumeHome } from '../../model/volumes/home.ts';
 import { isOnEachHost, knownVolumeNames } from '../../model/volumes/known.ts';
 import { lostHostName } from '../../model/volumes/lost.ts';
 import { hasLostHome, recoveriesOf } from '../../model/volumes/recoveries.ts';
@@ -47,7 +47,9 @@ export const dataHostsOfTask = (state: State, service: Service, slot: Slot): Hos
 export function bringHostBackFix(state: State, host: HostId, name = hostName(state, host)): Fix {
   const givenUp = volumesAbandonedOn(state, host);
   const effect =
-    givenUp.length === 0 ? 'and lose nothing' : `but its latest writes to ${shortList(givenUp, 3)} stay given up`;
+    givenUp.length === 0
+      ? 'and lose nothing'
+      : `but its latest writes to ${shortList(givenUp, 3)} stay given up`;
   return manualFix(`bring ${name} back or wait for it, ${effect}`);
 }
 
@@ -156,7 +158,10 @@ export function recoveryAdvice(state: State, volume: string): Advice {
   const all = recoveriesOf(state, volume);
   const dated = all.filter(({ until }) => until !== null);
   const newest = dated.find(({ isRejected }) => !isRejected);
-  const notes = [...standbyNotes(state, volume), ...(newest?.obstacle ? [blockedRecoveryText(state, newest)] : [])];
+  const notes = [
+    ...standbyNotes(state, volume),
+    ...(newest?.obstacle ? [blockedRecoveryText(state, newest)] : []),
+  ];
   // Only a standby can take over from a host that is not lost, and a reboot is no reason to go back to older data.
   if (back && (!hasLostHome(state, volume) || (expectedShutdown(state, home) && !isHostGone(state, home))))
     return { fixes: [back, ...failoverFixes(state, volume)], notes };

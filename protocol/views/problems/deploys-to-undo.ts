@@ -6,17 +6,17 @@ import { loadObject } from '../../model/objects/store.ts';
 import { type StoredDeploy, stackDeploysType } from '../../model/objects/types/stack-deploys.ts';
 import { serviceVersions } from '../../model/services/history.ts';
 import type { Service } from '../../model/services/read.ts';
-import { lastFileDeploys, repairSeries } from '../queries/last-tries.ts';
+import { deploysOfLastFile, repairSeries } from '../queries/last-tries.ts';
 import { serviceTasks } from '../queries/tasks.ts';
 import { updateInfo } from '../queries/update.ts';
 import { updateOutcome } from '../queries/update-outcome.ts';
 import { repeatedCrashes } from '../trial/crashes.ts';
 import { isTaskHindered } from './late.ts';
 
-export type Touched = StoredDeploy['services'][number];
+export type DeployedChange = StoredDeploy['services'][number];
 
 /** Returns the number of the version that was last asked for, also if that still waits or was rolled back automatically. */
-export function askedNumber(state: State, { id, next, back }: Service): number {
+export function askedVersionNumber(state: State, { id, next, back }: Service): number {
   const present = serviceVersions(state, id).at(-1)?.number ?? 0;
   return present + Number(next?.spec !== undefined) - Number(back !== undefined);
 }
@@ -34,31 +34,33 @@ function hasFailed(state: State, service: Service): boolean {
 }
 
 /** Lists the ids of the services that these deploys have updated without success. */
-export function failedIn(state: State, deploys: readonly StoredDeploy[]): string[] {
+export function failedServiceIds(state: State, deploys: readonly StoredDeploy[]): string[] {
   if (deploys.at(-1)?.undone) return [];
-  return touchedBy(deploys).flatMap(({ id, versions }) => {
+  return combinedChanges(deploys).flatMap(({ id, versions }) => {
     const service = state.services.get(id);
-    return service && versions?.[1] === askedNumber(state, service) && hasFailed(state, service) ? id : [];
+    return service && versions?.[1] === askedVersionNumber(state, service) && hasFailed(state, service)
+      ? id
+      : [];
   });
 }
 
 /** Returns the tries of the last file. If that has failed as a repair of failed deploys, these come before it. */
 export function deploysToUndo(state: State, stack: string): StoredDeploy[] {
-  const tries = lastFileDeploys(state, stack);
+  const tries = deploysOfLastFile(state, stack);
   const series = repairSeries(loadObject(state, stackDeploysType, stack) ?? []);
   if (series.length === tries.length) return tries;
   // A second rollback covers the same deploys as the first, and so changes nothing.
-  const isWhole = series[0]?.undone !== undefined || failedIn(state, series).length > 0;
+  const isWhole = series[0]?.undone !== undefined || failedServiceIds(state, series).length > 0;
   return isWhole ? series : tries;
 }
 
 /** Returns the number of the first of these deploys if they are of several files. */
-export const firstOfSeveral = (deploys: readonly StoredDeploy[]): number | undefined =>
+export const firstUndoneDeploy = (deploys: readonly StoredDeploy[]): number | undefined =>
   deploys.some(({ sum }) => sum !== deploys[0]?.sum) ? deploys[0]?.number : undefined;
 
 /** Returns one entry for each service, which leads from before the first of these deploys to after the last. */
-export function touchedBy(deploys: readonly StoredDeploy[]): Touched[] {
-  const touched = new Map<string, { entry: Touched; sum: string }>();
+export function combinedChanges(deploys: readonly StoredDeploy[]): DeployedChange[] {
+  const touched = new Map<string, { entry: DeployedChange; sum: string }>();
   for (const { services, sum } of deploys)
     for (const one of services) {
       const before = touched.get(one.id) ?? { entry: one, sum };
@@ -68,12 +70,12 @@ export function touchedBy(deploys: readonly StoredDeploy[]): Touched[] {
   return [...touched.values()].map(({ entry }) => entry);
 }
 
-function earliest(before: Touched, one: Touched): Touched['earlier'] {
+function earliest(before: DeployedChange, one: DeployedChange): DeployedChange['earlier'] {
   const settings = { ...one.earlier?.settings, ...before.earlier?.settings };
   return before.earlier && { ...before.earlier, settings };
 }
 
-function withRepeat(before: Touched, one: Touched): Touched {
+function withRepeat(before: DeployedChange, one: DeployedChange): DeployedChange {
   const { rest, restKinds } = before;
   const isAnew = one.versions && !one.earlier?.wasBack;
   const earlier = isAnew ? one.earlier : earliest(before, one);
@@ -81,7 +83,7 @@ function withRepeat(before: Touched, one: Touched): Touched {
 }
 
 /** A change by another command between the two deploys is not taken back. */
-function withRepair(before: Touched, one: Touched): Touched {
+function withRepair(before: DeployedChange, one: DeployedChange): DeployedChange {
   if (before.result !== 'updated') return one;
   if (!one.versions) return withRepeat(before, one);
   const [from, to] = one.versions as [number, number];

@@ -14,7 +14,9 @@ import { isTaskLate, missingTasks } from './late.ts';
 export const domainRoutesProblem: ProblemCheck<Domain> = (state, domain) => {
   const dark = domain.routes.flatMap((route) => {
     const faults = routeFaults(state, route);
-    return faults.length === 0 || isStopped(route.service) || isServiceStarting(state, route.service) ? [] : faults;
+    return faults.length === 0 || isStopped(route.service) || isServiceStarting(state, route.service)
+      ? []
+      : faults;
   });
   const faults = new Set([...dark, ...duplicateRouteFaults(domain)]);
   if (faults.size === 0) return null;

@@ -1,6 +1,6 @@
 /** The failover of a stack has given up writes, and no person has dealt with that (rules F10, D27). */
 
-import type { FailoverAction } from '../../base/contract/failovers.ts';
+import type { FailoverSubcommand } from '../../base/contract/failovers.ts';
 import type { Fix } from '../../base/contract/problems.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
@@ -9,10 +9,10 @@ import { hostState } from '../../membership/verdict/view.ts';
 import { isHostGone } from '../../model/volumes/advice.ts';
 import type { FailoverWithAside } from '../../model/volumes/aside.ts';
 import {
-  type StackFailover,
-  isFailoverUndoable,
-  undoneRestoreWarnings,
   describeLostWrites,
+  isFailoverUndoable,
+  type StackFailover,
+  undoneRestoreWarnings,
 } from '../../model/volumes/failovers.ts';
 import { whyTwoWriters } from '../../model/volumes/handover.ts';
 import { latestHomeRow } from '../../model/volumes/home-row.ts';
@@ -42,7 +42,7 @@ export const failedOverProblem: ProblemCheck<StackFailover> = (state, { stack, f
   const copies = takeovers.flatMap(({ volume, since, stamp, isUndo }) =>
     isUndo || since === null ? [] : { volume, since, until: hlcWall(stamp) },
   );
-  const fixBy = (action: FailoverAction, does: string, loses: string | null): Fix => ({
+  const fixBy = (action: FailoverSubcommand, does: string, loses: string | null): Fix => ({
     command: shoalCommand('failover', stack, `--${action}`) + (action === 'undo' ? ' --yes' : ''),
     does,
     loses,

@@ -17,7 +17,7 @@ import { entriesOf } from '../../rows/records/table.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { claimAgeMs } from '../queries/update.ts';
 import { recoveryAdvice } from './data-fixes.ts';
-import { type ProblemCheck, alertEndText, severityOf, shoalCommand } from './finding.ts';
+import { alertEndText, type ProblemCheck, severityOf, shoalCommand } from './finding.ts';
 import { failingReleaseFixes } from './rollback-offer.ts';
 
 export const isStartFailure = ({ reason }: FailureRecord): boolean =>
@@ -42,7 +42,9 @@ export const failingStartsProblem: ProblemCheck<ServiceReport> = (state, { servi
   const hasNotStarted = isStartFailure(loop);
   const { lastExit } = latest.body;
   const end =
-    lastExit && !hasNotStarted ? `; ${alertEndText(lastExit.at + state.config.tunables.quarantineWindowMs)}` : '';
+    lastExit && !hasNotStarted
+      ? `; ${alertEndText(lastExit.at + state.config.tunables.quarantineWindowMs)}`
+      : '';
   const cause = lastFailureText(state, loop);
   const missing = missingVolumeIn(cause);
   const lacksData = missing !== undefined && volumeHome(state, missing) === latest.row.origin;

@@ -11,7 +11,10 @@ import { manualFix } from '../../base/words/fixes.ts';
 export type NonEmptyFixes = [Fix, ...Fix[]] | [...Fix[], Fix];
 
 type Finding = Omit<Problem, 'key' | 'subject' | 'kind' | 'fixes'> &
-  ({ kind: KindWithFixes; fixes: NonEmptyFixes } | { kind: Exclude<ProblemKind, KindWithFixes>; fixes?: never });
+  (
+    | { kind: KindWithFixes; fixes: NonEmptyFixes }
+    | { kind: Exclude<ProblemKind, KindWithFixes>; fixes?: never }
+  );
 
 export const DEPLOY_AGAIN_FIX = manualFix('correct the program or its settings, and deploy again');
 

@@ -6,7 +6,7 @@ import { failoverArgOfService } from '../../model/volumes/failover-name.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { type ProblemCheck, severityOf, shoalCommand, taskStateText } from './finding.ts';
 
-export const frozenTaskProblem: ProblemCheck<ServiceReport> = (state, { service, info, tasks }) => {
+export const fencedTaskProblem: ProblemCheck<ServiceReport> = (state, { service, info, tasks }) => {
   const task = tasks.find(({ hostId, state: is }) => hostId === state.self && is === 'pending');
   if (!task || volumesWantingStandby(state, service).every((volume) => hasLease(state, volume))) return null;
   return {

@@ -9,10 +9,10 @@ import { shortList } from '../../base/text/few-of.ts';
 import { manualFix } from '../../base/words/fixes.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
 import { shutdownOf } from '../../membership/verdict/shutdown.ts';
-import { hostName, hostState, hostArgument, isDrained } from '../../membership/verdict/view.ts';
+import { hostArgument, hostName, hostState, isDrained } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
 import { isClaimActive } from '../../rows/records/claim.ts';
-import { dataHostsOfTask, bringHostBackFix } from './data-fixes.ts';
+import { bringHostBackFix, dataHostsOfTask } from './data-fixes.ts';
 import { type ProblemCheck, shoalCommand } from './finding.ts';
 
 export const hostFailedProblem: ProblemCheck<HostId> = (state, host) => {
@@ -26,7 +26,9 @@ export const hostFailedProblem: ProblemCheck<HostId> = (state, host) => {
     done: failedOver(state, host),
     fixes: [
       bringHostBackFix(state, host),
-      manualFix(`if it is gone for good, remove it with \`${shoalCommand('host', 'rm', hostArgument(state, host))}\``),
+      manualFix(
+        `if it is gone for good, remove it with \`${shoalCommand('host', 'rm', hostArgument(state, host))}\``,
+      ),
     ],
     command: shoalCommand('events', '--host', name),
   };

@@ -4,7 +4,7 @@ import { PREVIOUS_RELEASE } from '../../base/formats/releases.ts';
 import type { HostId } from '../../base/identity.ts';
 import { manualFix } from '../../base/words/fixes.ts';
 import { isTooOld, TOO_OLD_RISK_MESSAGE } from '../../membership/verdict/level.ts';
-import { hostName, hostState, hostArgument } from '../../membership/verdict/view.ts';
+import { hostArgument, hostName, hostState } from '../../membership/verdict/view.ts';
 import type { ProblemCheck } from './finding.ts';
 
 export const hostTooOldProblem: ProblemCheck<HostId> = (state, host) => {

@@ -10,7 +10,9 @@ const TRIES = 8;
 
 export const imageCheckProblem: ProblemCheck<ServiceReport> = (state, { service }) => {
   if (!asksForAutoUpdates(service)) return null;
-  const set = autoUpdateSets(state).find(({ members }) => members.find(asksForAutoUpdates)?.id === service.id);
+  const set = autoUpdateSets(state).find(
+    ({ members }) => members.find(asksForAutoUpdates)?.id === service.id,
+  );
   if (!set) return null;
   const info = autoUpdateInfo(state, set);
   const isBlocked = info.state === 'blocked';

@@ -2,7 +2,7 @@
 
 import { stackMates } from '../../auction/start-order/dependency-down.ts';
 import type { Fix, Problem } from '../../base/contract/problems.ts';
-import { PROBLEM_CURES } from '../../base/formats/cures.ts';
+import { MANUAL_FIXES } from '../../base/formats/cures.ts';
 import { groupProblems, problemsToFix } from '../../base/formats/problem-groups.ts';
 import { problemSubjectId } from '../../base/formats/problem-kinds.ts';
 import { compareByKey } from '../../base/formats/state.ts';
@@ -13,17 +13,17 @@ import { hostName, presentHosts } from '../../membership/verdict/view.ts';
 import { mutesOf } from '../../model/objects/mutes.ts';
 import { loadObjects } from '../../model/objects/store.ts';
 import { alertTargetType } from '../../model/objects/types/target.ts';
-import { isStopped, isOneOff, type Service } from '../../model/services/read.ts';
-import { allLostWrites } from '../../model/volumes/abandoned.ts';
+import { isOneOff, isStopped, type Service } from '../../model/services/read.ts';
+import { allAbandonedWrites } from '../../model/volumes/abandoned.ts';
 import { openStackFailovers } from '../../model/volumes/failovers.ts';
 import { type Domain, domainsOf } from '../../network/domains/routes.ts';
 import { publicZones } from '../../network/domains/zones/zone.ts';
 import { backupPlans } from '../backups/plans.ts';
 import { scheduledDrills } from '../clone/drills.ts';
 import { type ServiceReport, serviceReport } from '../queries/services.ts';
-import { consoleAccessProblem, domainAccessProblem, serviceAccessProblem } from './access.ts';
-import { withAddressHealth } from './address-health.ts';
-import { beganEmptyProblem, unsavedDataProblem } from './anonymous-data.ts';
+import { consoleAccessRuleProblem, domainAccessRuleProblem, serviceAccessRuleProblem } from './access.ts';
+import { withStackAddresses } from './address-health.ts';
+import { anonymousDataProblem, beganEmptyProblem } from './anonymous-data.ts';
 import { backupProblem } from './backups.ts';
 import { largePacketLossCheck, noHeartbeatsCheck, noLinkCheck } from './bad-paths.ts';
 import { noCallBackProblem, secondNatSiteProblem } from './behind-nat.ts';
@@ -38,7 +38,7 @@ import { engineDownProblem } from './engine-down.ts';
 import { failedOverProblem } from './failed-over.ts';
 import { failingStartsProblem } from './failing-starts.ts';
 import type { ProblemCheck } from './finding.ts';
-import { frozenTaskProblem } from './frozen.ts';
+import { fencedTaskProblem } from './frozen.ts';
 import { hostFailedProblem } from './host-failed.ts';
 import { hostFaultProblem } from './host-fault.ts';
 import { hostReplacedProblem } from './host-replaced.ts';
@@ -53,21 +53,21 @@ import { hostMemoryProblem } from './no-memory.ts';
 import { noSpareCapacityCheck } from './no-room.ts';
 import { notListeningProblem } from './not-listening.ts';
 import { oomKillProblem } from './out-of-memory.ts';
-import { outdatedFilesProblem } from './outdated-files.ts';
+import { outdatedMountsProblem } from './outdated-files.ts';
 import { overlayFaultCheck } from './overlay-fault.ts';
 import { failingPathProblem } from './path-fails.ts';
 import { proxyFaultProblem, proxyOverloadProblem } from './proxy-fault.ts';
 import { publicDnsProblem } from './public-dns.ts';
 import { hostRebootingProblem, rebootMutes } from './rebooting.ts';
 import { failingRequestsProblem } from './requests-fail.ts';
-import { splitMeshProblem } from './revocation.ts';
+import { removalDisputeProblem } from './revocation.ts';
 import { rolledBackProblem } from './rolled-back.ts';
 import { jobRunFailedProblem, jobRunStuckProblem } from './run-failed.ts';
 import { serverErrorProblem } from './server-error.ts';
 import { serviceConflictProblem } from './service-fault.ts';
 import { stackExpiresProblem } from './stack-expires.ts';
 import { standbyLateProblem } from './standby-late.ts';
-import { stoppedDataProblem } from './stopped-data.ts';
+import { stoppedDataGoneProblem } from './stopped-data.ts';
 import { alertTargetProblem } from './targets.ts';
 import { tasksMissingProblem } from './tasks-missing.ts';
 import { unencryptedHostProblem, unencryptedServiceProblem } from './unencrypted.ts';
@@ -87,15 +87,15 @@ const OF_HOSTS = {
   data: [dataDiskFullProblem],
   memory: [hostMemoryProblem],
   encryption: [unencryptedHostProblem],
-  agent: [splitMeshProblem, hostFaultProblem],
+  agent: [removalDisputeProblem, hostFaultProblem],
   version: [hostTooOldProblem],
   proxy: [proxyOverloadProblem, proxyFaultProblem],
   site: [noCallBackProblem, secondNatSiteProblem],
 };
 const OF_SERVICES = {
-  access: [serviceAccessProblem],
+  access: [serviceAccessRuleProblem],
   tasks: [
-    frozenTaskProblem,
+    fencedTaskProblem,
     waitsForDataProblem,
     jobRunStuckProblem,
     jobRunFailedProblem,
@@ -107,7 +107,7 @@ const OF_SERVICES = {
   ],
   undone: [lostJobWorkProblem],
   listening: [notListeningProblem],
-  files: [outdatedFilesProblem],
+  files: [outdatedMountsProblem],
   crashes: [slowCrashesProblem],
   paths: [failingPathProblem, serverErrorProblem],
   memory: [oomKillProblem],
@@ -115,24 +115,24 @@ const OF_SERVICES = {
   service: [serviceConflictProblem],
   standby: [standbyLateProblem, longSyncPauseProblem],
   emptied: [beganEmptyProblem],
-  unsaved: [unsavedDataProblem],
+  unsaved: [anonymousDataProblem],
   images: [imageCheckProblem],
   encryption: [unencryptedServiceProblem],
   expiry: [stackExpiresProblem],
   growth: [cannotGrowProblem],
 };
 const OF_STOPPED = {
-  tasks: [stoppedDataProblem],
+  tasks: [stoppedDataGoneProblem],
   standby: [standbyLateProblem],
   emptied: [beganEmptyProblem],
-  unsaved: [unsavedDataProblem],
+  unsaved: [anonymousDataProblem],
   expiry: [stackExpiresProblem],
 };
 const OF_DOMAINS = {
   certificate: [certificateProblem],
   routes: [domainRoutesProblem, failingRequestsProblem],
-  console: [consoleAccessProblem],
-  rule: [domainAccessProblem],
+  console: [consoleAccessRuleProblem],
+  rule: [domainAccessRuleProblem],
   outside: [domainUnreachableProblem],
 };
 const OF_ZONES = { zone: [publicDnsProblem] };
@@ -153,7 +153,7 @@ function findIn<T>(
     for (const check of checks) {
       const found = check(state, about);
       if (!found) continue;
-      const fixes = found.fixes ?? [manualFix(PROBLEM_CURES[found.kind])];
+      const fixes = found.fixes ?? [manualFix(MANUAL_FIXES[found.kind])];
       return { key: `${topic}:${id}`, subject, ...found, fixes };
     }
     return [];
@@ -161,7 +161,7 @@ function findIn<T>(
 }
 
 export const serviceProblems = (state: State, report: ServiceReport): Problem[] =>
-  withAddressHealth(
+  withStackAddresses(
     state,
     findIn(state, OF_SERVICES, report, report.info.id, { type: 'service', name: report.info.name }),
   );
@@ -197,7 +197,13 @@ export function listProblems(
     });
   const ofHosts = {
     ...OF_HOSTS,
-    host: [hostRebootingProblem, hostReplacedProblem, hostFailedProblem, noHeartbeatsCheck(state), hostSilentProblem],
+    host: [
+      hostRebootingProblem,
+      hostReplacedProblem,
+      hostFailedProblem,
+      noHeartbeatsCheck(state),
+      hostSilentProblem,
+    ],
     overlay: [overlayFaultCheck(state)],
     link: [noLinkCheck(state)],
     packets: [largePacketLossCheck(state)],
@@ -224,7 +230,7 @@ export function listProblems(
     ...openStackFailovers(state).flatMap((one) =>
       find(OF_FAILOVERS, one, one.id, { type: 'stack', name: one.stack }),
     ),
-    ...allLostWrites(state).flatMap((one) =>
+    ...allAbandonedWrites(state).flatMap((one) =>
       find(OF_LOST_WRITES, one, `${one.volume}/${one.host}`, { type: 'volume', name: one.volume }),
     ),
     ...scheduledDrills(state).flatMap((one) =>
@@ -234,5 +240,5 @@ export function listProblems(
       find(OF_TARGETS, one, one.id, { type: 'target', name: one.name }),
     ),
   ];
-  return withAddressHealth(state, withCauses(state, problems.filter(isWanted).sort(compareByKey), reports));
+  return withStackAddresses(state, withCauses(state, problems.filter(isWanted).sort(compareByKey), reports));
 }

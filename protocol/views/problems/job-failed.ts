@@ -5,7 +5,14 @@ import { manualFix } from '../../base/words/fixes.ts';
 import { rollbackFix } from '../../base/words/rollback.ts';
 import { restoreFixes } from '../backups/before-release.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { type ProblemCheck, type NonEmptyFixes, DEPLOY_AGAIN_FIX, severityOf, shoalCommand, taskStateText } from './finding.ts';
+import {
+  DEPLOY_AGAIN_FIX,
+  type NonEmptyFixes,
+  type ProblemCheck,
+  severityOf,
+  shoalCommand,
+  taskStateText,
+} from './finding.ts';
 import { missingTasks } from './late.ts';
 import { failingReleaseFixes } from './rollback-offer.ts';
 

@@ -2,14 +2,20 @@
 
 import { manualFix } from '../../base/words/fixes.ts';
 import { formatUtc } from '../../base/words/volume-info.ts';
-import { hostName, hostArgument } from '../../membership/verdict/view.ts';
-import type { LostWrites } from '../../model/volumes/abandoned.ts';
-import { type ProblemCheck, type NonEmptyFixes, shoalCommand } from './finding.ts';
+import { hostArgument, hostName } from '../../membership/verdict/view.ts';
+import type { AbandonedWrites } from '../../model/volumes/abandoned.ts';
+import { type NonEmptyFixes, type ProblemCheck, shoalCommand } from './finding.ts';
 
-export const lostWritesProblem: ProblemCheck<LostWrites> = (state, { volume, host, at, wroteUntil, keptIn }) => {
+export const lostWritesProblem: ProblemCheck<AbandonedWrites> = (
+  state,
+  { volume, host, at, wroteUntil, keptIn },
+) => {
   const name = hostName(state, host);
   const word = hostArgument(state, host);
-  const back = keptIn === volume ? shoalCommand('volume', 'use', volume, word) : shoalCommand('volume', 'revert', keptIn);
+  const back =
+    keptIn === volume
+      ? shoalCommand('volume', 'use', volume, word)
+      : shoalCommand('volume', 'revert', keptIn);
   const save = shoalCommand('volume', 'backup', keptIn, '--host', word);
   const fixes: NonEmptyFixes = [
     manualFix(`save the copy of ${name} with \`${save} > FILE\``),

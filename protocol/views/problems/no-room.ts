@@ -15,11 +15,16 @@ const words = text(MAX_SHORTAGE_TEXT_LENGTH);
 const shortage = object({ service: text(80), task: words, host: words, why: nullable(words) });
 export type RoomShortage = ReturnType<typeof shortage>;
 
-export const SHORTAGE_MEMORY: DutyMemorySpec<RoomShortage[]> = { type: 'room', shape: list(shortage, MAX_SHORTAGES) };
+export const SHORTAGE_MEMORY: DutyMemorySpec<RoomShortage[]> = {
+  type: 'room',
+  shape: list(shortage, MAX_SHORTAGES),
+};
 
 /** Reads the shortages once, and returns the check for all services. */
 export function noSpareCapacityCheck(state: State): ProblemCheck<ServiceReport> {
-  const all = meshIfAlerting(state).flatMap((mesh) => readDuty(state.table, SHORTAGE_MEMORY, mesh)?.memory ?? []);
+  const all = meshIfAlerting(state).flatMap(
+    (mesh) => readDuty(state.table, SHORTAGE_MEMORY, mesh)?.memory ?? [],
+  );
   return (_, { service }) => {
     const found = all.find((one) => one.service === service.id);
     if (!found) return null;

@@ -7,7 +7,7 @@ import type { State } from '../../base/state.ts';
 import { formatBytes } from '../../base/text/bytes.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { type ProblemCheck, alertEndText, shoalCommand } from './finding.ts';
+import { alertEndText, type ProblemCheck, shoalCommand } from './finding.ts';
 
 const HOUR_MS = 3_600_000;
 

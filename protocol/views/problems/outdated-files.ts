@@ -25,7 +25,7 @@ export function outdatedPaths(state: State, service: Service, areMounted: boolea
   return unseen.map(({ path, host }) => `${path} on ${hostName(state, host)}`);
 }
 
-export const outdatedFilesProblem: ProblemCheck<ServiceReport> = (state, { service }) => {
+export const outdatedMountsProblem: ProblemCheck<ServiceReport> = (state, { service }) => {
   const paths = outdatedPaths(state, service, true);
   if (paths.length === 0) return null;
   const up = shoalCommand('compose', '-p', service.stack ?? '', 'up', '-d');

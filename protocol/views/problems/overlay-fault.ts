@@ -3,17 +3,17 @@
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { WIREGUARD_PORT } from '../../base/words/encryption.ts';
+import { publicIpOf } from '../../membership/verdict/reachability.ts';
 import { isSameSite } from '../../membership/verdict/sites.ts';
 import { hostBody, hostName, liveHosts } from '../../membership/verdict/view.ts';
-import { publicIpOf } from '../../membership/verdict/reachability.ts';
 import { cannotEncryptText } from '../../network/overlay/changeover.ts';
 import { wireGuardOf } from '../../network/overlay/encryption.ts';
 import { reporterNames } from './bad-paths.ts';
 import { type ProblemCheck, shoalCommand } from './finding.ts';
-import { type BrokenHostPath, brokenHostPaths } from './reports.ts';
+import { type UnreachedHostReport, unreachedHostReports } from './reports.ts';
 
 export function overlayFaultCheck(state: State): ProblemCheck<HostId> {
-  const all = brokenHostPaths(state).filter(({ isSilent }) => !isSilent);
+  const all = unreachedHostReports(state).filter(({ isSilent }) => !isSilent);
   const about = {
     kind: 'overlay-fault',
     severity: 'critical',
@@ -43,7 +43,7 @@ export function overlayFaultCheck(state: State): ProblemCheck<HostId> {
   };
 }
 
-function tunnelText(state: State, { by, host, domains }: BrokenHostPath): string {
+function tunnelText(state: State, { by, host, domains }: UnreachedHostReport): string {
   const reporter = hostName(state, by);
   const text = `the tunnel between ${reporter} and ${hostName(state, host)} is down`;
   return domains ? `${text}, so ${reporter} cannot serve ${domains}` : text;

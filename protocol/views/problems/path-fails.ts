@@ -4,7 +4,7 @@ import { rollbackFix } from '../../base/words/rollback.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { failingPathOf, requestPathText } from '../trial/failing-path.ts';
 import { versionText } from '../trial/info.ts';
-import { type ProblemCheck, alertEndText, DEPLOY_AGAIN_FIX, shoalCommand } from './finding.ts';
+import { alertEndText, DEPLOY_AGAIN_FIX, type ProblemCheck, shoalCommand } from './finding.ts';
 import { rollbackOffer } from './rollback-offer.ts';
 
 export const failingPathProblem: ProblemCheck<ServiceReport> = (state, { service }) => {

@@ -8,7 +8,7 @@ import {
   proxyHosts,
   publicAddressesOf,
 } from '../../network/domains/zones/hosts.ts';
-import { publicZoneMemory, zoneDutyStatus, type PublicZone } from '../../network/domains/zones/zone.ts';
+import { type PublicZone, publicZoneMemory, zoneDutyStatus } from '../../network/domains/zones/zone.ts';
 import { NO_PUBLIC_ADDRESS_FAULT } from '../queries/zones.ts';
 import { type ProblemCheck, shoalCommand } from './finding.ts';
 

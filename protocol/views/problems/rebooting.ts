@@ -12,16 +12,16 @@ import { shortList } from '../../base/text/few-of.ts';
 import type { Millis } from '../../base/time.ts';
 import { claimsOfHost } from '../../membership/verdict/endpoints.ts';
 import {
-  msSinceReboot,
   expectedShutdown,
   msSince,
+  msSinceReboot,
   REBOOT_ALLOWANCE_MS,
-  REBOOT_RECOVERY_MS,
+  START_AFTER_REBOOT_MS,
 } from '../../membership/verdict/shutdown.ts';
 import { hostBody, hostName, hostState, isDrained, presentHosts } from '../../membership/verdict/view.ts';
-import { isStopped, isGlobal, hasJobMode, type Service } from '../../model/services/read.ts';
+import { hasJobMode, isGlobal, isStopped, type Service } from '../../model/services/read.ts';
 import { recordedFailovers } from '../../model/volumes/aside.ts';
-import { volumeHome, isCopySuperseded } from '../../model/volumes/home.ts';
+import { isCopySuperseded, volumeHome } from '../../model/volumes/home.ts';
 import { latestHomeRow } from '../../model/volumes/home-row.ts';
 import { standbyPlan, standbysOf } from '../../model/volumes/standbys.ts';
 import { domainsOf } from '../../network/domains/routes.ts';
@@ -57,7 +57,8 @@ function waitingText(state: State, host: HostId): string {
   const volumes = [...copied].filter((volume) => volumeHome(state, volume) === host).sort();
   if (volumes.length === 0) return waits;
   const behind = volumes.filter((volume) => !standbysOf(state, volume).some(({ isFinal }) => isFinal));
-  if (behind.length > 0) return `${waits}, and the standby of ${shortList(behind, 4)} may lack the last writes`;
+  if (behind.length > 0)
+    return `${waits}, and the standby of ${shortList(behind, 4)} may lack the last writes`;
   return `${waits}, and the standby of ${shortList(volumes, 4)} has every write`;
 }
 
@@ -66,7 +67,9 @@ function mayWriteUnseen(state: State, host: HostId): boolean {
   if (isDrained(state, host)) return false;
   return recordedFailovers(state).some(
     ({ volume, fromId }) =>
-      fromId === host && isCopySuperseded(state, volume, host) && !latestHomeRow(state.table, volume)?.awaitsLease,
+      fromId === host &&
+      isCopySuperseded(state, volume, host) &&
+      !latestHomeRow(state.table, volume)?.awaitsLease,
   );
 }
 
@@ -94,7 +97,7 @@ function endOfExcuse(state: State, host: HostId): Millis | undefined {
   const shutdown = hostBody(state, host)?.shutdown;
   const isFailed = hostState(state, host) === 'failed';
   if (shutdown?.backAt !== undefined) {
-    const recoveryMs = isFailed ? UNHEARD_MS : REBOOT_RECOVERY_MS;
+    const recoveryMs = isFailed ? UNHEARD_MS : START_AFTER_REBOOT_MS;
     const leftMs = recoveryMs - msSinceReboot(state, host);
     return leftMs > 0 ? secondIn(state, leftMs) : undefined;
   }
@@ -129,7 +132,9 @@ function lateStandbysOf(state: State, host: HostId): string[] {
     volumeHome(state, volume) === host ||
     standbyPlan(state, volume)?.keepers.includes(host) === true ||
     standbysOf(state, volume).some((one) => one.host === host);
-  const services = [...state.services.values()].filter((one) => volumesWantingStandby(state, one).some(takesPart));
+  const services = [...state.services.values()].filter((one) =>
+    volumesWantingStandby(state, one).some(takesPart),
+  );
   return services.map(({ id }) => `copies:${id}`);
 }
 
@@ -144,7 +149,8 @@ export function rebootMutes(state: State): (kind: ProblemKind, id: string) => Mi
     if (until === undefined) continue;
     if (state.wall < until) mute(explainedBy(state, host), until);
     // A standby host is replaced only when its time is up, and the next one needs a while for its copy.
-    if (state.wall < until + REBOOT_RECOVERY_MS) mute(lateStandbysOf(state, host), until + REBOOT_RECOVERY_MS);
+    if (state.wall < until + START_AFTER_REBOOT_MS)
+      mute(lateStandbysOf(state, host), until + START_AFTER_REBOOT_MS);
   }
   return (kind, id) => ends.get(`${PROBLEM_KINDS[kind].reboot}:${id}`);
 }

@@ -7,15 +7,20 @@ import { shorten } from '../../base/text/shorten.ts';
 import type { Millis } from '../../base/time.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { disputeTexts } from '../../gossip/removed.ts';
-import { isObserver } from '../../membership/verdict/accuse.ts';
+import { observesHost } from '../../membership/verdict/accuse.ts';
+import { duplicateKeyWarning } from '../../membership/verdict/duplicate-key.ts';
 import { hasProxy } from '../../membership/verdict/proxies.ts';
 import { publishHost } from '../../membership/verdict/self.ts';
-import { duplicateKeyWarning } from '../../membership/verdict/duplicate-key.ts';
-import { hostBody, hostName, liveHosts, directPeers } from '../../membership/verdict/view.ts';
+import { directPeers, hostBody, hostName, liveHosts } from '../../membership/verdict/view.ts';
 import { blockLeasesOf } from '../../model/leases.ts';
 import { changedPathsForRecord } from '../../reconcile/containers/project-paths.ts';
-import { MAX_REPORTED_LINKS, MAX_HOST_FAULT_LENGTH, MAX_HOST_FAULTS, type UnreachedHost } from '../../rows/records/host.ts';
-import { domainsViaDeadTunnel } from '../queries/tunnels.ts';
+import {
+  MAX_HOST_FAULT_LENGTH,
+  MAX_HOST_FAULTS,
+  MAX_REPORTED_LINKS,
+  type UnreachedHost,
+} from '../../rows/records/host.ts';
+import { domainsViaUnreachedSite } from '../queries/tunnels.ts';
 
 /** The delay before an unreached host is reported. By then a dead host counts as failed and a returned one is reached, so neither costs a write. */
 const REPORT_MS = 15_000;
@@ -36,18 +41,22 @@ export function publishLocalFaults(state: State): void {
 }
 
 const linesToRecord = (lines: string[]): string[] | undefined =>
-  lines.length > 0 ? lines.slice(0, MAX_HOST_FAULTS).map((line) => shorten(line, MAX_HOST_FAULT_LENGTH)) : undefined;
+  lines.length > 0
+    ? lines.slice(0, MAX_HOST_FAULTS).map((line) => shorten(line, MAX_HOST_FAULT_LENGTH))
+    : undefined;
 
 function unreachedHosts(state: State): UnreachedHost[] {
   const { silentSince, lostSince } = state.membership;
   const silentNow = directPeers(state).flatMap(([host, { silentMs }]) =>
-    silentMs > 0 && isObserver(state, host) ? host : [],
+    silentMs > 0 && observesHost(state, host) ? host : [],
   );
-  const lostNow = state.network.up?.lost.flatMap((block) => blockLeasesOf(state).holders.get(block)?.host ?? []);
+  const lostNow = state.network.up?.lost.flatMap(
+    (block) => blockLeasesOf(state).holders.get(block)?.host ?? [],
+  );
   const silent = lasting(state, silentSince, silentNow);
   const lost = lasting(state, lostSince, lostNow ?? []);
   return [...new Set([...silent, ...lost])].slice(0, MAX_REPORTED_LINKS).map((host) => {
-    const names = hasProxy(state, state.self) ? domainsViaDeadTunnel(state, host) : [];
+    const names = hasProxy(state, state.self) ? domainsViaUnreachedSite(state, host) : [];
     const domains = names.length > 0 ? shorten(shortList(names), MAX_HOST_FAULT_LENGTH) : undefined;
     return { host, isSilent: silent.includes(host), domains };
   });
@@ -61,10 +70,10 @@ function lasting(state: State, since: Map<HostId, Millis>, hosts: HostId[]): Hos
   return [...since].flatMap(([host, at]) => (state.now - at >= REPORT_MS ? host : []));
 }
 
-export type BrokenHostPath = UnreachedHost & { by: HostId };
+export type UnreachedHostReport = UnreachedHost & { by: HostId };
 
 /** Lists the reported paths between live hosts, in the same order on every host. */
-export function brokenHostPaths(state: State): BrokenHostPath[] {
+export function unreachedHostReports(state: State): UnreachedHostReport[] {
   const live = liveHosts(state).toSorted();
   return live
     .flatMap((by) => hostBody(state, by)?.unreached?.map((report) => ({ ...report, by })) ?? [])

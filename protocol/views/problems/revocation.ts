@@ -4,7 +4,7 @@ import type { HostId } from '../../base/identity.ts';
 import { hostBody, hostName, hostState } from '../../membership/verdict/view.ts';
 import { type ProblemCheck, shoalCommand } from './finding.ts';
 
-export const splitMeshProblem: ProblemCheck<HostId> = (state, host) => {
+export const removalDisputeProblem: ProblemCheck<HostId> = (state, host) => {
   const texts = hostBody(state, host)?.disputes ?? [];
   if (texts.length === 0 || hostState(state, host) === 'failed') return null;
   return {

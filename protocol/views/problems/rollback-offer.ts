@@ -11,7 +11,12 @@ import { fileUses } from '../../model/files/uses.ts';
 import { loadObject } from '../../model/objects/store.ts';
 import { type StoredDeploy, stackDeploysType } from '../../model/objects/types/stack-deploys.ts';
 import { hasDeferredRemovals } from '../../model/services/deferred.ts';
-import { isSameSetup, lastWorking, type ServiceVersion, serviceVersions } from '../../model/services/history.ts';
+import {
+  isSameSetup,
+  lastWorking,
+  type ServiceVersion,
+  serviceVersions,
+} from '../../model/services/history.ts';
 import { skipFailedVersions } from '../../model/services/last-working.ts';
 import type { Service } from '../../model/services/read.ts';
 import { isJobOrHasEnded } from '../queries/runs-once.ts';
@@ -19,8 +24,14 @@ import { isVersionRolledBack, stackServices } from '../queries/stacks.ts';
 import { updateInfo } from '../queries/update.ts';
 import { hasFailedUpdate } from '../queries/update-outcome.ts';
 import { repeatedCrashes } from '../trial/crashes.ts';
-import { askedNumber, deploysToUndo, firstOfSeveral, type Touched, touchedBy } from './deploys-to-undo.ts';
-import { type NonEmptyFixes, DEPLOY_AGAIN_FIX } from './finding.ts';
+import {
+  askedVersionNumber,
+  combinedChanges,
+  type DeployedChange,
+  deploysToUndo,
+  firstUndoneDeploy,
+} from './deploys-to-undo.ts';
+import { DEPLOY_AGAIN_FIX, type NonEmptyFixes } from './finding.ts';
 
 const NEW_MS = 24 * 3_600_000;
 
@@ -31,10 +42,11 @@ export function rollbackOffer(state: State, service: Service): RollbackOffer | n
   // The rollback of a job would run its previous version on the present data.
   const good = isDeployJob(state, service) || next?.spec ? undefined : lastSound(state, service);
   const previous = former.at(-1);
-  const isOlder = good && previous && good.number !== skipFailedVersions(state.table, service.id, previous).number;
+  const isOlder =
+    good && previous && good.number !== skipFailedVersions(state.table, service.id, previous).number;
   if (stack !== null) {
     const deploys = deploysToUndo(state, stack);
-    const firstDeploy = firstOfSeveral(deploys);
+    const firstDeploy = firstUndoneDeploy(deploys);
     const change = changeBy(state, deploys, service, stack);
     if (change === 'settings' || (change === 'joint' && (back || firstDeploy || !isOlder)))
       return { ...stackOffer(state, stack), ...(firstDeploy && { firstDeploy }) };
@@ -94,7 +106,7 @@ function changeBy(
     const isOfVersion = hasFailedUpdate(state, service) || repeatedCrashes(state, service)?.isOfRelease;
     return hasSettings && !isOfVersion && (versions.at(-1)?.at ?? 0) <= last.at ? 'settings' : 'none';
   }
-  if (askedNumber(state, service) !== deployed) return 'none';
+  if (askedVersionNumber(state, service) !== deployed) return 'none';
   const members = stackServices(state, stack);
   const isKeeping = members.some(({ deferred }) => deferred && hasDeferredRemovals(deferred));
   const isBack = service.back !== undefined && !service.next?.spec;
@@ -103,7 +115,7 @@ function changeBy(
 }
 
 /** True for a new service, a job, and a service that is back already. A rollback of the stack does nothing for these. */
-function staysAsItIs(state: State, { id, result }: Touched, members: readonly Service[]): boolean {
+function staysAsItIs(state: State, { id, result }: DeployedChange, members: readonly Service[]): boolean {
   const service = state.services.get(id);
   if (!service || service.next?.spec) return false;
   return result === 'created' || service.back !== undefined || isJobOrHasEnded(state, service, members);
@@ -138,7 +150,7 @@ export function describeMixedReleases(state: State, { id, stack }: Service): str
   if (stack === null) return '';
   const deploys = deploysToUndo(state, stack);
   const last = loadObject(state, stackDeploysType, stack)?.at(-1);
-  const touched = firstOfSeveral(deploys) ? touchedBy(deploys) : (last?.services ?? []);
+  const touched = firstUndoneDeploy(deploys) ? combinedChanges(deploys) : (last?.services ?? []);
   if (!touched.some((one) => one.id === id && one.versions)) return '';
   const ahead = touched.filter((one) => {
     const other = state.services.get(one.id);

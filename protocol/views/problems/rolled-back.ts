@@ -4,8 +4,8 @@ import { hlcOfStamp } from '../../base/time.ts';
 import { rollbackFix } from '../../base/words/rollback.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { undoneStackChange } from '../trial/withdrawn.ts';
-import { type ProblemCheck, DEPLOY_AGAIN_FIX, shoalCommand } from './finding.ts';
-import { rollbackOffer, describeMixedReleases } from './rollback-offer.ts';
+import { DEPLOY_AGAIN_FIX, type ProblemCheck, shoalCommand } from './finding.ts';
+import { describeMixedReleases, rollbackOffer } from './rollback-offer.ts';
 
 export const rolledBackProblem: ProblemCheck<ServiceReport> = (state, { service, info }) => {
   const { back, auto } = service;

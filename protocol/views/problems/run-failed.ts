@@ -10,7 +10,7 @@ import { scheduleNow } from '../../model/schedules/ticks.ts';
 import { isGlobal } from '../../model/services/read.ts';
 import { jobRunInfo, whySlotWaits } from '../queries/jobs.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { type ProblemCheck, type NonEmptyFixes, shoalCommand } from './finding.ts';
+import { type NonEmptyFixes, type ProblemCheck, shoalCommand } from './finding.ts';
 
 /** A task that is due may take this long to begin. */
 const START_MS = 60_000;
@@ -56,7 +56,9 @@ const ENDS: Partial<Record<ScheduledRun['result'], string>> = {
 
 export const jobRunFailedProblem: ProblemCheck<ServiceReport> = (state, { service }) => {
   if (!service.schedule) return null;
-  const ended = scheduledRuns(state, service, scheduleNow(state)).filter(({ result }) => result !== 'running');
+  const ended = scheduledRuns(state, service, scheduleNow(state)).filter(
+    ({ result }) => result !== 'running',
+  );
   const ofSlots = Map.groupBy(ended, ({ index }) => index);
   const failed = specifiedSlots(state, service)
     .flatMap((slot) => {

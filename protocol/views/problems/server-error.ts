@@ -42,7 +42,8 @@ export const serverErrorProblem: ProblemCheck<ServiceReport> = (state, { service
   const isOfOwnRelease =
     failed.before && passesHealthCheck(failed.before) && latestReleaseId(service) === latestRelease(stack);
   const check =
-    isOfOwnRelease && `once the page works again, \`${checkSettingText(service, failed.page)}\` stops such releases`;
+    isOfOwnRelease &&
+    `once the page works again, \`${checkSettingText(service, failed.page)}\` stops such releases`;
   const latest = stack.find((one) => latestReleaseId(one) === latestRelease(stack)) ?? service;
   return {
     kind: 'server-error',

@@ -1,6 +1,6 @@
 /** A stack expires within a day (rule A9). Its first service has the problem. A stack that lives no longer than a day has none. */
 import { loadObject } from '../../model/objects/store.ts';
-import { stackVolumesType } from '../../model/objects/types/stack-volumes.ts';
+import { createdVolumesType } from '../../model/objects/types/stack-volumes.ts';
 import { scheduleNow } from '../../model/schedules/ticks.ts';
 import { utcMinuteText } from '../queries/domains.ts';
 import type { ServiceReport } from '../queries/services.ts';
@@ -10,8 +10,13 @@ import { type ProblemCheck, shoalCommand } from './finding.ts';
 export const EXPIRY_NOTICE_MS = 86_400_000;
 
 export const stackExpiresProblem: ProblemCheck<ServiceReport> = (state, { service: { stack, id } }) => {
-  const expiry = stack === null ? null : loadObject(state, stackVolumesType, stack)?.expiry;
-  if (stack === null || !expiry || expiry.forMs <= EXPIRY_NOTICE_MS || scheduleNow(state) < expiry.at - EXPIRY_NOTICE_MS)
+  const expiry = stack === null ? null : loadObject(state, createdVolumesType, stack)?.expiry;
+  if (
+    stack === null ||
+    !expiry ||
+    expiry.forMs <= EXPIRY_NOTICE_MS ||
+    scheduleNow(state) < expiry.at - EXPIRY_NOTICE_MS
+  )
     return null;
   if (stackServices(state, stack)[0]?.id !== id) return null;
   return {

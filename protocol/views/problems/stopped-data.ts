@@ -21,7 +21,7 @@ function whyGone(state: State, volume: string): string | null {
     : `is on ${hostName(state, home)}, which is gone`;
 }
 
-export const stoppedDataProblem: ProblemCheck<ServiceReport> = (state, { service }) => {
+export const stoppedDataGoneProblem: ProblemCheck<ServiceReport> = (state, { service }) => {
   for (const volume of serviceVolumes(state, service)) {
     const why = whyGone(state, volume);
     if (why === null) continue;

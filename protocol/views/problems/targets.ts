@@ -14,7 +14,8 @@ export const MESH_SUBJECT: DutySubject = { name: 'mesh', id: '' };
 const TRIES = 6;
 
 /** Returns the mesh as a duty's subject, but only if it has an alert target. Without one, nobody would get the result. */
-export const meshIfAlerting = (state: State): DutySubject[] => (loadObjects(state, alertTargetType).length > 0 ? [MESH_SUBJECT] : []);
+export const meshIfAlerting = (state: State): DutySubject[] =>
+  loadObjects(state, alertTargetType).length > 0 ? [MESH_SUBJECT] : [];
 
 export const alertTargetProblem: ProblemCheck<DutySubject> = ({ table }, subject) => {
   const failure = dutyTurns(table, DELIVERY_DUTY_TYPE, subject)[0]?.body.failure;

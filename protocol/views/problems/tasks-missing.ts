@@ -8,7 +8,14 @@ import { isGlobal, type Service } from '../../model/services/read.ts';
 import { volumeToFailOver } from '../../model/volumes/standbys.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { failoverFixes } from './data-fixes.ts';
-import { type ProblemCheck, type NonEmptyFixes, runningCountText, severityOf, shoalCommand, taskStateText } from './finding.ts';
+import {
+  type NonEmptyFixes,
+  type ProblemCheck,
+  runningCountText,
+  severityOf,
+  shoalCommand,
+  taskStateText,
+} from './finding.ts';
 import { isTaskLate, missingTasks } from './late.ts';
 
 /** The host of its data may be alive and yet unable to run the task, as with a full disk. A standby is then a way out. */

@@ -5,7 +5,11 @@ import type { TaskInfo } from '../../base/contract/services.ts';
 import { slotOf } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import type { Service } from '../../model/services/read.ts';
-import { hasHealthyReplica, type UnhealthyKeepReason, whyUnhealthyStays } from '../../reconcile/containers/unhealthy.ts';
+import {
+  hasHealthyReplica,
+  type UnhealthyKeepReason,
+  whyUnhealthyStays,
+} from '../../reconcile/containers/unhealthy.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import type { ServiceReport } from '../queries/services.ts';
 import { type ProblemCheck, severityOf, shoalCommand, taskStateText } from './finding.ts';
@@ -25,7 +29,11 @@ export const unhealthyTaskProblem: ProblemCheck<ServiceReport> = (state, report)
   const fault = (whose: string): string =>
     task.hasHealthCheck ? `failing ${whose} health check` : 'not listening';
   const whyLeft = whyLeftRunning(state, service, task);
-  const restart = { command: shoalCommand('restart', service.name), does: 'replaces the containers', loses: null };
+  const restart = {
+    command: shoalCommand('restart', service.name),
+    does: 'replaces the containers',
+    loses: null,
+  };
   return {
     kind: 'unhealthy',
     severity: severityOf(info),

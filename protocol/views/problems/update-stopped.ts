@@ -7,9 +7,17 @@ import { blockedUpdateFixes, blockedUpdateMessage } from '../../base/words/held-
 import { rollbackFix } from '../../base/words/rollback.ts';
 import { restoreFixes } from '../backups/before-release.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { type ProblemCheck, type NonEmptyFixes, DEPLOY_AGAIN_FIX, runningCountText, severityOf, shoalCommand, taskStateText } from './finding.ts';
+import {
+  DEPLOY_AGAIN_FIX,
+  type NonEmptyFixes,
+  type ProblemCheck,
+  runningCountText,
+  severityOf,
+  shoalCommand,
+  taskStateText,
+} from './finding.ts';
 import { isTaskHindered } from './late.ts';
-import { rollbackOffer, describeMixedReleases } from './rollback-offer.ts';
+import { describeMixedReleases, rollbackOffer } from './rollback-offer.ts';
 
 function adviceOf(state: State, { service, info }: ServiceReport) {
   // If the rollback itself has stopped, another one would lead back to the release that failed.

@@ -7,17 +7,17 @@ import { type Slot, slotOf } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { isDrained, liveHosts } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
-import { volumeBestRecoveredByFailover } from '../../model/volumes/advice.ts';
+import { volumeBestFailedOver } from '../../model/volumes/advice.ts';
 import { failoverArgOfVolume } from '../../model/volumes/failover-name.ts';
 import { whyTwoWriters } from '../../model/volumes/handover.ts';
-import { volumeHome, homesOnOtherHosts } from '../../model/volumes/home.ts';
+import { homesOnOtherHosts, volumeHome } from '../../model/volumes/home.ts';
 import { lostVolumesOf } from '../../model/volumes/lost.ts';
 import { slotVolumes } from '../../model/volumes/of-slot.ts';
 import { firstVolumeToRecover } from '../../model/volumes/recoveries.ts';
 import { bestStandby, isFailoverDue, volumeToFailOver } from '../../model/volumes/standbys.ts';
 import type { ServiceReport } from '../queries/services.ts';
-import { anonymousAdvice, dataHostsOfTask, bringHostBackFix, recoveryAdvice } from './data-fixes.ts';
-import { type ProblemCheck, type NonEmptyFixes, severityOf, shoalCommand, taskStateText } from './finding.ts';
+import { anonymousAdvice, bringHostBackFix, dataHostsOfTask, recoveryAdvice } from './data-fixes.ts';
+import { type NonEmptyFixes, type ProblemCheck, severityOf, shoalCommand, taskStateText } from './finding.ts';
 import { missingTasks } from './late.ts';
 
 const isUnusable = (state: State, home: HostId | null): boolean =>
@@ -37,7 +37,7 @@ export const waitsForDataProblem: ProblemCheck<ServiceReport> = (state, report) 
   if (!first) return null;
   const slot = slotOf(service.id, first.slot);
   const isAway = homesOnOtherHosts(state, service, slot, '').some((home) => !liveHosts(state).includes(home));
-  const copied = isAway ? volumeBestRecoveredByFailover(state, slot) : undefined;
+  const copied = isAway ? volumeBestFailedOver(state, slot) : undefined;
   const { fixes, notes } = adviceFor(state, service, slot);
   const done = 'shoal does not start it on another host, where its volume would be empty';
   return {

@@ -5,10 +5,10 @@ import type { AutoUpdateInfo } from '../../base/contract/auto-update.ts';
 import { formatInterval } from '../../base/formats/auto-update.ts';
 import type { State } from '../../base/state.ts';
 import { isoText, MAX_DATE_MS } from '../../base/time.ts';
-import { readImageCheck, type LastImageCheck } from '../../model/autoupdate/checks.ts';
+import { type LastImageCheck, readImageCheck } from '../../model/autoupdate/checks.ts';
 import { restartingDependants } from '../../model/autoupdate/followers.ts';
 import { hasImageDigest, whyDigestRefused } from '../../model/autoupdate/refused.ts';
-import { updateSetFault, type AutoUpdateSet, autoUpdateSets } from '../../model/autoupdate/sets.ts';
+import { type AutoUpdateSet, autoUpdateSets, updateSetFault } from '../../model/autoupdate/sets.ts';
 import type { Service } from '../../model/services/read.ts';
 import { updateInfo } from './update.ts';
 

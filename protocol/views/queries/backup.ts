@@ -1,7 +1,7 @@
 /** Lists the desired state as objects that commands can create again: the main part of a backup. */
 
 import { succeededAt } from '../../auction/jobs/once.ts';
-import type { HostInBackup, ServiceInBackup, VolumeInBackup, NetworkInput } from '../../base/contract/api.ts';
+import type { HostInBackup, NetworkInput, ServiceInBackup, VolumeInBackup } from '../../base/contract/api.ts';
 import { slotService } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { hostName, knownHosts, operatorLabels } from '../../membership/verdict/view.ts';
@@ -17,7 +17,7 @@ import { homeWithData } from '../../model/volumes/home.ts';
 import { volumeHostnames } from '../../model/volumes/hostnames.ts';
 import { isLostGivenUpSince, lostHomeMarker } from '../../model/volumes/lost.ts';
 import { anonymousUseOf, storedSharing } from '../../model/volumes/of-slot.ts';
-import { predecessorIdsOf } from '../../model/volumes/writers.ts';
+import { formerWriterIdsOf } from '../../model/volumes/writers.ts';
 import type { RowEntry } from '../../rows/records/kind.ts';
 import { entriesOf, latestEntry } from '../../rows/records/table.ts';
 import { volumeRowId } from '../../rows/records/volume.ts';
@@ -35,7 +35,7 @@ export function servicesForBackup(state: State): ServiceInBackup[] {
       const { id, name, spec } = service;
       const set = sets.find(({ members }) => members.includes(service));
       const refused = set ? refusedDigests(state, set, service) : [];
-      const succeeds = predecessorIdsOf(state, id).flatMap((other) => state.services.get(other)?.name ?? []);
+      const succeeds = formerWriterIdsOf(state, id).flatMap((other) => state.services.get(other)?.name ?? []);
       const anonymous = [
         ...new Set(inUse.flatMap(({ slot, path }) => (slotService(slot) === id ? path : []))),
       ];
@@ -62,7 +62,9 @@ export const hostsForBackup = (state: State): HostInBackup[] =>
       id: host,
       name: hostName(state, host),
       availability: availabilityOf(state, host),
-      ...(latestEntry(state.table, 'node', host, 'availability')?.body.value === 'pause' && { isPaused: true }),
+      ...(latestEntry(state.table, 'node', host, 'availability')?.body.value === 'pause' && {
+        isPaused: true,
+      }),
       labels: operatorLabels(state, host),
       stamp: stampOf(entriesOf(state.table, 'node', host)),
     }));

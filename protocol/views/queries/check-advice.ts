@@ -4,10 +4,11 @@ import { isPageServed, type PageResponse } from '../../base/formats/probed.ts';
 import type { State } from '../../base/state.ts';
 import type { Service } from '../../model/services/read.ts';
 import { routedPorts } from '../../model/services/routes.ts';
-import { type PageTarget, frontPagesOf } from './front-pages.ts';
+import { frontPagesOf, type PageTarget } from './front-pages.ts';
 import { probeResults } from './probed.ts';
 
-export const passesHealthCheck = (answer: PageResponse): boolean => isPageServed(answer) && answer.status < 400;
+export const passesHealthCheck = (answer: PageResponse): boolean =>
+  isPageServed(answer) && answer.status < 400;
 
 export const checkSettingText = ({ spec }: Service, { port, path }: PageTarget): string =>
   `x-shoal: {check: ${port === routedPorts(spec)[0] ? '' : port}${path}}`;

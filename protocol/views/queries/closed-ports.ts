@@ -12,14 +12,14 @@ import { MAX_LISTEN_PORTS } from '../../base/reasons/reason.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
 import { shellQuote } from '../../base/text/shell-word.ts';
-import { nanosToMs, type Millis } from '../../base/time.ts';
+import { type Millis, nanosToMs } from '../../base/time.ts';
 import { clampToPast } from '../../membership/verdict/past.ts';
 import { isRollback } from '../../model/services/history.ts';
 import { isOnMeshNetwork } from '../../model/services/options/network-mode.ts';
 import { hasCustomRuntime } from '../../model/services/options/runtime.ts';
 import { portsOf, type Service } from '../../model/services/read.ts';
 import { routesOf } from '../../model/services/routes.ts';
-import { manualDomains } from '../../network/domains/routes.ts';
+import { commandDomains } from '../../network/domains/routes.ts';
 import { type ProbedTask, probedTasks } from './probed.ts';
 
 /** A program that listens nowhere yet may only be slow. */
@@ -51,7 +51,8 @@ export function closedPorts(state: State, service: Service, views?: SlotView[]):
 }
 
 /** On a shared network, or with a runtime that has its own kernel, the agent only knows the ports that the service names. */
-export const canSeeListeningPorts = (spec: ServiceSpec): boolean => isOnMeshNetwork(spec) && !hasCustomRuntime(spec);
+export const canSeeListeningPorts = (spec: ServiceSpec): boolean =>
+  isOnMeshNetwork(spec) && !hasCustomRuntime(spec);
 
 /** Names the published ports that a task does not use although it listens. Unused ports are common, so they are no problem. */
 export function unusedPortsWarning(state: State, service: Service): string | undefined {
@@ -77,20 +78,25 @@ function isClosed({ spec }: Service, { claim, isAwaited, results }: ProbedTask, 
   const isMissing = listening ? listening.length < MAX_LISTEN_PORTS && !listening.includes(port) : hasNoPorts;
   if (!isMissing || isAwaited) return false;
   const tried = results.filter(({ page }) => page.port === port);
-  return tried.length > 0 ? tried.every(({ answer }) => answer.status === NO_HTTP_STATUS) : isOnMeshNetwork(spec);
+  return tried.length > 0
+    ? tried.every(({ answer }) => answer.status === NO_HTTP_STATUS)
+    : isOnMeshNetwork(spec);
 }
 
 function startMs(state: State, service: Service, listensElsewhere: boolean): Millis {
   const periodMs = nanosToMs(service.spec.TaskTemplate.ContainerSpec.Healthcheck?.StartPeriod);
   if (!listensElsewhere) return periodMs + MAX_SILENT_START_MS;
-  return periodMs + (isRollback(state.table, service) ? state.config.tunables.startDeadlineMs : SUCCESSOR_LISTEN_MS);
+  return (
+    periodMs +
+    (isRollback(state.table, service) ? state.config.tunables.startDeadlineMs : SUCCESSOR_LISTEN_MS)
+  );
 }
 
 function advice(service: Service, route: DomainRoute, listening: number[] = []): string {
   const port = listening.find(usuallyServesHttp) ?? listening.find(mayServeHttp);
   if (port === undefined) return ': check the port, and that the program listens on 0.0.0.0';
   const corrected = routeText({ ...route, port });
-  const fix = manualDomains(service).includes(routeKey(route))
+  const fix = commandDomains(service).includes(routeKey(route))
     ? `run \`shoal domain add ${service.name} ${shellQuote(corrected)}\``
     : `write \`${DOMAINS_LABEL}: ${corrected}\``;
   return `, only on ${shortList(listening.map(String), 5)}: ${fix}, or raise start_period if it opens the port later`;

@@ -13,15 +13,15 @@ import { allFileVersions } from '../../model/objects/files/versions.ts';
 import { isStopped } from '../../model/services/read.ts';
 import { servesConsole } from '../../network/domains/access/guards.ts';
 import { accessRulesCovering, domainAccessRules } from '../../network/domains/access/names.ts';
-import { type TlsCertificate, certificateOf, type AcmeOrder } from '../../network/domains/documents.ts';
+import { type AcmeOrder, certificateOf, type TlsCertificate } from '../../network/domains/documents.ts';
 import { entrancesDownFault } from '../../network/domains/entrances.ts';
 import {
-  nextAcmeRequestAt,
-  usesAcme,
-  certificateName,
   acmeHostFor,
   acmeOrderOf,
+  certificateName,
   certificateOverdueSince,
+  nextAcmeRequestAt,
+  usesAcme,
 } from '../../network/domains/orders.ts';
 import { type Domain, domainsOf, type ServiceRoute } from '../../network/domains/routes.ts';
 import { domainVisitFault } from '../../network/domains/visits.ts';
@@ -41,7 +41,12 @@ const MAX_WARNINGS = 3;
 const isoOf = (at: Millis): string => isoText(Math.min(at, MAX_DATE_MS));
 export const utcMinuteText = (at: Millis): string => `${isoOf(at).slice(0, 16).replace('T', ' ')} UTC`;
 
-export const certificateInfo = ({ issuer, serial, notAfter, authority }: TlsCertificate): CertificateInfo => ({
+export const certificateInfo = ({
+  issuer,
+  serial,
+  notAfter,
+  authority,
+}: TlsCertificate): CertificateInfo => ({
   issuer,
   serial,
   until: isoOf(notAfter),
@@ -81,7 +86,8 @@ function describe(state: State, domain: Domain): KnownDomain {
   const order = acmeOrderOf(state, certificateName(state, name));
   const { records, faults, notes } = domainRecordsInfo(state, name);
   const isRefused = order !== null && (order.fault?.isRefusal || order.limitedUntil > state.wall);
-  const ofVisit = entrancesDownFault(state) ?? domainRejectionMessage(state, domain) ?? domainVisitFault(state, name);
+  const ofVisit =
+    entrancesDownFault(state) ?? domainRejectionMessage(state, domain) ?? domainVisitFault(state, name);
   const isExpected = orderer !== undefined && !isRefused;
   return {
     name,
@@ -158,7 +164,9 @@ function orderFaults(state: State, name: string): string[] {
   if (!order?.fault) return [];
   const sooner =
     order.limitedUntil > state.wall ? '' : `, or now with \`shoal domain retry ${shellQuote(name)}\``;
-  return [`${describeOrderFault(order)} (next try on ${utcMinuteText(nextAcmeRequestAt(state, ordered))}${sooner})`];
+  return [
+    `${describeOrderFault(order)} (next try on ${utcMinuteText(nextAcmeRequestAt(state, ordered))}${sooner})`,
+  ];
 }
 
 /** The text may end with a link, so whatever follows must begin with a space. */

@@ -13,13 +13,13 @@ import { blockLeasesOf } from '../../model/leases.ts';
 import { loadObjects } from '../../model/objects/store.ts';
 import { encryptionType } from '../../model/objects/types/encryption.ts';
 import {
+  cannotEncryptText,
   encryptionProgress,
   hostEncryption,
   listHostNames,
-  whyCannotEncrypt,
-  cannotEncryptText,
+  whyMeshCannotEncrypt,
 } from '../../network/overlay/changeover.ts';
-import { networksNeedingEncryption } from '../../network/overlay/needs-encryption.ts';
+import { networksToEncrypt } from '../../network/overlay/needs-encryption.ts';
 
 const MAX_PAIRS = 100;
 /** Time that a changeover or a new host may take before it counts as a fault. */
@@ -39,7 +39,7 @@ export function encryptionInfo(state: State): EncryptionInfo {
   return {
     isOn,
     traffic: isMixed ? 'mixed' : isOn ? 'encrypted' : 'plain',
-    obstacle: whyCannotEncrypt(state),
+    obstacle: whyMeshCannotEncrypt(state),
     hosts: members
       .map((host) => ({ host: nameOf(host), ...hostEncryption(state, host) }))
       .sort((a, b) => (a.host < b.host ? -1 : 1)),
@@ -93,7 +93,7 @@ export function unmetEncryptionText(state: State, networks: readonly string[]): 
 /** Lists the faults for every answer of the API. All open pairs share one line. */
 export function encryptionWarnings(state: State): string[] {
   const { isOn, unable, open } = encryptionProgress(state);
-  if (!isOn) return [unmetEncryptionText(state, networksNeedingEncryption(state))].filter((text) => text !== null);
+  if (!isOn) return [unmetEncryptionText(state, networksToEncrypt(state))].filter((text) => text !== null);
   const cutOff = unable.filter((host) => isDue(state, host));
   const late = [...open.keys()].filter((host) => encryptionFault(state, host));
   return [
@@ -101,7 +101,9 @@ export function encryptionWarnings(state: State): string[] {
       ? [`containers are cut off from the encrypted network, since ${cannotEncryptText(state, cutOff)}`]
       : []),
     ...(late.length > 0
-      ? [`some traffic of ${listHostNames(state, late)} is not encrypted yet: \`shoal doctor\` lists the pairs`]
+      ? [
+          `some traffic of ${listHostNames(state, late)} is not encrypted yet: \`shoal doctor\` lists the pairs`,
+        ]
       : []),
   ];
 }

@@ -3,13 +3,13 @@
 import type { State } from '../../base/state.ts';
 import { hasProxy } from '../../membership/verdict/proxies.ts';
 import { isAtOtherSite } from '../../membership/verdict/sites.ts';
-import { hostBody, hostName, displayedAddress, liveHosts } from '../../membership/verdict/view.ts';
+import { displayedAddress, hostBody, hostName, liveHosts } from '../../membership/verdict/view.ts';
 import { INGRESS_PORTS_FEATURE } from '../../model/services/needs.ts';
 import { certificateOf } from '../../network/domains/documents.ts';
 import { domainsOf } from '../../network/domains/routes.ts';
 import { backendOf } from '../../network/overlay/backends.ts';
 import { ingressPortsToOpen } from '../../network/overlay/ingress-ports.ts';
-import { hostBehindDeadTunnel } from './tunnels.ts';
+import { hostAtUnreachedSite } from './tunnels.ts';
 
 /** A host tries itself and the next hosts, so that the work does not grow with the square of their number. */
 const MAX_HOSTS = 5;
@@ -38,7 +38,7 @@ export function ingressTests(state: State): IngressTests {
     : [];
   const cutOff: string[] = [];
   const isReached = (what: string, endpoint: string | undefined): endpoint is string => {
-    const host = endpoint && hostBehindDeadTunnel(state, endpoint);
+    const host = endpoint && hostAtUnreachedSite(state, endpoint);
     if (host) cutOff.push(`${what} leads to ${hostName(state, host)}, and the tunnel to that host is down`);
     return endpoint !== undefined && !host;
   };

@@ -3,12 +3,12 @@
 import type { FileKind } from '../../base/contract/files.ts';
 import type { State } from '../../base/state.ts';
 import { shellQuote } from '../../base/text/shell-word.ts';
-import { objectsExposedToRemoved, exposedAlertTargets } from '../../model/objects/exposed.ts';
+import { exposedAlertTargets, objectsExposedToRemoved } from '../../model/objects/exposed.ts';
 import { allFileVersions } from '../../model/objects/files/versions.ts';
-import { dnsZoneType } from '../../model/objects/types/dns-zone.ts';
+import { publicZoneType } from '../../model/objects/types/dns-zone.ts';
 import { meshBackupKeyType } from '../../model/objects/types/mesh-backup.ts';
 import { readDocument } from '../../network/domains/documents.ts';
-import { removedReadersOf, isBackupPassword } from './files.ts';
+import { isBackupPassword, removedReadersOf } from './files.ts';
 
 const removed = (hosts: string[]): string =>
   `the removed ${hosts.length === 1 ? 'host' : 'hosts'} ${hosts.join(', ')}`;
@@ -26,7 +26,7 @@ export const exposedSecretWarnings = (state: State): string[] => [
     ({ name, hosts }) =>
       `${removed(hosts)} could read the URL of the alert target ${name}: give it a new one with \`shoal notify add --name ${name}\``,
   ),
-  ...objectsExposedToRemoved(state, dnsZoneType).map(
+  ...objectsExposedToRemoved(state, publicZoneType).map(
     ({ name, hosts }) =>
       `${removed(hosts)} could read the key of the zone ${name}: revoke it, and set a new one with \`shoal domain zone add ${name}\``,
   ),

@@ -2,7 +2,7 @@
 import type { FailoverProgress } from '../../base/contract/failovers.ts';
 import { slotOf } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { isStopped, isGlobal, isOneOff, type Service } from '../../model/services/read.ts';
+import { isGlobal, isOneOff, isStopped, type Service } from '../../model/services/read.ts';
 import { allVolumeFailovers, type FailoverWithAside } from '../../model/volumes/aside.ts';
 import { failoverArgOfService } from '../../model/volumes/failover-name.ts';
 import { oldestFailoverDataAt, stackOfFailover } from '../../model/volumes/failovers.ts';

@@ -3,10 +3,15 @@
 import { mayHaveOldFiles } from '../../auction/jobs/job-files.ts';
 import type { FileKind, StoredFile } from '../../base/contract/files.ts';
 import type { State } from '../../base/state.ts';
-import { hlcWall, isoText, MAX_DATE_MS, hlcOfStamp } from '../../base/time.ts';
+import { hlcOfStamp, hlcWall, isoText, MAX_DATE_MS } from '../../base/time.ts';
 import { fileUses } from '../../model/files/uses.ts';
 import { removedReaderNames } from '../../model/objects/exposed.ts';
-import { declaringStack, newestVersion, type FileVersion, allFileVersions } from '../../model/objects/files/versions.ts';
+import {
+  allFileVersions,
+  declaringStack,
+  type FileVersion,
+  newestVersion,
+} from '../../model/objects/files/versions.ts';
 import { backupSecretsOf, backupSettingsOf } from '../../model/services/backups.ts';
 import { removedHosts } from '../../rows/records/merge.ts';
 

@@ -2,7 +2,12 @@
 
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { WATCH_REQUESTS_HINT } from '../../base/formats/check.ts';
-import { describePageFlaw, MAX_PROBED_PAGES, MAX_URL_LENGTH, type PageResponse } from '../../base/formats/probed.ts';
+import {
+  describePageFlaw,
+  MAX_PROBED_PAGES,
+  MAX_URL_LENGTH,
+  type PageResponse,
+} from '../../base/formats/probed.ts';
 import { usuallyServesHttp } from '../../base/formats/web-port.ts';
 import type { State } from '../../base/state.ts';
 import { findServiceOrStack, isFailure } from '../../model/services/find.ts';
@@ -30,7 +35,7 @@ export interface PageTarget extends RequestTarget {
   port: number;
 }
 
-export interface ServedPage extends PageTarget {
+export interface ServedPageTarget extends PageTarget {
   service: string;
   /** `address:port` of some tasks that serve it now */
   serving: string[];
@@ -69,7 +74,7 @@ export function withAllRoutes(state: State, pages: PageTarget[]): PageTarget[] {
   return pages.map((page) => ({ ...page, routes }));
 }
 
-export function servedPages(state: State, service: Service): ServedPage[] {
+export function servedPageTargets(state: State, service: Service): ServedPageTarget[] {
   const zone = state.zone.services.get(service.id);
   if (!zone) return [];
   return withAllRoutes(state, frontPagesOf(service)).flatMap((page) => {
@@ -79,11 +84,11 @@ export function servedPages(state: State, service: Service): ServedPage[] {
   });
 }
 
-export const servedDomainPages = (state: State, service: Service): ServedPage[] =>
-  servedPages(state, service).filter(({ route }) => route);
+export const servedDomainPages = (state: State, service: Service): ServedPageTarget[] =>
+  servedPageTargets(state, service).filter(({ route }) => route);
 
 /** Lists each domain of the stack or service of this name. */
-export function findPagesByDomain(state: State, wanted: string) {
+export function findDomainPages(state: State, wanted: string) {
   const services = findServiceOrStack(state, wanted);
   if (isFailure(services)) return services;
   return services.flatMap((service) => {
@@ -100,14 +105,18 @@ export function findPagesByDomain(state: State, wanted: string) {
 /** Lists the front pages of the stack or service of this name. */
 export function findServedPages(state: State, wanted: string) {
   const services = findServiceOrStack(state, wanted);
-  return isFailure(services) ? services : services.flatMap((service) => servedPages(state, service));
+  return isFailure(services) ? services : services.flatMap((service) => servedPageTargets(state, service));
 }
 
 export const describePageError = (service: string, { path, port }: PageTarget, status: number): string =>
   `${service} answers GET ${path} on its port ${port} with status ${status}`;
 
 /** Returns null unless the application turns the visitors of this page away. */
-export function rejectionText(service: string, { url, name }: PageTarget, answer: PageResponse): string | null {
+export function rejectionText(
+  service: string,
+  { url, name }: PageTarget,
+  answer: PageResponse,
+): string | null {
   if (answer.flaw !== 'loop' && answer.flaw !== 'rejected') return null;
   const fix =
     answer.flaw === 'loop'

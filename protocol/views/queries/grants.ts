@@ -61,7 +61,8 @@ const known = new WeakMap<Service, Set<string>>();
 function subjectsOf(service: Service): Set<string> {
   const { spec, next, stack } = service;
   const subjects =
-    known.get(service) ?? new Set([spec, next?.spec].flatMap((one) => (one ? grantSubjects(one, stack) : [])));
+    known.get(service) ??
+    new Set([spec, next?.spec].flatMap((one) => (one ? grantSubjects(one, stack) : [])));
   known.set(service, subjects);
   return subjects;
 }

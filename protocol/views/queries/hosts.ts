@@ -11,32 +11,32 @@ import { clockOffset } from '../../membership/verdict/clocks.ts';
 import { conditionOf } from '../../membership/verdict/condition.ts';
 import { confirmedAttributes, unconfirmedLabels } from '../../membership/verdict/confirmed.ts';
 import { demotionText, isDemotedOperator } from '../../membership/verdict/demoted.ts';
+import { duplicateKeyWarning } from '../../membership/verdict/duplicate-key.ts';
 import { claimsOfHost, isEngineGone } from '../../membership/verdict/endpoints.ts';
 import { releaseLevelOf } from '../../membership/verdict/level.ts';
 import { currentObservers } from '../../membership/verdict/observers.ts';
+import { reachabilityOf } from '../../membership/verdict/reachability.ts';
 import { expectedShutdown } from '../../membership/verdict/shutdown.ts';
 import { hasSites, siteOf } from '../../membership/verdict/sites.ts';
-import { duplicateKeyWarning } from '../../membership/verdict/duplicate-key.ts';
-import { alertsAbout } from '../../membership/verdict/verdict.ts';
+import { votesAbout } from '../../membership/verdict/verdict.ts';
 import {
   availabilityOf,
+  displayedAddress,
   hostBody,
   hostName,
   hostState,
   knownHosts,
   labelsOf,
-  displayedAddress,
   loadOf,
   presentHosts,
 } from '../../membership/verdict/view.ts';
-import { reachabilityOf } from '../../membership/verdict/reachability.ts';
 import { hostEncryption } from '../../network/overlay/changeover.ts';
 import { hasWon } from '../../rows/records/claim.ts';
 import type { HostBody } from '../../rows/records/host.ts';
 import { isWorker } from '../../rows/records/member.ts';
 import { certificateWarnings } from './domains.ts';
 import { encryptionWarnings } from './encryption.ts';
-import { isTunnelDown } from './tunnels.ts';
+import { isSiteTunnelDown } from './tunnels.ts';
 
 export function hostInfo(state: State, host: HostId): HostInfo {
   const body = hostBody(state, host);
@@ -58,7 +58,7 @@ export function hostInfo(state: State, host: HostId): HostInfo {
     self,
     ...(site !== '' && { site }),
     ...(hasSites(state) && !self && { way: reachabilityOf(state, host) }),
-    ...(isTunnelDown(state, host) && { isTunnelDown: true }),
+    ...(isSiteTunnelDown(state, host) && { isTunnelDown: true }),
     heardMsAgo: self ? 0 : heardMsAgo(state, host),
     labels: labelsOf(state, host),
     ...(isWorker(state.table, host) && {
@@ -116,7 +116,7 @@ function engineText(state: State, host: HostId): string {
 }
 
 function observersOfHost(state: State, host: HostId): HostInfo['observers'] {
-  const alerts = alertsAbout(state, host);
+  const alerts = votesAbout(state, host);
   return currentObservers(state, host).map((o) => ({
     host: hostName(state, o),
     says: alerts.get(o)?.says ?? 'no objection',

@@ -12,5 +12,7 @@ export function whyJobCannotRun(state: State, service: Service): string | null {
   if (!service.schedule) return null;
   const [slot] = specifiedSlots(state, service);
   if (isGlobal(service.spec)) return slot ? null : 'no active host meets its constraints';
-  return slot ? whyUnplaceable(state, service, nominateAmong(state, candidatesOf(state), service, slot)) : null;
+  return slot
+    ? whyUnplaceable(state, service, nominateAmong(state, candidatesOf(state), service, slot))
+    : null;
 }

@@ -10,7 +10,7 @@ import { hostName } from '../../membership/verdict/view.ts';
 import { dueJobTasks } from '../../model/schedules/due.ts';
 import { oldestKeptRunAt, type ScheduledRun, scheduledRuns } from '../../model/schedules/runs.ts';
 import { scheduleNow, ticksAround } from '../../model/schedules/ticks.ts';
-import { isStopped, isGlobal, type Service } from '../../model/services/read.ts';
+import { isGlobal, isStopped, type Service } from '../../model/services/read.ts';
 import { tasksOfSlot } from './tasks.ts';
 
 export const listJobs = (state: State): JobInfo[] =>

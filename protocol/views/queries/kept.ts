@@ -1,6 +1,6 @@
 /** Tells which parts of an earlier release are still in use, although the last file no longer has them (rules E28, C91). */
 
-import type { DeferredPart } from '../../base/contract/results.ts';
+import type { DeferredRemoval } from '../../base/contract/results.ts';
 import type { ReleaseOutcome } from '../../base/contract/services.ts';
 import { withoutDigest } from '../../base/formats/image-name.ts';
 import { routeKey } from '../../base/formats/route.ts';
@@ -9,9 +9,9 @@ import { aliasesOf, networksOf } from '../../model/services/attachments.ts';
 import { activeAliasesOf, activeNetworksOf } from '../../model/services/deferred.ts';
 import { versionNumbers } from '../../model/services/history.ts';
 import { specImage } from '../../model/services/image.ts';
-import { ownAddressSpec } from '../../model/services/owners.ts';
+import { wantedAddressSpec } from '../../model/services/owners.ts';
 import { portKey, publishedAddresses } from '../../model/services/published.ts';
-import { type Service, ingressPortsOf } from '../../model/services/read.ts';
+import { ingressPortsOf, type Service } from '../../model/services/read.ts';
 import { specOfTask } from '../../model/services/releases.ts';
 import {
   routesOfReleases,
@@ -20,15 +20,18 @@ import {
   servingClaims,
 } from '../../network/domains/served.ts';
 
-function keptParts(state: State, service: Service): DeferredPart[] {
+function keptParts(state: State, service: Service): DeferredRemoval[] {
   const { name, stack, earlier, deferred, failedSpec, next } = service;
   if (!earlier?.length && !deferred && !failedSpec && !next?.spec) return [];
-  const file = { stack, spec: next?.spec && !deferred?.pruned ? next.spec : ownAddressSpec(service) };
+  const file = { stack, spec: next?.spec && !deferred?.pruned ? next.spec : wantedAddressSpec(service) };
   const releases = servedReleases(state, service);
   const Ports = servedPorts(releases);
   const addresses = publishedAddresses(file.spec);
-  const partsOf = (kind: DeferredPart['kind'], served: string[], asked: string[] = []): DeferredPart[] =>
-    served.filter((one) => !asked.includes(one)).map((one) => ({ kind, name: one }));
+  const partsOf = (
+    kind: DeferredRemoval['kind'],
+    served: string[],
+    asked: string[] = [],
+  ): DeferredRemoval[] => served.filter((one) => !asked.includes(one)).map((one) => ({ kind, name: one }));
   return [
     ...partsOf('service', deferred?.pruned ? [name] : []),
     ...partsOf('port', ingressPortsOf({ EndpointSpec: { Ports } }).map(portKey), addresses),
@@ -39,7 +42,10 @@ function keptParts(state: State, service: Service): DeferredPart[] {
 }
 
 /** Returns the key `kept` of an answer, which is absent if nothing is kept. */
-export function keptPartsField(state: State, service: Service | undefined): { kept?: DeferredPart[] } {
+export function oldReleasePartsField(
+  state: State,
+  service: Service | undefined,
+): { kept?: DeferredRemoval[] } {
   const kept = service ? keptParts(state, service) : [];
   return kept.length > 0 ? { kept } : {};
 }

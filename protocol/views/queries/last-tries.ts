@@ -15,13 +15,15 @@ export const changesOnlySettings = (deploy: StoredDeploy): boolean =>
   !renews(deploy) && deploy.services.flatMap(otherChangesOf).some(({ kind }) => !BY_COMMANDS.includes(kind));
 
 /** A deploy that is repeated after a failure touches only the services that have failed, so all tries of the last file count as one. */
-export const lastFileDeploys = (state: State, stack: string): StoredDeploy[] =>
+export const deploysOfLastFile = (state: State, stack: string): StoredDeploy[] =>
   triesIn(loadObject(state, stackDeploysType, stack) ?? []);
 
 function triesIn(deploys: readonly StoredDeploy[]): StoredDeploy[] {
   const alike = deploys.slice(deploys.findLastIndex(({ sum }) => sum !== deploys.at(-1)?.sum) + 1);
   const editAt = alike.findLastIndex(changesOnlySettings);
-  return editAt > alike.findLastIndex(renews) ? alike.slice(editAt) : alike.filter((one) => !changesOnlySettings(one));
+  return editAt > alike.findLastIndex(renews)
+    ? alike.slice(editAt)
+    : alike.filter((one) => !changesOnlySettings(one));
 }
 
 /** Returns the tries of the last file, after those of the failed files that it was to repair. An earlier rollback ends the series. */

@@ -2,7 +2,7 @@
 
 import { claimText, failureText } from '../../auction/claims/texts.ts';
 import { jobsMissingFromData, type VolumeRewind } from '../../auction/standby/older-data.ts';
-import { isJobRepeatDue, currentJobRuns, affectsVolume } from '../../auction/standby/repeat-jobs.ts';
+import { affectsVolume, currentJobRuns, isJobRerunDue } from '../../auction/standby/repeat-jobs.ts';
 import { hasEndedBadly } from '../../auction/start-order/awaited.ts';
 import type { State } from '../../base/state.ts';
 import { type Hlc, hlcWall, type Millis } from '../../base/time.ts';
@@ -36,7 +36,7 @@ export function jobsAfterDataLoss(state: State, loss: Loss): LostJobs {
     if (isRepeatedFor(state, service, loss)) {
       const why = whyFailed(state, service);
       if (why !== null) found.failed.push({ job, why, command });
-      else if (isJobRepeatDue(state, service)) found.repeating.push(job);
+      else if (isJobRerunDue(state, service)) found.repeating.push(job);
       else found.repeated.push(job);
     } else if (isWorkMissing(state, service, loss)) {
       const text = `the data may lack the work of the job ${job}: \`${command}\` runs it again`;
@@ -62,7 +62,8 @@ function servicesNear(state: State, volumes: readonly string[]): Service[] {
   return [...state.services.values()]
     .filter((one) => !one.schedule && !isOneOff(one))
     .filter(
-      (one) => stacks.includes(one.stack ?? '') || volumes.some((volume) => affectsVolume(state, one, volume)),
+      (one) =>
+        stacks.includes(one.stack ?? '') || volumes.some((volume) => affectsVolume(state, one, volume)),
     )
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 }
@@ -75,15 +76,17 @@ function isRepeatedFor(state: State, job: Service, { volumes, stamp }: Loss): bo
 function isWorkMissing(state: State, job: Service, { since, stamp }: Loss): boolean {
   const lostAt = stamp === undefined ? Number.POSITIVE_INFINITY : hlcWall(stamp);
   // A restore takes back the order to repeat a job.
-  if (stamp === undefined && isJobRepeatDue(state, job)) return true;
-  return currentJobRuns(state, job).some((run) => mayLackJobWork(run, since ?? 0) && claimEndedAt(run) <= lostAt);
+  if (stamp === undefined && isJobRerunDue(state, job)) return true;
+  return currentJobRuns(state, job).some(
+    (run) => mayLackJobWork(run, since ?? 0) && claimEndedAt(run) <= lostAt,
+  );
 }
 
 function whyFailed(state: State, job: Service): string | null {
   const runs = currentJobRuns(state, job);
   const ended = runs.find(hasEndedBadly);
   if (ended) return claimText(state, ended) ?? `exited with code ${ended.exitCode}`;
-  if (!isJobRepeatDue(state, job)) return null;
+  if (!isJobRerunDue(state, job)) return null;
   const stamp = rerunOrderOf(state, job)?.stamp;
   const failure = runs.find(({ repeats, lastFailure }) => repeats === stamp && lastFailure)?.lastFailure;
   return failure ? failureText(state, failure) : null;

@@ -11,7 +11,7 @@ import { sameValue } from '../../base/wire/same.ts';
 import { fileUses } from '../../model/files/uses.ts';
 import { formerVersions, lastWorking, withSetup } from '../../model/services/history.ts';
 import { checkedMountsOf } from '../../model/services/options/mounts.ts';
-import { serviceIdOf, type Service } from '../../model/services/read.ts';
+import { type Service, serviceIdOf } from '../../model/services/read.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 
 function codeOf(spec: ServiceSpec) {

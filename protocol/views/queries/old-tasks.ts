@@ -1,7 +1,7 @@
 /** Tasks that are stopping or were killed. Only their hosts know of them, since a complete update voids their claims (rule C21). */
 
 import { taskName } from '../../auction/slots/task-name.ts';
-import type { TaskWithStop, TaskStopInfo } from '../../base/contract/old-tasks.ts';
+import type { TaskStopInfo, TaskWithStop } from '../../base/contract/old-tasks.ts';
 import { digestOf, withoutDigest } from '../../base/formats/image-name.ts';
 import type { HostId } from '../../base/identity.ts';
 import { slotIndex, slotService, splitClaimId } from '../../base/slot.ts';
@@ -35,7 +35,11 @@ export function ownStoppingContainers(state: State): StoppingContainer[] {
 }
 
 /** Returns null if its service was removed. */
-export function stoppingTask(state: State, hostId: HostId, container: StoppingContainer): TaskWithStop | null {
+export function stoppingTask(
+  state: State,
+  hostId: HostId,
+  container: StoppingContainer,
+): TaskWithStop | null {
   const { claim, id, since, graceMs, forMs, isKilled } = container;
   const service = state.services.get(slotService(claim));
   if (!service) return null;
@@ -64,7 +68,10 @@ export function stoppingTask(state: State, hostId: HostId, container: StoppingCo
 }
 
 /** Puts each old task below the others of its name. If its container is listed already, that row is brought up to date. */
-export function withStoppingTasks(tasks: readonly TaskWithStop[], old: readonly TaskWithStop[]): TaskWithStop[] {
+export function withStoppingTasks(
+  tasks: readonly TaskWithStop[],
+  old: readonly TaskWithStop[],
+): TaskWithStop[] {
   const all = [...tasks];
   for (const task of old) {
     const same = all.find((one) => one.hostId === task.hostId && one.containerId === task.containerId);

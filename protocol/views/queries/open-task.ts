@@ -23,7 +23,7 @@ import { hostName, presentHosts } from '../../membership/verdict/view.ts';
 import { colocatedServices } from '../../model/services/groups.ts';
 import { concurrencyOf, reservationsOf, type Service } from '../../model/services/read.ts';
 import { isHostGone } from '../../model/volumes/advice.ts';
-import { volumeHome, homesOnOtherHosts } from '../../model/volumes/home.ts';
+import { homesOnOtherHosts, volumeHome } from '../../model/volumes/home.ts';
 import { whyDataLost } from '../../model/volumes/lost.ts';
 import { firstVolumeToRecover } from '../../model/volumes/recoveries.ts';
 import { hasWon, isReleased } from '../../rows/records/claim.ts';
@@ -40,7 +40,7 @@ export const singleSlotForecast =
  * Returns a forecast for many slots of a service. The open slots share one auction, as they do when hosts
  * bid. One auction for each slot would take quadratic time.
  */
-export function sharedAuctionForecast(state: State, service: Service): AuctionForecast {
+export function multiSlotForecast(state: State, service: Service): AuctionForecast {
   let open: Map<Slot, Nomination> | undefined;
   return (slot) => {
     if (!state.openSlots.has(slot)) return singleSlotForecast(state, service)(slot);
@@ -161,7 +161,8 @@ function awaitedHost(
   const home = named ?? database?.host;
   if (home === undefined) return undefined;
   // A host that has joined again may have lost its labels too.
-  if (!isHostGone(state, home) && !volume && refused.some(({ filter }) => filter !== 'data')) return undefined;
+  if (!isHostGone(state, home) && !volume && refused.some(({ filter }) => filter !== 'data'))
+    return undefined;
   const waits = `waiting for ${hostName(state, home)}, which has its data`;
   if (database) return `${waits} in ${database.path}`;
   return isHostGone(state, home) ? `${waits} but is no longer in the mesh` : waits;
@@ -181,7 +182,8 @@ function refusalText(state: State, { item, refused }: Nomination, told: Nominati
   const present = presentHosts(state);
   const isAll = present.length <= refused.length;
   const everywhere =
-    common && (unmetConstraintMessage(item, common[0], isAll) ?? unmetRequirementMessage(item, common[0], isAll));
+    common &&
+    (unmetConstraintMessage(item, common[0], isAll) ?? unmetRequirementMessage(item, common[0], isAll));
   if (everywhere) return everywhere;
   const parts = groups.slice(0, MAX_REASONS).map(([reason, hosts]) => {
     const names = hosts.map(({ host }) => hostName(state, host));

@@ -1,7 +1,7 @@
 import { runningClaims } from '../../auction/slots/slots.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { digestOf } from '../../base/formats/image-name.ts';
-import { runsAnyPlatform, platformOf } from '../../base/formats/platform.ts';
+import { platformOf, runsAnyPlatform } from '../../base/formats/platform.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import type { Millis } from '../../base/time.ts';
@@ -97,7 +97,9 @@ export function matchingHosts(state: State, { TaskTemplate }: ServiceSpec): Host
 export function emulatedPlatformOf(state: State, spec: ServiceSpec): string | undefined {
   const { platform } = containerOptions(spec);
   const hosts = platform === undefined ? [] : matchingHosts(state, spec);
-  return hosts.length > 0 && !hosts.some((host) => runsAnyPlatform([platform ?? ''], host)) ? platform : undefined;
+  return hosts.length > 0 && !hosts.some((host) => runsAnyPlatform([platform ?? ''], host))
+    ? platform
+    : undefined;
 }
 
 export const joinHostNames = (hosts: HostAttributes[]): string => hosts.map(({ name }) => name).join(', ');

@@ -7,19 +7,19 @@ import type { ObservedContainer } from '../../base/engine.ts';
 import { isPageWorking } from '../../base/formats/probed.ts';
 import { slotService, splitClaimId } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
-import { nanosToMs, type Millis } from '../../base/time.ts';
+import { type Millis, nanosToMs } from '../../base/time.ts';
 import type { Service } from '../../model/services/read.ts';
 import { portsThatMustKeepWorking } from '../../reconcile/containers/listening.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { areRequestsWatched } from '../trial/failing-path.ts';
 import { containerCheckPlan } from './checks.ts';
-import { type ServedPage, frontPagesOf, servedPages, withAllRoutes } from './front-pages.ts';
+import { frontPagesOf, type ServedPageTarget, servedPageTargets, withAllRoutes } from './front-pages.ts';
 import { mayAwaitMigration } from './migration.ts';
 import { type SignInTarget, signInTargets } from './visits.ts';
 
 export interface PreTrafficCheck {
   address: string | null;
-  pages: ServedPage[];
+  pages: ServedPageTarget[];
   signIns: SignInTarget[];
   /** how long its pages may answer with status 500; absent: for ever, since a migration may be due */
   warmUpMs?: Millis | undefined;
@@ -34,10 +34,12 @@ export interface PreTrafficCheck {
 const MIN_WARM_UP_MS = 30_000;
 
 /** A published port may be unused or speak another protocol, and must then delay no update. */
-const hasWorked = (state: State, service: Service, page: ServedPage): boolean =>
+const hasWorked = (state: State, service: Service, page: ServedPageTarget): boolean =>
   desiredSlots(state, service)
     .flatMap((slot) => entriesOf(state.table, 'claim', slot))
-    .some(({ body }) => body.probed?.pages.some(({ url, answer }) => url === page.url && isPageWorking(answer)));
+    .some(({ body }) =>
+      body.probed?.pages.some(({ url, answer }) => url === page.url && isPageWorking(answer)),
+    );
 
 /** A claim records a failed pre-traffic check as a failed health check. */
 const hasFailedCheck = (state: State, service: Service): boolean =>
@@ -48,7 +50,7 @@ const hasFailedCheck = (state: State, service: Service): boolean =>
         row.group === service.generation && body.lastFailure?.reason.kind === 'never-healthy',
     );
 
-const unservedPages = (state: State, service: Service, ports: number[]): ServedPage[] =>
+const unservedPages = (state: State, service: Service, ports: number[]): ServedPageTarget[] =>
   withAllRoutes(state, frontPagesOf(service))
     .filter(({ route, port }) => route || ports.includes(port))
     .map((page) => ({ ...page, service: service.name, serving: [] }));
@@ -63,7 +65,9 @@ export function preTrafficCheckOf(state: State, container: ObservedContainer): P
   const wasRejected = hasFailedCheck(state, service);
   const isExcused = mayAwaitMigration(state, service, container, wasRejected);
   const isRetry = wasRejected && !isExcused;
-  const served = servedPages(state, service).filter((page) => page.route || hasWorked(state, service, page));
+  const served = servedPageTargets(state, service).filter(
+    (page) => page.route || hasWorked(state, service, page),
+  );
   const ports = ownClaim(state, claim)?.body.listenedBefore ?? [];
   const pages = isRetry && served.length === 0 ? unservedPages(state, service, ports) : served;
   const check = container.healthcheck ?? service.spec.TaskTemplate.ContainerSpec.Healthcheck;

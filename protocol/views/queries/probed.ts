@@ -16,7 +16,7 @@ import type { Domain } from '../../network/domains/routes.ts';
 import { type ClaimBody, isHealthy } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 import { latestRelease } from '../trial/failing-path.ts';
-import { type PageTarget, frontPagesOf, rejectionText, withAllRoutes } from './front-pages.ts';
+import { frontPagesOf, type PageTarget, rejectionText, withAllRoutes } from './front-pages.ts';
 
 export interface ProbePlan extends Pick<PageProbes, 'key' | 'release'> {
   address: string;
@@ -72,7 +72,7 @@ function claimOf(state: State, { claim, name }: ObservedContainer): ClaimBody | 
 }
 
 /** Returns what the claims know when the agent first sees a container: its own result, and the latest one of its slot. */
-export function knownProbes(state: State, container: ObservedContainer) {
+export function recordedProbeResults(state: State, container: ObservedContainer) {
   const claims = entriesOf(state.table, 'claim', splitClaimId(container.claim).slot);
   const results = claims.flatMap(({ body }) => body.probed ?? []);
   const inherited = results.sort((a, b) => (a.release < b.release ? -1 : 1)).at(-1);

@@ -25,7 +25,8 @@ const databaseVolumesOf = ({ TaskTemplate }: ServiceSpec): string[] =>
 
 /** A tool with an image of its own, such as one for backups, may mount the database's folder too. */
 const hasSameProgram = (oneOff: ServiceSpec, { ownName, spec }: Service): boolean =>
-  oneOff.Labels?.[ONE_OFF_LABEL] === ownName || imageRepository(specImage(oneOff)) === imageRepository(specImage(spec));
+  oneOff.Labels?.[ONE_OFF_LABEL] === ownName ||
+  imageRepository(specImage(oneOff)) === imageRepository(specImage(spec));
 
 /** Lists the running databases whose files the command would write with the same program. */
 export function databasesAtRisk(state: State, oneOff: ServiceSpec): { server: Service; volume: string }[] {
@@ -53,7 +54,11 @@ export function startsDatabase(oneOff: ServiceSpec, server: ServiceSpec, ofImage
 }
 
 /** Returns a warning if the service's own command is to run beside its tasks, on their data. */
-export function secondWriterWarning(state: State, oneOff: ServiceSpec, settings: RunOverrides): string | null {
+export function secondWriterWarning(
+  state: State,
+  oneOff: ServiceSpec,
+  settings: RunOverrides,
+): string | null {
   if (settings.command?.length || settings.entrypoint || allowsOtherWriters(oneOff)) return null;
   const service = serviceNamed(state, oneOff.Labels?.[ONE_OFF_LABEL] ?? '');
   if (!service || !hasLiveTasks(state, service)) return null;

@@ -8,7 +8,7 @@ import { type StoredDeploy, stackDeploysType } from '../../model/objects/types/s
 import { stackFileType } from '../../model/objects/types/stack-file.ts';
 import { describeKeptDefaults } from '../../model/services/kept-defaults.ts';
 import { NEXT_RELEASE_GROUP } from '../../model/services/next-release.ts';
-import { SERVICE_GROUPS, isOneOff, type Service, STOPPED_GROUP } from '../../model/services/read.ts';
+import { isOneOff, SERVICE_GROUPS, type Service, STOPPED_GROUP } from '../../model/services/read.ts';
 import { routesOf } from '../../model/services/routes.ts';
 import { serviceRows } from '../../model/services/rows.ts';
 import { isLabelGroup } from '../../rows/records/label.ts';
@@ -60,7 +60,7 @@ const isChangedSince = ({ table }: State, { id, back, auto }: Service, stamp: Hl
       hlc > stamp && group !== STOPPED_GROUP && (isLabelGroup(group) || SPECIFYING.includes(group)),
   );
 
-export function stackConfig(state: State, stack: string): StackConfig {
+export function stackComposeFile(state: State, stack: string): StackConfig {
   const held = loadObject(state, stackFileType, stack);
   const members = stackServices(state, stack);
   const texts = members.flatMap((one) => describeKeptDefaults(one.name, one.kept));

@@ -9,7 +9,7 @@ import type { State } from '../../base/state.ts';
 import { asksForAutoUpdates } from '../../model/autoupdate/sets.ts';
 import { checkStoredSpec } from '../../model/services/check.ts';
 import { findService, isFailure, serviceNamed } from '../../model/services/find.ts';
-import { specImage, isImmutableImage, isImageOfTag } from '../../model/services/image.ts';
+import { isImageOfTag, isImmutableImage, specImage } from '../../model/services/image.ts';
 import { hasBuiltImage } from '../../model/services/options/built.ts';
 import type { Service } from '../../model/services/read.ts';
 import { hasRegistryDigest } from '../../rows/records/claim.ts';
@@ -68,7 +68,9 @@ export function dockerClientTagQuery(state: State, image: string): TagQuery {
 }
 
 function queryOf(state: State, image: string, uses: readonly ImageTagUse[]): TagQuery {
-  const digests = new Set(uses.map((use) => (keepsSameTag(use) ? digestOf(specImage(use.held!.spec)) : null)));
+  const digests = new Set(
+    uses.map((use) => (keepsSameTag(use) ? digestOf(specImage(use.held!.spec)) : null)),
+  );
   const [known] = digests.size === 1 ? digests : [];
   const needs = uses.map((use) => (use.isFollowed ? 'always' : digestRequirement(state, use)));
   const need = needs.includes('always') ? 'always' : needs.find((one) => one !== undefined);
@@ -100,7 +102,12 @@ const keepsItsTag = (use: ImageTagUse): boolean => use.policy === 'missing' && k
 const keepsDigest = ({ Name, Labels }: ServiceSpec, named: readonly string[] | undefined): boolean =>
   named !== undefined && !named.includes(Name) && Labels?.[PULL_POLICY_LABEL] === undefined;
 
-function useOf(held: Service | undefined, spec: ServiceSpec, image: string, pull?: PullChoice): ImageTagUse[] {
+function useOf(
+  held: Service | undefined,
+  spec: ServiceSpec,
+  image: string,
+  pull?: PullChoice,
+): ImageTagUse[] {
   const isOwn = hasBuiltImage(spec) && image === specImage(spec);
   if (imageNameFault(image) !== null || isImmutableImage(image) || isOwn) return [];
   const written = spec.Labels?.[PULL_POLICY_LABEL];

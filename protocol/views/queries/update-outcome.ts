@@ -3,10 +3,10 @@
 import { isDeployJob } from '../../auction/jobs/former-runs.ts';
 import { mayHaveStarted } from '../../auction/slots/fallback.ts';
 import {
-  rolledBackGeneration,
-  isUpdatePaused,
   hasRolledBackSlot,
   isStateful,
+  isUpdatePaused,
+  rolledBackGeneration,
   updateFailures,
 } from '../../auction/slots/rollout-rows.ts';
 import { slotsWhenStarted } from '../../auction/slots/slots.ts';
@@ -34,7 +34,8 @@ export function updateOutcome(state: State, service: Service): VersionOutcome {
   const hasStarted = entriesOfService(state.table, service.id)
     .filter(({ row }) => row.kind === 'claim' && row.group === service.generation)
     .some(
-      ({ row, body }) => mayHaveStarted(body as ClaimBody) && rolledBackGeneration(state, service, row.id) === null,
+      ({ row, body }) =>
+        mayHaveStarted(body as ClaimBody) && rolledBackGeneration(state, service, row.id) === null,
     );
   return {
     isUnproven: true,

@@ -6,12 +6,12 @@ import { updateAwaitsPorts } from '../../auction/claims/unhealthy.ts';
 import { isForcedUpdate, unfinishedFormerRun } from '../../auction/jobs/former-runs.ts';
 import { waitsForReason } from '../../auction/slots/dependencies.ts';
 import {
-  rolloutAllowedSlots,
-  isUpdateGivenUp,
-  isUpdatePaused,
   hasRolledBackSlot,
   holderMayRollBack,
   isStateful,
+  isUpdateGivenUp,
+  isUpdatePaused,
+  rolloutAllowedSlots,
   rollsBackOnFailure,
   updateFailures,
 } from '../../auction/slots/rollout-rows.ts';
@@ -33,7 +33,7 @@ import { hostName } from '../../membership/verdict/view.ts';
 import type { NextRelease } from '../../model/services/next-release.ts';
 import type { Service } from '../../model/services/read.ts';
 import { isStopped } from '../../model/services/read.ts';
-import { updatePolicyOf, monitorTimesOf } from '../../model/services/update-policy.ts';
+import { monitorTimesOf, updatePolicyOf } from '../../model/services/update-policy.ts';
 import { hasOlderClaims } from '../../reconcile/containers/rollout.ts';
 import { isHealthy } from '../../rows/records/claim.ts';
 import { isRolloutComplete } from '../../rows/records/rollout.ts';
@@ -97,7 +97,9 @@ function nextInfo(state: State, next: NextRelease): Pick<Update, 'update' | 'pro
   const unmet = unmetDependency(state, next);
   if (unmet?.hasFailed)
     return { update: 'paused', progress: `keeps its current version, since ${unmet.service} has failed` };
-  const awaited = unmet ? reasonText(state, waitsForReason(unmet)) : 'waiting for an operator host to start it';
+  const awaited = unmet
+    ? reasonText(state, waitsForReason(unmet))
+    : 'waiting for an operator host to start it';
   return { update: 'updating', progress: `the new version is ${awaited}` };
 }
 
@@ -175,7 +177,9 @@ function stepOf(
       serves(awaited) && claimAgeMs(state, awaited.holder!) < state.config.tunables.startDeadlineMs;
     return { text: `waiting until the new ${taskName(state, awaited.slot)} is listening`, isWatched };
   }
-  const ages = serving.flatMap(({ holder }) => (holder && !holder.body.finished ? claimAgeMs(state, holder) : []));
+  const ages = serving.flatMap(({ holder }) =>
+    holder && !holder.body.finished ? claimAgeMs(state, holder) : [],
+  );
   const isCalm = views.every((view) => serves(view) || (view.older.length > 0 && !allowed.has(view.slot)));
   if (isCalm && ages.length > 0 && ages.every((ms) => ms < firstMs) && serving.length <= allowed.size)
     return { text: `monitoring the first new task for ${seconds(firstMs)}`, isWatched: true };

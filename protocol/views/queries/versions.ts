@@ -3,7 +3,7 @@
 import { isAnyJob } from '../../auction/jobs/former-runs.ts';
 import { takesNoRequests } from '../../auction/slots/no-requests.ts';
 import { desiredSlots } from '../../auction/slots/slots.ts';
-import type { SpecDifference, ReplacementInfo, VersionInfo } from '../../base/contract/results.ts';
+import type { ServiceVersionInfo, SpecDifference, UpdateStrategy } from '../../base/contract/results.ts';
 import type { Right } from '../../base/contract/rights.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import type { State } from '../../base/state.ts';
@@ -16,10 +16,10 @@ import { withSettings } from '../../model/services/release-settings.ts';
 import { updatePolicyOf } from '../../model/services/update-policy.ts';
 import { anonymousVolumesOf, asksAndCanStartFirst } from '../../model/volumes/anonymous.ts';
 import { volumeSources } from '../../model/volumes/of-slot.ts';
-import { usesHostNetOrDevice, needsHostPort, replacementOf } from '../../model/volumes/replacement.ts';
+import { needsHostPort, replacementOf, usesHostNetOrDevice } from '../../model/volumes/replacement.ts';
 import { updateOutcome } from './update-outcome.ts';
 
-export function serviceHistory(state: State, service: Service): VersionInfo[] {
+export function serviceHistory(state: State, service: Service): ServiceVersionInfo[] {
   const { updateFailure } = updateOutcome(state, service);
   const target = rollbackTarget(state, service)?.number;
   return historyOf(state, service.id).map((info) =>
@@ -29,7 +29,7 @@ export function serviceHistory(state: State, service: Service): VersionInfo[] {
   );
 }
 
-export function detailedHistory(state: State, service: Service, right: Right): VersionInfo[] {
+export function detailedHistory(state: State, service: Service, right: Right): ServiceVersionInfo[] {
   const versions = serviceVersions(state, service.id);
   // Only an admin gets the values of environment variables (rule A5).
   const compare = (before: ServiceSpec | undefined, after: ServiceSpec): SpecDifference[] =>
@@ -58,7 +58,7 @@ const specOfMade = ({ task, hostPorts, shared = [] }: ContainerSetup): ServiceSp
   Ports: [...shared, ...hostPorts],
 });
 
-function replacementInfo(state: State, service: Service, hasAnonymous: boolean): ReplacementInfo {
+function replacementInfo(state: State, service: Service, hasAnonymous: boolean): UpdateStrategy {
   const { parallelism, delayMs, onFailure } = updatePolicyOf(service);
   const handsOver = hasAnonymous && !asksAndCanStartFirst(service);
   return {
@@ -71,8 +71,8 @@ function replacementInfo(state: State, service: Service, hasAnonymous: boolean):
   };
 }
 
-function whyStopsFirst(state: State, service: Service, handsOver: boolean): ReplacementInfo['stopsFirst'] {
-  const reasons: ReplacementInfo['stopsFirst'] = [];
+function whyStopsFirst(state: State, service: Service, handsOver: boolean): UpdateStrategy['stopsFirst'] {
+  const reasons: UpdateStrategy['stopsFirst'] = [];
   if (replacementOf(service, handsOver).needsData) reasons.push('data');
   if (isAnyJob(state, service)) reasons.push('job');
   else if (updatePolicyOf(service).asksToStopFirst) reasons.push('order');

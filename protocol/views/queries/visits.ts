@@ -7,8 +7,8 @@ import { loadObjects } from '../../model/objects/store.ts';
 import { accessRuleType } from '../../model/objects/types/access.ts';
 import { serviceNamed } from '../../model/services/find.ts';
 import { serviceBackends } from '../../network/dns/entries.ts';
-import { type RuleBinding, allRuleBindings } from '../../network/domains/access/guards.ts';
-import { routesWithRules } from '../../network/domains/access/ruled-routes.ts';
+import { allRuleBindings, type RuleBinding } from '../../network/domains/access/guards.ts';
+import { routesAndRules } from '../../network/domains/access/ruled-routes.ts';
 import { certificateOf } from '../../network/domains/documents.ts';
 import { isPublicEntrance } from '../../network/domains/entrances.ts';
 import { type FormerAddress, formerAddresses } from '../../network/domains/retired.ts';
@@ -31,7 +31,7 @@ export interface SignInTarget {
   paths?: { name: string; path: string }[];
 }
 
-export interface DomainVisitTarget {
+export interface DomainToVisit {
   name: string;
   hasCertificate: boolean;
 }
@@ -49,7 +49,7 @@ export interface VisitorVantage {
 /** The path is empty if the rule has no `only`. */
 function placesBehind({ name, service }: RuleBinding): { name: string; path: string }[] {
   if (!service) return [{ name, path: '' }];
-  return routesWithRules([service.spec])
+  return routesAndRules([service.spec])
     .filter(({ redirect }) => redirect === null)
     .map(({ name, path, lock }) => ({
       name,
@@ -57,7 +57,12 @@ function placesBehind({ name, service }: RuleBinding): { name: string; path: str
     }));
 }
 
-export function signInTarget(state: State, ask: AuthService, rule: string, more: string[] = []): SignInTarget {
+export function signInTarget(
+  state: State,
+  ask: AuthService,
+  rule: string,
+  more: string[] = [],
+): SignInTarget {
   const service = serviceNamed(state, ask.service);
   const zone = service && state.zone.services.get(service.id);
   const backends = service && zone ? serviceBackends(state, service, zone, [ask.port]) : [];
@@ -77,12 +82,16 @@ export function signInTarget(state: State, ask: AuthService, rule: string, more:
 }
 
 export const signInTargets = (state: State): SignInTarget[] =>
-  loadObjects(state, accessRuleType).flatMap(({ name, value }) => (value?.ask ? signInTarget(state, value.ask, name) : []));
+  loadObjects(state, accessRuleType).flatMap(({ name, value }) =>
+    value?.ask ? signInTarget(state, value.ask, name) : [],
+  );
 
 /** A look-up before shoal has written the records of a name would make resolvers remember "no such name". */
-export const domainVisitTargets = (state: State): DomainVisitTarget[] =>
+export const domainVisitTargets = (state: State): DomainToVisit[] =>
   domainsOf(state)
-    .filter(({ name }) => !OF_EXAMPLES.test(name) && domainRecordsInfo(state, name).records?.pointsTo.length !== 0)
+    .filter(
+      ({ name }) => !OF_EXAMPLES.test(name) && domainRecordsInfo(state, name).records?.pointsTo.length !== 0,
+    )
     .map(({ name, isPlain }) => ({ name, hasCertificate: !isPlain && certificateOf(state, name) !== null }));
 
 const addressesOf = (state: State, host: HostId): string[] => [

@@ -10,15 +10,15 @@ import { isoText } from '../../base/time.ts';
 import { hostName, hostState } from '../../membership/verdict/view.ts';
 import { colocatedSlots } from '../../model/services/groups.ts';
 import { isGlobal } from '../../model/services/read.ts';
-import { anonymousDatabases, anonymousKeptInDrain } from '../../model/volumes/anonymous.ts';
-import { setAsideVolumeNamed, hasLostWrites, type SetAsideVolume } from '../../model/volumes/aside.ts';
+import { anonymousBlockingDrain, anonymousDatabases } from '../../model/volumes/anonymous.ts';
+import { awaitsSetAside, type SetAsideVolume, setAsideVolumeNamed } from '../../model/volumes/aside.ts';
 import {
   copiesOf,
-  homeWithData,
-  volumeHome,
-  homeChosenAt,
   copyLeftBehindAt,
+  homeChosenAt,
+  homeWithData,
   mayHaveOwnWrites,
+  volumeHome,
 } from '../../model/volumes/home.ts';
 import { isOnEachHost, knownVolumeNames } from '../../model/volumes/known.ts';
 import { lostHostName } from '../../model/volumes/lost.ts';
@@ -32,7 +32,7 @@ import {
   volumeUsers,
 } from '../../model/volumes/of-slot.ts';
 import { hasLostHome, recoveriesOf } from '../../model/volumes/recoveries.ts';
-import { setAsideWith, dataPointOf, partialRevertWarnings } from '../../model/volumes/way-back.ts';
+import { dataPointOf, partialRevertWarnings, setAsideWith } from '../../model/volumes/way-back.ts';
 import { isRemovedHost } from '../../rows/records/merge.ts';
 import { lostJobWorkWarnings } from './lost-jobs.ts';
 
@@ -62,7 +62,7 @@ export function volumeInfo(state: State, name: string): VolumeInfo {
     use?.isFormer === false &&
     use.holds !== 'nothing' &&
     !users.some(({ spec }) => isGlobal(spec)) &&
-    colocatedSlots(state, use.slot).every((slot) => anonymousKeptInDrain(state, slot).length === 0);
+    colocatedSlots(state, use.slot).every((slot) => anonymousBlockingDrain(state, slot).length === 0);
   const aside = setAsideVolumeNamed(state, name);
   const standby = standbyOf(state, name);
   return {
@@ -97,7 +97,7 @@ export function volumeInfo(state: State, name: string): VolumeInfo {
       ...(!isEverywhere &&
         home !== null &&
         host !== home && { unusedSince: isoText(Math.max(since, copyLeftBehindAt(state, name, host))) }),
-      ...(hasLostWrites(state, name, host) && { hasLostWrites: true as const }),
+      ...(awaitsSetAside(state, name, host) && { hasLostWrites: true as const }),
       ...(home !== null && mayHaveOwnWrites(state, name, host) && { mayHaveOwnWrites: true as const }),
       bytes: null,
     })),
@@ -132,7 +132,8 @@ export function volumesOrphanedBy(state: State, services: readonly { id: string 
   return knownVolumeNames(state).filter((name) => {
     const users = volumeUsers(state, name);
     const hasData =
-      copiesOf(state, name).length > 0 || (homeWithData(state, name) !== null && lostHostName(state, name) === null);
+      copiesOf(state, name).length > 0 ||
+      (homeWithData(state, name) !== null && lostHostName(state, name) === null);
     return hasData && users.length > 0 && users.every(({ id }) => removed.has(id));
   });
 }

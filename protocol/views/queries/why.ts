@@ -4,9 +4,9 @@ import type { ClaimEntry } from '../../auction/claims/order.ts';
 import { lastFailureText } from '../../auction/claims/texts.ts';
 import { lastFailure } from '../../auction/placement/bid.ts';
 import type { Nomination } from '../../auction/placement/nominate.ts';
-import { RANK_CRITERIA, BID_POINTS_PER_RANK } from '../../auction/placement/rank.ts';
+import { BID_POINTS_PER_RANK, RANK_CRITERIA } from '../../auction/placement/rank.ts';
 import { preferredSite } from '../../auction/placement/stack-site.ts';
-import { strayReplicas, eligibleHostsAtSite } from '../../auction/placement/strays.ts';
+import { eligibleHostsAtSite, strayReplicas } from '../../auction/placement/strays.ts';
 import { desiredSlots, viewSlot } from '../../auction/slots/slots.ts';
 import { taskName } from '../../auction/slots/task-name.ts';
 import type { TaskInfo, TaskState } from '../../base/contract/api.ts';
@@ -18,8 +18,8 @@ import { atSiteText } from '../../base/words/sites.ts';
 import { knownStrains } from '../../base/words/strain.ts';
 import { hostName } from '../../membership/verdict/view.ts';
 import { isGlobal, type Service } from '../../model/services/read.ts';
-import type { ClaimReasons } from '../../rows/records/claim.ts';
-import { type AuctionForecast, sharedAuctionForecast } from './open-task.ts';
+import type { AuctionRecord } from '../../rows/records/claim.ts';
+import { type AuctionForecast, multiSlotForecast } from './open-task.ts';
 import { serviceTasks } from './tasks.ts';
 
 /** `index`: the number or host name of one slot; null: all slots. */
@@ -30,7 +30,7 @@ export function placementInfo(state: State, service: Service, index: string | nu
     return own === index || (isGlobal(service.spec) && hostName(state, own) === index);
   });
   const tasks = Map.groupBy(serviceTasks(state, service), ({ slot }) => slot);
-  const forecast = sharedAuctionForecast(state, service);
+  const forecast = multiSlotForecast(state, service);
   // Besides the reasons stored in a claim, only missing host requirements are shown. They are the same for
   // all replicas, so one forecast is enough.
   let shared: Nomination | undefined;
@@ -49,7 +49,7 @@ function whySlot(
   service: Service,
   slot: Slot,
   tasks: TaskInfo[],
-  forecast: (kept: ClaimReasons | undefined) => Nomination | undefined,
+  forecast: (kept: AuctionRecord | undefined) => Nomination | undefined,
 ): PlacementInfo {
   const view = viewSlot(state, service, slot);
   const [task] = tasks;
@@ -87,7 +87,7 @@ function whySlot(
  * Adds the hosts that lack a requirement now. Hosts may still be checking a new requirement when the best
  * host bids, so its claim may not name them.
  */
-function refusalsOf(kept: ClaimReasons | undefined, now: Nomination | undefined): ClaimReasons['refused'] {
+function refusalsOf(kept: AuctionRecord | undefined, now: Nomination | undefined): AuctionRecord['refused'] {
   const present = now?.refused ?? [];
   if (!kept) return present;
   const named = new Set(kept.refused.map(({ host }) => host));
@@ -113,13 +113,13 @@ function strayText(state: State, service: Service, slot: Slot): string | null {
     : `${belongs}, but no host there can run it now`;
 }
 
-const movedText = (state: State, kept: ClaimReasons | undefined): string | null =>
+const movedText = (state: State, kept: AuctionRecord | undefined): string | null =>
   kept?.movedFrom === undefined
     ? null
     : `moved from ${hostName(state, kept.movedFrom)} to rebalance the hosts`;
 
 /** Names the entry in the order of hosts that put the winner before the next best host (rule C64). */
-function decisionOf(state: State, winner: ClaimEntry, kept: ClaimReasons): PlacementInfo['decidedBy'] {
+function decisionOf(state: State, winner: ClaimEntry, kept: AuctionRecord): PlacementInfo['decidedBy'] {
   const { decidedBy: entry, movedFrom } = kept;
   const [first, second] = kept.bids;
   if (entry === undefined || movedFrom !== undefined || !first || !second) return undefined;
@@ -133,7 +133,7 @@ function decisionOf(state: State, winner: ClaimEntry, kept: ClaimReasons): Place
 }
 
 /** Continues "TASK is running on HOST, …". */
-function choiceText(state: State, service: Service, kept: ClaimReasons, entry?: string): string | undefined {
+function choiceText(state: State, service: Service, kept: AuctionRecord, entry?: string): string | undefined {
   if (isGlobal(service.spec)) return 'since a global service has a task on every suitable host';
   if (kept.movedFrom !== undefined) return undefined;
   if (kept.bids.length === 1) return 'the only host that could take it';
@@ -157,7 +157,7 @@ const PART_ADVANTAGES: Record<string, string> = {
 };
 
 /** Names the term with the largest lead. If the terms add up to no lead, a factor has decided, which claims do not record. */
-function scoreAdvantage({ bids: [first, second] }: ClaimReasons): string {
+function scoreAdvantage({ bids: [first, second] }: AuctionRecord): string {
   const leads = Object.entries(first?.parts ?? {}).map(([name, part]) => ({
     name,
     lead: part - (second?.parts?.[name] ?? part),
@@ -183,12 +183,12 @@ const triedText = ({ image, state, message }: TaskInfo): string =>
 function bidsOf(
   state: State,
   winner: ClaimEntry | undefined,
-  reasons: ClaimReasons | undefined,
+  reasons: AuctionRecord | undefined,
   current: ClaimEntry[],
 ): PlacementInfo['bids'] {
   const kept = reasons?.bids ?? [];
   const live = current.map(({ row, body }) => ({ host: row.origin, score: body.score, term: body.term }));
-  const bids: ClaimReasons['bids'] = kept.length > 0 ? kept : live;
+  const bids: AuctionRecord['bids'] = kept.length > 0 ? kept : live;
   const divide = winner?.body.keepsSpread ? sharesWithRank : sharesOf;
   return bids.map(({ parts, ...bid }) => ({
     host: hostName(state, bid.host),
@@ -212,7 +212,7 @@ function sharesWithRank(bid: number, parts: Record<string, number>): ReturnType<
 
 function loadsOf(
   state: State,
-  reasons: ClaimReasons | undefined,
+  reasons: AuctionRecord | undefined,
   now: Nomination | undefined,
 ): PlacementInfo['loads'] {
   const loads = reasons?.loads ?? now?.loads ?? {};

@@ -8,25 +8,25 @@ import type { State } from '../../base/state.ts';
 import { isoText } from '../../base/time.ts';
 import { foreignRecordsNote } from '../../base/words/zones.ts';
 import { isShuttingDown } from '../../membership/verdict/shutdown.ts';
-import { hostName, hostArgument } from '../../membership/verdict/view.ts';
-import { mayResolveTo } from '../../network/domains/access/console.ts';
+import { hostArgument, hostName } from '../../membership/verdict/view.ts';
+import { mayPublishAddress } from '../../network/domains/access/console.ts';
 import { cloudflareDepthNotes } from '../../network/domains/zones/deep-names.ts';
 import {
-  dnsCacheLeftMs,
   type DnsFitness,
+  dnsCacheLeftMs,
   hostDnsFitness,
   proxyHosts,
   publicAddressesOf,
 } from '../../network/domains/zones/hosts.ts';
 import {
-  MAX_ZONE_NAMES,
-  publicZoneMemory,
   domainsInZone,
-  zoneDutyStatus,
+  MAX_ZONE_NAMES,
   type PublicZone,
   type PublicZoneMemory,
+  publicZoneMemory,
   publicZoneOf,
   publicZones,
+  zoneDutyStatus,
 } from '../../network/domains/zones/zone.ts';
 
 export const NO_PUBLIC_ADDRESS_FAULT = `no host has a public address: set one for each host with \`shoal host label HOST ${PUBLIC_ADDRESS_LABEL}=ADDRESS\``;
@@ -70,7 +70,7 @@ const hostsOf = (state: State, memory: PublicZoneMemory): ZoneInfo['hosts'] =>
 function pointingOf(mesh: State, memory: PublicZoneMemory, name: string): DnsRecordStatus {
   const { state = 'unchecked', others = [] } = memory.names.find((one) => one.name === name) ?? {};
   const inDns = memory.addresses.flatMap(({ address, outSince }) =>
-    outSince === null && mayResolveTo(mesh, name, address) ? address : [],
+    outSince === null && mayPublishAddress(mesh, name, address) ? address : [],
   );
   const own = state === 'own' || state === 'wildcard' ? inDns.sort() : [];
   return { state: state === 'wildcard' && own.length === 0 ? 'empty' : state, pointsTo: [...own, ...others] };
@@ -93,7 +93,9 @@ function zoneLimits(state: State, zone: PublicZone, memory: PublicZoneMemory | n
     memory &&
       memory.names.length >= MAX_ZONE_NAMES &&
       `shoal keeps at most ${MAX_ZONE_NAMES} names in the zone ${zone.name}: use a wildcard domain for further ones`,
-    memory && proxyHosts(state).every((host) => publicAddressesOf(state, host).length === 0) && NO_PUBLIC_ADDRESS_FAULT,
+    memory &&
+      proxyHosts(state).every((host) => publicAddressesOf(state, host).length === 0) &&
+      NO_PUBLIC_ADDRESS_FAULT,
   ].filter((line) => typeof line === 'string');
 }
 
@@ -127,7 +129,10 @@ export const listZones = (state: State): ZoneInfo[] =>
   });
 
 /** Returns what the zone adds to the description of a domain. */
-export function domainRecordsInfo(state: State, name: string): Pick<DomainInfo, 'records' | 'faults' | 'notes'> {
+export function domainRecordsInfo(
+  state: State,
+  name: string,
+): Pick<DomainInfo, 'records' | 'faults' | 'notes'> {
   const zone = publicZoneOf(state, name);
   const memory = zone && publicZoneMemory(state, zone);
   const faults = zone ? zoneFaults(state, zone, memory ?? null) : [];

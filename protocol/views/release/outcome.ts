@@ -2,7 +2,7 @@
 
 import { stackMates } from '../../auction/start-order/dependency-down.ts';
 import type { Problem } from '../../base/contract/problems.ts';
-import type { ReleaseOutcome, ServiceInfo, ProblemWeight } from '../../base/contract/services.ts';
+import type { ReleaseImpact, ReleaseOutcome, ServiceInfo } from '../../base/contract/services.ts';
 import { PROBLEM_KINDS } from '../../base/formats/problem-kinds.ts';
 import type { State } from '../../base/state.ts';
 import { isOneOff, type Service } from '../../model/services/read.ts';
@@ -15,7 +15,7 @@ import { routeFaults } from '../queries/domains.ts';
 import { servingOldRelease } from '../queries/kept.ts';
 import { domainRejectionMessage } from '../queries/probed.ts';
 import { type ServiceReport, serviceReport } from '../queries/services.ts';
-import { repeatedCrashes, firstStartCrashWarnings } from '../trial/crashes.ts';
+import { firstStartCrashWarnings, repeatedCrashes } from '../trial/crashes.ts';
 import { areRequestsWatched } from '../trial/failing-path.ts';
 import { releaseDifferences } from './differences.ts';
 import { whyAwaitingProbe } from './front-page.ts';
@@ -64,7 +64,7 @@ function withPorts(state: State, service: Service, problem: Problem): Problem & 
 
 function weighedProblems(state: State, report: ServiceReport, domains: Domain[]): ReleaseOutcome['problems'] {
   const { service } = report;
-  const weigh = (problem: Problem, weight: ProblemWeight | null) => (weight ? [{ ...problem, weight }] : []);
+  const weigh = (problem: Problem, weight: ReleaseImpact | null) => (weight ? [{ ...problem, weight }] : []);
   const own = serviceProblems(state, report).flatMap((one) =>
     weigh(withPorts(state, service, one), weightForService(state, report, one)),
   );
@@ -82,7 +82,7 @@ export function releaseOutcomeOf(state: State, report: ServiceReport): ReleaseOu
     routes.some((one) => one.service.id === service.id),
   );
   const problems = weighedProblems(state, report, domains);
-  const has = (weight: ProblemWeight): boolean => problems.some((one) => one.weight === weight);
+  const has = (weight: ReleaseImpact): boolean => problems.some((one) => one.weight === weight);
   const awaited = whyAwaitingProbe(state, service);
   const differences = info.trialEndsAt || info.update ? releaseDifferences(state, service) : [];
   const findings = [...firstStartCrashWarnings(state, service), ...differences];

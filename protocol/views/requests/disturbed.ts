@@ -25,9 +25,9 @@ export function isStackDisturbed(state: State, service: Service, stack: readonly
     const needed = one.autoscale ? views.slice(0, one.autoscale.min) : views;
     return goesBack || needed.some((view) => !exitsOnPurpose(view) && !servingClaim(state, view.slot));
   };
-  return isHostJustLost(state) || stack.filter(isAlwaysRunning).some(isDown);
+  return isHostJustLost(state) || stack.filter(restartsOnAnyExit).some(isDown);
 }
 
 /** True for a service that always restarts. Any other may be a job that is still to run, and has no task that could be down. */
-export const isAlwaysRunning = (service: Service): boolean =>
+export const restartsOnAnyExit = (service: Service): boolean =>
   !isJobModeOrOneOff(service) && (service.spec.TaskTemplate.RestartPolicy?.Condition ?? 'any') === 'any';

@@ -4,11 +4,11 @@ import type { State } from '../../base/state.ts';
 import { sameValue } from '../../base/wire/same.ts';
 import { publishHost } from '../../membership/verdict/self.ts';
 import {
-  type StatusCountTable,
-  totalResponses,
-  failedResponses,
-  sumStatusCounts,
   ALL_PATHS_KEY,
+  failedResponses,
+  type StatusCountTable,
+  sumStatusCounts,
+  totalResponses,
 } from '../../network/domains/answers.ts';
 import { areLatestFailing, isDomainFailing } from '../../network/domains/requests.ts';
 import type { DomainWatch } from '../../reconcile/containers/local.ts';
@@ -58,7 +58,8 @@ export function reviewDomainAlarms(state: State, applicationsOf: (domain: string
     watch.excused = keepsExcused ? [...(watch.excused ?? []), fresh].filter(totalResponses).slice(-KEPT) : [];
     if (areLatestFailing(watch.excused, requests.excused.includes(domain))) excused.push(domain);
     // Drop the excused seconds, so that they do not count as the usual failure rate either.
-    if (isExcused && !isReplaced && failedResponses(fresh) > 0) watch.counts = watch.counts.slice(0, reviewed);
+    if (isExcused && !isReplaced && failedResponses(fresh) > 0)
+      watch.counts = watch.counts.slice(0, reviewed);
     if (isReplaced || isExcused || isStale) watch.own = 0;
     if (!isDomainFailing(watch.counts, watch.own, alarm !== undefined)) continue;
     failing.push(alarm ?? { domain, release, bystanders: applications.at(-1)?.bystanders });

@@ -1,6 +1,6 @@
 /** Judges the requests at this host's proxy: which domains mostly fail, and whether an update has made them fail (rules C29, E11). */
 
-import { updateConfigStamp, isStateful, updateFailures } from '../../auction/slots/rollout-rows.ts';
+import { isStateful, updateConfigStamp, updateFailures } from '../../auction/slots/rollout-rows.ts';
 import { servingClaim } from '../../auction/slots/slots.ts';
 import { stackMates } from '../../auction/start-order/dependency-down.ts';
 import { viewsOf } from '../../auction/updates/watch.ts';
@@ -9,17 +9,27 @@ import { isRollback } from '../../model/services/history.ts';
 import { isJobModeOrOneOff, type Service } from '../../model/services/read.ts';
 import { routesOf } from '../../model/services/routes.ts';
 import { updatePolicyOf } from '../../model/services/update-policy.ts';
-import { type StatusCounts, type StatusCountTable, goodResponses, ALL_PATHS_KEY } from '../../network/domains/answers.ts';
-import { baselineOf, failsMoreThanBaseline, type TrialCounts, failedTrialMessage } from '../../network/domains/requests.ts';
-import type { RequestWatch } from '../../reconcile/containers/local.ts';
+import {
+  ALL_PATHS_KEY,
+  goodResponses,
+  type StatusCounts,
+  type StatusCountTable,
+} from '../../network/domains/answers.ts';
+import {
+  baselineOf,
+  failedTrialMessage,
+  failsMoreThanBaseline,
+  type TrialCounts,
+} from '../../network/domains/requests.ts';
+import type { UpdateRequestWatch } from '../../reconcile/containers/local.ts';
 import { hasOlderClaims, writeRollout } from '../../reconcile/containers/rollout.ts';
 import { updateInfo } from '../queries/update.ts';
-import { latestRelease, areRequestsWatched } from '../trial/failing-path.ts';
-import { surveyRoutedStacks } from './routed-stack.ts';
+import { areRequestsWatched, latestRelease } from '../trial/failing-path.ts';
 import { isStackDisturbed, mayBeStarting } from './disturbed.ts';
 import { countDomainRequests, reviewDomainAlarms } from './domain-alarm.ts';
 import { countPathRequests } from './path-counts.ts';
 import { reviewFailingPaths } from './path-trial.ts';
+import { surveyRoutedStacks } from './routed-stack.ts';
 
 const REVIEW_MS = 3_000;
 /** Requests do not count for this long after a disturbance. */
@@ -72,7 +82,12 @@ const isJudged = (state: State, service: Service): boolean =>
   !updateFailures(state, service).isOfRequests &&
   updateInfo(state, service, viewsOf(state, service)).update === 'updating';
 
-function watchUpdate(state: State, service: Service, watch: RequestWatch, counts: StatusCountTable): void {
+function watchUpdate(
+  state: State,
+  service: Service,
+  watch: UpdateRequestWatch,
+  counts: StatusCountTable,
+): void {
   const stack = stackMates(state, service);
   if (isStackDisturbed(state, service, stack)) watch.countsFrom = state.now + SETTLE_MS;
   const serving = viewsOf(state, service).flatMap(({ slot }) => servingClaim(state, slot) ?? []);

@@ -2,21 +2,21 @@
 
 import type { State } from '../../base/state.ts';
 import {
-  type StatusCounts,
-  type StatusCountTable,
-  totalResponses,
+  ALL_PATHS_KEY,
+  emptyResponseCounts,
   failedResponses,
   goodResponses,
-  emptyResponseCounts,
+  type StatusCounts,
+  type StatusCountTable,
   sumStatusCounts,
-  ALL_PATHS_KEY,
+  totalResponses,
 } from '../../network/domains/answers.ts';
 import {
-  compareStatusClasses,
-  compareResponseForms,
-  type ResponseDifference,
   compareFailureRates,
   compareLatencies,
+  compareResponseForms,
+  compareStatusClasses,
+  type ResponseDifference,
 } from '../../network/domains/compare.ts';
 import {
   isWorking,
@@ -65,7 +65,8 @@ export function countPathRequests(state: State, counts: StatusCountTable): void 
     for (const [path, count] of Object.entries(ofDomain)) {
       const key = pathKey({ domain, path });
       // The many paths at which scanners find nothing must not crowd out those that work.
-      if (!paths.has(key) && count.refused === totalResponses(count) && paths.size >= MAX_TRACKED_PATHS / 2) continue;
+      if (!paths.has(key) && count.refused === totalResponses(count) && paths.size >= MAX_TRACKED_PATHS / 2)
+        continue;
       const watch = paths.get(key) ?? newWatch(domain, path);
       watch.fresh = watch.fresh ? sumStatusCounts([watch.fresh, count]) : count;
       // Insert it again, so that the map stays in the order of the last requests.
@@ -81,14 +82,18 @@ export function countPathRequests(state: State, counts: StatusCountTable): void 
 function filledUp(own: StatusCounts, earlier: StatusCounts): StatusCounts {
   const missing = MIN_PATH_SAMPLE - totalResponses(own);
   if (missing <= 0) return own;
-  return sumStatusCounts([own, sumStatusCounts([earlier], missing / Math.max(missing, totalResponses(earlier)))]);
+  return sumStatusCounts([
+    own,
+    sumStatusCounts([earlier], missing / Math.max(missing, totalResponses(earlier))),
+  ]);
 }
 
 function beginRelease(watch: PathWatch, release: string): void {
   const own = sumStatusCounts([watch.own, watch.fresh ?? emptyResponseCounts()]);
   const { good, failed } = pathCountOf(own);
   const hasWorked = !watch.isBlamed && failed <= good;
-  if (hasWorked) watch.usual = totalResponses(own) >= MIN_RECENT_REQUESTS ? own : sumStatusCounts([watch.usual, own]);
+  if (hasWorked)
+    watch.usual = totalResponses(own) >= MIN_RECENT_REQUESTS ? own : sumStatusCounts([watch.usual, own]);
   if (hasWorked) watch.earlier = filledUp(own, watch.earlier);
   watch.own = emptyResponseCounts();
   watch.mixed = emptyResponseCounts();
@@ -99,12 +104,20 @@ function beginRelease(watch: PathWatch, release: string): void {
   watch.isBlamed = false;
 }
 
-export function pathDifference({ path, usual, earlier, mixed, own }: PathWatch): ResponseDifference | undefined {
+export function pathDifference({
+  path,
+  usual,
+  earlier,
+  mixed,
+  own,
+}: PathWatch): ResponseDifference | undefined {
   // A few answers without a failure prove little, so those of earlier releases add to the proof.
   const failures =
-    compareFailureRates(usual, own) ?? (failedResponses(usual) === 0 ? compareFailureRates(earlier, own) : undefined);
+    compareFailureRates(usual, own) ??
+    (failedResponses(usual) === 0 ? compareFailureRates(earlier, own) : undefined);
   if (failures || path === ALL_PATHS_KEY) return failures;
-  const compare = (now: StatusCounts) => compareStatusClasses(usual, now) ?? compareResponseForms(usual, now) ?? compareLatencies(usual, now);
+  const compare = (now: StatusCounts) =>
+    compareStatusClasses(usual, now) ?? compareResponseForms(usual, now) ?? compareLatencies(usual, now);
   // Just after a deploy, most answers of the new tasks are from the time when the old ones still served too.
   const isEarly = totalResponses(own) < MIN_RECENT_REQUESTS;
   return compare(own) ?? (isEarly ? compare(sumStatusCounts([mixed, own])) : undefined);
@@ -137,4 +150,6 @@ export function updatePathWatch(state: State, watch: PathWatch, application: Rou
 const requestsIn = ({ good, failed }: PathCount): number => good + failed;
 
 const isOldestSpare = (state: State, [oldest, ...rest]: PathWatch['recent']): boolean =>
-  oldest !== undefined && state.now - oldest.at > RECENT_MS && requestsIn(sumPathCounts(rest)) >= MIN_RECENT_REQUESTS;
+  oldest !== undefined &&
+  state.now - oldest.at > RECENT_MS &&
+  requestsIn(sumPathCounts(rest)) >= MIN_RECENT_REQUESTS;

@@ -6,21 +6,27 @@ import { publishHost } from '../../membership/verdict/self.ts';
 import { hostBody, liveHosts } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
 import {
-  totalResponses,
+  ALL_PATHS_KEY,
   failedProportion,
   gTestOfRise,
   type Proportion,
   SIGNIFICANT_G_VALUE,
-  ALL_PATHS_KEY,
+  totalResponses,
 } from '../../network/domains/answers.ts';
-import { isPathFailing, isWorking, MIN_PATH_FAILURES, type PathCount, sumPathCounts } from '../../network/domains/paths.ts';
+import {
+  isPathFailing,
+  isWorking,
+  MIN_PATH_FAILURES,
+  type PathCount,
+  sumPathCounts,
+} from '../../network/domains/paths.ts';
 import type { PathWatch } from '../../reconcile/containers/local.ts';
 import { writeRollout } from '../../reconcile/containers/rollout.ts';
 import { MAX_PATH_REPORTS, type PathDifference, type PathReport } from '../../rows/records/host.ts';
 import { topPathDifferences } from '../release/differences.ts';
 import { failingPathOf, recentlyFailedPaths } from '../trial/failing-path.ts';
+import { MIN_PATH_SAMPLE, pathCountOf, pathDifference, pathKey, updatePathWatch } from './path-counts.ts';
 import type { RoutedStack, RoutedStackLookup } from './routed-stack.ts';
-import { pathDifference, MIN_PATH_SAMPLE, pathCountOf, pathKey, updatePathWatch } from './path-counts.ts';
 
 const REPORT_MS = 30_000;
 /** Time for the other proxies to add their counts. */

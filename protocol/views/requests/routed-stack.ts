@@ -3,15 +3,15 @@
 import { isStateful } from '../../auction/slots/rollout-rows.ts';
 import { servingClaim } from '../../auction/slots/slots.ts';
 import {
-  withDependencies,
   exitsOnPurpose,
   isDependencyDown,
   stackMates,
+  withDependencies,
 } from '../../auction/start-order/dependency-down.ts';
 import { viewsOf } from '../../auction/updates/watch.ts';
 import type { State } from '../../base/state.ts';
 import { previousSetup } from '../../model/services/history.ts';
-import { isStopped, isJobModeOrOneOff, latestReleaseId, type Service } from '../../model/services/read.ts';
+import { isJobModeOrOneOff, isStopped, latestReleaseId, type Service } from '../../model/services/read.ts';
 import type { StatusCounts } from '../../network/domains/answers.ts';
 import { withoutIds } from '../../network/domains/paths.ts';
 import { domainsOf } from '../../network/domains/routes.ts';
@@ -19,9 +19,9 @@ import { MAX_ALARM_BYSTANDERS } from '../../rows/records/host.ts';
 import { isServiceStarting } from '../problems/domain-fault.ts';
 import { closedPorts } from '../queries/closed-ports.ts';
 import { claimAgeMs, updateInfo } from '../queries/update.ts';
-import { latestRelease, recentlyFailedPaths, areRequestsWatched } from '../trial/failing-path.ts';
+import { areRequestsWatched, latestRelease, recentlyFailedPaths } from '../trial/failing-path.ts';
 import { trialEndOf } from '../trial/period.ts';
-import { isStackDisturbed, isAlwaysRunning, mayBeStarting } from './disturbed.ts';
+import { isStackDisturbed, mayBeStarting, restartsOnAnyExit } from './disturbed.ts';
 
 export interface RoutedStack {
   stack: Service[];
@@ -79,7 +79,7 @@ const servingOf = (state: State, { slots }: Service) =>
 function isChanging(state: State, service: Service, isNeeded: boolean): boolean {
   const views = viewsOf(state, service);
   const serving = servingOf(state, service);
-  if (isAlwaysRunning(service) && !views.every(exitsOnPurpose) && serving.length === 0)
+  if (restartsOnAnyExit(service) && !views.every(exitsOnPurpose) && serving.length === 0)
     return !isStopped(service) && (isNeeded || isServiceStarting(state, service));
   const hasOldTasks = service.next?.spec || serving.some(({ row }) => row.group !== service.generation);
   return Boolean(hasOldTasks) && updateInfo(state, service, views).update === 'updating';
@@ -101,11 +101,13 @@ function applicationOf(state: State, entry: Service): RoutedStack {
   // The update has a watch of its own, and the old tasks may be the ones that fail.
   const isUpdating = stack.some((one) => updateInfo(state, one, viewsOf(state, one)).update !== null);
   const lacksService = isStopped(entry) || [...behind].some((one) => isDependencyDown(state, one));
-  if (isUpdating || lacksService || isStackDisturbed(state, entry, stack)) disturbedAt.set(entry.id, state.now);
+  if (isUpdating || lacksService || isStackDisturbed(state, entry, stack))
+    disturbedAt.set(entry.id, state.now);
   const release = latestRelease(stack);
   const changed = stack.filter((one) => latestReleaseId(one) === release);
   const isNeeded = (one: Service): boolean => behind.has(one) || isStateful(state, one);
-  const mayMend = (one: Service): boolean => changed.includes(one) || isNeeded(one) || !isAlwaysRunning(one);
+  const mayMend = (one: Service): boolean =>
+    changed.includes(one) || isNeeded(one) || !restartsOnAnyExit(one);
   const isBystander = ({ id }: Service): boolean => failing.some((alarm) => alarm.bystanders?.includes(id));
   const involved = stack.filter((one) => !isJobModeOrOneOff(one) && !one.schedule && !isBystander(one));
   if (isStopped(entry) || involved.some((one) => isChanging(state, one, isNeeded(one))))

@@ -1,7 +1,7 @@
 /** Finds the volumes whose failover cannot happen, or allows two writers (rules F7, F8). */
 
 import { standbyOf } from '../../auction/standby/info.ts';
-import { volumesWantingStandby, volumeSetsOf, type VolumeSet } from '../../auction/standby/sets.ts';
+import { type VolumeSet, volumeSetsOf, volumesWantingStandby } from '../../auction/standby/sets.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';

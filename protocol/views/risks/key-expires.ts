@@ -7,7 +7,7 @@ import { scheduleNow } from '../../model/schedules/ticks.ts';
 /** A key that has been expired for longer than this was meant to end. */
 const NOTICE_MS = 14 * 86_400_000;
 
-export const keyExpiryRisk = {
+export const sshKeyExpiryRisk = {
   subjects: (state: State): string[] =>
     knownUsers(state).flatMap(({ name, until }) =>
       until !== null && Math.abs(until - scheduleNow(state)) < NOTICE_MS ? name : [],

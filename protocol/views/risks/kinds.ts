@@ -7,24 +7,30 @@ import { ACCESS_LABEL, DOMAINS_LABEL } from '../../base/formats/labels.ts';
 import { isPublicIpv4 } from '../../base/formats/public-address.ts';
 import type { State } from '../../base/state.ts';
 import { shortList } from '../../base/text/few-of.ts';
-import { hostName, displayedAddress, presentHosts } from '../../membership/verdict/view.ts';
+import { displayedAddress, hostName, presentHosts } from '../../membership/verdict/view.ts';
 import { meshBackupOf } from '../../model/objects/mesh-backup.ts';
 import { loadObjects } from '../../model/objects/store.ts';
 import { alertTargetType } from '../../model/objects/types/target.ts';
 import type { Service } from '../../model/services/read.ts';
 import { routedPorts, routesOf } from '../../model/services/routes.ts';
-import { inheritedVolumes, hasFiles } from '../../model/volumes/anonymous.ts';
+import { hasFiles, inheritedVolumes } from '../../model/volumes/anonymous.ts';
 import { unlistedDataPaths } from '../../model/volumes/folders.ts';
-import { isOfSource, isShared, volumeSources, volumeUsers, writesVolumes } from '../../model/volumes/of-slot.ts';
+import {
+  isOfSource,
+  isShared,
+  volumeSources,
+  volumeUsers,
+  writesVolumes,
+} from '../../model/volumes/of-slot.ts';
 import { oldProxyFault, PROXY_UPDATE_COMMAND } from '../../network/domains/old-proxy.ts';
 import { isEncrypted } from '../../network/overlay/encrypted.ts';
-import { backupContents, backedUpVolumeNames } from '../backups/contents.ts';
+import { backedUpVolumeNames, backupContents } from '../backups/contents.ts';
 import { backupPlans } from '../backups/plans.ts';
 import { outdatedPaths } from '../problems/outdated-files.ts';
 import { healthCheckAdvice } from '../queries/check-advice.ts';
 import { listVolumes } from '../queries/volumes.ts';
 import { noFailoverRisk, unfencedVolumes, volumesInFirstSync } from './failover.ts';
-import { keyExpiryRisk } from './key-expires.ts';
+import { sshKeyExpiryRisk } from './key-expires.ts';
 import { unintendedPublicPaths } from './open-paths.ts';
 import { scatteredDataRisk } from './scattered-data.ts';
 import { singleImageRisk } from './single-image.ts';
@@ -51,7 +57,8 @@ const keepsData = (state: State, service: Service): boolean =>
 
 export const RISKS: Record<string, Kind> = {
   'no-alerts': {
-    subjects: (state) => ofMesh(loadObjects(state, alertTargetType).every(({ value }) => value?.kind === 'watcher')),
+    subjects: (state) =>
+      ofMesh(loadObjects(state, alertTargetType).every(({ value }) => value?.kind === 'watcher')),
     text: () => 'nobody is notified when something goes wrong',
     fix: 'shoal notify add URL',
   },
@@ -168,7 +175,7 @@ export const RISKS: Record<string, Kind> = {
     text: () => 'container traffic between public addresses is not encrypted',
     fix: 'shoal network encrypt on',
   },
-  'key-expires': keyExpiryRisk,
+  'key-expires': sshKeyExpiryRisk,
   'old-proxy': {
     subjects: (state, services) => ofMesh(withDomains(services).length > 0 && oldProxyFault(state) !== null),
     text: (_, state) => oldProxyFault(state) ?? '',

@@ -6,7 +6,13 @@ import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { hostArgument, liveHosts } from '../../membership/verdict/view.ts';
 import type { Service } from '../../model/services/read.ts';
-import { homeOfSet, companionSets, type ProtectedSet, protectedSets, sameImageSets } from '../backups/companions.ts';
+import {
+  companionSets,
+  homeOfSet,
+  type ProtectedSet,
+  protectedSets,
+  sameImageSets,
+} from '../backups/companions.ts';
 
 export function colocationMoves(state: State, services: readonly Service[]): AdvisedMove[] {
   const stacks = new Set(services.flatMap(({ stack }) => stack ?? []));

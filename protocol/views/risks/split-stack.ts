@@ -1,13 +1,13 @@
 /** A part of a stack is at another site than the rest, or than the stack names, and will not return by itself (rule C63). */
 
 import {
-  hostsAt,
   configuredSite,
+  hostsAt,
   preferredSite,
-  type StackVolume,
-  stackVolumesOf,
+  stackVolumeSites,
+  type VolumeSite,
 } from '../../auction/placement/stack-site.ts';
-import { strayReplicas, eligibleHostsAtSite } from '../../auction/placement/strays.ts';
+import { eligibleHostsAtSite, strayReplicas } from '../../auction/placement/strays.ts';
 import { tasksMovingWith, whyCannotRunAll } from '../../auction/placement/volume-users.ts';
 import { isBindPath } from '../../base/formats/folder.ts';
 import { STACK_SITE_LABEL } from '../../base/formats/labels.ts';
@@ -20,7 +20,7 @@ import { hasJobMode, isOneOff, type Service } from '../../model/services/read.ts
 import { refuseUnmovable } from '../../model/volumes/movable.ts';
 
 /** Returns the commands that bring these volumes to a site, as far as they would work now. */
-export function moveCommandsToSite(state: State, volumes: readonly StackVolume[], site: string): string[] {
+export function moveCommandsToSite(state: State, volumes: readonly VolumeSite[], site: string): string[] {
   const live = liveHosts(state);
   const moved = new Set<string>();
   const commands: string[] = [];
@@ -46,8 +46,8 @@ const isUp = (state: State, site: string): boolean =>
   hostsAt(state, site).some((host) => liveHosts(state).includes(host));
 
 /** Returns the volumes that are not at the site where the stack belongs, once they could go there. */
-function dataApart(state: State, service: Service): { away: StackVolume[]; site: string } {
-  const volumes = stackVolumesOf(state, service);
+function dataApart(state: State, service: Service): { away: VolumeSite[]; site: string } {
+  const volumes = stackVolumeSites(state, service);
   const [first = ''] = volumes.map(({ site }) => site).sort();
   const site = configuredSite(state, service) ?? preferredSite(state, service) ?? first;
   return { away: isUp(state, site) ? volumes.filter((one) => one.site !== site) : [], site };

@@ -1,6 +1,6 @@
 /** Finds the services whose replicas could be spread better, and says why they are not (rule C65). */
 
-import { candidatesOf, taskRequest, placementRequest } from '../../auction/candidates/candidates.ts';
+import { candidatesOf, placementRequest, taskRequest } from '../../auction/candidates/candidates.ts';
 import { replicasOn, spreadZoneOf } from '../../auction/candidates/spread.ts';
 import type { Candidate, TaskRequest } from '../../auction/filters/filter.ts';
 import { filterRefusal } from '../../auction/filters/index.ts';
@@ -14,7 +14,7 @@ import { hostName } from '../../membership/verdict/view.ts';
 import { colocationLeader } from '../../model/services/groups.ts';
 import { hasJobMode, type Service } from '../../model/services/read.ts';
 import { inheritedVolumes } from '../../model/volumes/anonymous.ts';
-import { foldersReadBy, isShared, volumeSources, slotVolumes } from '../../model/volumes/of-slot.ts';
+import { foldersReadBy, isShared, slotVolumes, volumeSources } from '../../model/volumes/of-slot.ts';
 import { isBeingPlaced, mayRebalanceForSpread, whyUnmovable } from '../../reconcile/containers/movable.ts';
 
 /** A move that would spread a service better. */
@@ -84,7 +84,8 @@ function adviceFor(state: State, { service, item, from, to }: Move): { reason: s
     return { reason: withData, fix: 'name its volumes, and then use `shoal volume move`' };
   const unmovable = whyUnmovable(state, service);
   if (unmovable !== null) return { reason: unmovable, fix };
-  if (!mayRebalanceForSpread(state, service)) return { reason: 'its replicas were placed before the upgrade', fix };
+  if (!mayRebalanceForSpread(state, service))
+    return { reason: 'its replicas were placed before the upgrade', fix };
   const exempt = [from, to].find(({ host }) => !isRebalanceHost(state, host));
   if (exempt) return { reason: `${hostName(state, exempt.host)} takes no part in rebalancing`, fix };
   return {

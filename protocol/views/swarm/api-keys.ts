@@ -103,7 +103,12 @@ export const NETWORK_BODY_KEYS = keys(
 );
 
 /** Returns a value without the keys that Docker ignores, and adds their paths to `ignored`. */
-export function dropUnknownKeys(value: unknown, known: DockerBodyKeys | null, ignored: string[], path = ''): unknown {
+export function dropUnknownKeys(
+  value: unknown,
+  known: DockerBodyKeys | null,
+  ignored: string[],
+  path = '',
+): unknown {
   if (known === null) return value;
   if (Array.isArray(value))
     return value.map((item, at) => dropUnknownKeys(item, known, ignored, `${path}[${at}]`));

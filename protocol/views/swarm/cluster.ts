@@ -1,11 +1,11 @@
 /** The mesh as a swarm. Each of its settings is an object of the type `mesh-setting`. */
 
-import { BLOCK_BITS, type AddressRange, rangeCidr } from '../../base/addresses/range.ts';
-import { LABEL_PREFIX, DOCKER_NAME_LABEL } from '../../base/formats/labels.ts';
+import { type AddressRange, BLOCK_PREFIX_BITS, rangeCidr } from '../../base/addresses/range.ts';
+import { LABEL_PREFIX, NODE_NAME_LABEL } from '../../base/formats/labels.ts';
 import type { State } from '../../base/state.ts';
 import { blockLeasesOf } from '../../model/leases.ts';
 import { loadObjects } from '../../model/objects/store.ts';
-import { meshSettingType } from '../../model/objects/types/mesh-setting.ts';
+import { swarmSettingType } from '../../model/objects/types/mesh-setting.ts';
 import { decodeChain } from '../../rows/trust/certificate.ts';
 import { swarmNodeMeta } from './nodes.ts';
 import type { Labels, SwarmObject } from './objects.ts';
@@ -54,7 +54,9 @@ export const meshAddressRange = (state: State): AddressRange | null =>
 
 export const meshSettingLabels = (state: State): Labels =>
   Object.fromEntries(
-    loadObjects(state, meshSettingType).flatMap(({ name, value }) => (value === null ? [] : [[name, value]])),
+    loadObjects(state, swarmSettingType).flatMap(({ name, value }) =>
+      value === null ? [] : [[name, value]],
+    ),
   );
 
 export function swarmCluster(state: State): SwarmCluster {
@@ -66,7 +68,7 @@ export function swarmCluster(state: State): SwarmCluster {
     TLSInfo: {},
     RootRotationInProgress: false,
     DefaultAddrPool: range && [rangeCidr(range)],
-    SubnetSize: BLOCK_BITS,
+    SubnetSize: BLOCK_PREFIX_BITS,
   };
 }
 
@@ -82,7 +84,7 @@ function specOf(labels: Labels): ClusterSpec {
       }),
     );
   return {
-    Name: labels[DOCKER_NAME_LABEL] ?? DEFAULT_NAME,
+    Name: labels[NODE_NAME_LABEL] ?? DEFAULT_NAME,
     Labels: Object.fromEntries(Object.entries(labels).filter(([key]) => !key.startsWith(LABEL_PREFIX))),
     Orchestration: numbers('Orchestration'),
     Raft: numbers('Raft'),
@@ -99,7 +101,11 @@ export function clusterSpecToLabels(spec: ClusterSpec): Labels {
       return given === usual ? [] : [[label, String(given)]];
     }),
   );
-  return { ...Labels, ...(Name !== DEFAULT_NAME && { [DOCKER_NAME_LABEL]: Name }), ...Object.fromEntries(numbers) };
+  return {
+    ...Labels,
+    ...(Name !== DEFAULT_NAME && { [NODE_NAME_LABEL]: Name }),
+    ...Object.fromEntries(numbers),
+  };
 }
 
 /** Names the numbers that operators have set, and that have no effect. */

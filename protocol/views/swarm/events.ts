@@ -2,7 +2,7 @@
 import type { EventInfo } from '../../base/contract/api.ts';
 import type { EventKind } from '../../base/event-kinds.ts';
 import type { State } from '../../base/state.ts';
-import { swarmIdFromName, type Labels } from './objects.ts';
+import { type Labels, swarmIdFromName } from './objects.ts';
 
 export interface SwarmEvent {
   Type: string;

@@ -4,7 +4,7 @@ import type { State } from '../../base/state.ts';
 import { hlcWall } from '../../base/time.ts';
 import { fileChangedAt, fileDetailsOf } from '../../model/objects/files/details.ts';
 import { listStoredFiles } from '../queries/files.ts';
-import { swarmIdFromName, type Labels, type SwarmObject, swarmObjectMeta } from './objects.ts';
+import { type Labels, type SwarmObject, swarmIdFromName, swarmObjectMeta } from './objects.ts';
 
 export type SwarmFileKind = 'config' | 'secret';
 

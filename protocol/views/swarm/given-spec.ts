@@ -1,14 +1,14 @@
 /** Turns a specification of a Docker client into the stored form. `shown-spec.ts` goes the other way. */
-import { keepsFiles } from '../../auction/jobs/job-files.ts';
+import { jobKeepsOldFiles } from '../../auction/jobs/job-files.ts';
 import type { Failure } from '../../base/contract/errors.ts';
 import type { ServiceSpec } from '../../base/contract/spec.ts';
 import { failure } from '../../base/failures/errors.ts';
 import {
   AUTOSCALE_LABEL,
   DEFAULT_PORT_LABEL,
+  DONE_ON_EXIT_LABEL,
   ENCRYPTED_NETWORKS_LABEL,
   EXTERNAL_VOLUMES_LABEL,
-  MAY_FINISH_LABEL,
   INTERNAL_NETWORK_OPTION,
   LISTEN_PORTS_LABEL,
   NETWORK_MODE_LABEL,
@@ -25,7 +25,7 @@ import { attachmentsOf } from '../../model/services/attachments.ts';
 import { checkSpec } from '../../model/services/check.ts';
 import { chosenPortsOf, withoutChosenPorts, withPorts } from '../../model/services/chosen-ports.ts';
 import { isFailure, serviceNamed } from '../../model/services/find.ts';
-import { hasJobMode, isObject, portsOf, asksRestartAlways } from '../../model/services/parts.ts';
+import { asksRestartAlways, hasJobMode, isObject, portsOf } from '../../model/services/parts.ts';
 import { canonicalText } from './go-json.ts';
 import { BUILT_IN_NETWORKS, findSwarmNetwork } from './networks.ts';
 import { keepNewerFields } from './newer-keys.ts';
@@ -33,8 +33,8 @@ import {
   swarmAttachments,
   swarmEndpointSpec,
   swarmServiceMode,
-  swarmUpdateConfig,
   swarmTaskTemplate,
+  swarmUpdateConfig,
   templateWithDefaults,
 } from './shown-spec.ts';
 
@@ -126,8 +126,17 @@ const PARTS: Record<string, (state: State, spec: ServiceSpec) => unknown> = {
  * Keeps each stored part that the client has sent back with the same meaning. Otherwise scaling would replace all containers, and
  * overwrite what another host has changed meanwhile. `api`: minor version that the client speaks.
  */
-export function mergeClientSpec(state: State, held: ServiceSpec, given: ServiceSpec, api: number): ServiceSpec {
-  const ContainerSpec = keepNewerFields(given.TaskTemplate.ContainerSpec, held.TaskTemplate.ContainerSpec, api);
+export function mergeClientSpec(
+  state: State,
+  held: ServiceSpec,
+  given: ServiceSpec,
+  api: number,
+): ServiceSpec {
+  const ContainerSpec = keepNewerFields(
+    given.TaskTemplate.ContainerSpec,
+    held.TaskTemplate.ContainerSpec,
+    api,
+  );
   const { ForceUpdate } = held.TaskTemplate;
   const TaskTemplate = { ...(ForceUpdate && { ForceUpdate }), ...given.TaskTemplate, ContainerSpec };
   const EndpointSpec = editedEndpoint(held, given);
@@ -158,18 +167,26 @@ const isOfFile = ({ Labels, TaskTemplate }: ServiceSpec): boolean =>
 /** Gives a finished service the newest versions of its stack's files. `docker stack deploy` has stored them by now, but that step skipped services whose tasks have ended. Services in a job mode keep their versions (rule D11). */
 function withStackFiles(state: State, spec: ServiceSpec): ServiceSpec {
   const held = serviceNamed(state, spec.Name);
-  if (!held || hasJobMode(spec) || !keepsFiles(state, held)) return spec;
+  if (!held || hasJobMode(spec) || !jobKeepsOldFiles(state, held)) return spec;
   return withFileVersions(spec, ({ kind, name, id }) => {
     const newest = newestVersion(state.table, kind, name);
-    return newest && fileDetailsOf(state.table, newest.id).labels[STACK_LABEL] === held.stack ? newest.id : id;
+    return newest && fileDetailsOf(state.table, newest.id).labels[STACK_LABEL] === held.stack
+      ? newest.id
+      : id;
   });
 }
 
 /** Labels for compose keys that `docker stack deploy` does not send. Without them replicas get other volumes, and domains another port. */
-const UNSAID = [EXTERNAL_VOLUMES_LABEL, DEFAULT_PORT_LABEL, LISTEN_PORTS_LABEL, SELINUX_LABEL, ENCRYPTED_NETWORKS_LABEL];
+const UNSAID = [
+  EXTERNAL_VOLUMES_LABEL,
+  DEFAULT_PORT_LABEL,
+  LISTEN_PORTS_LABEL,
+  SELINUX_LABEL,
+  ENCRYPTED_NETWORKS_LABEL,
+];
 
 function withUnsaidLabels(held: ServiceSpec, given: ServiceSpec): ServiceSpec {
-  const unsaid = asksRestartAlways(given) ? UNSAID : [...UNSAID, MAY_FINISH_LABEL];
+  const unsaid = asksRestartAlways(given) ? UNSAID : [...UNSAID, DONE_ON_EXIT_LABEL];
   const kept = Object.entries(held.Labels ?? {}).filter(([key]) => unsaid.includes(key));
   return isOfFile(given) ? { ...given, Labels: { ...Object.fromEntries(kept), ...given.Labels } } : given;
 }

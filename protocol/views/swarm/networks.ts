@@ -7,7 +7,7 @@ import { rangeCidr } from '../../base/addresses/range.ts';
 import type { NetworkInput } from '../../base/contract/backup.ts';
 import type { Failure } from '../../base/contract/errors.ts';
 import type { State } from '../../base/state.ts';
-import { hlcWall, type Millis, hlcOfStamp } from '../../base/time.ts';
+import { hlcOfStamp, hlcWall, type Millis } from '../../base/time.ts';
 import { loadObjects } from '../../model/objects/store.ts';
 import { networkType as declared } from '../../model/objects/types/network.ts';
 import { attachableNetworksOf, attachmentsOf } from '../../model/services/attachments.ts';
@@ -16,7 +16,7 @@ import { isOnMeshNetwork } from '../../model/services/options/network-mode.ts';
 import type { Service } from '../../model/services/read.ts';
 import { encryptedNetworks } from '../../network/overlay/needs-encryption.ts';
 import { meshAddressRange } from './cluster.ts';
-import { swarmDateText, findSwarmObject, swarmIdFromName, type Labels } from './objects.ts';
+import { findSwarmObject, type Labels, swarmDateText, swarmIdFromName } from './objects.ts';
 
 export interface SwarmNetwork {
   Name: string;

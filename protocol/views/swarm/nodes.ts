@@ -1,6 +1,6 @@
 /** Hosts as nodes of a swarm. */
 import type { HostState } from '../../base/contract/api.ts';
-import { DOCKER_NAME_LABEL, ROLE_LABEL } from '../../base/formats/labels.ts';
+import { NODE_NAME_LABEL, ROLE_LABEL } from '../../base/formats/labels.ts';
 import type { HostId } from '../../base/identity.ts';
 import type { State } from '../../base/state.ts';
 import { hlcWall, type Millis } from '../../base/time.ts';
@@ -8,12 +8,12 @@ import { demotionText, isDemotedOperator } from '../../membership/verdict/demote
 import { isEngineGone } from '../../membership/verdict/endpoints.ts';
 import {
   availabilityOf,
+  displayedAddress,
   hostBody,
   hostName,
   hostState,
   knownHosts,
   labelsOf,
-  displayedAddress,
   liveHosts,
 } from '../../membership/verdict/view.ts';
 import { certificateChain, isWorker } from '../../rows/records/member.ts';
@@ -75,7 +75,7 @@ export function swarmNodes(state: State): SwarmNode[] {
 }
 
 function nodeOf(state: State, host: HostId, Leader: boolean): SwarmNode {
-  const { [ROLE_LABEL]: _role, [DOCKER_NAME_LABEL]: Name, ...Labels } = labelsOf(state, host);
+  const { [ROLE_LABEL]: _role, [NODE_NAME_LABEL]: Name, ...Labels } = labelsOf(state, host);
   const { address = '', port = 0 } = displayedAddress(state, host) ?? {};
   const chain = certificateChain(state.table, host);
   const joinedAt = (chain && decodeChain(chain)[0]?.notBefore) ?? 0;

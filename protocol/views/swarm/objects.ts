@@ -59,7 +59,10 @@ export function findSwarmObject<T>(
 /** These refusals have Swarm's words, since clients and scripts look for them. */
 export const swarmNotFoundFailure = (kind: string, name: string): Failure =>
   failure('NOT_FOUND', `${kind} ${name} not found`);
-export const OUT_OF_SEQUENCE = failure('STALE_VERSION', 'rpc error: code = Unknown desc = update out of sequence');
+export const STALE_VERSION_FAILURE = failure(
+  'STALE_VERSION',
+  'rpc error: code = Unknown desc = update out of sequence',
+);
 export const nameTaken = (kind: string, name: string): Failure =>
   failure(
     'NAME_TAKEN',

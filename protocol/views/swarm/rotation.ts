@@ -9,7 +9,7 @@ import type { Hlc } from '../../base/time.ts';
 import { labelGroup } from '../../rows/records/label.ts';
 import { latestEntry } from '../../rows/records/table.ts';
 import { writeAtStamp } from '../../rows/records/write.ts';
-import type { MeshCertificate, HostRole } from '../../rows/trust/certificate.ts';
+import type { HostRole, MeshCertificate } from '../../rows/trust/certificate.ts';
 
 const groupOf = (role: HostRole): string => labelGroup(`${INVITE_ROTATION_PREFIX}${role}`);
 

@@ -11,7 +11,7 @@ import { DEFAULT_FILE_MODE, fileUses } from '../../model/files/uses.ts';
 import { attachmentsOf, networksOf } from '../../model/services/attachments.ts';
 import { withoutChosenPorts } from '../../model/services/chosen-ports.ts';
 import { isOnMeshNetwork } from '../../model/services/options/network-mode.ts';
-import { concurrencyOf, isGlobal, hasJobMode, portsOf, replicasOf } from '../../model/services/read.ts';
+import { concurrencyOf, hasJobMode, isGlobal, portsOf, replicasOf } from '../../model/services/read.ts';
 import { BUILT_IN_NETWORKS } from './networks.ts';
 import { swarmIdFromName } from './objects.ts';
 
@@ -58,7 +58,9 @@ export function swarmTaskTemplate(state: State, task: TaskTemplate): TaskTemplat
 
 /** The network of a stack is listed even if the service names none. Otherwise `--network-add` would take the service off it. */
 export function swarmAttachments(state: State, spec: ServiceSpec): object[] {
-  const attachment = (name: string): { Target: string } => ({ Target: swarmIdFromName(state, 'network', name) });
+  const attachment = (name: string): { Target: string } => ({
+    Target: swarmIdFromName(state, 'network', name),
+  });
   const mode = spec.TaskTemplate.ContainerSpec.Labels?.[NETWORK_MODE_LABEL] ?? '';
   if (BUILT_IN_NETWORKS.includes(mode)) return [attachment(mode)];
   if (!isOnMeshNetwork(spec)) return [];

@@ -9,18 +9,17 @@ import { type Slot, slotIndex, slotOf } from '../../base/slot.ts';
 import type { State } from '../../base/state.ts';
 import { indexInTaskId, taskId, taskIdOfContainer } from '../../base/task-id.ts';
 import { knownHosts } from '../../membership/verdict/view.ts';
-import { isOnOverlay, blockLeasesOf } from '../../model/leases.ts';
-import { isGlobal, hasJobMode, type Service } from '../../model/services/read.ts';
+import { blockLeasesOf, isOnOverlay } from '../../model/leases.ts';
+import { hasJobMode, isGlobal, type Service } from '../../model/services/read.ts';
 import { specOfTask } from '../../model/services/releases.ts';
-import { isReleased, isClaimStarting, occupiedHostPort } from '../../rows/records/claim.ts';
+import { volumeSources } from '../../model/volumes/of-slot.ts';
+import { isClaimStarting, isReleased, occupiedHostPort } from '../../rows/records/claim.ts';
 import { entriesOf } from '../../rows/records/table.ts';
-import { slotsWithTasks } from '../queries/tasks.ts';
+import { slotsWithTasks, slotTasksWithClaims } from '../queries/tasks.ts';
 import { meshNetworksOf } from './networks.ts';
-import { swarmDateText, swarmIdFromName, type Labels, type SwarmObject, swarmObjectMeta } from './objects.ts';
+import { type Labels, type SwarmObject, swarmDateText, swarmIdFromName, swarmObjectMeta } from './objects.ts';
 import { jobIterationOf } from './services.ts';
 import { swarmSpec } from './shown-spec.ts';
-import { volumeSources } from '../../model/volumes/of-slot.ts';
-import { slotTasksWithClaims } from '../queries/tasks.ts';
 
 interface TaskStatus {
   Timestamp: string;

@@ -4,7 +4,7 @@ import { wantedClaims } from '../../auction/slots/rollout-rows.ts';
 import { desiredSlots } from '../../auction/slots/slots.ts';
 import type { Finding } from '../../base/contract/findings.ts';
 import type { State } from '../../base/state.ts';
-import { type Millis, hlcOfStamp } from '../../base/time.ts';
+import { hlcOfStamp, type Millis } from '../../base/time.ts';
 import { clampToPast } from '../../membership/verdict/past.ts';
 import type { Service } from '../../model/services/read.ts';
 import type { ClaimBody } from '../../rows/records/claim.ts';
@@ -44,7 +44,8 @@ export function hasCrashedOnTrial(state: State, service: Service): boolean {
   const isAfterDeploy = (at: Millis): boolean => !period.isEstimated && at >= period.from;
   return lastExits(state, service).some(
     (exit) =>
-      exit.lateCrashes.some((at) => at >= hlcOfStamp(service.generation)) || timesOf(exit).some(isAfterDeploy),
+      exit.lateCrashes.some((at) => at >= hlcOfStamp(service.generation)) ||
+      timesOf(exit).some(isAfterDeploy),
   );
 }
 

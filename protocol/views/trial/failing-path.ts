@@ -13,7 +13,8 @@ export const areRequestsWatched = ({ spec }: Service): boolean =>
   spec.Labels?.[WATCH_REQUESTS_LABEL] !== 'false';
 
 /** Names the latest release of any of these services. Later ones sort after it. */
-export const latestRelease = (stack: readonly Service[]): string => stack.map(latestReleaseId).sort().at(-1) ?? '';
+export const latestRelease = (stack: readonly Service[]): string =>
+  stack.map(latestReleaseId).sort().at(-1) ?? '';
 
 /** Returns the paths whose failures were blamed on this version within the last ten minutes, the latest first. */
 export const recentlyFailedPaths = (state: State, service: Service): FailingRequestPath[] =>

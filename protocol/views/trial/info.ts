@@ -30,5 +30,7 @@ export function trialInfo(state: State, service: Service): TrialInfo {
 function faultOf(state: State, service: Service, crashes: RepeatedCrashes | undefined): string | undefined {
   if (crashes?.isOfRelease) return `${versionText(state, service)} keeps crashing: ${crashes.last.text}`;
   const path = failingPathOf(state, service);
-  return path && `${requestPathText(path)} has been failing since ${versionText(state, service)} was deployed`;
+  return (
+    path && `${requestPathText(path)} has been failing since ${versionText(state, service)} was deployed`
+  );
 }

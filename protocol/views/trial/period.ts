@@ -1,10 +1,10 @@
 /** The ten minutes after a deploy, in which failures are held against the release (rule C59). */
 
 import type { State } from '../../base/state.ts';
-import { type Millis, hlcOfStamp } from '../../base/time.ts';
+import { hlcOfStamp, type Millis } from '../../base/time.ts';
 import { clampToPast } from '../../membership/verdict/past.ts';
 import { serviceChangedAt } from '../../model/services/auto-release.ts';
-import { isStopped, isOneOff, type Service } from '../../model/services/read.ts';
+import { isOneOff, isStopped, type Service } from '../../model/services/read.ts';
 import type { RolloutBody } from '../../rows/records/rollout.ts';
 import { entriesOf } from '../../rows/records/table.ts';
 
@@ -27,7 +27,10 @@ export const currentRolloutRows = (state: State, { id, generation }: Service): R
 export function trialPeriodOf(state: State, service: Service): TrialPeriod | undefined {
   if (service.back || service.schedule || isOneOff(service) || isStopped(service)) return undefined;
   const { trialMs } = state.config.tunables;
-  const deployedAt = clampToPast(state, serviceChangedAt(state.table, service.id, hlcOfStamp(service.generation)));
+  const deployedAt = clampToPast(
+    state,
+    serviceChangedAt(state.table, service.id, hlcOfStamp(service.generation)),
+  );
   const ends = currentRolloutRows(state, service)
     .flatMap(({ completedAt }) => completedAt ?? [])
     .map((at) => clampToPast(state, at));

@@ -2,7 +2,7 @@
 
 import type { State } from '../../../protocol/base/state.ts';
 import { currentObservers } from '../../../protocol/membership/verdict/observers.ts';
-import { alertsAbout, judgeHost, votersOn } from '../../../protocol/membership/verdict/verdict.ts';
+import { judgeHost, votersOn, votesAbout } from '../../../protocol/membership/verdict/verdict.ts';
 import { hostName, hostState, knownHosts, peerOf } from '../../../protocol/membership/verdict/view.ts';
 import { word } from '../parse.ts';
 import { agreed, type Handler, hostNamed, viewsOn } from '../session.ts';
@@ -54,7 +54,7 @@ function statesIn(state: State): string {
 
 function evidence(state: State, host: string): string {
   const voters = votersOn(state, host);
-  const alerts = [...alertsAbout(state, host)]
+  const alerts = [...votesAbout(state, host)]
     .map(([by, { says }]) => `${hostName(state, by)}: ${says}${voters.includes(by) ? '' : ', not counted'}`)
     .sort();
   const among = `voters ${voters

@@ -2,7 +2,7 @@
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { readTextFile, TextFileError } from '../../../cli/base/text/text-file.ts';
-import { createRandom, randomFraction, type Random } from '../../../protocol/base/random.ts';
+import { createRandom, type Random, randomFraction } from '../../../protocol/base/random.ts';
 import { InputError, readNumber, readTable } from './table.ts';
 
 export interface Size {

@@ -11,7 +11,7 @@ import {
   stepHeartbeat,
 } from '../../../protocol/membership/heartbeat/machine.ts';
 import { HEARTBEAT_TICK_MS } from '../../../protocol/membership/heartbeat/timing.ts';
-import { isObserver } from '../../../protocol/membership/verdict/accuse.ts';
+import { observesHost } from '../../../protocol/membership/verdict/accuse.ts';
 import { mergeRow } from '../../../protocol/rows/records/merge.ts';
 import type { Row } from '../../../protocol/rows/records/row.ts';
 import { TRUE_WALL_MS } from '../../../sim/machine/clocks.ts';
@@ -150,7 +150,7 @@ function machineOf(light: Light, host: StandIn): HeartbeatState {
   machines.set(host, machine);
   const feed = (): void => {
     const peer = { host: core.id, address: core.address, port: core.port, dh: new Uint8Array() };
-    const peers = [{ ...peer, beat: isObserver(stateOf(core), host.id), watch: false, feel: false }];
+    const peers = [{ ...peer, beat: observesHost(stateOf(core), host.id), watch: false, feel: false }];
     const [high, low] = standIns.shared.table.digest;
     const load = { cpuMille: 0, memoryMille: 0, containers: 0 };
     beat(light, host, {

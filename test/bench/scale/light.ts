@@ -14,7 +14,7 @@ import { HEARTBEAT_TICK_MS } from '../../../protocol/membership/heartbeat/timing
 import { currentObservers } from '../../../protocol/membership/verdict/observers.ts';
 import { hostBody } from '../../../protocol/membership/verdict/view.ts';
 import { readService } from '../../../protocol/model/services/read.ts';
-import { beginCommand } from '../../../protocol/model/services/write.ts';
+import { beginCommandWrites } from '../../../protocol/model/services/write.ts';
 import { RECORD_KINDS } from '../../../protocol/rows/records/index.ts';
 import type { Row } from '../../../protocol/rows/records/row.ts';
 import { createHost, startAgent } from '../../../sim/machine/host.ts';
@@ -66,7 +66,7 @@ export function createLight(size: number): Fleet {
 
 /** Creates the service. The host that is to win its first slot becomes the real core, so that stand-ins have claims to copy. */
 function winnerOfFirstSlot({ shared, byId }: StandIns): StandIn {
-  beginCommand(shared);
+  beginCommandWrites(shared);
   const service = readService(shared.table, createService(shared, SERVICE))!;
   byId.get(shared.self)!.seq = shared.meta.seq;
   const [nomination] = nominate(shared, service, [slotOf(service.id, 1)]);

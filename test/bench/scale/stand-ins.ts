@@ -6,7 +6,7 @@ import type { State } from '../../../protocol/base/state.ts';
 import { encode } from '../../../protocol/base/wire/codec.ts';
 import { hostBody } from '../../../protocol/membership/verdict/view.ts';
 import type { HostBody } from '../../../protocol/rows/records/host.ts';
-import type { RecordBodies, KindName } from '../../../protocol/rows/records/index.ts';
+import type { KindName, RecordBodies } from '../../../protocol/rows/records/index.ts';
 import { mergeRow } from '../../../protocol/rows/records/merge.ts';
 import type { Row } from '../../../protocol/rows/records/row.ts';
 import { signRow } from '../../../protocol/rows/records/sign.ts';
@@ -60,7 +60,13 @@ export const recordOf = ({ name, address, boots }: StandIn, like: HostBody): Hos
   engineStart: `${name}-engine-${boots}`,
 });
 
-function sign<K extends KindName>(host: StandIn, kind: K, id: string, group: string, body: RecordBodies[K]): Row {
+function sign<K extends KindName>(
+  host: StandIn,
+  kind: K,
+  id: string,
+  group: string,
+  body: RecordBodies[K],
+): Row {
   host.seq += 1;
   const unsigned = { kind, id, group, origin: host.id, hlc: 0, epoch: 1, seq: host.seq, body: encode(body) };
   return signRow(createCrypto(host.name), MESH, unsigned);

@@ -3,8 +3,8 @@ import { API_PREFIX } from '../../../protocol/base/contract/api.ts';
 import type { ErrorCode } from '../../../protocol/base/contract/errors.ts';
 import {
   CALLER_HEADER,
-  MAX_CALLER_CHARACTERS,
   LOWER_RIGHT_HEADER,
+  MAX_CALLER_CHARACTERS,
 } from '../../../protocol/base/contract/rights.ts';
 import { API_ROUTES, type ApiRouteKind } from '../../../protocol/base/contract/routes.ts';
 import { httpStatus } from '../../../protocol/base/failures/errors.ts';

@@ -3,7 +3,7 @@
 import { Command, Help } from 'commander';
 import { DEFAULTS, type Default } from '../../../cli/actions/defaults.ts';
 import { COMMAND_ALIASES, COMMAND_HINTS, SYNONYMS } from '../../../cli/commands/arguments/other-words.ts';
-import { type CommandEntry, type CommandModule, aliasTarget } from '../../../cli/commands/command.ts';
+import { aliasTarget, type CommandEntry, type CommandModule } from '../../../cli/commands/command.ts';
 import { COMMANDS, LISTED_COMMANDS } from '../../../cli/commands/index.ts';
 import { addGlobals } from '../../../cli/main.ts';
 import { type Blocks, code, fenced, linkTo, plain, sentence, table } from '../markdown.ts';

@@ -7,6 +7,8 @@ import {
   PLACEMENT_KEYS,
   RESERVATION_KEYS,
   RESOURCE_KEYS,
+  ROLLBACK_KEYS,
+  UPDATE_KEYS,
 } from '../../../cli/compose/keys/deploy.ts';
 import { ENV_FILE_KEYS } from '../../../cli/compose/keys/env-file.ts';
 import { EXTENDS_KEYS } from '../../../cli/compose/keys/extends.ts';
@@ -14,19 +16,17 @@ import { FILE_KEYS, FILE_USE_KEYS } from '../../../cli/compose/keys/files.ts';
 import { HEALTHCHECK_KEYS } from '../../../cli/compose/keys/healthcheck.ts';
 import { INCLUDE_KEYS } from '../../../cli/compose/keys/include.ts';
 import type { Key, Keys } from '../../../cli/compose/keys/key.ts';
-import { LOGGING_KEYS } from '../../../cli/compose/keys/service.ts';
 import {
   LONG_MOUNT_KEYS,
-  TMPFS_KEYS,
   MOUNTED_FOLDER_KEYS,
   MOUNTED_VOLUME_KEYS,
+  TMPFS_KEYS,
 } from '../../../cli/compose/keys/mounts.ts';
 import { ATTACHMENT_KEYS, NETWORK_KEYS } from '../../../cli/compose/keys/networks.ts';
 import { LONG_PORT_KEYS } from '../../../cli/compose/keys/ports.ts';
 import { RESTART_POLICY_KEYS } from '../../../cli/compose/keys/restart.ts';
-import { SERVICE_KEYS } from '../../../cli/compose/keys/service.ts';
+import { LOGGING_KEYS, SERVICE_KEYS } from '../../../cli/compose/keys/service.ts';
 import { TOP_KEYS } from '../../../cli/compose/keys/top.ts';
-import { ROLLBACK_KEYS, UPDATE_KEYS } from '../../../cli/compose/keys/deploy.ts';
 import { VOLUME_KEYS } from '../../../cli/compose/keys/volumes.ts';
 import { type Blocks, code, linkTo, sentence, table } from '../markdown.ts';
 import { REMARKS } from './compose-remarks.ts';

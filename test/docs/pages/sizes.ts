@@ -14,10 +14,10 @@ import { MAX_ROUTES_LABEL_LENGTH } from '../../../protocol/base/formats/route.ts
 import { MAX_REPLICAS } from '../../../protocol/base/formats/spec.ts';
 import { MAX_SSH_KEYS } from '../../../protocol/base/formats/ssh-keys.ts';
 import { MAX_STANDBY_COPIES } from '../../../protocol/base/formats/standby.ts';
-import { MAX_MESH_FILE_BYTES } from '../../../protocol/control/commands/objects/new-files.ts';
+import { MAX_TOTAL_FILE_BYTES } from '../../../protocol/control/commands/objects/new-files.ts';
 import { REBOOT_ALLOWANCE_MS } from '../../../protocol/membership/verdict/shutdown.ts';
 import { accessRuleType, domainRuleType } from '../../../protocol/model/objects/types/access.ts';
-import { dnsZoneType } from '../../../protocol/model/objects/types/dns-zone.ts';
+import { publicZoneType } from '../../../protocol/model/objects/types/dns-zone.ts';
 import { MAX_TRUSTED_PROXIES } from '../../../protocol/model/objects/types/domain-settings.ts';
 import { networkType } from '../../../protocol/model/objects/types/network.ts';
 import { alertTargetType } from '../../../protocol/model/objects/types/target.ts';
@@ -49,7 +49,7 @@ const ROWS = [
   ['Size of a secret', size(MAX_BYTES_BY_FILE_KIND.secret)],
   ['Size of a config', size(MAX_BYTES_BY_FILE_KIND.config)],
   ['All secrets and configs of a stack', size(MAX_STACK_FILE_BYTES)],
-  ['All secrets, configs and logins of the mesh', size(MAX_MESH_FILE_BYTES)],
+  ['All secrets, configs and logins of the mesh', size(MAX_TOTAL_FILE_BYTES)],
   ['Files and folders in a read-only project mount that a deploy copies', count(MAX_FILES)],
   ['Size of an image that a deployer sends', size(MAX_UPLOAD_GIB * 1024 ** 3)],
   ['Characters in all domains of a service', count(MAX_ROUTES_LABEL_LENGTH)],
@@ -57,7 +57,7 @@ const ROWS = [
   ['Access rules', count(accessRuleType.most)],
   ['Domains with an attached access rule', count(domainRuleType.most)],
   ['Address ranges of trusted proxies', count(MAX_TRUSTED_PROXIES)],
-  ['DNS zones', count(dnsZoneType.most)],
+  ['DNS zones', count(publicZoneType.most)],
   ['Names that shoal manages in one DNS zone', count(MAX_ZONE_NAMES)],
   ['Networks that you create with `docker`', count(networkType.most)],
   ['Published ports of a service, counting each in a range', count(MAX_PORTS)],

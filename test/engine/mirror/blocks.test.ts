@@ -10,7 +10,12 @@ import { readIndex } from '../../../agent/data/mirror/blocks/index-file.ts';
 import { setXattr } from '../../../agent/data/mirror/blocks/linux.ts';
 import { scanFolder } from '../../../agent/data/mirror/blocks/scan.ts';
 import { BLOCK_BYTES, newChecksumKey, STRIPE_BYTES } from '../../../agent/data/mirror/blocks/sums.ts';
-import { BLANK_ENTRY, type IndexChange, type IndexEntry, MirrorIndex } from '../../../agent/data/mirror/blocks/tree.ts';
+import {
+  BLANK_ENTRY,
+  type IndexChange,
+  type IndexEntry,
+  MirrorIndex,
+} from '../../../agent/data/mirror/blocks/tree.ts';
 import { bytesBy, described, diceOf, keepingTime } from './folders.ts';
 import { age, Pair, play } from './pair.ts';
 
@@ -81,7 +86,14 @@ describe('a change that size and mtime do not show (rule M1)', () => {
     const libc = koffi.load(null);
     const { pair, file } = await copied(BLOCK_BYTES);
     const fd = fs.openSync(file, 'r+');
-    const map = libc.func('uintptr_t mmap(uintptr_t, size_t, int, int, int, long)')(0, BLOCK_BYTES, 3, 1, fd, 0);
+    const map = libc.func('uintptr_t mmap(uintptr_t, size_t, int, int, int, long)')(
+      0,
+      BLOCK_BYTES,
+      3,
+      1,
+      fd,
+      0,
+    );
     const fill = libc.func('uintptr_t memset(uintptr_t, int, size_t)');
     fill(map, 1, 10);
     await age();

@@ -5,14 +5,14 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { refuseCall } from '../../../agent/between/calls/opening.ts';
 import {
+  acquireMirrorCopy,
   installMirror,
   listMirrors,
-  removeMirror,
   moveMirrorTo,
-  acquireMirrorCopy,
+  removeMirror,
 } from '../../../agent/data/mirror/copies.ts';
-import { NoMirror, openMirror, PauseTooLong } from '../../../agent/data/mirror/open.ts';
-import { serveMirror, CANNOT_MIRROR_MESSAGE } from '../../../agent/data/mirror/serve.ts';
+import { MirrorUnsupported, openMirror, PauseTooLong } from '../../../agent/data/mirror/open.ts';
+import { CANNOT_MIRROR_MESSAGE, serveMirror } from '../../../agent/data/mirror/serve.ts';
 import { openEngine } from '../../../agent/drivers/engine/engine.ts';
 import { HOST, MESH } from '../beds.ts';
 import { H1, H2, hostAround } from './hosts.ts';
@@ -119,7 +119,9 @@ it('tells a host that cannot copy by blocks from other failures', async () => {
     refuseCall(stream, 'BAD_REQUEST', `h2 ${CANNOT_MIRROR_MESSAGE}`),
   );
   await write(['db'], 'rows');
-  await expect(openMirror(caller, { volumes: ['db'], host: H2, purpose: 'move' })).rejects.toThrow(NoMirror);
+  await expect(openMirror(caller, { volumes: ['db'], host: H2, purpose: 'move' })).rejects.toThrow(
+    MirrorUnsupported,
+  );
 });
 
 it('deletes the files of a broken copy although the catalog cannot be written, as on a full disk', async () => {

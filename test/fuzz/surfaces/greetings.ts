@@ -1,7 +1,11 @@
 /** The notes of a handshake, with certificates and admissions, through the greeting and the judgement of invites. */
 import { rmSync } from 'node:fs';
 import type { CallStream } from '../../../agent/drivers/mesh/frame-stream.ts';
-import { handshakeAsDialer, handshakeAsListener, type CheckPeerChain } from '../../../agent/drivers/mesh/handshake.ts';
+import {
+  type CheckPeerChain,
+  handshakeAsDialer,
+  handshakeAsListener,
+} from '../../../agent/drivers/mesh/handshake.ts';
 import type { AdmissionPolicy } from '../../../agent/drivers/mesh/welcome.ts';
 import { openAdmitter } from '../../../agent/features/joining/let-in.ts';
 import type { Random } from '../../../protocol/base/random.ts';
@@ -9,9 +13,9 @@ import type { State } from '../../../protocol/base/state.ts';
 import { encode } from '../../../protocol/base/wire/codec.ts';
 import { signAdmission } from '../../../protocol/control/invites/admission.ts';
 import {
-  type MeshCertificate,
   decodeChain,
   encodeChain,
+  type MeshCertificate,
   signCertificate,
   verifyChain,
 } from '../../../protocol/rows/trust/certificate.ts';

@@ -1,5 +1,10 @@
 /** Heartbeats, most of them with a member's valid tag, through the heartbeat machine and the core's steps. */
-import { hostIdPrefix, hostIdHash, sealPacket, TAG_BYTES } from '../../../protocol/membership/heartbeat/packet.ts';
+import {
+  hostIdHash,
+  hostIdPrefix,
+  MAC_BYTES,
+  sealPacket,
+} from '../../../protocol/membership/heartbeat/packet.ts';
 import { chance } from '../../../sim/faults/draws.ts';
 import { wall } from '../../../sim/machine/clocks.ts';
 import { createMac, hostIdOf } from '../../../sim/machine/crypto.ts';
@@ -37,7 +42,7 @@ export const surface: Surface = {
       mac,
     )!;
     if (chance(random, 0.1)) return mutateBytes(random, valid);
-    const body = mutateBytes(random, valid.subarray(0, -TAG_BYTES));
+    const body = mutateBytes(random, valid.subarray(0, -MAC_BYTES));
     // After one high counter, all later datagrams of that sender would be dropped as replays.
     if (body.length >= ORDER.to && chance(random, 0.998))
       body.set(valid.subarray(ORDER.from, ORDER.to), ORDER.from);

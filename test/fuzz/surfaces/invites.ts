@@ -1,11 +1,11 @@
 /** Invites as `shoal join` reads them. Most have a valid checksum, and half have valid signatures over changed certificates. */
 import type { Random } from '../../../protocol/base/random.ts';
 import {
-  type MeshCertificate,
   type CertificateBody,
+  type MeshCertificate,
   signCertificate,
 } from '../../../protocol/rows/trust/certificate.ts';
-import { formatInvite, decodeAndVerifyInvite } from '../../../protocol/rows/trust/invite.ts';
+import { decodeAndVerifyInvite, formatInvite } from '../../../protocol/rows/trust/invite.ts';
 import { chance } from '../../../sim/faults/draws.ts';
 import { createCrypto, hostIdOf } from '../../../sim/machine/crypto.ts';
 import { pick } from '../../../sim/run/event.ts';

@@ -1,8 +1,8 @@
 // The agent's rules in a real kernel: the addresses of a service lead to its tasks, on every path that packets take (rules L5, L7).
 import { existsSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { firewallRules } from '../../../agent/drivers/network/firewall.ts';
 import { fastPathRules } from '../../../agent/drivers/network/fast-path.ts';
+import { firewallRules } from '../../../agent/drivers/network/firewall.ts';
 import { translationRules } from '../../../agent/drivers/network/translations.ts';
 import { ipBlockOf } from '../../../protocol/base/addresses/range.ts';
 import { CLONE_MAC_PREFIX } from '../../../protocol/network/overlay/address.ts';

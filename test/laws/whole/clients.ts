@@ -3,7 +3,7 @@
 import { ipBlockOf } from '../../../protocol/base/addresses/range.ts';
 import { readFileContent } from '../../../protocol/model/objects/files/content.ts';
 import { applyDelta, createMeshZone, type MeshZone } from '../../../protocol/network/dns/zone.ts';
-import { proxyPlan, type SiteRoute } from '../../../protocol/network/domains/proxy.ts';
+import { type ProxyRoute, proxyPlan } from '../../../protocol/network/domains/proxy.ts';
 import type { IngressPort } from '../../../protocol/network/overlay/ingress-ports.ts';
 import { addressesOf } from '../../../sim/checks/ask.ts';
 import type { Container } from '../../../sim/engine/model.ts';
@@ -46,7 +46,7 @@ function targetAt(tasks: readonly Task[], address: string, port: number): Target
 const targetsOf = (tasks: readonly Task[], rule: Pick<IngressPort, 'to' | 'target' | 'targets'>): Target[] =>
   rule.to.map((address) => targetAt(tasks, address, rule.targets?.[address] ?? rule.target));
 
-function targetsOfRoute(host: Host, tasks: readonly Task[], { to }: SiteRoute): Target[] {
+function targetsOfRoute(host: Host, tasks: readonly Task[], { to }: ProxyRoute): Target[] {
   if ('endpoints' in to)
     return to.endpoints.map((one) => targetAt(tasks, one.split(':')[0]!, Number(one.split(':')[1])));
   const prefixes = 'prefix' in to ? [to.prefix] : 'slots' in to ? to.slots : [];

@@ -11,7 +11,7 @@ import {
   STACK_SITE_LABEL,
 } from '../../../protocol/base/formats/labels.ts';
 import type { Command } from '../../../protocol/base/input.ts';
-import { type ServiceProgress, pairResults } from '../../../protocol/base/wait/standing.ts';
+import { pairResults, type ServiceProgress } from '../../../protocol/base/wait/standing.ts';
 import { createDeployWait } from '../../../protocol/base/wait/waiting.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import {

@@ -1,6 +1,6 @@
 /** Draws the scenarios of the law. A scenario is plain data, so a failed one can be made smaller by hand. */
 
-import { createRandom, hash32, randomBelow, type Random } from '../../../protocol/base/random.ts';
+import { createRandom, hash32, type Random, randomBelow } from '../../../protocol/base/random.ts';
 import { pick } from '../../../sim/run/event.ts';
 import { EDITS, type Edit, VISIBLE_EDITS } from './edits.ts';
 

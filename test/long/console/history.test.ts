@@ -6,7 +6,7 @@ import { connectDocker } from '../../../agent/drivers/engine/docker/connection.t
 import { dockerCounters } from '../../../agent/drivers/engine/docker/counters.ts';
 import { localDocker } from '../../../agent/drivers/engine/engine.ts';
 import { summaryOf } from '../../../cli/base/words/history.ts';
-import type { HistoryInfo } from '../../../protocol/base/contract/history.ts';
+import type { UsageHistoryInfo } from '../../../protocol/base/contract/history.ts';
 import { type Bed, ok, until } from '../../hosts/bed.ts';
 import { running } from '../../hosts/containers.ts';
 import { BUSYBOX_IMAGE, WEB_IMAGE } from '../../hosts/images.ts';
@@ -28,7 +28,7 @@ const WORK = `dd if=/dev/zero of=/dev/shm/held bs=1M count=32 && wget -qO /dev/n
   dd if=/dev/zero bs=1M count=300 | md5sum >/dev/null && times`;
 
 let bed: Bed;
-const past = async (query: { service?: string; host?: string }): Promise<HistoryInfo> =>
+const past = async (query: { service?: string; host?: string }): Promise<UsageHistoryInfo> =>
   (await api(bed.host(1)).call('GET /history', { query })).data;
 const usageOf = async (service: string) => (await past({ service: `load_${service}` })).services[0]?.usage;
 /** Turns rates per second into the amount of the whole hour. */

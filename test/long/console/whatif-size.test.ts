@@ -9,11 +9,11 @@ import { viewSlot } from '../../../protocol/auction/slots/slots.ts';
 import type { WhatIfReport } from '../../../protocol/base/contract/whatif.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { createService } from '../../../protocol/control/change/spec-rows.ts';
-import { whatIfScenarios, whatIf } from '../../../protocol/control/whatif/answer.ts';
+import { whatIf, whatIfScenarios } from '../../../protocol/control/whatif/answer.ts';
 import type { WhatIfScenario } from '../../../protocol/control/whatif/scenario.ts';
 import { hostBody } from '../../../protocol/membership/verdict/view.ts';
 import { readService } from '../../../protocol/model/services/read.ts';
-import { beginCommand } from '../../../protocol/model/services/write.ts';
+import { beginCommandWrites } from '../../../protocol/model/services/write.ts';
 import { CLAIM_PHASE } from '../../../protocol/rows/records/claim.ts';
 import { createStandIns, write } from '../../bench/scale/stand-ins.ts';
 import { reserving, service } from '../../unit/whatif/compare.ts';
@@ -23,7 +23,7 @@ function largeState(): State {
   const standIns = createStandIns(100);
   const { shared, byId } = standIns;
   const services = Array.from({ length: 200 }, (_, at) => {
-    beginCommand(shared);
+    beginCommandWrites(shared);
     const made = readService(
       shared.table,
       createService(shared, service(`s${at}`, 10, reserving((at % 2) / 4))),
@@ -51,7 +51,12 @@ const cpuMs = (): number => {
 };
 
 /** Counts processor time, since other programs may share the machine. */
-async function measure(what: string, state: State, lose: string[], drain: string[] = []): Promise<WhatIfReport> {
+async function measure(
+  what: string,
+  state: State,
+  lose: string[],
+  drain: string[] = [],
+): Promise<WhatIfReport> {
   const began = cpuMs();
   let [turnAt, longestMs, turns] = [began, 0, 0];
   const turn = (): void => {
@@ -59,7 +64,9 @@ async function measure(what: string, state: State, lose: string[], drain: string
     next = setImmediate(turn);
   };
   let next = setImmediate(turn);
-  const answer = await runInTimeSlices(whatIf(state, whatIfScenarios(state, lose, drain) as WhatIfScenario[], new Map()));
+  const answer = await runInTimeSlices(
+    whatIf(state, whatIfScenarios(state, lose, drain) as WhatIfScenario[], new Map()),
+  );
   clearImmediate(next);
   console.log(
     `measured: ${what} ${Math.round(cpuMs() - began)} ms, longest pause ${Math.round(longestMs)} ms`,

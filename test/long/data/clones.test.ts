@@ -291,7 +291,9 @@ describe.skipIf(!available().ok)('clones and drills', { timeout: 2 * WAIT_MS }, 
       (await scene.hostsAt(bed.host(1))).some(({ state }) => state === 'failed'),
     );
     for (const from of ['standby', 'backup']) {
-      const { volumes, checks }: DrillResult = JSON.parse(await must('drill', 'pg', '--from', from, '--json')).data;
+      const { volumes, checks }: DrillResult = JSON.parse(
+        await must('drill', 'pg', '--from', from, '--json'),
+      ).data;
       expect([checks, volumes.find(({ of }) => of === 'orders')]).toMatchObject([
         1,
         { from, host: bed.host(1).name },

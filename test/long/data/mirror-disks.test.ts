@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { BLOCK_BYTES, STRIPE_BYTES } from '../../../agent/data/mirror/blocks/sums.ts';
-import { removeMirror, acquireMirrorCopy } from '../../../agent/data/mirror/copies.ts';
+import { acquireMirrorCopy, removeMirror } from '../../../agent/data/mirror/copies.ts';
 import { openMirror } from '../../../agent/data/mirror/open.ts';
 import { serveMirror } from '../../../agent/data/mirror/serve.ts';
 import { findMirrorStore } from '../../../agent/data/mirror/store.ts';

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { RepositoryEntry } from '../../../protocol/base/contract/recover.ts';
+import type { BackupInRepository } from '../../../protocol/base/contract/recover.ts';
 import { shoal } from '../../cli/run.ts';
 import { socketOfKey, usersFlags } from '../../cli/user-socket.ts';
 import { type BackupServer, startS3 } from '../../hosts/backup-servers.ts';
@@ -132,7 +132,7 @@ describe.skipIf(!installed.ok)('a mesh with two stacks, a zone and a deployer', 
     await form(7);
     const spare = bed.host(7);
     const records = await bind.transfer();
-    const listed: RepositoryEntry[] = JSON.parse(
+    const listed: BackupInRepository[] = JSON.parse(
       await tell(spare, 'backups', 'ls', '--from', s3.to, ...keys, '--json'),
     ).data;
     expect(listed.map(({ name }) => name).sort()).toEqual(['@mesh', 'crm', 'site']);

@@ -7,7 +7,7 @@ import fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { REQUESTS_FILE } from '../../../agent/features/domains/proxy/admin.ts';
 import { countRequests } from '../../../agent/features/domains/requests.ts';
-import type { CoreEvent } from '../../../protocol/base/input.ts';
+import type { IncomingEvent } from '../../../protocol/base/input.ts';
 import { sumStatusCounts } from '../../../protocol/network/domains/answers.ts';
 import { pathCountOf } from '../../../protocol/views/requests/path-counts.ts';
 import { CADDY } from '../../hosts/public/images.ts';
@@ -27,7 +27,7 @@ async function startCounting(listener = PLAIN) {
     { path: '/stopped', to: { isStopped: true } },
     { path: '', to },
   ]);
-  const posted: CoreEvent[] = [];
+  const posted: IncomingEvent[] = [];
   let looks = 0;
   const isServing = (): boolean => ++looks > 0;
   const requests = countRequests(join(folder, REQUESTS_FILE), (event) => void posted.push(event), isServing);

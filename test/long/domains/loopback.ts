@@ -7,11 +7,11 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
-import { caddyConfigJson, CADDY_MOUNT } from '../../../agent/features/domains/proxy/admin.ts';
+import { CADDY_MOUNT, caddyConfigJson } from '../../../agent/features/domains/proxy/admin.ts';
 import { caddyApps } from '../../../agent/features/domains/proxy/config.ts';
 import type { CaddyDialect } from '../../../agent/features/domains/proxy/dialect.ts';
 import { askHttp } from '../../../agent/features/domains/request.ts';
-import type { ProxyPlan, SiteRoute } from '../../../protocol/network/domains/proxy.ts';
+import type { ProxyPlan, ProxyRoute } from '../../../protocol/network/domains/proxy.ts';
 
 export async function startTask(listener?: RequestListener, wantedPort = 0, address = '127.0.0.1') {
   const server = createServer(listener).listen(wantedPort, address);
@@ -32,7 +32,7 @@ export async function absentTask() {
 export async function startProxy(
   program: string,
   dialect: CaddyDialect,
-  routes: SiteRoute[],
+  routes: ProxyRoute[],
   more: Partial<ProxyPlan> = {},
 ) {
   const plan: ProxyPlan = {

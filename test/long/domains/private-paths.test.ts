@@ -4,7 +4,7 @@ import { posix } from 'node:path';
 import { unescape as decoded } from 'node:querystring';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { SiteRoute } from '../../../protocol/network/domains/proxy.ts';
+import type { ProxyRoute } from '../../../protocol/network/domains/proxy.ts';
 import { CADDY, OLD_CADDY } from '../../hosts/public/images.ts';
 import { ready } from '../../hosts/public/world.ts';
 import { startProxy, startTask } from './loopback.ts';
@@ -56,7 +56,7 @@ for (const [dialect, program] of [
 
     it('lets no stranger reach a private path, under any name, and leaves the other paths open', async () => {
       const { to } = await startEcho();
-      const routes: SiteRoute[] = [
+      const routes: ProxyRoute[] = [
         { path: '/api', to, lock: LOCK, options: ['strip-path'] },
         { path: '', to, lock: LOCK },
       ];

@@ -9,7 +9,7 @@ import { describe, expect, it } from 'vitest';
 import { probeHttp } from '../../../agent/features/domains/probe.ts';
 import { PROXY_OPTIONS_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { TlsCertificate } from '../../../protocol/network/domains/documents.ts';
-import type { SiteRoute } from '../../../protocol/network/domains/proxy.ts';
+import type { ProxyRoute } from '../../../protocol/network/domains/proxy.ts';
 import { domainPages } from '../../../protocol/views/queries/front-pages.ts';
 import { CADDY } from '../../hosts/public/images.ts';
 import { ready } from '../../hosts/public/world.ts';
@@ -82,7 +82,7 @@ describe.skipIf(!ready.ok)('the probe is a visitor', () => {
     rmSync(folder, { recursive: true });
     const name = 'app.test';
     const certificate = isPlain ? null : ({ chain: cert, key } as TlsCertificate);
-    const routes: SiteRoute[] = [{ path, to: task.to, options: isStripped ? ['strip-path'] : [] }];
+    const routes: ProxyRoute[] = [{ path, to: task.to, options: isStripped ? ['strip-path'] : [] }];
     const { port, tlsPort } = await startProxy(CADDY, '2.8', [], {
       sites: [{ name, isPlain, isOrdered: false, certificate, routes }],
     });

@@ -4,7 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { verifyNewZone } from '../../../agent/features/domains/zones/add.ts';
-import { publishTxtRecord, removeTxtRecord, chooseChallenge } from '../../../agent/features/domains/zones/proof.ts';
+import {
+  chooseChallenge,
+  publishTxtRecord,
+  removeTxtRecord,
+} from '../../../agent/features/domains/zones/proof.ts';
 import { findZoneRecords, openDnsProvider } from '../../../agent/features/domains/zones/provider.ts';
 import type { NewZone } from '../../../protocol/base/contract/zones.ts';
 import { addressRecord, ownershipRecord } from '../../../protocol/network/domains/zones/records.ts';
@@ -76,7 +80,10 @@ describe.skipIf(!ready.ok).each(['rfc2136', 'cloudflare'] as const)('the provide
   it('replaces a CNAME in one change, and removes single addresses', async () => {
     const [provider, name] = [await openDnsProvider(await opened()), 'alias.z.test'];
     const add = ['192.0.2.1', '192.0.2.2', '2001:db8:0:1::1'].map((one) => addressRecord(name, one, false));
-    await provider.change({ add: [...add, ownershipRecord(name, 'm')], remove: (await findZoneRecords(provider, name)).records });
+    await provider.change({
+      add: [...add, ownershipRecord(name, 'm')],
+      remove: (await findZoneRecords(provider, name)).records,
+    });
     await provider.change({
       add: [],
       remove: (await findZoneRecords(provider, name)).records.filter(({ value }) => value === '192.0.2.1'),
@@ -91,7 +98,9 @@ describe.skipIf(!ready.ok).each(['rfc2136', 'cloudflare'] as const)('the provide
     const [zone, name] = [await opened(), '_acme-challenge.z.test'];
     for (const value of ['one', 'two', 'two']) await publishTxtRecord(zone, { name, value }, 10_000);
     await removeTxtRecord(zone, { name, value: 'one' });
-    expect(await (await openDnsProvider(zone)).ask([{ name, type: 'TXT' }])).toMatchObject([[{ value: 'two' }]]);
+    expect(await (await openDnsProvider(zone)).ask([{ name, type: 'TXT' }])).toMatchObject([
+      [{ value: 'two' }],
+    ]);
   });
 
   it('chooses a challenge that hides no name', async () => {

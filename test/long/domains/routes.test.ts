@@ -46,7 +46,8 @@ function planOf(routes: DomainRoute[]) {
   atRest(mesh, 10_000);
   const value = { allow: ['192.0.2.0/24'], users: [], ask: null, headers: [] };
   commandOk(mesh, host, { command: 'putObject', type: 'access-rule', name: 'staff', value });
-  for (const name of PRIVATE_NAMES) saveObject(stateOf(host), domainRuleType, name, { rule: 'staff', except: [] });
+  for (const name of PRIVATE_NAMES)
+    saveObject(stateOf(host), domainRuleType, name, { rule: 'staff', except: [] });
   runFor(mesh, 2_000);
   const folder = mkdtempSync(join(tmpdir(), 'routes-'));
   const { cert, key } = selfSigned(folder, 'DNS:tls.test');

@@ -2,10 +2,10 @@
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import {
+  AUTO_UPDATE_LABEL,
   DEPENDS_ON_LABEL,
   SCHEDULE_LABEL,
   UNHEALTHY_POLICY_LABEL,
-  AUTO_UPDATE_LABEL,
 } from '../../../protocol/base/formats/labels.ts';
 import { listProblems } from '../../../protocol/views/problems/index.ts';
 import { listServices } from '../../../protocol/views/queries/services.ts';

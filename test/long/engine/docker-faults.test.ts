@@ -307,7 +307,9 @@ describe.skipIf(without)(`docker engine in trouble${without ? ` (skipped: ${with
     for (let round = 0; round < 10; round += 1) {
       await connection.call('answer', 60_000, { path: '/_ping' });
       await daemon.freeze();
-      const asking = assertEngineAccepts(connection, ENGINE_TIMING).catch(({ message }) => faults.push(message));
+      const asking = assertEngineAccepts(connection, ENGINE_TIMING).catch(({ message }) =>
+        faults.push(message),
+      );
       await delay(1_500);
       daemon.thaw();
       await asking;

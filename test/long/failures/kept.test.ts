@@ -70,7 +70,8 @@ describe.skipIf(!ready.ok)('an acknowledged command', () => {
       const each = pick(bed.hosts().filter(({ index }) => !down.has(index)))!;
       const idle = [...told.keys()].filter((name) => !busy.has(name));
       const old = randomFraction(random) < 0.4 ? undefined : pick(idle);
-      const wanted: Wanted = old !== undefined && randomFraction(random) < 0.3 ? null : randomBelow(random, 2);
+      const wanted: Wanted =
+        old !== undefined && randomFraction(random) < 0.3 ? null : randomBelow(random, 2);
       given += 1;
       const name = old ?? `s${given}`;
       busy.add(name);

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { loadIdentity } from '../../../agent/base/keys/keys.ts';
 import { HANDSHAKE_PROTOCOL } from '../../../agent/drivers/mesh/handshake.ts';
 import { CALL_PROTOCOL } from '../../../agent/drivers/mesh/mesh.ts';
-import { FRAMES_PROTOCOL } from '../../../agent/drivers/mesh/outbox.ts';
+import { UNICAST_PROTOCOL } from '../../../agent/drivers/mesh/outbox.ts';
 import { encode } from '../../../protocol/base/wire/codec.ts';
 import { encodeMessage } from '../../../protocol/gossip/validate.ts';
 import {
@@ -89,7 +89,7 @@ it('streams before the certificate take little memory', async () => {
     const attempts = Array.from({ length: 6 }, () =>
       withStranger(async (connection) => {
         for (let j = 0; j < 60; j++) {
-          const protocol = [FRAMES_PROTOCOL, CALL_PROTOCOL][j % 2] ?? CALL_PROTOCOL;
+          const protocol = [UNICAST_PROTOCOL, CALL_PROTOCOL][j % 2] ?? CALL_PROTOCOL;
           const stream = await connection.newStream([protocol], withTimeout());
           for (let k = 0; k < 4; k++) stream.send(piece);
         }

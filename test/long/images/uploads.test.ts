@@ -9,7 +9,7 @@ import { imageStore } from '../../../agent/drivers/engine/docker/image-store.ts'
 import { openEngine } from '../../../agent/drivers/engine/engine.ts';
 import { ENGINE_TIMING } from '../../../agent/drivers/engine/timing.ts';
 import { openImageUploads } from '../../../agent/features/images/uploads/open.ts';
-import { layerChainKeys, createArchiveIndex } from '../../../protocol/base/formats/image-archive.ts';
+import { createArchiveIndex, layerChainKeys } from '../../../protocol/base/formats/image-archive.ts';
 import { parseUploadName } from '../../../protocol/base/formats/upload-name.ts';
 import { createRandom } from '../../../protocol/base/random.ts';
 import { carryImage } from '../../engine/carry-image.ts';

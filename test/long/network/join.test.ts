@@ -78,7 +78,11 @@ async function untilAt(hosts: Bare[], addresses: string[]): Promise<void> {
 }
 
 async function invited(host: Host): Promise<string[]> {
-  const parsed = decodeAndVerifyInvite(await inviteOf(host), { verify: createVerifier(), hash: sha256 }, Date.now());
+  const parsed = decodeAndVerifyInvite(
+    await inviteOf(host),
+    { verify: createVerifier(), hash: sha256 },
+    Date.now(),
+  );
   return parsed.ok ? parsed.invite.addresses : [];
 }
 

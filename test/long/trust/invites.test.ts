@@ -10,7 +10,7 @@ import { createVerifier, sha256 } from '../../../agent/base/keys/node-crypto.ts'
 import type { EventInfo } from '../../../protocol/base/contract/api.ts';
 import type { HostInfo } from '../../../protocol/base/contract/hosts.ts';
 import type { InviteInfo } from '../../../protocol/base/contract/invites.ts';
-import { formatInvite, decodeAndVerifyInvite } from '../../../protocol/rows/trust/invite.ts';
+import { decodeAndVerifyInvite, formatInvite } from '../../../protocol/rows/trust/invite.ts';
 import { createHost, endAgent, endAll, type Host, on, startAgent, until } from '../../cli/hosts.ts';
 import { run } from '../../hosts/run.ts';
 

@@ -96,10 +96,9 @@ it('a restore does not compare stamps of another mesh', () => {
 it('a restore leaves out services and hosts that have no place in the mesh', () => {
   const twin = { ...BACKUP, services: [{ ...BACKUP.services[0]!, name: 'web~2' }] };
   const policy = { isSameMesh: false, overwrite: false };
-  expect(planRestoreChanges(twin, { services: [], hosts: [] }, [], policy).map(({ action }) => action)).toEqual([
-    'impossible',
-    'impossible',
-  ]);
+  expect(
+    planRestoreChanges(twin, { services: [], hosts: [] }, [], policy).map(({ action }) => action),
+  ).toEqual(['impossible', 'impossible']);
 });
 
 it('a restore looks for the data before it creates a service, on the host with the former name', () => {

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { parseKeep } from '../../../cli/actions/backup/set.ts';
 import { watchBackupTests } from '../../../cli/actions/backup/trials.ts';
 import type { Context } from '../../../cli/connection/context.ts';
-import { type RepositoryTest, KEEP_RULES } from '../../../protocol/base/contract/backups.ts';
+import { KEEP_RULES, type RepositoryTest } from '../../../protocol/base/contract/backups.ts';
 import { describeRetention } from '../../../protocol/base/formats/backups.ts';
 import { decodeSecretText } from '../../../protocol/base/formats/secret-text.ts';
 import { hash32 } from '../../../protocol/base/random.ts';

@@ -217,7 +217,10 @@ const ANYTIME: Record<string, Proof> = {
       const { row, body } = claimOf(mesh, 2);
       const bid = { ...row, origin: hostOf(mesh, 3).id };
       const { table } = stateOf(hostOf(mesh, 3));
-      insertEntry(table, rowKey(bid), { row: bid, body: { ...body, run: CLAIM_PHASE.bidding, ran: false, term: 9 } });
+      insertEntry(table, rowKey(bid), {
+        row: bid,
+        body: { ...body, run: CLAIM_PHASE.bidding, ran: false, term: 9 },
+      });
     },
   },
   'queues and maps are bounded': {

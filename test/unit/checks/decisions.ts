@@ -3,7 +3,7 @@
 import type { ContainerPlan } from '../../../protocol/base/engine.ts';
 import { revokeHostKey } from '../../../protocol/gossip/revoke.ts';
 import { GRACE_OVER } from '../../../protocol/membership/verdict/state.ts';
-import { type ClaimBody, CLAIM_PHASE } from '../../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE, type ClaimBody } from '../../../protocol/rows/records/claim.ts';
 import type { RowEntry } from '../../../protocol/rows/records/kind.ts';
 import { type Row, rowKey } from '../../../protocol/rows/records/row.ts';
 import { entriesOf, insertEntry } from '../../../protocol/rows/records/table.ts';

@@ -4,7 +4,7 @@ import type { ObservedContainer } from '../../../protocol/base/engine.ts';
 import { claimsOfHost } from '../../../protocol/membership/verdict/endpoints.ts';
 import type { PeerState } from '../../../protocol/membership/verdict/state.ts';
 import type { ZoneTask } from '../../../protocol/network/dns/zone-view.ts';
-import { type ClaimBody, CLAIM_PHASE } from '../../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE, type ClaimBody } from '../../../protocol/rows/records/claim.ts';
 import type { RowEntry } from '../../../protocol/rows/records/kind.ts';
 import type { Row } from '../../../protocol/rows/records/row.ts';
 import { removeRow } from '../../../protocol/rows/records/table.ts';

@@ -1,6 +1,6 @@
 /** Lets a host misuse its load, by hand. */
 import { hostBody } from '../../../protocol/membership/verdict/view.ts';
-import { type ClaimBody, CLAIM_PHASE } from '../../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE, type ClaimBody } from '../../../protocol/rows/records/claim.ts';
 import type { Wrote } from '../../../sim/checks/check.ts';
 import { type Mesh, stateOf } from '../../../sim/mesh/mesh.ts';
 import { claimOf, hostOf } from './edit.ts';

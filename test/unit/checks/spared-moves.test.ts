@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from 'vitest';
 import { slotService } from '../../../protocol/base/slot.ts';
-import { type ClaimBody, CLAIM_PHASE } from '../../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE, type ClaimBody } from '../../../protocol/rows/records/claim.ts';
 import type { RowEntry } from '../../../protocol/rows/records/kind.ts';
 import type { Row } from '../../../protocol/rows/records/row.ts';
 import { entryOf } from '../../../protocol/rows/records/table.ts';

@@ -4,10 +4,10 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import type { FailureRecord, FailureReason, TaskReason } from '../../../protocol/base/reasons/reason.ts';
+import type { FailureReason, FailureRecord, TaskReason } from '../../../protocol/base/reasons/reason.ts';
 import { claimId } from '../../../protocol/base/slot.ts';
 import { encode } from '../../../protocol/base/wire/codec.ts';
-import { type ClaimBody, CLAIM_PHASE } from '../../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE, type ClaimBody } from '../../../protocol/rows/records/claim.ts';
 import type { RowEntry } from '../../../protocol/rows/records/kind.ts';
 import { rowKey } from '../../../protocol/rows/records/row.ts';
 import { insertEntry } from '../../../protocol/rows/records/table.ts';

@@ -2,8 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { parseMillis, parseNanos } from '../../../cli/base/text/duration.ts';
 import { parseBytes, parseNanoCpus } from '../../../cli/compose/read/amount.ts';
-import { numberText } from '../../../cli/compose/read/values.ts';
-import { timeText } from '../../../cli/compose/read/values.ts';
+import { numberText, timeText } from '../../../cli/compose/read/values.ts';
 import { splitWords } from '../../../cli/compose/read/words.ts';
 import { familiarImage } from '../../../protocol/base/formats/image-name.ts';
 import { nearestName } from '../../../protocol/base/text/nearest.ts';

@@ -101,7 +101,12 @@ const TAKEN = STRUCTURES.filter(
 it.each(TAKEN)('%s: a deploy of it from an empty folder changes nothing', (name) => {
   const state = copyState(ready);
   const deploy = ({ stack, services, files }: Loaded): DeployResult[] => {
-    const results = executeCommand(state, { command: 'deploy', stack, services, files: files.map(decodeFileInput) });
+    const results = executeCommand(state, {
+      command: 'deploy',
+      stack,
+      services,
+      files: files.map(decodeFileInput),
+    });
     if (isFailure(results)) throw new Error(results.message);
     for (const { id } of results as DeployResult[]) state.services.set(id, readService(state.table, id)!);
     return results as DeployResult[];

@@ -2,8 +2,8 @@
 import { describe, expect, it } from 'vitest';
 import { logBuffer, MAX_LINES } from '../../../cli/console/page/screens/logs/buffer.ts';
 import { MAX_LINE_LENGTH, patternOf } from '../../../cli/console/page/screens/logs/plain.ts';
-import { axisOf, columnsOf, outagesOf } from '../../../cli/console/page/screens/timeline/layout.ts';
 import { eventBuffer, MAX_EVENTS } from '../../../cli/console/page/screens/timeline/buffer.ts';
+import { axisOf, columnsOf, outagesOf } from '../../../cli/console/page/screens/timeline/layout.ts';
 import type { EventInfo, LogLine } from '../../../protocol/base/contract/api.ts';
 
 const iso = (ms: number): string => new Date(ms).toISOString();

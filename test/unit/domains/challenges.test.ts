@@ -4,7 +4,10 @@ import { syncBuiltinESMExports } from 'node:module';
 import timers from 'node:timers/promises';
 import fc from 'fast-check';
 import { afterEach, expect, it, vi } from 'vitest';
-import { orderDueCertificates, type CertificateOrderer } from '../../../agent/features/domains/acme/orderer.ts';
+import {
+  type CertificateOrderer,
+  orderDueCertificates,
+} from '../../../agent/features/domains/acme/orderer.ts';
 import type { ProxyStatus } from '../../../agent/features/domains/proxy/proxy.ts';
 import { liveHosts } from '../../../protocol/membership/verdict/view.ts';
 import { challengeWaitFaults } from '../../../protocol/network/domains/challenges.ts';

@@ -1,7 +1,11 @@
 /** Each Caddy gets only the keys that it knows, whatever the tag of its image says. */
 import { expect, it } from 'vitest';
 import { caddyApps } from '../../../agent/features/domains/proxy/config.ts';
-import { type CaddyDialect, NEWEST_CADDY_DIALECT, negotiateDialect } from '../../../agent/features/domains/proxy/dialect.ts';
+import {
+  type CaddyDialect,
+  NEWEST_CADDY_DIALECT,
+  negotiateDialect,
+} from '../../../agent/features/domains/proxy/dialect.ts';
 import type { ProxyPlan } from '../../../protocol/network/domains/proxy.ts';
 
 const routes = [{ path: '', to: { endpoints: ['192.0.2.1:80'] } }];

@@ -1,6 +1,6 @@
 /** The advice of `shoal domains` about an address in DNS that belongs to no host. */
 import { expect, it } from 'vitest';
-import { type MeshIdAnswers, judgeForeignAddress } from '../../../agent/features/domains/in-front.ts';
+import { judgeForeignAddress, type MeshIdAnswers } from '../../../agent/features/domains/in-front.ts';
 
 const [OTHER, CLOUDFLARE] = ['203.0.113.9', '104.16.0.1'];
 const answer = (status: number, headers = {}) => ({ status, headers, text: status === 200 ? 'mesh' : '' });
@@ -80,6 +80,9 @@ it.each<[string, MeshIdAnswers, boolean]>([
   ['silence', SILENT, false],
 ])('whether %s means that HTTPS fails', (_, answers, fails) => {
   const domain = { name: 'a.test', isPlain: false, orderedBy: 'h1' };
-  const { failsHttps = false } = judgeForeignAddress(CLOUDFLARE, domain, answers, { mesh: 'mesh', trusted: [] });
+  const { failsHttps = false } = judgeForeignAddress(CLOUDFLARE, domain, answers, {
+    mesh: 'mesh',
+    trusted: [],
+  });
   expect(failsHttps).toBe(fails);
 });

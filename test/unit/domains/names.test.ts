@@ -29,7 +29,10 @@ const exposing = (service: string, text: string): Command => ({
   service,
   routes: readRoutes(text) as DomainRoute[],
 });
-const unexposing = (text: string): Command => ({ command: 'unexpose', routes: readRoutes(text) as DomainRoute[] });
+const unexposing = (text: string): Command => ({
+  command: 'unexpose',
+  routes: readRoutes(text) as DomainRoute[],
+});
 
 const routesOn = (mesh: Mesh, index: number): string[] =>
   listDomains(stateOf(hostOf(mesh, index))).flatMap(({ name, routes }) =>

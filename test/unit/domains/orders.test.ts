@@ -1,18 +1,22 @@
 /** Which host orders a certificate and when, and which hosts can read its key. */
 import { describe, expect, it } from 'vitest';
 import { newAcmeKey } from '../../../agent/features/domains/acme/orderer.ts';
-import { classifyAcmeError, AcmeRateLimit, AcmeRefusal } from '../../../agent/features/domains/acme/problem.ts';
+import {
+  AcmeRateLimit,
+  AcmeRefusal,
+  classifyAcmeError,
+} from '../../../agent/features/domains/acme/problem.ts';
 import { orderForRetry } from '../../../agent/features/domains/acme/retry.ts';
 import { obtainInThread } from '../../../agent/features/domains/acme/thread.ts';
 import { ACME_DIRECTORIES } from '../../../protocol/base/formats/domains.ts';
 import type { Command } from '../../../protocol/base/input.ts';
 import { fileVersionsOf } from '../../../protocol/model/objects/files/versions.ts';
 import {
-  type TlsCertificate,
-  SINGLETON_NAME,
   type AcmeOrder,
-  readDocument,
+  DOMAIN_SINGLETON_NAME,
   documentCommand,
+  readDocument,
+  type TlsCertificate,
 } from '../../../protocol/network/domains/documents.ts';
 import { dueCertificateNames, obsoleteAcmeDocuments } from '../../../protocol/network/domains/orders.ts';
 import { answerFreshness } from '../../../protocol/views/queries/hosts.ts';
@@ -73,7 +77,7 @@ const refused = (times: number, minutesAgo: number): Stored =>
     fault: { text: 'no', whole: undefined, isRefusal: true },
   });
 const staging: Stored = () =>
-  documentCommand('settings', SINGLETON_NAME, {
+  documentCommand('settings', DOMAIN_SINGLETON_NAME, {
     authority: ACME_DIRECTORIES.staging,
     root: null,
     email: null,
@@ -187,7 +191,7 @@ it('workers read the key of a certificate only if they run a proxy, and never th
     remove: [],
   });
   commandOk(mesh, first, aged(0)(0));
-  commandOk(mesh, first, documentCommand('account', SINGLETON_NAME, { key: 'key', at: 0 }));
+  commandOk(mesh, first, documentCommand('account', DOMAIN_SINGLETON_NAME, { key: 'key', at: 0 }));
   runFor(mesh, 3_000);
   const states = mesh.hosts.map(stateOf);
   expect(states.map((state) => readDocument(state, 'certificate', NAME) !== null)).toEqual([

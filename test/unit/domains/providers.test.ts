@@ -46,7 +46,9 @@ it('a zone without a quota of its own takes records', async () => {
 
 it('a subdomain that Cloudflare does not have gets a hint about the free plan', async () => {
   const { given } = await atCloudflare();
-  await expect(verifyNewZone('apps.z.test', given)).rejects.toThrow('the free plan has no zones for subdomains');
+  await expect(verifyNewZone('apps.z.test', given)).rejects.toThrow(
+    'the free plan has no zones for subdomains',
+  );
   await expect(verifyNewZone('other.test', given)).rejects.toThrow(/Edit" for that zone$/);
 });
 

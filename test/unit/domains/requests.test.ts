@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
-import { createAnswerCounter } from '../../../agent/features/domains/answers.ts';
+import { createStatusTally } from '../../../agent/features/domains/answers.ts';
 import { countRequests } from '../../../agent/features/domains/requests.ts';
 import { readHttpCheck } from '../../../protocol/base/formats/check.ts';
-import type { CoreEvent } from '../../../protocol/base/input.ts';
+import type { IncomingEvent } from '../../../protocol/base/input.ts';
 
 const line = (path: string, status: number, waited: number | null = 2, duration = 0.01): string =>
   `${JSON.stringify({ duration, status, waited, path, domain: 'a.test' })}\n`;
@@ -17,7 +17,7 @@ const line = (path: string, status: number, waited: number | null = 2, duration 
 async function counting() {
   const folder = mkdtempSync(join(tmpdir(), 'requests-'));
   const path = join(folder, 'requests.log');
-  const posted: CoreEvent[] = [];
+  const posted: IncomingEvent[] = [];
   let looks = 0;
   appendFileSync(path, line('/orders/1', 200));
   const requests = countRequests(
@@ -70,7 +70,7 @@ it('counts a rejected GET against a release, but only where a page has worked', 
 });
 
 it('blames an application that rejects everything, but not one that rejects its former sessions', () => {
-  const counter = createAnswerCounter();
+  const counter = createStatusTally();
   const answer = (status: number, now: number) => {
     counter.count(
       { domain: 'a.test', method: 'GET', path: '/socket.io/', status, waited: 1, hasHung: false },

@@ -5,7 +5,7 @@ import {
   createLogLineWeigher,
   createOutageDetector,
   LOG_SAMPLING,
-  logTimeKey,
+  timestampFieldName,
 } from '../../../agent/features/domains/proxy/sampling.ts';
 import { hash32 } from '../../../protocol/base/random.ts';
 
@@ -19,7 +19,7 @@ function play(loads: number[]) {
       sums.sent += 1;
       const at = (turn + index / load) / 2;
       const status = hash32(`request ${sums.sent}`) % 10 === 0 ? 500 : 200;
-      const key = logTimeKey(String(Math.floor(turn / 7)));
+      const key = timestampFieldName(String(Math.floor(turn / 7)));
       const known = counters.get(key + status);
       const counter = known && at < known.end ? known : { end: at + 1, count: 0 };
       counters.set(key + status, counter);

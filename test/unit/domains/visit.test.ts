@@ -47,7 +47,7 @@ it.each<[string, Parameters<typeof judgeDomainVisit>[1], string[], string[], Reg
   ['a closed port', [{ ...silent(OTHER), http: MESH }], [OWN], [], /allow TCP 443/],
 ])('a host judges %s', (_, tried, own, reached, verdict) => {
   const vantage = { mesh: 'mesh', own, others: [], former: [] };
-  expect(`${judgeDomainVisit({ name: 'a.test', hasCertificate: true }, tried, vantage, new Set(reached))}`).toMatch(
-    verdict,
-  );
+  expect(
+    `${judgeDomainVisit({ name: 'a.test', hasCertificate: true }, tried, vantage, new Set(reached))}`,
+  ).toMatch(verdict);
 });

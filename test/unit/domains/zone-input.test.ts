@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { readCloudflareToken, readTsigKey } from '../../../agent/features/domains/zones/key.ts';
-import { readPublicAddresses, canonicalIpAddress } from '../../../protocol/base/formats/public-address.ts';
+import { canonicalIpAddress, readPublicAddresses } from '../../../protocol/base/formats/public-address.ts';
 
 const SECRET = '//abcDEF+123456789012w==';
 const TOKEN = 'abc-DEF_0123456789012345';
@@ -46,6 +46,11 @@ it('an IPv6 address is written as URLs write it', () => {
     }),
     { seed: 1, numRuns: 500 },
   );
-  expect(['1.2.3', '1.2.3.256', 'a.test', '1::2::3'].map(readPublicAddresses)).toEqual([null, null, null, null]);
+  expect(['1.2.3', '1.2.3.256', 'a.test', '1::2::3'].map(readPublicAddresses)).toEqual([
+    null,
+    null,
+    null,
+    null,
+  ]);
   expect(readPublicAddresses('192.0.2.1, 2001:DB8::1')).toEqual(['192.0.2.1', '2001:db8::1']);
 });

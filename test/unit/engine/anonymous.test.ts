@@ -4,7 +4,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { listAnonymousVolumes, borrowsKeptVolume, withAnonymousVolumes } from '../../../agent/drivers/engine/docker/anonymous.ts';
+import {
+  borrowsKeptVolume,
+  listAnonymousVolumes,
+  withAnonymousVolumes,
+} from '../../../agent/drivers/engine/docker/anonymous.ts';
 import type { DockerApi } from '../../../agent/drivers/engine/docker/connection.ts';
 import { removeContainer } from '../../../agent/drivers/engine/docker/stop.ts';
 import { withAnonymousNotes } from '../../../agent/features/gather/anonymous-notes.ts';
@@ -50,7 +54,9 @@ it('a deploy that makes new containers names the paths that the image fills, unl
   const notesOf = async (changed: string) => {
     const spec = { Name: 'db', TaskTemplate: { ContainerSpec: { Image: 'seeded:1' } } };
     const result: DeployResult = { service: 'db', id: 's', result: 'updated', changed: [changed], notes: [] };
-    return (await withAnonymousNotes(member as unknown as RunningMember, [spec], [result]))[0]?.findings ?? [];
+    return (
+      (await withAnonymousNotes(member as unknown as RunningMember, [spec], [result]))[0]?.findings ?? []
+    );
   };
   expect(await notesOf('TaskTemplate')).toEqual([finding('renewed-volume', '/var/lib/mysql')]);
   expect(await notesOf('Mode')).toEqual([]);

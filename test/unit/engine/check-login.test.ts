@@ -2,7 +2,7 @@
 
 import { afterEach, expect, it, vi } from 'vitest';
 import { checkLogin } from '../../../agent/drivers/engine/docker/check-login.ts';
-import { CallFailed, type DockerApi } from '../../../agent/drivers/engine/docker/connection.ts';
+import { type DockerApi, DockerFailed } from '../../../agent/drivers/engine/docker/connection.ts';
 import { findLogin } from '../../../agent/drivers/engine/docker/registry-login.ts';
 import { answering } from '../../engine/requests.ts';
 
@@ -33,9 +33,9 @@ it('asks the registry through the engine, and keeps the token that it may give',
 });
 
 it.each([
-  new CallFailed('wrong', 401),
-  new CallFailed('unauthorized: incorrect password', 500),
-  new CallFailed(
+  new DockerFailed('wrong', 401),
+  new DockerFailed('unauthorized: incorrect password', 500),
+  new DockerFailed(
     'error from registry: Your authorization token has expired. Reauthenticate and try again.',
     500,
   ),
@@ -44,12 +44,12 @@ it.each([
 });
 
 it('is stored unchecked, with the reason, if the registry does not answer', async () => {
-  expect(await checked(new CallFailed('no such host', 500))).toEqual({ unchecked: 'no such host' });
+  expect(await checked(new DockerFailed('no such host', 500))).toEqual({ unchecked: 'no such host' });
 });
 
 it("is stored unchecked if the registry's certificate has expired, which says nothing of the login", async () => {
   const unchecked = 'x509: certificate has expired or is not yet valid';
-  expect(await checked(new CallFailed(unchecked, 500))).toEqual({ unchecked });
+  expect(await checked(new DockerFailed(unchecked, 500))).toEqual({ unchecked });
 });
 
 afterEach(() => void vi.unstubAllEnvs());

@@ -1,7 +1,7 @@
 /** The explanations of a port that is taken, and of Docker's firewall chains that are gone. */
 import { expect, it } from 'vitest';
 import { describeLostChains } from '../../../agent/drivers/engine/docker/chains-gone.ts';
-import { CallFailed, type DockerApi } from '../../../agent/drivers/engine/docker/connection.ts';
+import { type DockerApi, DockerFailed } from '../../../agent/drivers/engine/docker/connection.ts';
 import { explainPortTaken } from '../../../agent/drivers/engine/docker/port-taken.ts';
 import type { ContainerPlan } from '../../../protocol/base/engine.ts';
 
@@ -22,7 +22,7 @@ it.each([
 });
 
 it('a taken port is named with the container that has it', async () => {
-  const error = new CallFailed('Bind for 0.0.0.0:8081 failed: port is already allocated', 500);
+  const error = new DockerFailed('Bind for 0.0.0.0:8081 failed: port is already allocated', 500);
   const plan = { ports: [{ published: 8081, protocol: 'tcp' }] } as ContainerPlan;
   expect(await explainPortTaken(engineWith([FOREIGN]), error, plan)).toMatchObject({
     message: 'port 8081/tcp is taken by container foreign',

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import { firstVisitFault } from '../../../agent/features/checks/first-visit.ts';
+import { preTrafficFault } from '../../../agent/features/checks/first-visit.ts';
 import { serverErrorsOf, visitPages } from '../../../agent/features/domains/visit.ts';
 
 const address = '127.0.0.1';
@@ -39,7 +39,7 @@ it.each([
 ])('judges %s', async (_, before, after, headers, fault) => {
   const old = `${address}:${await serving(before)}`;
   const pages = [{ ...page, port: await serving(after, headers), serving: [old] }];
-  expect(await firstVisitFault({ ...visit, pages })).toEqual(
+  expect(await preTrafficFault({ ...visit, pages })).toEqual(
     fault && { text: expect.stringContaining(fault), allowedMs: 0 },
   );
 });
@@ -62,7 +62,7 @@ it.each([
 it('finds a sign-in service that admits everybody', async () => {
   const ask = { service: 'auth', port: await serving(200), path: '', mustRefuse: true };
   const signIns = [{ ask, endpoints: [], names: ['a.test'] }];
-  expect((await firstVisitFault({ ...visit, signIns }))?.text).toContain('admits everybody');
+  expect((await preTrafficFault({ ...visit, signIns }))?.text).toContain('admits everybody');
 });
 
 it('reads the status of each page', async () => {

@@ -27,9 +27,9 @@ it('takes from any table of sockets just those that listen beyond loopback', () 
       const hex = port.toString(16).toUpperCase().padStart(4, '0');
       return `${String(at).padStart(4)}: ${address}:${hex} 00000000:0000 ${state} 00000000:00000000`;
     });
-    expect(new Set(parseListeningPorts(['  sl  local_address rem_address   st', ...lines].join('\n')))).toEqual(
-      expected,
-    );
+    expect(
+      new Set(parseListeningPorts(['  sl  local_address rem_address   st', ...lines].join('\n'))),
+    ).toEqual(expected);
   }
 });
 
@@ -118,7 +118,10 @@ it.each([
   }
 });
 
-function watching(open: Parameters<typeof watchListeningPorts>[1], namedPorts: number[] = []): ListeningPorts[] {
+function watching(
+  open: Parameters<typeof watchListeningPorts>[1],
+  namedPorts: number[] = [],
+): ListeningPorts[] {
   const told: ListeningPorts[] = [];
   const stop = new AbortController();
   onTestFinished(() => stop.abort());

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { readPageSize, parsePageSize } from '../../../agent/drivers/engine/process/usage.ts';
+import { parsePageSize, readPageSize } from '../../../agent/drivers/engine/process/usage.ts';
 
 const notes = (...numbers: bigint[]): Buffer => Buffer.from(BigUint64Array.from(numbers).buffer);
 

@@ -69,7 +69,7 @@ it.each([
   const Destination = '/var/lib/postgresql';
   const Mounts = [{ Type: 'volume', Name: 'a'.repeat(64), Source, Destination }];
   const Config = { Labels: { 'shoal.unnamed': JSON.stringify({ [Destination]: true }) } };
-  expect(await listAnonymousVolumes({} as never, { Image: 'db', Mounts, Config, HostConfig: {} })).toMatchObject([
-    { holds },
-  ]);
+  expect(
+    await listAnonymousVolumes({} as never, { Image: 'db', Mounts, Config, HostConfig: {} }),
+  ).toMatchObject([{ holds }]);
 });

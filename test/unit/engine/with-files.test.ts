@@ -5,14 +5,17 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { openNullEngine } from '../../../agent/drivers/engine/none.ts';
 import { withConfigsAndSecrets } from '../../../agent/drivers/files/with-files.ts';
-import type { Confinement, EngineEvent } from '../../../protocol/base/engine.ts';
+import type { EngineConfinement, EngineEvent } from '../../../protocol/base/engine.ts';
 
 function open(configs: string, secrets: string) {
   let tell: (event: EngineEvent) => void = () => undefined;
   const start = (listener: typeof tell): void => {
     tell = listener;
   };
-  const engine = withConfigsAndSecrets({ ...openNullEngine(), start }, { configs, secrets: () => secrets, read: () => null });
+  const engine = withConfigsAndSecrets(
+    { ...openNullEngine(), start },
+    { configs, secrets: () => secrets, read: () => null },
+  );
   engine.start(() => undefined);
   return { engine, tell };
 }
@@ -25,7 +28,7 @@ it('the config and the secret of the last container go if it has ended while no 
   expect(readdirSync(folder)).toEqual([]);
 });
 
-it.each<[string, Confinement, unknown[]]>([
+it.each<[string, EngineConfinement, unknown[]]>([
   ['/var/lib/shoal', { isSnap: true }, [expect.stringContaining('snap cannot mount /var/lib/shoal,')]],
   ['/var/snap/docker/common/shoal', { isSnap: true }, []],
   ['/var/lib/shoal', {}, []],

@@ -1,8 +1,16 @@
 import { generateKeyPairSync, type KeyObject } from 'node:crypto';
 import type { Worker } from 'node:worker_threads';
 import { afterEach, expect, it } from 'vitest';
-import { type Heartbeat, spawnHeartbeatWorker, startHeartbeat } from '../../../agent/drivers/heartbeat/index.ts';
-import type { HeartbeatDigest, HeartbeatPeer, HeartbeatReport } from '../../../protocol/membership/heartbeat/types.ts';
+import {
+  type Heartbeat,
+  spawnHeartbeatWorker,
+  startHeartbeat,
+} from '../../../agent/drivers/heartbeat/index.ts';
+import type {
+  HeartbeatDigest,
+  HeartbeatPeer,
+  HeartbeatReport,
+} from '../../../protocol/membership/heartbeat/types.ts';
 import { idOf } from './world.ts';
 
 interface Node {

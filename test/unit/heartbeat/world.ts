@@ -1,7 +1,13 @@
 /** Simulates heartbeat machines in virtual time, with lossy links, frozen and dead hosts, and stalled main loops. */
 
 import type { HostId } from '../../../protocol/base/identity.ts';
-import { createRandom, hash32, randomBelow, randomFraction, type Random } from '../../../protocol/base/random.ts';
+import {
+  createRandom,
+  hash32,
+  type Random,
+  randomBelow,
+  randomFraction,
+} from '../../../protocol/base/random.ts';
 import {
   createHeartbeat,
   type HeartbeatState,

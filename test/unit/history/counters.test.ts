@@ -62,7 +62,8 @@ it('gives a rate only where the start of the counter is known', () => {
     receivedBytes: count,
     sentBytes: null,
   });
-  const rates = (before: ContainerCounters | undefined, now: ContainerCounters) => containerFigures(before, now, 10_000, 100_000);
+  const rates = (before: ContainerCounters | undefined, now: ContainerCounters) =>
+    containerFigures(before, now, 10_000, 100_000);
   expect(rates(at(0, 1_000), at(0, 6_000))).toEqual([500, 5, 500, null]);
   expect(rates(undefined, at(95_000, 2_000))).toEqual([200, 5, 200, null]);
   expect(rates(at(0, 1_000), at(95_000, 2_000))).toEqual([200, 5, 200, null]);

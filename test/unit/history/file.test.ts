@@ -1,15 +1,20 @@
 /** The file of past usage in virtual time, compared with a plain list of all samples. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { type UsageFile, readUsageRange, scratchBytes, writeUsageTick } from '../../../agent/features/history/file.ts';
+import {
+  readUsageRange,
+  scratchBytes,
+  type UsageFile,
+  writeUsageTick,
+} from '../../../agent/features/history/file.ts';
 import { MAX_SERIES } from '../../../agent/features/history/layout.ts';
 import {
   joinPoints,
-  type UsagePoint,
   sampleToPoint,
-  type UsageSample,
   sumPointsOfHosts,
   USAGE_TICK_MS,
+  type UsagePoint,
+  type UsageSample,
 } from '../../../agent/features/history/point.ts';
 import { chooseUsageRange, usageRangeTimes } from '../../../agent/features/history/range.ts';
 
@@ -36,7 +41,10 @@ function disk() {
   return file;
 }
 
-const sample = (value: number | null, restarts = 0): UsageSample => ({ figures: [value, 7, null, 0], restarts });
+const sample = (value: number | null, restarts = 0): UsageSample => ({
+  figures: [value, 7, null, 0],
+  restarts,
+});
 const write = (file: UsageFile, tick: number, samples: Record<string, UsageSample>) =>
   writeUsageTick(file, scratch, tick, new Map(Object.entries(samples)));
 

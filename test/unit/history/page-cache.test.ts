@@ -25,7 +25,9 @@ it.each([1, 2, 3, 4, 5])('counts private, shared and locked memory, but no cache
     total_inactive_file: inactive,
   };
   for (const stats of [v1, v2])
-    expect(usageFromStats({ memory_stats: { usage: anon + file, stats } }).memoryBytes).toBe(anon + shmem + locked);
+    expect(usageFromStats({ memory_stats: { usage: anon + file, stats } }).memoryBytes).toBe(
+      anon + shmem + locked,
+    );
 });
 
 it.each([

@@ -4,7 +4,7 @@ import { endNotes } from '../../../cli/base/words/end-notes.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import type { State } from '../../../protocol/base/state.ts';
 import { pairResults } from '../../../protocol/base/wait/standing.ts';
-import { createDeployWait, type WaitSnapshot, type WaitLimits } from '../../../protocol/base/wait/waiting.ts';
+import { createDeployWait, type WaitLimits, type WaitSnapshot } from '../../../protocol/base/wait/waiting.ts';
 import { listServices } from '../../../protocol/views/queries/services.ts';
 import { serviceTasks } from '../../../protocol/views/queries/tasks.ts';
 import { withReleaseOutcome } from '../../../protocol/views/release/outcome.ts';

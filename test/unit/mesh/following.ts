@@ -2,7 +2,7 @@
 import { expect } from 'vitest';
 import type { DeployResult } from '../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { DEPENDS_ON_LABEL, AUTO_UPDATE_LABEL } from '../../../protocol/base/formats/labels.ts';
+import { AUTO_UPDATE_LABEL, DEPENDS_ON_LABEL } from '../../../protocol/base/formats/labels.ts';
 import type { Command } from '../../../protocol/base/input.ts';
 import { listAutoUpdates } from '../../../protocol/views/queries/auto-updates.ts';
 import { listServices } from '../../../protocol/views/queries/services.ts';

@@ -3,7 +3,7 @@
 import { type FrontPageWatch, probePagesIfDue } from '../../../agent/features/checks/page-watch.ts';
 import { parseRange } from '../../../protocol/base/addresses/range.ts';
 import { NO_HTTP_STATUS, type PageResponse } from '../../../protocol/base/formats/probed.ts';
-import { knownProbes, probePlanner } from '../../../protocol/views/queries/probed.ts';
+import { probePlanner, recordedProbeResults } from '../../../protocol/views/queries/probed.ts';
 import { observe } from '../../../sim/engine/driver.ts';
 import type { Host } from '../../../sim/machine/host.ts';
 import { runFor, stateOf } from '../../../sim/mesh/mesh.ts';
@@ -17,7 +17,7 @@ export function probedMesh(hosts: number, answerOf: (image: string) => Partial<P
     const state = stateOf(host);
     for (const { seen, plan } of host.engine.containers.values()) {
       if (seen.state !== 'running') continue;
-      const watch = watches.get(seen.name) ?? { ...knownProbes(state, seen), dueAt: 0 };
+      const watch = watches.get(seen.name) ?? { ...recordedProbeResults(state, seen), dueAt: 0 };
       watches.set(seen.name, watch);
       async function judge(endpoint: string): Promise<PageResponse> {
         const port = Number(endpoint.split(':')[1]);

@@ -1,10 +1,14 @@
 /** A stack of nginx, an app, a worker, a migration and a database, with a visitor who sends one request a second. */
 
-import { createAnswerCounter } from '../../../agent/features/domains/answers.ts';
+import { createStatusTally } from '../../../agent/features/domains/answers.ts';
 import { servingClaim } from '../../../protocol/auction/slots/slots.ts';
 import { parseRange } from '../../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { DEPENDS_ON_LABEL, DOMAINS_LABEL, LISTEN_PORTS_LABEL } from '../../../protocol/base/formats/labels.ts';
+import {
+  DEPENDS_ON_LABEL,
+  DOMAINS_LABEL,
+  LISTEN_PORTS_LABEL,
+} from '../../../protocol/base/formats/labels.ts';
 import { STACK_LABEL } from '../../../protocol/base/formats/spec.ts';
 import { createRandom, randomBelow } from '../../../protocol/base/random.ts';
 import type { State } from '../../../protocol/base/state.ts';
@@ -76,7 +80,7 @@ export class Shop {
   readonly #releases: Release[] = [];
   readonly #random = createRandom(1);
   readonly #worked = new Set<string>();
-  readonly #counter = createAnswerCounter();
+  readonly #counter = createStatusTally();
   #second = 0;
   readonly mesh = releaseMesh(3, { range: parseRange('10.208.0.0/21')!, image: (name) => this.#image(name) });
   /** when the latest release first crashed, or failed a request that has worked */

@@ -1,7 +1,7 @@
 /** Stands in for agents that are too old for the mesh (rule K6). */
 
 import { KEPT_DEFAULTS_GROUP } from '../../../protocol/model/services/kept-defaults.ts';
-import { beginCommand, writeGroup } from '../../../protocol/model/services/write.ts';
+import { beginCommandWrites, writeGroup } from '../../../protocol/model/services/write.ts';
 import { hostRemovalBody } from '../../../protocol/rows/records/node.ts';
 import { writeAtStamp } from '../../../protocol/rows/records/write.ts';
 import type { Host } from '../../../sim/machine/host.ts';
@@ -19,7 +19,7 @@ export function addTooOldHost(mesh: Mesh): Host {
 /** Removes a host as releases before 0.3 did: without a revocation. */
 export function removeWithoutRevocation(by: Host, removed: Host): void {
   const state = stateOf(by);
-  beginCommand(state);
+  beginCommandWrites(state);
   writeAtStamp(state, 'node', removed.id, 'removed', {
     ...hostRemovalBody(state.table, removed.id),
     value: removed.name,
@@ -29,6 +29,6 @@ export function removeWithoutRevocation(by: Host, removed: Host): void {
 /** Leaves all services as releases before 0.6 have stored them: without a word on their defaults (rule C68). */
 export function eraseKeptDefaults(by: Host): void {
   const state = stateOf(by);
-  beginCommand(state);
+  beginCommandWrites(state);
   for (const { id } of state.services.values()) writeGroup(state, id, KEPT_DEFAULTS_GROUP, undefined);
 }

@@ -1,6 +1,6 @@
 /** A stack with one domain for each seed, whose visitors pass through the agent's own count of its proxy's log. */
 
-import { createAnswerCounter } from '../../../agent/features/domains/answers.ts';
+import { createStatusTally } from '../../../agent/features/domains/answers.ts';
 import { servingClaim } from '../../../protocol/auction/slots/slots.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import { DOMAINS_LABEL } from '../../../protocol/base/formats/labels.ts';
@@ -32,7 +32,7 @@ const PATHS = ['/', '/', '/orders/17', '/static/app.css'];
 export function visitedSites(seed: number, sites: Site[], more: Partial<ServiceSpec> = {}) {
   const mesh = releaseMesh(2);
   const random = createRandom(seed);
-  const counter = createAnswerCounter();
+  const counter = createStatusTally();
   const state = () => stateOf(hostOf(mesh, 1));
   const status = () => overallStatus(state());
   const inStack = { [STACK_LABEL]: 'shop' };

@@ -2,8 +2,8 @@
 import { decode, encode } from 'dns-packet';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { cnameReply, planSearch } from '../../../protocol/network/dns/search.ts';
 import { readUpstreamAnswer, upstreamReply } from '../../../protocol/network/dns/upstream-answer.ts';
-import { planSearch, cnameReply } from '../../../protocol/network/dns/search.ts';
 import { MAX_TCP_BYTES } from '../../../protocol/network/dns/wire.ts';
 import { DOMAIN, mesh, question, SHOP, send } from './mesh.ts';
 

@@ -2,7 +2,13 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { contains, parseIpv4, parseSubnet } from '../../../protocol/base/addresses/subnet.ts';
-import { encodeName, lowerCase, readName, relativeName, skipName } from '../../../protocol/network/dns/name.ts';
+import {
+  encodeName,
+  lowerCase,
+  readName,
+  relativeName,
+  skipName,
+} from '../../../protocol/network/dns/name.ts';
 import { mesh, send } from './mesh.ts';
 
 const byte = fc.integer({ min: 1, max: 255 }).filter((code) => code !== 0x2e);

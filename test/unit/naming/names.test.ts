@@ -267,10 +267,9 @@ describe('explain', () => {
         { name: 'web.shoal.internal', type: 'A', ttl: 1, data: '10.0.0.2' },
       ],
     });
-    expect(explainDns(zone, 'Web.Shop.shoal.internal', 'A', STRANGER).answers.map(({ data }) => data)).toEqual([
-      '10.0.0.1',
-      '10.0.0.2',
-    ]);
+    expect(
+      explainDns(zone, 'Web.Shop.shoal.internal', 'A', STRANGER).answers.map(({ data }) => data),
+    ).toEqual(['10.0.0.1', '10.0.0.2']);
     expect(explainDns(zone, 'nope', 'A', HERE).status).toBe('NXDOMAIN');
     expect(explainDns(createMeshZone(DOMAIN, 'h1'), 'web', 'A', HERE).status).toBe('SERVFAIL');
     expect(explainDns(zone, DOMAIN, 'ANY', HERE).answers.map(({ type }) => type)).toEqual(['NS', 'SOA']);

@@ -210,9 +210,9 @@ describe('the order of addresses in an answer', () => {
   });
   test('begins with containers that the client reaches directly, before published ports', () => {
     for (let i = 0; i < 20; i++)
-      expect(ask(zone, WEB, 'A', { rotation: Math.floor(randomFraction(random) * 1e9) }).answers[0]!.data).toBe(
-        '172.17.0.2',
-      );
+      expect(
+        ask(zone, WEB, 'A', { rotation: Math.floor(randomFraction(random) * 1e9) }).answers[0]!.data,
+      ).toBe('172.17.0.2');
   });
   test("has the task that belongs to the client's host first, and then those of its zone in turn", () => {
     const zoned = mesh();

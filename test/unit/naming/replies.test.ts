@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { answerDnsQuery } from '../../../protocol/network/dns/answer.ts';
 import { clearDnsClients } from '../../../protocol/network/dns/client.ts';
-import { applyDelta, setLocalSubnets, type MeshZone } from '../../../protocol/network/dns/zone.ts';
+import { applyDelta, type MeshZone, setLocalSubnets } from '../../../protocol/network/dns/zone.ts';
 import {
   BLOG,
   DOMAIN,

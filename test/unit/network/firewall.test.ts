@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { oneLine } from '../../../agent/base/system/error-text.ts';
 import { explainLostChains } from '../../../agent/drivers/engine/docker/chains-gone.ts';
-import { CallFailed, type DockerApi } from '../../../agent/drivers/engine/docker/connection.ts';
+import { type DockerApi, DockerFailed } from '../../../agent/drivers/engine/docker/connection.ts';
 import { firewallFixCommand, type RequiredTraffic } from '../../../agent/drivers/network/blocked-by.ts';
 import { lastAddressOfSubnet } from '../../../agent/drivers/network/bridge-address.ts';
 import { findLostDockerChains } from '../../../agent/drivers/network/docker-chains.ts';
@@ -101,12 +101,12 @@ describe("Docker's chains", () => {
       const call = async <T>() => ({ LiveRestoreEnabled }) as T;
       const connection: DockerApi = { call, open: never, hijack: never, close: () => undefined };
       const said = `driver failed programming external connectivity on endpoint ${'x'.repeat(300)}: iptables: No chain/target/match by that name. (exit status 1)`;
-      const reason = await explainLostChains(connection, new CallFailed(oneLine(said), 500));
+      const reason = await explainLostChains(connection, new DockerFailed(oneLine(said), 500));
       expect(String(reason)).toContain('systemctl restart docker');
       expect(String(reason)).toContain(cost);
       // The reason must fit into one line without being shortened.
       expect(oneLine(String(reason))).toBe(String(reason));
-      const other = new CallFailed('no such image');
+      const other = new DockerFailed('no such image');
       expect(await explainLostChains(connection, other)).toBe(other);
     },
   );
@@ -114,5 +114,7 @@ describe("Docker's chains", () => {
 
 it('the check of the firewall uses the last address of the bridge, which containers get last', () => {
   expect(lastAddressOfSubnet({ device: 'shoal0', address: '10.208.1.1', bits: 24 })).toBe('10.208.1.254/24');
-  expect(lastAddressOfSubnet({ device: 'docker0', address: '172.17.0.1', bits: 16 })).toBe('172.17.255.254/16');
+  expect(lastAddressOfSubnet({ device: 'docker0', address: '172.17.0.1', bits: 16 })).toBe(
+    '172.17.255.254/16',
+  );
 });

@@ -5,16 +5,20 @@ import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { defaultRouteDevice, ownAddress } from '../../../agent/base/system/address.ts';
-import { syncAcceptRules, RULE_COMMENT, overlayAcceptRules } from '../../../agent/base/system/accept-rules.ts';
+import {
+  overlayAcceptRules,
+  RULE_COMMENT,
+  syncAcceptRules,
+} from '../../../agent/base/system/accept-rules.ts';
+import { addressToAdvertise, defaultRouteDevice } from '../../../agent/base/system/address.ts';
 import { checkTools } from '../../../agent/base/system/tools.ts';
 import type { EngineRequest } from '../../../agent/drivers/engine/docker/client.ts';
-import { CallFailed, type DockerApi } from '../../../agent/drivers/engine/docker/connection.ts';
+import { type DockerApi, DockerFailed } from '../../../agent/drivers/engine/docker/connection.ts';
 import { ensureBridge } from '../../../agent/drivers/network/bridge.ts';
 import { openOverlayDriver } from '../../../agent/drivers/network/network.ts';
 import { openOverlayNetwork } from '../../../agent/drivers/network/open.ts';
 import { watchOverlayPaths } from '../../../agent/drivers/network/paths.ts';
-import { readMtu, parseRoutedSubnets } from '../../../agent/drivers/network/underlay.ts';
+import { parseRoutedSubnets, readMtu } from '../../../agent/drivers/network/underlay.ts';
 import { defaultHostName, readAgentSettings } from '../../../agent/startup/settings.ts';
 import { ipBlockOf } from '../../../protocol/base/addresses/range.ts';
 import { leaseKind } from '../../../protocol/rows/records/lease.ts';
@@ -113,7 +117,7 @@ describe('an engine', () => {
     const ask = async (request: EngineRequest): Promise<unknown> => {
       if (request.method !== 'POST') return [];
       if (JSON.stringify(request.body).includes(unknown))
-        throw new CallFailed(`failed to parse value: ${unknown} (unknown gateway mode ${unknown})`, 400);
+        throw new DockerFailed(`failed to parse value: ${unknown} (unknown gateway mode ${unknown})`, 400);
       return made.push(request.body);
     };
     const never = async (): Promise<never> => Promise.reject(new Error('not asked for'));
@@ -215,7 +219,9 @@ describe('the MTU', () => {
   });
 
   it.each(['575', '65536', '1400b', '1e3'])('cannot be set to %s', (mtu) => {
-    expect(() => readAgentSettings(['--mtu', mtu], {})).toThrow(`--mtu ${mtu}: use a number of bytes from 576`);
+    expect(() => readAgentSettings(['--mtu', mtu], {})).toThrow(
+      `--mtu ${mtu}: use a number of bytes from 576`,
+    );
   });
 });
 
@@ -258,7 +264,7 @@ describe('the address of a host', () => {
       'br-0123456789ab': at('172.18.0.1'),
       shoal0: at('10.208.1.1'),
     };
-    expect(ownAddress('0.0.0.0', { ...bridges, eth1: at('192.168.0.7') })).toBe('192.168.0.7');
+    expect(addressToAdvertise('0.0.0.0', { ...bridges, eth1: at('192.168.0.7') })).toBe('192.168.0.7');
   });
 
   it('is that of the default route if hypervisors or VPNs have devices too', () => {
@@ -270,7 +276,7 @@ describe('the address of a host', () => {
       'eth0\t00000000\t0100A8C0\t0003\t0\t0\t100\t00000000',
     ].join('\n');
     expect(defaultRouteDevice('')).toBe(undefined);
-    expect(ownAddress('0.0.0.0', devices, defaultRouteDevice(routes))).toBe('192.168.0.7');
+    expect(addressToAdvertise('0.0.0.0', devices, defaultRouteDevice(routes))).toBe('192.168.0.7');
   });
 });
 

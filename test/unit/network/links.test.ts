@@ -1,7 +1,11 @@
 /** Routes and firewall rules for the kernel, derived from the core's plan. */
 import { describe, expect, it } from 'vitest';
 import { firewallRules } from '../../../agent/drivers/network/firewall.ts';
-import { directRouteDevices, wantedTunnelEntries, blocksRoutedElsewhere } from '../../../agent/drivers/network/links.ts';
+import {
+  blocksRoutedElsewhere,
+  directRouteDevices,
+  wantedTunnelEntries,
+} from '../../../agent/drivers/network/links.ts';
 import { onlyAddsPortTasks } from '../../../agent/drivers/network/ports.ts';
 import { findFreeRange, parseRange, rangeCidr } from '../../../protocol/base/addresses/range.ts';
 import { parseSubnet } from '../../../protocol/base/addresses/subnet.ts';
@@ -44,7 +48,10 @@ describe('routes', () => {
 
   it("avoid the host's own networks", () => {
     const own = { device: 'eth1', subnet: parseSubnet('10.208.2.7/24')! };
-    const wanted = wantedTunnelEntries(planWith([peer({}), peer({ block: blockAt('10.208.3.0') })]), [...LAN, own]);
+    const wanted = wantedTunnelEntries(planWith([peer({}), peer({ block: blockAt('10.208.3.0') })]), [
+      ...LAN,
+      own,
+    ]);
     expect(wanted.routes).toEqual([expect.stringMatching(/^10\.208\.3\.0/)]);
   });
 });
@@ -77,7 +84,9 @@ describe('firewall rules', () => {
   });
 
   it('let only hosts of the mesh send packets into tunnels', () => {
-    const [, input = '', forward = ''] = firewallRules(planWith([peer({})]), []).split(/chain (?:input|forward)/);
+    const [, input = '', forward = ''] = firewallRules(planWith([peer({})]), []).split(
+      /chain (?:input|forward)/,
+    );
     expect(input).toContain('udp dport 7948 ip saddr != @hosts drop');
     expect(forward).toContain('udp dport 7948 ip saddr != @hosts ip daddr @hosts drop');
   });
@@ -93,7 +102,8 @@ describe('firewall rules', () => {
   it('accept packets without the tunnel only from links on which hosts send them so', () => {
     const ours = '"shoal0", "shoal1", "shoalvx", "shoalwg"';
     const wide = { device: 'eth1', subnet: parseSubnet('172.20.0.1/16')! };
-    const links = (path: NetworkPeer['path']) => directRouteDevices(planWith([peer({ path })]), [wide, ...LAN]);
+    const links = (path: NetworkPeer['path']) =>
+      directRouteDevices(planWith([peer({ path })]), [wide, ...LAN]);
     expect(firewallRules(planWith([]), links('vxlan'))).toContain(
       `ip saddr & 255.255.255.0 == @blocks iifname != { ${ours} } drop`,
     );

@@ -1,6 +1,10 @@
 /** The place of shoal's iptables rules among those of Docker and of the administrator. */
 import { describe, expect, it } from 'vitest';
-import { iptablesChanges, RULE_COMMENT, overlayAcceptRules } from '../../../agent/base/system/accept-rules.ts';
+import {
+  iptablesChanges,
+  overlayAcceptRules,
+  RULE_COMMENT,
+} from '../../../agent/base/system/accept-rules.ts';
 
 const END = '-m comment --comment shoal -j ACCEPT';
 const WITHIN = `-s 10.208.0.0/12 -d 10.208.0.0/12 ${END}`;

@@ -3,8 +3,8 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { parseNftChains } from '../../../agent/drivers/network/ruleset.ts';
 import { fastPathRules } from '../../../agent/drivers/network/fast-path.ts';
+import { parseNftChains } from '../../../agent/drivers/network/ruleset.ts';
 import { chainSkippedByFastPath } from '../../../agent/drivers/network/skipped.ts';
 import { openNftTables } from '../../../agent/drivers/network/tables.ts';
 import { blockAt, peer, planWith } from './plan.ts';

@@ -1,7 +1,11 @@
 // What the kernel is told about hosts of other sites.
 import { describe, expect, it } from 'vitest';
 import { firewallRules } from '../../../agent/drivers/network/firewall.ts';
-import { wireGuardConfig, wireGuardPeers, outdatedPeers } from '../../../agent/drivers/network/wireguard-config.ts';
+import {
+  outdatedPeers,
+  wireGuardConfig,
+  wireGuardPeers,
+} from '../../../agent/drivers/network/wireguard-config.ts';
 import type { NetworkPeer, NetworkPlan } from '../../../protocol/network/overlay/plan.ts';
 import { peer, planWith } from './plan.ts';
 

@@ -5,8 +5,8 @@ import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
-import { syncAcceptRules, RULE_COMMENT } from '../../../agent/base/system/accept-rules.ts';
-import { TimedOut } from '../../../agent/base/system/tools.ts';
+import { RULE_COMMENT, syncAcceptRules } from '../../../agent/base/system/accept-rules.ts';
+import { ToolTimedOut } from '../../../agent/base/system/tools.ts';
 import { ensureLinkLocal } from '../../../agent/drivers/dns/link-local.ts';
 import { openOverlayNetwork } from '../../../agent/drivers/network/open.ts';
 import { readAgentSettings } from '../../../agent/startup/settings.ts';
@@ -90,5 +90,5 @@ it('containers stop waiting, from whichever call on the tools hang', async () =>
 it('a firewall that does not answer is not taken for one that needs no openings', async () => {
   slow.from = 0;
   slow.ms = Infinity;
-  await expect(syncAcceptRules(RULE_COMMENT, [])).rejects.toThrow(TimedOut);
+  await expect(syncAcceptRules(RULE_COMMENT, [])).rejects.toThrow(ToolTimedOut);
 });

@@ -4,7 +4,11 @@ import { orderForRetry } from '../../../agent/features/domains/acme/retry.ts';
 import type { FileKind } from '../../../protocol/base/contract/files.ts';
 import { ACME_DIRECTORIES } from '../../../protocol/base/formats/domains.ts';
 import { hostState } from '../../../protocol/membership/verdict/view.ts';
-import { SINGLETON_NAME, type AcmeOrder, documentCommand } from '../../../protocol/network/domains/documents.ts';
+import {
+  type AcmeOrder,
+  DOMAIN_SINGLETON_NAME,
+  documentCommand,
+} from '../../../protocol/network/domains/documents.ts';
 import { dueCertificateNames, mayReplaceAcmeAccount } from '../../../protocol/network/domains/orders.ts';
 import { exposedSecretWarnings } from '../../../protocol/views/queries/exposed.ts';
 import { listStoredFiles } from '../../../protocol/views/queries/files.ts';
@@ -104,7 +108,7 @@ it('a certificate is ordered anew, with new keys for the account and the order',
   const dates = { at, notBefore: at, notAfter: at + 90 * 86_400_000 };
   const issued = (key: string) => ({ chain: 'chain', key, issuer: 'Test', serial: key, authority, ...dates });
   deploy(mesh, h1, serviceSpec('web', 0, { Labels: { 'shoal.host': 'a.test, own.test' } }));
-  commandOk(mesh, h1, documentCommand('account', SINGLETON_NAME, { key: 'old', at }));
+  commandOk(mesh, h1, documentCommand('account', DOMAIN_SINGLETON_NAME, { key: 'old', at }));
   commandOk(mesh, h1, documentCommand('certificate', 'a.test', issued('old')));
   commandOk(mesh, h1, documentCommand('certificate', 'own.test', { ...issued('old'), authority: null }));
   const order = { ...(orderForRetry(stateOf(h1), 'a.test') as AcmeOrder), url: 'begun', replaces: undefined };
@@ -112,7 +116,10 @@ it('a certificate is ordered anew, with new keys for the account and the order',
   const work = () =>
     [h1, h2]
       .map(stateOf)
-      .flatMap((state) => [...dueCertificateNames(state), ...(mayReplaceAcmeAccount(state) ? ['account'] : [])]);
+      .flatMap((state) => [
+        ...dueCertificateNames(state),
+        ...(mayReplaceAcmeAccount(state) ? ['account'] : []),
+      ]);
   runFor(mesh, 3_000);
   expect(work()).toEqual([]);
 
@@ -122,7 +129,7 @@ it('a certificate is ordered anew, with new keys for the account and the order',
     url: null,
     key: expect.not.stringContaining(order.key),
   });
-  commandOk(mesh, h1, documentCommand('account', SINGLETON_NAME, { key: 'new', at }));
+  commandOk(mesh, h1, documentCommand('account', DOMAIN_SINGLETON_NAME, { key: 'new', at }));
   commandOk(mesh, h1, documentCommand('certificate', 'a.test', issued('new')));
   runFor(mesh, 1_000);
   expect(work()).toEqual([]);

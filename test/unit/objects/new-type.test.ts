@@ -4,7 +4,7 @@ import type { Command } from '../../../protocol/base/input.ts';
 import { object, text } from '../../../protocol/base/wire/shape.ts';
 import { hostState, labelsOf } from '../../../protocol/membership/verdict/view.ts';
 import { OBJECT_TYPES } from '../../../protocol/model/objects/index.ts';
-import { loadObjects, objectsNamed, loadObject } from '../../../protocol/model/objects/store.ts';
+import { loadObject, loadObjects, objectsNamed } from '../../../protocol/model/objects/store.ts';
 import { type ObjectType, PLAIN_NAME_RULE } from '../../../protocol/model/objects/type.ts';
 import { documentCommand } from '../../../protocol/network/domains/documents.ts';
 import { rowIds as storedIds } from '../../../protocol/rows/records/table.ts';

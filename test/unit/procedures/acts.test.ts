@@ -203,7 +203,9 @@ describe('the cleanup of an expired stack or a drill', () => {
     const { first, third, give, runOn } = await sceneOf();
     await give('POST /stop', { body: { names: ['crm_db'] } });
     const step = { step: 'remove', volume: VOLUME } as const;
-    expect(await runOn(third, () => askCloneStep(third.member as never, first.host.id, step))).toContain('uses');
+    expect(await runOn(third, () => askCloneStep(third.member as never, first.host.id, step))).toContain(
+      'uses',
+    );
     expect(hasVolume(first.docker, VOLUME)).toBe(true);
   });
 });

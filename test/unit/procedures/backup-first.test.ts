@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest';
 import { MANIFEST_PATH } from '../../../agent/data/backups/layout.ts';
 import type { BackupInfo } from '../../../protocol/base/contract/backups.ts';
-import type { VersionInfo } from '../../../protocol/base/contract/results.ts';
+import type { ServiceVersionInfo } from '../../../protocol/base/contract/results.ts';
 import type { StackDeployInfo } from '../../../protocol/base/contract/stacks.ts';
 import { DEPENDS_ON_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { fixText } from '../../../protocol/base/words/fixes.ts';
@@ -24,7 +24,8 @@ const skipping = (order: Order): Order => ({ ...order, query: { noBackup: 'true'
 async function deployed(own: object | undefined, first = deployOf('v1', own)) {
   const mesh = await releasingMesh(1);
   expect(await mesh.release(first)).toMatchObject({ end: 'done', backups: 0 });
-  const history = () => mesh.order<StackDeployInfo[]>('GET /stacks/:stack/history', undefined, { stack: 'crm' });
+  const history = () =>
+    mesh.order<StackDeployInfo[]>('GET /stacks/:stack/history', undefined, { stack: 'crm' });
   return { ...mesh, history };
 }
 
@@ -105,7 +106,7 @@ it('names one restore in the deploy and both histories, and after a failed fix s
   // The job has failed, and its update has stopped.
   for (const fixes of [afterDamage, lastFixes()]) expect(fixes).toEqual([damage, damage]);
   const params = { service: 'crm_migrate' };
-  const versions = await order<VersionInfo[]>('GET /services/:service/history', undefined, params);
+  const versions = await order<ServiceVersionInfo[]>('GET /services/:service/history', undefined, params);
   expect(versions.find(({ image }) => image === 'app:bad')?.restore).toEqual(damage);
 });
 

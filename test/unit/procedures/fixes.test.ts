@@ -5,7 +5,7 @@
 import { readdirSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import type { ProblemKind } from '../../../protocol/base/contract/problems.ts';
-import { PROBLEM_CURES } from '../../../protocol/base/formats/cures.ts';
+import { MANUAL_FIXES } from '../../../protocol/base/formats/cures.ts';
 import { standbyLabels } from '../../../protocol/base/formats/standby.ts';
 import { createRandom, hash32 } from '../../../protocol/base/random.ts';
 import { boot } from '../../../sim/machine/host.ts';
@@ -360,7 +360,7 @@ describe('after a failed release', () => {
 it.skipIf(process.env['SHOAL_TEST_SEED'] ?? process.env['SHOAL_TEST_SEQUENCES'])(
   'has run a fix of every other kind',
   () => {
-    const withFixes = Object.entries(PROBLEM_CURES).flatMap(([kind, cure]) =>
+    const withFixes = Object.entries(MANUAL_FIXES).flatMap(([kind, cure]) =>
       cure === null ? (kind as ProblemKind) : [],
     );
     expect(withFixes.filter((kind) => !kindsRun.has(kind))).toEqual(NEVER_RUN);

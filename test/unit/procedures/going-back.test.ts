@@ -127,7 +127,9 @@ it('takes the mark back at a revert, and backs up the data that has returned', a
   await mesh.backUp('crm');
   mesh.write('third');
   await mesh.restore('crm', { overwrite: true, atMs });
-  await mesh.order('POST /volumes/:volume/revert', undefined, { volume: setAsideVolumes(mesh.state())[0]!.name });
+  await mesh.order('POST /volumes/:volume/revert', undefined, {
+    volume: setAsideVolumes(mesh.state())[0]!.name,
+  });
   const { backups } = await mesh.order<BackupInfo>('GET /backups/:name', undefined, { name: 'crm' });
   expect(backups.map(({ isSuperseded = false }) => isSuperseded)).toEqual([false, true, false, false]);
   await mesh.restore('crm', { overwrite: true });
@@ -256,7 +258,9 @@ it.each([1, 2, 3, 4, 5])('discards exactly the writes that the present data lack
       writes = [...writes, at];
       backups.push(writes);
     }
-    expect(backups.map((one) => one.at(-1)!).filter((one) => !isDiscardedByRewind(returns, one))).toEqual(writes);
+    expect(backups.map((one) => one.at(-1)!).filter((one) => !isDiscardedByRewind(returns, one))).toEqual(
+      writes,
+    );
   }
 });
 

@@ -57,7 +57,10 @@ export function operatorAt(bed: Bed, machine: Machine, story: string[]) {
   }
 
   async function expectWhyAgrees(target: string): Promise<void> {
-    const [why] = await carryOut<PlacementInfo[]>(bed, machine, { route: 'GET /why/:target', params: { target } });
+    const [why] = await carryOut<PlacementInfo[]>(bed, machine, {
+      route: 'GET /why/:target',
+      params: { target },
+    });
     expect(why?.fixes?.find(({ command }) => command)?.command, told()).toBe(firstCommand()?.command);
     expect(why?.message ?? '').not.toContain('`shoal ');
   }

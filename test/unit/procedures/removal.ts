@@ -1,6 +1,6 @@
 /** Removes a host from the mesh, and lets a machine join under its name. */
 import { cpSync } from 'node:fs';
-import { lookForMissing } from '../../../agent/data/volumes/watch-stopped.ts';
+import { reportMissingVolumes } from '../../../agent/data/volumes/watch-stopped.ts';
 import { addHost } from '../../../sim/mesh/mesh.ts';
 import { carryOut } from './ask.ts';
 import { enter } from './fakes/life.ts';
@@ -22,7 +22,7 @@ export async function rejoin(bed: Bed, at: Machine, former: Machine, hasDisk: bo
   if (hasDisk) cpSync(former.docker.root, machine.docker.root, { recursive: true });
   const { engine, loop } = machine.member;
   // The agent's own timer is one for the whole process, and so belongs to no virtual time.
-  enter(machine.life, () => setInterval(() => lookForMissing(engine, loop), 15_000));
+  enter(machine.life, () => setInterval(() => reportMissingVolumes(engine, loop), 15_000));
   await play(bed, 30_000);
   return machine;
 }

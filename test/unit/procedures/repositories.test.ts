@@ -12,7 +12,10 @@ import { API_ROUTES } from '../../../protocol/base/contract/routes.ts';
 import { BACKUP_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { standbyLabels } from '../../../protocol/base/formats/standby.ts';
 import { loadObject } from '../../../protocol/model/objects/store.ts';
-import { meshBackupKeyType, MESH_OBJECT_NAME } from '../../../protocol/model/objects/types/mesh-backup.ts';
+import {
+  MESH_BACKUP_OBJECT_NAME,
+  meshBackupKeyType,
+} from '../../../protocol/model/objects/types/mesh-backup.ts';
 import { giveUpCopy, recordCopyGone, writeCopy } from '../../../protocol/model/volumes/home.ts';
 import { writeFailover } from '../../../protocol/model/volumes/volume-failover.ts';
 import { backupInfo } from '../../../protocol/views/backups/info.ts';
@@ -217,7 +220,11 @@ describe("the mesh's repository", () => {
     const { bed, deploy, set, run, inside, manifests, troubles } = await hosts();
     await set({ schedule: '*/20 * * * * *', keep: null });
     await inside((member) =>
-      addBackupHold(member, { addresses: [REPOSITORY.to, 's3:store.test/own'], answersAt: null, moments: [] }),
+      addBackupHold(member, {
+        addresses: [REPOSITORY.to, 's3:store.test/own'],
+        answersAt: null,
+        moments: [],
+      }),
     );
     await deploy('blog', { backup: { schedule: '*/20 * * * * *' } });
     await play(bed, 100_000);
@@ -269,14 +276,14 @@ it("no call to a worker, and no answer to a deployer or reader, contains the mes
   );
   let answers = '';
   for (const [route] of routes)
-    answers += await inside(async () => JSON.stringify(await Reflect.get(API_HANDLERS, route)(request))).catch(
-      String,
-    );
+    answers += await inside(async () =>
+      JSON.stringify(await Reflect.get(API_HANDLERS, route)(request)),
+    ).catch(String);
 
   const secrets = /root-of-everything|key-of-the-store/;
   expect(sent.toOperators).toMatch(secrets);
   expect(sent.toWorker).not.toMatch(secrets);
   expect(answers).toContain(REPOSITORY.to);
   expect(answers).not.toMatch(secrets);
-  expect(loadObject(stateOf(worker.host), meshBackupKeyType, MESH_OBJECT_NAME)).toBeNull();
+  expect(loadObject(stateOf(worker.host), meshBackupKeyType, MESH_BACKUP_OBJECT_NAME)).toBeNull();
 });

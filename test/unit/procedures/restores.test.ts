@@ -229,11 +229,11 @@ describe('a new mesh', () => {
     await expect(fresh.restoreAll({ hosts: ['old1='] })).rejects.toThrow(
       /disk==ssd.*--host OLD=NEW; nothing was changed/,
     );
-    expect([fresh.state().services.size, whyBackupsPaused(fresh.state(), from.to), settingsIn(fresh)]).toEqual([
-      0,
-      null,
-      [],
-    ]);
+    expect([
+      fresh.state().services.size,
+      whyBackupsPaused(fresh.state(), from.to),
+      settingsIn(fresh),
+    ]).toEqual([0, null, []]);
     expect(missingIn(await fresh.restoreAll({ hosts: ['old1=h1'] }))).toEqual([]);
     expect(settingsIn(fresh)).toEqual([[{ disk: 'ssd' }, null]]);
   });

@@ -12,9 +12,9 @@ it.each(['replicas', 'started', 'stopped', 'domains', 'config', 'secret'])(
     const isOfKind = (one: { kind: string }): boolean => one.kind === kind;
     const typed = PAIRS.map((pair) => listChanges(...pair).filter(isOfKind));
     expect(typed.flat()).not.toEqual([]);
-    expect(PAIRS.map((pair) => changeListOf({ changes: describeSpecChanges(...pair) }).filter(isOfKind))).toEqual(
-      typed,
-    );
+    expect(
+      PAIRS.map((pair) => changeListOf({ changes: describeSpecChanges(...pair) }).filter(isOfKind)),
+    ).toEqual(typed);
   },
 );
 

@@ -254,6 +254,7 @@ export function specWith(values: Record<string, unknown>): ServiceSpec {
     parent[last] = value;
   }
   const labels = spec.TaskTemplate.ContainerSpec.Labels ?? {};
-  if (typeof labels[CREATE_OPTIONS_LABEL] === 'object') labels[CREATE_OPTIONS_LABEL] = JSON.stringify(labels[CREATE_OPTIONS_LABEL]);
+  if (typeof labels[CREATE_OPTIONS_LABEL] === 'object')
+    labels[CREATE_OPTIONS_LABEL] = JSON.stringify(labels[CREATE_OPTIONS_LABEL]);
   return spec;
 }

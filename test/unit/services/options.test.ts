@@ -113,5 +113,7 @@ it('whatever is asked for is either refused in one line or in what Docker is ask
 it('an image that replaces a built one is not called built', () => {
   const image = 'TaskTemplate.ContainerSpec.Image';
   const built = specWith({ [image]: 'app:v1-0481', 'TaskTemplate.ContainerSpec.Labels.shoal.built': '0481' });
-  expect(describeSpecChanges(built, specWith({ [image]: 'app:v2' }))).toEqual(['image app:v1-0481 -> app:v2']);
+  expect(describeSpecChanges(built, specWith({ [image]: 'app:v2' }))).toEqual([
+    'image app:v1-0481 -> app:v2',
+  ]);
 });

@@ -4,7 +4,11 @@ import { beforeAll, expect, it } from 'vitest';
 import { onlyAddsServiceIpTasks } from '../../../agent/drivers/network/translations.ts';
 import { addressIn } from '../../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { DOMAINS_LABEL, NETWORK_MODE_LABEL, PROXY_OPTIONS_LABEL } from '../../../protocol/base/formats/labels.ts';
+import {
+  DOMAINS_LABEL,
+  NETWORK_MODE_LABEL,
+  PROXY_OPTIONS_LABEL,
+} from '../../../protocol/base/formats/labels.ts';
 import { serviceNamed } from '../../../protocol/model/services/find.ts';
 import { explainDns } from '../../../protocol/network/dns/explain.ts';
 import { applyDelta, createMeshZone } from '../../../protocol/network/dns/zone.ts';

@@ -63,7 +63,9 @@ it('makes no volume out of none', async () => {
 it('takes no empty volume for the standby that an earlier try has installed', async () => {
   const failoversFile = join(root, 'takeovers.json');
   writeFileSync(failoversFile, JSON.stringify([['data', { id: 7, isKept: false }]]));
-  const member = { engine, standby: { takeoversFile: failoversFile } } as Parameters<typeof installStandby>[0];
+  const member = { engine, standby: { takeoversFile: failoversFile } } as Parameters<
+    typeof installStandby
+  >[0];
   const again = () => installStandby(member, { do: 'install', id: 7, volume: 'data', aside: 'aside' });
   await engine.volumeFolder('data');
   await expect(again()).rejects.toThrow('the standby copy of data is missing');

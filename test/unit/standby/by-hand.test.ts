@@ -4,7 +4,10 @@ import { describe, expect, it } from 'vitest';
 import type { StandbyInput } from '../../../protocol/base/contract/standby.ts';
 import type { Command } from '../../../protocol/base/input.ts';
 import { describeVolumeCopy } from '../../../protocol/base/words/volume-info.ts';
-import { planKeepFailover, planUndoFailover } from '../../../protocol/control/commands/volumes/after-failover.ts';
+import {
+  planKeepFailover,
+  planUndoFailover,
+} from '../../../protocol/control/commands/volumes/after-failover.ts';
 import { planFailover } from '../../../protocol/control/commands/volumes/failover.ts';
 import { isFailure } from '../../../protocol/model/services/find.ts';
 import { overallStatus } from '../../../protocol/views/overview/status.ts';

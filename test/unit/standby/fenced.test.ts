@@ -208,7 +208,8 @@ it.each(Array.from({ length: SEEDS }, (_, at) => at + 1))(
         () => others.map((host) => host !== any && cutBothWays(mesh.net.paths, one.id, host.id)),
         () =>
           mesh.hosts.map(
-            (host) => randomBelow(random, 2) && cutOneWay(mesh.net.paths, host.id, pick(random, mesh.hosts).id),
+            (host) =>
+              randomBelow(random, 2) && cutOneWay(mesh.net.paths, host.id, pick(random, mesh.hosts).id),
           ),
         () => restart(any),
         () => [cutPower, boot].map((act) => act(one)),

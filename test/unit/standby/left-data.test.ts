@@ -74,7 +74,9 @@ it('advises nothing for a volume of a removed host that no service has', () => {
   deployed(mesh, [WEB, db('db', [volume('data')])]);
   deployed(mesh, [WEB], true);
   const state = stateOf(mesh.hosts[0]!);
-  expect(removedHostDataNotes(state, state.self)).toEqual(['the data of data stays on h1: no service uses it']);
+  expect(removedHostDataNotes(state, state.self)).toEqual([
+    'the data of data stays on h1: no service uses it',
+  ]);
 });
 
 it('leaves an anonymous database for a named volume at its path on another host', () => {

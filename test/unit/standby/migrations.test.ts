@@ -2,7 +2,10 @@
 
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
-import { planKeepFailover, planUndoFailover } from '../../../protocol/control/commands/volumes/after-failover.ts';
+import {
+  planKeepFailover,
+  planUndoFailover,
+} from '../../../protocol/control/commands/volumes/after-failover.ts';
 import { recordedFailovers } from '../../../protocol/model/volumes/aside.ts';
 import { failoverProgress } from '../../../protocol/views/queries/failover.ts';
 import { jobsAfterDataLoss } from '../../../protocol/views/queries/lost-jobs.ts';
@@ -77,7 +80,11 @@ function migrated({ everyMs = 300_000, seed = 1 } = {}) {
 
 function told(host: Host) {
   const [last] = recordedFailovers(stateOf(host)).toSorted((a, b) => b.stamp - a.stamp);
-  const jobs = jobsAfterDataLoss(stateOf(host), { volumes: ['data'], since: last!.since, stamp: last!.stamp });
+  const jobs = jobsAfterDataLoss(stateOf(host), {
+    volumes: ['data'],
+    since: last!.since,
+    stamp: last!.stamp,
+  });
   return { ...jobs, named: jobs.named.map(({ job }) => job) };
 }
 

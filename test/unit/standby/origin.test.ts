@@ -5,11 +5,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import {
-  isSourceReplaced,
-  encodeOrigin,
-  type StandbyOrigin,
   decodeOrigin,
+  encodeOrigin,
   identifyFolder,
+  isSourceReplaced,
+  type StandbyOrigin,
 } from '../../../agent/data/standby/origin.ts';
 import { stagingFolder, swapInStagingFolder } from '../../../agent/drivers/engine/replace-folder.ts';
 

@@ -34,9 +34,11 @@ export function story(hosts: number, given: StandbyInput, options: Partial<MeshO
 export const writers = (mesh: Mesh): Host[] =>
   mesh.hosts.filter(({ engine }) => writingPlans(engine).length > 0);
 export const writerNames = (mesh: Mesh): string[] => writers(mesh).map(({ name }) => name);
-export const asideOn = ({ engine }: Host): string[] => [...engine.volumes.keys()].filter(isSetAsideName).sort();
+export const asideOn = ({ engine }: Host): string[] =>
+  [...engine.volumes.keys()].filter(isSetAsideName).sort();
 
-export const taskAt = (host: Host) => serviceTasks(stateOf(host), [...stateOf(host).services.values()][0]!)[0];
+export const taskAt = (host: Host) =>
+  serviceTasks(stateOf(host), [...stateOf(host).services.values()][0]!)[0];
 
 export const problemsAt = (host: Host, ...kinds: Problem['kind'][]): Problem[] =>
   listProblems(stateOf(host)).filter(({ kind }) => kinds.includes(kind));

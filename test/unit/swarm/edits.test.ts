@@ -11,7 +11,11 @@ import { newestVersion } from '../../../protocol/model/objects/files/versions.ts
 import { hostAttributes } from '../../../protocol/model/services/constraints/describe.ts';
 import { isFailure } from '../../../protocol/model/services/find.ts';
 import { isOwnEditOverwritten } from '../../../protocol/rows/records/overwritten.ts';
-import { type MeshCertificate, decodeChain, type HostRole } from '../../../protocol/rows/trust/certificate.ts';
+import {
+  decodeChain,
+  type HostRole,
+  type MeshCertificate,
+} from '../../../protocol/rows/trust/certificate.ts';
 import {
   type ClusterSpec,
   clusterSpecToLabels,
@@ -297,7 +301,12 @@ it('settings of the swarm from both sides of a partition are all kept, and a rot
 
   const [member, first] = decodeChain(state.identity.chain) as [MeshCertificate, MeshCertificate];
   const stranger = { ...member, subject: new Uint8Array(32) };
-  const invite = (role: HostRole, serial: string): MeshCertificate => ({ ...member, kind: 'invite', role, serial });
+  const invite = (role: HostRole, serial: string): MeshCertificate => ({
+    ...member,
+    kind: 'invite',
+    role,
+    serial,
+  });
   const ended = invite('worker', inviteSerial(0, 'a'));
   const fresh = invite('worker', inviteSerial(lastInviteRotation(state, 'worker'), 'b'));
   const isRefused = (...chain: MeshCertificate[]): boolean =>

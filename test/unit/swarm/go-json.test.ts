@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { parseClientSpec } from '../../../protocol/views/swarm/given-spec.ts';
-import { fromGoJson, canonicalText } from '../../../protocol/views/swarm/go-json.ts';
+import { canonicalText, fromGoJson } from '../../../protocol/views/swarm/go-json.ts';
 import { stateOf } from '../../../sim/mesh/mesh.ts';
 import { hostOf, readyMesh } from '../mesh/scenario.ts';
 

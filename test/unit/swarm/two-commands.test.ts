@@ -7,7 +7,7 @@ import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import type { Command } from '../../../protocol/base/input.ts';
 import { isFailure } from '../../../protocol/model/services/find.ts';
 import { SPEC_OPTIONS } from '../../../protocol/model/services/options/index.ts';
-import { SERVICE_BODY_KEYS, dropUnknownKeys } from '../../../protocol/views/swarm/api-keys.ts';
+import { dropUnknownKeys, SERVICE_BODY_KEYS } from '../../../protocol/views/swarm/api-keys.ts';
 import { mergeClientSpec, parseClientSpec } from '../../../protocol/views/swarm/given-spec.ts';
 import { fromGoJson } from '../../../protocol/views/swarm/go-json.ts';
 import { swarmNetworks } from '../../../protocol/views/swarm/networks.ts';
@@ -39,7 +39,10 @@ function oneHost() {
       if (!swarmNetworks(stateOf(host)).some(({ Name }) => Name === name))
         commandOk(mesh, host, { command: 'createNetwork', network });
     }
-    const given = parseClientSpec(stateOf(host), Object(dropUnknownKeys(fromGoJson(posted), SERVICE_BODY_KEYS, [])));
+    const given = parseClientSpec(
+      stateOf(host),
+      Object(dropUnknownKeys(fromGoJson(posted), SERVICE_BODY_KEYS, [])),
+    );
     if (isFailure(given)) throw new Error(given.message);
     const held = services().find(({ name }) => name === posted.Name);
     const spec = held ? mergeClientSpec(stateOf(host), held.spec, given, 50) : given;

@@ -2,8 +2,8 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { generateKeys, sha256 } from '../../../agent/base/keys/node-crypto.ts';
 import {
-  type CertificateBody,
   CERTIFICATE_SKEW_MS,
+  type CertificateBody,
   decodeChain,
   encodeChain,
   MAX_CHAIN_LENGTH,
@@ -115,7 +115,8 @@ describe('a chain of certificates is refused', () => {
 
   test('if it is too long', () => {
     let party: Party = rootParty;
-    for (let depth = 0; depth < MAX_CHAIN_LENGTH; depth++) party = issue(mesh, depth % 2 ? 'invite' : 'host', party);
+    for (let depth = 0; depth < MAX_CHAIN_LENGTH; depth++)
+      party = issue(mesh, depth % 2 ? 'invite' : 'host', party);
     expect(why(party)).toBe('ok');
     expect(why(issue(mesh, 'host', party))).toMatch(/at most 16/);
   });

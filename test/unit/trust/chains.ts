@@ -7,8 +7,8 @@ import {
   signerOf,
 } from '../../../agent/base/keys/node-crypto.ts';
 import {
-  type MeshCertificate,
   type CertificateBody,
+  type MeshCertificate,
   signCertificate,
 } from '../../../protocol/rows/trust/certificate.ts';
 import { keyId } from '../../../protocol/rows/trust/crypto.ts';

@@ -4,7 +4,7 @@ import type { ServiceSpec } from '../../../protocol/base/contract/spec.ts';
 import type { WhatIfReport } from '../../../protocol/base/contract/whatif.ts';
 import { DEPENDS_ON_LABEL, JOINED_SERVICES_LABEL } from '../../../protocol/base/formats/labels.ts';
 import { createRandom, randomBelow } from '../../../protocol/base/random.ts';
-import { whatIfScenarios, whatIf } from '../../../protocol/control/whatif/answer.ts';
+import { whatIf, whatIfScenarios } from '../../../protocol/control/whatif/answer.ts';
 import type { ImageCopies } from '../../../protocol/control/whatif/images.ts';
 import { isFailure } from '../../../protocol/model/services/find.ts';
 import { serviceTasks } from '../../../protocol/views/queries/tasks.ts';
@@ -28,7 +28,11 @@ export interface Change {
   drain?: string[];
 }
 
-export function ask(host: Host, { lose = [], drain = [] }: Change, copies: ImageCopies = new Map()): WhatIfReport {
+export function ask(
+  host: Host,
+  { lose = [], drain = [] }: Change,
+  copies: ImageCopies = new Map(),
+): WhatIfReport {
   const questions = whatIfScenarios(stateOf(host), lose, drain);
   if (isFailure(questions)) throw new Error(questions.message);
   const steps = whatIf(stateOf(host), questions, copies);
@@ -147,7 +151,10 @@ const KINDS: ((name: string, draw: Draw) => ServiceSpec[])[] = [
     service(`${name}-app`, 1 + draw(2), {}, { Labels: { [DEPENDS_ON_LABEL]: `${name}:service_started` } }),
   ],
   (name, draw) => {
-    const follower = { ...reserving(draw(2)), ContainerSpec: { Labels: { [JOINED_SERVICES_LABEL]: `pid=${name}` } } };
+    const follower = {
+      ...reserving(draw(2)),
+      ContainerSpec: { Labels: { [JOINED_SERVICES_LABEL]: `pid=${name}` } },
+    };
     const both = [service(name, 1, reserving(draw(3))), service(`${name}-side`, 1, follower)];
     return draw(2) === 0 ? both : both.reverse();
   },

@@ -6,10 +6,10 @@ import {
   BUILT_ID_LABEL,
   DEPENDS_ON_LABEL,
   DOMAINS_LABEL,
-  INGRESS_LABEL,
   JOINED_SERVICES_LABEL,
   ONE_OFF_LABEL,
   PULL_POLICY_LABEL,
+  RUNS_PROXY_LABEL,
 } from '../../../protocol/base/formats/labels.ts';
 import { possiblyLocalImages } from '../../../protocol/control/whatif/images.ts';
 import { commandOk, deploy, type Mesh, type MeshOptions, runFor, stateOf } from '../../../sim/mesh/mesh.ts';
@@ -178,7 +178,7 @@ it('the last task of a global service counts, and so does the last proxy', () =>
       service('edge', 1, { Placement: { Constraints: ['node.hostname==h1'] } }, { Mode: { Global: {} } }),
       service('web', 3, {}, { Labels: { [DOMAINS_LABEL]: 'example.com' } }),
     ],
-    { labels: (index) => ({ [INGRESS_LABEL]: String(index === 1) }) },
+    { labels: (index) => ({ [RUNS_PROXY_LABEL]: String(index === 1) }) },
   );
   const answer = foresee(mesh, { lose: ['h1'] });
   expect(outcomes(answer)).toContain('edge.h1 no-host');

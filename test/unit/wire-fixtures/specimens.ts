@@ -3,13 +3,13 @@ import { publicKeyOf, type RawKeyPair, sha256, signerOf } from '../../../agent/b
 import type { Message } from '../../../protocol/base/message.ts';
 import { encode } from '../../../protocol/base/wire/codec.ts';
 import { hostIdPrefix, sealPacket } from '../../../protocol/membership/heartbeat/packet.ts';
-import type { RecordBodies, KindName } from '../../../protocol/rows/records/index.ts';
+import type { KindName, RecordBodies } from '../../../protocol/rows/records/index.ts';
 import type { Row } from '../../../protocol/rows/records/row.ts';
 import { signRow } from '../../../protocol/rows/records/sign.ts';
 import {
-  type MeshCertificate,
   type CertificateBody,
   encodeChain,
+  type MeshCertificate,
   signCertificate,
 } from '../../../protocol/rows/trust/certificate.ts';
 import { keyId } from '../../../protocol/rows/trust/crypto.ts';

@@ -46,7 +46,12 @@ export function readIndex(home: string, number: number): MirrorIndex {
 
 /** Reads all files of the copy. The index has no stamps, so the sender reads all of its files too, but sends no block twice. */
 export async function rebuildIndex(home: string): Promise<MirrorIndex> {
-  const source = { folder: mirrorDataPath(home), tree: new MirrorIndex(newChecksumKey()), reflinks: null, hasStamps: false };
+  const source = {
+    folder: mirrorDataPath(home),
+    tree: new MirrorIndex(newChecksumKey()),
+    reflinks: null,
+    hasStamps: false,
+  };
   const onGone = (): never => {
     throw new Error(`another program is changing ${source.folder}`);
   };

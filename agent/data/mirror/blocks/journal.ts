@@ -7,8 +7,8 @@ import { readIndex } from './index-file.ts';
 import { lockMirror } from './lock.ts';
 import { blocksWithData, IS_ROOT, MirrorPatcher, removeRecursively } from './patch.ts';
 import { pathOnDisk } from './scan.ts';
-import { type ChangedBlock, changedBlocks, HOLE_CHECKSUM, CHECKSUM_CHARS } from './sums.ts';
-import type { IndexChange, EntryType, MirrorIndex } from './tree.ts';
+import { CHECKSUM_CHARS, type ChangedBlock, changedBlocks, HOLE_CHECKSUM } from './sums.ts';
+import type { EntryType, IndexChange, MirrorIndex } from './tree.ts';
 
 const HEAD = CHECKSUM_CHARS + 4;
 const NO_DATA = Buffer.alloc(0);

@@ -124,7 +124,8 @@ export const punchHole = (fd: number, at: number, length: number): boolean =>
   c.fallocate(fd, PUNCH_HOLE_KEEP_SIZE, at, length) === 0;
 
 /** Writes a file's dirty pages. The next write through a memory map then faults, which moves the file's ctime. */
-export const flushDirtyPages = (fd: number): void => void checked(c.syncRange(fd, 0, 0, WRITE_AND_WAIT), 'sync');
+export const flushDirtyPages = (fd: number): void =>
+  void checked(c.syncRange(fd, 0, 0, WRITE_AND_WAIT), 'sync');
 
 /** Lets the disk begin, so that the flush at the end of a sync has little left to do. */
 export const startWriteback = (fd: number): void => void c.syncRange(fd, 0, 0, START_WRITING);

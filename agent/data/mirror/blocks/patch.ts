@@ -21,7 +21,7 @@ import { writeAll } from './frames.ts';
 import * as linux from './linux.ts';
 import { pathOnDisk } from './scan.ts';
 import { type ChangedBlock, HOLE_CHECKSUM, STRIPE_BYTES, ZERO_BLOCK } from './sums.ts';
-import { type IndexChange, type IndexEntry, parentOf, type MirrorIndex } from './tree.ts';
+import { type IndexChange, type IndexEntry, type MirrorIndex, parentOf } from './tree.ts';
 
 /** Like tar, an agent without root keeps modes but not owners. It must also make an entry writable before it changes it. */
 export const IS_ROOT = process.getuid?.() === 0;
@@ -195,6 +195,7 @@ export function removeRecursively(place: Buffer): void {
   if (!stats) return;
   if (!stats.isDirectory()) return unlinkSync(place);
   if (!IS_ROOT) chmodSync(place, 0o700);
-  for (const name of readdirSync(place, 'buffer')) removeRecursively(Buffer.concat([place, Buffer.from('/'), name]));
+  for (const name of readdirSync(place, 'buffer'))
+    removeRecursively(Buffer.concat([place, Buffer.from('/'), name]));
   rmdirSync(place);
 }

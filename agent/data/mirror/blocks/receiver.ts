@@ -3,13 +3,20 @@ import { statfsSync, statSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
 import { firstLineOf } from '../../../base/system/error-text.ts';
 import { mirrorDataPath } from '../paths.ts';
-import { FrameBatch, type MirrorFrame, framesFrom, type MirrorMessage, OUT_OF_ORDER, writeToLink } from './frames.ts';
+import {
+  FrameBatch,
+  framesFrom,
+  type MirrorFrame,
+  type MirrorMessage,
+  OUT_OF_ORDER,
+  writeToLink,
+} from './frames.ts';
 import { encodeIndex, readIndex, rebuildIndex, writeIndex } from './index-file.ts';
 import { MirrorJournal } from './journal.ts';
 import { codeOf } from './linux.ts';
 import { lockMirror } from './lock.ts';
 import { MirrorPatcher } from './patch.ts';
-import { scannedBytes, scanFolder } from './scan.ts';
+import { scanFolder, scannedBytes } from './scan.ts';
 import type { MirrorIndex } from './tree.ts';
 
 export interface MirrorTarget {
@@ -48,7 +55,11 @@ interface Copy extends MirrorTarget {
 }
 
 /** Serves a sender until the link ends. The sender hears of each failure. */
-export async function receiveSyncs(link: Duplex, options: ReceiverOptions, catalog: CatalogWriter): Promise<void> {
+export async function receiveSyncs(
+  link: Duplex,
+  options: ReceiverOptions,
+  catalog: CatalogWriter,
+): Promise<void> {
   const frames = framesFrom(link);
   const next = async (): Promise<MirrorFrame> => (await frames.next()).value;
   const tell = (message: MirrorMessage): Promise<void> => {
@@ -88,7 +99,10 @@ export async function receiveSyncs(link: Duplex, options: ReceiverOptions, catal
   link.resume();
 }
 
-async function indexOf({ home, number }: MirrorTarget, { hasJournal }: ReceiverOptions): Promise<MirrorIndex> {
+async function indexOf(
+  { home, number }: MirrorTarget,
+  { hasJournal }: ReceiverOptions,
+): Promise<MirrorIndex> {
   try {
     if (number !== null) return readIndex(home, number);
   } catch (error) {
@@ -110,7 +124,9 @@ async function takeSync(
     const { home, number, tree } = copy;
     if (!hasJournal) copy.number = null;
     copy.writer ??=
-      hasJournal && number !== null ? new MirrorJournal(home, number + 1, tree) : new MirrorPatcher(mirrorDataPath(home), tree);
+      hasJournal && number !== null
+        ? new MirrorJournal(home, number + 1, tree)
+        : new MirrorPatcher(mirrorDataPath(home), tree);
   }
   for (let writer: Copy['writer']; message.kind !== 'end'; { message, data } = await next()) {
     if (message.kind === 'volume') writer = copies[message.at]?.writer;
@@ -138,7 +154,9 @@ async function takeSync(
 
 /** Returns the bytes by which a copy must grow. */
 const lacking = ({ home, needsAllRoom }: MirrorTarget, bytes: number): number =>
-  needsAllRoom ? bytes : Math.max(0, bytes - scannedBytes(scanFolder(mirrorDataPath(home), () => undefined).values()));
+  needsAllRoom
+    ? bytes
+    : Math.max(0, bytes - scannedBytes(scanFolder(mirrorDataPath(home), () => undefined).values()));
 
 /** File systems need room of their own, and other programs write too. */
 const MARGIN = 1.05;

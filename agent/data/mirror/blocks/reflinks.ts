@@ -42,7 +42,8 @@ export class ReflinkCache {
     if (!former || fstatSync(reflink).size !== size) return null;
     const written = differing(extentsOf(former.fd), extentsOf(reflink));
     // A last block has another length now, even if nothing was written to it.
-    if (size !== former.size) for (const end of [size, former.size]) written.add(Math.floor(end / BLOCK_BYTES));
+    if (size !== former.size)
+      for (const end of [size, former.size]) written.add(Math.floor(end / BLOCK_BYTES));
     return written;
   }
 
@@ -76,7 +77,8 @@ function differing(one: readonly Extent[], other: readonly Extent[]): Set<number
     const [isInA, isInB] = [a !== undefined && a.from <= at, b !== undefined && b.from <= at];
     const end = Math.min((isInA ? a?.to : a?.from) ?? Infinity, (isInB ? b?.to : b?.from) ?? Infinity);
     const isSame = isInA === isInB && (!isInA || (a?.shift !== null && a?.shift === b?.shift));
-    if (!isSame) for (let block = Math.floor(at / BLOCK_BYTES); block * BLOCK_BYTES < end; block += 1) blocks.add(block);
+    if (!isSame)
+      for (let block = Math.floor(at / BLOCK_BYTES); block * BLOCK_BYTES < end; block += 1) blocks.add(block);
     at = end;
     if (a && a.to <= at) i += 1;
     if (b && b.to <= at) j += 1;

@@ -8,8 +8,8 @@ import {
   readdirSync,
   readlinkSync,
 } from 'node:fs';
-import { codeOf, getXattr, fastFileStamp, xattrNames } from './linux.ts';
-import type { IndexEntry, IndexNode, EntryType, MirrorIndex } from './tree.ts';
+import { codeOf, fastFileStamp, getXattr, xattrNames } from './linux.ts';
+import type { EntryType, IndexEntry, IndexNode, MirrorIndex } from './tree.ts';
 
 export interface ScannedEntry extends EntryType {
   stamp: string;
@@ -102,7 +102,11 @@ export function scannedBytes(found: Iterable<ScannedEntry>): number {
   return bytes;
 }
 
-export const readIndexEntry = (place: Buffer, stats: BigIntStats, { kind, target }: EntryType): IndexEntry => ({
+export const readIndexEntry = (
+  place: Buffer,
+  stats: BigIntStats,
+  { kind, target }: EntryType,
+): IndexEntry => ({
   kind,
   target,
   size: kind === 'file' ? Number(stats.size) : 0,

@@ -2,10 +2,25 @@
 import { closeSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
-import { FrameBatch, framesFrom, type MirrorMessage, OUT_OF_ORDER, readChunks, writeAll, writeToLink } from './frames.ts';
+import {
+  FrameBatch,
+  framesFrom,
+  type MirrorMessage,
+  OUT_OF_ORDER,
+  readChunks,
+  writeAll,
+  writeToLink,
+} from './frames.ts';
 import { openTempFile } from './linux.ts';
-import { scannedBytes, type ScannedEntry, scanFolder } from './scan.ts';
-import { isEntryChanged, refuseEmptySource, type SyncSource, type SyncStep, openSyncSource, syncSteps } from './source.ts';
+import { type ScannedEntry, scanFolder, scannedBytes } from './scan.ts';
+import {
+  isEntryChanged,
+  openSyncSource,
+  refuseEmptySource,
+  type SyncSource,
+  type SyncStep,
+  syncSteps,
+} from './source.ts';
 import { MirrorIndex } from './tree.ts';
 
 export interface SyncProgress {
@@ -101,7 +116,11 @@ export class MirrorSender {
     try {
       for (const [at, found] of this.scanAll(refuseGone, checkTime).entries()) {
         batch.add({ kind: 'volume', at });
-        for (const { change, data, doneBytes = 0, later } of syncSteps(this.sources[at]!, found, refuseGone)) {
+        for (const { change, data, doneBytes = 0, later } of syncSteps(
+          this.sources[at]!,
+          found,
+          refuseGone,
+        )) {
           if (later) this.reflinked.push({ at, steps: later });
           if (change && batch.add(change, data)) writeAll(spool, batch.take());
           this.progress.doneBytes += doneBytes;

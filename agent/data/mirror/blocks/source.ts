@@ -14,9 +14,32 @@ import { isEmptyFolder } from '../../../../protocol/base/formats/empty-folder.ts
 import { readAll } from './frames.ts';
 import { flushDirtyPages, nextData, startReadahead } from './linux.ts';
 import { ReflinkCache } from './reflinks.ts';
-import { readIndexEntry, type ScannedEntry, isGoneError, pathOnDisk, entryTypeOf, fileStamp } from './scan.ts';
-import { BLOCK_BYTES, blocksInStripe, HOLE_CHECKSUM, STRIPE_BYTES, STRIPE_BLOCKS, checksumAt, blockChecksum, ZERO_BLOCK } from './sums.ts';
-import { BLANK_ENTRY, type IndexChange, type IndexEntry, isSameType, parentOf, type MirrorIndex } from './tree.ts';
+import {
+  entryTypeOf,
+  fileStamp,
+  isGoneError,
+  pathOnDisk,
+  readIndexEntry,
+  type ScannedEntry,
+} from './scan.ts';
+import {
+  BLOCK_BYTES,
+  blockChecksum,
+  blocksInStripe,
+  checksumAt,
+  HOLE_CHECKSUM,
+  STRIPE_BLOCKS,
+  STRIPE_BYTES,
+  ZERO_BLOCK,
+} from './sums.ts';
+import {
+  BLANK_ENTRY,
+  type IndexChange,
+  type IndexEntry,
+  isSameType,
+  type MirrorIndex,
+  parentOf,
+} from './tree.ts';
 
 export interface SyncSource {
   /** without symbolic links */
@@ -160,7 +183,12 @@ interface File {
   bytes: number;
 }
 
-function* reflinkSteps(tree: MirrorIndex, reflinks: ReflinkCache, file: File, reflink: number): Generator<SyncStep> {
+function* reflinkSteps(
+  tree: MirrorIndex,
+  reflinks: ReflinkCache,
+  file: File,
+  reflink: number,
+): Generator<SyncStep> {
   const written = reflinks.writtenSince(file.path, reflink, file.size);
   // A reflink shares no page cache with its file, and a disk serves many scattered reads at once far faster than one by one.
   for (const block of [...(written ?? [])].slice(0, MAX_READ_AHEAD))
@@ -170,7 +198,12 @@ function* reflinkSteps(tree: MirrorIndex, reflinks: ReflinkCache, file: File, re
 }
 
 /** `written`: the only blocks that may have changed; null: any may. */
-function* stripeSteps(tree: MirrorIndex, file: File, fd: number, written: Set<number> | null): Generator<SyncStep> {
+function* stripeSteps(
+  tree: MirrorIndex,
+  file: File,
+  fd: number,
+  written: Set<number> | null,
+): Generator<SyncStep> {
   const { path, size } = file;
   const known = tree.get(path)!.sums!;
   const key = Buffer.from(tree.key, 'hex');
@@ -189,7 +222,10 @@ function* stripeSteps(tree: MirrorIndex, file: File, fd: number, written: Set<nu
       if (written && !written.has(stripe * STRIPE_BLOCKS + at)) return former;
       const block = bytes.subarray(at * BLOCK_BYTES, (at + 1) * BLOCK_BYTES);
       if (written) readAll(fd, block, start + at * BLOCK_BYTES);
-      const sum = file.isSparse && block.equals(ZERO_BLOCK.subarray(0, block.length)) ? HOLE_CHECKSUM : blockChecksum(key, block);
+      const sum =
+        file.isSparse && block.equals(ZERO_BLOCK.subarray(0, block.length))
+          ? HOLE_CHECKSUM
+          : blockChecksum(key, block);
       if (sum !== former && sum !== HOLE_CHECKSUM) data.push(block);
       isSame &&= sum === former;
       return sum;

@@ -3,7 +3,7 @@
  * A path is '' for the top folder and else like '/a/b', with one character for each byte.
  */
 import { integer, list, object, oneOf, pair, text } from '../../../../protocol/base/wire/shape.ts';
-import { type ChangedBlock, blocksInStripe, changedBlocks, STRIPE_BYTES, CHECKSUM_CHARS } from './sums.ts';
+import { blocksInStripe, CHECKSUM_CHARS, type ChangedBlock, changedBlocks, STRIPE_BYTES } from './sums.ts';
 
 export const indexPathShape = text(4_095);
 
@@ -95,7 +95,8 @@ export class MirrorIndex {
     const node = this.get(path);
     if (change.kind === 'stripe') {
       const { stripe, sums } = change;
-      if (!node?.sums || sums.length > blocksInStripe(node.entry.size, stripe) * CHECKSUM_CHARS) throw unfit(path);
+      if (!node?.sums || sums.length > blocksInStripe(node.entry.size, stripe) * CHECKSUM_CHARS)
+        throw unfit(path);
       const blocks = changedBlocks(node.entry.size, stripe, node.sums.get(stripe), sums);
       node.sums.set(stripe, sums);
       return blocks;

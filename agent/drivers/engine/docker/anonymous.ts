@@ -3,22 +3,30 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { posix } from 'node:path';
 import type {
-  AnonymousVolumePlan,
   AnonymousVolume,
+  AnonymousVolumePlan,
   ContainerOptions,
   ContainerPlan,
 } from '../../../../protocol/base/engine.ts';
 import { tryOr } from '../../../../protocol/base/failures/try-or.ts';
-import { ANONYMOUS_VOLUMES_LABEL, BORROWS_DATA_LABEL, CLAIM_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import {
+  ANONYMOUS_VOLUMES_LABEL,
+  BORROWS_VOLUME_LABEL,
+  CLAIM_LABEL,
+} from '../../../../protocol/base/formats/labels.ts';
 import { isAnonymousMount, type SpecMount } from '../../../../protocol/model/services/options/mounts.ts';
 import { isDatabasePath } from '../../../../protocol/model/volumes/anonymous.ts';
-import { REDIS_DIR_PATTERN, REDIS_ARGS_PATTERN, REDIS_SERVER_PATTERN } from '../../../../protocol/model/volumes/persistence.ts';
+import {
+  REDIS_BARE_ARGS_PATTERN,
+  REDIS_DIR_PATTERN,
+  REDIS_SERVER_PATTERN,
+} from '../../../../protocol/model/volumes/persistence.ts';
 import { StartBlocked } from '../contract.ts';
 import { emptyFolderFlag } from '../folders.ts';
-import type { Labels, ContainerOwner } from '../owner.ts';
-import { type DockerApi, nullIfMissing } from './connection.ts';
-import { isImageReference, PULLED_IMAGE_CACHE_MS, inspectImage } from './image.ts';
-import { isPersistentPath } from './image-files.ts';
+import type { ContainerOwner, Labels } from '../owner.ts';
+import { type DockerApi, nullIf404 } from './connection.ts';
+import { inspectImage, isImageReference, PULLED_IMAGE_CACHE_MS } from './image.ts';
+import { isKeptVolumePath } from './image-files.ts';
 
 /** The fields that are read from Docker's description of a container. */
 export interface InspectedMounts {
@@ -64,24 +72,26 @@ const generated = (mounts: InspectedMounts['Mounts']): { path: string; volume: s
   );
 
 const show = <T>({ connection, callMs }: Lookup, path: string): Promise<T | null> =>
-  connection.call<T>(`show ${path}`, callMs, { path }).catch(nullIfMissing);
+  connection.call<T>(`show ${path}`, callMs, { path }).catch(nullIf404);
 
 async function lendersOf(lookup: Lookup, { VolumesFrom }: MountOptions): Promise<InspectedMounts[]> {
   const found = await Promise.all(
-    (VolumesFrom ?? []).map((from) => show<InspectedMounts>(lookup, `/containers/${from.split(':')[0]}/json`)),
+    (VolumesFrom ?? []).map((from) =>
+      show<InspectedMounts>(lookup, `/containers/${from.split(':')[0]}/json`),
+    ),
   );
   return found.filter((one) => one !== null);
 }
 
 /** True if `docker rm -v` of this container could delete a kept volume of another one. Containers of older agents have no label. */
 export const borrowsKeptVolume = ({ Config, HostConfig }: InspectedMounts): boolean =>
-  (HostConfig.VolumesFrom ?? []).length > 0 && Config.Labels?.[BORROWS_DATA_LABEL] !== 'false';
+  (HostConfig.VolumesFrom ?? []).length > 0 && Config.Labels?.[BORROWS_VOLUME_LABEL] !== 'false';
 
 async function borrowsLabel(lookup: Lookup, options: MountOptions): Promise<Labels> {
   const lenders = await lendersOf(lookup, options);
   const volumes = await Promise.all(lenders.map((one) => listAnonymousVolumes(lookup, one)));
   const hasData = lenders.some(borrowsKeptVolume) || volumes.flat().some(({ isKept }) => isKept);
-  return lenders.length > 0 ? { [BORROWS_DATA_LABEL]: String(hasData) } : {};
+  return lenders.length > 0 ? { [BORROWS_VOLUME_LABEL]: String(hasData) } : {};
 }
 
 /** Lists the paths at which a container has a named volume, a bind mount, a tmpfs or a volume of another container. */
@@ -112,7 +122,7 @@ function rdbOf(found: InspectedMounts, path: string, volume: string): Pick<Anony
   const command = [...(Entrypoint ?? []), ...(Cmd ?? [])].join(' ');
   const isServer =
     REDIS_SERVER_PATTERN.test(command) ||
-    (REDIS_ARGS_PATTERN.test(Cmd?.[0] ?? '') && Env?.some((one) => OF_REDIS_IMAGE.test(one)));
+    (REDIS_BARE_ARGS_PATTERN.test(Cmd?.[0] ?? '') && Env?.some((one) => OF_REDIS_IMAGE.test(one)));
   const dir = posix.resolve('/', WorkingDir, REDIS_DIR_PATTERN.exec(command)?.[1] ?? '.');
   const willSave = dir === path && isServer && !NO_SNAPSHOTS.test(command);
   const folder = folderOf(found, volume);
@@ -139,7 +149,10 @@ function holdsOf(found: InspectedMounts, path: string, volume: string): Pick<Ano
 }
 
 /** Lists the anonymous volumes of one of our containers. Containers of older agents have no label, so their image is asked. */
-export async function listAnonymousVolumes(lookup: Lookup, found: InspectedMounts): Promise<AnonymousVolume[]> {
+export async function listAnonymousVolumes(
+  lookup: Lookup,
+  found: InspectedMounts,
+): Promise<AnonymousVolume[]> {
   const volumes = generated(found.Mounts)
     .map((one) => ({
       ...one,
@@ -155,7 +168,7 @@ export async function listAnonymousVolumes(lookup: Lookup, found: InspectedMount
   return Promise.all(
     volumes
       .filter(({ path }) => !taken.includes(path))
-      .map(async (one) => ({ ...one, isKept: await isPersistentPath(lookup, found.Image, one.path) })),
+      .map(async (one) => ({ ...one, isKept: await isKeptVolumePath(lookup, found.Image, one.path) })),
   );
 }
 
@@ -176,7 +189,7 @@ async function anonymousPaths(
   const taken = paths.length > 0 ? await takenPaths(lookup, options) : [];
   const kept = new Map<string, boolean>();
   for (const path of paths)
-    if (!taken.includes(path)) kept.set(path, await isPersistentPath(lookup, found.Id, path));
+    if (!taken.includes(path)) kept.set(path, await isKeptVolumePath(lookup, found.Id, path));
   return kept;
 }
 
@@ -198,7 +211,8 @@ export async function withAnonymousVolumes(lookup: Lookup, plan: ContainerPlan):
   if (!unnamed) return plan;
   // A tag may have moved since the pull, so the image is asked again whenever volumes are involved.
   const mayHaveNone = unnamed.inherited.length === 0 && !given.VolumesFrom;
-  if (mayHaveNone && (await anonymousPaths(lookup, plan.image, given, PULLED_IMAGE_CACHE_MS))?.size === 0) return plan;
+  if (mayHaveNone && (await anonymousPaths(lookup, plan.image, given, PULLED_IMAGE_CACHE_MS))?.size === 0)
+    return plan;
   const paths = await anonymousPaths(lookup, plan.image, given);
   if (!paths || (paths.size === 0 && !given.VolumesFrom)) return plan;
   const sources = new Map<string, string>();

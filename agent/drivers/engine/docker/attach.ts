@@ -10,7 +10,7 @@ import { killOnBrokenStdin } from '../input-guard.ts';
 import type { EngineTiming } from '../timing.ts';
 import { type DockerApi, type DockerTarget, getField } from './connection.ts';
 import { asStdout } from './exec.ts';
-import { INTERRUPTED_ERROR, demuxStream } from './frames.ts';
+import { demuxStream, STREAM_CUT_ERROR } from './frames.ts';
 import { bufferContainerOutput } from './read-ahead.ts';
 
 const KILL = fileURLToPath(new URL('./kill.ts', import.meta.url));
@@ -24,7 +24,10 @@ interface Parts {
 }
 
 /** Adds to the body of Docker's create call. Engines before 23.0 ignore `ConsoleSize`, and get the size after the start. */
-export const withAttachOptions = (body: Record<string, unknown>, { size }: AttachedClient): Record<string, unknown> => ({
+export const withAttachOptions = (
+  body: Record<string, unknown>,
+  { size }: AttachedClient,
+): Record<string, unknown> => ({
   ...body,
   StdinOnce: true,
   HostConfig: { ...Object(body['HostConfig']), ConsoleSize: size && [size.rows, size.columns] },
@@ -79,7 +82,9 @@ export async function startAttached(
       output: Tty ? asStdout(output) : demuxStream(output),
       // If the container still runs after its output has ended, the stream was interrupted.
       exitCode: async () =>
-        Number(getField(await withTimeout(exit, timing.busyMs, () => new Error(INTERRUPTED_ERROR)), 'StatusCode')),
+        Number(
+          getField(await withTimeout(exit, timing.busyMs, () => new Error(STREAM_CUT_ERROR)), 'StatusCode'),
+        ),
       write: async (bytes) => input?.write(bytes),
       endInput: () => input?.end(),
       resize,

@@ -1,8 +1,8 @@
 /** Says who is affected when a reload of the firewall has deleted Docker's iptables chains. */
 
 import { shortList } from '../../../../protocol/base/text/few-of.ts';
-import { MISSING_CHAIN_PATTERN } from '../../../../protocol/base/words/docker-chains.ts';
-import { CallFailed, type DockerApi, getField } from './connection.ts';
+import { IPTABLES_CHAIN_ERROR } from '../../../../protocol/base/words/docker-chains.ts';
+import { type DockerApi, DockerFailed, getField } from './connection.ts';
 
 /** Timeout for each question to Docker. Kept short, so that the next start attempt is not delayed. */
 const ASK_MS = 2_000;
@@ -54,7 +54,7 @@ export async function describeLostChains(connection: DockerApi, isDropping: bool
 
 /** Explains a start or a new network that failed because the chains are gone. Docker itself prints a whole command and no advice. */
 export async function explainLostChains(connection: DockerApi, err: unknown): Promise<unknown> {
-  const said = err instanceof CallFailed && MISSING_CHAIN_PATTERN.exec(err.message)?.[0];
+  const said = err instanceof DockerFailed && IPTABLES_CHAIN_ERROR.exec(err.message)?.[0];
   if (!said) return err;
-  return new CallFailed(`${await lostChainsError(connection)}: ${said}`, err.status);
+  return new DockerFailed(`${await lostChainsError(connection)}: ${said}`, err.status);
 }

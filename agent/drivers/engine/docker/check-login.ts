@@ -1,5 +1,5 @@
 import type { LoginCheck, RegistryLogin } from '../contract.ts';
-import { CallFailed, type DockerApi, stringField } from './connection.ts';
+import { type DockerApi, DockerFailed, stringField } from './connection.ts';
 import { isAccessDenied, registryOf } from './registry-login.ts';
 
 /** Lets the engine ask the registry, as `docker login` does. Throws one line if the registry refuses. */
@@ -14,7 +14,7 @@ export async function checkLogin(
     return { identitytoken: stringField(answer, 'IdentityToken') || undefined };
   } catch (error) {
     // The engine answers 401 for a wrong password, and 500 if it does not reach the registry.
-    if (!(error instanceof CallFailed) || error.status === 401 || isAccessDenied(error)) throw error;
+    if (!(error instanceof DockerFailed) || error.status === 401 || isAccessDenied(error)) throw error;
     return { unchecked: error.message };
   }
 }

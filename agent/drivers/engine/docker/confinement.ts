@@ -1,20 +1,21 @@
 /** Adapts mounts to engines that confine their containers or themselves: SELinux, `userns-remap` and snap. */
 import { chownSync } from 'node:fs';
-import type { Confinement, ContainerPlan } from '../../../../protocol/base/engine.ts';
+import type { ContainerPlan, EngineConfinement } from '../../../../protocol/base/engine.ts';
 import { isBindPath } from '../../../../protocol/base/formats/folder.ts';
-import { type SpecMount, mountsOfPlan } from '../../../../protocol/model/services/options/mounts.ts';
+import { mountsOfPlan, type SpecMount } from '../../../../protocol/model/services/options/mounts.ts';
 import { isPathMissing } from '../folders.ts';
-import { CallFailed, type DockerApi, getField, stringField } from './connection.ts';
+import { type DockerApi, DockerFailed, getField, stringField } from './connection.ts';
 
 type Bind = Extract<SpecMount, { Type: 'bind' }>;
 
 /** Reads Docker's `/info`. With `userns-remap` the engine's folder is named by the ids of its root, as `100000.100000`. */
-export function parseConfinement(info: unknown): Confinement {
+export function parseConfinement(info: unknown): EngineConfinement {
   const options = [getField(info, 'SecurityOptions')].flat().map((one) => String(one).split(',', 1)[0]);
   const root = stringField(info, 'DockerRootDir') ?? '';
   const ids = options.includes('name=userns') ? /\/(\d+)\.(\d+)$/.exec(root) : null;
   // A snap reports its base system, whatever the host runs.
-  const isSnap = root.startsWith('/var/snap/') || stringField(info, 'OperatingSystem')?.startsWith('Ubuntu Core');
+  const isSnap =
+    root.startsWith('/var/snap/') || stringField(info, 'OperatingSystem')?.startsWith('Ubuntu Core');
   return {
     ...(options.includes('name=selinux') && { hasSelinux: true }),
     ...(ids && { remap: { uid: Number(ids[1]), gid: Number(ids[2]) } }),
@@ -23,13 +24,15 @@ export function parseConfinement(info: unknown): Confinement {
 }
 
 /** Returns the uid and gid that the container's root has on the host, if they are remapped. */
-export const remappedRootIds = ({ options }: ContainerPlan, { remap }: Confinement): Confinement['remap'] =>
-  options.HostConfig?.['UsernsMode'] === 'host' ? undefined : remap;
+export const remappedRootIds = (
+  { options }: ContainerPlan,
+  { remap }: EngineConfinement,
+): EngineConfinement['remap'] => (options.HostConfig?.['UsernsMode'] === 'host' ? undefined : remap);
 
 /** Runs `create`, and gives the folders that it makes to the container's root, as Docker does. */
 export async function createAsRemappedRoot<T>(
   plan: ContainerPlan,
-  confinement: Confinement,
+  confinement: EngineConfinement,
   create: () => Promise<T>,
 ): Promise<T> {
   const root = remappedRootIds(plan, confinement);
@@ -49,13 +52,13 @@ export const bindSources = (plan: ContainerPlan): string[] =>
 function bindText({ Source, Target, ReadOnly, BindOptions }: Bind, label: string): string {
   const wrong = [Source, Target].find((path) => path.includes(':'));
   if (wrong)
-    throw new CallFailed(`Docker cannot set an SELinux label on a path with a colon: rename ${wrong}`);
+    throw new DockerFailed(`Docker cannot set an SELinux label on a path with a colon: rename ${wrong}`);
   const words = [ReadOnly ? 'ro' : 'rw', label, BindOptions?.Propagation ?? []].flat();
   return `${Source}:${Target}:${words.join(',')}`;
 }
 
 /** Moves configs, secrets and the bind mounts with `z` or `Z` to `Binds`, since Docker sets SELinux labels only there. A missing source stays in `Mounts`: there Docker refuses it, while `Binds` would create an empty folder. */
-export function withSelinuxLabels(plan: ContainerPlan, { hasSelinux }: Confinement): ContainerPlan {
+export function withSelinuxLabels(plan: ContainerPlan, { hasSelinux }: EngineConfinement): ContainerPlan {
   if (!hasSelinux) return plan;
   const files = new Set(plan.files?.map(({ target }) => target));
   const [Mounts, Binds]: [SpecMount[], string[]] = [[], []];
@@ -77,12 +80,12 @@ export async function explainSnapError(
   paths: readonly string[],
   ms: number,
 ): Promise<unknown> {
-  const message = error instanceof CallFailed ? error.message : '';
+  const message = error instanceof DockerFailed ? error.message : '';
   const isOfMount = /source path does not exist|creating mount source path/.test(message);
   const path = paths.filter((one) => message.includes(one)).sort((a, b) => b.length - a.length)[0];
   if (!isOfMount || path === undefined || isPathMissing(path)) return error;
   const info = await connection
     .call('return its system info', ms, (docker) => docker.info())
     .catch(() => null);
-  return parseConfinement(info).isSnap ? new CallFailed(snapMountError(path)) : error;
+  return parseConfinement(info).isSnap ? new DockerFailed(snapMountError(path)) : error;
 }

@@ -2,7 +2,7 @@ import type { IncomingMessage } from 'node:http';
 import { addAbortSignal, type Duplex } from 'node:stream';
 import { oneLine } from '../../../base/system/error-text.ts';
 import { MAX_TIMER_MS } from '../../../base/waiting.ts';
-import { type DockerAddress, type EngineCall, openDockerClient, EngineRefused } from './client.ts';
+import { type DockerAddress, type EngineCall, EngineRefused, openDockerClient } from './client.ts';
 
 /** Address of the engine; `url` is what the operator wrote. */
 export interface DockerTarget extends DockerAddress {
@@ -10,7 +10,7 @@ export interface DockerTarget extends DockerAddress {
 }
 
 /** A call that the engine refused, broke off or did not answer. `message` is one line for people. */
-export class CallFailed extends Error {
+export class DockerFailed extends Error {
   /** HTTP status, or 0 if there was no answer */
   readonly status: number;
 
@@ -44,7 +44,7 @@ export function connectDocker(target: DockerTarget): DockerApi {
     run: (over: AbortSignal) => Promise<T>,
     signal?: AbortSignal,
   ): Promise<T> {
-    if (closed) return Promise.reject(new CallFailed('the connection to the engine was closed'));
+    if (closed) return Promise.reject(new DockerFailed('the connection to the engine was closed'));
     const { promise, resolve, reject } = Promise.withResolvers<T>();
     const over = new AbortController();
     let isOver = false;
@@ -58,9 +58,9 @@ export function connectDocker(target: DockerTarget): DockerApi {
     const fail = (err: unknown): void => {
       if (!end()) return;
       over.abort();
-      reject(toCallFailed(err, target));
+      reject(toDockerFailed(err, target));
     };
-    const cancel = (): void => fail(new CallFailed(`the call to ${what} was cancelled`));
+    const cancel = (): void => fail(new DockerFailed(`the call to ${what} was cancelled`));
     // If this process was stalled, the answer may be unread in the socket. Let the event loop read once more before
     // timing out.
     const giveUp = (): void => void setImmediate(() => setImmediate(() => fail(timeOut(what, ms))));
@@ -85,13 +85,13 @@ export function connectDocker(target: DockerTarget): DockerApi {
   };
 }
 
-const timeOut = (what: string, ms: number): CallFailed =>
-  new CallFailed(`the engine did not ${what} in ${Math.round(ms / 100) / 10} s`);
+const timeOut = (what: string, ms: number): DockerFailed =>
+  new DockerFailed(`the engine did not ${what} in ${Math.round(ms / 100) / 10} s`);
 
-export function toCallFailed(err: unknown, target: DockerTarget): CallFailed {
-  if (err instanceof CallFailed) return err;
-  if (err instanceof EngineRefused) return new CallFailed(oneLine(err.message), err.status);
-  return new CallFailed(reasonOf(err, target));
+export function toDockerFailed(err: unknown, target: DockerTarget): DockerFailed {
+  if (err instanceof DockerFailed) return err;
+  if (err instanceof EngineRefused) return new DockerFailed(oneLine(err.message), err.status);
+  return new DockerFailed(reasonOf(err, target));
 }
 
 function reasonOf(err: unknown, target: DockerTarget): string {
@@ -116,10 +116,10 @@ export function stringField(of: unknown, key: string): string | undefined {
 }
 
 export const isStatus = (err: unknown, status: number): boolean =>
-  err instanceof CallFailed && err.status === status;
+  err instanceof DockerFailed && err.status === status;
 
 /** For `catch`: null if the engine does not have the thing that a call names. Throws any other error. */
-export function nullIfMissing(error: unknown): null {
+export function nullIf404(error: unknown): null {
   if (isStatus(error, 404)) return null;
   throw error;
 }

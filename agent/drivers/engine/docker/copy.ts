@@ -1,12 +1,12 @@
 import { basename } from 'node:path';
 import { PassThrough } from 'node:stream';
-import type { FileInfo } from '../../../../protocol/base/contract/api.ts';
+import type { ContainerPathStat } from '../../../../protocol/base/contract/api.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
 import { MAX_TIMER_MS } from '../../../base/waiting.ts';
 import { type CopyOptions, fileInfoSession, OUTPUT_ONLY_SESSION } from '../copy.ts';
 import type { ExecSession } from '../exec.ts';
 import { waitForDrain } from '../writing.ts';
-import { type DockerApi, getField, nullIfMissing } from './connection.ts';
+import { type DockerApi, getField, nullIf404 } from './connection.ts';
 import { asStdout } from './exec.ts';
 import type { DockerObserver } from './observe.ts';
 
@@ -53,10 +53,10 @@ async function look(
   archive: string,
   path: string,
   callMs: number,
-): Promise<FileInfo | null> {
+): Promise<ContainerPathStat | null> {
   const request = { method: 'HEAD' as const, path: archive, query: { path } };
   const looking = connection.open(`look at ${path}`, callMs, new AbortController().signal, request);
-  const answer = await looking.catch(nullIfMissing);
+  const answer = await looking.catch(nullIf404);
   if (!answer) return null;
   answer.resume();
   const stat: unknown = JSON.parse(Buffer.from(String(answer.headers[STAT_HEADER]), 'base64').toString());

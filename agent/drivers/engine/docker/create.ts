@@ -9,7 +9,7 @@ import type { Labels } from '../owner.ts';
 const MESH_FIRST = 'ndots:2';
 
 /** No container has this name. A link to it makes Docker's resolver pass the linked name on to the mesh's DNS. */
-export const DUMMY_LINK_TARGET = 'shoal.nobody';
+export const DUMMY_CONTAINER = 'shoal.nobody';
 
 /**
  * The plan as the body of Docker's create call. Values that the plan leaves out come from the image and the engine. shoal's own
@@ -50,7 +50,7 @@ function attachment({ attach }: ContainerPlan): Record<string, unknown> | undefi
   const endpoint = {
     ...(address !== undefined && { IPAMConfig: { IPv4Address: address } }),
     ...(mac !== undefined && { MacAddress: mac }),
-    Links: leftNames.map((name) => `${DUMMY_LINK_TARGET}:${name}`),
+    Links: leftNames.map((name) => `${DUMMY_CONTAINER}:${name}`),
   };
   return { EndpointsConfig: { [network]: endpoint } };
 }

@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { resetOomScore } from '../../../base/system/oom.ts';
-import { type DockerApi, nullIfMissing } from './connection.ts';
+import { type DockerApi, nullIf404 } from './connection.ts';
 import { createHelperContainer } from './log-limit.ts';
 
 /** `args`: the arguments of Node. `name`: the beginning of the container's name. */
@@ -46,5 +46,5 @@ export async function findAgentContainer(
     .call<{ Id: string; Image: string }>('inspect a container', ms, (docker) =>
       docker.getContainer(id).inspect(),
     )
-    .catch(nullIfMissing);
+    .catch(nullIf404);
 }

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { addAbortSignal, type Duplex } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
-import { type DockerApi, connectDocker, type DockerTarget, getField, toCallFailed } from './connection.ts';
+import { connectDocker, type DockerApi, type DockerTarget, getField, toDockerFailed } from './connection.ts';
 import { readCertificates } from './tls.ts';
 
 export interface EngineSocket {
@@ -46,7 +46,7 @@ export const dialDocker =
       await once(socket, certificates === undefined ? 'connect' : 'secureConnect');
       return { socket, version, oldest };
     } catch (error) {
-      throw toCallFailed(error, target);
+      throw toDockerFailed(error, target);
     } finally {
       connection.close();
     }

@@ -3,7 +3,7 @@ import { delay } from '../../../base/waiting.ts';
 import type { ExecOptions, ExecOutput, ExecSession, TerminalSize } from '../exec.ts';
 import type { EngineTiming } from '../timing.ts';
 import { waitForDrain } from '../writing.ts';
-import { CallFailed, type DockerApi } from './connection.ts';
+import { type DockerApi, DockerFailed } from './connection.ts';
 import { demuxStream } from './frames.ts';
 import type { DockerFreezer } from './freezes.ts';
 import type { DockerObserver } from './observe.ts';
@@ -30,7 +30,7 @@ export async function dockerExec(
 ): Promise<ExecSession> {
   await freezes.beforeExec();
   const { id, state } = await observer.ours(name);
-  if (state !== 'running') throw new CallFailed(`container ${name} is not running`, 409);
+  if (state !== 'running') throw new DockerFailed(`container ${name} is not running`, 409);
   const exec = await connection.call<{ id: string }>('prepare the command', timing.callMs, (docker) =>
     docker.getContainer(id).exec(optionsOf(options)),
   );
@@ -67,9 +67,13 @@ function sessionOf(
   // the agent.
   socket.on('error', () => undefined);
   let code: number | null = null;
-  const output = explainExecFailure(options.tty ? asStdout(socket) : demuxStream(socket), options.tty, (found) => {
-    code = found;
-  });
+  const output = explainExecFailure(
+    options.tty ? asStdout(socket) : demuxStream(socket),
+    options.tty,
+    (found) => {
+      code = found;
+    },
+  );
   return {
     output,
     exitCode: async () => code ?? exitCode(connection, execId, timing.callMs),
@@ -102,7 +106,7 @@ async function exitCode(connection: DockerApi, execId: string, callMs: number): 
     );
     if (!Running && ExitCode !== null) return ExitCode;
   }
-  throw new CallFailed(
+  throw new DockerFailed(
     "the command's output has ended, but Docker reports that the command is still running",
   );
 }

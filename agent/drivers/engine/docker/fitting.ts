@@ -3,7 +3,7 @@ import { posix } from 'node:path';
 import type { ContainerPlan } from '../../../../protocol/base/engine.ts';
 import { JOINED_CONTAINERS_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import type { InspectedMounts } from './anonymous.ts';
-import { CallFailed, type DockerApi } from './connection.ts';
+import { type DockerApi, DockerFailed } from './connection.ts';
 import { inspectImage } from './image.ts';
 
 interface Inspected extends InspectedMounts {
@@ -30,13 +30,13 @@ export async function assertMatchesPlan(
     docker.getContainer(id).inspect(),
   );
   if (attach && found.NetworkSettings.Networks[attach.network]?.IPAMConfig?.IPv4Address !== attach.address)
-    throw new CallFailed('its address is no longer available');
+    throw new DockerFailed('its address is no longer available');
   if (found.Config.Labels?.[JOINED_CONTAINERS_LABEL] !== labels[JOINED_CONTAINERS_LABEL])
-    throw new CallFailed('the container whose network, processes or volumes it shares was replaced');
+    throw new DockerFailed('the container whose network, processes or volumes it shares was replaced');
   const image = await inspectImage(connection, plan.image, ms);
-  if (image && image.Id !== found.Image) throw new CallFailed(`${plan.image} is another image by now`);
+  if (image && image.Id !== found.Image) throw new DockerFailed(`${plan.image} is another image by now`);
   const mounts = options.HostConfig?.['Mounts'];
   for (const { Source, Target } of Array.isArray(mounts) ? mounts : [])
     if (Source && !hasMount(found, Source, Target))
-      throw new CallFailed(`it does not have ${Source} at ${Target}`);
+      throw new DockerFailed(`it does not have ${Source} at ${Target}`);
 }

@@ -5,8 +5,13 @@ import type { BindMountFindings, BindMountPlan, StaleBindMount } from '../../../
 import { tryOr } from '../../../../protocol/base/failures/try-or.ts';
 import { MOUNTED_FOLDERS_LABEL, SERVICE_ID_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { isResponsive } from '../../../base/system/mounts.ts';
+import {
+  type BindMountLedger,
+  type BindSource,
+  fileChangeStamp,
+  identifyPath,
+} from '../bind-mount-ledger.ts';
 import type { Engine } from '../contract.ts';
-import { type BindMountLedger, identifyPath, type BindSource, fileChangeStamp } from '../bind-mount-ledger.ts';
 import { claimOf, isOurContainer, type Labels } from '../owner.ts';
 import { findAgentContainer } from './detached.ts';
 import type { StartContext } from './start.ts';
@@ -70,7 +75,9 @@ async function findFolders(
   for (const { Id, Labels } of listed) {
     const service = Labels?.[SERVICE_ID_LABEL] ?? '';
     if (!Labels || !isOurContainer(owner, Labels) || !services.includes(service)) continue;
-    for (const labelled of tryOr<BindSource[]>([], () => [...JSON.parse(Labels[MOUNTED_FOLDERS_LABEL] ?? '')])) {
+    for (const labelled of tryOr<BindSource[]>([], () => [
+      ...JSON.parse(Labels[MOUNTED_FOLDERS_LABEL] ?? ''),
+    ])) {
       const mounted = book.mountedBy(Id, labelled);
       const { path, id, isWritten } = mounted;
       const change = (await isResponsive(path)) && book.changeOf(path, id);
@@ -92,6 +99,7 @@ export function dockerBindMounts(starter: StartContext): NonNullable<Engine['fol
   return {
     book,
     find: (paths, services) => findFolders(starter, paths, services),
-    isOnHost: async (path) => identifyPath(path)?.point !== '/' || !(await findAgentContainer(connection, timing.callMs)),
+    isOnHost: async (path) =>
+      identifyPath(path)?.point !== '/' || !(await findAgentContainer(connection, timing.callMs)),
   };
 }

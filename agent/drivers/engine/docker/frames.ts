@@ -2,7 +2,7 @@
 import { oneLine } from '../../../base/system/error-text.ts';
 import type { ExecOutput } from '../exec.ts';
 import { MAX_LINE_BYTES } from '../lines.ts';
-import { CallFailed } from './connection.ts';
+import { DockerFailed } from './connection.ts';
 
 const HEADER_BYTES = 8;
 const STDERR = 2;
@@ -28,7 +28,7 @@ export async function* demuxStream(stream: AsyncIterable<Buffer>): AsyncIterable
     }
   }
   if (data.length === 0) return;
-  if (isFramed) throw new CallFailed(INTERRUPTED_ERROR);
+  if (isFramed) throw new DockerFailed(STREAM_CUT_ERROR);
   yield { stream: 'stdout', bytes: data };
 }
 
@@ -64,8 +64,8 @@ function terminalFrame(bytes: Buffer): Frame {
 
 function frameIn(frame: Buffer): Frame {
   const bytes = frame.subarray(HEADER_BYTES);
-  if (frame[0] === ENGINE_ERROR) throw new CallFailed(`the engine reports: ${oneLine(bytes.toString())}`);
+  if (frame[0] === ENGINE_ERROR) throw new DockerFailed(`the engine reports: ${oneLine(bytes.toString())}`);
   return { stream: frame[0] === STDERR ? 'stderr' : 'stdout', bytes };
 }
 
-export const INTERRUPTED_ERROR = "the engine's response was interrupted";
+export const STREAM_CUT_ERROR = "the engine's response was interrupted";

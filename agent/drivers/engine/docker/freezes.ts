@@ -12,11 +12,11 @@ import {
   type VolumeFreeze,
   VolumeFrozen,
 } from '../contract.ts';
-import { isOurContainer, type Labels, type ContainerOwner } from '../owner.ts';
+import { type ContainerOwner, isOurContainer, type Labels } from '../owner.ts';
 import type { EngineTiming } from '../timing.ts';
-import { launchDetached, findAgentContainer } from './detached.ts';
-import { freezeCgroups, findFreezerFile } from './cgroup-freezer.ts';
-import { CallFailed, type DockerApi, type DockerTarget, isStatus } from './connection.ts';
+import { findFreezerFile, freezeCgroups } from './cgroup-freezer.ts';
+import { type DockerApi, DockerFailed, type DockerTarget, isStatus } from './connection.ts';
+import { findAgentContainer, launchDetached } from './detached.ts';
 import { type FrozenList, openFrozenList, readFrozenList } from './frozen-list.ts';
 import type { DockerObserver } from './observe.ts';
 
@@ -188,10 +188,10 @@ async function freeze(freezer: Freezer, volume: string, means: FreezeMethod): Pr
         ? users.length === 0
         : still.size === users.length && [...own].every((id) => still.has(id));
     if (own.size > 0 && list.lapses() > lapses)
-      throw new CallFailed(
+      throw new DockerFailed(
         `the copy of ${volume} was aborted, because the agent stalled while it had paused the tasks; they are running again, so try again`,
       );
-    if (!isStill) throw new CallFailed(`a task that uses ${volume} was changed in the meantime: try again`);
+    if (!isStill) throw new DockerFailed(`a task that uses ${volume} was changed in the meantime: try again`);
   };
   try {
     await startsWith(freezer, [volume]);
@@ -199,7 +199,7 @@ async function freeze(freezer: Freezer, volume: string, means: FreezeMethod): Pr
     const still = users.find(
       ({ Id, State }) => freezer.fenced.has(Id) && (means === 'stop' || State !== 'paused'),
     );
-    if (still) throw new CallFailed(`${nameOf(still)} is paused, because ${volume} is fenced on this host`);
+    if (still) throw new DockerFailed(`${nameOf(still)} is paused, because ${volume} is fenced on this host`);
     const active = users.filter(({ State }) => means === 'stop' || State !== 'paused');
     for (const { Id } of active) own.add(Id);
     const results = await Promise.allSettled(active.map((user) => hold(freezer, user, means)));
@@ -244,7 +244,7 @@ async function freezeWriters(
     if (execMs > 0) await delay(execMs);
     const users = await usersOf(freezer, volumes, 'pause');
     if (users.some(({ Id, State }) => freezer.fenced.has(Id) && State !== 'paused'))
-      throw new CallFailed(`a task that uses ${volumes.join(', ')} is being paused`);
+      throw new DockerFailed(`a task that uses ${volumes.join(', ')} is being paused`);
     const found = await Promise.all(
       users.filter(({ State }) => State !== 'paused').map((user) => groupOf(freezer, user)),
     );
@@ -267,7 +267,9 @@ async function freezeWriters(
         users.find((user) => user.Id === Id)?.State === State ||
         (isOurContainer(freezer.owner, Labels) && !users.some((user) => user.Id === Id));
       if (!wasStill || !after.every(isKnown))
-        throw new CallFailed(`a task that uses ${volumes.join(', ')} was changed in the meantime: try again`);
+        throw new DockerFailed(
+          `a task that uses ${volumes.join(', ')} was changed in the meantime: try again`,
+        );
     };
     return { sinceMs: groups.sinceMs, thaw, check };
   } catch (error) {
@@ -311,7 +313,7 @@ async function usersOf(freezer: Freezer, volumes: readonly string[], means: Free
   const users = await listUsers(freezer, volumes, means);
   const foreign = users.find(({ Labels }) => !isOurContainer(freezer.owner, Labels));
   if (!foreign) return users;
-  throw new CallFailed(
+  throw new DockerFailed(
     `container ${nameOf(foreign)}, which shoal did not start, uses ${usedBy(foreign, volumes, means)[0]}: stop it first`,
   );
 }

@@ -13,7 +13,7 @@ import { semaphore } from '../../../base/semaphore.ts';
 import { execTool } from '../../../base/system/tools.ts';
 import { settledWithin } from '../../../base/waiting.ts';
 import type { DockerApi } from './connection.ts';
-import { DUMMY_LINK_TARGET } from './create.ts';
+import { DUMMY_CONTAINER } from './create.ts';
 
 const CALL_MS = 5_000;
 /** A container's start waits at most this long for the rules in the running containers. */
@@ -45,7 +45,7 @@ export function createHostnameRedirector(connection: DockerApi): RedirectHostnam
   async function lead(id: string, name: string, network: string, rules: string): Promise<void> {
     const { SandboxKey: namespace, Networks } = await networksOf(connection, id);
     const key = `${namespace} ${name}`;
-    const isLinked = Networks[network]?.Links?.includes(`${DUMMY_LINK_TARGET}:${name}`);
+    const isLinked = Networks[network]?.Links?.includes(`${DUMMY_CONTAINER}:${name}`);
     if (isLinked || namespace === '' || known.has(key)) return;
     await load(namespace, rules);
     if (known.size >= MAX_KNOWN) known.clear();
@@ -80,7 +80,7 @@ export async function redirectNewerHostnames(
   const lead = async (): Promise<void> => {
     const { SandboxKey: namespace, Networks } = await networksOf(connection, id);
     const links = new Set(Networks[attach.network]?.Links);
-    const later = (attach.leftNames ?? []).filter((name) => !links.has(`${DUMMY_LINK_TARGET}:${name}`));
+    const later = (attach.leftNames ?? []).filter((name) => !links.has(`${DUMMY_CONTAINER}:${name}`));
     if (later.length > 0 && namespace !== '')
       await load(namespace, dnsRedirectRules('shoal_later', later, resolver));
   };
@@ -107,7 +107,8 @@ const COMPARED_BYTES = 16;
 
 /** Returns the nftables rules for a name. Undefined if the text is not a DNS name, since no query can contain it. */
 export const hostnameRedirectRules = (name: string, resolver: string): string | undefined =>
-  encodeName(name) && dnsRedirectRules(`shoal_${Buffer.from(name, 'latin1').toString('hex')}`, [name], resolver);
+  encodeName(name) &&
+  dnsRedirectRules(`shoal_${Buffer.from(name, 'latin1').toString('hex')}`, [name], resolver);
 
 function matchOf(wire: Uint8Array): string {
   const matches: string[] = [];

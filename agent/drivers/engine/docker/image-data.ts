@@ -1,13 +1,17 @@
 /** Saves and loads images as archives, like `docker save` and `docker load`. */
 import type { Readable } from 'node:stream';
 import { tryOr } from '../../../../protocol/base/failures/try-or.ts';
-import { layerChainKeys, MAX_LAYER_CHAINS, createArchiveIndex } from '../../../../protocol/base/formats/image-archive.ts';
+import {
+  createArchiveIndex,
+  layerChainKeys,
+  MAX_LAYER_CHAINS,
+} from '../../../../protocol/base/formats/image-archive.ts';
 import { oneLine } from '../../../base/system/error-text.ts';
 import { MAX_TIMER_MS } from '../../../base/waiting.ts';
 import type { Engine } from '../contract.ts';
 import type { EngineTiming } from '../timing.ts';
-import { CallFailed, type DockerApi, getField, stringField } from './connection.ts';
-import { isImageReference, inspectImage } from './image.ts';
+import { type DockerApi, DockerFailed, getField, stringField } from './connection.ts';
+import { inspectImage, isImageReference } from './image.ts';
 
 export const dockerImageMethods = (
   connection: DockerApi,
@@ -21,7 +25,7 @@ export const dockerImageMethods = (
 });
 
 export async function hasImage(connection: DockerApi, image: string, ms: number): Promise<boolean> {
-  if (!isImageReference(image)) throw new CallFailed(`"${image}" is not a valid image reference`);
+  if (!isImageReference(image)) throw new DockerFailed(`"${image}" is not a valid image reference`);
   return (await inspectImage(connection, image, ms)) !== null;
 }
 
@@ -65,7 +69,7 @@ async function loadImage(connection: DockerApi, image: string, data: Readable, m
   if (!(await hasImage(connection, image, ms))) return;
   try {
     const unpacking = /Error unpacking image.*?(?=\\n|$)/m.exec(said)?.[0];
-    if (unpacking) throw new CallFailed(oneLine(unpacking));
+    if (unpacking) throw new DockerFailed(oneLine(unpacking));
     await expectAllLayers(connection, image);
   } catch (error) {
     await connection.call(`remove image ${image}`, ms, (docker) => docker.getImage(image).remove());
@@ -79,7 +83,7 @@ async function expectAllLayers(connection: DockerApi, image: string): Promise<vo
   for await (const bytes of await saveImage(connection, image, new AbortController().signal))
     contents.add(bytes);
   if (!contents.has('manifest.json') || !contents.layerFiles().every(contents.has))
-    throw new CallFailed(`the data is missing layers of image ${image}`);
+    throw new DockerFailed(`the data is missing layers of image ${image}`);
 }
 
 /**
@@ -96,7 +100,7 @@ async function loadArchive(connection: DockerApi, data: Readable): Promise<strin
   let said = '';
   for await (const bytes of answer) said = (said + String(bytes)).slice(-10_000);
   const failed = said.split('\n').map(errorIn).find(Boolean);
-  if (failed) throw new CallFailed(oneLine(failed));
+  if (failed) throw new DockerFailed(oneLine(failed));
   return said;
 }
 

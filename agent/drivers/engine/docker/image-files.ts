@@ -15,7 +15,7 @@ const MAX_ANSWERS = 1_000;
 const probes = new WeakMap<DockerApi, { answers: Map<string, Promise<boolean>>; last: Promise<unknown> }>();
 
 /** Tells whether a volume at this path of an image outlives updates (rule D18). `image`: its id. */
-export async function isPersistentPath(
+export async function isKeptVolumePath(
   { connection, owner }: { connection: DockerApi; owner: ContainerOwner },
   image: string,
   path: string,

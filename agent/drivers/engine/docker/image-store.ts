@@ -3,7 +3,7 @@
 import { isImageId } from '../../../../protocol/base/formats/image-name.ts';
 import type { StoredImage } from '../../../../protocol/reconcile/images/removal.ts';
 import type { EngineTiming } from '../timing.ts';
-import { CallFailed, type DockerApi, nullIfMissing } from './connection.ts';
+import { type DockerApi, DockerFailed, nullIf404 } from './connection.ts';
 import { isImageReference, repositoryAndTag } from './image.ts';
 
 export type NamedImage = Pick<StoredImage, 'id' | 'names'>;
@@ -35,7 +35,7 @@ const named = ({ Id, RepoTags, RepoDigests }: Shown): NamedImage => ({
 
 export function imageStore(connection: DockerApi, { callMs, removeMs }: EngineTiming): ImageStore {
   const pathOf = (image: string): string => {
-    if (!isImageReference(image)) throw new CallFailed(`"${image}" is not a valid image reference`);
+    if (!isImageReference(image)) throw new DockerFailed(`"${image}" is not a valid image reference`);
     return `/images/${image}`;
   };
   return {
@@ -56,7 +56,7 @@ export function imageStore(connection: DockerApi, { callMs, removeMs }: EngineTi
     find: async (image) =>
       connection
         .call<Shown>(`look for image ${image}`, callMs, { path: `${pathOf(image)}/json` })
-        .then(named, nullIfMissing),
+        .then(named, nullIf404),
     async tag(id, name) {
       const { fromImage: repo, tag } = repositoryAndTag(name);
       const request = { method: 'POST', path: `${pathOf(id)}/tag`, query: { repo, tag } } as const;
@@ -67,7 +67,7 @@ export function imageStore(connection: DockerApi, { callMs, removeMs }: EngineTi
       for (const name of [...names, id])
         await connection
           .call(`remove image ${name}`, removeMs, { method: 'DELETE', path: pathOf(name) })
-          .catch(nullIfMissing);
+          .catch(nullIf404);
     },
   };
 }

@@ -2,7 +2,7 @@ import type { Healthcheck } from '../../../../protocol/base/contract/spec.ts';
 import type { PullPolicy } from '../../../../protocol/base/engine.ts';
 import { isImageId } from '../../../../protocol/base/formats/image-name.ts';
 import { matchesPlatform } from '../../../../protocol/base/formats/platform.ts';
-import { CallFailed, type DockerApi, nullIfMissing, stringField } from './connection.ts';
+import { type DockerApi, DockerFailed, nullIf404, stringField } from './connection.ts';
 
 /** Whether the text is an image reference. References become parts of request paths, so only Docker's alphabet is allowed. */
 export const isImageReference = (image: string): boolean =>
@@ -44,7 +44,7 @@ export function inspectImage(
   if (last && at - last.at < maxAgeMs) return last.image;
   const image = connection
     .call<Image>(`look for image ${name}`, ms, (docker) => docker.getImage(name).inspect())
-    .catch(nullIfMissing);
+    .catch(nullIf404);
   known.set(name, { at, image });
   image.then(
     (found) => found && known.set(found.Id, { at, image }),
@@ -64,23 +64,23 @@ export async function ensureImage(
   pull: (image: string, platform?: string) => Promise<void>,
   { policy, platform }: { policy?: PullPolicy | undefined; platform?: string | undefined } = {},
 ): Promise<void> {
-  if (!isImageReference(image)) throw new CallFailed(`"${image}" is not a valid image reference`);
+  if (!isImageReference(image)) throw new DockerFailed(`"${image}" is not a valid image reference`);
   // A digest or an id always means the same image.
   const mayBeOld = policy === 'always' && !image.includes('@') && !isImageId(image);
   if (!mayBeOld && (await isPresent(connection, image, callMs, platform))) return;
   if (policy === 'never') {
-    throw new CallFailed(
+    throw new DockerFailed(
       `image ${image} is not on this host, and its pull_policy is never: load it here, or use another policy`,
     );
   }
   if (isImageId(image)) {
-    throw new CallFailed(
+    throw new DockerFailed(
       `image id ${image} is not on this host, and ids cannot be pulled: load it here or refer to it by name`,
     );
   }
   await pull(image, platform);
   if (await isPresent(connection, image, callMs, platform)) return;
-  throw new CallFailed(`image ${image} was pulled, but the engine cannot find it`);
+  throw new DockerFailed(`image ${image} was pulled, but the engine cannot find it`);
 }
 
 /** An image for another platform counts as missing. */

@@ -3,7 +3,7 @@ import type { EngineInfo } from '../../../../protocol/base/engine.ts';
 import type { EngineTraits } from '../requirements.ts';
 import type { EngineCall } from './client.ts';
 import { parseConfinement } from './confinement.ts';
-import { type DockerApi, getField, nullIfMissing, stringField } from './connection.ts';
+import { type DockerApi, getField, nullIf404, stringField } from './connection.ts';
 
 /** Reads the engine's version and resources. Rejects with CallFailed if it does not answer. */
 export async function readEngineInfo(connection: DockerApi, callMs: number): Promise<EngineInfo> {
@@ -59,7 +59,7 @@ export async function readEngineStartId(connection: DockerApi, callMs: number): 
   const ask = (what: string, call: EngineCall) => connection.call(what, callMs, call);
   const bridge = await ask('show its default network', (docker) =>
     docker.getNetwork('bridge').inspect(),
-  ).catch(nullIfMissing);
+  ).catch(nullIf404);
   return (
     stringField(bridge, 'Id') ??
     `${stringField(await ask('return its system info', (docker) => docker.info()), 'ID')}@${await bootId()}`

@@ -5,7 +5,8 @@ import { connectDocker, isStatus } from './connection.ts';
 
 const [target = '', id = ''] = process.argv.slice(2);
 const connection = connectDocker(JSON.parse(target));
-const kill = () => connection.call('kill', ENGINE_TIMING.removeMs, (docker) => docker.getContainer(id).kill());
+const kill = () =>
+  connection.call('kill', ENGINE_TIMING.removeMs, (docker) => docker.getContainer(id).kill());
 const mayStillRun = (error: unknown): boolean => !isStatus(error, 404) && !isStatus(error, 409);
 
 // The bundle is CommonJS, which has no await at the top.

@@ -1,5 +1,5 @@
 import type { ObservedContainer } from '../../../../protocol/base/engine.ts';
-import { LOG_TAIL_LINES, lastLineOf } from '../last-words.ts';
+import { LAST_LINE_LOOKBACK, lastLineOf } from '../last-words.ts';
 import type { DockerApi } from './connection.ts';
 import { readContainerLogs } from './logs.ts';
 
@@ -17,7 +17,7 @@ export function lastLogLineReader(connection: DockerApi): LastLogLineReader {
   const known = new Map<string, { endedAt: number | undefined; line: string | undefined }>();
 
   async function read(container: ObservedContainer): Promise<string | undefined> {
-    const options = { follow: false, tail: LOG_TAIL_LINES, signal: AbortSignal.timeout(READ_MS) };
+    const options = { follow: false, tail: LAST_LINE_LOOKBACK, signal: AbortSignal.timeout(READ_MS) };
     return lastLineOf(readContainerLogs(connection, container, options, READ_MS)).catch(() => undefined);
   }
 

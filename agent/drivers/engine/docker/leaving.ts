@@ -5,7 +5,7 @@
  */
 import { settledWithin } from '../../../base/waiting.ts';
 import type { EngineTiming } from '../timing.ts';
-import { CallFailed, type DockerApi } from './connection.ts';
+import { type DockerApi, DockerFailed } from './connection.ts';
 import { readEngineStartId } from './info.ts';
 
 /** A ping that takes longer is late. */
@@ -17,7 +17,10 @@ const LATE_MS = 250;
 const PROOFS = 8;
 
 /** Rejects if the engine does not answer a ping on a new connection. */
-export async function assertEngineAccepts(connection: DockerApi, { pingDeadlineMs }: EngineTiming): Promise<void> {
+export async function assertEngineAccepts(
+  connection: DockerApi,
+  { pingDeadlineMs }: EngineTiming,
+): Promise<void> {
   const ping = (isFresh: boolean) =>
     connection.call('answer a ping', pingDeadlineMs, { path: '/_ping', isFresh });
   const fresh = ping(true);
@@ -28,14 +31,18 @@ export async function assertEngineAccepts(connection: DockerApi, { pingDeadlineM
     await Promise.race([fresh, old]);
     proofs = isInTime ? proofs + 1 : 0;
     if (proofs === PROOFS && !(await settledWithin(fresh, 0)))
-      throw new CallFailed('the engine is shutting down: it accepts no new connections');
+      throw new DockerFailed('the engine is shutting down: it accepts no new connections');
   }
   await fresh;
 }
 
 /** Like `assertEngineAccepts`, but also rejects if the engine has restarted since `startId`. */
-export async function assertSameEngineRun(connection: DockerApi, startId: string, timing: EngineTiming): Promise<void> {
+export async function assertSameEngineRun(
+  connection: DockerApi,
+  startId: string,
+  timing: EngineTiming,
+): Promise<void> {
   await assertEngineAccepts(connection, timing);
   if ((await readEngineStartId(connection, timing.busyMs)) !== startId)
-    throw new CallFailed('the engine was restarted');
+    throw new DockerFailed('the engine was restarted');
 }

@@ -11,7 +11,7 @@ interface LogConfig {
 /** The body of Docker's create call. */
 type Body = Record<string, unknown>;
 
-export interface LogSizeLimiter {
+export interface DefaultLogLimit {
   /** Returns the body with a limit for the container's log, if it needs one. */
   limit(body: Body): Promise<Body>;
   /** Reads the engine's settings ahead of their use. Each restart of the engine may change them. Never rejects. */
@@ -33,7 +33,7 @@ const create = (connection: DockerApi, name: string, body: Body, ms: number): Pr
   connection.call(`create ${name}`, ms, (docker) => docker.createContainer(dockerodeOptions(body, { name })));
 
 /** The engine shows its default log options only in a container. So one with this `name` is created, and never started. */
-export function logSizeLimiter(connection: DockerApi, name: string, ms: number): LogSizeLimiter {
+export function defaultLogLimit(connection: DockerApi, name: string, ms: number): DefaultLogLimit {
   let defaults: Promise<LogConfig> | undefined;
   const remove = () => removeContainer(connection, { id: name, name }, ms).catch(() => undefined);
 
@@ -76,6 +76,6 @@ export async function createHelperContainer(
   body: Body,
   ms: number,
 ): Promise<string> {
-  const whole = await logSizeLimiter(connection, `${name}-log-probe`, ms).limit(body);
+  const whole = await defaultLogLimit(connection, `${name}-log-probe`, ms).limit(body);
   return (await create(connection, name, whole, ms)).id;
 }

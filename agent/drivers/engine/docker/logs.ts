@@ -1,7 +1,7 @@
 import type { EngineLogLine, LogOptions } from '../contract.ts';
 import { lineSplitter } from '../lines.ts';
-import { CallFailed, type DockerApi, isStatus, stringField } from './connection.ts';
-import { INTERRUPTED_ERROR, demuxStream } from './frames.ts';
+import { type DockerApi, DockerFailed, isStatus, stringField } from './connection.ts';
+import { demuxStream, STREAM_CUT_ERROR } from './frames.ts';
 import type { DockerObserver } from './observe.ts';
 
 /** Output of one of our containers. It ends when the container ends or the signal aborts. */
@@ -35,7 +35,7 @@ export async function* readContainerLogs(
     yield* parseLogLines(stream);
   } catch (err) {
     // Node's own message about a connection that closed too early does not explain what happened.
-    throw err instanceof CallFailed ? err : new CallFailed(INTERRUPTED_ERROR);
+    throw err instanceof DockerFailed ? err : new DockerFailed(STREAM_CUT_ERROR);
   }
 }
 
@@ -64,11 +64,11 @@ interface Logged {
   HostConfig: { LogConfig?: unknown };
 }
 
-async function unreadable(connection: DockerApi, id: string, callMs: number): Promise<CallFailed> {
+async function unreadable(connection: DockerApi, id: string, callMs: number): Promise<DockerFailed> {
   const path = `/containers/${id}/json`;
   const shown = await connection.call<Logged>('show the container', callMs, { path }).catch(() => null);
   const driver = stringField(shown?.HostConfig.LogConfig, 'Type') ?? 'unknown';
-  return new CallFailed(
+  return new DockerFailed(
     `Docker's log driver "${driver}" keeps no logs that shoal can read. If the service sets this driver under \`logging\`, use json-file ` +
       'instead; otherwise set "log-driver" to "local" or "json-file" in /etc/docker/daemon.json of that host, restart Docker, and ' +
       'update the service with --force',

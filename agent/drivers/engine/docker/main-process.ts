@@ -24,4 +24,6 @@ export const mainProcessOf = ({ State, HostConfig }: InspectedProcess): MainProc
 });
 
 export const inspectProcess = async (connection: DockerApi, id: string, ms: number): Promise<MainProcess> =>
-  mainProcessOf(await connection.call(`show container ${id}`, ms, (docker) => docker.getContainer(id).inspect()));
+  mainProcessOf(
+    await connection.call(`show container ${id}`, ms, (docker) => docker.getContainer(id).inspect()),
+  );

@@ -1,16 +1,27 @@
 import type { Healthcheck } from '../../../../protocol/base/contract/spec.ts';
 import type { ObservedContainer, ObservedPort } from '../../../../protocol/base/engine.ts';
-import { CONTAINER_NAME_LABEL, START_PERIOD_LABEL, HOST_ID_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import {
+  CONTAINER_NAME_LABEL,
+  GIVEN_START_PERIOD_LABEL,
+  HOST_ID_LABEL,
+} from '../../../../protocol/base/formats/labels.ts';
 import { semaphore } from '../../../base/semaphore.ts';
 import { failedCheckText } from '../last-words.ts';
-import { areLabelsInherited, claimOf, factsFromLabels, isOurContainer, type Labels, type ContainerOwner } from '../owner.ts';
+import {
+  areLabelsInherited,
+  type ContainerOwner,
+  claimOf,
+  isOurContainer,
+  joinedAndCheckOf,
+  type Labels,
+} from '../owner.ts';
 import { signalNumber } from '../process/group.ts';
-import { listAnonymousVolumes, borrowsKeptVolume, type InspectedMounts } from './anonymous.ts';
-import { CallFailed, type DockerApi, isStatus } from './connection.ts';
+import { borrowsKeptVolume, type InspectedMounts, listAnonymousVolumes } from './anonymous.ts';
+import { type DockerApi, DockerFailed, isStatus } from './connection.ts';
 import { IMAGE_INFO_CACHE_MS, inspectImage } from './image.ts';
 import { lastLogLineReader } from './last-line.ts';
-import { type MainProcess, mainProcessOf, type InspectedProcess } from './main-process.ts';
-import { type PauseTracker, createPauseTracker } from './pauses.ts';
+import { type InspectedProcess, type MainProcess, mainProcessOf } from './main-process.ts';
+import { type PrePauseHealth, trackPrePauseHealth } from './pauses.ts';
 
 type Networks = Record<string, { IPAddress: string }>;
 type Bindings = Record<string, { HostIp?: string; HostPort?: string }[] | null> | null | undefined;
@@ -54,11 +65,11 @@ interface Listed {
 }
 
 /** The holder of a container name: nobody, a container that is not ours, or one of ours. */
-export type ContainerLookup =
+export type ContainerNameHolder =
   { kind: 'absent' } | { kind: 'foreign' } | { kind: 'ours'; container: ObservedContainer };
 
 export interface DockerObserver {
-  find(name: string): Promise<ContainerLookup>;
+  find(name: string): Promise<ContainerNameHolder>;
   /** one of our containers; rejects with one line if it does not exist */
   ours(name: string): Promise<ObservedContainer>;
   /** all our containers, whatever their state */
@@ -68,7 +79,7 @@ export interface DockerObserver {
   sawSignal(id: string, signal: number): void;
   forget(id: string): void;
   /** containers that shoal itself has paused */
-  pauses: PauseTracker;
+  pauses: PrePauseHealth;
   /** the main processes by container id, as they were last seen */
   mains: ReadonlyMap<string, MainProcess>;
 }
@@ -85,10 +96,10 @@ export function dockerObserver(
   const signals = new Map<string, Set<number>>();
   const mains = new Map<string, MainProcess>();
   const lastLines = lastLogLineReader(connection);
-  const pauses = createPauseTracker();
+  const pauses = trackPrePauseHealth();
   const looks = semaphore(LOOKS_AT_ONCE, callMs);
 
-  async function find(name: string): Promise<ContainerLookup> {
+  async function find(name: string): Promise<ContainerNameHolder> {
     try {
       const found = await connection.call<Inspected & InspectedProcess>(
         `show container ${name}`,
@@ -133,7 +144,7 @@ export function dockerObserver(
   async function ours(name: string): Promise<ObservedContainer> {
     const holder = await find(name);
     if (holder.kind === 'ours') return holder.container;
-    throw new CallFailed(`there is no container ${name} of this mesh on this host`, 404);
+    throw new DockerFailed(`there is no container ${name} of this mesh on this host`, 404);
   }
 
   async function list(): Promise<ObservedContainer[]> {
@@ -189,7 +200,7 @@ export function fromInspected(found: Inspected, oomSeen: boolean): ObservedConta
     id: found.Id,
     name: found.Name.slice(1),
     claim: claimOf(Config.Labels ?? {}),
-    ...factsFromLabels(Config.Labels ?? {}),
+    ...joinedAndCheckOf(Config.Labels ?? {}),
     state,
     health: healthOf(State.Health?.Status),
     ports: publishedPorts(found),
@@ -215,7 +226,7 @@ export function fromInspected(found: Inspected, oomSeen: boolean): ObservedConta
 
 /** Returns the health check without the start period and interval that shoal 0.7 added to the containers of an update. */
 export function originalHealthcheck(check: Healthcheck, labels: Labels | null): Healthcheck {
-  const period = Number(labels?.[START_PERIOD_LABEL]);
+  const period = Number(labels?.[GIVEN_START_PERIOD_LABEL]);
   if (!Number.isInteger(period)) return check;
   const { StartPeriod, StartInterval, ...others } = check;
   return period > 0 ? { ...others, StartPeriod: period } : others;
@@ -227,7 +238,7 @@ function fromListed(listed: Listed): ObservedContainer {
     id: listed.Id,
     name: nameOf(listed),
     claim: claimOf(listed.Labels),
-    ...factsFromLabels(listed.Labels),
+    ...joinedAndCheckOf(listed.Labels),
     state: stateOf(listed.State),
     health: healthOf(listed.Status.match(/\((?:health: )?(starting|healthy|unhealthy)\)/)?.[1]),
     ports: listedPorts(listed),

@@ -3,7 +3,7 @@ import type { ObservedContainer } from '../../../../protocol/base/engine.ts';
 type Health = ObservedContainer['health'];
 
 /** Remembers how healthy containers were before shoal paused them. */
-export interface PauseTracker {
+export interface PrePauseHealth {
   begin(id: string, health: Health): void;
   end(id: string): void;
   forget(id: string): void;
@@ -16,7 +16,7 @@ export interface PauseTracker {
  * Docker reports a paused container as unhealthy, until the first check after the pause. The agent would replace its task, so the
  * health from before the pause counts until then.
  */
-export function createPauseTracker(): PauseTracker {
+export function trackPrePauseHealth(): PrePauseHealth {
   const known = new Map<string, { health: Health; endedAt: number }>();
   return {
     begin: (id, health) => void known.set(id, { health, endedAt: Number.POSITIVE_INFINITY }),

@@ -1,6 +1,6 @@
 import type { ContainerPlan, PortPlan } from '../../../../protocol/base/engine.ts';
 import { portHolderText } from '../../../base/system/port-holder.ts';
-import { CallFailed, type DockerApi } from './connection.ts';
+import { type DockerApi, DockerFailed } from './connection.ts';
 
 interface Listed {
   Names: string[];
@@ -14,15 +14,19 @@ const ASK_MS = 2_000;
  * Explains a start that failed because a port is in use. Docker hides the port number in a long line; this message
  * names the port first, then the container or program that uses it.
  */
-export async function explainPortTaken(connection: DockerApi, err: unknown, plan: ContainerPlan): Promise<unknown> {
-  if (!(err instanceof CallFailed)) return err;
+export async function explainPortTaken(
+  connection: DockerApi,
+  err: unknown,
+  plan: ContainerPlan,
+): Promise<unknown> {
+  if (!(err instanceof DockerFailed)) return err;
   if (!/port is already allocated|address already in use/i.test(err.message)) return err;
   const number = err.message.match(/:(\d+)(?::? (?:failed|bind)|\b)/)?.[1];
   const wanted = plan.ports.find(({ published }) => String(published) === number);
-  if (!wanted) return new CallFailed(`a published port is taken on this host (${err.message})`, err.status);
+  if (!wanted) return new DockerFailed(`a published port is taken on this host (${err.message})`, err.status);
   const { published, protocol } = wanted;
   const holder = (await findPortPublisher(connection, wanted)) ?? (await portHolderText(protocol, published));
-  return new CallFailed(`port ${published}/${protocol} is taken by ${holder}`, err.status);
+  return new DockerFailed(`port ${published}/${protocol} is taken by ${holder}`, err.status);
 }
 
 /**

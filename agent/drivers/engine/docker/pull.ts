@@ -1,10 +1,16 @@
 import { tryOr } from '../../../../protocol/base/failures/try-or.ts';
 import { oneLine, oneLineOf } from '../../../base/system/error-text.ts';
 import type { EngineTiming } from '../timing.ts';
-import { CallFailed, type DockerApi, getField, stringField } from './connection.ts';
+import { type DockerApi, DockerFailed, getField, stringField } from './connection.ts';
 import { repositoryAndTag } from './image.ts';
 import { askRegistry } from './registry.ts';
-import { isAccessDenied, findLogin, retryWithoutLogin, type LoginLookup, type StoredLogins } from './registry-login.ts';
+import {
+  findLogin,
+  isAccessDenied,
+  type LoginLookup,
+  retryWithoutLogin,
+  type StoredLogins,
+} from './registry-login.ts';
 
 /** The progress of an image's transfer to this host. */
 export interface ImageProgress {
@@ -67,9 +73,9 @@ export function createPuller(
       for await (const chunk of answer) if (progress.read(String(chunk))) moves += 1;
       progress.end();
     } catch (err) {
-      if (abort.signal.aborted) throw new CallFailed(await watch.gaveUp);
-      if (!(err instanceof CallFailed)) throw new CallFailed(`${CUT_OFF}: ${oneLineOf(err)}`);
-      throw isAccessDenied(err) ? new CallFailed(`${note}: ${err.message}`, err.status) : err;
+      if (abort.signal.aborted) throw new DockerFailed(await watch.gaveUp);
+      if (!(err instanceof DockerFailed)) throw new DockerFailed(`${CUT_OFF}: ${oneLineOf(err)}`);
+      throw isAccessDenied(err) ? new DockerFailed(`${note}: ${err.message}`, err.status) : err;
     } finally {
       watch.end();
     }
@@ -166,7 +172,7 @@ function progressReader(count: OnImageProgress = () => undefined): Progress {
   function isNews(line: string): boolean {
     const said = parsed(line);
     const error = stringField(getField(said, 'errorDetail'), 'message') ?? stringField(said, 'error');
-    if (error) throw new CallFailed(oneLine(error));
+    if (error) throw new DockerFailed(oneLine(error));
     const layer = stringField(said, 'id') ?? '';
     const state = `${stringField(said, 'status')} ${getField(getField(said, 'progressDetail'), 'current')}`;
     if (layers.get(layer) === state) return false;
@@ -182,7 +188,7 @@ function progressReader(count: OnImageProgress = () => undefined): Progress {
       return lines.filter(isNews).length > 0;
     },
     end() {
-      if (rest.trim() !== '') throw new CallFailed(CUT_OFF);
+      if (rest.trim() !== '') throw new DockerFailed(CUT_OFF);
     },
   };
 }

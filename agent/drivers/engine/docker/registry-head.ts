@@ -7,7 +7,7 @@ import { request as httpsRequest, type RequestOptions } from 'node:https';
 import { text as readText } from 'node:stream/consumers';
 import { familiarImage, imageRegistry } from '../../../../protocol/base/formats/image-name.ts';
 import type { ResolvedAddress } from '../../../base/system/resolve-hostname.ts';
-import { CallFailed, stringField } from './connection.ts';
+import { DockerFailed, stringField } from './connection.ts';
 import { repositoryAndTag } from './image.ts';
 import type { DockerAuthConfig } from './registry-login.ts';
 
@@ -36,7 +36,8 @@ const MANIFESTS = [
 ].join(', ');
 
 /** Returns the host and port that serve an image. */
-export const registryServerOf = (image: string): string => imageRegistry(familiarImage(image)) ?? 'registry-1.docker.io';
+export const registryServerOf = (image: string): string =>
+  imageRegistry(familiarImage(image)) ?? 'registry-1.docker.io';
 
 /** Returns the digest. Throws CallFailed with the registry's status if it refuses, and another error if it is not reached. */
 export async function fetchTagDigest(image: string, visit: RegistryOptions): Promise<string> {
@@ -66,8 +67,8 @@ const REFUSALS: Readonly<Record<number, string>> = {
   429: 'its registry answered 429, too many requests',
 };
 
-const refusal = ({ status }: Answer): CallFailed =>
-  new CallFailed(REFUSALS[status] ?? `its registry answered ${status}`, status);
+const refusal = ({ status }: Answer): DockerFailed =>
+  new DockerFailed(REFUSALS[status] ?? `its registry answered ${status}`, status);
 
 /** Answers a registry's challenge with the value of an Authorization header; null if there is none to give. */
 async function authorize(challenge: string, path: string, visit: RegistryOptions): Promise<string | null> {

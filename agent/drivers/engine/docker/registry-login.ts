@@ -7,7 +7,7 @@ import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { imageRegistry } from '../../../../protocol/base/formats/image-name.ts';
-import { oneLineOf, errorText } from '../../../base/system/error-text.ts';
+import { errorText, oneLineOf } from '../../../base/system/error-text.ts';
 import { getField, stringField } from './connection.ts';
 
 /** Login in the form that the engine expects. */
@@ -56,7 +56,10 @@ export async function findLogin(image: string, stored: StoredLogins = () => null
 }
 
 /** Tries a refused request once more without the login: with an expired login, registries refuse even public images. */
-export async function retryWithoutLogin<T>(search: LoginLookup, ask: (search: LoginLookup) => Promise<T>): Promise<T> {
+export async function retryWithoutLogin<T>(
+  search: LoginLookup,
+  ask: (search: LoginLookup) => Promise<T>,
+): Promise<T> {
   try {
     return await ask(search);
   } catch (refusal) {
@@ -71,7 +74,8 @@ async function ownLogin(image: string): Promise<LoginLookup> {
   let place = file;
   try {
     const config: unknown = JSON.parse(await readFile(file, 'utf8'));
-    const helper = stringField(getField(config, 'credHelpers'), registry) ?? stringField(config, 'credsStore');
+    const helper =
+      stringField(getField(config, 'credHelpers'), registry) ?? stringField(config, 'credsStore');
     if (helper) place = `docker-credential-${helper} (named in ${file})`;
     const login = helper ? await askHelper(helper, registry) : inFile(getField(config, 'auths'), registry);
     if (login) return { login, note: `with the login for ${registry} from ${place}` };

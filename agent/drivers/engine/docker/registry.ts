@@ -2,7 +2,7 @@
 
 import { familiarImage } from '../../../../protocol/base/formats/image-name.ts';
 import { oneLineOf } from '../../../base/system/error-text.ts';
-import { CallFailed, type DockerApi, getField, stringField } from './connection.ts';
+import { type DockerApi, DockerFailed, getField, stringField } from './connection.ts';
 import { isAccessDenied, type LoginLookup } from './registry-login.ts';
 
 export interface RegistryImage {
@@ -26,9 +26,9 @@ export async function askRegistry(
     const platforms = platformsIn(getField(description, 'Platforms'));
     if (digest) return { digest, description, ...(platforms.length > 0 && { platforms }) };
   } catch (err) {
-    throw isAccessDenied(err) ? new CallFailed(`${note}: ${oneLineOf(err)}`, 403) : err;
+    throw isAccessDenied(err) ? new DockerFailed(`${note}: ${oneLineOf(err)}`, 403) : err;
   }
-  throw new CallFailed(`the registry returned no digest for ${image}`, 404);
+  throw new DockerFailed(`the registry returned no digest for ${image}`, 404);
 }
 
 /** An index lists its attestations under the platform `unknown/unknown`. */

@@ -1,33 +1,37 @@
-import type { Confinement, ContainerPlan, ObservedContainer } from '../../../../protocol/base/engine.ts';
+import type {
+  ContainerPlan,
+  EngineConfinement,
+  ObservedContainer,
+} from '../../../../protocol/base/engine.ts';
 import { HOST_NAME_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { delay } from '../../../base/waiting.ts';
-import type { AttachedClient, AttachWaiters } from '../callers.ts';
 import type { BindMountLedger } from '../bind-mount-ledger.ts';
+import type { AttachedClient, AttachGate } from '../callers.ts';
 import {
-  invalidNameError,
+  type ContainerOwner,
+  containerLabels,
   foreignNameError,
+  invalidNameError,
   isContainerName,
   type Labels,
   NO_MESH_ERROR,
   otherClaimError,
-  type ContainerOwner,
-  containerLabels,
 } from '../owner.ts';
 import type { EngineTiming } from '../timing.ts';
 import { withAnonymousVolumes } from './anonymous.ts';
-import { withAttachOptions, startAttached } from './attach.ts';
+import { startAttached, withAttachOptions } from './attach.ts';
 import { explainLostChains } from './chains-gone.ts';
 import { dockerodeOptions } from './client.ts';
-import { bindSources, explainSnapError, createAsRemappedRoot, withSelinuxLabels } from './confinement.ts';
-import { CallFailed, type DockerApi, type DockerTarget, isStatus } from './connection.ts';
+import { bindSources, createAsRemappedRoot, explainSnapError, withSelinuxLabels } from './confinement.ts';
+import { type DockerApi, DockerFailed, type DockerTarget, isStatus } from './connection.ts';
 import { containerCreateBody } from './create.ts';
 import { assertMatchesPlan } from './fitting.ts';
 import { bindMountsLabel, identifyBindSources } from './folders.ts';
 import type { DockerFreezer } from './freezes.ts';
 import { type RedirectHostname, redirectNewerHostnames } from './host-names.ts';
 import { isImageReference } from './image.ts';
-import type { LogSizeLimiter } from './log-limit.ts';
-import type { ContainerLookup, DockerObserver } from './observe.ts';
+import type { DefaultLogLimit } from './log-limit.ts';
+import type { ContainerNameHolder, DockerObserver } from './observe.ts';
 import { explainPortTaken } from './port-taken.ts';
 import { removeContainer } from './stop.ts';
 import { assertOptionsSupported } from './too-old.ts';
@@ -36,15 +40,15 @@ import { ensureVolumes, explainMissingSource } from './volumes.ts';
 export interface StartContext {
   connection: DockerApi;
   target: DockerTarget;
-  callers: AttachWaiters;
+  callers: AttachGate;
   observer: DockerObserver;
   owner: ContainerOwner;
   timing: EngineTiming;
   freezes: DockerFreezer;
   book: BindMountLedger;
   leaveToMesh: RedirectHostname;
-  logLimit: LogSizeLimiter;
-  confinement(): Confinement;
+  logLimit: DefaultLogLimit;
+  confinement(): EngineConfinement;
 }
 
 /** How often, and at which interval, to look for a container that the engine may still be creating. */
@@ -94,7 +98,7 @@ async function startKept(
 ): Promise<ObservedContainer> {
   const { connection, observer, timing } = starter;
   const { id, claim } = await observer.ours(plan.name);
-  if (claim !== plan.claim) throw new CallFailed(`it belongs to another task (${claim})`);
+  if (claim !== plan.claim) throw new DockerFailed(`it belongs to another task (${claim})`);
   const { whole, mounted } = await prepare(starter, plan, labels);
   await assertMatchesPlan(connection, id, whole, timing.callMs);
   refuse(unwanted);
@@ -136,14 +140,14 @@ async function startNew(
 }
 
 function refuse(unwanted: () => boolean): void {
-  if (unwanted()) throw new CallFailed('the task was stopped before it had started');
+  if (unwanted()) throw new DockerFailed('the task was stopped before it had started');
 }
 
 function checkedLabels(owner: ContainerOwner, plan: ContainerPlan): Labels {
   const mesh = owner.mesh();
-  if (mesh === null) throw new CallFailed(NO_MESH_ERROR);
-  if (!isContainerName(plan.name)) throw new CallFailed(invalidNameError(plan.name));
-  if (!isImageReference(plan.image)) throw new CallFailed(`"${plan.image}" is not a valid image reference`);
+  if (mesh === null) throw new DockerFailed(NO_MESH_ERROR);
+  if (!isContainerName(plan.name)) throw new DockerFailed(invalidNameError(plan.name));
+  if (!isImageReference(plan.image)) throw new DockerFailed(`"${plan.image}" is not a valid image reference`);
   return containerLabels(owner, mesh, plan);
 }
 
@@ -151,10 +155,10 @@ function checkedLabels(owner: ContainerOwner, plan: ContainerPlan): Labels {
 async function clearName(starter: StartContext, plan: ContainerPlan): Promise<ObservedContainer | null> {
   const holder = await starter.observer.find(plan.name);
   if (holder.kind === 'absent') return null;
-  if (holder.kind === 'foreign') throw new CallFailed(foreignNameError(plan.name));
+  if (holder.kind === 'foreign') throw new DockerFailed(foreignNameError(plan.name));
   const { container } = holder;
   if (container.state === 'running') {
-    if (container.claim !== plan.claim) throw new CallFailed(otherClaimError(plan.name, container.claim));
+    if (container.claim !== plan.claim) throw new DockerFailed(otherClaimError(plan.name, container.claim));
     return container;
   }
   await removeContainer(starter.connection, container, starter.timing.removeMs);
@@ -176,7 +180,7 @@ async function create(starter: StartContext, plan: ContainerPlan, body: object):
     if (!isStatus(err, 409) && !isUnanswered(err))
       throw explainMissingSource(await explainSnapError(connection, err, bindSources(plan), timing.callMs));
     const holder = await appears(starter.observer, plan.name);
-    if (holder?.kind === 'foreign') throw new CallFailed(foreignNameError(plan.name), 409);
+    if (holder?.kind === 'foreign') throw new DockerFailed(foreignNameError(plan.name), 409);
     if (holder?.container.claim === plan.claim) return holder.container.id;
     throw err;
   }
@@ -197,7 +201,7 @@ async function startCreated(starter: StartContext, plan: ContainerPlan, id: stri
 }
 
 /** Without an HTTP status the answer was lost, and the engine may or may not have done the call. */
-const isUnanswered = (err: unknown): boolean => err instanceof CallFailed && err.status === 0;
+const isUnanswered = (err: unknown): boolean => err instanceof DockerFailed && err.status === 0;
 
 /**
  * Looks several times for a container with this name; null if there is none. While the engine creates a container, perhaps for an
@@ -206,7 +210,7 @@ const isUnanswered = (err: unknown): boolean => err instanceof CallFailed && err
 async function appears(
   observer: DockerObserver,
   name: string,
-): Promise<Exclude<ContainerLookup, { kind: 'absent' }> | null> {
+): Promise<Exclude<ContainerNameHolder, { kind: 'absent' }> | null> {
   for (let look = 0; look < LOOKS; look += 1) {
     if (look > 0) await delay(LOOK_PAUSE_MS);
     const found = await observer.find(name).catch(() => null);
@@ -218,5 +222,5 @@ async function appears(
 async function expectOurs(observer: DockerObserver, name: string, id: string): Promise<ObservedContainer> {
   const found = await observer.find(name);
   if (found.kind === 'ours' && found.container.id === id) return found.container;
-  throw new CallFailed(`container ${name} was removed by someone else while it was starting`);
+  throw new DockerFailed(`container ${name} was removed by someone else while it was starting`);
 }

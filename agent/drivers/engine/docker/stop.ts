@@ -2,7 +2,7 @@ import type { ObservedContainer } from '../../../../protocol/base/engine.ts';
 import type { StopOp } from '../operations.ts';
 import type { EngineTiming } from '../timing.ts';
 import { killCgroup } from './cgroup-freezer.ts';
-import { CallFailed, type DockerApi, nullIfMissing } from './connection.ts';
+import { type DockerApi, DockerFailed, nullIf404 } from './connection.ts';
 import type { DockerObserver } from './observe.ts';
 
 /**
@@ -29,7 +29,7 @@ export async function stopDockerContainer(
   await removeContainer(connection, container, timing.removeMs);
   const left = await observer.find(name);
   if (left.kind === 'ours' && left.container.id === container.id) {
-    throw new CallFailed(`container ${name} still exists after it was removed`);
+    throw new DockerFailed(`container ${name} still exists after it was removed`);
   }
 }
 
@@ -83,7 +83,7 @@ export async function removeContainer(
         .getContainer(id)
         .remove({ force: '1', v: borrowsData || unnamed.some(({ isKept }) => isKept) ? '0' : '1' }),
     )
-    .catch(nullIfMissing);
+    .catch(nullIf404);
   // Docker leaves a volume that was mounted by its name. It refuses the removal if the next container uses the volume.
   for (const { volume } of unnamed.filter(({ isKept }) => !isKept))
     await connection

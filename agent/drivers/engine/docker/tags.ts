@@ -9,11 +9,17 @@ import { oneLineOf } from '../../../base/system/error-text.ts';
 import { settledWithin } from '../../../base/waiting.ts';
 import type { TagAnswer } from '../contract.ts';
 import type { EngineTiming } from '../timing.ts';
-import { CallFailed, type DockerApi, getField, isStatus, stringField } from './connection.ts';
+import { type DockerApi, DockerFailed, getField, isStatus, stringField } from './connection.ts';
 import { askRegistry, type RegistryImage } from './registry.ts';
 import { fetchTagDigest, registryServerOf } from './registry-head.ts';
-import { findLogin, retryWithoutLogin, registryOf, type LoginLookup, type StoredLogins } from './registry-login.ts';
-import { type RegistryRouter, createRegistryRouter } from './registry-route.ts';
+import {
+  findLogin,
+  type LoginLookup,
+  registryOf,
+  retryWithoutLogin,
+  type StoredLogins,
+} from './registry-login.ts';
+import { createRegistryRouter, type RegistryRouter } from './registry-route.ts';
 
 /** Where this host's image of a tag came from. `untold`: unknown, as the containerd image store does not distinguish `pulled` from `local`. */
 type Origin = 'absent' | 'pulled' | 'local' | 'untold';
@@ -40,7 +46,7 @@ interface Lookup extends TagQuery {
   contact: 'none' | 'indirect' | 'connected' | 'answered';
   /** result of the HEAD request */
   digest?: string;
-  refusal?: CallFailed;
+  refusal?: DockerFailed;
 }
 
 const MAX_DESCRIBED = 500;
@@ -75,7 +81,7 @@ export function tagReader(
         ? { login: { ...login, serveraddress: registryOf(image) }, note: "with the client's login" }
         : findLogin(image, logins);
     try {
-      if (!isNeeded && mayBeLocal(origin) && isResting(reader, server)) throw new CallFailed(RESTING);
+      if (!isNeeded && mayBeLocal(origin) && isResting(reader, server)) throw new DockerFailed(RESTING);
       const asked = search().then((found) => retryWithoutLogin(found, (one) => ask(reader, lookup, one)));
       const found = await inTime(reader, lookup, asked);
       return found.digest === known ? { digest: known } : found;
@@ -114,7 +120,7 @@ async function inTime(reader: Reader, lookup: Lookup, asked: Promise<RegistryIma
   if (!isLong && lookup.contact !== 'answered' && !isResting(reader, lookup.server))
     rest(reader, lookup.server);
   const ms = isLong ? tagLongMs : shortMs;
-  throw lookup.refusal ?? new CallFailed(`its registry did not answer in ${ms / 1000} s`);
+  throw lookup.refusal ?? new DockerFailed(`its registry did not answer in ${ms / 1000} s`);
 }
 
 async function ask(reader: Reader, lookup: Lookup, search: LoginLookup): Promise<RegistryImage> {
@@ -156,7 +162,7 @@ async function tryHead(reader: Reader, lookup: Lookup, { login }: LoginLookup): 
       });
   };
   const ended = head().catch((error) => {
-    if (error instanceof CallFailed && error.status >= 400 && lookup.contact === 'answered')
+    if (error instanceof DockerFailed && error.status >= 400 && lookup.contact === 'answered')
       lookup.refusal = error;
   });
   await settledWithin(ended, timing.tagMs / 2);
@@ -171,7 +177,7 @@ async function askEngine(reader: Reader, lookup: Lookup, search: LoginLookup): P
   let isReached = lookup.contact === 'connected' || lookup.contact === 'answered';
   while (!isReached && ahead.has(server)) isReached = (await ahead.get(server)) === true;
   signal.throwIfAborted();
-  if (!isReached && !isNeeded && isResting(reader, server)) throw new CallFailed(RESTING);
+  if (!isReached && !isNeeded && isResting(reader, server)) throw new DockerFailed(RESTING);
   const since = performance.now();
   const asked = askRegistry(connection, image, timing.tagEndMs, search);
   if (isReached) return asked;

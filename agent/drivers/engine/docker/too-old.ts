@@ -1,6 +1,6 @@
 import type { ContainerPlan } from '../../../../protocol/base/engine.ts';
 import type { SpecMount } from '../../../../protocol/model/services/options/mounts.ts';
-import { CallFailed, type DockerApi, getField } from './connection.ts';
+import { type DockerApi, DockerFailed, getField } from './connection.ts';
 
 type HostConfig = Record<string, unknown>;
 
@@ -29,7 +29,7 @@ export async function assertOptionsSupported(
   if (used.length === 0) return;
   const minor = await readApiMinorVersion(connection, ms);
   const missing = used.find(({ since }) => minor < since);
-  if (missing) throw new CallFailed(missing.why);
+  if (missing) throw new DockerFailed(missing.why);
 }
 
 /** Returns 44 for API 1.44, and NaN if the engine reports no version. */

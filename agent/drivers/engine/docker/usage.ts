@@ -9,7 +9,10 @@ import type { DockerObserver } from './observe.ts';
 /** Timeout for one container's stats. A container that is exiting has no stats, and is left out. */
 const STATS_MS = 3_000;
 
-export async function dockerUsage(connection: DockerApi, observer: DockerObserver): Promise<ContainerUsage[]> {
+export async function dockerUsage(
+  connection: DockerApi,
+  observer: DockerObserver,
+): Promise<ContainerUsage[]> {
   const running = (await observer.list()).filter(({ state }) => state === 'running');
   const read = running.map(async ({ id, name }): Promise<ContainerUsage[]> => {
     const stats = await connection
@@ -44,7 +47,10 @@ export function usageFromStats(stats: unknown): Omit<ContainerUsage, 'container'
 }
 
 /** Reads the totals in Docker's stats. Null if the container has ended, since its stats are all 0. */
-export function countersFromStats(stats: unknown, { startedMs, hasOwnNetwork }: MainProcess): ContainerCounters | null {
+export function countersFromStats(
+  stats: unknown,
+  { startedMs, hasOwnNetwork }: MainProcess,
+): ContainerCounters | null {
   const cpuNs = amount(stats, 'cpu_stats', 'cpu_usage', 'total_usage');
   if (cpuNs === 0) return null;
   const devices = Object.values(Object(hasOwnNetwork && getField(stats, 'networks'))).map((device) => ({

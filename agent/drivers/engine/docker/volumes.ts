@@ -10,16 +10,16 @@ import { isVolumeName } from '../../../../protocol/rows/records/volume.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
 import { folderBytes } from '../../../base/system/folder-size.ts';
 import { isResponsive } from '../../../base/system/mounts.ts';
-import { type StoredVolume, VolumeInUse } from '../contract.ts';
 import type { BindMountLedger } from '../bind-mount-ledger.ts';
+import { type StoredVolume, VolumeInUse } from '../contract.ts';
 import { emptyFolderFlag, ensureFolder, isPathMissing, listFolderVolumes } from '../folders.ts';
 import { missingPathError, missingVolumeError } from '../missing-volume.ts';
-import { isOurContainer, type Labels, type ContainerOwner } from '../owner.ts';
-import { recoverFolderSwap, prepareTaskFolder } from '../replace-folder.ts';
+import { type ContainerOwner, isOurContainer, type Labels } from '../owner.ts';
+import { prepareVolumeFolder, recoverFolderSwap } from '../replace-folder.ts';
 import type { EngineTiming } from '../timing.ts';
-import { listAnonymousVolumes, borrowsKeptVolume, type InspectedMounts } from './anonymous.ts';
+import { borrowsKeptVolume, type InspectedMounts, listAnonymousVolumes } from './anonymous.ts';
 import { dockerodeOptions } from './client.ts';
-import { CallFailed, type DockerApi, getField, isStatus, nullIfMissing } from './connection.ts';
+import { type DockerApi, DockerFailed, getField, isStatus, nullIf404 } from './connection.ts';
 import { removeContainer } from './stop.ts';
 
 /**
@@ -37,16 +37,16 @@ export async function ensureVolumes(
   for (const { name, mayCreate, labels: given, made } of volumes) {
     if (isBindPath(name)) {
       ensureFolder(name, mayCreate);
-      prepareTaskFolder(name);
+      prepareVolumeFolder(name);
       continue;
     }
     const device = bindDeviceOf(made);
-    if (device !== undefined && isPathMissing(device)) throw new CallFailed(missingPathError(device));
+    if (device !== undefined && isPathMissing(device)) throw new DockerFailed(missingPathError(device));
     const found = await inspect(connection, name, ms);
     if (found && device !== undefined) mountpoints.set(device, found.Mountpoint);
-    if (found) prepareTaskFolder(found.Mountpoint);
+    if (found) prepareVolumeFolder(found.Mountpoint);
     else if (mayCreate) await create(connection, { name, made, labels: { ...given, ...owned } }, ms);
-    else throw new CallFailed(missingVolumeError(name));
+    else throw new DockerFailed(missingVolumeError(name));
   }
   return mountpoints;
 }
@@ -61,7 +61,7 @@ interface Inspected {
 const inspect = (connection: DockerApi, name: string, ms: number): Promise<Inspected | null> =>
   connection
     .call<Inspected>(`inspect volume ${name}`, ms, (docker) => docker.getVolume(name).inspect())
-    .catch(nullIfMissing);
+    .catch(nullIf404);
 
 interface NewVolume extends Pick<VolumePlan, 'name' | 'made'> {
   labels: Record<string, string | undefined>;
@@ -83,7 +83,10 @@ async function againstPrune(
   ms: number,
 ): Promise<Pick<VolumePlan, 'made'>> {
   if (!isSetAsideName(name)) return {};
-  const root = getField(await connection.call('return its system info', ms, { path: '/info' }), 'DockerRootDir');
+  const root = getField(
+    await connection.call('return its system info', ms, { path: '/info' }),
+    'DockerRootDir',
+  );
   return {
     made: { driver: 'local', options: { type: 'none', o: 'bind', device: `${root}/volumes/${name}/_data` } },
   };
@@ -113,18 +116,19 @@ export async function dockerVolumeFolder(
     (await inspect(connection, name, ms)) ??
     (await create(connection, { name, labels, ...(await againstPrune(connection, name, ms)) }, ms));
   if (!isPlain(found))
-    throw new CallFailed(
+    throw new DockerFailed(
       `volume ${name} has a driver or options of its own: copy its files directly from where they are stored`,
     );
   recoverFolderSwap(found.Mountpoint);
   if (existsSync(found.Mountpoint)) return found.Mountpoint;
-  throw new CallFailed(`the agent cannot see ${found.Mountpoint}, which has the files of ${name}`);
+  throw new DockerFailed(`the agent cannot see ${found.Mountpoint}, which has the files of ${name}`);
 }
 
 /** Turns Docker's error about a missing bind mount source into a short message that names the path. */
 export function explainMissingSource(err: unknown): unknown {
-  const path = err instanceof CallFailed && /bind source path does not exist: (\S.*)$/.exec(err.message)?.[1];
-  return path ? new CallFailed(missingPathError(path), err.status) : err;
+  const path =
+    err instanceof DockerFailed && /bind source path does not exist: (\S.*)$/.exec(err.message)?.[1];
+  return path ? new DockerFailed(missingPathError(path), err.status) : err;
 }
 
 /** The fields that are read from Docker's lists of volumes. */
@@ -190,7 +194,10 @@ function contentOf(volume: Inspected): Pick<StoredVolume, 'isEmpty' | 'device'> 
 const sizeIn = (usage: Listed['UsageData']): number | null => (usage && usage.Size >= 0 ? usage.Size : null);
 
 /** Removes a volume. The folder of a bind mount stays, as shoal cannot know what else it contains. */
-export async function removeDockerVolume({ connection, owner, timing, book }: Parts, name: string): Promise<void> {
+export async function removeDockerVolume(
+  { connection, owner, timing, book }: Parts,
+  name: string,
+): Promise<void> {
   if (isBindPath(name)) return book.forget(name);
   const ms = timing.removeMs;
   const device = (await inspect(connection, name, ms))?.Options?.['device'];
@@ -219,7 +226,12 @@ interface User {
  * Removes the ended containers that shoal keeps for their logs, since Docker deletes no volume that a container mounts. Removes none
  * if another container keeps the volume anyway.
  */
-async function removeEnded(connection: DockerApi, owner: ContainerOwner, volume: string, ms: number): Promise<void> {
+async function removeEnded(
+  connection: DockerApi,
+  owner: ContainerOwner,
+  volume: string,
+  ms: number,
+): Promise<void> {
   const query = { all: true, filters: JSON.stringify({ volume: [volume] }) };
   const users = await connection.call<User[]>('list containers', ms, (docker) =>
     docker.listContainers(query),
@@ -227,7 +239,7 @@ async function removeEnded(connection: DockerApi, owner: ContainerOwner, volume:
   const nameOf = ({ Id, Names }: User): string => Names[0]?.slice(1) ?? Id;
   const foreign = users.find(({ Labels }) => !isOurContainer(owner, Labels ?? {}));
   if (foreign)
-    throw new CallFailed(
+    throw new DockerFailed(
       `container ${nameOf(foreign)}, which shoal did not start, mounts ${volume}: remove it with \`docker rm\` first`,
     );
   const busy = users.find(({ State }) => State !== 'exited' && State !== 'dead');
@@ -236,7 +248,7 @@ async function removeEnded(connection: DockerApi, owner: ContainerOwner, volume:
     // The container's other anonymous volumes must outlive it.
     const found = await connection
       .call<InspectedMounts>('show a container', ms, (docker) => docker.getContainer(user.Id).inspect())
-      .catch(nullIfMissing);
+      .catch(nullIf404);
     // The agent removes the containers of a removed service at the same time.
     if (!found) continue;
     const anonymous = await listAnonymousVolumes({ connection, owner, callMs: ms }, found);

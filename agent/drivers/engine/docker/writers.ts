@@ -3,7 +3,7 @@
 import type { ContainerPlan, VolumeWriter } from '../../../../protocol/base/engine.ts';
 import { isImageId } from '../../../../protocol/base/formats/image-name.ts';
 import { CLAIM_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import { whyBlockedByWriter, volumeWriterFromLabels } from '../../../../protocol/model/volumes/writers.ts';
+import { volumeWriterFromLabels, whyBlockedByWriter } from '../../../../protocol/model/volumes/writers.ts';
 import { volumesWrittenByPlan } from '../../../../protocol/model/volumes/written.ts';
 import { StartBlocked } from '../contract.ts';
 import type { Labels } from '../owner.ts';

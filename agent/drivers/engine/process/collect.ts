@@ -1,7 +1,7 @@
 import { type FSWatcher, fstatSync, ftruncateSync, readFileSync, watch } from 'node:fs';
 import { type FileHandle, open, rename, stat, writeFile } from 'node:fs/promises';
 import { basename } from 'node:path';
-import { type LineSplitter, lineSplitter, type LinePiece } from '../lines.ts';
+import { type LinePiece, type LineSplitter, lineSplitter } from '../lines.ts';
 import { processFilePaths } from './state.ts';
 
 type StreamName = 'stdout' | 'stderr';

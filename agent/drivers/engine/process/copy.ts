@@ -1,6 +1,6 @@
 import { lstat, readlink } from 'node:fs/promises';
 import { basename, dirname, resolve } from 'node:path';
-import type { FileInfo } from '../../../../protocol/base/contract/api.ts';
+import type { ContainerPathStat } from '../../../../protocol/base/contract/api.ts';
 import { type CopyOptions, fileInfoSession } from '../copy.ts';
 import type { ExecSession } from '../exec.ts';
 import { processExec } from './exec.ts';
@@ -19,7 +19,7 @@ export async function processCopy(
   return processExec(container, { command, env: [], tty: false, input: action === 'write' });
 }
 
-async function look(path: string): Promise<FileInfo | null> {
+async function look(path: string): Promise<ContainerPathStat | null> {
   const found = await lstat(path).catch(() => null);
   if (!found) return null;
   const target = found.isSymbolicLink() ? resolve(dirname(path), await readlink(path)) : null;

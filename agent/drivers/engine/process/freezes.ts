@@ -12,7 +12,7 @@ import {
 import { signalGroup } from './group.ts';
 import { endProcess, type ProcessTable } from './host.ts';
 import type { SupervisedProcess } from './supervise.ts';
-import { processVolumePath, mountEnvVariables, ensureVolumeFolder } from './volumes.ts';
+import { ensureVolumeFolder, mountEnvVariables, processVolumePath } from './volumes.ts';
 
 export interface ProcessFreezer {
   freeze(volume: string, means?: FreezeMethod): Promise<VolumeFreeze>;

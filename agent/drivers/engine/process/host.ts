@@ -3,19 +3,19 @@ import { join } from 'node:path';
 import type { ContainerPlan, ObservedContainer } from '../../../../protocol/base/engine.ts';
 import { HOST_ID_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { settledWithin } from '../../../base/waiting.ts';
-import type { AttachedClient, AttachWaiters } from '../callers.ts';
+import type { AttachedClient, AttachGate } from '../callers.ts';
 import type { StopOp } from '../operations.ts';
 import {
-  invalidNameError,
+  type ContainerOwner,
   claimOf,
+  containerLabels,
   foreignNameError,
+  invalidNameError,
   isContainerName,
   isOurContainer,
   type Labels,
   NO_MESH_ERROR,
   otherClaimError,
-  type ContainerOwner,
-  containerLabels,
 } from '../owner.ts';
 import type { EngineTiming } from '../timing.ts';
 import { attachToProcess } from './attach.ts';
@@ -23,7 +23,7 @@ import { NO_TTY_ERROR } from './exec.ts';
 import { isProcessAlive, killOrphanedGroup, signalGroup, signalNumber } from './group.ts';
 import { launchProcess } from './launch.ts';
 import type { PortAllocator } from './ports.ts';
-import { listProcessFolders, readProcessStatus, readProcessRecord, type ProcessRecord } from './state.ts';
+import { listProcessFolders, type ProcessRecord, readProcessRecord, readProcessStatus } from './state.ts';
 import { type SupervisedProcess, superviseProcess } from './supervise.ts';
 import { ensureProcessVolumes, mountEnvVariables } from './volumes.ts';
 
@@ -35,7 +35,7 @@ export interface ProcessTable {
   timing: EngineTiming;
   containers: Map<string, SupervisedProcess>;
   ports: PortAllocator;
-  callers: AttachWaiters;
+  callers: AttachGate;
   /** called when the state or health of a container has changed */
   changed(name: string): void;
 }
@@ -56,7 +56,12 @@ export function adoptProcesses(host: ProcessTable): void {
   }
 }
 
-function watch(host: ProcessTable, folder: string, stored: ProcessRecord, child: Parameters<typeof superviseProcess>[2]) {
+function watch(
+  host: ProcessTable,
+  folder: string,
+  stored: ProcessRecord,
+  child: Parameters<typeof superviseProcess>[2],
+) {
   const changed = () => {
     if (stored.exitCode !== undefined) host.ports.release(stored.ports);
     host.changed(stored.name);
@@ -152,7 +157,10 @@ export async function stopProcess(host: ProcessTable, { name, claim, graceMs, ke
  * Sends the stop signal to the whole process group, and SIGKILL after the grace period. Throws if the process still
  * lives.
  */
-export async function endProcess({ stored, ended, check }: SupervisedProcess, graceMs: number): Promise<void> {
+export async function endProcess(
+  { stored, ended, check }: SupervisedProcess,
+  graceMs: number,
+): Promise<void> {
   const { pid, name } = stored;
   if (pid === undefined) return;
   signalGroup(pid, signalNumber(stored.stopSignal));

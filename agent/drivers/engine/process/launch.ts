@@ -5,8 +5,14 @@ import type { ContainerPlan, PortPlan } from '../../../../protocol/base/engine.t
 import type { Labels } from '../owner.ts';
 import { openStdioPipes, type StdioPipes } from './attach.ts';
 import { healthcheckCommand } from './health.ts';
-import { resolveCommand, processEnvironment, parseUidGid, spawnContainer } from './spawn.ts';
-import { processFilePaths, createProcessFolder, readProcessRecord, type ProcessRecord, writeProcessRecord } from './state.ts';
+import { parseUidGid, processEnvironment, resolveCommand, spawnContainer } from './spawn.ts';
+import {
+  createProcessFolder,
+  type ProcessRecord,
+  processFilePaths,
+  readProcessRecord,
+  writeProcessRecord,
+} from './state.ts';
 
 /** Creates the container's folder and starts its process. If it fails, it throws one line and leaves nothing behind. */
 export async function launchProcess(

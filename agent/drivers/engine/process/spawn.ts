@@ -4,7 +4,7 @@ import { delimiter, isAbsolute, resolve } from 'node:path';
 import type { ContainerPlan, PortPlan } from '../../../../protocol/base/engine.ts';
 import { RESET_OOM_SCORE_SH } from '../../../base/system/oom.ts';
 import type { StdioPipes } from './attach.ts';
-import { processFilePaths, type ProcessRecord } from './state.ts';
+import { type ProcessRecord, processFilePaths } from './state.ts';
 
 /**
  * Wrapper script around the command. The shell writes its pid and then the exit code to a file, so that both
@@ -42,7 +42,11 @@ export function processEnvironment(plan: ContainerPlan, ports: PortPlan[]): Reco
 }
 
 /** The command and its arguments, with the full path of the program. Throws one line if there is no command. */
-export function resolveCommand(plan: ContainerPlan, env: Record<string, string>, workingDir: string): string[] {
+export function resolveCommand(
+  plan: ContainerPlan,
+  env: Record<string, string>,
+  workingDir: string,
+): string[] {
   const [program, ...rest] = [...(plan.command ?? []), ...(plan.args ?? [])];
   if (program === undefined) {
     throw new Error(

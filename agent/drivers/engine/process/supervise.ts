@@ -1,13 +1,13 @@
 import type { ChildProcess } from 'node:child_process';
 import type { ObservedContainer } from '../../../../protocol/base/engine.ts';
-import { LOG_TAIL_LINES, lastLineOf } from '../last-words.ts';
-import { claimOf, factsFromLabels } from '../owner.ts';
+import { LAST_LINE_LOOKBACK, lastLineOf } from '../last-words.ts';
+import { claimOf, joinedAndCheckOf } from '../owner.ts';
 import type { EngineTiming } from '../timing.ts';
-import { type OutputCollector, collectOutput } from './collect.ts';
+import { collectOutput, type OutputCollector } from './collect.ts';
 import { isProcessAlive, killOrphanedGroup, signalExitCode } from './group.ts';
 import { superviseHealth } from './health.ts';
 import { processLogs } from './logs.ts';
-import { readProcessStatus, type ProcessRecord, writeProcessRecord } from './state.ts';
+import { type ProcessRecord, readProcessStatus, writeProcessRecord } from './state.ts';
 
 /**
  * Exit code for a process that recorded no exit code. Only SIGKILL or a crash or shutdown of the machine can cause
@@ -94,7 +94,7 @@ export function superviseProcess(
   }
 
   async function readLastLine(): Promise<string | undefined> {
-    const options = { follow: false, tail: LOG_TAIL_LINES, signal: new AbortController().signal };
+    const options = { follow: false, tail: LAST_LINE_LOOKBACK, signal: new AbortController().signal };
     try {
       await output.finish();
       return await lastLineOf(processLogs(folder, output, options));
@@ -129,7 +129,7 @@ function observed(stored: ProcessRecord): ObservedContainer {
   const { instance, name, labels, health, probe, ports, stopGraceMs, pid, exitCode, endedMs = 0 } = stored;
   const grace = stopGraceMs === undefined ? {} : { stopGraceMs };
   const said = probe === undefined ? {} : { probe };
-  const own = { claim: claimOf(labels), ...factsFromLabels(labels) };
+  const own = { claim: claimOf(labels), ...joinedAndCheckOf(labels) };
   const container = { id: instance, name, ...own, health, ports, ...grace, ...said };
   if (exitCode !== undefined)
     return { ...container, state: 'exited', exitCode, oomKilled: false, endedAt: endedMs };

@@ -1,10 +1,9 @@
 /** Measures the load of containers. A container is its process group, and /proc is read twice. */
-import { readdir } from 'node:fs/promises';
+import { readdir, readFile } from 'node:fs/promises';
 import { delay } from '../../../base/waiting.ts';
 import type { ContainerUsage } from '../contract.ts';
 import { type ContainerCounters, readKernelFile } from '../counters.ts';
 import type { ProcessTable } from './host.ts';
-import { readFile } from 'node:fs/promises';
 
 const WINDOW_MS = 500;
 /** One tick of /proc/PID/stat, on every Linux that Node runs on. */

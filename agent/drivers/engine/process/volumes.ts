@@ -5,13 +5,13 @@ import type { ContainerPlan } from '../../../../protocol/base/engine.ts';
 import { isBindPath } from '../../../../protocol/base/formats/folder.ts';
 import {
   isAnonymousMount,
-  type SpecMount,
   mountsOfPlan,
+  type SpecMount,
 } from '../../../../protocol/model/services/options/mounts.ts';
 import type { StoredVolume } from '../contract.ts';
 import { emptyFolderFlag, ensureFolder, isPathMissing } from '../folders.ts';
 import { missingPathError } from '../missing-volume.ts';
-import { prepareTaskFolder } from '../replace-folder.ts';
+import { prepareVolumeFolder } from '../replace-folder.ts';
 
 /** Returns the folder of a volume. `.volumes` cannot clash with a container's folder, since no container's name begins with a dot. */
 export const processVolumePath = (root: string, name: string): string =>
@@ -21,7 +21,7 @@ export const processVolumePath = (root: string, name: string): string =>
 export function ensureProcessVolumes(root: string, plan: ContainerPlan): void {
   for (const { name, mayCreate, made } of plan.volumes ?? []) {
     if (made) throw new Error(`volume ${name} has a driver or options, which only Docker supports`);
-    prepareTaskFolder(processVolumePath(root, name));
+    prepareVolumeFolder(processVolumePath(root, name));
     ensureFolder(processVolumePath(root, name), mayCreate, name);
   }
   for (const mount of mountsOfPlan(plan)) {
@@ -45,7 +45,10 @@ export const mountEnvVariables = (root: string, plan: ContainerPlan): string[] =
   );
 
 const sourceOf = (root: string, mount: Exclude<SpecMount, { Type: 'tmpfs' }>): string =>
-  join(processVolumePath(root, mount.Source), (mount.Type === 'volume' && mount.VolumeOptions?.Subpath) || '');
+  join(
+    processVolumePath(root, mount.Source),
+    (mount.Type === 'volume' && mount.VolumeOptions?.Subpath) || '',
+  );
 
 const variableOf = (target: string): string =>
   `MOUNT_${target.replace(/^\W+|\W+$/g, '').replace(/\W+/g, '_')}`.toUpperCase();

@@ -2,9 +2,9 @@
 import { Agent } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
 import acme from 'acme-client';
-import type { DomainSettings } from '../../../../protocol/base/contract/domains.ts';
+import type { IngressSettings } from '../../../../protocol/base/contract/domains.ts';
 import type { AcmeOrder } from '../../../../protocol/network/domains/documents.ts';
-import { classifyAcmeError, AcmeRefusal } from './problem.ts';
+import { AcmeRefusal, classifyAcmeError } from './problem.ts';
 
 const ANSWER_MS = 30_000;
 const POLL_MS = 1_000;
@@ -22,7 +22,7 @@ acme.axios.interceptors.response.use(null, (error) => {
 
 export interface AcmeOrderRequest {
   name: string;
-  settings: DomainSettings;
+  settings: IngressSettings;
   accountKey: string;
   /** `hasZone`: an earlier try may have left a TXT record */
   challenge: 'http-01' | 'dns-01';
@@ -88,7 +88,11 @@ async function logIn({
   return client;
 }
 
-async function placeOrder(client: acme.Client, name: string, { check, onOrdered }: AcmeHooks): Promise<string> {
+async function placeOrder(
+  client: acme.Client,
+  name: string,
+  { check, onOrdered }: AcmeHooks,
+): Promise<string> {
   await check();
   const { url } = await client.createOrder({ identifiers: [{ type: 'dns', value: name }] });
   await onOrdered(url);

@@ -1,5 +1,6 @@
 /** Orders the certificates that the core finds due on this host, one at a time. Each step is stored first, so any host can go on (rule E6). */
 
+import { createPublicKey, generateKeyPairSync, hash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CommandResult, WriteAcks } from '../../../../protocol/base/effect.ts';
 import { DEFAULT_PROXY_IMAGE } from '../../../../protocol/base/formats/domains.ts';
@@ -8,43 +9,48 @@ import type { State } from '../../../../protocol/base/state.ts';
 import { isExposedToRemoved } from '../../../../protocol/model/objects/exposed.ts';
 import { MAX_ACME_FAULT_LENGTH } from '../../../../protocol/model/objects/types/order.ts';
 import {
-  servesDomain,
   isBase64Url,
   mayValidateChallenge,
   openChallenge,
+  servesDomain,
 } from '../../../../protocol/network/domains/challenges.ts';
 import {
-  domainSettingsCommand,
-  SINGLETON_NAME,
   type AcmeOrder,
-  readDocument,
-  domainSettings,
+  DOMAIN_SINGLETON_NAME,
   documentCommand,
+  domainSettings,
+  domainSettingsCommand,
+  readDocument,
 } from '../../../../protocol/network/domains/documents.ts';
 import {
-  nextAcmeRequestAt,
+  acmeHostFor,
+  acmeOrderOf,
   dueCertificateNames,
   mayPinProxyImage,
   mayReplaceAcmeAccount,
-  acmeHostFor,
-  acmeOrderOf,
+  nextAcmeRequestAt,
   obsoleteAcmeDocuments,
 } from '../../../../protocol/network/domains/orders.ts';
 import { wildcardOver } from '../../../../protocol/network/domains/zones/records.ts';
 import { unsealedZoneOf } from '../../../../protocol/network/domains/zones/zone.ts';
 import { describeOrderFault } from '../../../../protocol/views/queries/domains.ts';
-import { oneLine, oneLineOf, errorText } from '../../../base/system/error-text.ts';
+import { errorText, oneLine, oneLineOf } from '../../../base/system/error-text.ts';
 import type { Log } from '../../../base/system/log.ts';
 import { everySeconds } from '../../../base/system/periodic.ts';
-import { type HostAnswer, answeredOnly } from '../../../between/calls/ask-hosts.ts';
+import { answeredOnly, type HostAnswer } from '../../../between/calls/ask-hosts.ts';
 import type { Loop } from '../../../loop/loop.ts';
 import { readCertificate } from '../certificate.ts';
 import type { ProxyStatus } from '../proxy/proxy.ts';
-import { challengeRecord, propagationMs, publishTxtRecord, removeTxtRecord, chooseChallenge } from '../zones/proof.ts';
+import {
+  challengeRecord,
+  chooseChallenge,
+  propagationMs,
+  publishTxtRecord,
+  removeTxtRecord,
+} from '../zones/proof.ts';
 import type { AcmeHooks } from './authority.ts';
 import { AcmeRateLimit, AcmeRefusal } from './problem.ts';
 import type { obtainInThread } from './thread.ts';
-import { createPublicKey, generateKeyPairSync, hash } from 'node:crypto';
 
 const LOOK_MS = 500;
 /** Pause after this host could not store a step, as with a wrong clock. */
@@ -142,12 +148,15 @@ async function storeSafely(orderer: CertificateOrderer, write: (at: number) => C
 /** Returns the key of the mesh's account, which is made with the first order, and again if a removed host has it. */
 async function accountKeyOf(orderer: CertificateOrderer): Promise<string> {
   const { read } = orderer.loop;
-  const held = read((state) => (isExposedToRemoved(state, 'account', SINGLETON_NAME) ? null : readDocument(state, 'account')));
+  const held = read((state) =>
+    isExposedToRemoved(state, 'account', DOMAIN_SINGLETON_NAME) ? null : readDocument(state, 'account'),
+  );
   const key = held?.key ?? newAcmeKey();
-  if (!held) await storeSafely(orderer, (at) => documentCommand('account', SINGLETON_NAME, { key, at }));
+  if (!held)
+    await storeSafely(orderer, (at) => documentCommand('account', DOMAIN_SINGLETON_NAME, { key, at }));
   const thumbprint = thumbprintOf(key);
   if (read((state) => readDocument(state, 'challenge'))?.thumbprint !== thumbprint)
-    await carryOut(orderer, documentCommand('challenge', SINGLETON_NAME, { thumbprint }));
+    await carryOut(orderer, documentCommand('challenge', DOMAIN_SINGLETON_NAME, { thumbprint }));
   return key;
 }
 
@@ -245,7 +254,10 @@ async function orderFor(orderer: CertificateOrderer, name: string): Promise<void
   const way = best === 'wildcard' ? 'http' : best;
   const isServed = (reports: HostAnswer<ProxyStatus>[]) =>
     answeredOnly(reports).some(({ answer }) => servesDomain(answer, name));
-  if (way === 'http' && !((await waitForProxies(orderer, isServed)) && loop.read(dueCertificateNames).includes(name)))
+  if (
+    way === 'http' &&
+    !((await waitForProxies(orderer, isServed)) && loop.read(dueCertificateNames).includes(name))
+  )
     return;
   const settings = loop.read(domainSettings);
   const held = (): AcmeOrder | null =>

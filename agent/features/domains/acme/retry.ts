@@ -4,8 +4,12 @@ import type { Failure } from '../../../../protocol/base/contract/errors.ts';
 import { failure } from '../../../../protocol/base/failures/errors.ts';
 import { ACME_DIRECTORIES } from '../../../../protocol/base/formats/domains.ts';
 import type { State } from '../../../../protocol/base/state.ts';
-import { certificateOf, type AcmeOrder, domainSettings } from '../../../../protocol/network/domains/documents.ts';
-import { usesAcme, certificateName } from '../../../../protocol/network/domains/orders.ts';
+import {
+  type AcmeOrder,
+  certificateOf,
+  domainSettings,
+} from '../../../../protocol/network/domains/documents.ts';
+import { certificateName, usesAcme } from '../../../../protocol/network/domains/orders.ts';
 import { domainsOf } from '../../../../protocol/network/domains/routes.ts';
 import { describeOrderFault, utcMinuteText } from '../../../../protocol/views/queries/domains.ts';
 import { nextCertificateOrder } from './orderer.ts';

@@ -1,7 +1,7 @@
 /** Runs one order in its own thread. The ACME library takes over 10 MB, which are freed when the thread ends. */
 import { on } from 'node:events';
 import { Worker } from 'node:worker_threads';
-import type { AcmeOrderRequest, AcmeHooks } from './authority.ts';
+import type { AcmeHooks, AcmeOrderRequest } from './authority.ts';
 import { AcmeRateLimit, AcmeRefusal } from './problem.ts';
 
 /** The thread waits for an answer to each of the first four kinds. Any other kind is the thread's last message. */

@@ -19,7 +19,8 @@ void obtainCertificate(workerData, {
   (chain) => tell({ kind: 'issued', chain }),
   (error: unknown) => {
     if (error instanceof AcmeRefusal) return tell({ kind: 'refused', text: error.message });
-    if (error instanceof AcmeRateLimit) return tell({ kind: 'limited', text: error.message, until: error.until });
+    if (error instanceof AcmeRateLimit)
+      return tell({ kind: 'limited', text: error.message, until: error.until });
     throw error;
   },
 );

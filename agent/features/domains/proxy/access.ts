@@ -1,11 +1,11 @@
 /** Translates an access rule into Caddy's handlers, so that it holds while the agent is away (rule E19). */
 
-import { type AccessRule, ruleScopePattern, PATH_SEGMENT } from '../../../../protocol/base/formats/access.ts';
+import { type AccessRule, PATH_SEGMENT, ruleScopePattern } from '../../../../protocol/base/formats/access.ts';
 import type { AppliedAccessRule } from '../../../../protocol/network/domains/access/sites.ts';
-import type { ProxyRule } from '../../../../protocol/network/domains/proxy.ts';
+import type { ProxyAccessRule } from '../../../../protocol/network/domains/proxy.ts';
 import { authHostHeader } from '../../../../protocol/network/domains/visits.ts';
 import { staticResponse } from './answers.ts';
-import { type CaddyContext, proxyTo, SET_SECOND_HANDLER } from './upstream.ts';
+import { type CaddyContext, CLOCK_DIGIT_HANDLER, proxyTo } from './upstream.ts';
 
 const CLOSED = { handle: [staticResponse(503, 'This host cannot apply the access rule for this domain.\n')] };
 
@@ -73,7 +73,7 @@ function openPaths(paths: string[]): object {
   return { vars_regexp: { '{http.request.uri}': { pattern: `^(?:${patterns.join('|')})(?:\\?|$)` } } };
 }
 
-function passwords({ users }: ProxyRule): object[] {
+function passwords({ users }: ProxyAccessRule): object[] {
   const accounts = users.map(({ name, hash }) => ({ username: name, password: hash }));
   // Without the cache each request would cost a bcrypt.
   const http_basic = { accounts, hash: { algorithm: 'bcrypt' }, hash_cache: {} };
@@ -85,7 +85,7 @@ function passwords({ users }: ProxyRule): object[] {
       ];
 }
 
-function asking({ ask, asked, headers: names }: ProxyRule, setting: CaddyContext): object[] {
+function asking({ ask, asked, headers: names }: ProxyAccessRule, setting: CaddyContext): object[] {
   if (!ask || !asked) return [];
   // Caddy 2.6 would set a header that the answer lacks to the placeholder's own text, while a variable stays empty.
   const copies = names.flatMap((name) => {
@@ -108,7 +108,7 @@ function asking({ ask, asked, headers: names }: ProxyRule, setting: CaddyContext
     { match: { status_code: [2] }, routes: [{ handle: [{ handler: 'vars' }] }, ...copies] },
   ];
   return [
-    SET_SECOND_HANDLER,
+    CLOCK_DIGIT_HANDLER,
     {
       ...proxyTo(asked, setting, { headers }),
       rewrite: { method: 'GET', uri: `${ask.path || '/'}?` },

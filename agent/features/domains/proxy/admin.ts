@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { askHttp } from '../request.ts';
-import { LOG_SAMPLING, logTimeKey } from './sampling.ts';
+import { LOG_SAMPLING, timestampFieldName } from './sampling.ts';
 
 /** Where the folder with the admin socket is mounted in Caddy's container. */
 export const CADDY_MOUNT = '/shoal';
@@ -40,7 +40,7 @@ const requestLog = (id: string): object => ({
   },
   encoder: {
     format: 'filter',
-    wrap: { format: 'json', time_key: logTimeKey(id), level_key: '', name_key: '', message_key: '' },
+    wrap: { format: 'json', time_key: timestampFieldName(id), level_key: '', name_key: '', message_key: '' },
     fields: {
       ...Object.fromEntries(
         ['request', 'resp_headers', 'user_id', 'bytes_read'].map((key) => [key, { filter: 'delete' }]),

@@ -7,7 +7,7 @@ export const staticResponse = (status_code: number | string, body: string, heade
   body,
 });
 
-export const UNAVAILABLE = staticResponse(
+export const UNAVAILABLE_PAGE = staticResponse(
   503,
   'This service is unavailable at the moment. Please try again later.\n',
 );
@@ -25,7 +25,7 @@ const REACHED_NO_TASK = regexpMatcher(MESSAGE, '^dial |no upstreams available');
 
 /** The error routes of a server. Without them, visitors get an empty page. */
 export const ERROR_PAGES = [
-  { match: [REACHED_NO_TASK, regexpMatcher(STATUS, '503')], handle: [UNAVAILABLE] },
+  { match: [REACHED_NO_TASK, regexpMatcher(STATUS, '503')], handle: [UNAVAILABLE_PAGE] },
   {
     match: [regexpMatcher(STATUS, '50[24]')],
     handle: [staticResponse(STATUS, 'The service did not answer this request.\n')],

@@ -8,7 +8,7 @@ import { createServer, type Server } from 'node:http';
 import { join } from 'node:path';
 import type { ProxyPlan } from '../../../../protocol/network/domains/proxy.ts';
 import { CADDY_MOUNT } from './admin.ts';
-import { staticResponse, RETHROW_HANDLER } from './answers.ts';
+import { RETHROW_HANDLER, staticResponse } from './answers.ts';
 
 const SOCKET = 'acme.sock';
 const TOKEN = '{http.regexp.acme.1}';
@@ -30,7 +30,9 @@ export function challengeRoutes({ sites, thumbprint }: ProxyPlan): object[] {
     handle_response: [{ match: { status_code: [FOREIGN] }, routes: [goOn] }, { routes: [proof] }],
   };
   // A subroute also catches the errors of the routes after it.
-  const errors = { routes: [{ match: [{ vars: { token: ['foreign'] } }], handle: [RETHROW_HANDLER] }, proof] };
+  const errors = {
+    routes: [{ match: [{ vars: { token: ['foreign'] } }], handle: [RETHROW_HANDLER] }, proof],
+  };
   return [
     {
       match: [{ host, path_regexp: { name: 'acme', pattern: '^/\\.well-known/acme-challenge/([\\w-]+)$' } }],

@@ -2,9 +2,9 @@
 
 import { isWildcard } from '../../../../protocol/base/formats/route.ts';
 import { accessRulesOfRoute } from '../../../../protocol/network/domains/access/sites.ts';
-import type { ProxyPlan, ProxySite, SiteRoute } from '../../../../protocol/network/domains/proxy.ts';
+import type { ProxyPlan, ProxyRoute, ProxySite } from '../../../../protocol/network/domains/proxy.ts';
 import { accessRuleRoutes } from './access.ts';
-import { staticResponse, ERROR_PAGES, regexpMatcher, subroute, UNAVAILABLE } from './answers.ts';
+import { ERROR_PAGES, regexpMatcher, staticResponse, subroute, UNAVAILABLE_PAGE } from './answers.ts';
 import { challengeRoutes } from './challenge.ts';
 import { type CaddyContext, type CaddySettings, upstreamHandlers } from './upstream.ts';
 
@@ -203,7 +203,7 @@ function stripping(path: string): object[] {
 }
 
 /** An operator wants this answer, so it is not counted and raises no alert. */
-const STOPPED = [{ handler: 'vars', log_skip: true }, UNAVAILABLE];
+const STOPPED = [{ handler: 'vars', log_skip: true }, UNAVAILABLE_PAGE];
 
 const TEXT_TYPES = [
   'text/html',
@@ -234,8 +234,7 @@ const ENCODE = { handler: 'encode', encodings: { gzip: {} }, match: WHOLE_TEXT }
 /** The routes of Caddy for the proxy option `compress`. Clients decode the same bytes, and their conditions mean the same. */
 const COMPRESSION_ROUTES = [{ handle: [TASK_ETAGS] }, { match: [{ not: STREAMS }], handle: [ENCODE] }];
 
-
-function handlersOf(route: SiteRoute, setting: CaddyContext): object[] {
+function handlersOf(route: ProxyRoute, setting: CaddyContext): object[] {
   const { path, to, options = [] } = route;
   if ('redirect' in to) return [redirect(to.redirect)];
   const routes = [

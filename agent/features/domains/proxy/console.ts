@@ -13,7 +13,11 @@ const OPTIONS: ForkOptions = { execArgv: [], cwd: '/', stdio: 'ignore' };
  * Returns the function that opens the socket for an access rule, and closes it for null. Another rule ends all sessions. `api`: the path
  * of the agent's socket.
  */
-export function createConsoleServer(folder: string, api: string, mesh: string): (rule: string | null) => void {
+export function createConsoleServer(
+  folder: string,
+  api: string,
+  mesh: string,
+): (rule: string | null) => void {
   const path = join(folder, CONSOLE_SOCKET);
   let server: Server | undefined;
   let child: ChildProcess | undefined;

@@ -2,10 +2,10 @@
 
 import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { INGRESS_LABEL, PROXY_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import { PROXY_CONTAINER_LABEL, RUNS_PROXY_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import type { EngineLogLine, LogOptions } from '../../../drivers/engine/contract.ts';
 import { explainSnapError } from '../../../drivers/engine/docker/confinement.ts';
-import { type DockerApi, nullIfMissing } from '../../../drivers/engine/docker/connection.ts';
+import { type DockerApi, nullIf404 } from '../../../drivers/engine/docker/connection.ts';
 import { createHelperContainer } from '../../../drivers/engine/docker/log-limit.ts';
 import { readContainerLogs } from '../../../drivers/engine/docker/logs.ts';
 import { findPortPublisher } from '../../../drivers/engine/docker/port-taken.ts';
@@ -14,7 +14,7 @@ import type { StoredLogins } from '../../../drivers/engine/docker/registry-login
 import { removeContainer } from '../../../drivers/engine/docker/stop.ts';
 import { ENGINE_TIMING } from '../../../drivers/engine/timing.ts';
 import { openPortReservations } from '../../../drivers/network/port-reservations.ts';
-import { INITIAL_CONFIG_FILE, CADDY_MOUNT, caddyConfigId, prepareCaddyFolder } from './admin.ts';
+import { CADDY_MOUNT, caddyConfigId, INITIAL_CONFIG_FILE, prepareCaddyFolder } from './admin.ts';
 
 export interface CaddyContainer {
   docker: DockerApi;
@@ -44,7 +44,7 @@ const STOP_SECONDS = 3;
 
 function inspect({ docker, name }: CaddyContainer): Promise<Inspected | null> {
   const path = `/containers/${name}/json`;
-  return docker.call<Inspected>(`inspect ${name}`, ENGINE_TIMING.callMs, { path }).catch(nullIfMissing);
+  return docker.call<Inspected>(`inspect ${name}`, ENGINE_TIMING.callMs, { path }).catch(nullIf404);
 }
 
 /** Returns the image of the container if it runs, else null. */
@@ -54,7 +54,10 @@ export async function runningCaddyImage(place: CaddyContainer): Promise<string |
 }
 
 /** Returns the output of the container, also if it has exited. Null: there is no container. */
-export async function caddyLog(place: CaddyContainer, options: LogOptions): Promise<AsyncIterable<EngineLogLine> | null> {
+export async function caddyLog(
+  place: CaddyContainer,
+  options: LogOptions,
+): Promise<AsyncIterable<EngineLogLine> | null> {
   const { docker, name } = place;
   const found = await inspect(place);
   return found && readContainerLogs(docker, { id: name, name }, options, ENGINE_TIMING.callMs);
@@ -99,7 +102,8 @@ async function checkPorts(docker: DockerApi): Promise<void> {
   await held.hold(PORTS);
   held.close();
   const [fault] = held.faults().sort();
-  if (fault) throw new Error(`${fault}; free the port, or give this host the label ${INGRESS_LABEL}=false`);
+  if (fault)
+    throw new Error(`${fault}; free the port, or give this host the label ${RUNS_PROXY_LABEL}=false`);
 }
 
 const bodyOf = ({ folder }: CaddyContainer, Image: string): Record<string, unknown> => ({
@@ -109,7 +113,7 @@ const bodyOf = ({ folder }: CaddyContainer, Image: string): Record<string, unkno
   User: '0',
   // Caddy's heap is small, so Go would collect garbage many times a second. Collecting half as often saves up to a tenth of its time.
   Env: ['XDG_CONFIG_HOME=/data', 'XDG_DATA_HOME=/data', 'GOGC=200'],
-  Labels: { [PROXY_LABEL]: 'true' },
+  Labels: { [PROXY_CONTAINER_LABEL]: 'true' },
   HostConfig: {
     NetworkMode: 'host',
     UsernsMode: 'host',

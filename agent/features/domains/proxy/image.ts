@@ -4,8 +4,8 @@
  */
 
 import { errorText } from '../../../base/system/error-text.ts';
-import { type EngineCall, dockerodeOptions } from '../../../drivers/engine/docker/client.ts';
-import { nullIfMissing } from '../../../drivers/engine/docker/connection.ts';
+import { dockerodeOptions, type EngineCall } from '../../../drivers/engine/docker/client.ts';
+import { nullIf404 } from '../../../drivers/engine/docker/connection.ts';
 import { ensureImage } from '../../../drivers/engine/docker/image.ts';
 import { hasImage } from '../../../drivers/engine/docker/image-data.ts';
 import { createPuller } from '../../../drivers/engine/docker/pull.ts';
@@ -45,7 +45,7 @@ export function caddyImageFetcher(place: CaddyContainer): (image: string) => Pro
 export async function lastCaddyImage({ docker, name }: CaddyContainer): Promise<string | null> {
   const inspect: EngineCall = (engine) => engine.getContainer(name).inspect();
   const found = docker.call<{ Config: { Image: string } }>(`inspect ${name}`, ENGINE_TIMING.callMs, inspect);
-  return found.then(({ Config }) => Config.Image, nullIfMissing);
+  return found.then(({ Config }) => Config.Image, nullIf404);
 }
 
 async function attempt(place: CaddyContainer, one: Try): Promise<void> {
@@ -53,7 +53,12 @@ async function attempt(place: CaddyContainer, one: Try): Promise<void> {
   one.nextAt = Number.POSITIVE_INFINITY;
   let verdict = 'cannot be pulled';
   try {
-    await ensureImage(docker, one.image, ENGINE_TIMING.callMs, createPuller(docker, ENGINE_TIMING, logins, watchArrival));
+    await ensureImage(
+      docker,
+      one.image,
+      ENGINE_TIMING.callMs,
+      createPuller(docker, ENGINE_TIMING, logins, watchArrival),
+    );
     verdict = 'does not run caddy';
     await runOnce(place, one.image);
     one.fault = null;

@@ -7,21 +7,24 @@ import { sameValue } from '../../../../protocol/base/wire/same.ts';
 import { overloadStrains } from '../../../../protocol/membership/verdict/condition.ts';
 import { isEngineGone } from '../../../../protocol/membership/verdict/endpoints.ts';
 import type { ProxyReport } from '../../../../protocol/network/domains/challenges.ts';
-import { type ProxyPlan, type ProxyRule, proxyPlan } from '../../../../protocol/network/domains/proxy.ts';
+import {
+  type ProxyAccessRule,
+  type ProxyPlan,
+  proxyPlan,
+} from '../../../../protocol/network/domains/proxy.ts';
 import { oneLineOf } from '../../../base/system/error-text.ts';
 import type { Log } from '../../../base/system/log.ts';
 import { everySeconds } from '../../../base/system/periodic.ts';
 import type { Loop } from '../../../loop/loop.ts';
 import { hasMatchingKey } from '../certificate.ts';
-import { loadCaddyConfig, caddyConfigId } from './admin.ts';
+import { askHttp } from '../request.ts';
+import { caddyConfigId, hasAdminSocket, loadCaddyConfig } from './admin.ts';
 import { createChallengeServer } from './challenge.ts';
 import { caddyApps } from './config.ts';
 import { createConsoleServer } from './console.ts';
 import { type CaddyContainer, removeCaddy, runningCaddyImage, startCaddy } from './container.ts';
 import { type CaddyDialect, NEWEST_CADDY_DIALECT, negotiateDialect } from './dialect.ts';
 import { caddyImageFetcher, lastCaddyImage } from './image.ts';
-import { askHttp } from '../request.ts';
-import { hasAdminSocket } from './admin.ts';
 
 /** A change of the rows arrives at the proxy within this time. The first domain of a mesh may take a second. */
 const LOOK_MS = 250;
@@ -94,7 +97,12 @@ const newCaddy = (place: CaddyContainer, mesh: string, read: Loop['read']): Cadd
 });
 
 /** `place`: null if this host has no Docker engine of its own. */
-export function openProxy({ read, post }: Loop, place: CaddyContainer | null, mesh: string, log: Log): HostProxy {
+export function openProxy(
+  { read, post }: Loop,
+  place: CaddyContainer | null,
+  mesh: string,
+  log: Log,
+): HostProxy {
   const caddy = place && newCaddy(place, mesh, read);
   let fault: string | null = null;
   let cannotStart = false;
@@ -180,7 +188,7 @@ function consoleRuleOf({ sites, rules }: ProxyPlan): string | null {
 }
 
 function ruleKeeper(): (plan: ProxyPlan) => ProxyPlan {
-  const known = new Map<string, { rule: ProxyRule; at: number }>();
+  const known = new Map<string, { rule: ProxyAccessRule; at: number }>();
   return (plan) => {
     for (const [name, rule] of plan.rules) known.set(name, { rule, at: performance.now() });
     for (const [name, { at }] of known) if (performance.now() - at > RULE_MS) known.delete(name);

@@ -8,7 +8,7 @@ const FORGET_SECONDS = 60;
 export const LOG_SAMPLING = { interval: WINDOW_SECONDS * 1e9, first: EXACT_LINES, thereafter: STEP };
 
 /** The key of a line's time stamp names the configuration that wrote it. */
-export const logTimeKey = (id: string): string => `ts_${id.slice(0, 8)}`;
+export const timestampFieldName = (id: string): string => `ts_${id.slice(0, 8)}`;
 
 interface Window {
   end: number;
@@ -44,7 +44,7 @@ export function createLogLineWeigher(): (fields: Record<string, unknown>) => Wei
   }
 
   return (fields) => {
-    const key = Object.keys(fields).find((one) => one.startsWith(logTimeKey('')));
+    const key = Object.keys(fields).find((one) => one.startsWith(timestampFieldName('')));
     if (key === undefined) return { weight: 1, isFair: true };
     const at = Number(fields[key]);
     const isError = Number(fields.status) >= 500;

@@ -4,7 +4,7 @@ import type { ProxyOption } from '../../../../protocol/base/formats/access.ts';
 import { hash32 } from '../../../../protocol/base/random.ts';
 import type { ProxyPlan, ProxyUpstreams } from '../../../../protocol/network/domains/proxy.ts';
 import { BACKEND_PORTS, GRPC_PORTS } from '../../../../protocol/network/overlay/backends.ts';
-import { CONSOLE_SOCKET, CADDY_MOUNT } from './admin.ts';
+import { CADDY_MOUNT, CONSOLE_SOCKET } from './admin.ts';
 import { withLostHostRetry } from './answers.ts';
 import type { CaddyDialect } from './dialect.ts';
 
@@ -27,7 +27,7 @@ const GRPC = { header: { 'Content-Type': ['application/grpc', 'application/grpc+
  * connections to a task that is about to stop (rule E5). The addresses repeat every ten seconds, so a connection
  * whose request ends after a multiple of that may be reused, and bring a few more requests to an unhealthy task.
  */
-export const SET_SECOND_HANDLER = {
+export const CLOCK_DIGIT_HANDLER = {
   handler: 'map',
   source: '{time.now.unix}',
   destinations: ['{second}'],
@@ -120,5 +120,5 @@ export function upstreamHandlers(
   };
   const grpc = { ...more, isGrpc: true, transport: { ...transport, versions: isTls ? ['2'] : ['h2c', '2'] } };
   const grpcRoute = { match: [GRPC], handle: [proxyTo(to, setting, grpc)] };
-  return [SET_SECOND_HANDLER, withLostHostRetry(grpcRoute, proxyTo(to, setting, more))];
+  return [CLOCK_DIGIT_HANDLER, withLostHostRetry(grpcRoute, proxyTo(to, setting, more))];
 }

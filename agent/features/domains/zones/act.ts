@@ -1,6 +1,9 @@
 /** The action of the duty `public-dns`: makes the changes, tries the addresses, and reads the zone. */
 import type { ActionOutcome } from '../../../../protocol/control/duties/duty.ts';
-import type { PublicDnsAction, PublicDnsResult } from '../../../../protocol/control/duties/types/public-dns.ts';
+import type {
+  PublicDnsAction,
+  PublicDnsResult,
+} from '../../../../protocol/control/duties/types/public-dns.ts';
 import { semaphore } from '../../../base/semaphore.ts';
 import { oneLineOf } from '../../../base/system/error-text.ts';
 import { type AskContext, answeredOnly } from '../../../between/calls/ask-hosts.ts';
@@ -21,7 +24,9 @@ async function act(member: AskContext & Core, action: PublicDnsAction): Promise<
   if (limit) throw limit;
   const refusal = errors[0] && oneLineOf(errors[0]).slice(0, 400);
   const asked = await Promise.all(
-    probes.map(({ host, addresses }) => reachAddressesCall.ask(member, [host], ADDRESS_PROBE_MS + 1_000, { addresses })),
+    probes.map(({ host, addresses }) =>
+      reachAddressesCall.ask(member, [host], ADDRESS_PROBE_MS + 1_000, { addresses }),
+    ),
   );
   const reached = answeredOnly(asked.flat()).flatMap(({ host, answer }) =>
     answer.map((address) => ({ by: host, address })),

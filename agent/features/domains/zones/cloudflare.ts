@@ -1,7 +1,7 @@
 /** Cloudflare's API: one call lists the zone, and one batch changes a name. */
 import type { NewZone } from '../../../../protocol/base/contract/zones.ts';
 import { canonicalIpAddress } from '../../../../protocol/base/formats/public-address.ts';
-import { resolveFromRecords, type DnsRecord } from '../../../../protocol/network/domains/zones/records.ts';
+import { type DnsRecord, resolveFromRecords } from '../../../../protocol/network/domains/zones/records.ts';
 import type { UnsealedZone } from '../../../../protocol/network/domains/zones/zone.ts';
 import { oneLine } from '../../../base/system/error-text.ts';
 import { readCloudflareToken } from './key.ts';

@@ -2,10 +2,10 @@
 import { Resolver } from 'node:dns/promises';
 import { isPublicIpv4 } from '../../../../protocol/base/formats/public-address.ts';
 import { isWildcard } from '../../../../protocol/base/formats/route.ts';
-import { withoutWildcard, type DnsRecord } from '../../../../protocol/network/domains/zones/records.ts';
+import { type DnsRecord, withoutWildcard } from '../../../../protocol/network/domains/zones/records.ts';
 import type { UnsealedZone } from '../../../../protocol/network/domains/zones/zone.ts';
 import { until } from '../../../base/waiting.ts';
-import { findZoneRecords, openDnsProvider, type DnsProvider } from './provider.ts';
+import { type DnsProvider, findZoneRecords, openDnsProvider } from './provider.ts';
 
 export interface TxtRecord {
   name: string;

@@ -1,13 +1,13 @@
 /** A provider reads and changes the records of one zone. To add one, write its file here, and a line in `PROVIDERS`. */
 import type { NewZone } from '../../../../protocol/base/contract/zones.ts';
-import type { ZoneSettings } from '../../../../protocol/model/objects/types/dns-zone.ts';
+import type { PublicZoneSettings } from '../../../../protocol/model/objects/types/dns-zone.ts';
 import {
   type DnsChange,
   type DnsRecord,
   type FoundRecords,
-  toFoundRecords,
-  type PublicDnsQuery,
   ownershipQueries,
+  type PublicDnsQuery,
+  toFoundRecords,
 } from '../../../../protocol/network/domains/zones/records.ts';
 import type { UnsealedZone } from '../../../../protocol/network/domains/zones/zone.ts';
 
@@ -19,7 +19,7 @@ export interface DnsProvider {
   change(change: DnsChange): Promise<void>;
 }
 
-export type ZoneAccess = Pick<ZoneSettings, 'server' | 'key'>;
+export type ZoneAccess = Pick<PublicZoneSettings, 'server' | 'key'>;
 
 /** What the file of each provider exports. */
 interface ProviderModule {
@@ -29,7 +29,7 @@ interface ProviderModule {
 }
 
 /** A provider's code is loaded only when a zone uses it. */
-export const DNS_PROVIDERS: Record<ZoneSettings['provider'], () => Promise<ProviderModule>> = {
+export const DNS_PROVIDERS: Record<PublicZoneSettings['provider'], () => Promise<ProviderModule>> = {
   cloudflare: () => import('./cloudflare.ts'),
   rfc2136: () => import('./rfc2136.ts'),
 };

@@ -66,7 +66,11 @@ async function exchange({ server, key }: UnsealedZone, messages: Buffer[]): Prom
 
 function recordOf({ name, type, data }: DecodedRecord): DnsRecord {
   const text = Array.isArray(data) ? data.join('') : String(data);
-  return { name: name.toLowerCase(), type, value: type === 'AAAA' ? (canonicalIpAddress(text) ?? text) : text };
+  return {
+    name: name.toLowerCase(),
+    type,
+    value: type === 'AAAA' ? (canonicalIpAddress(text) ?? text) : text,
+  };
 }
 
 /** The library does not know the class that deletes a record. */

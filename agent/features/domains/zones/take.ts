@@ -10,10 +10,10 @@ import {
   wildcardOver,
 } from '../../../../protocol/network/domains/zones/records.ts';
 import {
-  publicZoneMemory,
   domainsInZone,
-  unsealedZoneOf,
+  publicZoneMemory,
   publicZoneOf,
+  unsealedZoneOf,
 } from '../../../../protocol/network/domains/zones/zone.ts';
 import type { Core } from '../../../loop/core.ts';
 import { findZoneRecords, openDnsProvider } from './provider.ts';
@@ -50,7 +50,11 @@ function targetOf(state: State, name: string) {
 }
 
 /** `shown`: the records that the operator has agreed to lose. Without it, nothing is changed. Throws a one-line error. */
-export async function takeOverDnsRecords({ loop }: Core, name: string, shown: string[] | undefined): Promise<DnsTakeoverResult> {
+export async function takeOverDnsRecords(
+  { loop }: Core,
+  name: string,
+  shown: string[] | undefined,
+): Promise<DnsTakeoverResult> {
   const { zone, addresses, mesh } = loop.read((state) => targetOf(state, name));
   const provider = await openDnsProvider(zone);
   const found = await findZoneRecords(provider, name);
@@ -63,7 +67,10 @@ export async function takeOverDnsRecords({ loop }: Core, name: string, shown: st
     );
   const held = found.isOfWildcard ? [] : [...found.records, ...found.marks];
   const isProxied = loop.read((state) => isCloudflareProxied(state, name, found));
-  const wanted = [...addresses.map((address) => addressRecord(name, address, isProxied)), ownershipRecord(name, mesh)];
+  const wanted = [
+    ...addresses.map((address) => addressRecord(name, address, isProxied)),
+    ownershipRecord(name, mesh),
+  ];
   const before = [...found.records, ...found.marks].map(lineOf).sort();
   if (shown && `${shown}` !== `${before}`)
     throw new Error(`the records of ${name} have changed in the meantime: run this again`);

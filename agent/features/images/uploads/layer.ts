@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { pipeline } from 'node:stream';
 import { createGunzip, createZstdDecompress } from 'node:zlib';
-import { tarSplitter, readTarText } from '../../../../protocol/base/formats/tar.ts';
+import { readTarText, tarSplitter } from '../../../../protocol/base/formats/tar.ts';
 import { firstLineOf } from '../../../base/system/error-text.ts';
 import type { HardLinkCost } from './links.ts';
 import type { ByteStream, SpooledFile } from './spool.ts';

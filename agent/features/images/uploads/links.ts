@@ -10,7 +10,8 @@ const MAX_PATHS = 500_000;
 export type HardLinkCost = (headers: Uint8Array, size: number) => number;
 
 function entryOf(headers: Uint8Array) {
-  const field = (from: number, to: number): string => readTarText(headers.subarray(-BLOCK).subarray(from, to));
+  const field = (from: number, to: number): string =>
+    readTarText(headers.subarray(-BLOCK).subarray(from, to));
   const records = Buffer.from(headers.subarray(BLOCK, -BLOCK)).toString('latin1');
   const recorded = (pattern: RegExp) => [...records.matchAll(pattern)].at(-1)?.[1];
   return {

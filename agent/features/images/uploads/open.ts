@@ -8,7 +8,7 @@ import type { ImageStore } from '../../../drivers/engine/docker/image-store.ts';
 import type { Engine, ExecSession } from '../../../drivers/engine/engine.ts';
 import { waitForDrain } from '../../../drivers/engine/writing.ts';
 import { loadUpload } from './rewrite.ts';
-import { type MeasureDisks, createDiskReserver } from './room.ts';
+import { createDiskReserver, type MeasureDisks } from './room.ts';
 import type { ByteStream } from './spool.ts';
 
 const MAX_SILENT_MINUTES = 10;

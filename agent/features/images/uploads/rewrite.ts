@@ -6,8 +6,8 @@ import { buffer } from 'node:stream/consumers';
 import { z } from 'zod';
 import { tryOr } from '../../../../protocol/base/failures/try-or.ts';
 import { parseUploadName } from '../../../../protocol/base/formats/upload-name.ts';
-import { tarFile, tarHeader, tarJsonFile, sha256Digest } from '../checked-archive.ts';
-import { measureLayer, decompressLayer } from './layer.ts';
+import { sha256Digest, tarFile, tarHeader, tarJsonFile } from '../checked-archive.ts';
+import { decompressLayer, measureLayer } from './layer.ts';
 import { createHardLinkCounter } from './links.ts';
 import type { ReserveBytes, WithDiskRoom } from './room.ts';
 import { type ByteStream, checkUploadSize, openUploadSpool, type SpooledFile } from './spool.ts';
@@ -100,7 +100,9 @@ async function* archiveOf(name: string, { config, layers, files }: Image): ByteS
     if (size % BLOCK > 0) yield Buffer.alloc(BLOCK - (size % BLOCK));
   }
   yield tarFile('config.json', config);
-  yield tarJsonFile('manifest.json', [{ Config: 'config.json', RepoTags: [name], Layers: layers.map(pathOf) }]);
+  yield tarJsonFile('manifest.json', [
+    { Config: 'config.json', RepoTags: [name], Layers: layers.map(pathOf) },
+  ]);
   yield Buffer.alloc(2 * BLOCK);
 }
 

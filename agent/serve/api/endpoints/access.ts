@@ -1,9 +1,9 @@
 /** Endpoints for access rules and the published console. */
 
 import { z } from 'zod';
-import { normalizeDomain, isWildcard, domainNameFault } from '../../../../protocol/base/formats/route.ts';
+import { domainNameFault, isWildcard, normalizeDomain } from '../../../../protocol/base/formats/route.ts';
 import {
-  CONSOLE_NAME,
+  CONSOLE_OBJECT_NAME,
   MAX_AUTH_HEADERS,
   MAX_EXCEPTED_PATHS,
   publishedConsoleType,
@@ -27,7 +27,7 @@ import { allowedRangeFault } from '../../../features/domains/ranges.ts';
 import { trySignIn } from '../../../features/domains/visit.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
-import { runCommand, type ApiHandlers, readState } from '../../requests/handler.ts';
+import { type ApiHandlers, readState, runCommand } from '../../requests/handler.ts';
 
 const BCRYPT_COST = 10;
 const isPassword = (text: string): boolean => /^\P{Cc}+$/u.test(text) && Buffer.byteLength(text) <= 72;
@@ -81,7 +81,8 @@ export const accessEndpoints = {
       );
       const admits = await trySignIn(target);
       if (admits) throw new ApiError('BAD_REQUEST', admits);
-      if (admits === undefined) notes.push(readState(request, (state) => uncheckedAuthServiceNote(state, ask.service)));
+      if (admits === undefined)
+        notes.push(readState(request, (state) => uncheckedAuthServiceNote(state, ask.service)));
     }
     const answers = [];
     for (const one of plan().commands) answers.push(await runCommand(request, one));
@@ -90,7 +91,10 @@ export const accessEndpoints = {
     return { ...answers.at(-1), data: { name: change.name, notes } };
   },
   'DELETE /access/:name': (request) =>
-    runCommand(request, orFail(readState(request, (state) => removeRuleCommand(state, request.params['name'] ?? '')))),
+    runCommand(
+      request,
+      orFail(readState(request, (state) => removeRuleCommand(state, request.params['name'] ?? ''))),
+    ),
   'POST /console': async (request) => {
     const given = readBody(consoleBody, request.body);
     const data = { ...given, domain: normalizeDomain(given.domain.replace(/^https:\/\/|\/$/gi, '')) };
@@ -100,7 +104,10 @@ export const accessEndpoints = {
         'the console needs a domain with HTTPS and no path or wildcard, such as console.example.com',
       );
     return {
-      ...(await runCommand(request, orFail(readState(request, (state) => publishConsoleCommand(state, data))))),
+      ...(await runCommand(
+        request,
+        orFail(readState(request, (state) => publishConsoleCommand(state, data))),
+      )),
       data,
     };
   },
@@ -110,7 +117,7 @@ export const accessEndpoints = {
     const answer = await runCommand(request, {
       command: 'removeObject',
       type: publishedConsoleType.type,
-      name: CONSOLE_NAME,
+      name: CONSOLE_OBJECT_NAME,
     });
     return { ...answer, data: { removed } };
   },

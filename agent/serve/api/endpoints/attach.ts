@@ -11,7 +11,7 @@ import { remoteAttach } from '../../../between/calls/attach.ts';
 import type { ExecSession } from '../../../drivers/engine/engine.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { requireService } from '../../../features/inputs/named-service.ts';
-import { memberOf, type ApiRequest, readState } from '../../requests/handler.ts';
+import { type ApiRequest, memberOf, readState } from '../../requests/handler.ts';
 import { beginRemoteSession, type SessionContext } from '../session.ts';
 import { terminalSizeShape } from './exec.ts';
 
@@ -33,15 +33,19 @@ function starterOf(state: State, id: string): HostId | undefined {
 export async function beginAttach(request: ApiRequest<SessionContext>): Promise<ExecSession> {
   const member = memberOf(request);
   const { size } = readBody(attachBody, request.body ?? {});
-  const { id, name, spec } = readState(request, (state) => requireService(state, request.params['service'] ?? ''));
+  const { id, name, spec } = readState(request, (state) =>
+    requireService(state, request.params['service'] ?? ''),
+  );
   if (spec.TaskTemplate.ContainerSpec.Labels?.[AWAITS_ATTACH_LABEL] === undefined)
     throw new ApiError('BAD_REQUEST', `${name} is not waiting for a client: use POST /run with \`attach\``);
 
   function attachAt(hostId: HostId): Promise<ExecSession> {
     if (hostId === member.identity.host) return member.engine.attach(id, size);
     const host = readState(request, (state) => hostName(state, hostId));
-    return beginRemoteSession(member, { hostId, host, subject: name, where: `where ${name} runs` }, (stream, peer) =>
-      remoteAttach(stream, { service: id, size }, peer),
+    return beginRemoteSession(
+      member,
+      { hostId, host, subject: name, where: `where ${name} runs` },
+      (stream, peer) => remoteAttach(stream, { service: id, size }, peer),
     );
   }
 

@@ -10,7 +10,7 @@ import { desiredStateOf } from '../../../data/backups/desired-state.ts';
 import type { VolumeContext } from '../../../data/volumes/call-volumes.ts';
 import { locateVolume } from '../../../data/volumes/locate.ts';
 import { labelsBodyShape, readBody } from '../../../features/inputs/body.ts';
-import { runCommand, type ApiHandlers, memberOf } from '../../requests/handler.ts';
+import { type ApiHandlers, memberOf, runCommand } from '../../requests/handler.ts';
 
 const networkBody = z.strictObject({
   name: z.string(),
@@ -22,7 +22,7 @@ const networkBody = z.strictObject({
 
 const objectBody = z.strictObject({ type: z.string(), name: z.string(), content: z.base64() });
 
-export const backupFileEndpoints = {
+export const stateBackupEndpoints = {
   'GET /backup': async (request) => {
     const { loop } = memberOf(request);
     const isWithKeys = request.query.get('keys') === 'true';

@@ -11,11 +11,15 @@ import { loadObject as readObject } from '../../../../protocol/model/objects/sto
 import { backupRequestType } from '../../../../protocol/model/objects/types/backup-request.ts';
 import { backupContents, NO_DATA_YET_REASON } from '../../../../protocol/views/backups/contents.ts';
 import { backupInfo } from '../../../../protocol/views/backups/info.ts';
-import { type BackupPlan, backupPlans, stackPlansOfMesh } from '../../../../protocol/views/backups/plans.ts';
+import {
+  type BackupPlan,
+  backupPlans,
+  stackPlansInMeshRepo,
+} from '../../../../protocol/views/backups/plans.ts';
 import { backupStatus } from '../../../../protocol/views/backups/status.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { delay } from '../../../base/waiting.ts';
-import { type OnProgress, appendToError } from '../../../between/operations/operation.ts';
+import { appendToError, type OnProgress } from '../../../between/operations/operation.ts';
 import type { PlannedOperation } from '../../../between/operations/registry.ts';
 import { removeMeshBackup } from '../../../data/backups/mesh-settings.ts';
 import { watchBackupProgress } from '../../../data/backups/progress.ts';
@@ -25,7 +29,14 @@ import { listForeignBackups, toIsoSecond } from '../../../data/restore/find.ts';
 import type { RestoreContext } from '../../../data/restore/write.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import type { ApiAnswer, Core } from '../../../loop/core.ts';
-import { authorize, runCommand, type ApiHandlers, memberOf, type ApiRequest, readState } from '../../requests/handler.ts';
+import {
+  type ApiHandlers,
+  type ApiRequest,
+  authorize,
+  memberOf,
+  readState,
+  runCommand,
+} from '../../requests/handler.ts';
 
 const LOOK_MS = 250;
 /** A deploy waits for this answer. */
@@ -102,7 +113,7 @@ export function planBackupRun(request: ApiRequest<BackupContext>): PlannedOperat
   const { init = false } = readBody(z.strictObject({ init: z.boolean().optional() }), request.body ?? {});
   const named = readState(request, (state) => namedPlan(state, request));
   readState(request, (state) => refuseHeld(state, named));
-  const plans = named.kind === 'mesh' ? [...readState(request, stackPlansOfMesh), named] : [named];
+  const plans = named.kind === 'mesh' ? [...readState(request, stackPlansInMeshRepo), named] : [named];
   return {
     title: `back up ${named.name}`,
     isCancellable: false,
@@ -139,7 +150,9 @@ async function awaitBackups(
 }
 
 /** A client that cancels ends only its own wait, and the backup goes on (rule G14). */
-export function planReleaseBackup(request: ApiRequest<BackupContext>): PlannedOperation<ApiAnswer<BackupInfo>> {
+export function planReleaseBackup(
+  request: ApiRequest<BackupContext>,
+): PlannedOperation<ApiAnswer<BackupInfo>> {
   const wanted = authorize(request, { command: 'requestBackup', stack: request.params['name'] ?? '' });
   const plan = readState(request, (state) => namedPlan(state, request));
   // The deploy that waits must not undo one that was sent after it (rule C93).

@@ -1,10 +1,10 @@
 /** Endpoints for clones and drills. */
 import { z } from 'zod';
 import {
-  type CloneResult,
   CLONE_SOURCES,
+  type CloneResult,
+  DRILL_SOURCES,
   type DrillResult,
-  SAVED_SOURCES,
 } from '../../../../protocol/base/contract/clones.ts';
 import { stackNameFault } from '../../../../protocol/base/formats/stack-name.ts';
 import { isDrillStack } from '../../../../protocol/base/words/clones.ts';
@@ -15,13 +15,13 @@ import type { CloneStepContext } from '../../../data/clone/steps.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { refuseWorker } from '../../../features/inputs/worker.ts';
 import type { ApiAnswer } from '../../../loop/core.ts';
-import { type ApiHandlers, memberOf, type ApiRequest, readState } from '../../requests/handler.ts';
+import { type ApiHandlers, type ApiRequest, memberOf, readState } from '../../requests/handler.ts';
 
 const names = z.array(z.string().min(1)).optional();
 const choice = z.strictObject({ without: names, empty: names });
 const cloneBody = choice.extend({ as: z.string(), from: z.enum(CLONE_SOURCES).default('live') });
 const drillBody = choice.extend({
-  from: z.enum(SAVED_SOURCES).optional(),
+  from: z.enum(DRILL_SOURCES).optional(),
   check: z.record(z.string(), z.string().trim().min(1)).optional(),
   timeoutMs: z.number().int().min(1).max(86_400_000).optional(),
 });
@@ -33,7 +33,9 @@ export const cloneEndpoints = {
 export function beginClone(request: ApiRequest<CloneStepContext>): PlannedOperation<ApiAnswer<CloneResult>> {
   const { as, ...wanted } = readBody(cloneBody, request.body);
   const { stack = '' } = request.params;
-  const fault = isDrillStack(as) ? `the name ${as} is reserved for drills; choose another` : stackNameFault(as);
+  const fault = isDrillStack(as)
+    ? `the name ${as} is reserved for drills; choose another`
+    : stackNameFault(as);
   if (fault) throw new ApiError('BAD_REQUEST', fault);
   const member = memberOf(request);
   refuseWorker(member);

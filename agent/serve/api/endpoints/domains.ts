@@ -4,19 +4,26 @@ import { z } from 'zod';
 import { PROXY_OPTIONS } from '../../../../protocol/base/formats/access.ts';
 import { imageNameFault } from '../../../../protocol/base/formats/image-name.ts';
 import {
-  normalizeDomain,
-  MAX_ROUTES_LABEL_LENGTH,
-  domainNameFault,
   type DomainRoute,
+  domainNameFault,
+  MAX_ROUTES_LABEL_LENGTH,
+  normalizeDomain,
   readRoutes,
   TOO_MANY_ROUTES,
 } from '../../../../protocol/base/formats/route.ts';
-import { MAX_KEPT_HEADERS, MAX_TRUSTED_PROXIES } from '../../../../protocol/model/objects/types/domain-settings.ts';
-import { domainSettingsCommand, domainSettings, documentCommand } from '../../../../protocol/network/domains/documents.ts';
+import {
+  MAX_KEPT_HEADERS,
+  MAX_TRUSTED_PROXIES,
+} from '../../../../protocol/model/objects/types/domain-settings.ts';
+import {
+  documentCommand,
+  domainSettings,
+  domainSettingsCommand,
+} from '../../../../protocol/network/domains/documents.ts';
 import { certificateName } from '../../../../protocol/network/domains/orders.ts';
 import { isNamedRange } from '../../../../protocol/network/domains/trusted.ts';
 import { certificateInfo } from '../../../../protocol/views/queries/domains.ts';
-import { findPagesByDomain, findServedPages } from '../../../../protocol/views/queries/front-pages.ts';
+import { findDomainPages, findServedPages } from '../../../../protocol/views/queries/front-pages.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { errorText } from '../../../base/system/error-text.ts';
 import { orderForRetry } from '../../../features/domains/acme/retry.ts';
@@ -26,7 +33,13 @@ import { trustedRangeFault } from '../../../features/domains/ranges.ts';
 import { reportDomains } from '../../../features/domains/report.ts';
 import { serverErrorsOf, visitPages } from '../../../features/domains/visit.ts';
 import { readBody } from '../../../features/inputs/body.ts';
-import { runCommand, type ApiHandlers, memberOf, type ApiRequest, readState } from '../../requests/handler.ts';
+import {
+  type ApiHandlers,
+  type ApiRequest,
+  memberOf,
+  readState,
+  runCommand,
+} from '../../requests/handler.ts';
 
 const pem = z
   .string()
@@ -92,7 +105,7 @@ function settingsFault({ image, trustedProxies = [] }: z.infer<typeof settingsBo
 export const domainEndpoints = {
   'GET /domains': async (request) => ({ data: await reportDomains(memberOf(request)) }),
   'GET /visits/:name': async (request) => {
-    const found = readState(request, (state) => findPagesByDomain(state, request.params['name'] ?? ''));
+    const found = readState(request, (state) => findDomainPages(state, request.params['name'] ?? ''));
     if ('code' in found) throw new ApiError(found.code, found.message);
     const visits = found.map(async ({ pages, ...domain }) => {
       const tried = await visitPages(pages);

@@ -10,9 +10,9 @@ import { volumeInfo } from '../../../../protocol/views/queries/volumes.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
-import { runCommand, type ApiHandlers, type ApiRequest, readState } from '../../requests/handler.ts';
+import { type ApiHandlers, type ApiRequest, readState, runCommand } from '../../requests/handler.ts';
 import { stopServicesAndWait } from './stacks.ts';
-import { type VolumeParts, refuseUndeletableVolume } from './volumes.ts';
+import { refuseUndeletableVolume, type VolumeParts } from './volumes.ts';
 
 const names = z.array(z.string().min(1));
 const downBody = z.strictObject({

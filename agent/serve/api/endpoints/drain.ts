@@ -3,18 +3,23 @@
 import { z } from 'zod';
 import { missingFinalSyncs } from '../../../../protocol/auction/standby/final.ts';
 import type { HostInfo } from '../../../../protocol/base/contract/api.ts';
-import type { MoveProgressLine, DrainResult, DrainedLine, DrainRemainder } from '../../../../protocol/base/contract/moves.ts';
+import type {
+  DrainedLine,
+  DrainRemainder,
+  DrainResult,
+  MoveProgressLine,
+} from '../../../../protocol/base/contract/moves.ts';
 import { failure } from '../../../../protocol/base/failures/errors.ts';
 import type { HostId } from '../../../../protocol/base/identity.ts';
 import type { State } from '../../../../protocol/base/state.ts';
 import { DEFAULT_WAIT_TIMEOUT_MS } from '../../../../protocol/base/wait/waiting.ts';
 import {
   containerCountOn,
+  describeRemainder,
   drainWarnings,
   isDrainComplete,
-  remainderLines,
-  describeRemainder,
   pinnedTaskLines,
+  remainderLines,
   volumesUsedOn,
 } from '../../../../protocol/base/words/moves.ts';
 import {
@@ -35,8 +40,15 @@ import { offlineDomainWarnings } from '../../../features/domains/retiring.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
 import type { ApiAnswer } from '../../../loop/core.ts';
-import { type FreshnessContext, runCommand, withFreshness, memberOf, type ApiRequest, readState } from '../../requests/handler.ts';
-import { bandwidthLimitShape, runVolumeMove, type MoveParts } from './move-volume.ts';
+import {
+  type ApiRequest,
+  type FreshnessContext,
+  memberOf,
+  readState,
+  runCommand,
+  withFreshness,
+} from '../../requests/handler.ts';
+import { bandwidthLimitShape, type MoveParts, runVolumeMove } from './move-volume.ts';
 import { listTasks } from './tasks.ts';
 
 const LOOK_MS = 250;
@@ -86,7 +98,8 @@ export function planDrain(
       for (const message of pinnedTaskLines(readState(request, listVolumes), host)) report({ message });
       const { warnings } = await offlineDomainWarnings(memberOf(request), [id]);
       for (const warning of warnings) report({ message: `warning: ${warning}` });
-      const look = (waitedMs: number): DrainRemainder => readState(request, (state) => leftOn(state, id, waitedMs));
+      const look = (waitedMs: number): DrainRemainder =>
+        readState(request, (state) => leftOn(state, id, waitedMs));
       const end = await prefixed(
         `${name} remains drained`,
         waitUntilDrained(look, name, timeoutMs, report, cancelled),

@@ -3,14 +3,17 @@ import { z } from 'zod';
 import type { ListedNetwork } from '../../../../protocol/base/contract/encryption.ts';
 import type { State } from '../../../../protocol/base/state.ts';
 import { hasTooOldHost } from '../../../../protocol/membership/verdict/level.ts';
-import { ENCRYPTION_NAME, encryptionType as setting } from '../../../../protocol/model/objects/types/encryption.ts';
+import {
+  ENCRYPTION_NAME,
+  encryptionType as setting,
+} from '../../../../protocol/model/objects/types/encryption.ts';
 import { encryptionProgress } from '../../../../protocol/network/overlay/changeover.ts';
-import { networksNeedingEncryption } from '../../../../protocol/network/overlay/needs-encryption.ts';
+import { networksToEncrypt } from '../../../../protocol/network/overlay/needs-encryption.ts';
 import { encryptionInfo } from '../../../../protocol/views/queries/encryption.ts';
 import { meshNetworksOf, swarmNetworks } from '../../../../protocol/views/swarm/networks.ts';
 import { until } from '../../../base/waiting.ts';
 import { readBody } from '../../../features/inputs/body.ts';
-import { runCommand, type ApiHandlers, readState } from '../../requests/handler.ts';
+import { type ApiHandlers, readState, runCommand } from '../../requests/handler.ts';
 
 /** An agent finds WireGuard within 4 s of its installation, and needs as long after a join. */
 const FIND_MS = 6_000;
@@ -26,15 +29,21 @@ export const encryptionEndpoints = {
   'GET /networks/encryption': async (request) => ({ data: readState(request, encryptionInfo) }),
   'POST /networks/encryption': async (request) => {
     const value = readBody(body, request.body);
-    if (value.isOn) await until(() => !readState(request, lacksPrograms), { everyMs: LOOK_MS, forMs: FIND_MS });
-    const answer = await runCommand(request, { command: 'putObject', type: setting.type, name: ENCRYPTION_NAME, value });
+    if (value.isOn)
+      await until(() => !readState(request, lacksPrograms), { everyMs: LOOK_MS, forMs: FIND_MS });
+    const answer = await runCommand(request, {
+      command: 'putObject',
+      type: setting.type,
+      name: ENCRYPTION_NAME,
+      value,
+    });
     return { ...answer, data: readState(request, encryptionInfo) };
   },
 } satisfies Partial<ApiHandlers>;
 
 function listNetworks(state: State): ListedNetwork[] {
   const { traffic } = encryptionInfo(state);
-  const needing = networksNeedingEncryption(state);
+  const needing = networksToEncrypt(state);
   const users = [...state.services.values()].map((one) => ({ name: one.name, on: meshNetworksOf(one) }));
   return swarmNetworks(state)
     .map(({ Name, Id, Internal, Attachable }) => ({

@@ -6,14 +6,17 @@ import { hostName } from '../../../../protocol/membership/verdict/view.ts';
 import { findHost, findService, findStack, isFailure } from '../../../../protocol/model/services/find.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { MAX_TIMER_MS } from '../../../base/waiting.ts';
-import { gatherEvents, type EventsContext } from '../../../features/gather/events.ts';
-import { memberOf, type ApiRequest, readState } from '../../requests/handler.ts';
+import { type EventsContext, gatherEvents } from '../../../features/gather/events.ts';
+import { type ApiRequest, memberOf, readState } from '../../requests/handler.ts';
 import { openLines } from '../../requests/lines.ts';
 import { wholeNumber } from '../../requests/query.ts';
 
 type Test = (event: MeshEvent) => boolean;
 
-export async function streamEvents(request: ApiRequest<EventsContext>, response: ServerResponse): Promise<void> {
+export async function streamEvents(
+  request: ApiRequest<EventsContext>,
+  response: ServerResponse,
+): Promise<void> {
   const member = memberOf(request);
   const { query } = request;
   const isFollowing = query.get('follow') === 'true';

@@ -1,7 +1,10 @@
 /** Endpoints that fail a stack over, and keep or undo that. */
 import { z } from 'zod';
 import type { FailoverPlan } from '../../../../protocol/base/contract/failovers.ts';
-import { planKeepFailover, planUndoFailover } from '../../../../protocol/control/commands/volumes/after-failover.ts';
+import {
+  planKeepFailover,
+  planUndoFailover,
+} from '../../../../protocol/control/commands/volumes/after-failover.ts';
 import { planFailover } from '../../../../protocol/control/commands/volumes/failover.ts';
 import { volumeHome } from '../../../../protocol/model/volumes/home.ts';
 import { failoverProgress } from '../../../../protocol/views/queries/failover.ts';
@@ -14,7 +17,13 @@ import { readBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
 import { refuseWorker } from '../../../features/inputs/worker.ts';
 import type { ApiAnswer } from '../../../loop/core.ts';
-import { runCommand, type ApiHandlers, memberOf, type ApiRequest, readState } from '../../requests/handler.ts';
+import {
+  type ApiHandlers,
+  type ApiRequest,
+  memberOf,
+  readState,
+  runCommand,
+} from '../../requests/handler.ts';
 
 const LOOK_MS = 5_000;
 const wish = { action: z.enum(['start', 'keep', 'undo']).optional(), to: z.string().min(1).optional() };
@@ -29,8 +38,10 @@ export const failoverEndpoints = {
   'GET /failovers/:stack/plan': async (request) => {
     const { action, to } = readBody(planQuery, Object.fromEntries(request.query));
     const stack = stackIn(request);
-    if (action === 'keep') return { data: orFail(readState(request, (state) => planKeepFailover(state, stack))) };
-    if (action === 'undo') return { data: orFail(readState(request, (state) => planUndoFailover(state, stack))).plan };
+    if (action === 'keep')
+      return { data: orFail(readState(request, (state) => planKeepFailover(state, stack))) };
+    if (action === 'undo')
+      return { data: orFail(readState(request, (state) => planUndoFailover(state, stack))).plan };
     return { data: (await planStart(request, to)).plan };
   },
   'POST /failovers/:stack': async (request) => {
@@ -74,7 +85,10 @@ async function start(
   return { ...last, data: plan };
 }
 
-async function undo(request: ApiRequest<StandbyContext>, isForced: boolean): Promise<ApiAnswer<FailoverPlan>> {
+async function undo(
+  request: ApiRequest<StandbyContext>,
+  isForced: boolean,
+): Promise<ApiAnswer<FailoverPlan>> {
   const stack = stackIn(request);
   const { asides } = orFail(readState(request, (state) => planUndoFailover(state, stack)));
   const names = asides.map(({ name }) => name);

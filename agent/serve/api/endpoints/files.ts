@@ -12,9 +12,15 @@ import { firstLineOf } from '../../../base/system/error-text.ts';
 import type { LoginCheck, RegistryLogin } from '../../../drivers/engine/contract.ts';
 import type { Engine } from '../../../drivers/engine/engine.ts';
 import { labelsBodyShape, readBody } from '../../../features/inputs/body.ts';
-import { toBackupFile, decodeFileInput, fileBody } from '../../../features/inputs/file-input.ts';
+import { decodeFileInput, fileBody, toBackupFile } from '../../../features/inputs/file-input.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
-import { runCommand, type ApiHandlers, memberOf, type ApiRequest, readState } from '../../requests/handler.ts';
+import {
+  type ApiHandlers,
+  type ApiRequest,
+  memberOf,
+  readState,
+  runCommand,
+} from '../../requests/handler.ts';
 import { rolloutOptionsIn } from '../../requests/query.ts';
 
 type Parts = { engine: Pick<Engine, 'checkLogin'> };
@@ -84,7 +90,9 @@ export const fileEndpoints = {
     const { labels } = readBody(labelsBody, request.body);
     const [kind, name] = [kindIn(request), request.params['name'] ?? ''];
     if (kind !== 'config' && kind !== 'secret') throw new ApiError('BAD_REQUEST', `a ${kind} has no labels`);
-    const held = readState(request, (state) => swarmFiles(state, kind)).find(({ Spec }) => Spec.Name === name);
+    const held = readState(request, (state) => swarmFiles(state, kind)).find(
+      ({ Spec }) => Spec.Name === name,
+    );
     if (!held) throw new ApiError('NOT_FOUND', `no such ${kind}: ${name}`);
     return runCommand(request, {
       command: 'editFile',

@@ -6,7 +6,7 @@ import { hasVolumes, writesData } from '../../../../protocol/model/volumes/of-sl
 import { remoteSession } from '../../../between/calls/exec.ts';
 import type { ExecSession } from '../../../drivers/engine/engine.ts';
 import { withForwardLimit } from '../../../features/forward/limit.ts';
-import { textSession, connectToContainer } from '../../../features/forward/session.ts';
+import { connectToContainer, textSession } from '../../../features/forward/session.ts';
 import { findRunningContainer } from '../../../features/gather/containers.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
@@ -22,7 +22,9 @@ const forwardBody = z.strictObject({
 
 export async function beginForward(request: ApiRequest<SessionContext>): Promise<ExecSession> {
   const { target, ...options } = readBody(forwardBody, request.body);
-  const { task, hostId, serviceId } = orFail(readState(request, (state) => findRunningContainer(state, target)));
+  const { task, hostId, serviceId } = orFail(
+    readState(request, (state) => findRunningContainer(state, target)),
+  );
   const service = orFail(readState(request, (state) => findService(state, serviceId)));
   const session = await withForwardLimit(() =>
     beginTaskSession(request, target, {

@@ -2,9 +2,9 @@
 import { findHost, findService, isFailure } from '../../../../protocol/model/services/find.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { gatherHistory, type HistoryContext } from '../../../features/gather/history.ts';
-import { MAX_POINTS, chooseUsageRange } from '../../../features/history/range.ts';
+import { chooseUsageRange, MAX_POINTS } from '../../../features/history/range.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
-import { type ApiHandlers, memberOf, type ApiRequest, readState } from '../../requests/handler.ts';
+import { type ApiHandlers, type ApiRequest, memberOf, readState } from '../../requests/handler.ts';
 import { wholeNumber } from '../../requests/query.ts';
 
 const HOUR_MS = 3_600_000;
@@ -18,7 +18,8 @@ export const historyEndpoints = {
     const member = memberOf(request);
     const [name, hostName] = [request.query.get('service'), request.query.get('host')];
     const range = rangeIn(request, name === null && hostName === null ? POINTS_OF_ALL : POINTS_OF_ONE);
-    const host = hostName === null ? undefined : orFail(readState(request, (state) => findHost(state, hostName)));
+    const host =
+      hostName === null ? undefined : orFail(readState(request, (state) => findHost(state, hostName)));
     const found = name === null ? undefined : readState(request, (state) => findService(state, name));
     const service = isFailure(found) ? (name ?? '').slice(0, 200) : found?.name;
     const data = await gatherHistory(member, range, { service, host });

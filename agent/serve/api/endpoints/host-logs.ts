@@ -12,12 +12,12 @@ import {
   type HostLog,
   type HostLogsRequest,
   openHostLog,
-  remoteHostLog,
   type ProxyLogContext,
+  remoteHostLog,
 } from '../../../features/gather/host-logs.ts';
 import { joinLogPieces } from '../../../features/gather/whole-lines.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
-import { memberOf, type ApiRequest, readState } from '../../requests/handler.ts';
+import { type ApiRequest, memberOf, readState } from '../../requests/handler.ts';
 import { openLines } from '../../requests/lines.ts';
 import { wholeNumber } from '../../requests/query.ts';
 

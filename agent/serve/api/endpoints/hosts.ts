@@ -9,7 +9,7 @@ import { hostInfo, listHosts } from '../../../../protocol/views/queries/hosts.ts
 import { offlineDomainWarnings } from '../../../features/domains/retiring.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
-import { runCommand, type ApiHandlers, memberOf, readState } from '../../requests/handler.ts';
+import { type ApiHandlers, memberOf, readState, runCommand } from '../../requests/handler.ts';
 
 const availabilityBody = z.strictObject({ availability: z.enum(['active', 'pause', 'drain']) });
 const shutdownBody = z.strictObject({ isPowerOff: z.boolean().default(false) });
@@ -25,7 +25,9 @@ export const hostEndpoints = {
       warnings: [...tooOldHostWarnings(state), ...demotionTexts(state)],
     })),
   'GET /hosts/:host': async (request) => ({
-    data: readState(request, (state) => hostInfo(state, orFail(findHost(state, request.params['host'] ?? '')))),
+    data: readState(request, (state) =>
+      hostInfo(state, orFail(findHost(state, request.params['host'] ?? ''))),
+    ),
   }),
   'POST /hosts/:host/availability': (request) =>
     runCommand(request, {

@@ -1,7 +1,7 @@
 /** Endpoints that receive locally built images, and that list and prune the images of all hosts. */
 
 import { z } from 'zod';
-import type { PlatformFit, ImageList } from '../../../../protocol/base/contract/images.ts';
+import type { BuildPlatforms, ImageList } from '../../../../protocol/base/contract/images.ts';
 import { imageNameFault } from '../../../../protocol/base/formats/image-name.ts';
 import { platformOf } from '../../../../protocol/base/formats/platform.ts';
 import { isStackOfUser, restrictedUser } from '../../../../protocol/base/formats/rights.ts';
@@ -25,7 +25,7 @@ import { loadImageArchive } from '../../../features/images/take.ts';
 import type { ImageUploads } from '../../../features/images/uploads/open.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
-import { type ApiHandlers, memberOf, type ApiRequest, readState } from '../../requests/handler.ts';
+import { type ApiHandlers, type ApiRequest, memberOf, readState } from '../../requests/handler.ts';
 
 type Parts = PlatformsContext & { engine: Engine; images: ImageManager };
 
@@ -61,7 +61,10 @@ async function onAllHosts(member: Parts, isPruned: boolean): Promise<ImageList> 
 const fitBody = z.strictObject({ services: z.array(z.unknown()), platform: z.string().max(100).optional() });
 
 /** Skips wrong specifications: the deploy names their faults. */
-async function fitOf(member: Parts, { services, platform }: z.infer<typeof fitBody>): Promise<PlatformFit> {
+async function fitOf(
+  member: Parts,
+  { services, platform }: z.infer<typeof fitBody>,
+): Promise<BuildPlatforms> {
   const specs = services.map(checkSpec).flatMap((checked) => ('spec' in checked ? checked.spec : []));
   const emulated = await findEmulated(member, specs);
   return member.loop.read((state) => {
@@ -131,9 +134,11 @@ export const imageEndpoints = {
 
 const wanted = z.strictObject({ image: z.string().min(1).max(500) });
 
-export async function beginImageData(request: ApiRequest<Parts>): Promise<ExecSession> {
+export async function beginImageUpload(request: ApiRequest<Parts>): Promise<ExecSession> {
   const { image } = readBody(wanted, request.body);
   const { engine } = memberOf(request);
   const uploads = uploadsFor(request, image);
-  return uploads ? uploads.take(engine, image, request.caller.user?.name) : loadImageArchive(engine, image, false);
+  return uploads
+    ? uploads.take(engine, image, request.caller.user?.name)
+    : loadImageArchive(engine, image, false);
 }

@@ -13,10 +13,16 @@ import { beginVolumeRestore } from '../../../data/restore/volume.ts';
 import type { ExecSession } from '../../../drivers/engine/engine.ts';
 import { beginOneOffRun, resumeOneOffRun } from '../../../features/run/run.ts';
 import type { ApiAnswer } from '../../../loop/core.ts';
-import { type FreshnessContext, type ApiHandlers, memberOf, ownRoutes, type ApiRequest } from '../../requests/handler.ts';
+import {
+  type ApiHandlers,
+  type ApiRequest,
+  type FreshnessContext,
+  memberOf,
+  ownRoutes,
+} from '../../requests/handler.ts';
 import { accessEndpoints } from './access.ts';
 import { beginAttach } from './attach.ts';
-import { backupFileEndpoints } from './backup.ts';
+import { stateBackupEndpoints } from './backup.ts';
 import { backupEndpoints, planBackupRun, planMeshBackupSetup, planReleaseBackup } from './backups.ts';
 import { beginClone, beginDrill, cloneEndpoints } from './clones.ts';
 import { beginCopy } from './copy.ts';
@@ -32,15 +38,15 @@ import { beginForward } from './forward.ts';
 import { historyEndpoints } from './history.ts';
 import { streamHostLogs } from './host-logs.ts';
 import { hostEndpoints } from './hosts.ts';
-import { beginImageData, imageEndpoints } from './images.ts';
+import { beginImageUpload, imageEndpoints } from './images.ts';
 import { inviteEndpoints } from './invites.ts';
 import { jobEndpoints } from './jobs.ts';
-import { localFileEndpoints } from './local-files.ts';
+import { bindSourceEndpoints } from './local-files.ts';
 import { streamLogs } from './logs.ts';
 import { membershipEndpoints } from './membership.ts';
 import { beginVolumeMove, lostMoveMessage, type MoveParts, planVolumeMove } from './move-volume.ts';
 import { dnsEndpoints } from './names.ts';
-import { networkEndpoints } from './network.ts';
+import { networkCheckEndpoints } from './network.ts';
 import { notifyEndpoints } from './notify.ts';
 import { operationEndpoints, streamOperation } from './operations.ts';
 import { serviceEndpoints } from './services.ts';
@@ -58,18 +64,18 @@ import { zoneEndpoints } from './zones.ts';
 export const API_HANDLERS = {
   ...membershipEndpoints,
   ...inviteEndpoints,
-  ...backupFileEndpoints,
+  ...stateBackupEndpoints,
   ...backupEndpoints,
   ...cloneEndpoints,
   ...hostEndpoints,
   ...serviceEndpoints,
-  ...localFileEndpoints,
+  ...bindSourceEndpoints,
   ...taskEndpoints,
   ...jobEndpoints,
   ...dnsEndpoints,
   ...usageEndpoints,
   ...historyEndpoints,
-  ...networkEndpoints,
+  ...networkCheckEndpoints,
   ...encryptionEndpoints,
   ...volumeEndpoints,
   ...imageEndpoints,
@@ -89,7 +95,9 @@ export const API_HANDLERS = {
 
 type ValueOf<Table> = Table[keyof Table];
 /** The sum of the parts that these handlers declare. */
-type PartsOf<Handler> = [Handler] extends [(request: ApiRequest<infer P>, more: never) => unknown] ? P : never;
+type PartsOf<Handler> = [Handler] extends [(request: ApiRequest<infer P>, more: never) => unknown]
+  ? P
+  : never;
 type OwnParts = PartsOf<ValueOf<typeof API_HANDLERS>>;
 
 /** Endpoints that write their answer line by line. */
@@ -145,8 +153,9 @@ export const UPGRADE_HANDLERS = {
   'POST /forward': { begin: beginForward, lost: (why) => `a connection to the task was lost (${why})` },
   'POST /copy': { begin: beginCopy, lost: (why) => `copying stopped: ${why}` },
   'POST /volume-move': { begin: beginVolumeMove, lost: lostMoveMessage },
-  'POST /image-data': { begin: beginImageData, lost: (why) => `the image was not sent: ${why}` },
+  'POST /image-data': { begin: beginImageUpload, lost: (why) => `the image was not sent: ${why}` },
   'POST /volume-data': { begin: beginVolumeData, lost: (why) => `copying stopped: ${why}` },
 } satisfies Record<ApiRouteWith<{ kind: 'upgrade' }>, Upgraded>;
 
-export type ApiParts = OperationParts & PartsOf<ValueOf<typeof STREAM_HANDLERS> | ValueOf<typeof UPGRADE_HANDLERS>['begin']>;
+export type ApiParts = OperationParts &
+  PartsOf<ValueOf<typeof STREAM_HANDLERS> | ValueOf<typeof UPGRADE_HANDLERS>['begin']>;

@@ -11,10 +11,16 @@ import { ApiError } from '../../../base/api-error.ts';
 import type { Identity } from '../../../base/keys/keys.ts';
 import { createVerifier, sha256 } from '../../../base/keys/node-crypto.ts';
 import { readBody } from '../../../features/inputs/body.ts';
-import { dialInvitedHost, type InviteContext } from '../../../features/joining/invited.ts';
-import { runCommand, type ApiHandlers, memberOf, type ApiRequest, readState } from '../../requests/handler.ts';
+import { dialInvitedHost, type InvitedDialContext } from '../../../features/joining/invited.ts';
+import {
+  type ApiHandlers,
+  type ApiRequest,
+  memberOf,
+  readState,
+  runCommand,
+} from '../../requests/handler.ts';
 
-type Parts = InviteContext & { identity: Pick<Identity, 'mesh'> };
+type Parts = InvitedDialContext & { identity: Pick<Identity, 'mesh'> };
 
 /** A thousand years: longer times would not fit into a certificate. */
 const MAX_MS = 1_000 * 365 * 86_400_000;
@@ -45,13 +51,19 @@ export const inviteEndpoints = {
     const member = memberOf(request);
     const { dial, ...limits } = readBody(inviteBody, request.body ?? {});
     const { text, note } = request.host.invite(limits);
-    const { data } = await runCommand<{ notes?: string[] }>(request, { command: 'recordInvite', invite: note });
+    const { data } = await runCommand<{ notes?: string[] }>(request, {
+      command: 'recordInvite',
+      invite: note,
+    });
     if (dial && !readState(request, (state) => publicIpOf(state, state.self))) dialInvitedHost(member, dial);
     return { data: { invite: text, ...data } };
   },
   'GET /invites': async (request) => ({ data: readState(request, listInvites) }),
   'POST /invites/remove': (request) => {
     const given = readBody(removeBody, request.body).invites;
-    return runCommand(request, { command: 'removeInvites', invites: given.map((one) => named(request, one)) });
+    return runCommand(request, {
+      command: 'removeInvites',
+      invites: given.map((one) => named(request, one)),
+    });
   },
 } satisfies Partial<ApiHandlers<Parts>>;

@@ -2,12 +2,15 @@
 
 import { stat } from 'node:fs/promises';
 import { z } from 'zod';
-import type { LocalBindSource } from '../../../../protocol/base/contract/local-files.ts';
+import type { ClientBindSource } from '../../../../protocol/base/contract/local-files.ts';
 import { isWithin } from '../../../../protocol/base/formats/folder.ts';
 import { fileIdentity } from '../../../../protocol/base/formats/local-files.ts';
 import { restrictedUser } from '../../../../protocol/base/formats/rights.ts';
 import { liveFolderStatus } from '../../../../protocol/control/commands/deploy/live-folders.ts';
-import { type ComparedLocalFile, checkLocalFiles } from '../../../../protocol/control/commands/deploy/local-files.ts';
+import {
+  type ComparedLocalFile,
+  checkLocalFiles,
+} from '../../../../protocol/control/commands/deploy/local-files.ts';
 import { isVolumeName } from '../../../../protocol/rows/records/volume.ts';
 import { hostsNotLeft } from '../../../between/calls/ask-hosts.ts';
 import { presentFilesCall } from '../../../data/volumes/call-files.ts';
@@ -18,7 +21,7 @@ import { readBody } from '../../../features/inputs/body.ts';
 import { deployBody, projectFolderShape } from '../../../features/inputs/deploy-body.ts';
 import { decodeFileInput } from '../../../features/inputs/file-input.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
-import { authorize, type ApiHandlers, memberOf, readState } from '../../requests/handler.ts';
+import { type ApiHandlers, authorize, memberOf, readState } from '../../requests/handler.ts';
 
 const LOOK_MS = 2_000;
 
@@ -33,13 +36,17 @@ const localFile = z.strictObject({
 const localBody = deployBody.required({ stack: true }).extend({ local: z.array(localFile) });
 const foldersBody = z.strictObject({ folders: z.array(projectFolderShape) });
 
-const isHere = async ({ path, inode }: Pick<LocalBindSource, 'path' | 'inode'>): Promise<boolean> =>
+const isHere = async ({ path, inode }: Pick<ClientBindSource, 'path' | 'inode'>): Promise<boolean> =>
   (await stat(path).then(fileIdentity, () => null)) === inode;
 
-export const localFileEndpoints = {
+export const bindSourceEndpoints = {
   'POST /deploy/local-files': async (request) => {
     const { local: named, files = [], ...rest } = readBody(localBody, request.body);
-    const wanted = authorize(request, { command: 'deploy' as const, ...rest, files: files.map(decodeFileInput) });
+    const wanted = authorize(request, {
+      command: 'deploy' as const,
+      ...rest,
+      files: files.map(decodeFileInput),
+    });
     // Hosts refuse the whole question if one path is too long for it.
     const valid = named.filter(({ path }) => isVolumeName(path));
     // The answer tells which paths exist on the hosts, so a deployer may ask only about granted folders.
@@ -53,7 +60,9 @@ export const localFileEndpoints = {
       compareInside(member, granted ?? [], valid),
     ]);
     const compared = [...whole, ...inner];
-    const notes = orFail(readState(request, (state) => checkLocalFiles(state, { ...wanted, volumes }, compared)));
+    const notes = orFail(
+      readState(request, (state) => checkLocalFiles(state, { ...wanted, volumes }, compared)),
+    );
     return { data: { notes } };
   },
   'POST /deploy/live-folders': async (request) => {
@@ -74,7 +83,7 @@ export const localFileEndpoints = {
 async function compareInside(
   member: VolumeContext,
   folders: string[],
-  local: readonly LocalBindSource[],
+  local: readonly ClientBindSource[],
 ): Promise<ComparedLocalFile[]> {
   const files = local.filter(
     ({ path, isFile }) =>
@@ -92,7 +101,10 @@ async function compareInside(
   }));
 }
 
-async function compare(member: VolumeContext, local: readonly LocalBindSource[]): Promise<ComparedLocalFile[]> {
+async function compare(
+  member: VolumeContext,
+  local: readonly ClientBindSource[],
+): Promise<ComparedLocalFile[]> {
   const paths = local.map(({ path }) => path);
   const asked = await askVolumes(member, hostsNotLeft(member), LOOK_MS, paths);
   const hostsWith = (path: string, isEmpty: boolean) =>

@@ -9,9 +9,9 @@ import { refuseStackAccess } from '../../../../protocol/control/users/host-acces
 import { findHost, isFailure } from '../../../../protocol/model/services/find.ts';
 import { readSelectedLogs } from '../../../features/gather/follow-several.ts';
 import type { LogsContext } from '../../../features/gather/log-reader.ts';
-import { type TaskSelection, selectTasks } from '../../../features/gather/targets.ts';
+import { selectTasks, type TaskSelection } from '../../../features/gather/targets.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
-import { memberOf, type ApiRequest } from '../../requests/handler.ts';
+import { type ApiRequest, memberOf } from '../../requests/handler.ts';
 import { openLines } from '../../requests/lines.ts';
 import { wholeNumber } from '../../requests/query.ts';
 

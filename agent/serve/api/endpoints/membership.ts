@@ -7,7 +7,13 @@ import { describeDataLeftBehind } from '../../../../protocol/control/commands/vo
 import { liveHosts } from '../../../../protocol/membership/verdict/view.ts';
 import { offlineDomainWarnings } from '../../../features/domains/retiring.ts';
 import { readBody } from '../../../features/inputs/body.ts';
-import { runCommand, type ApiHandlers, memberOf, type ApiRequest, readState } from '../../requests/handler.ts';
+import {
+  type ApiHandlers,
+  type ApiRequest,
+  memberOf,
+  readState,
+  runCommand,
+} from '../../requests/handler.ts';
 
 const entryBody = z.strictObject({
   publicAddress: z.ipv4().optional(),

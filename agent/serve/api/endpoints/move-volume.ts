@@ -5,11 +5,11 @@ import { volumeSetOf } from '../../../../protocol/auction/standby/sets.ts';
 import type { VolumeInfo } from '../../../../protocol/base/contract/api.ts';
 import type { MoveProgressLine, RestartingTasks } from '../../../../protocol/base/contract/moves.ts';
 import {
+  anonymousDataLines,
   describeMoveProgress,
   isNoSpaceError,
-  partialMoveMessage,
-  anonymousDataLines,
   MIN_MOVE_BYTES_PER_SECOND,
+  partialMoveMessage,
 } from '../../../../protocol/base/words/moves.ts';
 import { hostName } from '../../../../protocol/membership/verdict/view.ts';
 import { isVolumeName } from '../../../../protocol/rows/records/volume.ts';
@@ -20,7 +20,7 @@ import { until } from '../../../base/waiting.ts';
 import { CallRefused } from '../../../between/calls/opening.ts';
 import { errorToFailure, type OnProgress } from '../../../between/operations/operation.ts';
 import type { PlannedOperation } from '../../../between/operations/registry.ts';
-import { formatAsByteCount, asExecSession, remoteMove } from '../../../data/move/call-move.ts';
+import { asExecSession, formatAsByteCount, remoteMove } from '../../../data/move/call-move.ts';
 import { type MoveRequest, type MoveSession, moveVolume } from '../../../data/move/move.ts';
 import type { MoveContext } from '../../../data/move/way.ts';
 import type { StandbyContext } from '../../../data/standby/open.ts';
@@ -28,7 +28,7 @@ import { tasksFollowingVolumes } from '../../../data/volumes/users.ts';
 import type { ExecSession } from '../../../drivers/engine/engine.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import type { ApiAnswer } from '../../../loop/core.ts';
-import { memberOf, type ApiRequest, readState } from '../../requests/handler.ts';
+import { type ApiRequest, memberOf, readState } from '../../requests/handler.ts';
 import { beginRemoteSession } from '../session.ts';
 import { volumeHost } from './volume-data.ts';
 import { withLiveDetails } from './volumes.ts';
@@ -105,7 +105,8 @@ export async function runVolumeMove(
     until(() => look().hostId !== before.hostId, { everyMs: LOOK_MS, forMs });
   await untilCopied(await beginMove(request, options), volume, report, cancelled).catch(async (error) => {
     // The volume's host may have died just after it wrote the new home.
-    if (cancelled.aborted || !(error instanceof OutcomeUnknown) || !(await isMoved(LAST_WORD_MS))) throw error;
+    if (cancelled.aborted || !(error instanceof OutcomeUnknown) || !(await isMoved(LAST_WORD_MS)))
+      throw error;
   });
   for (const message of left) report({ message });
   if (await isMoved(NEWS_MS)) return look();

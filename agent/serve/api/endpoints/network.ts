@@ -10,13 +10,17 @@ import { disputeTexts } from '../../../../protocol/gossip/removed.ts';
 import { demotionTexts } from '../../../../protocol/membership/verdict/demoted.ts';
 import { discoveryWarning } from '../../../../protocol/membership/verdict/discovery.ts';
 import { tooOldHostWarnings } from '../../../../protocol/membership/verdict/level.ts';
+import { reachabilityBetween } from '../../../../protocol/membership/verdict/reachability.ts';
 import { blockedUdpWarning } from '../../../../protocol/membership/verdict/unheard.ts';
 import { hostName, hostState, knownHosts } from '../../../../protocol/membership/verdict/view.ts';
-import { reachabilityBetween } from '../../../../protocol/membership/verdict/reachability.ts';
 import { blockLeasesOf } from '../../../../protocol/model/leases.ts';
 import { oldProxyText } from '../../../../protocol/network/domains/old-proxy.ts';
-import { encryptionProgress, hostEncryption, cannotEncryptText } from '../../../../protocol/network/overlay/changeover.ts';
-import { networksNeedingEncryption } from '../../../../protocol/network/overlay/needs-encryption.ts';
+import {
+  cannotEncryptText,
+  encryptionProgress,
+  hostEncryption,
+} from '../../../../protocol/network/overlay/changeover.ts';
+import { networksToEncrypt } from '../../../../protocol/network/overlay/needs-encryption.ts';
 import { unencryptedText } from '../../../../protocol/network/overlay/unencrypted.ts';
 import { noCallBackProblem, secondNatSiteProblem } from '../../../../protocol/views/problems/behind-nat.ts';
 import { unmetEncryptionText } from '../../../../protocol/views/queries/encryption.ts';
@@ -28,11 +32,11 @@ import { type CheckupContext, remoteCheckup } from '../../../between/calls/check
 import { calledHostOf, openCallTo } from '../../../between/calls/reach.ts';
 import { withHostTimeout } from '../../../between/calls/timeouts.ts';
 import {
-  type NetworkCheckup,
-  openNetworkCheckup,
-  type HostReachResult,
   type CheckupTarget,
   checkupTargetOf,
+  type HostReachResult,
+  type NetworkCheckup,
+  openNetworkCheckup,
 } from '../../../drivers/network/checkup.ts';
 import { type ApiHandlers, memberOf } from '../../requests/handler.ts';
 
@@ -41,7 +45,7 @@ type Parts = AskContext & Pick<CheckupContext, 'engine' | 'network' | 'firewall'
 /** Timeout for each step of the check on one host. The answer names the hosts that timed out. */
 const PART_MS = 5_000;
 
-export const networkEndpoints = {
+export const networkCheckEndpoints = {
   'GET /network': async (request) => ({ data: await examine(memberOf(request)) }),
 } satisfies Partial<ApiHandlers<Parts>>;
 
@@ -77,7 +81,9 @@ async function open(member: Parts, host: HostId, signal: AbortSignal): Promise<P
     const opening =
       host === member.identity.host
         ? openNetworkCheckup(member.network, member.firewall, member.engine.faults?.())
-        : openCallTo(member, host, signal).then((stream) => remoteCheckup(stream, calledHostOf(member, host)));
+        : openCallTo(member, host, signal).then((stream) =>
+            remoteCheckup(stream, calledHostOf(member, host)),
+          );
     part.checkup = await withHostTimeout(member, host, PART_MS, () => opening);
     part.faults = [...part.checkup.faults];
   } catch (error) {
@@ -145,8 +151,10 @@ const slowPathText = (state: State, { host, checkup }: Part): string | null =>
 
 function encryptionFaults(state: State, host: HostId): string[] {
   if (hostEncryption(state, host).traffic === 'cut-off')
-    return [`its containers are cut off from the encrypted network, since ${cannotEncryptText(state, [host])}`];
-  const unmet = host === state.self ? unmetEncryptionText(state, networksNeedingEncryption(state)) : null;
+    return [
+      `its containers are cut off from the encrypted network, since ${cannotEncryptText(state, [host])}`,
+    ];
+  const unmet = host === state.self ? unmetEncryptionText(state, networksToEncrypt(state)) : null;
   return unmet === null ? [] : [unmet];
 }
 
@@ -158,7 +166,9 @@ function natFaults(state: State, host: HostId): string[] {
 function slowHostsText(state: State): string | null {
   const { isOn, members } = encryptionProgress(state);
   const slow = members.filter((host) => hostEncryption(state, host).wireGuard === 'wireguard-go');
-  return isOn && slow.length > 0 ? slowWireGuardWarning(slow.map((host) => hostName(state, host)).sort()) : null;
+  return isOn && slow.length > 0
+    ? slowWireGuardWarning(slow.map((host) => hostName(state, host)).sort())
+    : null;
 }
 
 type Pair = NetworkCheckInfo['pairs'][number];

@@ -3,21 +3,21 @@
 import { randomUUID } from 'node:crypto';
 import { z } from 'zod';
 import {
-  type AlertMessage,
-  MAX_ALERT_PAUSE_MS,
   ALERT_TARGET_KINDS,
+  type AlertMessage,
   type AlertTarget,
+  MAX_ALERT_PAUSE_MS,
 } from '../../../../protocol/base/contract/notify.ts';
 import { FILE_NAME_PATTERN } from '../../../../protocol/base/formats/files.ts';
 import { sameValue } from '../../../../protocol/base/wire/same.ts';
 import { withFixAdvice } from '../../../../protocol/base/words/fixes.ts';
 import {
+  alertTargetWarnings,
   listAlertTargets,
   newAlertTargetNotes,
-  alertTargetWarnings,
 } from '../../../../protocol/control/duties/list-targets.ts';
 import { exposedAlertTargets } from '../../../../protocol/model/objects/exposed.ts';
-import { alertsPausedUntil, alertPauseEndOf } from '../../../../protocol/model/objects/pauses.ts';
+import { alertPauseEndOf, alertsPausedUntil } from '../../../../protocol/model/objects/pauses.ts';
 import { loadObjects } from '../../../../protocol/model/objects/store.ts';
 import { PLAIN_NAME_RULE } from '../../../../protocol/model/objects/type.ts';
 import { alertPauseType } from '../../../../protocol/model/objects/types/alert-pause.ts';
@@ -25,10 +25,10 @@ import { alertTargetType } from '../../../../protocol/model/objects/types/target
 import { notFound } from '../../../../protocol/model/services/find.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { ApiError } from '../../../base/api-error.ts';
-import { targetWarnings, parseAlertTarget } from '../../../drivers/notify/target.ts';
+import { parseAlertTarget, targetWarnings } from '../../../drivers/notify/target.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import type { ApiAnswer } from '../../../loop/core.ts';
-import { runCommand, type ApiHandlers, type ApiRequest, readState } from '../../requests/handler.ts';
+import { type ApiHandlers, type ApiRequest, readState, runCommand } from '../../requests/handler.ts';
 
 /** People write the secret address in place of the name, so this message does not repeat the input. */
 const NO_NAME = `this is not a valid target name: ${PLAIN_NAME_RULE.advice}`;
@@ -50,14 +50,16 @@ const muteBody = z.strictObject({
   forMs: z.number().int().min(0).max(MAX_ALERT_PAUSE_MS),
 });
 
-const heldTargets = (request: ApiRequest) => readState(request, (state) => loadObjects(state, alertTargetType));
+const heldTargets = (request: ApiRequest) =>
+  readState(request, (state) => loadObjects(state, alertTargetType));
 
 /** Returns the named targets, or all. Throws unless this host can read each of them. */
 function chosen(request: ApiRequest, wanted?: string[]): { name: string; value: AlertTarget }[] {
   const all = heldTargets(request);
   const known = new Set(all.map((one) => one.name));
   const unknown = wanted?.find((one) => !known.has(one));
-  if (unknown !== undefined) throw new ApiError('NOT_FOUND', notFound(alertTargetType.type, unknown, known).message);
+  if (unknown !== undefined)
+    throw new ApiError('NOT_FOUND', notFound(alertTargetType.type, unknown, known).message);
   if (all.length === 0)
     throw new ApiError('NOT_FOUND', 'there are no alert targets: add one with `shoal notify add`');
   return all
@@ -128,8 +130,16 @@ export const notifyEndpoints = {
     refuseExposed(request, value);
     const name = given ?? defaultName(request, value);
     const replaced = heldTargets(request).some((one) => one.name === name);
-    const answer = await runCommand(request, { command: 'putObject', type: alertTargetType.type, name, value });
-    const notes = [...targetWarnings(value), ...readState(request, (state) => newAlertTargetNotes(state, name))];
+    const answer = await runCommand(request, {
+      command: 'putObject',
+      type: alertTargetType.type,
+      name,
+      value,
+    });
+    const notes = [
+      ...targetWarnings(value),
+      ...readState(request, (state) => newAlertTargetNotes(state, name)),
+    ];
     return { ...answer, data: { name, kind: value.kind, replaced, notes } };
   },
   'DELETE /notify/:name': async (request) => {
@@ -165,7 +175,8 @@ export const notifyEndpoints = {
     const names = targets
       .filter(
         ({ name, value }) =>
-          value.kind !== 'watcher' && (forMs > 0 || readState(request, (state) => alertsPausedUntil(state, name))),
+          value.kind !== 'watcher' &&
+          (forMs > 0 || readState(request, (state) => alertsPausedUntil(state, name))),
       )
       .map((one) => one.name);
     const until = Date.now() + forMs;

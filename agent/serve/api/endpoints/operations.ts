@@ -1,7 +1,7 @@
 /** Endpoints that list, follow and cancel the operations of this agent. */
 import type { ServerResponse } from 'node:http';
 import type { OperationRegistry } from '../../../between/operations/registry.ts';
-import { type ApiHandlers, memberOf, type ApiRequest } from '../../requests/handler.ts';
+import { type ApiHandlers, type ApiRequest, memberOf } from '../../requests/handler.ts';
 import { openLines } from '../../requests/lines.ts';
 
 type Parts = { operations: OperationRegistry };

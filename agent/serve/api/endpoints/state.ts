@@ -1,7 +1,7 @@
 /** Streams the state of the mesh as lines of JSON. */
 import type { ServerResponse } from 'node:http';
 import type { Core } from '../../../loop/core.ts';
-import { type FreshnessContext, withFreshness, memberOf, type ApiRequest } from '../../requests/handler.ts';
+import { type ApiRequest, type FreshnessContext, memberOf, withFreshness } from '../../requests/handler.ts';
 import type { AgentHost } from '../../requests/host.ts';
 import { openLines } from '../../requests/lines.ts';
 import { createStateFeed, type StateFeed } from '../state-feed.ts';
@@ -15,7 +15,10 @@ const feedOf = (host: AgentHost<FreshnessContext>, member: Core): StateFeed =>
     freshness: () => (host.member === member ? withFreshness({ host }, { data: null }).freshness : null),
   });
 
-export async function streamState(request: ApiRequest<FreshnessContext>, response: ServerResponse): Promise<void> {
+export async function streamState(
+  request: ApiRequest<FreshnessContext>,
+  response: ServerResponse,
+): Promise<void> {
   const member = memberOf(request);
   const feed = feeds.get(member) ?? feedOf(request.host, member);
   feeds.set(member, feed);

@@ -6,7 +6,7 @@ import { findStack } from '../../../../protocol/model/services/find.ts';
 import { overallStatus } from '../../../../protocol/views/overview/status.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
-import { runCommand, type ApiHandlers, readState } from '../../requests/handler.ts';
+import { type ApiHandlers, readState, runCommand } from '../../requests/handler.ts';
 
 const name = z.string().min(1).max(600);
 const dismissBody = z.strictObject({ name, stack: name.optional(), isDismissed: z.boolean() });

@@ -20,11 +20,11 @@ import { serviceDetail } from '../../../../protocol/views/queries/services.ts';
 import { stackDetail } from '../../../../protocol/views/queries/stacks.ts';
 import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
 import { placementInfo } from '../../../../protocol/views/queries/why.ts';
-import { askOldTasks } from '../../../between/calls/old-tasks.ts';
+import { askStoppingTasks } from '../../../between/calls/old-tasks.ts';
 import { type ActivityContext, withActivity } from '../../../features/gather/activity.ts';
 import { findTaskTarget } from '../../../features/gather/containers.ts';
 import { searchEndedTasks } from '../../../features/gather/ended.ts';
-import { resolveTargetName, selectTasks, isTaskSelected } from '../../../features/gather/targets.ts';
+import { isTaskSelected, resolveTargetName, selectTasks } from '../../../features/gather/targets.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
 import { type ApiHandlers, memberOf, readState } from '../../requests/handler.ts';
 import { handleTaskRestart } from '../restart-task.ts';
@@ -36,7 +36,7 @@ export const taskEndpoints = {
   'GET /tasks': async (request) => {
     const { query } = request;
     const all = query.get('all') === 'true';
-    const old = query.get('old') === 'true' ? await askOldTasks(memberOf(request)) : [];
+    const old = query.get('old') === 'true' ? await askStoppingTasks(memberOf(request)) : [];
     const tasks = readState(request, (state) =>
       listTasks(state, query.get('service'), query.get('host'), all, old),
     );
@@ -55,7 +55,11 @@ export const taskEndpoints = {
   },
   'POST /tasks/:task/restart': async (request) => ({ data: await handleTaskRestart(request) }),
   'GET /stopping/:id': async (request) => {
-    const search = searchEndedTasks(memberOf(request), request.params['id'] ?? '', AbortSignal.timeout(SEARCH_MS));
+    const search = searchEndedTasks(
+      memberOf(request),
+      request.params['id'] ?? '',
+      AbortSignal.timeout(SEARCH_MS),
+    );
     await search.look();
     const stopping = readState(request, search.found).filter(({ state }) => state === 'stopping');
     return { data: [...new Set(stopping.map(({ host }) => host))] };

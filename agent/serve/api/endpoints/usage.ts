@@ -9,10 +9,15 @@ import { claimsOfHost } from '../../../../protocol/membership/verdict/endpoints.
 import { hostName } from '../../../../protocol/membership/verdict/view.ts';
 import { domainsOf } from '../../../../protocol/network/domains/routes.ts';
 import { hostInfo } from '../../../../protocol/views/queries/hosts.ts';
-import { type HostAnswer, type AskContext, hostsNotLeft } from '../../../between/calls/ask-hosts.ts';
+import { type AskContext, type HostAnswer, hostsNotLeft } from '../../../between/calls/ask-hosts.ts';
 import { usageCall } from '../../../between/calls/usage.ts';
 import type { ContainerUsage, Engine } from '../../../drivers/engine/engine.ts';
-import { addTotals, type RequestCounter, requestTotalsCall, type RequestTotals } from '../../../features/domains/requests.ts';
+import {
+  addTotals,
+  type RequestCounter,
+  type RequestTotals,
+  requestTotalsCall,
+} from '../../../features/domains/requests.ts';
 import { type ApiHandlers, memberOf } from '../../requests/handler.ts';
 
 /** Timeout for a host's answer. The result names the hosts that are left out. */

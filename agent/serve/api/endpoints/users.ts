@@ -12,8 +12,8 @@ import { knownUsers } from '../../../../protocol/model/objects/users.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { lifetimeShape } from '../../../features/inputs/deploy-body.ts';
 import { fingerprintOf } from '../../../features/users/account.ts';
-import { type SshAccountContext, askAdmittedUsers } from '../../../features/users/hosts.ts';
-import { runCommand, type ApiHandlers, memberOf, readState } from '../../requests/handler.ts';
+import { askAdmittedUsers, type SshAccountContext } from '../../../features/users/hosts.ts';
+import { type ApiHandlers, memberOf, readState, runCommand } from '../../requests/handler.ts';
 
 const names = (most: number) => z.array(z.string().max(most)).max(MAX_USER_SCOPES).optional();
 const userBody = z.strictObject({
@@ -73,7 +73,10 @@ export const userEndpoints = {
   'DELETE /users/:name': async (request) => {
     const name = request.params['name'] ?? '';
     const answer = await runCommand(request, { command: 'removeUser', name });
-    const { unconfirmed } = await askAdmittedUsers(memberOf(request), (stamps) => !Object.hasOwn(stamps, name));
+    const { unconfirmed } = await askAdmittedUsers(
+      memberOf(request),
+      (stamps) => !Object.hasOwn(stamps, name),
+    );
     return { ...answer, data: { name, unconfirmed, notes: [] } };
   },
   'POST /users/:name': async (request) => {

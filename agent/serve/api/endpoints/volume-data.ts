@@ -10,7 +10,7 @@ import { refuseAnonymous } from '../../../../protocol/control/commands/volumes/v
 import { hostName } from '../../../../protocol/membership/verdict/view.ts';
 import { findHost, notFound } from '../../../../protocol/model/services/find.ts';
 import { refuseHandover, refuseStalled } from '../../../../protocol/model/volumes/handover.ts';
-import { homeWithData, copyHostsOf } from '../../../../protocol/model/volumes/home.ts';
+import { copyHostsOf, homeWithData } from '../../../../protocol/model/volumes/home.ts';
 import { isOnEachHost } from '../../../../protocol/model/volumes/known.ts';
 import { lostHostName } from '../../../../protocol/model/volumes/lost.ts';
 import { anonymousUseOf } from '../../../../protocol/model/volumes/of-slot.ts';
@@ -21,14 +21,14 @@ import { firstLineOf } from '../../../base/system/error-text.ts';
 import { openClientBulkSession } from '../../../between/bulk/client.ts';
 import type { AskContext } from '../../../between/calls/ask-hosts.ts';
 import type { SnapshotContext } from '../../../data/mirror/snapshot.ts';
-import { type VolumeRequest, openVolumeSession } from '../../../data/tar/call-data.ts';
+import { openVolumeSession, type VolumeRequest } from '../../../data/tar/call-data.ts';
 import type { VolumeArrivals } from '../../../data/volumes/arrivals.ts';
 import { slotsWithVolume, tasksToRestart } from '../../../data/volumes/users.ts';
 import type { ExecOutput, ExecSession } from '../../../drivers/engine/engine.ts';
 import { readBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
 import { refuseWorker } from '../../../features/inputs/worker.ts';
-import { runCommand, memberOf, type ApiRequest, readState } from '../../requests/handler.ts';
+import { type ApiRequest, memberOf, readState, runCommand } from '../../requests/handler.ts';
 import { beginRemoteSession } from '../session.ts';
 
 type Parts = AskContext & SnapshotContext & { engine: VolumeArrivals };
@@ -76,7 +76,8 @@ export async function beginVolumeData(request: ApiRequest<Parts>): Promise<ExecS
     async exitCode() {
       const code = await session.exitCode();
       const isChosen =
-        becomesHome || (found.role === 'operator' && readState(request, (state) => beganEmpty(state, volume)));
+        becomesHome ||
+        (found.role === 'operator' && readState(request, (state) => beganEmpty(state, volume)));
       if (code === 0 && isChosen)
         await runCommand(request, {
           command: 'useVolume',

@@ -10,7 +10,7 @@ import type { Command } from '../../../../protocol/base/input.ts';
 import { volumeHostFault } from '../../../../protocol/control/commands/volumes/volumes.ts';
 import { hostName } from '../../../../protocol/membership/verdict/view.ts';
 import { findHost, notFound } from '../../../../protocol/model/services/find.ts';
-import { lostWritesOf } from '../../../../protocol/model/volumes/abandoned.ts';
+import { abandonedWritesOf } from '../../../../protocol/model/volumes/abandoned.ts';
 import { forgetVolumeAdvice, isHostGone } from '../../../../protocol/model/volumes/advice.ts';
 import { handoverWarnings, refuseHandover } from '../../../../protocol/model/volumes/handover.ts';
 import { copyHostsOf, volumeHome } from '../../../../protocol/model/volumes/home.ts';
@@ -33,7 +33,13 @@ import { readBody } from '../../../features/inputs/body.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
 import { refuseWorker } from '../../../features/inputs/worker.ts';
 import type { ApiAnswer } from '../../../loop/core.ts';
-import { runCommand, type ApiHandlers, memberOf, type ApiRequest, readState } from '../../requests/handler.ts';
+import {
+  type ApiHandlers,
+  type ApiRequest,
+  memberOf,
+  readState,
+  runCommand,
+} from '../../requests/handler.ts';
 import { failoverEndpoints } from './failovers.ts';
 
 export type VolumeParts = StandbyContext & PartialsContext;
@@ -49,7 +55,9 @@ const nameIn = (request: ApiRequest): string => request.params['volume'] ?? '';
 
 export const volumeEndpoints = {
   ...failoverEndpoints,
-  'GET /volumes': async (request) => ({ data: await withLiveDetails(request, readState(request, listVolumes)) }),
+  'GET /volumes': async (request) => ({
+    data: await withLiveDetails(request, readState(request, listVolumes)),
+  }),
   'GET /volumes/:volume': async (request) => {
     const [volume] = await withLiveDetails(request, [knownVolume(request)]);
     return { data: volume! };
@@ -93,11 +101,16 @@ export const volumeEndpoints = {
     const { host: name, isShared, force } = readBody(useBody, request.body);
     const volume = nameIn(request);
     const host = orFail(readState(request, (state) => findHost(state, name)));
-    if (readState(request, (state) => hasStandby(state, volume, host))) return failOver(request, volume, host);
+    if (readState(request, (state) => hasStandby(state, volume, host)))
+      return failOver(request, volume, host);
     orFail(readState(request, (state) => refuseHandover(state, volume, host, force)));
     const [asked] = await look(memberOf(request), [host], [volume]);
     const isThere = asked !== undefined && 'answer' in asked;
-    if (isThere && asked.answer.length === 0 && !readState(request, (state) => isFailingOver(state, volume, host)))
+    if (
+      isThere &&
+      asked.answer.length === 0 &&
+      !readState(request, (state) => isFailingOver(state, volume, host))
+    )
       throw new ApiError('NOT_FOUND', `${name} has no volume ${volume}${standbyHostText(request, volume)}`);
     const notes = isThere && asked.answer[0]?.isEmpty ? [`${volume} on ${name} is empty`] : [];
     notes.push(...readState(request, (state) => unfencedPrimaryWarning(state, volume, host)));
@@ -124,7 +137,7 @@ export const volumeEndpoints = {
       throw new ApiError('BAD_REQUEST', `${volume} is not the path of a bind mount: omit --host`);
     if (!isBindPath(volume)) return runCommand(request, { command: 'acceptTakeover', volume });
     const path = cleanPath(volume);
-    if (name === null && readState(request, (state) => lostWritesOf(state, path)).length > 0) {
+    if (name === null && readState(request, (state) => abandonedWritesOf(state, path)).length > 0) {
       const answer = await runCommand<Accepted>(request, { command: 'acceptTakeover', volume: path });
       return { ...answer, data: { ...answer.data, isLoss: true } };
     }
@@ -147,10 +160,16 @@ const standbyHostText = (request: ApiRequest, volume: string): string =>
     const best = bestStandby(state, volume);
     if (best) return `: its standby is on ${hostName(state, best.host)}`;
     const home = volumeHome(state, volume);
-    return home !== null && isHostGone(state, home) ? `: if it is lost, ${forgetVolumeAdvice(state, volume, home)}` : '';
+    return home !== null && isHostGone(state, home)
+      ? `: if it is lost, ${forgetVolumeAdvice(state, volume, home)}`
+      : '';
   });
 
-async function failOver(request: ApiRequest<VolumeParts>, volume: string, host: HostId): ReturnType<typeof decide> {
+async function failOver(
+  request: ApiRequest<VolumeParts>,
+  volume: string,
+  host: HostId,
+): ReturnType<typeof decide> {
   refuseWorker(memberOf(request));
   const { name: caller, user } = request.caller;
   const answer = await failOverByHand(memberOf(request), { command: 'takeOver', volume, host, caller, user });
@@ -194,7 +213,10 @@ const look = (
   askVolumes(member, hosts, isMeasured ? MEASURE_MS : LOOK_MS, names, { isMeasured });
 
 /** Marks the copies that their hosts have lost, and adds the times of standbys, and sizes if the client asks for them. Hosts that do not answer add nothing. */
-export async function withLiveDetails(request: ApiRequest<VolumeParts>, listed: VolumeInfo[]): Promise<VolumeInfo[]> {
+export async function withLiveDetails(
+  request: ApiRequest<VolumeParts>,
+  listed: VolumeInfo[],
+): Promise<VolumeInfo[]> {
   const hosts = new Set(listed.flatMap(({ copies }) => copies.map(({ hostId }) => hostId)));
   const names = listed.map(({ name }) => name);
   const [member, isMeasured] = [memberOf(request), request.query.get('sizes') === 'true'];
@@ -226,13 +248,18 @@ export async function withLiveDetails(request: ApiRequest<VolumeParts>, listed: 
 }
 
 /** Throws if the volume could not be deleted with all its standbys, even once its services are removed. */
-export async function refuseUndeletableVolume(request: ApiRequest<VolumeParts>, volume: VolumeInfo): Promise<void> {
+export async function refuseUndeletableVolume(
+  request: ApiRequest<VolumeParts>,
+  volume: VolumeInfo,
+): Promise<void> {
   const { name } = volume;
   const copies = copiesToRemove(request, volume);
   const standbys = standbysToRemove(volume, null).filter(({ state }) => state !== 'left');
   const hosts = new Set([...volume.copies, ...standbys].map(({ hostId }) => hostId));
   const asked = await look(memberOf(request), [...hosts], [name]);
-  readState(request, (state) => refuseUnsafeRemoval(state, { ...volume, usedBy: [], services: [] }, copies, asked));
+  readState(request, (state) =>
+    refuseUnsafeRemoval(state, { ...volume, usedBy: [], services: [] }, copies, asked),
+  );
   const silent = standbys.find(({ hostId }) => asked.some((one) => one.host === hostId && 'reason' in one));
   if (silent)
     throw new ApiError(

@@ -1,16 +1,22 @@
 /** Endpoints for DNS zones. No answer contains a key. */
 
 import { z } from 'zod';
-import { normalizeDomain, isWildcard, domainNameFault } from '../../../../protocol/base/formats/route.ts';
+import { domainNameFault, isWildcard, normalizeDomain } from '../../../../protocol/base/formats/route.ts';
 import { objectsExposedToRemoved } from '../../../../protocol/model/objects/exposed.ts';
 import { loadObject as readObject } from '../../../../protocol/model/objects/store.ts';
-import { dnsZoneType, zoneCheckType } from '../../../../protocol/model/objects/types/dns-zone.ts';
+import { publicZoneType, zoneCheckRequestType } from '../../../../protocol/model/objects/types/dns-zone.ts';
 import { publicZoneOf } from '../../../../protocol/network/domains/zones/zone.ts';
-import { zoneLimitFaults, listZones } from '../../../../protocol/views/queries/zones.ts';
+import { listZones, zoneLimitFaults } from '../../../../protocol/views/queries/zones.ts';
 import { ApiError } from '../../../base/api-error.ts';
 import { oneLineOf } from '../../../base/system/error-text.ts';
 import { readBody } from '../../../features/inputs/body.ts';
-import { runCommand, type ApiHandlers, memberOf, type ApiRequest, readState } from '../../requests/handler.ts';
+import {
+  type ApiHandlers,
+  type ApiRequest,
+  memberOf,
+  readState,
+  runCommand,
+} from '../../requests/handler.ts';
 
 const TTL = 'write the TTL in seconds, from 1 to 3600';
 const addBody = z.strictObject({
@@ -30,7 +36,12 @@ const refuse = (error: unknown): never => {
 
 /** Makes the duty read the zone at once. */
 const check = (request: ApiRequest, name: string) =>
-  runCommand(request, { command: 'putObject', type: zoneCheckType.type, name, value: { at: Date.now() } });
+  runCommand(request, {
+    command: 'putObject',
+    type: zoneCheckRequestType.type,
+    name,
+    value: { at: Date.now() },
+  });
 
 export const zoneEndpoints = {
   'GET /zones': async (request) => ({ data: readState(request, listZones) }),
@@ -42,13 +53,18 @@ export const zoneEndpoints = {
     const { verifyNewZone: triedZone } = await import('../../../features/domains/zones/add.ts');
     const value = await triedZone(name, given).catch(refuse);
     // A new object is encrypted with a new key, so the old zone key in it would no longer count as exposed (rule S2).
-    const exposed = readState(request, (state) => objectsExposedToRemoved(state, dnsZoneType));
+    const exposed = readState(request, (state) => objectsExposedToRemoved(state, publicZoneType));
     const readers = exposed.find((one) => one.value?.key === value.key)?.hosts.join(', ');
     if (readers)
       refuse(
         `${readers} had access to this key before being removed from the mesh: revoke the key, and use a new one`,
       );
-    const answer = await runCommand(request, { command: 'putObject', type: dnsZoneType.type, name, value });
+    const answer = await runCommand(request, {
+      command: 'putObject',
+      type: publicZoneType.type,
+      name,
+      value,
+    });
     await check(request, name);
     const notes = readState(request, (state) => zoneLimitFaults(state, name));
     return { ...answer, data: { zone: name, notes } };
@@ -57,8 +73,9 @@ export const zoneEndpoints = {
     const name = normalizeDomain(request.params['zone'] ?? '');
     const remove = (type: string) =>
       runCommand<{ removed: string }>(request, { command: 'removeObject', type, name });
-    const answer = await remove(dnsZoneType.type);
-    if (readState(request, (state) => readObject(state, zoneCheckType, name))) await remove(zoneCheckType.type);
+    const answer = await remove(publicZoneType.type);
+    if (readState(request, (state) => readObject(state, zoneCheckRequestType, name)))
+      await remove(zoneCheckRequestType.type);
     return answer;
   },
   'POST /domains/:name/take': async (request) => {

@@ -6,28 +6,31 @@ import { SERVICE_NAME_LABEL } from '../../../../protocol/base/formats/labels.ts'
 import type { GuestContainerChange } from '../../../../protocol/control/commands/services/guests.ts';
 import { leasedBlocks } from '../../../../protocol/model/leases.ts';
 import { isLoopback } from '../../../../protocol/model/services/options/dns.ts';
-import { reservedNames } from '../../../../protocol/network/dns/reserved-names.ts';
+import { namesMaskedFromDocker } from '../../../../protocol/network/dns/reserved-names.ts';
 import { guestAt } from '../../../../protocol/network/overlay/guests.ts';
 import { secondaryResolver } from '../../../../protocol/network/overlay/spare-resolver.ts';
 import { type SwarmNetwork, swarmNetworks } from '../../../../protocol/views/swarm/networks.ts';
 import { oneLineOf } from '../../../base/system/error-text.ts';
-import { DUMMY_LINK_TARGET } from '../../../drivers/engine/docker/create.ts';
+import { DUMMY_CONTAINER } from '../../../drivers/engine/docker/create.ts';
 import { parseJsonLossless, passToEngine, sendToEngine } from '../engine.ts';
 import { locateObject } from '../fleet/locate.ts';
-import { bridgeEndpoint, assignedMeshAddress, type NetworkEndpoint } from '../fleet/networks.ts';
+import { assignedMeshAddress, bridgeEndpoint, type NetworkEndpoint } from '../fleet/networks.ts';
 import { DockerError, type DockerHandler, type DockerRequest } from '../handler.ts';
 import { readJsonBody } from '../input.ts';
 import { readSwarm, swarmCommand } from '../swarm/core.ts';
 import { isEngineNetwork, meshNetwork } from '../swarm/networks.ts';
-import { localCaller, inspectLocal, inGuestQueue } from './own-engine.ts';
-import { resetGuestDns, configureGuests } from './wiring.ts';
+import { inGuestQueue, inspectLocal, localCaller } from './own-engine.ts';
+import { configureGuests, resetGuestDns } from './wiring.ts';
 
 const SHORT_ID = 12;
 
 const textsIn = (value: unknown): string[] =>
   Array.isArray(value) ? value.filter((item) => typeof item === 'string' && item !== '') : [];
 
-function checkAttachable({ Name, Attachable }: SwarmNetwork, endpoint: NetworkEndpoint | null | undefined): void {
+function checkAttachable(
+  { Name, Attachable }: SwarmNetwork,
+  endpoint: NetworkEndpoint | null | undefined,
+): void {
   if (!Attachable)
     throw new DockerError(
       403,
@@ -70,7 +73,7 @@ async function setGuest(
  */
 const placeAt = (request: DockerRequest, address: string) =>
   readSwarm(request, (state) => {
-    const Links = reservedNames(state, { stack: null }).map((name) => `${DUMMY_LINK_TARGET}:${name}`);
+    const Links = namesMaskedFromDocker(state, { stack: null }).map((name) => `${DUMMY_CONTAINER}:${name}`);
     const own = addressIn(ipBlockOf(address) ?? 0, 1);
     const GwPriority = guestAt(state, address)?.isEnclosed ? -1 : 1;
     return {
@@ -192,7 +195,9 @@ async function subjectOf(request: DockerRequest) {
       403,
       `${name} is a task of ${service}: change its networks with \`docker service update --network-add\` or \`--network-rm\``,
     );
-  const { guest } = readSwarm(request, (state) => ({ guest: guestAt(state, assignedMeshAddress(container)) }));
+  const { guest } = readSwarm(request, (state) => ({
+    guest: guestAt(state, assignedMeshAddress(container)),
+  }));
   return { container, guest, name: container.Name.slice(1) };
 }
 
@@ -230,7 +235,9 @@ export const disconnectFromNetwork: DockerHandler = async (request) => {
   const networks = guest.networks.filter((one) => one !== network.Name);
   await inGuestQueue(async () => {
     if (networks.length === 0) {
-      await tellNetwork(request, bridgeEndpoint(container)?.[0] ?? '', 'disconnect', { Container: container.Id });
+      await tellNetwork(request, bridgeEndpoint(container)?.[0] ?? '', 'disconnect', {
+        Container: container.Id,
+      });
       await resetGuestDns(container);
     }
     await setGuest(request, guest.address, networks.length > 0 ? { ...guest, networks } : null);

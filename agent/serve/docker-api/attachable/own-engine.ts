@@ -20,7 +20,9 @@ export const localCaller = ({ engine, version = NEWEST_DOCKER_API }: LocalEngine
 });
 
 /** Lists the containers, stopped ones too, by the address that the mesh has chosen for them. */
-export async function containersByAddress(local: LocalEngine): Promise<Map<string | undefined, PlainContainer>> {
+export async function containersByAddress(
+  local: LocalEngine,
+): Promise<Map<string | undefined, PlainContainer>> {
   const all = await askEngine<PlainContainer[]>(localCaller(local), '/containers/json?all=1');
   return new Map(all.map((container) => [assignedMeshAddress(container), container]));
 }

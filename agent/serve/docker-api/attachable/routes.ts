@@ -16,7 +16,7 @@ import {
 import { swarmCommand } from '../swarm/core.ts';
 import { meshNetwork } from '../swarm/networks.ts';
 import { withShortTimeout } from '../system.ts';
-import { connectToNetwork, handleContainerCreate, disconnectFromNetwork } from './attach.ts';
+import { connectToNetwork, disconnectFromNetwork, handleContainerCreate } from './attach.ts';
 import { configureGuests } from './wiring.ts';
 
 /** Lists the running containers on a network. The list is empty while no engine answers, since stacks can be deployed without one. */

@@ -6,7 +6,7 @@ import { blockLeasesOf } from '../../../../protocol/model/leases.ts';
 import { namesVisibleToGuest } from '../../../../protocol/network/dns/guests.ts';
 import { ownGuests } from '../../../../protocol/network/overlay/guests.ts';
 import { execTool } from '../../../base/system/tools.ts';
-import { LOAD_RULES_COMMAND, dnsRedirectRules } from '../../../drivers/engine/docker/host-names.ts';
+import { dnsRedirectRules, LOAD_RULES_COMMAND } from '../../../drivers/engine/docker/host-names.ts';
 import { nftDeleteTable } from '../../../drivers/network/nft-text.ts';
 import { bridgeEndpoint } from '../fleet/networks.ts';
 import { containersByAddress, inspectLocal, type LocalEngine, type PlainContainer } from './own-engine.ts';

@@ -6,7 +6,13 @@ import { type DialEngine, NoDocker } from '../../../drivers/engine/docker/dial.t
 import { askEngine } from '../engine.ts';
 import { DockerError, type DockerRequest } from '../handler.ts';
 import { flagOf } from '../input.ts';
-import { type HostEngine, isEngineLate, ENGINE_LATE, markEngineLate, ENGINE_TIMEOUT_MS } from './engines.ts';
+import {
+  ENGINE_LATE_TEXT,
+  ENGINE_TIMEOUT_MS,
+  type HostEngine,
+  isEngineLate,
+  markEngineLate,
+} from './engines.ts';
 
 /** Timeouts for an engine that is not skipped as late. Measuring the sizes of containers takes much longer. */
 const ANSWER_MS = 10_000;
@@ -42,7 +48,7 @@ export function createEngineQuery(request: DockerRequest): EngineQuery {
     const over = new AbortController();
     const end = (why: string): void => over.abort(new Error(why));
     const timer = setTimeout(end, longestMs, `its Docker engine did not answer in ${longestMs / 1000} s`);
-    if (!isMeasuring) void whenLate(host, over.signal).then((late) => late && end(ENGINE_LATE));
+    if (!isMeasuring) void whenLate(host, over.signal).then((late) => late && end(ENGINE_LATE_TEXT));
     const engine: DialEngine = async (signal) => {
       const line = await host.dial(signal);
       reached.add(host);

@@ -6,7 +6,7 @@ import { lineSplitter } from '../../../drivers/engine/lines.ts';
 import { openResponse } from '../engine.ts';
 import type { DockerRequest } from '../handler.ts';
 import { hostEngineWarnings } from './ask.ts';
-import { visibleEngines, type HostEngine } from './engines.ts';
+import { type HostEngine, visibleEngines } from './engines.ts';
 
 const AGAIN_MS = 1_000;
 /** Extra time for engines to end their streams, since each compares `until` with its own clock. */

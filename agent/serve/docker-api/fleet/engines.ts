@@ -8,7 +8,7 @@ import { timeoutError } from '../../../base/waiting.ts';
 import { hostsNotLeft } from '../../../between/calls/ask-hosts.ts';
 import { dialRemoteDocker } from '../../../between/calls/docker.ts';
 import { CallRefused } from '../../../between/calls/opening.ts';
-import { calledHostOf, type CallerContext, openCallTo } from '../../../between/calls/reach.ts';
+import { type CallerContext, calledHostOf, openCallTo } from '../../../between/calls/reach.ts';
 import { type DialEngine, NoDocker } from '../../../drivers/engine/docker/dial.ts';
 import type { CallStream } from '../../../drivers/mesh/mesh.ts';
 import { orFail } from '../../../features/inputs/or-fail.ts';
@@ -33,7 +33,7 @@ const AWAY: Partial<Record<HostState, string>> = {
 
 /** Timeout for connecting to a host's engine, and for the engine's answer to a request that goes to several hosts. */
 export const ENGINE_TIMEOUT_MS = 1_800;
-export const ENGINE_LATE = timeoutError(ENGINE_TIMEOUT_MS).message;
+export const ENGINE_LATE_TEXT = timeoutError(ENGINE_TIMEOUT_MS).message;
 /**
  * One docker command makes several requests. A host that timed out is skipped for this long, so that only the first
  * request waits.
@@ -93,7 +93,7 @@ function remoteEngine(member: CallerContext, id: HostId): HostEngine {
     new DockerError(502, `host ${peer.name} cannot be queried: ${why}`);
   const dial: DialEngine = async (signal) => {
     const away = whyAway(member, id);
-    if (away || isEngineLate(id)) throw unreachable(away ?? ENGINE_LATE);
+    if (away || isEngineLate(id)) throw unreachable(away ?? ENGINE_LATE_TEXT);
     const late = new AbortController();
     const timer = setTimeout(() => late.abort(), ENGINE_TIMEOUT_MS);
     try {
@@ -105,7 +105,7 @@ function remoteEngine(member: CallerContext, id: HostId): HostEngine {
         throw new NoDocker(`host ${peer.name} has no Docker`);
       if (!late.signal.aborted) throw unreachable(oneLineOf(error));
       markEngineLate(id);
-      throw unreachable(ENGINE_LATE);
+      throw unreachable(ENGINE_LATE_TEXT);
     } finally {
       clearTimeout(timer);
     }

@@ -6,7 +6,7 @@ import { DockerError, type DockerRequest } from '../handler.ts';
 import { type Filters, filtersOf, hasLabels, queryTimeMs } from '../input.ts';
 import { openDockerStream } from '../streams.ts';
 import { streamSwarmEvents } from '../swarm/events.ts';
-import { followEngineEvents, EVENTS_END_GRACE_MS } from './engine-events.ts';
+import { EVENTS_END_GRACE_MS, followEngineEvents } from './engine-events.ts';
 import type { HostEngine } from './engines.ts';
 
 /** Past events are buffered for this long and up to this number, to sort the events of all hosts by time. */

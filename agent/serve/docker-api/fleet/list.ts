@@ -1,11 +1,11 @@
 /** `docker ps`: the containers of all hosts in one list, the newest first. */
 import { z } from 'zod';
 import { askEngine, passToEngine } from '../engine.ts';
-import type { DockerRequest, DockerReply } from '../handler.ts';
+import type { DockerReply, DockerRequest } from '../handler.ts';
 import { type Filters, filtersOf, flagOf } from '../input.ts';
-import { type EngineQuery, createEngineQuery, hostEngineWarnings } from './ask.ts';
-import { visibleEngines, type HostEngine } from './engines.ts';
-import { locateObject, cacheContainerHost } from './locate.ts';
+import { createEngineQuery, type EngineQuery, hostEngineWarnings } from './ask.ts';
+import { type HostEngine, visibleEngines } from './engines.ts';
+import { cacheContainerHost, locateObject } from './locate.ts';
 import { isOnAnyNetwork, type NetworkedContainer, withOverlayNetworks } from './networks.ts';
 
 const names = z.array(z.string()).catch([]);
@@ -24,7 +24,9 @@ export async function listContainers(request: DockerRequest): Promise<DockerRepl
 }
 
 /** Lists the containers that the request's query asks for. Engines do not know overlay networks, so that filter is applied here. */
-export async function queryFleetContainers(request: DockerRequest): Promise<(Container & NetworkedContainer)[]> {
+export async function queryFleetContainers(
+  request: DockerRequest,
+): Promise<(Container & NetworkedContainer)[]> {
   const { network, ...filters } = filtersOf(request);
   const query = new URLSearchParams(request.query);
   if (network) query.set('filters', JSON.stringify(filters));

@@ -2,8 +2,8 @@
 import { z } from 'zod';
 import { settledWithin } from '../../../base/waiting.ts';
 import { DockerError, type DockerRequest } from '../handler.ts';
-import { createEngineQuery, isNotFound, hostEngineWarnings } from './ask.ts';
-import { visibleEngines, type HostEngine } from './engines.ts';
+import { createEngineQuery, hostEngineWarnings, isNotFound } from './ask.ts';
+import { type HostEngine, visibleEngines } from './engines.ts';
 
 const NOUNS = { containers: 'container', exec: 'exec instance' };
 export type EngineObjectKind = keyof typeof NOUNS;
@@ -35,7 +35,11 @@ export function cacheContainerHost(id: string, host: HostEngine): void {
 }
 
 /** `wanted` is `HOST/NAME`, a name, an id or an id prefix. For a name, a container of this host takes precedence. */
-export async function locateObject(request: DockerRequest, kind: EngineObjectKind, wanted: string): Promise<EngineLocation> {
+export async function locateObject(
+  request: DockerRequest,
+  kind: EngineObjectKind,
+  wanted: string,
+): Promise<EngineLocation> {
   const hosts = visibleEngines(request);
   const [, prefix, rest] = /^\/?([^/]+)\/(.+)$/.exec(wanted) ?? [];
   const named = hosts.filter((host) => host.name === prefix);

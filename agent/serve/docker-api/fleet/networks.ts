@@ -34,7 +34,9 @@ const BRIDGE = /^shoal(-[\d.]+)?$/;
 export const endpointsOf = (container: NetworkedContainer): [name: string, endpoint: NetworkEndpoint][] =>
   Object.entries(container.NetworkSettings?.Networks ?? {});
 
-export const bridgeEndpoint = (container: NetworkedContainer): [name: string, endpoint: NetworkEndpoint] | undefined =>
+export const bridgeEndpoint = (
+  container: NetworkedContainer,
+): [name: string, endpoint: NetworkEndpoint] | undefined =>
   endpointsOf(container).find(([name]) => BRIDGE.test(name));
 
 /** The address that the mesh has chosen. A container keeps it while it is stopped. */

@@ -27,7 +27,10 @@ const inspect: DockerHandler = async (request) => {
   const { host, name } = await locateObject(request, 'containers', request.params['wanted'] ?? '');
   const path = `/containers/${encodeURIComponent(name)}/json${request.query.size > 0 ? `?${request.query}` : ''}`;
   return {
-    body: withOverlayNetworks(request, await askEngineLossless<NetworkedContainer>({ ...request, engine: host.dial }, path)),
+    body: withOverlayNetworks(
+      request,
+      await askEngineLossless<NetworkedContainer>({ ...request, engine: host.dial }, path),
+    ),
   };
 };
 

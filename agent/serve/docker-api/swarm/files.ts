@@ -1,7 +1,7 @@
 /** The routes of `docker config` and `docker secret`. No answer has the content of a secret. */
 
 import { z } from 'zod';
-import { type Validator, object, optional, ShapeError, text } from '../../../../protocol/base/wire/shape.ts';
+import { object, optional, ShapeError, text, type Validator } from '../../../../protocol/base/wire/shape.ts';
 import { readFileContent } from '../../../../protocol/model/objects/files/content.ts';
 import { newestVersion } from '../../../../protocol/model/objects/files/versions.ts';
 import { labelsShape } from '../../../../protocol/model/objects/types/shapes.ts';
@@ -9,10 +9,16 @@ import { listStoredFiles } from '../../../../protocol/views/queries/files.ts';
 import { FILE_BODY_KEYS } from '../../../../protocol/views/swarm/api-keys.ts';
 import { type SwarmFile, type SwarmFileKind, swarmFiles } from '../../../../protocol/views/swarm/files.ts';
 import { isFileOverwritten } from '../../../../protocol/views/swarm/lost-edits.ts';
-import { findSwarmObject, swarmIdFromName, inUseFailure, nameTaken, OUT_OF_SEQUENCE } from '../../../../protocol/views/swarm/objects.ts';
+import {
+  findSwarmObject,
+  inUseFailure,
+  nameTaken,
+  STALE_VERSION_FAILURE,
+  swarmIdFromName,
+} from '../../../../protocol/views/swarm/objects.ts';
 import { DockerError, type DockerRequest, type DockerRoutes, forAdmins } from '../handler.ts';
 import { filtersOf } from '../input.ts';
-import { readSwarm, swarmCommand, orSwarmError, toSwarmError } from './core.ts';
+import { orSwarmError, readSwarm, swarmCommand, toSwarmError } from './core.ts';
 import { COMMON_FILTERS, checkedBody, idParam, matchesExact, matchesFilters, versionParam } from './input.ts';
 
 /** Docker skips the line breaks that the `base64` command writes. */
@@ -46,7 +52,7 @@ function routesOf(kind: SwarmFileKind): DockerRoutes {
     const edit = { command: 'editFile', kind, name, labels, bytes, version } as const;
     await swarmCommand(request, edit);
     if (readSwarm(request, (state) => isFileOverwritten(state, edit)))
-      throw toSwarmError(held ? OUT_OF_SEQUENCE : nameTaken(kind, name));
+      throw toSwarmError(held ? STALE_VERSION_FAILURE : nameTaken(kind, name));
     return name;
   }
 
@@ -54,7 +60,8 @@ function routesOf(kind: SwarmFileKind): DockerRoutes {
     [`GET /${kind}s`]: forAdmins((request) => {
       const filters = filtersOf(request, [...COMMON_FILTERS, 'names']);
       const files = all(request).filter(
-        ({ ID, Spec }) => matchesFilters(filters, ID, Spec.Name, Spec.Labels) && matchesExact(Spec.Name, filters.names),
+        ({ ID, Spec }) =>
+          matchesFilters(filters, ID, Spec.Name, Spec.Labels) && matchesExact(Spec.Name, filters.names),
       );
       return { body: files.map((file) => shown(request, file)) };
     }),

@@ -37,7 +37,9 @@ function swarmInfo(request: DockerRequest): object {
 
 function warningsOf(request: DockerRequest): string[] {
   const { silent, warnings } = readSwarm(request, answerFreshness);
-  const idle = readSwarm(request, noOpSwarmSettings).map((key) => `the swarm's setting ${key} has no effect in a mesh`);
+  const idle = readSwarm(request, noOpSwarmSettings).map(
+    (key) => `the swarm's setting ${key} has no effect in a mesh`,
+  );
   return [...silent.map((host) => `host ${host} does not answer`), ...warnings, ...idle].map(
     (line) => `WARNING: ${line}`,
   );

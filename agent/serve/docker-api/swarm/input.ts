@@ -1,6 +1,6 @@
 /** Reads the common parts of Swarm requests: bodies, versions, and filters by id, name and label. */
 
-import { type Validator, ShapeError } from '../../../../protocol/base/wire/shape.ts';
+import { ShapeError, type Validator } from '../../../../protocol/base/wire/shape.ts';
 import { isObject } from '../../../../protocol/model/services/parts.ts';
 import { unsupportedKeyFault } from '../../../../protocol/model/services/unapplied.ts';
 import { type DockerBodyKeys, dropUnknownKeys } from '../../../../protocol/views/swarm/api-keys.ts';

@@ -3,32 +3,44 @@
 import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import {
-  BLOCK_BITS,
+  type AddressRange,
+  BLOCK_PREFIX_BITS,
   isPrivateRange,
   parseRange,
   RANGE_PREFIX_LIMITS,
-  type AddressRange,
 } from '../../../../protocol/base/addresses/range.ts';
-import type { Membership } from '../../../../protocol/base/contract/api.ts';
+import type { JoinResult } from '../../../../protocol/base/contract/api.ts';
 import {
-  type Validator,
   flag,
   list,
   object,
   optional,
   ShapeError,
   text,
+  type Validator,
 } from '../../../../protocol/base/wire/shape.ts';
 import { INIT_BODY_KEYS, JOIN_BODY_KEYS } from '../../../../protocol/views/swarm/api-keys.ts';
 import { meshAddressRange } from '../../../../protocol/views/swarm/cluster.ts';
 import { errorText } from '../../../base/system/error-text.ts';
 import { VXLAN_PORT } from '../../../base/system/link-names.ts';
-import { DockerError, type DockerRequest, type DockerRoutes, forAdmins, type DockerReply } from '../handler.ts';
+import {
+  DockerError,
+  type DockerReply,
+  type DockerRequest,
+  type DockerRoutes,
+  forAdmins,
+} from '../handler.ts';
 import { flagOf } from '../input.ts';
 import { readSwarm, swarmCommand } from './core.ts';
 import { checkedBody } from './input.ts';
 import { availabilityShape } from './nodes.ts';
-import { swarmClusterInfo, clusterSpecShape, NO_SUCH_SETTING, onlyValueShape, storeSwarmSettings } from './settings.ts';
+import {
+  clusterSpecShape,
+  NO_SUCH_SETTING,
+  onlyValueShape,
+  storeSwarmSettings,
+  swarmClusterInfo,
+} from './settings.ts';
 
 /** Accepts an address of this host, which scripts for Swarm often pass. An address behind NAT needs `shoal agent --advertise`. */
 const ownAddress: Validator<string> = (value, path) => {
@@ -64,7 +76,7 @@ const initBody = object({
   ForceNewCluster: optional(flag),
   DefaultAddrPool: optional(addressPool),
   DataPathPort: onlyValueShape(VXLAN_PORT),
-  SubnetSize: onlyValueShape(BLOCK_BITS),
+  SubnetSize: onlyValueShape(BLOCK_PREFIX_BITS),
   Spec: optional(clusterSpecShape),
 });
 const joinBody = object({ ...common, JoinToken: text(65_536), RemoteAddrs: optional(list(text())) });
@@ -72,7 +84,7 @@ const joinBody = object({ ...common, JoinToken: text(65_536), RemoteAddrs: optio
 /** Returns the id of this host. */
 async function enter(
   request: DockerRequest,
-  become: () => Promise<Membership>,
+  become: () => Promise<JoinResult>,
   availability: ReturnType<typeof availabilityShape> = 'active',
 ): Promise<string> {
   if (request.host.member)

@@ -28,16 +28,16 @@ import { VXLAN_OVERHEAD } from '../../../base/system/link-names.ts';
 import { askEngine, passToEngine } from '../engine.ts';
 import {
   DockerError,
+  type DockerReply,
   type DockerRequest,
   type DockerRoutes,
   forAdmins,
   forReaders,
-  type DockerReply,
 } from '../handler.ts';
 import { filtersOf, hasLabels } from '../input.ts';
 import { withShortTimeout } from '../system.ts';
-import { readSwarm, swarmCommand, orSwarmError } from './core.ts';
-import { matchesPrefix, readSwarmBody, COMMON_FILTERS, checkedBody, idParam, matchesExact } from './input.ts';
+import { orSwarmError, readSwarm, swarmCommand } from './core.ts';
+import { COMMON_FILTERS, checkedBody, idParam, matchesExact, matchesPrefix, readSwarmBody } from './input.ts';
 import { allServices } from './services.ts';
 
 async function list(request: DockerRequest): Promise<DockerReply | undefined> {
@@ -56,7 +56,10 @@ async function list(request: DockerRequest): Promise<DockerReply | undefined> {
       (filters.dangling?.some((word) => ['1', 'true'].includes(word) !== used.has(Name)) ?? true),
   );
   return {
-    body: [...(matchesExact('local', filters.scope) ? await localNetworks(request, request.query) : []), ...own],
+    body: [
+      ...(matchesExact('local', filters.scope) ? await localNetworks(request, request.query) : []),
+      ...own,
+    ],
   };
 }
 

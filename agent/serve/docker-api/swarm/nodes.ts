@@ -5,11 +5,11 @@ import { labelsShape } from '../../../../protocol/model/objects/types/shapes.ts'
 import { isOwnEditOverwritten } from '../../../../protocol/rows/records/overwritten.ts';
 import { NODE_BODY_KEYS } from '../../../../protocol/views/swarm/api-keys.ts';
 import { type SwarmNode, swarmNodes } from '../../../../protocol/views/swarm/nodes.ts';
-import { findSwarmObject, OUT_OF_SEQUENCE } from '../../../../protocol/views/swarm/objects.ts';
+import { findSwarmObject, STALE_VERSION_FAILURE } from '../../../../protocol/views/swarm/objects.ts';
 import { DockerError, type DockerRequest, type DockerRoutes, forAdmins, forReaders } from '../handler.ts';
 import { filtersOf, flagOf, hasLabels } from '../input.ts';
 import { cachedByState, cachedListReply } from './cache.ts';
-import { readSwarm, swarmCommand, orSwarmError, toSwarmError } from './core.ts';
+import { orSwarmError, readSwarm, swarmCommand, toSwarmError } from './core.ts';
 import { COMMON_FILTERS, checkedBody, idParam, matchesExact, matchesFilters, versionParam } from './input.ts';
 
 const listed = cachedByState(swarmNodes);
@@ -18,7 +18,9 @@ export const allNodes = (request: DockerRequest): SwarmNode[] =>
   readSwarm(request, (state) => listed(state, state));
 
 export const namedNode = (request: DockerRequest, name = idParam(request)): SwarmNode =>
-  orSwarmError(findSwarmObject('node', name, allNodes(request), ({ ID, Description }) => [ID, Description.Hostname]));
+  orSwarmError(
+    findSwarmObject('node', name, allNodes(request), ({ ID, Description }) => [ID, Description.Hostname]),
+  );
 
 export const availabilityShape = oneOf('active', 'pause', 'drain');
 
@@ -55,7 +57,8 @@ export const NODE_ROUTES: DockerRoutes = {
       spec: { ...rest, Labels },
       version,
     });
-    if (readSwarm(request, (state) => isOwnEditOverwritten(state, 'node', host, changed))) throw toSwarmError(OUT_OF_SEQUENCE);
+    if (readSwarm(request, (state) => isOwnEditOverwritten(state, 'node', host, changed)))
+      throw toSwarmError(STALE_VERSION_FAILURE);
     return {};
   }),
   'DELETE /nodes/:id': forAdmins(async (request) => {

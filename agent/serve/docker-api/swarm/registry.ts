@@ -1,7 +1,11 @@
 /** Looks up images for clients, and reads the logins that they send along. */
 
 import { z } from 'zod';
-import { familiarImage, imageNameFault, imageRegistry } from '../../../../protocol/base/formats/image-name.ts';
+import {
+  familiarImage,
+  imageNameFault,
+  imageRegistry,
+} from '../../../../protocol/base/formats/image-name.ts';
 import type { StoredFileContent } from '../../../../protocol/model/objects/files/content.ts';
 import type { TagLookup, TagLookups } from '../../../../protocol/views/queries/tags.ts';
 import { dockerClientTagQuery } from '../../../../protocol/views/queries/tags.ts';
@@ -33,7 +37,9 @@ export function registryLoginFiles(request: DockerRequest, image: string): Store
   const login = registryLoginIn(request);
   if (!login) return [];
   const bytes = new TextEncoder().encode(JSON.stringify(login));
-  return [{ kind: 'login', name: imageRegistry(familiarImage(image)) ?? 'docker.io', bytes, isFolder: false }];
+  return [
+    { kind: 'login', name: imageRegistry(familiarImage(image)) ?? 'docker.io', bytes, isFolder: false },
+  ];
 }
 
 /** A client sends its update right after its lookup. */
@@ -72,7 +78,8 @@ export const REGISTRY_ROUTES: DockerRoutes = {
     const found = await member.engine.readTag(query, registryLoginIn(request));
     if (!found) return passToEngine(request);
     noteLookup(member, familiarImage(image), found);
-    if ('why' in found) throw new DockerError(isAccessDenied(found.why) ? 403 : 500, `${image}: ${found.why}`);
+    if ('why' in found)
+      throw new DockerError(isAccessDenied(found.why) ? 403 : 500, `${image}: ${found.why}`);
     return { body: found.description ?? { Descriptor: { digest: found.digest }, Platforms: [] } };
   }),
 };

@@ -14,15 +14,21 @@ import type { Service } from '../../../../protocol/model/services/read.ts';
 import { isServiceOverwritten } from '../../../../protocol/model/services/rows.ts';
 import { SERVICE_BODY_KEYS } from '../../../../protocol/views/swarm/api-keys.ts';
 import { mergeClientSpec, parseClientSpec } from '../../../../protocol/views/swarm/given-spec.ts';
-import { OUT_OF_SEQUENCE } from '../../../../protocol/views/swarm/objects.ts';
+import { STALE_VERSION_FAILURE } from '../../../../protocol/views/swarm/objects.ts';
 import { findVolumes } from '../../../data/volumes/find.ts';
 import { withAnonymousNotes } from '../../../features/gather/anonymous-notes.ts';
 import { findPlatforms } from '../../../features/gather/platforms.ts';
 import { resolveImageTags } from '../../../features/gather/tags.ts';
-import { DockerError, type DockerRequest, type DockerRoutes, forAdmins, type DockerReply } from '../handler.ts';
-import { readSwarm, swarmCommand, toSwarmError, swarmMember } from './core.ts';
+import {
+  DockerError,
+  type DockerReply,
+  type DockerRequest,
+  type DockerRoutes,
+  forAdmins,
+} from '../handler.ts';
+import { readSwarm, swarmCommand, swarmMember, toSwarmError } from './core.ts';
 import { readSwarmBody, versionParam } from './input.ts';
-import { registryLoginIn, registryLoginFiles, takeFailedTagLookup } from './registry.ts';
+import { registryLoginFiles, registryLoginIn, takeFailedTagLookup } from './registry.ts';
 import { namedService } from './services.ts';
 
 /** Parameters of the request that dockerode repeats in the body. */
@@ -69,7 +75,8 @@ async function update(request: DockerRequest): Promise<DockerReply> {
   const { changed, findings } = await store(request, spec, edit, !isRollback && dropsDigest(held.spec, spec));
   // The neighbours have confirmed the change. A neighbour may have accepted a later change meanwhile, and the
   // client must be told.
-  if (readSwarm(request, (state) => isServiceOverwritten(state, held.id, changed))) throw toSwarmError(OUT_OF_SEQUENCE);
+  if (readSwarm(request, (state) => isServiceOverwritten(state, held.id, changed)))
+    throw toSwarmError(STALE_VERSION_FAILURE);
   const Warnings = [...warnings, ...warningsOf(findings)];
   return { body: { Warnings: Warnings.length > 0 ? Warnings : null } };
 }

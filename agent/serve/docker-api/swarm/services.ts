@@ -7,7 +7,7 @@ import { withDefaults } from '../../../../protocol/views/swarm/shown-spec.ts';
 import { type DockerRequest, type DockerRoutes, forAdmins, forReaders } from '../handler.ts';
 import { filtersOf, flagOf } from '../input.ts';
 import { cachedByState, cachedListReply } from './cache.ts';
-import { readSwarm, swarmCommand, orSwarmError } from './core.ts';
+import { orSwarmError, readSwarm, swarmCommand } from './core.ts';
 import { COMMON_FILTERS, idParam, matchesExact, matchesFilters } from './input.ts';
 
 const plain = cachedByState(swarmService);

@@ -2,12 +2,12 @@
 
 import { LABEL_PREFIX } from '../../../../protocol/base/formats/labels.ts';
 import {
-  type Validator,
   integer,
   object,
   optional,
   ShapeError,
   text,
+  type Validator,
 } from '../../../../protocol/base/wire/shape.ts';
 import { isInviteRevoked } from '../../../../protocol/control/invites/records.ts';
 import { labelsShape } from '../../../../protocol/model/objects/types/shapes.ts';
@@ -17,21 +17,25 @@ import { isOwnEditOverwritten } from '../../../../protocol/rows/records/overwrit
 import { MAX_ROW_NAME } from '../../../../protocol/rows/records/row.ts';
 import type { HostRole } from '../../../../protocol/rows/trust/certificate.ts';
 import { SWARM_BODY_KEYS } from '../../../../protocol/views/swarm/api-keys.ts';
-import { type ClusterSpec, clusterSpecToLabels, swarmCluster } from '../../../../protocol/views/swarm/cluster.ts';
-import { type Labels, OUT_OF_SEQUENCE } from '../../../../protocol/views/swarm/objects.ts';
+import {
+  type ClusterSpec,
+  clusterSpecToLabels,
+  swarmCluster,
+} from '../../../../protocol/views/swarm/cluster.ts';
+import { type Labels, STALE_VERSION_FAILURE } from '../../../../protocol/views/swarm/objects.ts';
 import { VXLAN_PORT } from '../../../base/system/link-names.ts';
 import type { Core } from '../../../loop/core.ts';
 import type { AgentHost } from '../../requests/host.ts';
 import {
   DockerError,
+  type DockerReply,
   type DockerRequest,
   type DockerRoutes,
   forAdmins,
   forReaders,
-  type DockerReply,
 } from '../handler.ts';
 import { flagOf } from '../input.ts';
-import { readSwarm, swarmCommand, toSwarmError, swarmMember } from './core.ts';
+import { readSwarm, swarmCommand, swarmMember, toSwarmError } from './core.ts';
 import { checkedBody, versionParam } from './input.ts';
 
 export const NO_SUCH_SETTING = "a mesh has no such setting; `shoal agent --help` lists each host's settings";
@@ -94,7 +98,7 @@ export async function storeSwarmSettings(
     version,
   });
   if (readSwarm(request, (state) => isOwnEditOverwritten(state, 'node', state.identity.mesh, changed)))
-    throw toSwarmError(OUT_OF_SEQUENCE);
+    throw toSwarmError(STALE_VERSION_FAILURE);
 }
 
 async function update(request: DockerRequest): Promise<DockerReply> {
@@ -112,7 +116,10 @@ async function update(request: DockerRequest): Promise<DockerReply> {
  * hours.
  */
 const TOKEN_MS = 60 * 60_000;
-const tokens = new WeakMap<Core, Partial<Record<HostRole, { at: number } & ReturnType<AgentHost['invite']>>>>();
+const tokens = new WeakMap<
+  Core,
+  Partial<Record<HostRole, { at: number } & ReturnType<AgentHost['invite']>>>
+>();
 
 async function joinToken(request: DockerRequest, role: HostRole): Promise<string> {
   const member = swarmMember(request);
@@ -125,7 +132,9 @@ async function joinToken(request: DockerRequest, role: HostRole): Promise<string
   const made = { at: Date.now(), ...request.host.invite({ role }) };
   tokens.set(member, { ...tokens.get(member), [role]: made });
   // Reading the swarm must work with a full disk or a wrong clock too. Members judge a token without its record.
-  await swarmCommand(request, { command: 'recordInvite', invite: { ...made.note, isToken: true } }).catch(() => {});
+  await swarmCommand(request, { command: 'recordInvite', invite: { ...made.note, isToken: true } }).catch(
+    () => {},
+  );
   return made.text;
 }
 

@@ -8,11 +8,17 @@ import {
   swarmTasks,
 } from '../../../../protocol/views/swarm/tasks.ts';
 import { mustDelayDockerVerify } from '../../../../protocol/views/swarm/update-status.ts';
-import { DockerError, type DockerRequest, type DockerRoutes, forReaders, type DockerReply } from '../handler.ts';
+import {
+  DockerError,
+  type DockerReply,
+  type DockerRequest,
+  type DockerRoutes,
+  forReaders,
+} from '../handler.ts';
 import { filtersOf, hasLabels } from '../input.ts';
 import { cachedByState, cachedListReply } from './cache.ts';
 import { readSwarm } from './core.ts';
-import { matchesPrefix, COMMON_FILTERS, idParam, matchesExact } from './input.ts';
+import { COMMON_FILTERS, idParam, matchesExact, matchesPrefix } from './input.ts';
 import { namedNode } from './nodes.ts';
 import { allServices, namedService } from './services.ts';
 
@@ -39,7 +45,9 @@ function list(request: DockerRequest): DockerReply {
   const named = filters.service?.map((name) => namedService(request, name).id);
   const services = allServices(request).filter(
     ({ id, spec }) =>
-      matchesExact(id, named) && hasLabels(spec.Labels, filters.label) && matchesExact('container', filters.runtime),
+      matchesExact(id, named) &&
+      hasLabels(spec.Labels, filters.label) &&
+      matchesExact('container', filters.runtime),
   );
   const isWanted = ({ task, name, isUpToDate }: ListedSwarmTask): boolean =>
     matchesPrefix(task.ID, filters.id) &&

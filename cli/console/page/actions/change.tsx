@@ -76,4 +76,5 @@ const EffectText = ({ text, hurts }: Effect) => (
   </span>
 );
 
-export const isDisruptive = (effects: Effect[] | undefined): boolean => effects?.some((one) => one.hurts) === true;
+export const isDisruptive = (effects: Effect[] | undefined): boolean =>
+  effects?.some((one) => one.hurts) === true;

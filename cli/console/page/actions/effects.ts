@@ -1,6 +1,6 @@
 /** Says what a change of a service will do: in which order, with what downtime, and to its data. */
 import type { ServiceInfo, TaskInfo } from '../../../../protocol/base/contract/api.ts';
-import type { ReplacementInfo } from '../../../../protocol/base/contract/results.ts';
+import type { UpdateStrategy } from '../../../../protocol/base/contract/results.ts';
 import { count, duration, listed } from '../parts/words.ts';
 
 export interface Effect {
@@ -13,7 +13,7 @@ export interface Effect {
 export const hasJobMode = ({ mode }: ServiceInfo): boolean => mode.endsWith('-job');
 export const isGlobal = ({ mode }: ServiceInfo): boolean => mode.startsWith('global');
 
-const REASONS: Record<ReplacementInfo['stopsFirst'][number], string> = {
+const REASONS: Record<UpdateStrategy['stopsFirst'][number], string> = {
   data: 'both would write the same data',
   job: 'a job must not run twice at once',
   order: 'the service is set to stop-first',
@@ -22,7 +22,7 @@ const REASONS: Record<ReplacementInfo['stopsFirst'][number], string> = {
   'no-requests': 'it takes no requests',
 };
 
-export const ON_FAILURE: Record<ReplacementInfo['onFailure'], string> = {
+export const ON_FAILURE: Record<UpdateStrategy['onFailure'], string> = {
   wait: 'The update pauses at a task that fails, and continues if that task recovers.',
   pause: 'The update stops at a task that fails. Tasks that it has not reached keep their version.',
   continue: 'The update continues, even if new tasks fail.',
@@ -30,7 +30,7 @@ export const ON_FAILURE: Record<ReplacementInfo['onFailure'], string> = {
 };
 
 export function orderText(
-  { stopsFirst: [reason], parallelism, delayMs }: ReplacementInfo,
+  { stopsFirst: [reason], parallelism, delayMs }: UpdateStrategy,
   tasks: number,
 ): string {
   const each = reason
@@ -42,7 +42,7 @@ export function orderText(
   return `${parallelism === 1 ? 'One task' : `${parallelism} tasks`} at a time${pause}. ${each}`;
 }
 
-function downtime(service: ServiceInfo, tasks: readonly TaskInfo[], how: ReplacementInfo): Effect {
+function downtime(service: ServiceInfo, tasks: readonly TaskInfo[], how: UpdateStrategy): Effect {
   const { name, running } = service;
   const subject = 'Downtime';
   if (running === 0) return { subject, text: `No task of ${name} is serving now.` };
@@ -64,7 +64,7 @@ function downtime(service: ServiceInfo, tasks: readonly TaskInfo[], how: Replace
 
 const OUTSIDE = 'Files outside of volumes are lost with the old container.';
 
-function data({ volumes, unnamed }: ReplacementInfo): Effect {
+function data({ volumes, unnamed }: UpdateStrategy): Effect {
   const named = volumes.length > 0 ? `The data in ${listed(volumes)} is kept. ` : '';
   if (unnamed !== 'empty')
     return {
@@ -90,7 +90,7 @@ export interface Subject {
   all: readonly ServiceInfo[];
 }
 
-export function releaseEffects({ service, tasks, all }: Subject, how: ReplacementInfo): Effect[] {
+export function releaseEffects({ service, tasks, all }: Subject, how: UpdateStrategy): Effect[] {
   const others = dependants(service, all);
   if (service.desired === 0)
     return [
@@ -111,7 +111,7 @@ export function releaseEffects({ service, tasks, all }: Subject, how: Replacemen
 }
 
 /** `now` is the replacement info of the current version, which names the volumes that are mounted now. */
-export function rollbackEffects(subject: Subject, how: ReplacementInfo, now: ReplacementInfo): Effect[] {
+export function rollbackEffects(subject: Subject, how: UpdateStrategy, now: UpdateStrategy): Effect[] {
   const dropped = now.volumes.filter((volume) => !how.volumes.includes(volume));
   const left =
     dropped.length > 0
@@ -131,11 +131,11 @@ export function rollbackEffects(subject: Subject, how: ReplacementInfo, now: Rep
 /** A restart takes one task at a time whatever `update_config` says, and always hands volumes over. */
 export function restartEffects(
   { service, tasks }: Subject,
-  update: ReplacementInfo,
+  update: UpdateStrategy,
   amount: number,
 ): Effect[] {
   const stopsFirst = update.unnamed ? ['data' as const] : update.stopsFirst;
-  const how: ReplacementInfo = {
+  const how: UpdateStrategy = {
     ...update,
     stopsFirst,
     parallelism: 1,
@@ -152,7 +152,7 @@ export function restartEffects(
 
 export function scaleEffects(
   { service }: Subject,
-  { volumes, unnamed }: ReplacementInfo,
+  { volumes, unnamed }: UpdateStrategy,
   replicas: number,
 ): Effect[] {
   const { name, desired, autoscale } = service;

@@ -2,8 +2,8 @@
 
 import { signal } from '@preact/signals';
 import type {
-  DeployResult,
   ApiEnvelope,
+  DeployResult,
   ServiceInfo,
   TaskInfo,
 } from '../../../../protocol/base/contract/api.ts';
@@ -14,8 +14,8 @@ import { progressRowsOf } from '../../../../protocol/base/wait/wait-rows.ts';
 import {
   createDeployWait,
   DEFAULT_WAIT_TIMEOUT_MS,
-  type WaitSnapshot,
   type WaitLimits,
+  type WaitSnapshot,
 } from '../../../../protocol/base/wait/waiting.ts';
 import { fixText, mergeFixLists } from '../../../../protocol/base/words/fixes.ts';
 import { hasChange } from '../../../../protocol/base/words/older.ts';
@@ -120,7 +120,9 @@ async function followStop(results: readonly DeployResult[], show: Show): Promise
     const meant = mesh.value?.services.filter(({ id }) => results.some((one) => one.id === id)) ?? [];
     const left = meant.filter(({ stopped }) => stopped !== 'stopped');
     if (left.length === 0)
-      return void show('done', [tasksStoppedMessage([...new Set(meant.flatMap(({ mayRunOn = [] }) => mayRunOn))])]);
+      return void show('done', [
+        tasksStoppedMessage([...new Set(meant.flatMap(({ mayRunOn = [] }) => mayRunOn))]),
+      ]);
     if (
       !show(
         'waiting',
@@ -133,7 +135,12 @@ async function followStop(results: readonly DeployResult[], show: Show): Promise
 
 type Show = ReturnType<typeof begin>;
 
-async function follow(results: DeployResult[], show: Show, limits: WaitLimits & WaitScope, leastVersion: number) {
+async function follow(
+  results: DeployResult[],
+  show: Show,
+  limits: WaitLimits & WaitScope,
+  leastVersion: number,
+) {
   const found = await Promise.all(results.map(wantedOf));
   const fault = found.find((one) => typeof one === 'string');
   if (fault !== undefined)

@@ -5,7 +5,7 @@ import { byName, Confirm, Notice } from '../parts/index.ts';
 import { updateService } from './backup-first.tsx';
 import { type ActionProps, Effects, isDisruptive, useChange } from './change.tsx';
 import { releaseEffects, restartEffects } from './effects.ts';
-import { runRelease, restartTasks } from './outcomes.ts';
+import { restartTasks, runRelease } from './outcomes.ts';
 
 /** `task`: the name of the only task to restart. */
 export function Restart({ service, task, onClose }: ActionProps & { task?: string | undefined }) {

@@ -1,7 +1,7 @@
 /** One chart with its heading. The heading shows the mean, or the step under the pointer. */
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { Failed } from '../parts/index.ts';
-import { type Figure, describeChart, overallText, type Series } from './figures.ts';
+import { describeChart, type Figure, overallText, type Series } from './figures.ts';
 
 interface Props {
   figure: Figure;

@@ -1,7 +1,7 @@
 /** The past usage of a host or service: a choice of ranges, and its charts. */
 import { signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
-import type { HistoryInfo } from '../../../../protocol/base/contract/history.ts';
+import type { UsageHistoryInfo } from '../../../../protocol/base/contract/history.ts';
 import { duration, Empty, Failed, Loading, Notice, useCall } from '../parts/index.ts';
 import { Chart } from './chart.tsx';
 import { FIGURES, REPLICAS, REQUEST_FIGURES } from './figures.ts';
@@ -52,7 +52,7 @@ function Charts({ host, service }: Subject) {
   const query = { ...subject, sinceMs: askedAt - hours * 3_600_000 };
   const answer = useCall('GET /history', { query });
   // The charts stay while their next figures load.
-  const [data, setData] = useState<HistoryInfo | undefined>(undefined);
+  const [data, setData] = useState<UsageHistoryInfo | undefined>(undefined);
   useEffect(() => answer.data && setData(answer.data), [answer.data]);
   if (answer.error) return <Failed error={answer.error} retry={() => setAskedAt(Date.now())} />;
   if (!data) return <Loading />;
@@ -104,7 +104,13 @@ function Charts({ host, service }: Subject) {
 }
 
 /** Says which figures the charts lack, and why. */
-function Gaps({ history: { silent, faults, hosts }, isHost }: { history: HistoryInfo; isHost: boolean }) {
+function Gaps({
+  history: { silent, faults, hosts },
+  isHost,
+}: {
+  history: UsageHistoryInfo;
+  isHost: boolean;
+}) {
   const by = hosts[0]?.seenBy;
   const effect = isHost
     ? by

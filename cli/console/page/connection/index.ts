@@ -1,5 +1,5 @@
 /** Everything that screens may ask of the mesh. Errors have the agent's one line as `message`, and its `code`. */
-import type { ApiEnvelope, ExecRequest, ApiRoutes } from '../../../../protocol/base/contract/api.ts';
+import type { ApiEnvelope, ApiRoutes, ExecRequest } from '../../../../protocol/base/contract/api.ts';
 import { API_ROUTES } from '../../../../protocol/base/contract/routes.ts';
 import type { CallRoute, Input, Request, StreamRoute } from '../../messages.ts';
 import { sendRequest } from './socket.ts';
@@ -16,7 +16,9 @@ const isChange = (route: keyof ApiRoutes): boolean =>
   API_ROUTES[route].needs === 'admin' && API_ROUTES[route].kind !== 'stream';
 
 const ask = <T>(request: Request, changes: boolean): Promise<T> =>
-  new Promise((resolve, fail) => void sendRequest(request, { end: (value) => resolve(value as T), fail }, changes));
+  new Promise(
+    (resolve, fail) => void sendRequest(request, { end: (value) => resolve(value as T), fail }, changes),
+  );
 
 export const call = <R extends CallRoute>(
   route: R,

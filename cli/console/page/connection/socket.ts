@@ -5,14 +5,14 @@ import type { Failure } from '../../../../protocol/base/contract/errors.ts';
 import type { MeshState, StateStreamLine } from '../../../../protocol/base/contract/state.ts';
 import { applyStateChange } from '../../../../protocol/base/formats/state.ts';
 import {
-  UNKNOWN_OUTCOME_TEXT,
   type Link,
   type Request,
-  SOCKET_PATH,
   type RequestControl,
+  SOCKET_PATH,
   SUBPROTOCOL,
   type ToPage,
   type ToServer,
+  UNKNOWN_OUTCOME_TEXT,
   WRONG_TOKEN,
 } from '../../messages.ts';
 import { storedToken } from './token.ts';
@@ -84,7 +84,11 @@ function send(message: ToServer): void {
 }
 
 /** Sends a request, and returns a function that sends its control messages. After `close` the receiver gets nothing more. */
-export function sendRequest(request: Request, receiver: Receiver, isChange: boolean): (next: RequestControl) => void {
+export function sendRequest(
+  request: Request,
+  receiver: Receiver,
+  isChange: boolean,
+): (next: RequestControl) => void {
   const id = ++lastId;
   running.set(id, { ...receiver, isChange });
   send({ id, ...request });

@@ -1,10 +1,9 @@
 /** The search field, which jumps to any name. `/` and Ctrl-K put the focus there. */
 import { useEffect, useRef, useState } from 'preact/hooks';
+import type { MeshState } from '../../../../protocol/base/contract/state.ts';
 import { mesh } from '../connection/index.ts';
 import { Icon } from '../parts/index.ts';
-import { navigate } from './links.ts';
-import type { MeshState } from '../../../../protocol/base/contract/state.ts';
-import { links } from './links.ts';
+import { links, navigate } from './links.ts';
 
 /** True for the search shortcuts. `/` does not count in a field, and Ctrl-K does not count in a terminal. */
 function isShortcut({ key, ctrlKey, metaKey, target }: KeyboardEvent): boolean {

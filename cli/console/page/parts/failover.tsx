@@ -1,6 +1,6 @@
 /** The buttons that fail a stack over, and keep or undo that. Each asks first, with the cost that the agent has computed. */
 import { useState } from 'preact/hooks';
-import type { FailoverAction } from '../../../../protocol/base/contract/failovers.ts';
+import type { FailoverSubcommand } from '../../../../protocol/base/contract/failovers.ts';
 import { call } from '../connection/index.ts';
 import { Button } from './button.tsx';
 import { Sentence } from './command.tsx';
@@ -21,7 +21,7 @@ function Question({
   onClose,
 }: {
   stack: string;
-  action: FailoverAction;
+  action: FailoverSubcommand;
   onClose: () => void;
 }) {
   const [force, setForce] = useState(false);
@@ -63,7 +63,7 @@ function Question({
 interface FailoverButtonProps {
   /** may also be the name of a service that has no stack */
   stack: string;
-  action?: FailoverAction;
+  action?: FailoverSubcommand;
   /** true: the label names the stack, since buttons of other stacks are beside it */
   isNamed?: boolean;
 }

@@ -1,7 +1,7 @@
 /** The fixes of a problem: each with its command, and with a button if the console can send its request. */
 
 import { useState } from 'preact/hooks';
-import type { FailoverAction } from '../../../../protocol/base/contract/failovers.ts';
+import type { FailoverSubcommand } from '../../../../protocol/base/contract/failovers.ts';
 import type { OperationLine } from '../../../../protocol/base/contract/operations.ts';
 import type { Fix, FixRequest } from '../../../../protocol/base/contract/problems.ts';
 import { describeFixEffect, mergeFixLists } from '../../../../protocol/base/words/fixes.ts';
@@ -78,7 +78,7 @@ function FixButton({ fix, request }: { fix: Fix; request: FixRequest }) {
   const { route, params, body = {} } = request;
   const { stack = '', service } = params;
   if (route === 'POST /failovers/:stack' && body['to'] === undefined)
-    return <FailoverButton stack={stack} action={body['action'] as FailoverAction} />;
+    return <FailoverButton stack={stack} action={body['action'] as FailoverSubcommand} />;
   if (route !== 'POST /services/:service/rollback' && route !== 'POST /stacks/:stack/rollback')
     return <RequestButton fix={fix} request={request} />;
   if (!isLive.value || link.value.isReadOnly) return null;

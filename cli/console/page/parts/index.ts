@@ -1,12 +1,12 @@
 /** The parts from which all screens are made. */
 export { now } from '../frame/clock.ts';
-export { navigate, links, replaceAddress } from '../frame/links.ts';
+export { links, navigate, replaceAddress } from '../frame/links.ts';
 export type { ScreenProps } from '../frame/screens.ts';
 export { isLive } from '../frame/view.ts';
 export { Age } from './age.tsx';
 export { Bar } from './bar.tsx';
 export { Button, Field } from './button.tsx';
-export { Advice, Command, Sentence, NoWrapWords } from './command.tsx';
+export { Advice, Command, NoWrapWords, Sentence } from './command.tsx';
 export { Confirm, Dialog } from './dialog.tsx';
 export { Empty, Failed, Loading } from './empty.tsx';
 export { hueOf } from './hue.ts';

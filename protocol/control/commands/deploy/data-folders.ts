@@ -8,7 +8,7 @@ import { hostsMounting } from '../../../auction/slots/task-hosts.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { cleanPath, isSystemPath, isFalseSystemPath } from '../../../base/formats/folder.ts';
+import { cleanPath, isLibLookalikePath, isSystemPath } from '../../../base/formats/folder.ts';
 import { DATA_FOLDERS_LABEL, ONE_OFF_LABEL } from '../../../base/formats/labels.ts';
 import { hasTemplate } from '../../../base/formats/templates.ts';
 import type { HostId } from '../../../base/identity.ts';
@@ -19,17 +19,17 @@ import { knownHosts } from '../../../membership/verdict/view.ts';
 import { unmetConstraint } from '../../../model/services/constraints/parse.ts';
 import { dataFoldersOf } from '../../../model/services/data-folders.ts';
 import { serviceNamed } from '../../../model/services/find.ts';
-import { checkedMountsOf, bindsPath } from '../../../model/services/options/mounts.ts';
+import { bindsPath, checkedMountsOf } from '../../../model/services/options/mounts.ts';
 import { isGlobal, isOneOff, replicasOf } from '../../../model/services/read.ts';
 import { writersFoldersReadBy } from '../../../model/services/read-folders.ts';
 import { readPathListLabel } from '../../../model/services/shared-folders.ts';
 import { withSpecLabels } from '../../../model/services/write.ts';
 import { isDatabasePath } from '../../../model/volumes/anonymous.ts';
-import { possibleDataPaths } from '../../../model/volumes/folders.ts';
+import { dataLikeSystemPaths } from '../../../model/volumes/folders.ts';
 import { volumeHome, writeHome } from '../../../model/volumes/home.ts';
 import { isLostHomeMarker } from '../../../model/volumes/lost.ts';
 import { isOfSource, replicaVolumeName, volumeSources, volumeUsers } from '../../../model/volumes/of-slot.ts';
-import { hostsWithData, specsAfterCommand, type VolumeFindings } from '../../../model/volumes/search.ts';
+import { hostsWithData, specsChangedBy, type VolumeFindings } from '../../../model/volumes/search.ts';
 import { isDeployerBarred } from './defaults.ts';
 
 interface Deciding {
@@ -41,7 +41,7 @@ interface Deciding {
 
 /** Returns the deploy with the data folders' label on each service, and with volume findings adjusted so that no task moves to another host. */
 export function withDataFolders(state: State, command: Deploy): Deploy | Failure {
-  const specs = specsAfterCommand(state, command);
+  const specs = specsChangedBy(state, command);
   // The deploy itself says what is wrong with a specification.
   if (specs.length < command.services.length) return command;
   const wrong = specs.find(({ Labels }) => !readPathListLabel(Labels?.[DATA_FOLDERS_LABEL]));
@@ -81,7 +81,9 @@ function newFoldersOf(deciding: Deciding, spec: ServiceSpec): string[] {
   const isPlaceable = (path: string): boolean =>
     returnsToData(deciding, path, spec) || hostsFor(deciding, path, spec).length > 0;
   // A global service has its own files on each host, so only the paths that its label lists count.
-  const paths = possibleDataPaths(spec).filter((path) => !isGlobal(spec) || dataFoldersOf(spec).includes(path));
+  const paths = dataLikeSystemPaths(spec).filter(
+    (path) => !isGlobal(spec) || dataFoldersOf(spec).includes(path),
+  );
   return paths.filter((path) => holdsData(deciding, path) && isPlaceable(path));
 }
 
@@ -97,7 +99,8 @@ function returnsToData({ state, command }: Deciding, path: string, spec: Service
 
 /** True if this system path holds data. Otherwise `./data` of a project in `/usr/local/src` would have two writers in an update. */
 function holdsData({ state, command, specs }: Deciding, path: string): boolean {
-  if (volumeHome(state, path) !== null || specs.some((spec) => dataFoldersOf(spec).includes(path))) return true;
+  if (volumeHome(state, path) !== null || specs.some((spec) => dataFoldersOf(spec).includes(path)))
+    return true;
   // A restore reproduces the earlier state, and a one-off command decides nothing for its service.
   if (command.exact || specs.some((spec) => isOneOff({ spec }))) return false;
   const isOfProject = command.checkout?.[path] !== undefined;
@@ -108,7 +111,7 @@ function holdsData({ state, command, specs }: Deciding, path: string): boolean {
     );
   const isReplicated = specs.some((spec) => bindsPath(spec, path) && replicasOf(spec) > 1);
   const isNewFolder = isEmptyEverywhere(command, path) && !isReplicated;
-  return isOfProject || isOfDatabase || isFalseSystemPath(path) || isNewFolder;
+  return isOfProject || isOfDatabase || isLibLookalikePath(path) || isNewFolder;
 }
 
 const isEmptyEverywhere = ({ volumes }: Deploy, path: string): boolean =>
@@ -131,7 +134,9 @@ function hostsFor(deciding: Deciding, path: string, joining?: ServiceSpec): Host
   // Each replica has a folder of its own, and no single home can stand for those in use.
   if (hasTemplate(path)) return running.length > 0 ? [] : [state.self];
   const ofData = users.flatMap((spec) => hostsOfData(deciding, spec));
-  const tied = new Set([volumeHome(state, path) ?? [], running, ofData].flat().filter((one) => !isLostHomeMarker(one)));
+  const tied = new Set(
+    [volumeHome(state, path) ?? [], running, ofData].flat().filter((one) => !isLostHomeMarker(one)),
+  );
   if (tied.size > 1) return [];
   if (tied.size === 0 && isAmbiguous(deciding, path, users)) return [];
   const suits = (host: HostId, { TaskTemplate }: ServiceSpec): boolean =>
@@ -157,13 +162,15 @@ function isAmbiguous({ state, command }: Deciding, path: string, users: ServiceS
 function hostsOfData(deciding: Deciding, spec: ServiceSpec): HostId[] {
   const { state } = deciding;
   const replicas = Array.from({ length: Math.max(1, replicasOf(spec)) }, (_, at) => at + 1);
-  const volumes = volumeSources(spec).flatMap((source) => replicas.map((index) => replicaVolumeName(source, index)));
+  const volumes = volumeSources(spec).flatMap((source) =>
+    replicas.map((index) => replicaVolumeName(source, index)),
+  );
   const homes = [
     ...volumes,
     ...writersFoldersReadBy(spec),
     ...heldFoldersOf(state, spec).filter((path) => bindsPath(spec, path)),
   ].flatMap((name) => volumeHome(state, name) ?? []);
-  const coming = possibleDataPaths(spec)
+  const coming = dataLikeSystemPaths(spec)
     .filter((path) => holdsData(deciding, path))
     .map((path) => hostsMounting(state, path));
   return [...homes, ...coming.filter((hosts) => hosts.length === 1).flat()];

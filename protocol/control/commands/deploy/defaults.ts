@@ -2,21 +2,26 @@
 
 import { isAnyJob, isAwaitedJob } from '../../../auction/jobs/former-runs.ts';
 import { runningClaims } from '../../../auction/slots/slots.ts';
-import type { KeptDefaults } from '../../../base/contract/backup.ts';
+import type { LegacyDefaults } from '../../../base/contract/backup.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
-import { MAY_FINISH_LABEL, RUN_ONCE_LABEL, RUN_POLICY_LABEL } from '../../../base/formats/labels.ts';
+import { DONE_ON_EXIT_LABEL, RUN_ONCE_LABEL, RUN_POLICY_LABEL } from '../../../base/formats/labels.ts';
 import { restrictedUser } from '../../../base/formats/rights.ts';
 import { DATA_RESET_PATTERN } from '../../../base/formats/word-lists.ts';
 import type { Deploy } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { sameValue } from '../../../base/wire/same.ts';
-import { deriveKeptDefaults, KEPT_DEFAULTS_GROUP, describeKeptDefaults, remainingDefaults } from '../../../model/services/kept-defaults.ts';
+import {
+  deriveKeptDefaults,
+  describeKeptDefaults,
+  KEPT_DEFAULTS_GROUP,
+  remainingDefaults,
+} from '../../../model/services/kept-defaults.ts';
 import { asksRestartAlways } from '../../../model/services/parts.ts';
 import { type Service, shortName } from '../../../model/services/read.ts';
 import { withSpecLabels, writeGroup } from '../../../model/services/write.ts';
-import { folderPlansOf, hasBindMount } from '../../../model/volumes/folders.ts';
-import { usesHostNetOrDevice, cannotOverlap } from '../../../model/volumes/replacement.ts';
+import { folderPlansOf, hasNonSystemBind } from '../../../model/volumes/folders.ts';
+import { cannotOverlap, usesHostNetOrDevice } from '../../../model/volumes/replacement.ts';
 import { addNotes } from '../../notes/findings.ts';
 import { latestSpec } from '../../users/grants.ts';
 import { whyAdminOnly } from '../../users/host-access.ts';
@@ -28,7 +33,7 @@ function actionOf(held: Service): string {
 }
 
 /** Splits `reset_db`, `resetDb` and `resetdb` into two words, like `reset-db`. Version 0.5 read them as one word, and a job that it has repeated is still repeated. */
-function seemsToReset(action: string, runs: KeptDefaults['runs']): boolean {
+function seemsToReset(action: string, runs: LegacyDefaults['runs']): boolean {
   const words = action.replace(/_|(?<=[a-z])(?=[A-Z])|db/g, ' ');
   return DATA_RESET_PATTERN.test(action) || (runs !== 'repeated' && DATA_RESET_PATTERN.test(words));
 }
@@ -38,10 +43,10 @@ export function isDeployerBarred(state: State, command: Deploy, held: Service | 
   return Boolean(user && held && whyAdminOnly(state, user, held));
 }
 
-function keptOf(state: State, { checkout = {} }: Deploy, held: Service, given: ServiceSpec): KeptDefaults {
+function keptOf(state: State, { checkout = {} }: Deploy, held: Service, given: ServiceSpec): LegacyDefaults {
   if (held.kept) return remainingDefaults(held.kept, given);
   const former = deriveKeptDefaults(held.spec, {
-    isRepeatable: isAwaitedJob(state, held) && hasBindMount(held.spec),
+    isRepeatable: isAwaitedJob(state, held) && hasNonSystemBind(held.spec),
     action: actionOf(held),
     written: folderPlansOf(given).flatMap(({ path }) => checkout[path] ?? []),
     mustStopFirst: isAnyJob(state, held) || cannotOverlap(held) || usesHostNetOrDevice(held),
@@ -60,7 +65,7 @@ export function decideRerun(
   const once = spec.Labels?.[RUN_ONCE_LABEL];
   const chosen = spec.Labels?.[RUN_POLICY_LABEL];
   const isAlways = chosen === 'always';
-  if (!isAlways && (chosen || once === 'true' || !hasBindMount(spec))) return 'no';
+  if (!isAlways && (chosen || once === 'true' || !hasNonSystemBind(spec))) return 'no';
   const user = restrictedUser(command.user);
   const isAdmin = !user;
   if (command.rerun && isAdmin) return 'yes';
@@ -79,12 +84,12 @@ export function withStoredRestartLabel(
   held: Service | undefined,
   given: ServiceSpec,
 ): ServiceSpec {
-  const stored = held && latestSpec(held).Labels?.[MAY_FINISH_LABEL];
-  if (stored === given.Labels?.[MAY_FINISH_LABEL]) return given;
+  const stored = held && latestSpec(held).Labels?.[DONE_ON_EXIT_LABEL];
+  if (stored === given.Labels?.[DONE_ON_EXIT_LABEL]) return given;
   const isTooNew = held && !command.exact && keptOf(state, command, held, given).restart;
   const isUnsaid = !command.exact && !command.edit && !asksRestartAlways(given);
   const isKept = (stored === undefined ? isTooNew : isUnsaid) || isDeployerBarred(state, command, held);
-  return isKept ? withSpecLabels(given, { [MAY_FINISH_LABEL]: stored }) : given;
+  return isKept ? withSpecLabels(given, { [DONE_ON_EXIT_LABEL]: stored }) : given;
 }
 
 function keptAfter(state: State, command: Deploy, held: Service | undefined, given: ServiceSpec) {

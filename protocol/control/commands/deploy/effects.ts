@@ -4,12 +4,12 @@ import { pullPolicyOf } from '../../../auction/images/pull.ts';
 import { runningClaims } from '../../../auction/slots/slots.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
 import { RUN_POLICY_LABEL } from '../../../base/formats/labels.ts';
-import { hasRemovedContainers } from '../../../base/formats/stop.ts';
+import { isStoppedAndRemoved } from '../../../base/formats/stop.ts';
 import type { Deploy } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { changesVersion } from '../../../base/wait/standing.ts';
 import { sameValue } from '../../../base/wire/same.ts';
-import { specImage, isImmutableImage, isImageOfTag, withImage } from '../../../model/services/image.ts';
+import { isImageOfTag, isImmutableImage, specImage, withImage } from '../../../model/services/image.ts';
 import type { Service } from '../../../model/services/read.ts';
 import { hasFailedTask, rerunOrRestartEffect } from '../../change/renewal.ts';
 import type { ChangeStep } from '../../guards/change.ts';
@@ -26,12 +26,14 @@ const isAskedFor = ({ renew, named }: Deploy, held: Service): boolean =>
 function whyRenewed(state: State, command: Deploy, held: Service, { spec }: ChangeStep): string | undefined {
   if (spec.TaskTemplate.ForceUpdate === held.spec.TaskTemplate.ForceUpdate) return undefined;
   if (isAskedFor(command, held)) return 'the command asks for new containers';
-  if (hasRemovedContainers(held.spec)) return 'its containers were removed';
+  if (isStoppedAndRemoved(held.spec)) return 'its containers were removed';
   if (hasFailedTask(state, held)) return 'its last run has failed';
   if (needsRemount(state, command, held, spec)) return 'a path that it mounts was replaced';
   if (command.rerun && command.named?.includes(spec.Name)) return 'the command names it';
   if (decideRerun(state, command, held, spec) !== 'yes') return undefined;
-  return spec.Labels?.[RUN_POLICY_LABEL] ? 'it has `runs: always`' : 'the files in its bind mount may have changed';
+  return spec.Labels?.[RUN_POLICY_LABEL]
+    ? 'it has `runs: always`'
+    : 'the files in its bind mount may have changed';
 }
 
 /** True if `pull_policy: missing` would have kept the containers. */

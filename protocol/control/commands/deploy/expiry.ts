@@ -5,37 +5,46 @@ import { restrictedUser } from '../../../base/formats/rights.ts';
 import { STACK_LABEL } from '../../../base/formats/spec.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
-import { loadObjects, saveObject, loadObject, deleteObject } from '../../../model/objects/store.ts';
-import { MAX_STACK_VOLUMES, type StackVolumes, stackVolumesType } from '../../../model/objects/types/stack-volumes.ts';
+import { deleteObject, loadObject, loadObjects, saveObject } from '../../../model/objects/store.ts';
+import {
+  type CreatedVolumes,
+  createdVolumesType,
+  MAX_CREATED_VOLUMES,
+} from '../../../model/objects/types/stack-volumes.ts';
 import { scheduleNow } from '../../../model/schedules/ticks.ts';
 import { isOneOff } from '../../../model/services/parts.ts';
 import { foundVolumes, isNewVolume, ownLocalVolumesOf } from '../../../model/volumes/fresh.ts';
 import { isOfSource } from '../../../model/volumes/of-slot.ts';
-import { specsAfterCommand } from '../../../model/volumes/search.ts';
+import { specsChangedBy } from '../../../model/volumes/search.ts';
 import { utcMinuteText } from '../../../views/queries/domains.ts';
 import { stackServices } from '../../../views/queries/stacks.ts';
 import { addNotes } from '../../notes/findings.ts';
 
-const NONE: StackVolumes = { volumes: [], expiry: null };
+const NONE: CreatedVolumes = { volumes: [], expiry: null };
 
 /** Returns how long the stack lives from now on; null: for ever. */
-function lifetimeOf(state: State, command: Command, stack: string, { expiry }: StackVolumes): number | null {
+function lifetimeOf(
+  state: State,
+  command: Command,
+  stack: string,
+  { expiry }: CreatedVolumes,
+): number | null {
   if (command.command !== 'deploy') return expiry?.forMs ?? null;
   if (command.expiresMs !== undefined) return command.expiresMs;
   // A new stack inherits no expiry from a removed one of its name.
   return command.exact || stackServices(state, stack).length === 0 ? null : (expiry?.forMs ?? null);
 }
 
-/** The record holds at most `MAX_STACK_VOLUMES`. Further volumes are never deleted automatically. */
-export function storeStackVolumes(state: State, stack: string, { volumes, expiry }: StackVolumes): void {
-  const value = { volumes: volumes.slice(0, MAX_STACK_VOLUMES), expiry };
-  if (value.volumes.length === 0 && !value.expiry) deleteObject(state, stackVolumesType, stack);
-  else saveObject(state, stackVolumesType, stack, value);
+/** The record holds at most `MAX_CREATED_VOLUMES`. Further volumes are never deleted automatically. */
+export function storeStackVolumes(state: State, stack: string, { volumes, expiry }: CreatedVolumes): void {
+  const value = { volumes: volumes.slice(0, MAX_CREATED_VOLUMES), expiry };
+  if (value.volumes.length === 0 && !value.expiry) deleteObject(state, createdVolumesType, stack);
+  else saveObject(state, createdVolumesType, stack, value);
 }
 
 /** A restore or an operator has chosen this volume's data. So it leaves the record of the stack that created it, and that stack no longer expires. */
 function keepStackOf(state: State, volume: string): void {
-  for (const { name, value } of loadObjects(state, stackVolumesType))
+  for (const { name, value } of loadObjects(state, createdVolumesType))
     if (value?.volumes.some((source) => isOfSource(source, volume)))
       storeStackVolumes(state, name, {
         volumes: value.volumes.filter((source) => !isOfSource(source, volume)),
@@ -44,28 +53,28 @@ function keepStackOf(state: State, volume: string): void {
 }
 
 /** Call this before a command. Returns the function that writes the record afterwards. */
-export function prepareVolumeRecord(state: State, command: Command): (answer: unknown) => void {
+export function prepareStackVolumes(state: State, command: Command): (answer: unknown) => void {
   if (command.command === 'useVolume') return () => keepStackOf(state, command.volume);
   const isDeploy = command.command === 'deploy';
   const findings =
     isDeploy || command.command === 'scale' || command.command === 'update' ? command.volumes : undefined;
-  const specs = specsAfterCommand(state, command);
+  const specs = specsChangedBy(state, command);
   const stacks = Map.groupBy(
     specs,
     ({ Labels }) => (isDeploy ? command.stack : null) ?? Labels?.[STACK_LABEL],
   );
   const records = [...stacks].flatMap(([stack, own]) => {
     if (stack === undefined) return [];
-    const held = loadObject(state, stackVolumesType, stack) ?? NONE;
+    const held = loadObject(state, createdVolumesType, stack) ?? NONE;
     // A one-off command may create a volume of its stack, but renews no expiry.
     const renews = isDeploy && !own.every((spec) => isOneOff({ spec }));
     const forMs = renews ? lifetimeOf(state, command, stack, held) : (held.expiry?.forMs ?? null);
     const created = forMs !== null || restrictedUser(command.user) ? own.flatMap(ownLocalVolumesOf) : [];
     // A volume that was created without the flag must not expire with a later stack of this name.
     const kept = forMs !== null && !held.expiry ? [] : held.volumes;
-    const volumes = [...new Set([...kept, ...created.filter((one) => isNewVolume(state, findings, one))])].filter(
-      (source) => !foundVolumes(findings).some((name) => isOfSource(source, name)),
-    );
+    const volumes = [
+      ...new Set([...kept, ...created.filter((one) => isNewVolume(state, findings, one))]),
+    ].filter((source) => !foundVolumes(findings).some((name) => isOfSource(source, name)));
     const expiry =
       renews && forMs !== null ? { at: scheduleNow(state) + forMs, forMs } : renews ? null : held.expiry;
     return { stack, held, renews, value: { volumes, expiry } };

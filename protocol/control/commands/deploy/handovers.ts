@@ -5,13 +5,13 @@ import type { DeployResult } from '../../../base/contract/results.ts';
 import { slotOf } from '../../../base/slot.ts';
 import type { State } from '../../../base/state.ts';
 import { isGlobal, readService } from '../../../model/services/read.ts';
-import type { AnonymousHandover } from '../../../model/volumes/compose-project.ts';
+import type { AdoptedAnonymousVolume } from '../../../model/volumes/compose-project.ts';
 import { recordAnonymousVolumes } from '../../../reconcile/containers/record-anonymous.ts';
 
 export function recordHandovers(
   state: State,
   results: readonly DeployResult[],
-  handovers: readonly AnonymousHandover[] = [],
+  handovers: readonly AdoptedAnonymousVolume[] = [],
 ): void {
   for (const handover of handovers) {
     const result = results.find(({ service }) => service === handover.service);

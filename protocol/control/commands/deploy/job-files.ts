@@ -1,6 +1,6 @@
 /** Keeps a deploy from running a job again for a config or secret whose content the job already had, or that a command has set (rule D11). */
 
-import { specForNextRun, keepsFiles, withCurrentFiles } from '../../../auction/jobs/job-files.ts';
+import { jobKeepsOldFiles, specForNextRun, withCurrentFiles } from '../../../auction/jobs/job-files.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { ONE_OFF_LABEL } from '../../../base/formats/labels.ts';
 import type { Deploy } from '../../../base/input.ts';
@@ -26,7 +26,7 @@ export function chooseJobFileVersions<T extends ChangeStep>(
   if (fileUses(given).length === 0) return complete(given);
   const held = serviceNamed(state, given.Name);
   if (!held) return complete(forFirstRun(state, command, given));
-  if (keepsFiles(state, held)) {
+  if (jobKeepsOldFiles(state, held)) {
     const kept = complete(withHeldFiles(state, command, held, given));
     if (!changesVersion(groupsToWrite(state, held.id, kept.spec))) return kept;
   }
@@ -52,6 +52,8 @@ function withHeldFiles(
     const sent = files.find((file) => fileKey(file) === fileKey(use));
     // An edit names another version only for a file that `docker stack deploy` has sent ahead, or in a rollback.
     const isSet = !sent && !edit && readFileVersion(state.table, use.id)?.stack === null;
-    return isSet || hasFileContent(state, before.id, sent ?? readFileContent(state, use.id)) ? before.id : use.id;
+    return isSet || hasFileContent(state, before.id, sent ?? readFileContent(state, use.id))
+      ? before.id
+      : use.id;
   });
 }

@@ -1,9 +1,9 @@
 /** Records which paths of this host a deploy has copied, and whether its containers here mount them (rule D6). */
 
 import { isDeployJob } from '../../../auction/jobs/former-runs.ts';
-import type { LiveFolder, ProjectFolder } from '../../../base/contract/local-files.ts';
+import type { CopiedPath, DirectMountStatus } from '../../../base/contract/local-files.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
-import type { LiveMount } from '../../../base/engine.ts';
+import type { DirectMount } from '../../../base/engine.ts';
 import { identityWithoutDevice } from '../../../base/formats/local-files.ts';
 import { restrictedUser } from '../../../base/formats/rights.ts';
 import type { Deploy } from '../../../base/input.ts';
@@ -11,9 +11,14 @@ import type { State } from '../../../base/state.ts';
 import { sameValue } from '../../../base/wire/same.ts';
 import { hostName } from '../../../membership/verdict/view.ts';
 import { fileUses } from '../../../model/files/uses.ts';
-import { liveMountPathOf, liveMountTasks, fileOriginsOf, isMountCurrent } from '../../../model/objects/files/live-path.ts';
+import {
+  fileOriginsOf,
+  isMountCurrent,
+  liveMountPathOf,
+  liveMountTasks,
+} from '../../../model/objects/files/live-path.ts';
 import { clonedFrom } from '../../../model/services/options/clone.ts';
-import { ORIGINS_GROUP, type FileOrigin, storedFileOrigins } from '../../../model/services/origins.ts';
+import { type FileOrigin, ORIGINS_GROUP, storedFileOrigins } from '../../../model/services/origins.ts';
 import type { Service } from '../../../model/services/read.ts';
 import { writeGroup } from '../../../model/services/write.ts';
 import { rowSizeFault } from '../../../rows/records/write.ts';
@@ -22,7 +27,7 @@ import type { ChangeStep } from '../../guards/change.ts';
 import { fileKey } from '../objects/new-files.ts';
 
 /** Tells whether tasks mount `folder` itself rather than a copy. `folder` is a path of the client that this host sees too. */
-export function liveFolderStatus(state: State, folder: ProjectFolder): LiveFolder {
+export function liveFolderStatus(state: State, folder: CopiedPath): DirectMountStatus {
   const services = [...state.services.values()].filter(({ spec }) => clonedFrom(spec) === undefined);
   const users = services.flatMap((service) => {
     // The kind does not count, since a new private file turns a config into a secret.
@@ -71,7 +76,8 @@ function hasLostPath(state: State, { liveFolders = [] }: Deploy, held: Service, 
   return liveFolders.some(({ key, path, inode }) => {
     const use = fileUses(spec).find((one) => fileKey(one) === key);
     return mounted.some(
-      (live) => live.version === use?.id && !isMountCurrent(live, { path, inode: identityWithoutDevice(inode) }),
+      (live) =>
+        live.version === use?.id && !isMountCurrent(live, { path, inode: identityWithoutDevice(inode) }),
     );
   });
 }
@@ -80,12 +86,14 @@ function hasLostPath(state: State, { liveFolders = [] }: Deploy, held: Service, 
 function switchesMount(state: State, command: Deploy, held: Service, spec: ServiceSpec): boolean {
   const { liveFolders = [], copiedPaths = [] } = command;
   const before = storedFileOrigins(state.table, held.id) ?? [];
-  const containers = liveMountTasks(state, held).map(({ work }) => state.local.containers.get(work.container));
+  const containers = liveMountTasks(state, held).map(({ work }) =>
+    state.local.containers.get(work.container),
+  );
   return [...liveFolders, ...copiedPaths].some((named) => {
     const id = fileUses(spec).find((use) => fileKey(use) === named.key)?.id;
     const mounts = liveFolders.includes(named);
     if (!before.some(({ version, isMounted }) => version === id && isMounted !== mounts)) return false;
-    const isPath = ({ version, inode }: LiveMount): boolean => version === id && inode !== null;
+    const isPath = ({ version, inode }: DirectMount): boolean => version === id && inode !== null;
     return containers.some((one) => one?.livePaths && one.livePaths.some(isPath) !== mounts);
   });
 }
@@ -97,7 +105,7 @@ export function needsRemount(state: State, command: Deploy, held: Service, spec:
 }
 
 /** Says when a path that was mounted so far becomes a copy. */
-export function liveFolderNotes(state: State, command: Deploy, step: ChangeStep): string[] {
+export function bindToCopyNotes(state: State, command: Deploy, step: ChangeStep): string[] {
   const before = step.held && !command.edit ? fileOriginsOf(state.table, step.held) : [];
   const mounted = originsAfter(state, command, step).flatMap(({ name, isMounted }) =>
     isMounted ? name : [],

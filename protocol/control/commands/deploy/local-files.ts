@@ -3,7 +3,7 @@
 import { emptyCandidate } from '../../../auction/candidates/candidates.ts';
 import { specifiedSlots } from '../../../auction/slots/slots.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
-import type { LocalBindSource } from '../../../base/contract/local-files.ts';
+import type { ClientBindSource } from '../../../base/contract/local-files.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import { isWithin } from '../../../base/formats/folder.ts';
@@ -19,8 +19,8 @@ import { isFailure } from '../../../model/services/find.ts';
 import { nextReleaseOf } from '../../../model/services/next-release.ts';
 import { hostRequirementsOf } from '../../../model/services/options/index.ts';
 import { isGlobal, readService, type Service } from '../../../model/services/read.ts';
-import { writersFoldersReadBy, readOnlyBindsOf } from '../../../model/services/read-folders.ts';
-import { homeWithData, volumeHome, volumeExists } from '../../../model/volumes/home.ts';
+import { readOnlyBindsOf, writersFoldersReadBy } from '../../../model/services/read-folders.ts';
+import { homeWithData, volumeExists, volumeHome } from '../../../model/volumes/home.ts';
 import { volumeSources } from '../../../model/volumes/of-slot.ts';
 import { applyPendingRelease } from '../../change/release.ts';
 import { formerlyCopiedPaths } from '../../notes/former-copies.ts';
@@ -28,7 +28,7 @@ import { copyState } from '../copy-state.ts';
 import { executeCommand, withAssumedBackup } from '../execute.ts';
 
 /** A file or folder of the client, with the answers of the hosts about its path. */
-export interface ComparedLocalFile extends LocalBindSource {
+export interface ComparedLocalFile extends ClientBindSource {
   filled: HostId[];
   empty: HostId[];
   silent: HostId[];

@@ -8,9 +8,9 @@ import type { Deploy } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { backupSettingsOf } from '../../../model/services/backups.ts';
 import { declaredDependencies } from '../../../model/services/parts.ts';
-import { isStopped, isGlobal, type Service } from '../../../model/services/read.ts';
+import { isGlobal, isStopped, type Service } from '../../../model/services/read.ts';
 import { writeSharedFlag } from '../../../model/volumes/home.ts';
-import { storedSharing, extraReplicaVolumes, volumeSources } from '../../../model/volumes/of-slot.ts';
+import { otherReplicaVolumes, storedSharing, volumeSources } from '../../../model/volumes/of-slot.ts';
 import { commonSettingsKey } from '../../../views/backups/plans.ts';
 import { stackServices } from '../../../views/queries/stacks.ts';
 import type { ChangeStep } from '../../guards/change.ts';
@@ -32,11 +32,15 @@ export function shareVolumesAsInFile(
   const mounted = specs.filter((spec) => !isGlobal(spec)).flatMap(volumeSources);
   for (const source of new Set(mounted)) {
     if (!sharedVolumes.includes(source) || hasTemplate(source) || storedSharing(state, source)) continue;
-    if (extraReplicaVolumes(state, source).length === 0) writeSharedFlag(state, source, true);
+    if (otherReplicaVolumes(state, source).length === 0) writeSharedFlag(state, source, true);
   }
 }
 
-export function refusePartialDeploy(state: State, command: Deploy, steps: readonly ChangeStep[]): Failure | null {
+export function refusePartialDeploy(
+  state: State,
+  command: Deploy,
+  steps: readonly ChangeStep[],
+): Failure | null {
   const { stack, alsoInFile, named } = command;
   if (alsoInFile === undefined && named === undefined) return null;
   if (stack === null) return failure('BAD_REQUEST', 'only a stack can be deployed in part: specify its name');

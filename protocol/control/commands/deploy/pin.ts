@@ -8,7 +8,7 @@ import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { familiarImage, withoutDigest } from '../../../base/formats/image-name.ts';
 import type { State } from '../../../base/state.ts';
 import { sameValue } from '../../../base/wire/same.ts';
-import { specImage, isImmutableImage, isImageOfTag, withImage } from '../../../model/services/image.ts';
+import { isImageOfTag, isImmutableImage, specImage, withImage } from '../../../model/services/image.ts';
 import type { Service } from '../../../model/services/read.ts';
 import { digestSourceService, type TagLookups } from '../../../views/queries/tags.ts';
 

@@ -4,7 +4,7 @@ import type { State } from '../../../base/state.ts';
 import { sameValue } from '../../../base/wire/same.ts';
 import { MAX_PLATFORM_IMAGES, PLATFORMS_GROUP, storedPlatforms } from '../../../model/services/platforms.ts';
 import { writeGroup } from '../../../model/services/write.ts';
-import type { PlatformFindings, ImageChange } from '../../../views/queries/platforms.ts';
+import type { ImageChange, PlatformFindings } from '../../../views/queries/platforms.ts';
 import { discoveredPlatforms, pinnedImageOf } from '../../../views/queries/platforms.ts';
 
 export function storePlatforms(
@@ -18,6 +18,9 @@ export function storePlatforms(
   const before = stored.find((one) => one.image === image)?.platforms;
   const platforms = discoveredPlatforms(state, wanted, findings) ?? before;
   if (platforms === undefined || (platforms.length === 0 && before === undefined)) return;
-  const all = [{ image, platforms }, ...stored.filter((one) => one.image !== image)].slice(0, MAX_PLATFORM_IMAGES);
+  const all = [{ image, platforms }, ...stored.filter((one) => one.image !== image)].slice(
+    0,
+    MAX_PLATFORM_IMAGES,
+  );
   if (!sameValue(all, stored)) writeGroup(state, id, PLATFORMS_GROUP, all);
 }

@@ -3,7 +3,7 @@ import type { State } from '../../../base/state.ts';
 import { hostBody, liveHosts } from '../../../membership/verdict/view.ts';
 import { INGRESS_PORTS_FEATURE } from '../../../model/services/needs.ts';
 import { isOnMeshNetwork } from '../../../model/services/options/network-mode.ts';
-import { portsOf, ingressPortsOf } from '../../../model/services/read.ts';
+import { ingressPortsOf, portsOf } from '../../../model/services/read.ts';
 
 /**
  * Publishes a port only on the hosts of its tasks if it cannot open on every host: without the overlay

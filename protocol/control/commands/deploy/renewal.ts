@@ -1,19 +1,19 @@
 /** Runs failed tasks again, and completes the results of commands that make releases. */
 
 import { hasSucceededOnce } from '../../../auction/jobs/once.ts';
-import { rolledBackGeneration, isStateful, wantedClaims } from '../../../auction/slots/rollout-rows.ts';
+import { isStateful, rolledBackGeneration, wantedClaims } from '../../../auction/slots/rollout-rows.ts';
 import { slotsWhenStarted } from '../../../auction/slots/slots.ts';
 import { viewsOf } from '../../../auction/updates/watch.ts';
-import type { DeployResult, DeployedService } from '../../../base/contract/results.ts';
+import type { DeployedService, DeployResult } from '../../../base/contract/results.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
-import { MAY_FINISH_LABEL, RUN_POLICY_LABEL } from '../../../base/formats/labels.ts';
-import { hasRemovedContainers } from '../../../base/formats/stop.ts';
+import { DONE_ON_EXIT_LABEL, RUN_POLICY_LABEL } from '../../../base/formats/labels.ts';
+import { isStoppedAndRemoved } from '../../../base/formats/stop.ts';
 import type { Command, Deploy } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import type { Hlc } from '../../../base/time.ts';
 import { changesVersion } from '../../../base/wait/standing.ts';
 import { nextReleaseOf } from '../../../model/services/next-release.ts';
-import { SERVICE_GROUPS, readService, latestReleaseId, type Service } from '../../../model/services/read.ts';
+import { latestReleaseId, readService, SERVICE_GROUPS, type Service } from '../../../model/services/read.ts';
 import { writeGroup } from '../../../model/services/write.ts';
 import { RENEW_ANONYMOUS_GROUP } from '../../../model/volumes/anonymous.ts';
 import { updateInfo } from '../../../views/queries/update.ts';
@@ -48,13 +48,14 @@ export function withFailedRerun(state: State, held: Service | undefined, spec: S
 
 /** True if the update has stopped, and exit code 0 is no longer a failure. The version then gets a fresh try. */
 function mayFinishNow(state: State, held: Service, spec: ServiceSpec): boolean {
-  if (held.spec.Labels?.[MAY_FINISH_LABEL] || !spec.Labels?.[MAY_FINISH_LABEL] || held.next?.spec) return false;
+  if (held.spec.Labels?.[DONE_ON_EXIT_LABEL] || !spec.Labels?.[DONE_ON_EXIT_LABEL] || held.next?.spec)
+    return false;
   return updateInfo(state, held, viewsOf(state, held)).update === 'paused';
 }
 
 /** True if a task has finished for lack of `restart`, and the file now has that key. `always` changes nothing in the task template. */
 function isRevived(state: State, { services }: Deploy, held: Service, spec: ServiceSpec): boolean {
-  if (!held.spec.Labels?.[MAY_FINISH_LABEL] || spec.Labels?.[MAY_FINISH_LABEL]) return false;
+  if (!held.spec.Labels?.[DONE_ON_EXIT_LABEL] || spec.Labels?.[DONE_ON_EXIT_LABEL]) return false;
   if (!services.find(({ Name }) => Name === spec.Name)?.TaskTemplate.RestartPolicy) return false;
   return slotsWhenStarted(state, held).some((slot) =>
     wantedClaims(state, held, slot).some(({ body }) => body.finished),
@@ -64,7 +65,7 @@ function isRevived(state: State, { services }: Deploy, held: Service, spec: Serv
 /** True if a deploy asks for new containers of a service, even if its specification is unchanged. */
 export function wantsNewContainers(state: State, command: Deploy, held: Service, spec: ServiceSpec): boolean {
   if (hasSucceededOnce(state, held, spec)) return false;
-  if (hasRemovedContainers(held.spec)) return true;
+  if (isStoppedAndRemoved(held.spec)) return true;
   const isNamed = command.named?.includes(spec.Name);
   if (command.renew && (isNamed ?? true)) return true;
   if (isRevived(state, command, held, spec) || mayFinishNow(state, held, spec)) return true;
@@ -137,7 +138,7 @@ function completeResults(state: State, command: Command, answer: unknown): void 
     if (
       isNew &&
       command.command === 'deploy' &&
-      (command.renewAnonymous || hasRemovedContainers(state.services.get(result.id)?.spec)) &&
+      (command.renewAnonymous || isStoppedAndRemoved(state.services.get(result.id)?.spec)) &&
       command.services.some(({ Name }) => Name === after.ownName)
     )
       writeGroup(state, result.id, RENEW_ANONYMOUS_GROUP, result.release);

@@ -6,7 +6,7 @@ import type { DeployPlan } from '../../../base/contract/results.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import { readDependsOn } from '../../../base/formats/depends-on.ts';
-import { isWithin, isBindPath, isSystemPath } from '../../../base/formats/folder.ts';
+import { isBindPath, isSystemPath, isWithin } from '../../../base/formats/folder.ts';
 import { DEPENDS_ON_LABEL } from '../../../base/formats/labels.ts';
 import type { Deploy } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
@@ -14,16 +14,16 @@ import { readIfValid } from '../../../base/wire/shape.ts';
 import { hostName } from '../../../membership/verdict/view.ts';
 import { isFailure, serviceNamed } from '../../../model/services/find.ts';
 import { containerJoins } from '../../../model/services/options/joins.ts';
-import { isAnonymousMount, type SpecMount, mountsOption } from '../../../model/services/options/mounts.ts';
+import { isAnonymousMount, mountsOption, type SpecMount } from '../../../model/services/options/mounts.ts';
 import { isGlobal, replicasOf } from '../../../model/services/read.ts';
 import { isDatabasePath, isScratchPath } from '../../../model/volumes/anonymous.ts';
 import {
+  type AdoptedAnonymousVolume,
   type ComposeContainer,
-  type AnonymousHandover,
   isAnonymousVolumeName,
 } from '../../../model/volumes/compose-project.ts';
 import { decideSharing, volumeSources } from '../../../model/volumes/of-slot.ts';
-import { specsAfterCommand, type VolumeFindings } from '../../../model/volumes/search.ts';
+import { specsChangedBy, type VolumeFindings } from '../../../model/volumes/search.ts';
 import { dryRunDeploy } from '../dry-run.ts';
 
 export type StackDeployCommand = Deploy & { stack: string };
@@ -41,7 +41,7 @@ export interface ComposeReplacePlan {
   command: StackDeployCommand;
   /** the project's containers, with the start order of the file added to their own */
   containers: ComposeContainer[];
-  handovers: AnonymousHandover[];
+  handovers: AdoptedAnonymousVolume[];
   services: DeployPlan[];
   notes: string[];
 }
@@ -53,7 +53,11 @@ interface Pair {
   replica: number;
 }
 
-export function planReplacement(state: State, given: StackDeployCommand, project: Project): ComposeReplacePlan | Failure {
+export function planReplacement(
+  state: State,
+  given: StackDeployCommand,
+  project: Project,
+): ComposeReplacePlan | Failure {
   const oneOff = project.containers.find(({ isOneOff, isRunning }) => isOneOff && isRunning);
   if (oneOff)
     return failure(
@@ -65,7 +69,7 @@ export function planReplacement(state: State, given: StackDeployCommand, project
     ...one,
     data: one.data.filter(({ source }) => !project.scratch.includes(source)),
   }));
-  const specs = specsAfterCommand(state, given);
+  const specs = specsChangedBy(state, given);
   const pairs = pairsOf(given.stack, containers, specs);
   const handovers = pairs.flatMap((pair) => handoversOf(pair, pairs));
   const volumes = findingsAfter(state, given.volumes, containers);
@@ -153,7 +157,8 @@ const mountAt = ({ TaskTemplate }: ServiceSpec, path: string): SpecMount | undef
     ({ Target }) => Target.replace(/(?<=.)\/+$/, '') === path,
   );
 
-const hasVolumesFrom = (spec: ServiceSpec): boolean => containerJoins(spec).some(({ part }) => part === 'volumes');
+const hasVolumesFrom = (spec: ServiceSpec): boolean =>
+  containerJoins(spec).some(({ part }) => part === 'volumes');
 
 /** The data of a container, without system paths and what it has from others by `volumes_from`. */
 function ownData({ container, spec }: Pair, pairs: readonly Pair[]): ComposeContainer['data'] {
@@ -166,7 +171,7 @@ function ownData({ container, spec }: Pair, pairs: readonly Pair[]): ComposeCont
   return container.data.filter((mount) => !lent.includes(mount.source) && !isOfSystem(mount));
 }
 
-function handoversOf(pair: Pair, pairs: readonly Pair[]): AnonymousHandover[] {
+function handoversOf(pair: Pair, pairs: readonly Pair[]): AdoptedAnonymousVolume[] {
   return ownData(pair, pairs).flatMap(({ source, target }) => {
     const mount = mountAt(pair.spec, target);
     return isAnonymousVolumeName(source) && (!mount || isAnonymousMount(mount))
@@ -201,7 +206,7 @@ function splitData(state: State, { container, spec }: Pair, specs: ServiceSpec[]
     : null;
 }
 
-function runsAlready(state: State, { service, path }: AnonymousHandover): string | null {
+function runsAlready(state: State, { service, path }: AdoptedAnonymousVolume): string | null {
   const held = serviceNamed(state, service);
   return held &&
     runningClaims(state, held).some(({ row, body }) => body.containerId !== null || row.origin !== state.self)
@@ -210,7 +215,12 @@ function runsAlready(state: State, { service, path }: AnonymousHandover): string
 }
 
 /** Names a task that would run nowhere, or away from its data. */
-function misplaced(state: State, plan: DeployPlan, pairs: Pair[], handovers: AnonymousHandover[]): string | null {
+function misplaced(
+  state: State,
+  plan: DeployPlan,
+  pairs: Pair[],
+  handovers: AdoptedAnonymousVolume[],
+): string | null {
   const here = hostName(state, state.self);
   const spec = pairs.find((pair) => pair.spec.Name === plan.service)?.spec;
   const sources = spec && !isGlobal(spec) ? volumeSources(spec) : [];

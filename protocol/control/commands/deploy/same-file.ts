@@ -11,7 +11,7 @@ import { readIfValid } from '../../../base/wire/shape.ts';
 import { fileMountPlans } from '../../../model/files/uses.ts';
 import { attachmentsOf, networksOf } from '../../../model/services/attachments.ts';
 import { chosenPortsOf, FIRST_CHOSEN_PORT, withPorts } from '../../../model/services/chosen-ports.ts';
-import { driverOf, type SpecMount, mountsOption } from '../../../model/services/options/mounts.ts';
+import { driverOf, mountsOption, type SpecMount } from '../../../model/services/options/mounts.ts';
 import { portsOf } from '../../../model/services/parts.ts';
 import { shortName } from '../../../model/services/read.ts';
 import { isEmptyOrDefault } from '../../../model/services/unapplied.ts';
@@ -47,7 +47,8 @@ const OF_CONTAINER: Forms = {
   Configs: (spec) => filesForm(spec, false),
   Secrets: (spec) => filesForm(spec, true),
   Hosts: (spec) => sorted(containerOf(spec)['Hosts']),
-  Isolation: (spec) => !isEmptyOrDefault(containerOf(spec)['Isolation'], 'TaskTemplate.ContainerSpec.Isolation'),
+  Isolation: (spec) =>
+    !isEmptyOrDefault(containerOf(spec)['Isolation'], 'TaskTemplate.ContainerSpec.Isolation'),
 };
 
 const OF_TASK: Forms = {

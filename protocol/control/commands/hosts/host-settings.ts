@@ -4,7 +4,7 @@ import { misplacedTasks } from '../../../auction/placement/misplaced.ts';
 import { taskName } from '../../../auction/slots/task-name.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { DOCKER_NAME_LABEL, PUBLIC_ADDRESS_LABEL, ROLE_LABEL } from '../../../base/formats/labels.ts';
+import { NODE_NAME_LABEL, PUBLIC_ADDRESS_LABEL, ROLE_LABEL } from '../../../base/formats/labels.ts';
 import { readPublicAddresses } from '../../../base/formats/public-address.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
@@ -18,7 +18,7 @@ import { MAX_LABEL_LENGTH } from '../../../rows/records/node.ts';
 import { rowSizeFault, writeAtStamp } from '../../../rows/records/write.ts';
 import { hostInfo } from '../../../views/queries/hosts.ts';
 import { type NodeSpec, nodeVersion, swarmRoleOf } from '../../../views/swarm/nodes.ts';
-import { type Labels, OUT_OF_SEQUENCE } from '../../../views/swarm/objects.ts';
+import { type Labels, STALE_VERSION_FAILURE } from '../../../views/swarm/objects.ts';
 import { type LabelChanges, prepareSiteChange } from './site-labels.ts';
 
 function onHost(state: State, name: string, write: (host: string) => void): unknown | Failure {
@@ -106,7 +106,7 @@ export function editHost(
   state: State,
   { host, spec, version }: Extract<Command, { command: 'editHost' }>,
 ): string[] | Failure {
-  if (version !== nodeVersion(state, host)) return OUT_OF_SEQUENCE;
+  if (version !== nodeVersion(state, host)) return STALE_VERSION_FAILURE;
   const fault = roleFault(state, host, spec.Role);
   if (fault) return failure('BAD_REQUEST', `${hostName(state, host)} ${fault}`);
   // Clients send the role back with every change. For a host that joined as a worker, that is no demotion.
@@ -115,7 +115,7 @@ export function editHost(
     (!isWorker(state.table, host) || labelsOf(state, host)[ROLE_LABEL] === 'worker');
   const changed = replaceLabels(state, host, {
     ...spec.Labels,
-    ...(spec.Name && { [DOCKER_NAME_LABEL]: spec.Name }),
+    ...(spec.Name && { [NODE_NAME_LABEL]: spec.Name }),
     ...(isDemoted && { [ROLE_LABEL]: spec.Role }),
   });
   if (isFailure(changed)) return changed;

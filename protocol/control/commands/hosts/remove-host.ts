@@ -18,7 +18,7 @@ import { possibleDnsAddresses } from '../../../network/domains/retired.ts';
 import { hostRemovalBody } from '../../../rows/records/node.ts';
 import { writeAtStamp } from '../../../rows/records/write.ts';
 import { endedFailoverNotes } from '../../../views/risks/failover.ts';
-import { revokeInvitesOfHosts, refuseKeepingInvite } from '../../invites/removal.ts';
+import { refuseKeepingInvite, revokeInvitesOfHosts } from '../../invites/removal.ts';
 import { remoteVolumesAt } from '../volumes/volumes.ts';
 
 export function removeHosts(
@@ -76,7 +76,11 @@ function removeOne(state: State, host: HostId): string[] {
   }
   revokeHostKey(state, host);
   // The host's own record goes, so this row keeps its name for messages about its volumes, and its addresses (rule E27).
-  writeAtStamp(state, 'node', host, 'removed', { ...hostRemovalBody(state.table, host), value: name, addresses });
+  writeAtStamp(state, 'node', host, 'removed', {
+    ...hostRemovalBody(state.table, host),
+    value: name,
+    addresses,
+  });
   return notes;
 }
 

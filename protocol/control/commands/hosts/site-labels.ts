@@ -3,15 +3,15 @@
 import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import { PUBLIC_ADDRESS_LABEL, SITE_LABEL } from '../../../base/formats/labels.ts';
-import { readPublicAddresses, isPublicIpv4 } from '../../../base/formats/public-address.ts';
+import { isPublicIpv4, readPublicAddresses } from '../../../base/formats/public-address.ts';
 import { SITE_NAME_PATTERN, SITE_NAME_SYNTAX } from '../../../base/formats/site-name.ts';
 import type { HostId } from '../../../base/identity.ts';
 import type { State } from '../../../base/state.ts';
 import { SITES_NEED_ENCRYPTION, WIREGUARD_PORT } from '../../../base/words/encryption.ts';
 import { hostsBehindNat, ONE_NAT_SITE_MESSAGE } from '../../../membership/verdict/behind-nat.ts';
+import { publicIpOf, reachabilityBetween } from '../../../membership/verdict/reachability.ts';
 import { siteOf } from '../../../membership/verdict/sites.ts';
 import { hostBody, hostName, labelsOf, presentHosts } from '../../../membership/verdict/view.ts';
-import { publicIpOf, reachabilityBetween } from '../../../membership/verdict/reachability.ts';
 import { ENCRYPTION_NAME } from '../../../model/objects/types/encryption.ts';
 import { listHostNames } from '../../../network/overlay/changeover.ts';
 import { isEncrypted } from '../../../network/overlay/encrypted.ts';
@@ -43,7 +43,8 @@ export function prepareSiteChange(state: State, host: HostId, changes: LabelChan
       `neither ${name} nor ${listHostNames(state, strangers)} would have a public address, and ${ONE_NAT_SITE_MESSAGE}: give them the same site if they are on one network, or give cloud hosts the label ${PUBLIC_ADDRESS_LABEL}=ADDRESS`,
     );
   const notes = lostTunnelNotes(state, host, site);
-  if (apart.length > 0) notes.push(`${ONE_NAT_SITE_MESSAGE}: make the same change for ${listHostNames(state, apart)}`);
+  if (apart.length > 0)
+    notes.push(`${ONE_NAT_SITE_MESSAGE}: make the same change for ${listHostNames(state, apart)}`);
   if (!isGiven || isEncrypted(state)) return notes;
   const refusal = setEncryption(state, ENCRYPTION_NAME, { isOn: true });
   if (refusal) return failure(refusal.code, `${SITES_NEED_ENCRYPTION}, but ${refusal.message}`);
@@ -59,7 +60,8 @@ function isPublicWith(state: State, host: HostId, label = ''): boolean {
 function lostTunnelNotes(state: State, host: HostId, site: string): string[] {
   const isBehindNat = publicIpOf(state, host) === undefined;
   const hasTunnel = (other: HostId) =>
-    (isBehindNat ? reachabilityBetween(state, other, host) : reachabilityBetween(state, host, other)) === 'tunnel';
+    (isBehindNat ? reachabilityBetween(state, other, host) : reachabilityBetween(state, host, other)) ===
+    'tunnel';
   const joined = presentHosts(state).filter((other) => siteOf(state, other) === site && hasTunnel(other));
   if (joined.length === 0) return [];
   return [

@@ -3,13 +3,13 @@
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
-import { saveObject, deleteObject } from '../../../model/objects/store.ts';
-import { meshSettingType } from '../../../model/objects/types/mesh-setting.ts';
+import { deleteObject, saveObject } from '../../../model/objects/store.ts';
+import { swarmSettingType } from '../../../model/objects/types/mesh-setting.ts';
 import { isFailure } from '../../../model/services/find.ts';
 import { labelKeyOfGroup } from '../../../rows/records/label.ts';
 import { meshSettingLabels } from '../../../views/swarm/cluster.ts';
 import { nodeVersion } from '../../../views/swarm/nodes.ts';
-import { OUT_OF_SEQUENCE } from '../../../views/swarm/objects.ts';
+import { STALE_VERSION_FAILURE } from '../../../views/swarm/objects.ts';
 import { rotateInvites } from '../../../views/swarm/rotation.ts';
 import { beginLabelEdit } from '../hosts/host-settings.ts';
 
@@ -19,12 +19,12 @@ export function editCluster(
   { labels, rotated, version }: Extract<Command, { command: 'editCluster' }>,
 ): string[] | Failure {
   const { mesh } = state.identity;
-  if (version !== nodeVersion(state, mesh)) return OUT_OF_SEQUENCE;
+  if (version !== nodeVersion(state, mesh)) return STALE_VERSION_FAILURE;
   const changes = beginLabelEdit(state, meshSettingLabels(state), labels);
   if (isFailure(changes)) return changes;
   for (const [group, value] of changes) {
-    if (value === undefined) deleteObject(state, meshSettingType, labelKeyOfGroup(group));
-    else saveObject(state, meshSettingType, labelKeyOfGroup(group), value);
+    if (value === undefined) deleteObject(state, swarmSettingType, labelKeyOfGroup(group));
+    else saveObject(state, swarmSettingType, labelKeyOfGroup(group), value);
   }
   for (const role of rotated) rotateInvites(state, role);
   return changes.map(([group]) => group);

@@ -8,8 +8,8 @@ import { fileChangedAt, fileDetailsOf, writeFileDetails } from '../../../model/o
 import { newestVersion } from '../../../model/objects/files/versions.ts';
 import { isFailure } from '../../../model/services/find.ts';
 import { rowSizeFault } from '../../../rows/records/write.ts';
-import { nameTaken, OUT_OF_SEQUENCE } from '../../../views/swarm/objects.ts';
-import { setFile, recordFileEvent } from './files.ts';
+import { nameTaken, STALE_VERSION_FAILURE } from '../../../views/swarm/objects.ts';
+import { recordFileEvent, setFile } from './files.ts';
 
 export function editConfigOrSecret(
   state: State,
@@ -18,7 +18,7 @@ export function editConfigOrSecret(
   const { table } = state;
   const held = newestVersion(table, kind, name);
   if (version === null && held) return nameTaken(kind, name);
-  if (version !== null && (!held || fileChangedAt(table, held.id) !== version)) return OUT_OF_SEQUENCE;
+  if (version !== null && (!held || fileChangedAt(table, held.id) !== version)) return STALE_VERSION_FAILURE;
   const misfit = rowSizeFault(state.config.tunables, 'Labels', {
     writes: 1,
     value: { labels, createdAt: state.wall },

@@ -12,9 +12,14 @@ import { hasSites, siteOf } from '../../../membership/verdict/sites.ts';
 import { isHostJoining } from '../../../membership/verdict/unproven.ts';
 import { saveObject } from '../../../model/objects/store.ts';
 import { encryptionType } from '../../../model/objects/types/encryption.ts';
-import { encryptionProgress, listHostNames, whyCannotEncrypt, cannotEncryptText } from '../../../network/overlay/changeover.ts';
+import {
+  cannotEncryptText,
+  encryptionProgress,
+  listHostNames,
+  whyMeshCannotEncrypt,
+} from '../../../network/overlay/changeover.ts';
 import { isEncrypted } from '../../../network/overlay/encrypted.ts';
-import { networksNeedingEncryption } from '../../../network/overlay/needs-encryption.ts';
+import { networksToEncrypt } from '../../../network/overlay/needs-encryption.ts';
 
 /** `value` may come from a backup, so `put` checks its shape. */
 export function setEncryption(state: State, name: string, value: unknown): Failure | null {
@@ -34,7 +39,7 @@ function refuseOn(state: State): Failure | null {
   const isEntering =
     state.config.network && isHostJoining(state, state.self) && (members.length === 1 || hasSites(state));
   const others = unable.filter((host) => host !== state.self);
-  const obstacle = isEntering ? cannotEncryptText(state, others) : whyCannotEncrypt(state);
+  const obstacle = isEntering ? cannotEncryptText(state, others) : whyMeshCannotEncrypt(state);
   return obstacle === null ? null : failure('NOT_ALLOWED', obstacle);
 }
 
@@ -45,7 +50,7 @@ function refuseOff(state: State): Failure | null {
       'BUSY',
       `${SITES_NEED_ENCRYPTION}: if all hosts are on one network, first run \`shoal host label HOST --rm ${SITE_LABEL}\` for ${listHostNames(state, sited)}`,
     );
-  const networks = networksNeedingEncryption(state);
+  const networks = networksToEncrypt(state);
   if (networks.length === 0) return null;
   return failure(
     'BUSY',

@@ -6,12 +6,12 @@ import { failure } from '../../../base/failures/errors.ts';
 import { accessLabelOf } from '../../../base/formats/access.ts';
 import {
   AUTO_PORT,
-  baseName,
+  bareGrantName,
   grantCommand,
+  grantSubject,
   grantText,
   isExclusiveGrant,
   normalizeGrant,
-  grantSubject,
   uniqueGrants,
 } from '../../../base/formats/grants.ts';
 import { ACCESS_LABEL } from '../../../base/formats/labels.ts';
@@ -32,10 +32,10 @@ import { grantUsers, storedGrants } from '../../../views/queries/grants.ts';
 import { fallsToOpenRoute, newlyPublicPaths } from '../../guards/opened-paths.ts';
 import {
   adminOnlyHolder,
-  listGrants,
-  serviceNamesUsing,
-  ownStackGrants,
   deployerScopeOf,
+  listGrants,
+  ownStackGrants,
+  serviceNamesUsing,
   withCurrentAccessRules,
 } from '../../users/grants.ts';
 import { isBackupSecret } from '../../users/host-access.ts';
@@ -65,10 +65,11 @@ function whyNot(state: State, stack: string, wanted: Grant): string | null {
   const holder = adminOnlyHolder(deployerScopeOf(state, stack), wanted);
   if (holder)
     return `belongs to ${holder.name}, which only an admin may change: to share it, deploy the other service yourself`;
-  if (!isExclusiveGrant(wanted) || (wanted.kind === 'port' && baseName(wanted).startsWith(AUTO_PORT))) return null;
+  if (!isExclusiveGrant(wanted) || (wanted.kind === 'port' && bareGrantName(wanted).startsWith(AUTO_PORT)))
+    return null;
   if (stack.endsWith('*'))
     return 'can belong to only one stack: name that stack, or give previews their domains with --domain of `shoal user add`';
-  if (baseName(wanted).split('/')[0] === consoleRoute(state)?.domain)
+  if (bareGrantName(wanted).split('/')[0] === consoleRoute(state)?.domain)
     return 'belongs to the console: choose another';
   const [stranger] = strangersUsing(state, stack, wanted);
   if (stranger) return `belongs to service ${stranger}: remove it from that service first`;
@@ -92,7 +93,7 @@ function notesOn(state: State, stack: string, given: Grant): string[] {
 /** Warns of a new domain without an access rule, if all other domains of the stack have one. */
 function openNameNotes(state: State, held: readonly Grant[], added: readonly Grant[]): string[] {
   const namesIn = (grants: readonly Grant[]): string[] =>
-    grants.flatMap((one) => (one.kind === 'domain' ? baseName(one).replace(/\/.*/, '') : []));
+    grants.flatMap((one) => (one.kind === 'domain' ? bareGrantName(one).replace(/\/.*/, '') : []));
   const isOpen = (name: string): boolean => !hasDomainRule(state, name);
   if (namesIn(held).length === 0 || namesIn(held).some(isOpen)) return [];
   return namesIn(added)
@@ -104,7 +105,13 @@ function openNameNotes(state: State, held: readonly Grant[], added: readonly Gra
 }
 
 function tell(state: State, kind: 'stack.granted' | 'stack.revoked', stack: string, grants: Grant[]): void {
-  emitEvent(state, { kind, detail: stack, cause: shortList(grants.map(grantText)), host: null, by: state.self });
+  emitEvent(state, {
+    kind,
+    detail: stack,
+    cause: shortList(grants.map(grantText)),
+    host: null,
+    by: state.self,
+  });
 }
 
 export function grantToStack(state: State, stack: string, typed: readonly Grant[]): GrantResult | Failure {
@@ -134,7 +141,7 @@ export function grantToStack(state: State, stack: string, typed: readonly Grant[
 
 /** A private path that its service has dropped stays closed only through its grant (rule E17). Returns notes on the paths that open without the `ended` grants, or a refusal. */
 function openedBy(state: State, ended: readonly Grant[]): string[] | Failure {
-  const keys = ended.filter(({ kind }) => kind === 'domain').map(baseName);
+  const keys = ended.filter(({ kind }) => kind === 'domain').map(bareGrantName);
   const names = keys.map((key) => key.replace(/\/.*/, ''));
   const notes: string[] = [];
   for (const opened of newlyPublicPaths(state, { origin: 'remove', services: [] }, names)) {
@@ -169,7 +176,8 @@ export function revokeFromStack(state: State, stack: string, typed: readonly Gra
     }
     notes.push(...rest.map((advice) => `${grantText(one)} is still granted: ${advice}`));
     const users = serviceNamesUsing(state, stack, one);
-    if (users.length > 0) notes.push(`${grantText(one)} stays with ${shortList(users)} until a deploy drops it`);
+    if (users.length > 0)
+      notes.push(`${grantText(one)} stays with ${shortList(users)} until a deploy drops it`);
   }
   const ended = new Set(grants.map(grantSubject));
   const opened = openedBy(

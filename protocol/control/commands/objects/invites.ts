@@ -5,7 +5,7 @@ import { tooOldHostWarnings } from '../../../membership/verdict/level.ts';
 import type { InviteRecord } from '../../../model/objects/types/invite.ts';
 import { notFound } from '../../../model/services/find.ts';
 import { knownInvites, listInvites } from '../../invites/list.ts';
-import { revokeInvite, recordInvite } from '../../invites/records.ts';
+import { recordInvite, revokeInvite } from '../../invites/records.ts';
 
 /** An invite to remove is given by its id, or by the details in its text, since older versions did not record their invites. */
 export type InviteCommand =

@@ -3,16 +3,16 @@ import type { MeshBackupSettings, ResticRepo } from '../../../base/contract/back
 import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import {
-  repositoriesOverlap,
   isSameResticPassword,
-  repositoryKind,
   MESH_BACKUP_NAME,
   normalizeRepository,
+  repositoriesOverlap,
+  repositoryKind,
 } from '../../../base/formats/backups.ts';
 import type { State } from '../../../base/state.ts';
 import { meshBackupOf, whyBackupsPaused } from '../../../model/objects/mesh-backup.ts';
 import { backupPlanId } from '../../../model/services/backups.ts';
-import { dataMountsOf, backupParts } from '../../../views/backups/contents.ts';
+import { backupParts, dataMountsOf } from '../../../views/backups/contents.ts';
 import { backupPlans, repositoryOfPlan } from '../../../views/backups/plans.ts';
 import { backupMemory } from '../../../views/backups/status.ts';
 import { backupSettingsFault } from '../../guards/backups.ts';
@@ -43,14 +43,18 @@ export function refuseMeshBackup(
   repository: ResticRepo,
 ): Failure | null {
   const fault =
-    backupSettingsFault(state, settings) ?? whyBackupsPaused(state, settings.to) ?? sharingFault(state, repository);
+    backupSettingsFault(state, settings) ??
+    whyBackupsPaused(state, settings.to) ??
+    sharingFault(state, repository);
   return fault === null ? null : failure('BAD_REQUEST', fault);
 }
 
 /** True if this address is the mesh's repository, or has its last backup. */
 export function isKnownMeshRepository(state: State, to: string): boolean {
   const isPresent = normalizeRepository(meshBackupOf(state)?.to ?? '') === normalizeRepository(to);
-  return isPresent || Boolean(backupMemory(state, { name: MESH_BACKUP_NAME, id: backupPlanId('mesh', to) })?.last);
+  return (
+    isPresent || Boolean(backupMemory(state, { name: MESH_BACKUP_NAME, id: backupPlanId('mesh', to) })?.last)
+  );
 }
 
 /** Call this after the settings are stored. */

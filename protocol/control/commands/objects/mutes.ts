@@ -6,7 +6,7 @@ import type { State } from '../../../base/state.ts';
 import { didYouMean } from '../../../base/text/nearest.ts';
 import { MAX_DATE_MS } from '../../../base/time.ts';
 import { mutesOf } from '../../../model/objects/mutes.ts';
-import { loadObjects, saveObject, deleteObject } from '../../../model/objects/store.ts';
+import { deleteObject, loadObjects, saveObject } from '../../../model/objects/store.ts';
 import { muteType } from '../../../model/objects/types/mute.ts';
 import { listProblems } from '../../../views/problems/index.ts';
 import { listRisks } from '../../../views/risks/index.ts';
@@ -59,7 +59,8 @@ function write(
       'BAD_REQUEST',
       `a mesh can have at most ${muteType.most} mutes and dismissed risks: remove some`,
     );
-  for (const held of loadObjects(state, muteType)) if (!lasting.has(held.name)) deleteObject(state, muteType, held.name);
+  for (const held of loadObjects(state, muteType))
+    if (!lasting.has(held.name)) deleteObject(state, muteType, held.name);
   for (const key of names)
     if (until === null) deleteObject(state, muteType, key);
     else saveObject(state, muteType, key, { until });

@@ -8,7 +8,7 @@ import { ATTACHABLE_LABEL } from '../../../base/formats/labels.ts';
 import type { State } from '../../../base/state.ts';
 import { asksForEncryption } from '../../../base/words/encryption.ts';
 import { emitEvent } from '../../../membership/verdict/mesh-event.ts';
-import { saveObject, loadObject, deleteObject } from '../../../model/objects/store.ts';
+import { deleteObject, loadObject, saveObject } from '../../../model/objects/store.ts';
 import { networkType } from '../../../model/objects/types/network.ts';
 import { attachableNetworksOf } from '../../../model/services/attachments.ts';
 import { BUILT_IN_NETWORKS, meshNetworksOf } from '../../../views/swarm/networks.ts';
@@ -30,7 +30,7 @@ export function createMeshNetwork(state: State, wanted: NetworkInput): Failure |
 }
 
 /** Removes the networks that an operator has created from the service's label of attachable networks. Such a network has that setting itself (rule A2). */
-export function withoutDeclaredAttachable(state: State, spec: ServiceSpec): ServiceSpec {
+export function trimAttachableLabel(state: State, spec: ServiceSpec): ServiceSpec {
   const { [ATTACHABLE_LABEL]: given, ...others } = spec.Labels ?? {};
   if (given === undefined) return spec;
   const rest = attachableNetworksOf(spec).filter((name) => !loadObject(state, networkType, name));

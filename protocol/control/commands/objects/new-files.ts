@@ -5,17 +5,21 @@ import type { FileKind } from '../../../base/contract/files.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import { MAX_BYTES_BY_FILE_KIND, MAX_STACK_FILE_BYTES } from '../../../base/formats/files.ts';
 import type { State } from '../../../base/state.ts';
-import { type StoredFileContent, hasFileContent, writeFileVersion } from '../../../model/objects/files/content.ts';
+import {
+  hasFileContent,
+  type StoredFileContent,
+  writeFileVersion,
+} from '../../../model/objects/files/content.ts';
 import { unneededVersions } from '../../../model/objects/files/needed.ts';
-import { newestVersion, type FileVersion, allFileVersions } from '../../../model/objects/files/versions.ts';
-import { FILE_OBJECT_TYPES } from '../../../model/objects/index.ts';
+import { allFileVersions, type FileVersion, newestVersion } from '../../../model/objects/files/versions.ts';
+import { FILES_API_TYPES } from '../../../model/objects/index.ts';
 import { newStampId, removeService } from '../../../model/services/write.ts';
 
 /**
  * Limit on the total size of all file versions in the mesh. Hosts keep 32 MiB of rows from one host
  * (`config.ts`), so one host could write all files.
  */
-export const MAX_MESH_FILE_BYTES = 16 * 1024 * 1024;
+export const MAX_TOTAL_FILE_BYTES = 16 * 1024 * 1024;
 
 /** Versions for new content, which are not written yet. */
 export interface PreparedFiles {
@@ -58,13 +62,13 @@ export function prepareFiles(
   };
 }
 
-const MESH_FULL = `configs and secrets of all stacks are limited to ${inMb(MAX_MESH_FILE_BYTES)} in total: remove some, or put large files into an image or a volume`;
+const MESH_FULL = `configs and secrets of all stacks are limited to ${inMb(MAX_TOTAL_FILE_BYTES)} in total: remove some, or put large files into an image or a volume`;
 
 const sizeOf = (all: readonly { length: number }[]): number =>
   all.reduce((sum, { length }) => sum + length, 0);
 
 function faultOf({ kind, name, bytes }: StoredFileContent): string | null {
-  const { pattern, advice: rule } = FILE_OBJECT_TYPES[kind].names;
+  const { pattern, advice: rule } = FILES_API_TYPES[kind].names;
   if (!pattern.test(name)) return `'${name}' is not a valid ${kind} name: ${rule}`;
   if (bytes.length <= MAX_BYTES_BY_FILE_KIND[kind]) return null;
   const advice = kind === 'config' ? 'put it into the image or a volume' : 'keep only what must stay secret';
@@ -75,11 +79,15 @@ function faultOf({ kind, name, bytes }: StoredFileContent): string | null {
  * Returns the unneeded versions that must be removed to make space for the new ones; null if even that is not
  * enough.
  */
-function versionsInTheWay({ table }: State, unneeded: ReadonlySet<FileVersion>, added: number): FileVersion[] | null {
+function versionsInTheWay(
+  { table }: State,
+  unneeded: ReadonlySet<FileVersion>,
+  added: number,
+): FileVersion[] | null {
   const total = (found: readonly FileVersion[]): number => found.reduce((sum, { bytes }) => sum + bytes, 0);
   const all = total(allFileVersions(table)) + added;
-  if (all <= MAX_MESH_FILE_BYTES) return [];
-  return all - total([...unneeded]) <= MAX_MESH_FILE_BYTES ? [...unneeded] : null;
+  if (all <= MAX_TOTAL_FILE_BYTES) return [];
+  return all - total([...unneeded]) <= MAX_TOTAL_FILE_BYTES ? [...unneeded] : null;
 }
 
 /** Returns why the files that a stack is deployed with are too large together, or null. */

@@ -6,7 +6,7 @@ import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { emitEvent } from '../../../membership/verdict/mesh-event.ts';
 import { objectTypeNamed } from '../../../model/objects/index.ts';
-import { loadObjects, saveObject, deleteObject } from '../../../model/objects/store.ts';
+import { deleteObject, loadObjects, saveObject } from '../../../model/objects/store.ts';
 import type { ObjectType } from '../../../model/objects/type.ts';
 import { encryptionType } from '../../../model/objects/types/encryption.ts';
 import { meshUserType } from '../../../model/objects/types/user.ts';

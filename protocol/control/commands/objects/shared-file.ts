@@ -6,7 +6,11 @@ import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import type { State } from '../../../base/state.ts';
 import { fileUses } from '../../../model/files/uses.ts';
-import { type StoredFileContent, hasFileContent, readFileContent } from '../../../model/objects/files/content.ts';
+import {
+  hasFileContent,
+  readFileContent,
+  type StoredFileContent,
+} from '../../../model/objects/files/content.ts';
 import type { ServiceVersion } from '../../../model/services/history.ts';
 import { isStopped, type Service } from '../../../model/services/read.ts';
 import { isHealthy } from '../../../rows/records/claim.ts';
@@ -15,7 +19,11 @@ import type { ChangeStep } from '../../guards/change.ts';
 import { fileKey } from './new-files.ts';
 
 /** Services whose contents differ already are no reason to refuse, since the new content may be the repair. */
-export function refuseSplitFileContent(state: State, file: StoredFileContent, steps: readonly ChangeStep[]): Failure | null {
+export function refuseSplitFileContent(
+  state: State,
+  file: StoredFileContent,
+  steps: readonly ChangeStep[],
+): Failure | null {
   const idIn = (TaskTemplate: ServiceSpec['TaskTemplate']): string =>
     fileUses({ TaskTemplate }).find((use) => fileKey(use) === fileKey(file))?.id ?? '';
   const updated = steps.flatMap(({ held, part }) =>

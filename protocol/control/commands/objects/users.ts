@@ -6,13 +6,13 @@ import type { NewUser, UserUpdate } from '../../../base/contract/users.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import { cleanPath, isWithin } from '../../../base/formats/folder.ts';
 import { isStackOfUser } from '../../../base/formats/rights.ts';
-import { normalizeDomain, isWildcard, domainNameFault } from '../../../base/formats/route.ts';
+import { domainNameFault, isWildcard, normalizeDomain } from '../../../base/formats/route.ts';
 import { readSshKeys } from '../../../base/formats/ssh-keys.ts';
 import { stackNameFault } from '../../../base/formats/stack-name.ts';
 import type { State } from '../../../base/state.ts';
 import { shortList } from '../../../base/text/few-of.ts';
 import { emitEvent } from '../../../membership/verdict/mesh-event.ts';
-import { loadObjects, saveObject, deleteObject } from '../../../model/objects/store.ts';
+import { deleteObject, loadObjects, saveObject } from '../../../model/objects/store.ts';
 import { removedUserType, meshUserType as userType } from '../../../model/objects/types/user.ts';
 import { knownUsers } from '../../../model/objects/users.ts';
 import { scheduleNow } from '../../../model/schedules/ticks.ts';
@@ -24,7 +24,7 @@ import { volumeSources } from '../../../model/volumes/of-slot.ts';
 import { findAccessRule } from '../../../network/domains/access/rules.ts';
 import { cloudflareDepthNotes } from '../../../network/domains/zones/deep-names.ts';
 import { publicZoneOf } from '../../../network/domains/zones/zone.ts';
-import { nestedMountOf, whyAdminOnly } from '../../users/host-access.ts';
+import { overlappingMount, whyAdminOnly } from '../../users/host-access.ts';
 import { prepareUserDomainRules } from './user-domains.ts';
 
 /** Matches top-level folders, home folders and their hidden folders, and folders from which the system, Docker or shoal run programs. */
@@ -37,7 +37,7 @@ function mountFault(state: State, path: string, all: readonly string[]): string 
     return 'use a path that starts with /, without a template';
   if (OF_SYSTEM.test(path))
     return 'this folder could grant root access: choose one such as /srv/shop/uploads';
-  const other = nestedMountOf(state, path) ?? all.find((one) => one !== path && isWithin(path, one));
+  const other = overlappingMount(state, path) ?? all.find((one) => one !== path && isWithin(path, one));
   return other
     ? `${other} is mounted too, and a symbolic link in the outer folder could redirect the inner one: choose a separate folder`
     : null;
@@ -169,7 +169,8 @@ export function removeUser(state: State, name: string): Failure | null {
       name,
       knownUsers(state).map((one) => one.name),
     );
-  for (const old of loadObjects(state, removedUserType).slice(REMOVALS_KEPT)) deleteObject(state, removedUserType, old.name);
+  for (const old of loadObjects(state, removedUserType).slice(REMOVALS_KEPT))
+    deleteObject(state, removedUserType, old.name);
   saveObject(state, removedUserType, name, { at: Math.floor(state.wall) });
   emitEvent(state, { kind: 'user.removed', detail: name, host: null, by: state.self });
   return null;

@@ -5,15 +5,15 @@ import {
   accessLabelOf,
   accessRuleText,
   allLabelKeys,
-  storedAccessRule,
   ruleUnlessPublic,
+  storedAccessRule,
 } from '../../../base/formats/access.ts';
 import { ACCESS_LABEL, ACCESS_RULE_LABEL, DOMAINS_LABEL } from '../../../base/formats/labels.ts';
 import type { State } from '../../../base/state.ts';
 import { maintainerOf } from '../../../model/objects/readers.ts';
-import { hasUnprotectedRoutes } from '../../../model/services/private.ts';
+import { hasOrdinaryRouteLabel } from '../../../model/services/private.ts';
 import { routeLabelsFromFile } from '../../../model/services/routes.ts';
-import { beginCommand, withSpecLabels } from '../../../model/services/write.ts';
+import { beginCommandWrites, withSpecLabels } from '../../../model/services/write.ts';
 import { applyChange } from '../../change/apply.ts';
 
 /**
@@ -52,11 +52,11 @@ export function withEffectiveAccessRule(
 /** Hides the routes that the other side of a partition, or a host that is too old, has written for a service with a rule. Called once a second. */
 export function hideProtectedRoutes(state: State): void {
   const open = [...state.services.values()].filter(
-    ({ id, spec }) => accessRuleText(spec) !== undefined && hasUnprotectedRoutes(state.table, id),
+    ({ id, spec }) => accessRuleText(spec) !== undefined && hasOrdinaryRouteLabel(state.table, id),
   );
   if (open.length === 0 || state.commands.readOnly !== null) return;
   if (maintainerOf(state) !== state.self) return;
-  beginCommand(state);
+  beginCommandWrites(state);
   applyChange(state, {
     origin: 'label',
     services: open.map((held) => ({

@@ -1,6 +1,11 @@
 /** Rolls a whole automatic update back once one of its services has failed (rule I3). */
 
-import { hasRolledBackSlot, isStateful, updateFailures, wantedClaims } from '../../../auction/slots/rollout-rows.ts';
+import {
+  hasRolledBackSlot,
+  isStateful,
+  updateFailures,
+  wantedClaims,
+} from '../../../auction/slots/rollout-rows.ts';
 import { desiredSlots } from '../../../auction/slots/slots.ts';
 import { hasEndedBadly } from '../../../auction/start-order/awaited.ts';
 import { obstacleToRollback, workingGeneration } from '../../../auction/updates/rollback.ts';
@@ -9,8 +14,8 @@ import type { State } from '../../../base/state.ts';
 import { shorten } from '../../../base/text/shorten.ts';
 import { hlcOfStamp } from '../../../base/time.ts';
 import { rollbackCause } from '../../../base/words/older.ts';
-import { serviceImage, hasJobModeOrIsAwaited } from '../../../model/autoupdate/sets.ts';
-import { isSameAutoRelease, keptGeneration } from '../../../model/services/auto-release.ts';
+import { hasJobModeOrIsAwaited, serviceImage } from '../../../model/autoupdate/sets.ts';
+import { isSameAutoRelease, operatorKeptGeneration } from '../../../model/services/auto-release.ts';
 import { keptGenerations } from '../../../model/services/history.ts';
 import { droppedReleaseImage } from '../../../model/services/next-release.ts';
 import type { Service } from '../../../model/services/read.ts';
@@ -56,8 +61,9 @@ export function reviewAutoUpdate(state: State, service: Service): void {
     return;
   }
   // A running migration must not be interrupted, and its former version must not run on the new data.
-  if (hasJobModeOrIsAwaited(service, all) && !service.schedule && failureOf(state, service, all) === null) return;
-  const kept = keptGeneration(state.table, id, auto);
+  if (hasJobModeOrIsAwaited(service, all) && !service.schedule && failureOf(state, service, all) === null)
+    return;
+  const kept = operatorKeptGeneration(state.table, id, auto);
   const former = workingGeneration(state, service) ?? undefined;
   if (kept !== undefined && hlcOfStamp(kept) < auto.stamp)
     goBack(state, service, kept, because('an operator turned off its automatic updates at the same time'));
@@ -78,8 +84,11 @@ function failureOf(state: State, service: Service, all: readonly Service[]): Rol
   if (!auto || !isInPlace(state, service)) return null;
   if (back) return rollbackCause(back);
   if (service.schedule || serviceImage(service) !== auto.image) return null;
-  const cause = (hasJobModeOrIsAwaited(service, all) ? failedRun(state, service) : null) ?? failedUpdate(state, service);
-  return cause && { ...cause, why: `the new image ${imageWithShortDigest(auto.image)} has failed: ${cause.why}` };
+  const cause =
+    (hasJobModeOrIsAwaited(service, all) ? failedRun(state, service) : null) ?? failedUpdate(state, service);
+  return (
+    cause && { ...cause, why: `the new image ${imageWithShortDigest(auto.image)} has failed: ${cause.why}` }
+  );
 }
 
 /** The update of a job is complete once its task has ended, with whatever exit code. */
@@ -104,7 +113,10 @@ function failedUpdate(state: State, service: Service): RollbackCause | null {
 function isWithdrawn(state: State, service: Service): boolean {
   const { auto, next, spec } = service;
   if (!auto?.tried.some((digest) => auto.image.endsWith(digest))) return false;
-  return lastContainerStamp(state, service) > auto.stamp && serviceImage({ spec: next?.spec ?? spec }) !== auto.image;
+  return (
+    lastContainerStamp(state, service) > auto.stamp &&
+    serviceImage({ spec: next?.spec ?? spec }) !== auto.image
+  );
 }
 
 function goBack(state: State, service: Service, to: Generation | undefined, cause: RollbackCause): void {

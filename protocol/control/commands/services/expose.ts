@@ -14,12 +14,12 @@ import {
 import {
   ACCESS_LABEL,
   ACCESS_RULE_LABEL,
+  ADDED_OPTIONS_LABEL,
+  ADDED_ROUTES_LABEL,
   DEFAULT_PORT_LABEL,
   DOMAINS_LABEL,
-  ADDED_ROUTES_LABEL,
-  ADDED_PROXY_OPTIONS_LABEL,
 } from '../../../base/formats/labels.ts';
-import { HTTP_PORT, type DomainRoute, routeKey, routeText } from '../../../base/formats/route.ts';
+import { type DomainRoute, HTTP_PORT, routeKey, routeText } from '../../../base/formats/route.ts';
 import { mayServeHttp } from '../../../base/formats/web-port.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
@@ -35,8 +35,8 @@ import { applyChange } from '../../change/apply.ts';
 import { newlyPublicDomain } from '../../guards/access-rules.ts';
 import type { Change } from '../../guards/change.ts';
 import { newlyPublicPaths } from '../../guards/opened-paths.ts';
-import { openPathNotes } from '../../notes/domains.ts';
-import { noteFindings, type NoteFields, toNoteFields, findingSubject } from '../../notes/findings.ts';
+import { pathBypassNotes } from '../../notes/domains.ts';
+import { findingSubject, type NoteFields, noteFindings, toNoteFields } from '../../notes/findings.ts';
 import { openedPathNotes } from '../../users/opened-path-notes.ts';
 import { withDefaultPort } from '../deploy/default-port.ts';
 
@@ -52,7 +52,7 @@ function withRoutes(
 ): ServiceSpec {
   const kept = routesFromCommand(spec).filter((route) => !isGone(route));
   const all = [
-    ...readProxyOptions(spec.Labels?.[ADDED_PROXY_OPTIONS_LABEL]).filter(({ route }) =>
+    ...readProxyOptions(spec.Labels?.[ADDED_OPTIONS_LABEL]).filter(({ route }) =>
       kept.some((one) => routeKey(one) === route),
     ),
     ...added.flatMap((one) =>
@@ -61,7 +61,7 @@ function withRoutes(
   ];
   return withSpecLabels(spec, {
     [ADDED_ROUTES_LABEL]: [...kept, ...added].map(routeText).join(', ') || undefined,
-    [ADDED_PROXY_OPTIONS_LABEL]: optionsText(all),
+    [ADDED_OPTIONS_LABEL]: optionsText(all),
   });
 }
 
@@ -71,10 +71,10 @@ function withAccess(held: ServiceSpec, spec: ServiceSpec, access: string | undef
   const chosen = accessRule === undefined ? routesFromCommand(spec).map(routeKey) : [];
   const open = access === undefined ? explicitlyPublicRoutes(held) : chosen;
   const options = [
-    ...readProxyOptions(spec.Labels?.[ADDED_PROXY_OPTIONS_LABEL]).filter(({ option }) => option !== PUBLIC_ACCESS),
+    ...readProxyOptions(spec.Labels?.[ADDED_OPTIONS_LABEL]).filter(({ option }) => option !== PUBLIC_ACCESS),
     ...open.map((route) => ({ option: PUBLIC_ACCESS, route })),
   ];
-  const marked = withSpecLabels(spec, { [ADDED_PROXY_OPTIONS_LABEL]: optionsText(options) });
+  const marked = withSpecLabels(spec, { [ADDED_OPTIONS_LABEL]: optionsText(options) });
   return access === undefined ? marked : withSpecLabels(marked, { [ACCESS_RULE_LABEL]: accessRule });
 }
 
@@ -130,7 +130,7 @@ export function exposeService(
       'access-rules',
     );
   const opened = openedPathNotes(state, newlyPublicPaths(state, change), false);
-  const bypassed = openPathNotes(state, change);
+  const bypassed = pathBypassNotes(state, change);
   const applied = applyChange(state, change);
   if (isFailure(applied)) return applied;
   const note = `the compose file also sets a domain for ${service.name}: write \`${ACCESS_LABEL}: ${access}\` there too, so that the domain is private wherever you deploy that file`;
@@ -152,7 +152,10 @@ export function exposeService(
 const covers = (named: DomainRoute, route: DomainRoute): boolean =>
   named.path === '' ? [route.name, route.redirect].includes(named.name) : routeKey(named) === routeKey(route);
 
-export function unexposeRoutes(state: State, named: DomainRoute[]): ({ removed: string[] } & NoteFields) | Failure {
+export function unexposeRoutes(
+  state: State,
+  named: DomainRoute[],
+): ({ removed: string[] } & NoteFields) | Failure {
   const services = [...state.services.values()];
   for (const one of named) {
     const isCovered = (route: DomainRoute): boolean => covers(one, route);

@@ -76,7 +76,8 @@ function restartInPlace(state: State, service: Service, work: ClaimWork): void {
   const container = state.local.containers.get(work.container);
   if (!entry || !container) return;
   const { name, claim } = container;
-  const stopAt = state.now + (hasOtherServingTask(state, service.id, [name]) ? state.config.tunables.drainMs : 0);
+  const stopAt =
+    state.now + (hasOtherServingTask(state, service.id, [name]) ? state.config.tunables.drainMs : 0);
   state.local.ending.set(name, { claim, stopAt, graceMs: stopGraceOf(state, container), asked: false });
   restartWithoutFailure(state, service, work, entry, { kept: stoppedContainerRecord(state, entry) });
 }

@@ -26,7 +26,7 @@ import { addNotes } from '../../notes/findings.ts';
 import { unchangedResult } from './downtime.ts';
 import { rollbackSpecs } from './earlier-release.ts';
 import { hasPendingStackRollback } from './stack-rollback.ts';
-import { singleServiceResult, refuseStaleVersion, recordRollbackEvent } from './update.ts';
+import { recordRollbackEvent, refuseStaleVersion, singleServiceResult } from './update.ts';
 
 /**
  * Returns a service to the version before its last change, past those whose update has failed, or to version `to` of its

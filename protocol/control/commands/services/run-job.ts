@@ -11,7 +11,7 @@ import { clampToPast } from '../../../membership/verdict/past.ts';
 import { scheduledRuns } from '../../../model/schedules/runs.ts';
 import { scheduleNow } from '../../../model/schedules/ticks.ts';
 import { findService, isFailure } from '../../../model/services/find.ts';
-import { isStopped, isGlobal } from '../../../model/services/read.ts';
+import { isGlobal, isStopped } from '../../../model/services/read.ts';
 import { RUN_NOW_GROUP } from '../../../model/services/schedule.ts';
 import { writeGroup } from '../../../model/services/write.ts';
 import { jobInfo } from '../../../views/queries/jobs.ts';

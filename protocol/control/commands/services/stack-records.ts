@@ -11,24 +11,25 @@ import { hashText } from '../../../base/random.ts';
 import type { State } from '../../../base/state.ts';
 import { shorten } from '../../../base/text/shorten.ts';
 import { hostName } from '../../../membership/verdict/view.ts';
-import { saveObject, loadObject, deleteObject } from '../../../model/objects/store.ts';
+import { deleteObject, loadObject, saveObject } from '../../../model/objects/store.ts';
 import { backedUpReleasesType } from '../../../model/objects/types/backed-up-releases.ts';
 import { type StoredDeploy, stackDeploysType } from '../../../model/objects/types/stack-deploys.ts';
 import { stackFileType } from '../../../model/objects/types/stack-file.ts';
-import { listChanges, type ContainerSetup } from '../../../model/services/changes.ts';
+import { type ContainerSetup, listChanges } from '../../../model/services/changes.ts';
 import { findStack, isFailure } from '../../../model/services/find.ts';
 import { isOnlyForceUpdate, serviceVersions, withSetup } from '../../../model/services/history.ts';
 import { isObject } from '../../../model/services/parts.ts';
 import { hostPortsOf, portsOf, readService, type Service } from '../../../model/services/read.ts';
-import { changedReleaseSettings, releaseSettings, withSettings } from '../../../model/services/release-settings.ts';
+import { releaseSettings, replacedSettings, withSettings } from '../../../model/services/release-settings.ts';
 import { withSpecLabels } from '../../../model/services/write.ts';
-import { failedIn } from '../../../views/problems/deploys-to-undo.ts';
-import { lastFileDeploys, changesOnlySettings, repairSeries } from '../../../views/queries/last-tries.ts';
-import { stackServices, stackConfig } from '../../../views/queries/stacks.ts';
+import { failedServiceIds } from '../../../views/problems/deploys-to-undo.ts';
+import { changesOnlySettings, deploysOfLastFile, repairSeries } from '../../../views/queries/last-tries.ts';
+import { stackComposeFile, stackServices } from '../../../views/queries/stacks.ts';
 
 const KEPT = 10;
 
-export const latestVersionNumber = (state: State, id: string): number => serviceVersions(state, id).at(-1)?.number ?? 0;
+export const latestVersionNumber = (state: State, id: string): number =>
+  serviceVersions(state, id).at(-1)?.number ?? 0;
 
 const onlyStarts = ({ result, changeList = [] }: DeployResult): boolean =>
   result === 'unchanged' || (changeList.length === 1 && changeList[0]?.kind === 'started');
@@ -38,9 +39,12 @@ export function prepareDeployRecord(state: State, command: Command): (answer: un
   if (command.command !== 'deploy' || command.stack === null || command.exact) return () => undefined;
   const { stack, plannedAt, caller = null } = command;
   const former = new Map(
-    stackServices(state, stack).map((held) => [held.id, { held, number: latestVersionNumber(state, held.id) }]),
+    stackServices(state, stack).map((held) => [
+      held.id,
+      { held, number: latestVersionNumber(state, held.id) },
+    ]),
   );
-  const failed = failedIn(state, repairSeries(loadObject(state, stackDeploysType, stack) ?? []));
+  const failed = failedServiceIds(state, repairSeries(loadObject(state, stackDeploysType, stack) ?? []));
   return (answer) => {
     const services = (answer as DeployResult[]).flatMap((one) => entryOf(state, one, former.get(one.id)));
     // A deploy that only starts the stack must not hide the one before from a rollback.
@@ -68,7 +72,8 @@ function putDeploys(state: State, stack: string, deploys: readonly StoredDeploy[
     one.sum === deploys.at(-1)?.sum || series.includes(one) ? one : brief[at]!,
   );
   for (const all of [whole, brief])
-    for (const at of all.keys()) if (saveObject(state, stackDeploysType, stack, all.slice(at)) === null) return;
+    for (const at of all.keys())
+      if (saveObject(state, stackDeploysType, stack, all.slice(at)) === null) return;
   deleteObject(state, stackDeploysType, stack);
 }
 
@@ -101,7 +106,10 @@ function hashOf(made: unknown): string {
   return hashText(JSON.stringify(made, inOrder), 16);
 }
 
-const madeBy = (spec: Service['spec']): ContainerSetup => ({ task: spec.TaskTemplate, hostPorts: hostPortsOf(spec) });
+const madeBy = (spec: Service['spec']): ContainerSetup => ({
+  task: spec.TaskTemplate,
+  hostPorts: hostPortsOf(spec),
+});
 const inBrief = (changes: readonly string[]): string[] =>
   changes.slice(0, 12).map((one) => shorten(one, 200));
 
@@ -138,7 +146,7 @@ function entryOf(
   const returned = withSettings(withSetup(wanted, madeBy(held.spec)), releaseSettings(held.spec));
   const kept = listChanges(held.spec, returned).filter(({ kind }) => kind !== 'started');
   const earlier = {
-    settings: changedReleaseSettings(held.spec, wanted),
+    settings: replacedSettings(held.spec, wanted),
     accessRule: accessRuleText(held.spec),
     wasBack: held.back !== undefined,
     kept: inBrief(kept.map(({ text }) => text)),
@@ -148,7 +156,7 @@ function entryOf(
 
 /** Returns a checksum that is equal for all attempts to deploy the last file. */
 function lastSum(state: State, stack: string): string | undefined {
-  const [first] = lastFileDeploys(state, stack);
+  const [first] = deploysOfLastFile(state, stack);
   return first && changesOnlySettings(first) ? `${first.sum}.${first.number}` : first?.sum;
 }
 
@@ -166,7 +174,7 @@ function putFile(state: State, stack: string, text: string, deployer: string | u
     differing: undefined,
   };
   const held = loadObject(state, stackFileType, stack);
-  const isSkipped = held?.sum === file.sum || lastFileDeploys(state, stack)[0]?.isRepair;
+  const isSkipped = held?.sum === file.sum || deploysOfLastFile(state, stack)[0]?.isRepair;
   const before = isSkipped ? held?.former : held;
   const former = before ? { ...before, former: undefined, differing: undefined } : undefined;
   const fault = saveObject(state, stackFileType, stack, { ...file, former });
@@ -197,7 +205,12 @@ function restoreFormerFile(state: State, stack: string): void {
   const differing = stackServices(state, stack)
     .filter((one) => settingsSum(state, one) !== sums?.[services.indexOf(one.name)])
     .map(({ name }) => name);
-  saveObject(state, stackFileType, stack, { ...held.former, stamp: state.meta.hlc, former: undefined, differing });
+  saveObject(state, stackFileType, stack, {
+    ...held.former,
+    stamp: state.meta.hlc,
+    former: undefined,
+    differing,
+  });
 }
 
 export function storeStackFile(
@@ -206,7 +219,7 @@ export function storeStackFile(
 ): { notes: string[] } | Failure {
   const found = findStack(state, stack);
   if (isFailure(found)) return found;
-  const held = stackConfig(state, stack);
+  const held = stackComposeFile(state, stack);
   if (held.text === text && held.changed.length === 0) return { notes: [] };
   const fault = text !== null && putFile(state, stack, text, restrictedUser(user)?.name);
   if (text === null || fault) deleteObject(state, stackFileType, stack);
@@ -220,5 +233,6 @@ export function storeStackFile(
 export function removeStackRecords(state: State, removed: readonly Service[]): void {
   for (const stack of new Set(removed.flatMap((one) => one.stack ?? [])))
     if (stackServices(state, stack).every((one) => removed.includes(one)))
-      for (const type of [stackDeploysType, stackFileType, backedUpReleasesType]) deleteObject(state, type, stack);
+      for (const type of [stackDeploysType, stackFileType, backedUpReleasesType])
+        deleteObject(state, type, stack);
 }

@@ -14,12 +14,12 @@ import { hostState, presentHosts, sortedNames } from '../../../membership/verdic
 import { changeFields, stopOrStartChange } from '../../../model/services/changes.ts';
 import { findServiceOrStack, isFailure } from '../../../model/services/find.ts';
 import {
-  serviceIdOf,
-  isStopped,
   isOneOff,
+  isStopped,
   latestReleaseId,
   type Service,
   STOPPED_GROUP,
+  serviceIdOf,
 } from '../../../model/services/read.ts';
 import { withSpecLabels } from '../../../model/services/write.ts';
 import { copyHostsOf } from '../../../model/volumes/home.ts';
@@ -37,7 +37,11 @@ function chosen(state: State, names: readonly string[]): Service[] | Failure {
 }
 
 /** `remove`: their containers go too, so the next start creates new ones. */
-export function stopServices(state: State, names: readonly string[], remove = false): DeployedService[] | Failure {
+export function stopServices(
+  state: State,
+  names: readonly string[],
+  remove = false,
+): DeployedService[] | Failure {
   const services = chosen(state, names);
   if (isFailure(services)) return services;
   const unfinished = updateNotes(state, services);
@@ -78,7 +82,9 @@ function setStopped(
 ): DeployedService[] | Failure {
   const isStop = stop !== undefined;
   const isChanged = (service: Service): boolean =>
-    stop === STOP_MODES.removed ? service.spec.Labels?.[STOPPED_LABEL] !== stop : isStopped(service) !== isStop;
+    stop === STOP_MODES.removed
+      ? service.spec.Labels?.[STOPPED_LABEL] !== stop
+      : isStopped(service) !== isStop;
   // While a host is away, write the label even if it is unchanged. That host may have accepted the opposite command, which would otherwise win.
   const written = isEverybodyAlive(state) ? services.filter(isChanged) : services;
   const labels = { [STOPPED_LABEL]: stop };
@@ -117,7 +123,9 @@ function dependantNotes({ order, services: all }: State, services: readonly Serv
     .flatMap((id) => all.get(id) ?? [])
     .filter((one) => !services.includes(one) && !isStopped(one));
   const names = [...new Set(others.map(({ name }) => name))];
-  return names.length === 0 ? [] : [`these running services depend on a stopped service: ${shortList(names, 5)}`];
+  return names.length === 0
+    ? []
+    : [`these running services depend on a stopped service: ${shortList(names, 5)}`];
 }
 
 const updateNotes = (state: State, services: readonly Service[]): string[] =>
@@ -137,7 +145,9 @@ function startsOldVersion(state: State, service: Service): boolean {
 
 /** Docker prunes a volume without options once no container has it, and `system prune` removes ended containers first. */
 function pruneNotes(state: State, services: readonly Service[]): string[] {
-  const made = services.flatMap(({ spec }) => volumeDrivers(spec).flatMap(([name, how]) => (how ? name : [])));
+  const made = services.flatMap(({ spec }) =>
+    volumeDrivers(spec).flatMap(([name, how]) => (how ? name : [])),
+  );
   const volumes = [...new Set(services.flatMap((one) => serviceVolumes(state, one)))].filter(
     (name) =>
       !isBindPath(name) &&

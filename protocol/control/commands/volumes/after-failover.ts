@@ -10,14 +10,14 @@ import { hostName, hostState } from '../../../membership/verdict/view.ts';
 import { isFailure } from '../../../model/services/find.ts';
 import { isHostGone } from '../../../model/volumes/advice.ts';
 import {
-  setAsideVolumes,
   allVolumeFailovers,
   closeFailovers,
+  type FailoverWithAside,
   isOpenFailover,
   type SetAsideVolume,
-  type FailoverWithAside,
+  setAsideVolumes,
 } from '../../../model/volumes/aside.ts';
-import { isFailoverUndoable, describeLostWrites, stackOfFailover } from '../../../model/volumes/failovers.ts';
+import { describeLostWrites, isFailoverUndoable, stackOfFailover } from '../../../model/volumes/failovers.ts';
 import { handoverWarnings, whyTwoWriters } from '../../../model/volumes/handover.ts';
 import { homeChosenAt, lastFailover } from '../../../model/volumes/home.ts';
 import { dataPointOf, partialRevertWarnings } from '../../../model/volumes/way-back.ts';
@@ -53,7 +53,8 @@ function writesIn(asides: readonly SetAsideVolume[], failovers: readonly Failove
 
 export function planKeepFailover(state: State, stack: string): FailoverPlan | Failure {
   const all = failoversOf(state, stack);
-  if (all.length === 0) return stackLacksFailure(state, stack, 'has not failed over, so there is nothing to keep');
+  if (all.length === 0)
+    return stackLacksFailure(state, stack, 'has not failed over, so there is nothing to keep');
   const open = all.filter(isOpenFailover);
   // Keeping a later failover decides nothing about the writes that an earlier undo has set aside.
   const undone = all
@@ -130,7 +131,10 @@ function formerData(state: State, stack: string): SetAsideVolume[] | Failure {
   return why === undefined ? asides : failure('BUSY', why);
 }
 
-export function planUndoFailover(state: State, stack: string): { plan: FailoverPlan; asides: SetAsideVolume[] } | Failure {
+export function planUndoFailover(
+  state: State,
+  stack: string,
+): { plan: FailoverPlan; asides: SetAsideVolume[] } | Failure {
   const asides = formerData(state, stack);
   if (isFailure(asides)) return asides;
   const { host } = asides[0]!;
@@ -140,9 +144,11 @@ export function planUndoFailover(state: State, stack: string): { plan: FailoverP
   const why = whyTwoWriters(state, names, host);
   const loss = `${stack} goes back to its data on ${there}, and loses the writes since ${formatUtc(since)}, in ${names.join(', ')}`;
   const plan = {
-    cost: [loss, ...partialRevertWarnings(state, asides), ...lostJobWorkWarnings(state, asides.map(dataPointOf))].join(
-      '; ',
-    ),
+    cost: [
+      loss,
+      ...partialRevertWarnings(state, asides),
+      ...lostJobWorkWarnings(state, asides.map(dataPointOf)),
+    ].join('; '),
     danger: why === null ? null : forcedFailoverWarning(state, why, host),
     volumes: names.map((name) => ({ name, host: there })),
     setAside: [],

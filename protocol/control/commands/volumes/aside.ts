@@ -7,27 +7,33 @@ import { volumeSetOf } from '../../../auction/standby/sets.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
 import type { State } from '../../../base/state.ts';
-import { saveFirstAdvice, formatUtc } from '../../../base/words/volume-info.ts';
+import { formatUtc, saveFirstAdvice } from '../../../base/words/volume-info.ts';
 import { emitEvent } from '../../../membership/verdict/mesh-event.ts';
-import { hostName, hostState, hostArgument, liveHosts, presentHosts } from '../../../membership/verdict/view.ts';
-import { closeLostWrites, lostWritesOf } from '../../../model/volumes/abandoned.ts';
 import {
-  setAsideVolumes,
-  setAsideVolumeNamed,
+  hostArgument,
+  hostName,
+  hostState,
+  liveHosts,
+  presentHosts,
+} from '../../../membership/verdict/view.ts';
+import { abandonedWritesOf, closeAbandonedWrites } from '../../../model/volumes/abandoned.ts';
+import {
   closeFailovers,
   closeFailoversOf,
   copyBackAdvice,
   openVolumeFailovers,
   type SetAsideVolume,
+  setAsideVolumeNamed,
+  setAsideVolumes,
 } from '../../../model/volumes/aside.ts';
 import { isFencedAgainst, seesLiveMajority } from '../../../model/volumes/fenced.ts';
 import { handoverWarnings, repairOrRemoveAdvice, whyTwoWriters } from '../../../model/volumes/handover.ts';
-import { volumeHome, volumeExists, isCopySuperseded } from '../../../model/volumes/home.ts';
+import { isCopySuperseded, volumeExists, volumeHome } from '../../../model/volumes/home.ts';
 import { isOnEachHost } from '../../../model/volumes/known.ts';
 import { volumeUsers } from '../../../model/volumes/of-slot.ts';
 import { failoverAdvice, isLostHost, standbyRow } from '../../../model/volumes/standbys.ts';
 import { mustInstallStandby } from '../../../model/volumes/volume-failover.ts';
-import { setAsideWith, dataPointOf, partialRevertWarnings } from '../../../model/volumes/way-back.ts';
+import { dataPointOf, partialRevertWarnings, setAsideWith } from '../../../model/volumes/way-back.ts';
 import { volumeRowId } from '../../../rows/records/volume.ts';
 import { writeRow } from '../../../rows/records/write.ts';
 import { lostJobWorkWarnings } from '../../../views/queries/lost-jobs.ts';
@@ -36,14 +42,14 @@ import { requestFreshBackups } from './renew-backups.ts';
 /** `name`: a volume that has failed over or lost writes, or the set-aside volume of its former primary. */
 export function acceptFailover(state: State, name: string): { notes: string[] } | Failure {
   const open = openVolumeFailovers(state).filter(({ volume, aside }) => [volume, aside?.name].includes(name));
-  const lost = lostWritesOf(state, name);
+  const lost = abandonedWritesOf(state, name);
   if (open.length + lost.length === 0)
     return failure(
       'NOT_FOUND',
       `${name} has no failover to accept: \`shoal alerts\` lists the failovers that are not accepted yet`,
     );
   closeFailovers(state, open);
-  closeLostWrites(state, name);
+  closeAbandonedWrites(state, name);
   const notes = open.map(({ aside, from }) =>
     aside
       ? `${aside.name} uses disk space on ${from}, and ${saveFirstAdvice(aside.name, from)}`
@@ -69,7 +75,8 @@ export function whyNotRevertible(
     return `the failover of ${of} is not complete on both hosts: try again in a moment`;
   const { volumes, fixed, users } = volumeSetOf(state, of);
   const apart = [...volumes, ...fixed].find(
-    (one) => !all.some((aside) => aside.of === one) && volumeExists(state, one) && volumeHome(state, one) !== host,
+    (one) =>
+      !all.some((aside) => aside.of === one) && volumeExists(state, one) && volumeHome(state, one) !== host,
   );
   if (apart !== undefined)
     return `the tasks of ${of} also need ${apart}: run \`shoal volume move ${apart} --to ${hostArgument(state, host)}\` first`;
@@ -121,7 +128,8 @@ function refuseTwoWriters(state: State, all: readonly SetAsideVolume[]): Failure
 
 function wayOut(state: State, { of, host }: SetAsideVolume): string {
   const silent = presentHosts(state).filter((one) => !liveHosts(state).includes(one));
-  if (isFencedAgainst(state, of, host) && !seesLiveMajority(state)) return repairOrRemoveAdvice(state, silent);
+  if (isFencedAgainst(state, of, host) && !seesLiveMajority(state))
+    return repairOrRemoveAdvice(state, silent);
   const primary = volumeHome(state, of) ?? host;
   if (!isLostHost(state, primary)) return repairOrRemoveAdvice(state, [primary]);
   // The fence of a lost primary holds only for its successors, and removing the host does not change that.
@@ -130,7 +138,11 @@ function wayOut(state: State, { of, host }: SetAsideVolume): string {
 }
 
 /** Fails over to set-aside volumes of one host, and closes the earlier failovers. The fence holds here too (rule D31). */
-export function failOverToSetAside(state: State, all: readonly SetAsideVolume[], isForced: boolean): Failure | null {
+export function failOverToSetAside(
+  state: State,
+  all: readonly SetAsideVolume[],
+  isForced: boolean,
+): Failure | null {
   const { host } = all[0]!;
   if (all.some((one) => one.host !== host))
     return failure(

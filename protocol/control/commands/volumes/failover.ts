@@ -8,7 +8,7 @@ import {
 } from '../../../auction/standby/fail-over.ts';
 import { volumesWithStandby } from '../../../auction/standby/info.ts';
 import { hasLease } from '../../../auction/standby/lease.ts';
-import { volumeSetsOf, type VolumeSet } from '../../../auction/standby/sets.ts';
+import { type VolumeSet, volumeSetsOf } from '../../../auction/standby/sets.ts';
 import { standbyAgeMs } from '../../../auction/standby/standby-host.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { FailoverPlan } from '../../../base/contract/failovers.ts';
@@ -18,10 +18,10 @@ import type { HostId } from '../../../base/identity.ts';
 import type { State } from '../../../base/state.ts';
 import { hostName, liveHosts } from '../../../membership/verdict/view.ts';
 import { findHost, isFailure, notFound } from '../../../model/services/find.ts';
-import { failoverArgOfVolume, failoverArgOfService } from '../../../model/volumes/failover-name.ts';
+import { failoverArgOfService, failoverArgOfVolume } from '../../../model/volumes/failover-name.ts';
 import { undoneRestoreWarnings } from '../../../model/volumes/failovers.ts';
 import { fenceSuccessors, seesLiveMajority } from '../../../model/volumes/fenced.ts';
-import { handoverOf } from '../../../model/volumes/handover.ts';
+import { handoverWriteRisk } from '../../../model/volumes/handover.ts';
 import { volumeHome } from '../../../model/volumes/home.ts';
 import { knownVolumeNames } from '../../../model/volumes/known.ts';
 import { isVolumeUsedBy, volumeUsers } from '../../../model/volumes/of-slot.ts';
@@ -130,16 +130,19 @@ function notesOf(state: State, stack: string, steps: FailoverStep[]): string[] {
   const notes = taken.flatMap(({ volume, host, danger }) => {
     const faults = standbysOf(state, volume).flatMap((one) => (one.host === host && one.fault) || []);
     if (danger !== null || !isPrimaryAway(state, volume)) return faults;
-    return faults.concat(handoverOf(state, volume, host).text ?? []);
+    return faults.concat(handoverWriteRisk(state, volume, host).text ?? []);
   });
   const others = knownVolumeNames(state)
     .filter((volume) => failoverArgOfVolume(state, volume) === stack && !isSetAsideName(volume))
     .filter(
-      (volume) => volumeHome(state, volume) !== null && !taken.some(({ volumes }) => volumes.includes(volume)),
+      (volume) =>
+        volumeHome(state, volume) !== null && !taken.some(({ volumes }) => volumes.includes(volume)),
     );
   const left = others.filter((volume) => isPrimaryAway(state, volume));
   const current = others.filter((volume) => !left.includes(volume));
-  const awaited = left.filter((volume) => volumeUsers(state, volume).some((one) => isVolumeUsedBy(state, one, volume)));
+  const awaited = left.filter((volume) =>
+    volumeUsers(state, volume).some((one) => isVolumeUsedBy(state, one, volume)),
+  );
   if (awaited.length > 0) notes.push(`the tasks that use ${awaited.join(', ')} go on waiting for their data`);
   if (current.length > 0)
     notes.push(`the data in ${current.join(', ')} does not go back in time, so it may not match the rest`);
@@ -157,7 +160,11 @@ export function planFailover(
   if (isFailure(wanted)) return wanted;
   const copied = volumesWithStandby(state).filter((volume) => failoverArgOfVolume(state, volume) === stack);
   if (copied.length === 0)
-    return stackLacksFailure(state, stack, 'has no standby copies: `shoal backups` shows whether it has a backup');
+    return stackLacksFailure(
+      state,
+      stack,
+      'has no standby copies: `shoal backups` shows whether it has a backup',
+    );
   const steps: FailoverStep[] = [];
   const refusals: Failure[] = [];
   for (const set of setsInNeed(state, volumeSetsOf(state, copied))) {

@@ -1,13 +1,17 @@
 /** Moves the home of volumes to a host that has just got a copy of their files. */
 
 import {
-  emptyCandidate,
   candidatesOf,
-  whyDataElsewhere,
+  emptyCandidate,
   taskRequest,
+  whyDataElsewhere,
 } from '../../../auction/candidates/candidates.ts';
 import { bestOf } from '../../../auction/placement/rank.ts';
-import { tasksMovingWith, tasksTiedToVolume, whyCannotRunAll } from '../../../auction/placement/volume-users.ts';
+import {
+  tasksMovingWith,
+  tasksTiedToVolume,
+  whyCannotRunAll,
+} from '../../../auction/placement/volume-users.ts';
 import { whyNoVolumeLease } from '../../../auction/standby/fence.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
@@ -21,9 +25,15 @@ import { confirmedSiteOf } from '../../../membership/verdict/sites.ts';
 import { hostName, hostState, liveHosts } from '../../../membership/verdict/view.ts';
 import { isFailure } from '../../../model/services/find.ts';
 import { hostArgForCopy } from '../../../model/volumes/advice.ts';
-import { anonymousKeptInDrain } from '../../../model/volumes/anonymous.ts';
+import { anonymousBlockingDrain } from '../../../model/volumes/anonymous.ts';
 import { closeFailoversOf } from '../../../model/volumes/aside.ts';
-import { volumeHome, volumeExists, isCopySuperseded, mayHaveOwnWrites, writeHome } from '../../../model/volumes/home.ts';
+import {
+  isCopySuperseded,
+  mayHaveOwnWrites,
+  volumeExists,
+  volumeHome,
+  writeHome,
+} from '../../../model/volumes/home.ts';
 import { refuseUnmovable } from '../../../model/volumes/movable.ts';
 import { mustInstallStandby } from '../../../model/volumes/volume-failover.ts';
 import { refuseAnonymous } from './volumes.ts';
@@ -53,7 +63,7 @@ export function checkVolumeMove(state: State, volume: string, to: HostId): Volum
   if (anonymous) return anonymous;
   const users = tasksMovingWith(state, volume);
   const volumes = [...new Set([volume, ...users.flatMap(({ names }) => names)])];
-  const [database] = users.flatMap(({ slot }) => anonymousKeptInDrain(state, slot));
+  const [database] = users.flatMap(({ slot }) => anonymousBlockingDrain(state, slot));
   const unmovable = database && refuseAnonymous(state, database.volume);
   if (unmovable) return unmovable;
   const folders = volumes.filter(isBindPath);
@@ -62,7 +72,9 @@ export function checkVolumeMove(state: State, volume: string, to: HostId): Volum
   const stray = volumes.find((name) => volumeHome(state, name) !== self);
   if (stray !== undefined)
     return failure('BAD_REQUEST', `the data of ${stray} is not on ${hostName(state, self)}`);
-  const unsettled = volumes.find((name) => mustInstallStandby(state, name) || isCopySuperseded(state, name, to));
+  const unsettled = volumes.find(
+    (name) => mustInstallStandby(state, name) || isCopySuperseded(state, name, to),
+  );
   if (unsettled !== undefined)
     return failure(
       'BUSY',
@@ -135,7 +147,7 @@ export function moveVolumes(
 }
 
 /** True while this host starts a container whose data has moved away. The source of a move keeps its volumes frozen until then. */
-export const isStartingWithoutData = (state: State): boolean =>
+export const startsTaskWithoutData = (state: State): boolean =>
   [...state.local.work.values()].some(
     ({ phase, slot }) => phase === 'starting' && whyDataElsewhere(state, state.self, slot) !== null,
   );

@@ -1,12 +1,16 @@
 /** Decides which volumes of a backup are filled, and on which hosts. Data that exists is never overwritten (rule G7). */
 
 import { emptyCandidate } from '../../../auction/candidates/candidates.ts';
-import { allowedHosts, chooseRestoreHost, feasibleRestoreHosts } from '../../../auction/placement/lost-data.ts';
+import {
+  allowedRestoreHosts,
+  chooseRestoreHost,
+  feasibleRestoreHosts,
+} from '../../../auction/placement/lost-data.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { DeployResult } from '../../../base/contract/results.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { isWithin, isBindPath } from '../../../base/formats/folder.ts';
+import { isBindPath, isWithin } from '../../../base/formats/folder.ts';
 import type { HostId } from '../../../base/identity.ts';
 import type { State } from '../../../base/state.ts';
 import { hostName, liveHosts } from '../../../membership/verdict/view.ts';
@@ -14,9 +18,9 @@ import { parseConstraint, unmetConstraint } from '../../../model/services/constr
 import { isFailure } from '../../../model/services/find.ts';
 import { findColocationGroups } from '../../../model/services/groups.ts';
 import { readService } from '../../../model/services/read.ts';
-import { beginCommand } from '../../../model/services/write.ts';
+import { beginCommandWrites } from '../../../model/services/write.ts';
 import { refuseHandover } from '../../../model/volumes/handover.ts';
-import { copyHostsOf, volumeHome, volumeExists, writeHome } from '../../../model/volumes/home.ts';
+import { copyHostsOf, volumeExists, volumeHome, writeHome } from '../../../model/volumes/home.ts';
 import { isOnEachHost } from '../../../model/volumes/known.ts';
 import { isLostHomeMarker } from '../../../model/volumes/lost.ts';
 import { volumeUsers } from '../../../model/volumes/of-slot.ts';
@@ -70,7 +74,7 @@ export function planVolumeRestore(
 ): RestoreDecision[] | Failure {
   const after = copyState(state);
   after.foundLacks = findings.lacks;
-  beginCommand(after);
+  beginCommandWrites(after);
   for (const { host, set } of labels ?? []) labelHost(after, host, set, []);
   const plan = volumes.map((volume) => presentOf(state, volume.name, volumes, findings));
   for (const [at, { name: volume, hostName: former, isShared }] of volumes.entries()) {
@@ -103,7 +107,8 @@ const neighboursOf = (volume: BackedUpVolume, all: readonly BackedUpVolume[]): s
     .filter((one) => one.hostName === volume.hostName && replicaOf(one) === replicaOf(volume))
     .map(({ name }) => name);
 
-const openOf = (plan: readonly (RestoreDecision | null)[]): number[] => [...plan.keys()].filter((at) => !plan[at]);
+const openOf = (plan: readonly (RestoreDecision | null)[]): number[] =>
+  [...plan.keys()].filter((at) => !plan[at]);
 
 function addServices(after: State, services: ServiceSpec[]): Failure | null {
   if (services.length === 0) return null;
@@ -122,7 +127,12 @@ function homeWithData(state: State, volume: string): HostId | null {
 }
 
 /** True if the mesh knows this copy. An interrupted restore has recorded its copy, and the restore of an outer bind mount has also brought the files of the inner ones. */
-const isRecorded = (state: State, volume: string, host: HostId, restored: readonly BackedUpVolume[]): boolean =>
+const isRecorded = (
+  state: State,
+  volume: string,
+  host: HostId,
+  restored: readonly BackedUpVolume[],
+): boolean =>
   restored
     .map(({ name }) => name)
     .filter((name) => name === volume || (isBindPath(name) && isWithin(volume, name)))
@@ -206,14 +216,14 @@ function place(
 }
 
 function withoutHost(state: State, volume: string, filled: readonly HostId[]): RestoreDecision {
-  const hosts = allowedHosts(state, volume).filter((host) => filled.includes(host));
+  const hosts = allowedRestoreHosts(state, volume).filter((host) => filled.includes(host));
   return hosts.length > 0
     ? { action: 'choose', hosts }
     : { action: 'refuse', why: whyNowhere(state, volume) };
 }
 
 function whyNowhere(state: State, volume: string): string {
-  const suiting = allowedHosts(state, volume).map((host) => hostName(state, host));
+  const suiting = allowedRestoreHosts(state, volume).map((host) => hostName(state, host));
   if (suiting.length > 0)
     return `${volume} can only be restored on ${suiting.sort().join(' or ')}, which cannot read the backup: give it access to the repository, or let the tasks run on a host that has it`;
   const constraints = volumeUsers(state, volume).flatMap(

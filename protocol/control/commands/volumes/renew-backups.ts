@@ -6,12 +6,13 @@ import { saveObject } from '../../../model/objects/store.ts';
 import { backupRequestType } from '../../../model/objects/types/backup-request.ts';
 import { backupContents } from '../../../views/backups/contents.ts';
 import { backupPlans } from '../../../views/backups/plans.ts';
-import { backupStatus, backupDemand } from '../../../views/backups/status.ts';
+import { backupDemand, backupStatus } from '../../../views/backups/status.ts';
 import { isLastBackupSuperseded } from '../../../views/backups/superseded.ts';
 
 export function requestFreshBackups(state: State, volumes: readonly string[]): null {
   for (const plan of backupPlans(state)) {
-    if (whyBackupsPaused(state, plan.settings.to) !== null || backupDemand(state, plan).request !== null) continue;
+    if (whyBackupsPaused(state, plan.settings.to) !== null || backupDemand(state, plan).request !== null)
+      continue;
     if (!backupContents(state, plan).volumes.some(({ name }) => volumes.includes(name))) continue;
     // A running backup may have read the discarded data.
     if (!isLastBackupSuperseded(state, plan) && !backupStatus(state, plan).isRunning) continue;

@@ -1,6 +1,6 @@
 /** Writes what a backup knows beside specifications: lost volumes (rule D22), successions (rule D16), and finished jobs (rule D36). */
 
-import { writeSuccess } from '../../../auction/jobs/finished.ts';
+import { writeSuccessClaim } from '../../../auction/jobs/finished.ts';
 import { wantedClaims } from '../../../auction/slots/rollout-rows.ts';
 import { specifiedSlots } from '../../../auction/slots/slots.ts';
 import { recordVolumeRewinds } from '../../../auction/standby/older-data.ts';
@@ -8,13 +8,13 @@ import type { Failure } from '../../../base/contract/errors.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { isFailure } from '../../../model/services/find.ts';
-import { serviceIdOf, isStopped, type Service } from '../../../model/services/read.ts';
+import { isStopped, type Service, serviceIdOf } from '../../../model/services/read.ts';
 import { writeGroup } from '../../../model/services/write.ts';
 import { closeFailoversOf } from '../../../model/volumes/aside.ts';
 import { writeHome, writeSharedFlag } from '../../../model/volumes/home.ts';
 import { lostHomeMarker } from '../../../model/volumes/lost.ts';
 import { writeLostWork } from '../../../model/volumes/lost-work.ts';
-import { PREDECESSORS_GROUP } from '../../../model/volumes/writers.ts';
+import { FORMER_WRITERS_GROUP } from '../../../model/volumes/writers.ts';
 import { stackServices } from '../../../views/queries/stacks.ts';
 import { applyChange } from '../../change/apply.ts';
 
@@ -37,7 +37,7 @@ export function restoreSuccessions(state: State, succeeds: Readonly<Record<strin
   for (const [name, former] of Object.entries(succeeds)) {
     const id = serviceIdOf(state.table, name);
     const ids = former.flatMap((other) => serviceIdOf(state.table, other) ?? []);
-    if (id !== undefined && ids.length > 0) writeGroup(state, id, PREDECESSORS_GROUP, ids);
+    if (id !== undefined && ids.length > 0) writeGroup(state, id, FORMER_WRITERS_GROUP, ids);
   }
 }
 
@@ -61,6 +61,6 @@ function recordFinished(state: State, job: Service, endedAt: number | undefined)
   writeLostWork(state, job, []);
   for (const slot of specifiedSlots(state, job)) {
     if (wantedClaims(state, job, slot).some(({ body }) => body.finished)) continue;
-    writeSuccess(state, job, slot, endedAt);
+    writeSuccessClaim(state, job, slot, endedAt);
   }
 }

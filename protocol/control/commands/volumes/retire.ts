@@ -8,20 +8,20 @@ import type { State } from '../../../base/state.ts';
 import { shellQuote } from '../../../base/text/shell-word.ts';
 import { saveFirstAdvice } from '../../../base/words/volume-info.ts';
 import { confirmedSiteOf } from '../../../membership/verdict/sites.ts';
-import { hostName, hostArgument, presentHosts } from '../../../membership/verdict/view.ts';
+import { hostArgument, hostName, presentHosts } from '../../../membership/verdict/view.ts';
 import type { Service } from '../../../model/services/read.ts';
 import { volumesHomedAt } from '../../../model/volumes/advice.ts';
-import { volumeHome, mayHaveOwnWrites } from '../../../model/volumes/home.ts';
+import { mayHaveOwnWrites, volumeHome } from '../../../model/volumes/home.ts';
 import { isOnEachHost, knownVolumeNames } from '../../../model/volumes/known.ts';
 import {
   anonymousUseOf,
   isOfSource,
   isRemoteVolume,
   isVolumeUsedBy,
-  extraReplicaVolumes,
+  otherReplicaVolumes,
+  slotVolumes,
   volumeSources,
   volumeUsers,
-  slotVolumes,
 } from '../../../model/volumes/of-slot.ts';
 
 /** Lists the host's volumes that belong to a service but that no task uses, because the service was scaled down. */
@@ -56,8 +56,10 @@ export function hostForIdleVolume(state: State, volume: string, from: HostId): H
   // The whole stack would follow its data to another site (rule C61).
   const near = able.filter(({ site }) => site === confirmedSiteOf(state, from));
   const hosts = (near.length > 0 ? near : able).map(({ host }) => host);
-  const sources = users.flatMap(({ spec }) => volumeSources(spec)).filter((source) => isOfSource(source, volume));
-  const ofReplicas = sources.flatMap((source) => [source, ...extraReplicaVolumes(state, source)]);
+  const sources = users
+    .flatMap(({ spec }) => volumeSources(spec))
+    .filter((source) => isOfSource(source, volume));
+  const ofReplicas = sources.flatMap((source) => [source, ...otherReplicaVolumes(state, source)]);
   return hosts.find((host) => !ofReplicas.some((name) => volumeHome(state, name) === host)) ?? hosts[0];
 }
 

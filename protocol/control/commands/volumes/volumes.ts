@@ -11,16 +11,16 @@ import type { State } from '../../../base/state.ts';
 import { saveFirstAdvice } from '../../../base/words/volume-info.ts';
 import { hostName, hostState } from '../../../membership/verdict/view.ts';
 import { findHost, isFailure, notFound } from '../../../model/services/find.ts';
-import { closeLostWrites, recordAbandonedCopy } from '../../../model/volumes/abandoned.ts';
+import { closeAbandonedWrites, recordAbandonedCopy } from '../../../model/volumes/abandoned.ts';
 import { hostArgForCopy, isHostGone, nextCopyHost } from '../../../model/volumes/advice.ts';
 import { closeFailoversOf } from '../../../model/volumes/aside.ts';
 import {
   copiesOf,
-  homeWithData,
-  giveUpCopy,
   copyHostsOf,
-  volumeHome,
+  giveUpCopy,
+  homeWithData,
   mayHaveOwnWrites,
+  volumeHome,
   writeHome,
   writeSharedFlag,
 } from '../../../model/volumes/home.ts';
@@ -69,7 +69,7 @@ export function useVolumeCopy(
       'UNREACHABLE',
       `${hostName(state, host)} does not answer, and is not known to have ${volume}`,
     );
-  if (!isImplied) closeLostWrites(state, volume, host);
+  if (!isImplied) closeAbandonedWrites(state, volume, host);
   if (volumeHome(state, volume) !== host) {
     closeFailoversOf(state, [volume]);
     recordAbandonedCopy(state, volume);
@@ -83,7 +83,9 @@ export function useVolumeCopy(
 
 /** Call this before tasks get the copy of `next`, or an empty volume, since that may lack the work of jobs. */
 function noteSwitch(state: State, volume: string, next: HostId | undefined): void {
-  recordLostJobWork(state, [{ volume, since: next === undefined ? 0 : copyCurrentUntil(state, volume, next) }]);
+  recordLostJobWork(state, [
+    { volume, since: next === undefined ? 0 : copyCurrentUntil(state, volume, next) },
+  ]);
 }
 
 /** Says why the volume's tasks could not run on the chosen host, or returns null. */

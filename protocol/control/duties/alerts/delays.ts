@@ -11,7 +11,7 @@ import { serviceReport } from '../../../views/queries/services.ts';
 import type { Incident, IncidentProblem } from './journal.ts';
 
 /** Time for the effects of a problem to show. The duty runs once a second, so this is two rounds. */
-export const GATHER_EFFECTS_MS = 1_500;
+export const ALERT_GROUPING_MS = 1_500;
 /** An incident is over after this time without its problems. */
 export const RESOLVE_AFTER_MS = 20_000;
 /** A problem that returns within this time is flapping, and is over only once it has been gone for as long. */
@@ -43,8 +43,11 @@ export function isSubjectRemoved(state: State, member: About): boolean {
 }
 
 /** True if only a majority of the hosts may resolve this problem. A minority may be cut off together with the failed host, which the others then still cannot reach. */
-export const needsMajorityToResolve = (state: State, incident: Incident | undefined, member: About): boolean =>
-  member.kind === 'host-failed' && !incident?.isOfMinority && !isSubjectRemoved(state, member);
+export const needsMajorityToResolve = (
+  state: State,
+  incident: Incident | undefined,
+  member: About,
+): boolean => member.kind === 'host-failed' && !incident?.isOfMinority && !isSubjectRemoved(state, member);
 
 /** True if a problem that is not listed any more may only be hidden: its host is away, or its service is trying again. */
 export function mayStillPersist(state: State, incident: Incident, member: IncidentProblem): boolean {

@@ -1,7 +1,7 @@
 /** Groups problems into incidents: a cause, and the problems that it has brought about (rule U5). */
 
 import type { Problem } from '../../../base/contract/problems.ts';
-import { PROBLEM_KINDS, causalRoleOf, problemSubjectId } from '../../../base/formats/problem-kinds.ts';
+import { causalRoleOf, PROBLEM_KINDS, problemSubjectId } from '../../../base/formats/problem-kinds.ts';
 
 export const isEffect = (problem: Problem): boolean => causalRoleOf(problem) === 'effect';
 
@@ -25,7 +25,9 @@ function rankOf(problem: Problem): number {
 export function groupIntoIncidents(problems: readonly Problem[]): IncidentGroup[] {
   const groups: IncidentGroup[] = [];
   for (const problem of problems.toSorted((a, b) => rankOf(a) - rankOf(b))) {
-    const caused = groups.find(({ causes }) => causes.some((cause) => rootCauseKey(cause) === problem.causedBy));
+    const caused = groups.find(({ causes }) =>
+      causes.some((cause) => rootCauseKey(cause) === problem.causedBy),
+    );
     const shared = groups.find(({ causes }) =>
       causes.some(
         (cause) =>

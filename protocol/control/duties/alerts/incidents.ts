@@ -10,17 +10,29 @@ import { problemOutageLines } from '../../../base/words/address-health.ts';
 import { hasCommand } from '../../../base/words/fixes.ts';
 import { hostName, liveHosts, presentHosts } from '../../../membership/verdict/view.ts';
 import { areTasksMoving } from '../../../views/problems/host-failed.ts';
-import { RESOLVE_AFTER_MS, FLAPPING_MS, mayStillPersist, alertsOnEachReturn, isSubjectRemoved } from './delays.ts';
-import { type IncidentGroup, groupIntoIncidents, isEffect, isCausedByStoppedUpdate, rootCauseKey } from './groups.ts';
 import {
-  encodedSize,
-  trimJournal,
-  type Incident,
+  alertsOnEachReturn,
+  FLAPPING_MS,
+  isSubjectRemoved,
+  mayStillPersist,
+  RESOLVE_AFTER_MS,
+} from './delays.ts';
+import {
+  groupIntoIncidents,
+  type IncidentGroup,
+  isCausedByStoppedUpdate,
+  isEffect,
+  rootCauseKey,
+} from './groups.ts';
+import {
   type AlertJournal,
-  MAX_ALERT_LINE,
+  encodedSize,
+  type Incident,
   type IncidentProblem,
   JOURNAL_PART_BYTES,
   type JournalMessage,
+  MAX_ALERT_LINE,
+  trimJournal,
 } from './journal.ts';
 import { isDueForAlert, type ProblemSightings, problemSteadyMs } from './sightings.ts';
 
@@ -46,7 +58,11 @@ interface Look {
   isFull: boolean;
 }
 
-export function nextAlertJournal(state: State, sightings: ProblemSightings, before: AlertJournal): AlertJournal {
+export function nextAlertJournal(
+  state: State,
+  sightings: ProblemSightings,
+  before: AlertJournal,
+): AlertJournal {
   const wall = Math.max(0, Math.floor(state.wall));
   const incidents = before.incidents
     .filter(({ endedAt }) => endedAt === null || Math.abs(wall - endedAt) < FLAPPING_MS)
@@ -128,7 +144,9 @@ function joinsIncident(look: Look, open: Incident[], problem: Problem): boolean 
     if (!cause) return false;
     if (isCausedByStoppedUpdate(problem, cause)) return true;
     return (
-      onlyWaits && problem.causedBy === rootCauseKey(cause) && problemSteadyMs(state, sightings, cause.key) < EFFECTS_MS
+      onlyWaits &&
+      problem.causedBy === rootCauseKey(cause) &&
+      problemSteadyMs(state, sightings, cause.key) < EFFECTS_MS
     );
   }
   const incident = open.find(({ members }) => members.some(isCause));
@@ -145,8 +163,10 @@ function followUp(look: Look, incident: Incident): void {
     const problem = problemOf(look, member);
     const calmKey = `${incident.id} ${member.key}`;
     const isTakenOver = !problem && sightings.troubles.has(member.key);
-    const mayFlap = (incident.isFlapping || (member.isCause && isHealing)) && !isSubjectRemoved(state, member);
-    if (problem || (!isTakenOver && mayStillPersist(state, incident, member))) sightings.calmSince.delete(calmKey);
+    const mayFlap =
+      (incident.isFlapping || (member.isCause && isHealing)) && !isSubjectRemoved(state, member);
+    if (problem || (!isTakenOver && mayStillPersist(state, incident, member)))
+      sightings.calmSince.delete(calmKey);
     else if (isCalm(look, calmKey, mayFlap)) member.isOver = true;
     if (member.isOver) sightings.wasGone.delete(calmKey);
     else if (!problem) sightings.wasGone.add(calmKey);

@@ -2,7 +2,6 @@
 import type { Problem, ProblemKind } from '../../../base/contract/problems.ts';
 import { encode } from '../../../base/wire/codec.ts';
 import {
-  type Validator,
   flag,
   integer,
   list,
@@ -11,6 +10,7 @@ import {
   oneOf,
   optional,
   text,
+  type Validator,
 } from '../../../base/wire/shape.ts';
 import { unixMsShape } from '../../../model/objects/types/shapes.ts';
 import type { DutyMemorySpec } from '../../../rows/records/duty.ts';

@@ -4,7 +4,7 @@ import type { State } from '../../../base/state.ts';
 import type { Millis } from '../../../base/time.ts';
 import { membershipView } from '../../../membership/verdict/view.ts';
 import { listProblems } from '../../../views/problems/index.ts';
-import { GATHER_EFFECTS_MS, alertDelayMs } from './delays.ts';
+import { ALERT_GROUPING_MS, alertDelayMs } from './delays.ts';
 
 /** A problem that returns within this time counts as having lasted. */
 const GAP_MS = 10_000;
@@ -65,7 +65,12 @@ export const problemSteadyMs = ({ now }: State, { seen }: ProblemSightings, key:
   now - (seen.get(key)?.steadySince ?? now);
 
 /** True if a present problem has lasted long enough to be reported, or will have after `aheadMs`. Never true for a muted problem (rule U9). */
-export const isDueForAlert = (state: State, sightings: ProblemSightings, problem: Problem, aheadMs = 0): boolean =>
+export const isDueForAlert = (
+  state: State,
+  sightings: ProblemSightings,
+  problem: Problem,
+  aheadMs = 0,
+): boolean =>
   problem.mutedUntil === undefined &&
-  problemSteadyMs(state, sightings, problem.key) >= GATHER_EFFECTS_MS &&
+  problemSteadyMs(state, sightings, problem.key) >= ALERT_GROUPING_MS &&
   state.now + aheadMs - (sightings.seen.get(problem.key)?.since ?? state.now) >= alertDelayMs(state, problem);

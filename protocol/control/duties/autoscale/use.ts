@@ -12,12 +12,12 @@ import { conditionOf } from '../../../membership/verdict/condition.ts';
 import { hostState, presentHosts } from '../../../membership/verdict/view.ts';
 import { isAddedReplica } from '../../../model/services/autoscale.ts';
 import type { Service } from '../../../model/services/read.ts';
-import type { LoadReport } from '../../../reconcile/containers/used-cpu.ts';
+import type { AutoscaleReport } from '../../../reconcile/containers/used-cpu.ts';
 import { isHealthy } from '../../../rows/records/claim.ts';
 import { claimAgeMs } from '../../../views/queries/update.ts';
 
 /** The report of each host that has answered. */
-export type LoadReports = Record<HostId, LoadReport>;
+export type LoadReports = Record<HostId, AutoscaleReport>;
 
 /** The figures show the effect of a new replica once it has served for two measurements. */
 const SETTLE_MS = 30_000;

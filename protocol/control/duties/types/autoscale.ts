@@ -1,39 +1,37 @@
 /** One host adds and removes the replicas of all services with `autoscale`, by the CPU that they use (rules U20 to U23). */
 
+import { candidatesOf } from '../../../auction/candidates/candidates.ts';
+import { whyNotMoveTarget } from '../../../auction/placement/balance.ts';
+import { nominateAmong, reserveOpenSlots } from '../../../auction/placement/nominate.ts';
 import { isSlotFallingBack } from '../../../auction/slots/rollout-rows.ts';
 import { viewsOf } from '../../../auction/updates/watch.ts';
 import type { AutoscaleInfo } from '../../../base/contract/services.ts';
 import type { HostId } from '../../../base/identity.ts';
 import { slotOf } from '../../../base/slot.ts';
 import type { State } from '../../../base/state.ts';
+import { shortList } from '../../../base/text/few-of.ts';
 import { shorten } from '../../../base/text/shorten.ts';
 import type { Millis } from '../../../base/time.ts';
-import { describeScalingCause, describeScaling } from '../../../base/words/autoscale.ts';
-import { emitEvent } from '../../../membership/verdict/mesh-event.ts';
+import { describeScaling, describeScalingCause } from '../../../base/words/autoscale.ts';
 import { meshLevel, SINCE_0_8 } from '../../../membership/verdict/level.ts';
-import { liveHosts } from '../../../membership/verdict/view.ts';
-import { isStopped, type Service } from '../../../model/services/read.ts';
-import { beginCommand } from '../../../model/services/write.ts';
+import { emitEvent } from '../../../membership/verdict/mesh-event.ts';
+import { hostName, liveHosts } from '../../../membership/verdict/view.ts';
+import { isStopped, numberedSlots, type Service } from '../../../model/services/read.ts';
+import { beginCommandWrites } from '../../../model/services/write.ts';
 import type { DutySubject } from '../../../rows/records/duty.ts';
 import {
-  MAX_UNMET_DEMANDS,
   AUTOSCALE_MEMORY,
+  findUnmetDemand,
+  MAX_UNMET_DEMANDS,
   MAX_UNMET_TEXT_LENGTH,
   type UnmetDemand,
-  findUnmetDemand,
 } from '../../../views/problems/cannot-grow.ts';
 import { MESH_SUBJECT } from '../../../views/problems/targets.ts';
 import { updateInfo } from '../../../views/queries/update.ts';
 import { writeAutoscaleCount } from '../../change/count.ts';
 import { whyNotAutoscalable } from '../../guards/autoscale.ts';
-import { hasStarvedReplica, coresForScaleUp, type LoadReports, coresForScaleDown } from '../autoscale/use.ts';
+import { coresForScaleDown, coresForScaleUp, hasStarvedReplica, type LoadReports } from '../autoscale/use.ts';
 import type { Duty } from '../duty.ts';
-import { candidatesOf } from '../../../auction/candidates/candidates.ts';
-import { whyNotMoveTarget } from '../../../auction/placement/balance.ts';
-import { nominateAmong, reserveOpenSlots } from '../../../auction/placement/nominate.ts';
-import { shortList } from '../../../base/text/few-of.ts';
-import { hostName } from '../../../membership/verdict/view.ts';
-import { numberedSlots } from '../../../model/services/read.ts';
 
 /** Agents measure their containers at the same interval. */
 const EVERY_MS = 15_000;
@@ -102,7 +100,12 @@ export const autoscaleDuty: Duty<DutySubject, UnmetDemand[], HostId[], LoadRepor
       const watch = held?.count === count ? held : { count };
       notes.watches.set(service.id, watch);
       const { update } = updateInfo(state, service, viewsOf(state, service));
-      shrinkIfCalm(state, service, watch, update === null ? coresForScaleDown(state, service, reports) : null);
+      shrinkIfCalm(
+        state,
+        service,
+        watch,
+        update === null ? coresForScaleDown(state, service, reports) : null,
+      );
       const use = mayGrow(state, service, update) ? coresForScaleUp(state, service, reports) : null;
       const lack = growIfBusy(state, service, watch, use, round);
       if (lack) unmet.push(lack);
@@ -169,7 +172,7 @@ function scale(
   use: number,
 ): void {
   const cpuMille = Math.round((1000 * use) / from);
-  beginCommand(state);
+  beginCommandWrites(state);
   writeAutoscaleCount(state, id, to, { from, cpuMille });
   emitEvent(state, {
     kind: 'service.scaled',

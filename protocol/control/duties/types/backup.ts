@@ -9,19 +9,19 @@ import { scheduleNow } from '../../../model/schedules/ticks.ts';
 import { MAX_DUTY_ERROR_LENGTH, readDuty } from '../../../rows/records/duty.ts';
 import { stackReleaseChecksum } from '../../../views/backups/before-release.ts';
 import { type BackupPlan, backupPlans } from '../../../views/backups/plans.ts';
+import { repositoryTestStatus } from '../../../views/backups/repository-test.ts';
 import {
   awaitsStackBackups,
   BACKUP_MEMORY,
   type BackupMemory,
   backupDemand,
-  planFirstSeenAt,
   MAX_DELETED_BACKUPS,
   MAX_GONE_BACKUP_IDS,
   MAX_LISTED_BACKUPS,
+  planFirstSeenAt,
   SHORT_BACKUP_ID_LENGTH,
 } from '../../../views/backups/status.ts';
 import { isRevertedDataInUse } from '../../../views/backups/superseded.ts';
-import { repositoryTestStatus } from '../../../views/backups/repository-test.ts';
 import type { Duty } from '../duty.ts';
 
 export interface BackupAction {
@@ -76,7 +76,8 @@ export const backupDuty: Duty<BackupPlan, BackupMemory, BackupAction, BackupResu
     const { request, isDue } = backupDemand(state, plan);
     const isUrgent = request !== null && (!request.isRenewal || isDue || isRevertedDataInUse(state, plan));
     if (!isUrgent && !isDue && memory.begun === null) return { memory };
-    if (whyBackupsPaused(state, plan.settings.to) !== null || awaitsStackBackups(state, plan)) return { memory };
+    if (whyBackupsPaused(state, plan.settings.to) !== null || awaitsStackBackups(state, plan))
+      return { memory };
     // Wait for the test of the repository, since only that test creates it (rule U11).
     if (repositoryTestStatus(state, plan).state === 'running') return { memory };
     const at = scheduleNow(state);
@@ -94,7 +95,11 @@ export const backupDuty: Duty<BackupPlan, BackupMemory, BackupAction, BackupResu
     const { backups, warning, deleted = [], gone, ...figures } = result;
     const cause = deleted.map((one) => `${one.id.slice(0, 8)} of ${formatUtc(one.dataAt ?? one.at)}`);
     if (deleted.length > 0)
-      emitEvent(state, { kind: 'backup.deleted', detail: name, cause: shortList(cause, MAX_DELETED_BACKUPS) });
+      emitEvent(state, {
+        kind: 'backup.deleted',
+        detail: name,
+        cause: shortList(cause, MAX_DELETED_BACKUPS),
+      });
     const withMoment = ({ id, at, dataAt, isBeforeRelease }: Listed) => ({ id, at, dataAt, isBeforeRelease });
     const tookMs = Math.max(0, scheduleNow(state) - at);
     return {
@@ -115,7 +120,9 @@ export const backupDuty: Duty<BackupPlan, BackupMemory, BackupAction, BackupResu
       count: backups.length,
       backups: backups.slice(-MAX_LISTED_BACKUPS).toReversed().map(withMoment),
       ...(gone && {
-        gone: [...(memory.gone ?? []), ...gone.map((id) => id.slice(0, SHORT_BACKUP_ID_LENGTH))].slice(-MAX_GONE_BACKUP_IDS),
+        gone: [...(memory.gone ?? []), ...gone.map((id) => id.slice(0, SHORT_BACKUP_ID_LENGTH))].slice(
+          -MAX_GONE_BACKUP_IDS,
+        ),
       }),
     };
   },

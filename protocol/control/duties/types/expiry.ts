@@ -10,15 +10,24 @@ import { emitEvent } from '../../../membership/verdict/mesh-event.ts';
 import { clampToPast } from '../../../membership/verdict/past.ts';
 import { hostState, presentHosts } from '../../../membership/verdict/view.ts';
 import { isOperator } from '../../../model/objects/readers.ts';
-import { loadObjects, loadObject, deleteObject } from '../../../model/objects/store.ts';
+import { deleteObject, loadObject, loadObjects } from '../../../model/objects/store.ts';
 import { stackGrantsType } from '../../../model/objects/types/stack-grants.ts';
-import { MAX_STACK_VOLUMES, type StackVolumes, stackVolumesType } from '../../../model/objects/types/stack-volumes.ts';
+import {
+  type CreatedVolumes,
+  createdVolumesType,
+  MAX_CREATED_VOLUMES,
+} from '../../../model/objects/types/stack-volumes.ts';
 import { scheduleNow } from '../../../model/schedules/ticks.ts';
 import type { Service } from '../../../model/services/read.ts';
-import { beginCommand } from '../../../model/services/write.ts';
+import { beginCommandWrites } from '../../../model/services/write.ts';
 import { recordedVolumes } from '../../../model/volumes/fresh.ts';
 import { knownVolumeNames } from '../../../model/volumes/known.ts';
-import { anonymousUseOf, replicaVolumeName, volumeSources, volumeUsers } from '../../../model/volumes/of-slot.ts';
+import {
+  anonymousUseOf,
+  replicaVolumeName,
+  volumeSources,
+  volumeUsers,
+} from '../../../model/volumes/of-slot.ts';
 import type { DutySubject } from '../../../rows/records/duty.ts';
 import { EXPIRY_NOTICE_MS } from '../../../views/problems/stack-expires.ts';
 import { utcMinuteText } from '../../../views/queries/domains.ts';
@@ -31,7 +40,7 @@ const EVERY_MS = 5_000;
 /** Time for the rows of a deploy, and of a host that has come back, which may have renewed the stack. */
 const CATCH_UP_MS = 30_000;
 
-type Recorded = DutySubject & StackVolumes & { stamp: Hlc };
+type Recorded = DutySubject & CreatedVolumes & { stamp: Hlc };
 /** `of`: the time of expiry that was announced; `since`: when that happened */
 const shape = object({ of: integer(), since: integer() });
 
@@ -53,7 +62,7 @@ function trueVolumes(state: State, { name: stack, volumes, expiry }: Recorded): 
         one.stack === stack && !one.spec.Labels?.[EXTERNAL_VOLUMES_LABEL]?.split(',').includes(source);
       return recorded.length + users.length > 0 && users.every(isOwn);
     })
-    .slice(0, MAX_STACK_VOLUMES);
+    .slice(0, MAX_CREATED_VOLUMES);
 }
 
 export const stackExpiryDuty: Duty<
@@ -68,7 +77,7 @@ export const stackExpiryDuty: Duty<
   timeoutMs: 600_000,
   longestPauseMs: 600_000,
   subjects: (state) =>
-    loadObjects(state, stackVolumesType).flatMap(({ name, id, stamp, value }) =>
+    loadObjects(state, createdVolumesType).flatMap(({ name, id, stamp, value }) =>
       value ? { name, id, stamp, ...value } : [],
     ),
   changesServices: true,
@@ -90,7 +99,7 @@ export const stackExpiryDuty: Duty<
       ) >= CATCH_UP_MS;
     const due = isThere || volumes.length > 0 ? subject.expiry : null;
     if (isSettled && !sameValue([volumes, due], [subject.volumes, subject.expiry])) {
-      beginCommand(state);
+      beginCommandWrites(state);
       storeStackVolumes(state, stack, { volumes, expiry: due });
       return null;
     }
@@ -101,11 +110,13 @@ export const stackExpiryDuty: Duty<
       return { memory: { of: due.at, since: now } };
     }
     // The notice period always runs in full, even if all hosts were off when the notice was due.
-    if (now < Math.max(due.at, memory.since + Math.min(EXPIRY_NOTICE_MS, due.forMs)) || !isSettled) return null;
+    if (now < Math.max(due.at, memory.since + Math.min(EXPIRY_NOTICE_MS, due.forMs)) || !isSettled)
+      return null;
     if (!isThere) return { action: volumes.flatMap((source) => recordedVolumes(state, source)) };
-    beginCommand(state);
+    beginCommandWrites(state);
     removeStack(state, stack);
-    if (loadObject(state, stackGrantsType, stack)?.grants.length === 0) deleteObject(state, stackGrantsType, stack);
+    if (loadObject(state, stackGrantsType, stack)?.grants.length === 0)
+      deleteObject(state, stackGrantsType, stack);
     emitEvent(state, { kind: 'stack.expired', detail: stack, host: null });
     return null;
   },

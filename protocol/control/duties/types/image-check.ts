@@ -7,20 +7,24 @@ import type { Hlc } from '../../../base/time.ts';
 import { hostBody, hostName } from '../../../membership/verdict/view.ts';
 import {
   IMAGE_CHECK_DUTY,
+  imageCheckSubject,
   type LastImageCheck,
   MAX_CHECK_ERROR_LENGTH,
-  MAX_SWITCHED_SERVICES,
-  MAX_UNFIT_SERVICES,
-  imageCheckSubject,
+  MAX_SERVICES_OFF_DIGEST,
+  MAX_UNFIT_FOR_DIGEST,
 } from '../../../model/autoupdate/checks.ts';
 import { hasImageDigest, whyDigestRefused } from '../../../model/autoupdate/refused.ts';
-import { serviceImage, type AutoUpdateSet, autoUpdateSets } from '../../../model/autoupdate/sets.ts';
+import { type AutoUpdateSet, autoUpdateSets, serviceImage } from '../../../model/autoupdate/sets.ts';
 import { MAX_PLATFORMS } from '../../../model/services/platforms.ts';
 import { isStopped } from '../../../model/services/read.ts';
 import { pendingReleaseBackup } from '../../../views/backups/before-release.ts';
 import { autoUpdateStatus } from '../../../views/queries/auto-updates.ts';
 import type { TagQuery } from '../../../views/queries/tags.ts';
-import { lastContainerStamp, startAutoUpdate, whyImageRefused } from '../../commands/services/auto-release.ts';
+import {
+  lastContainerStamp,
+  startAutoUpdate,
+  whyImageRefused,
+} from '../../commands/services/auto-release.ts';
 import type { Duty } from '../duty.ts';
 
 interface Tag {
@@ -69,7 +73,8 @@ export const imageCheckDuty: Duty<Tag, LastImageCheck, ImageCheckAction, ImageCh
     // The host of the last check may have had a clock that was ahead.
     const pauseMs = memory ? Math.abs(state.wall - memory.at) : Number.POSITIVE_INFINITY;
     const isDue = (set: AutoUpdateSet): boolean =>
-      pauseMs >= set.everyMs || (pauseMs >= MIN_PAUSE_MS && autoUpdateStatus(state, set, memory).due !== undefined);
+      pauseMs >= set.everyMs ||
+      (pauseMs >= MIN_PAUSE_MS && autoUpdateStatus(state, set, memory).due !== undefined);
     if (!sets.some(isDue)) return memory && { memory };
     const members = sets.flatMap((set) => set.members);
     // The platforms of a known digest are not asked for, since Docker Hub would count that as a pull.
@@ -95,9 +100,11 @@ export const imageCheckDuty: Duty<Tag, LastImageCheck, ImageCheckAction, ImageCh
 function awaitedBackups(state: State, sets: readonly AutoUpdateSet[]): LastImageCheck['backups'] {
   const backups = sets.flatMap(({ stack }) => {
     const pending = pendingReleaseBackup(state, stack);
-    return stack && pending ? { stack, error: pending.error && shorten(pending.error, MAX_CHECK_ERROR_LENGTH) } : [];
+    return stack && pending
+      ? { stack, error: pending.error && shorten(pending.error, MAX_CHECK_ERROR_LENGTH) }
+      : [];
   });
-  return backups.length > 0 ? backups.slice(0, MAX_UNFIT_SERVICES) : undefined;
+  return backups.length > 0 ? backups.slice(0, MAX_UNFIT_FOR_DIGEST) : undefined;
 }
 
 function noteCheck(
@@ -124,8 +131,8 @@ function noteCheck(
     digest,
     since: Math.min(at, same?.since ?? at),
     platforms,
-    left: left.slice(0, MAX_SWITCHED_SERVICES),
-    unfit: unfit.slice(0, MAX_UNFIT_SERVICES),
+    left: left.slice(0, MAX_SERVICES_OFF_DIGEST),
+    unfit: unfit.slice(0, MAX_UNFIT_FOR_DIGEST),
     backups: before?.backups,
   };
 }

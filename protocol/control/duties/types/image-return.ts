@@ -9,7 +9,8 @@ export const imageRollbackDuty: Duty<Service, null, never, never> = {
   shape: () => null,
   timeoutMs: 0,
   longestPauseMs: 0,
-  subjects: (state) => [...state.services.values()].filter((service) => canRollBackAutoUpdate(state, service)),
+  subjects: (state) =>
+    [...state.services.values()].filter((service) => canRollBackAutoUpdate(state, service)),
   newNotes: () => null,
   look(state, { subject }) {
     reviewAutoUpdate(state, subject);

@@ -7,18 +7,22 @@ import { sameValue } from '../../../base/wire/same.ts';
 import { liveHosts } from '../../../membership/verdict/view.ts';
 import { hasObjectKey } from '../../../model/objects/keys.ts';
 import { loadObject } from '../../../model/objects/store.ts';
-import { zoneCheckType } from '../../../model/objects/types/dns-zone.ts';
-import { withRemovalRecorded, type ReachedAddress } from '../../../network/domains/zones/addresses.ts';
+import { zoneCheckRequestType } from '../../../model/objects/types/dns-zone.ts';
+import { type ReachedAddress, withRemovalRecorded } from '../../../network/domains/zones/addresses.ts';
 import { dnsFitnessByAddress, publicAddressesOf } from '../../../network/domains/zones/hosts.ts';
-import { publicNamesToRead, type PublicZonePlan, planPublicZone } from '../../../network/domains/zones/plan.ts';
+import {
+  type PublicZonePlan,
+  planPublicZone,
+  publicNamesToRead,
+} from '../../../network/domains/zones/plan.ts';
 import {
   type DnsChange,
   type DnsRecord,
-  toFoundRecords,
-  type PublicDnsQuery,
   ownershipQueries,
+  type PublicDnsQuery,
+  toFoundRecords,
 } from '../../../network/domains/zones/records.ts';
-import type { UnsealedZone, PublicZone, PublicZoneMemory } from '../../../network/domains/zones/zone.ts';
+import type { PublicZone, PublicZoneMemory, UnsealedZone } from '../../../network/domains/zones/zone.ts';
 import { domainsInZone, PUBLIC_DNS_DUTY, publicZones } from '../../../network/domains/zones/zone.ts';
 import type { Duty } from '../duty.ts';
 
@@ -82,7 +86,7 @@ export const publicDnsDuty: Duty<PublicZone, PublicZoneMemory, PublicDnsAction, 
     const { name, settings, objectId } = subject;
     if (!settings) return null;
     const fitness = dnsFitnessByAddress(state);
-    const asked = loadObject(state, zoneCheckType, name);
+    const asked = loadObject(state, zoneCheckRequestType, name);
     const news = JSON.stringify([objectId, asked, domainsInZone(state, subject), [...fitness]]);
     const sinceMs = state.now - notes.readAt;
     const plan = news === notes.news && sinceMs < FRESH_MS ? notes.plan : null;
@@ -90,7 +94,9 @@ export const publicDnsDuty: Duty<PublicZone, PublicZoneMemory, PublicDnsAction, 
     if (!plan && news === notes.news && sinceMs < notes.pauseMs) return null;
     // The zone is read again if this action fails or is dropped.
     notes.pauseMs = 0;
-    const queries = publicNamesToRead(state, subject, memory).map((one) => [one, ownershipQueries(one)] as const);
+    const queries = publicNamesToRead(state, subject, memory).map(
+      (one) => [one, ownershipQueries(one)] as const,
+    );
     const probes = queries.length > 0 ? probesOf(state, [...fitness.keys()]) : [];
     const { changes = [], leaving = [] } = plan ?? {};
     return { action: { zone: { ...settings, name }, changes, leaving, queries, probes, news } };

@@ -9,7 +9,12 @@ import { hostAttributes } from '../../../model/services/constraints/describe.ts'
 import { isMet, parseConstraint } from '../../../model/services/constraints/parse.ts';
 import type { Service } from '../../../model/services/read.ts';
 import type { DutySubject } from '../../../rows/records/duty.ts';
-import { MAX_SHORTAGES, MAX_SHORTAGE_TEXT_LENGTH, SHORTAGE_MEMORY, type RoomShortage } from '../../../views/problems/no-room.ts';
+import {
+  MAX_SHORTAGE_TEXT_LENGTH,
+  MAX_SHORTAGES,
+  type RoomShortage,
+  SHORTAGE_MEMORY,
+} from '../../../views/problems/no-room.ts';
 import { meshIfAlerting } from '../../../views/problems/targets.ts';
 import type { WhatIfScenario } from '../../whatif/scenario.ts';
 import type { Duty } from '../duty.ts';

@@ -9,12 +9,12 @@ import { consoleRoute } from '../../../network/domains/routes.ts';
 import { MAX_VISIT_FAULTS, TEST_VISIT_DUTY, type TestVisitMemory } from '../../../network/domains/visits.ts';
 import type { DutySubject } from '../../../rows/records/duty.ts';
 import {
-  hostsBehindTimeouts,
-  type DomainVisitTarget,
+  type AddressTimeout,
+  type DomainToVisit,
   domainVisitTargets,
+  hostsBehindTimeouts,
   type SignInTarget,
   signInTargets,
-  type AddressTimeout,
   type VisitorVantage,
   visitorVantage,
 } from '../../../views/queries/visits.ts';
@@ -27,7 +27,8 @@ const UNANSWERED_MS = 2_000;
 /** A domain must fail this often in a row, which gives DNS the time to drop a failed host. */
 const MIN_FAILURES = 4;
 
-export type DomainVisitAction = { signIns: SignInTarget[] } | { names: DomainVisitTarget[]; vantage: VisitorVantage };
+export type DomainVisitAction =
+  { signIns: SignInTarget[] } | { names: DomainToVisit[]; vantage: VisitorVantage };
 
 /** `fault` is null if all is well, and undefined if this host cannot tell. `isForAnyName`: a sign-in service admits strangers at a made-up name too. */
 export type DomainVisitResult = {
@@ -49,14 +50,24 @@ interface Notes {
   failures: Map<string, number>;
 }
 
-export const domainVisitDuty: Duty<DutySubject, TestVisitMemory, DomainVisitAction, DomainVisitResult, Notes> = {
+export const domainVisitDuty: Duty<
+  DutySubject,
+  TestVisitMemory,
+  DomainVisitAction,
+  DomainVisitResult,
+  Notes
+> = {
   ...TEST_VISIT_DUTY,
   timeoutMs: 600_000,
   longestPauseMs: REST_MS,
   subjects(state) {
     const subjects: DutySubject[] = [];
-    if (loadObjects(state, accessRuleType).some(({ value }) => value?.ask)) subjects.push({ name: 'sign-in', id: '' });
-    if (consoleRoute(state) || [...state.services.values()].some(({ spec }) => declaredRoutes(spec).length > 0))
+    if (loadObjects(state, accessRuleType).some(({ value }) => value?.ask))
+      subjects.push({ name: 'sign-in', id: '' });
+    if (
+      consoleRoute(state) ||
+      [...state.services.values()].some(({ spec }) => declaredRoutes(spec).length > 0)
+    )
       subjects.push({ name: 'domains', id: '' });
     return subjects;
   },

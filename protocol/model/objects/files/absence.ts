@@ -14,5 +14,5 @@ export function trackAbsentHosts(state: State): void {
 }
 
 /** True if this host wrote the version after a host last came or went. Only its own stamps show that exactly. */
-export const isUnknownToAbsentHosts = ({ table, absence, self }: State, id: string): boolean =>
+export const isFileNewToAbsentHosts = ({ table, absence, self }: State, id: string): boolean =>
   absence !== null && hlcOfStamp(id) > absence.since && objectHeader(table, id)?.row.origin === self;

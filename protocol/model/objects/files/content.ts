@@ -7,11 +7,18 @@ import { sameValue } from '../../../base/wire/same.ts';
 import { FILE_GROUPS } from '../../../rows/records/object.ts';
 import { latestEntry } from '../../../rows/records/table.ts';
 import { writeAtStamp } from '../../../rows/records/write.ts';
-import { FILE_OBJECT_TYPES } from '../index.ts';
+import { FILES_API_TYPES } from '../index.ts';
 import { deriveObjectKey, openObjectKey, removedKeyHolders, writeObjectKeys } from '../keys.ts';
 import { objectReadersOf } from '../readers.ts';
 import { copyFileDetails } from './details.ts';
-import { declaringStack, newestVersion, FILE_PIECE_BYTES, readFileVersion, type FileVersion, fileVersionsOf } from './versions.ts';
+import {
+  declaringStack,
+  FILE_PIECE_BYTES,
+  type FileVersion,
+  fileVersionsOf,
+  newestVersion,
+  readFileVersion,
+} from './versions.ts';
 
 export interface StoredFileContent {
   kind: FileKind;
@@ -20,7 +27,7 @@ export interface StoredFileContent {
   isFolder: boolean;
 }
 
-const isSecret = ({ kind }: Pick<FileVersion, 'kind'>): boolean => FILE_OBJECT_TYPES[kind].sealedFor !== null;
+const isSecret = ({ kind }: Pick<FileVersion, 'kind'>): boolean => FILES_API_TYPES[kind].sealedFor !== null;
 
 export function writeFileVersion(
   state: State,
@@ -38,7 +45,7 @@ export function writeFileVersion(
   const formerStack = stack === null ? declaringStack(state.table, kind, name) : undefined;
   const about = { kind, name, stack, bytes: bytes.length, pieces, isFolder };
   write(FILE_GROUPS.about, { ...about, ...(formerStack !== undefined && { formerStack }) });
-  if (key) writeObjectKeys(state, id, key, objectReadersOf(state, FILE_OBJECT_TYPES[kind], id), exposedTo);
+  if (key) writeObjectKeys(state, id, key, objectReadersOf(state, FILES_API_TYPES[kind], id), exposedTo);
   for (let at = 0; at < pieces; at++) {
     const piece = bytes.slice(at * FILE_PIECE_BYTES, (at + 1) * FILE_PIECE_BYTES);
     write(FILE_GROUPS.piece + at, key ? state.crypto.encrypt(key, at, piece) : piece);

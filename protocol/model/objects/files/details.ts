@@ -4,7 +4,7 @@
  */
 
 import type { State } from '../../../base/state.ts';
-import { type Hlc, hlcWall, hlcOfStamp } from '../../../base/time.ts';
+import { type Hlc, hlcOfStamp, hlcWall } from '../../../base/time.ts';
 import { integer, object, readIfValid } from '../../../base/wire/shape.ts';
 import { FILE_GROUPS } from '../../../rows/records/object.ts';
 import { latestEntry, type Table } from '../../../rows/records/table.ts';

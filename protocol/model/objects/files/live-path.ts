@@ -1,7 +1,7 @@
 /** Tells which containers mount a project's path in place of its copy (rule D6). */
 
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
-import type { LiveMount } from '../../../base/engine.ts';
+import type { DirectMount } from '../../../base/engine.ts';
 import { slotService } from '../../../base/slot.ts';
 import type { State } from '../../../base/state.ts';
 import type { Table } from '../../../rows/records/table.ts';
@@ -12,7 +12,7 @@ import { isOneOff, type Service } from '../../services/read.ts';
 import { readFileVersion } from './versions.ts';
 
 /** 0.5 has stored the origin of a mounted folder in its version. */
-const olderOrigins = (table: Table, spec: ServiceSpec): (FileOrigin & LiveMount)[] =>
+const olderOrigins = (table: Table, spec: ServiceSpec): (FileOrigin & DirectMount)[] =>
   fileUses(spec).flatMap(({ name, id }) => {
     const origin = readFileVersion(table, id)?.origin;
     return origin && clonedFrom(spec) === undefined ? { ...origin, name, version: id, isMounted: true } : [];
@@ -35,7 +35,8 @@ export const liveMountPathOf = (state: State, service: Service, id: string): str
 
 /** Returns the host whose project files the service can mount directly. Placement prefers that host. */
 export function hostWithLivePaths(state: State, service: Service): string | undefined {
-  const isUsed = ({ version }: FileOrigin): boolean => fileUses(service.spec).some(({ id }) => id === version);
+  const isUsed = ({ version }: FileOrigin): boolean =>
+    fileUses(service.spec).some(({ id }) => id === version);
   return mountedOrigins(state, service).find(isUsed)?.host;
 }
 
@@ -44,11 +45,13 @@ export const liveMountTasks = ({ local, table, self }: State, { id, spec }: Serv
   [...local.work.values()].flatMap((work) => {
     const container = slotService(work.slot) === id ? local.containers.get(work.container) : undefined;
     if (container?.state !== 'running') return [];
-    const paths: LiveMount[] =
+    const paths: DirectMount[] =
       container.livePaths ?? olderOrigins(table, spec).filter(({ host }) => host === self);
     return { work, paths };
   });
 
 /** True if a container has mounted what is at this path now. */
-export const isMountCurrent = (live: LiveMount, { path, inode }: Pick<LiveMount, 'path' | 'inode'>): boolean =>
-  live.path === path && inode !== null && (live.inode === inode || live.inode === '');
+export const isMountCurrent = (
+  live: DirectMount,
+  { path, inode }: Pick<DirectMount, 'path' | 'inode'>,
+): boolean => live.path === path && inode !== null && (live.inode === inode || live.inode === '');

@@ -10,10 +10,10 @@ import { fileUses } from '../../files/uses.ts';
 import { backupSecretsOf } from '../../services/backups.ts';
 import { rollbackCandidates } from '../../services/history.ts';
 import type { Service } from '../../services/read.ts';
-import { beginCommand, removeService } from '../../services/write.ts';
+import { beginCommandWrites, removeService } from '../../services/write.ts';
 import { maintainerOf } from '../readers.ts';
-import { isUnknownToAbsentHosts, trackAbsentHosts } from './absence.ts';
-import { type FileVersion, allFileVersions, fileVersionsOf } from './versions.ts';
+import { isFileNewToAbsentHosts, trackAbsentHosts } from './absence.ts';
+import { allFileVersions, type FileVersion, fileVersionsOf } from './versions.ts';
 
 /** Limit on the bytes that a stack keeps only for rollbacks. */
 const MAX_PAST_BYTES = 4 * 1024 * 1024;
@@ -27,7 +27,7 @@ export function removeUnneededVersions(state: State): void {
   // rows of its files.
   state.unneeded = new Set(unneeded);
   const ended = unneeded.filter((id) => before.has(id));
-  if (ended.length > 0) beginCommand(state);
+  if (ended.length > 0) beginCommandWrites(state);
   for (const id of ended) removeService(state, id);
 }
 
@@ -35,7 +35,7 @@ export function removeUnneededVersions(state: State): void {
 function endableVersions(state: State): FileVersion[] {
   trackAbsentHosts(state);
   if (!knownHosts(state).every((host) => ['alive', 'left'].includes(hostState(state, host))))
-    return unneededVersions(state).filter(({ id }) => isUnknownToAbsentHosts(state, id));
+    return unneededVersions(state).filter(({ id }) => isFileNewToAbsentHosts(state, id));
   const isMaintainer = (state.gossip.synced || isOnlyMember(state)) && maintainerOf(state) === state.self;
   return isMaintainer ? unneededVersions(state) : [];
 }
@@ -54,8 +54,8 @@ function versionsOfOldTasks({ table }: State, { id, spec }: Service): string[] {
   return [...generations].flatMap((generation) =>
     fileUses(spec).flatMap(
       ({ kind, name }) =>
-        fileVersionsOf(table, kind, name).find((version) => hlcOfStamp(version.id) <= hlcOfStamp(generation))?.id ??
-        [],
+        fileVersionsOf(table, kind, name).find((version) => hlcOfStamp(version.id) <= hlcOfStamp(generation))
+          ?.id ?? [],
     ),
   );
 }

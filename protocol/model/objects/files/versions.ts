@@ -6,7 +6,7 @@ import { hlcOfStamp } from '../../../base/time.ts';
 import { flag, integer, nullable, object, oneOf, optional, text } from '../../../base/wire/shape.ts';
 import { FILE_GROUPS } from '../../../rows/records/object.ts';
 import { REMOVED_GROUP } from '../../../rows/records/service.ts';
-import { hasEntry, rowIds, latestEntry, type Table } from '../../../rows/records/table.ts';
+import { hasEntry, latestEntry, rowIds, type Table } from '../../../rows/records/table.ts';
 
 /** Each piece fits into one row. */
 export const FILE_PIECE_BYTES = 60 * 1024;

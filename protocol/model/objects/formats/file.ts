@@ -13,7 +13,12 @@ export const fileStorageFormat: StorageFormat = {
   open: (state, _type, { id }) => readFileContent(state, id) ?? undefined,
   misfit: () => null,
   write: (state, { type }, name, value) =>
-    writeFileVersion(state, newStampId(state), { kind: type as FileKind, name, ...fileContentShape(value, '') }, null),
+    writeFileVersion(
+      state,
+      newStampId(state),
+      { kind: type as FileKind, name, ...fileContentShape(value, '') },
+      null,
+    ),
   end: (state, { id }) => removeService(state, id),
 };
 

@@ -22,6 +22,12 @@ export interface StorageFormat {
   /** Returns why other hosts would refuse the rows, or null. */
   misfit(state: State, type: ObjectType, name: string, value: unknown): string | null;
   /** `namesakes`: the objects that have this name now, beginning with the one in force */
-  write(state: State, type: ObjectType, name: string, value: unknown, namesakes: readonly ObjectHeader[]): void;
+  write(
+    state: State,
+    type: ObjectType,
+    name: string,
+    value: unknown,
+    namesakes: readonly ObjectHeader[],
+  ): void;
   end(state: State, held: ObjectHeader): void;
 }

@@ -49,7 +49,7 @@ export const domainRuleType: ObjectType<{ rule: string; except: string[] }> = {
 };
 
 /** The name of the only object of its type. */
-export const CONSOLE_NAME = 'console';
+export const CONSOLE_OBJECT_NAME = 'console';
 
 export const publishedConsoleType: ObjectType<{ domain: string; rule: string }> = {
   type: 'published-console',

@@ -2,7 +2,7 @@
 import { MAX_BYTES_BY_FILE_KIND } from '../../../base/formats/files.ts';
 import { object } from '../../../base/wire/shape.ts';
 import { type ObjectType, SEALED_FOR_OPERATORS } from '../type.ts';
-import { DOMAIN_NAME_RULE, unixMsShape, pemShape } from './shapes.ts';
+import { DOMAIN_NAME_RULE, pemShape, unixMsShape } from './shapes.ts';
 
 const shape = object({ key: pemShape, at: unixMsShape });
 

@@ -20,7 +20,10 @@ export const backupRequestType: ObjectType<{
     isRenewal: optional(flag),
     isForRelease: optional(flag),
   }),
-  names: { ...PLAIN_NAME_RULE, pattern: new RegExp(`^${MESH_BACKUP_NAME}$|${PLAIN_NAME_RULE.pattern.source}`) },
+  names: {
+    ...PLAIN_NAME_RULE,
+    pattern: new RegExp(`^${MESH_BACKUP_NAME}$|${PLAIN_NAME_RULE.pattern.source}`),
+  },
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'nothing',

@@ -5,7 +5,7 @@ import { nullable, object, text } from '../../../base/wire/shape.ts';
 import { hasProxy } from '../../../membership/verdict/proxies.ts';
 import type { ObjectType } from '../type.ts';
 import { acmeOrderType } from './order.ts';
-import { DOMAIN_NAME_RULE, unixMsShape, pemShape, urlShape } from './shapes.ts';
+import { DOMAIN_NAME_RULE, pemShape, unixMsShape, urlShape } from './shapes.ts';
 
 /** `authority`: null for an operator's own certificate; `at`: when it was stored */
 const shape = object({

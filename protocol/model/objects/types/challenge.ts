@@ -6,7 +6,7 @@ import { DOMAIN_NAME_RULE } from './shapes.ts';
 
 const shape = object({ thumbprint: text(100) });
 
-export const acmeChallengeType: ObjectType<ReturnType<typeof shape>> = {
+export const acmeThumbprintType: ObjectType<ReturnType<typeof shape>> = {
   type: 'challenge',
   shape,
   names: DOMAIN_NAME_RULE,

@@ -12,9 +12,9 @@ const shape = object({
   isCertificatesOnly: flag,
   isPrivate: flag,
 });
-export type ZoneSettings = ReturnType<typeof shape>;
+export type PublicZoneSettings = ReturnType<typeof shape>;
 
-export const dnsZoneType: ObjectType<ZoneSettings> = {
+export const publicZoneType: ObjectType<PublicZoneSettings> = {
   type: 'dns-zone',
   shape,
   names: DOMAIN_NAME_RULE,
@@ -25,7 +25,7 @@ export const dnsZoneType: ObjectType<ZoneSettings> = {
   most: 10,
 };
 
-export const zoneCheckType: ObjectType<{ at: number }> = {
+export const zoneCheckRequestType: ObjectType<{ at: number }> = {
   type: 'zone-check',
   shape: object({ at: unixMsShape }),
   names: DOMAIN_NAME_RULE,

@@ -6,16 +6,17 @@ import { type ObjectType, PLAIN_NAME_RULE } from '../type.ts';
 
 export const MAX_DRILL_ERROR_LENGTH = 1_000;
 
-export const drillResultType: ObjectType<{ at: number; figures: DrillMetrics | null; error: string | null }> = {
-  type: 'drill-result',
-  shape: object({
-    at: integer(0, MAX_DATE_MS),
-    figures: nullable(object({ recoveredMs: integer(), dataAgeMs: integer(), checks: integer() })),
-    error: nullable(text(MAX_DRILL_ERROR_LENGTH)),
-  }),
-  names: PLAIN_NAME_RULE,
-  equalNames: 'newer',
-  sealedFor: null,
-  wakes: 'nothing',
-  isInBackups: false,
-};
+export const drillResultType: ObjectType<{ at: number; figures: DrillMetrics | null; error: string | null }> =
+  {
+    type: 'drill-result',
+    shape: object({
+      at: integer(0, MAX_DATE_MS),
+      figures: nullable(object({ recoveredMs: integer(), dataAgeMs: integer(), checks: integer() })),
+      error: nullable(text(MAX_DRILL_ERROR_LENGTH)),
+    }),
+    names: PLAIN_NAME_RULE,
+    equalNames: 'newer',
+    sealedFor: null,
+    wakes: 'nothing',
+    isInBackups: false,
+  };

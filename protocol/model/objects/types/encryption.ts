@@ -8,7 +8,10 @@ export const ENCRYPTION_NAME = 'overlay';
 export const encryptionType: ObjectType<{ isOn: boolean }> = {
   type: 'encryption',
   shape: object({ isOn: flag }),
-  names: { pattern: new RegExp(`^${ENCRYPTION_NAME}$`), advice: `the only valid name is '${ENCRYPTION_NAME}'` },
+  names: {
+    pattern: new RegExp(`^${ENCRYPTION_NAME}$`),
+    advice: `the only valid name is '${ENCRYPTION_NAME}'`,
+  },
   equalNames: 'newer',
   sealedFor: null,
   wakes: 'hosts',

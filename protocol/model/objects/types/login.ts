@@ -1,6 +1,6 @@
 /** The login for a registry, as JSON. Every host may have to pull an image. */
 import { MAX_BYTES_BY_FILE_KIND, REGISTRY_NAME_PATTERN } from '../../../base/formats/files.ts';
-import { SEALED_FOR_ALL_HOSTS, type ObjectType, PLAIN_NAME_RULE } from '../type.ts';
+import { type ObjectType, PLAIN_NAME_RULE, SEALED_FOR_ALL_HOSTS } from '../type.ts';
 import { fileContentShape as shape } from './shapes.ts';
 
 export const registryLoginType: ObjectType<ReturnType<typeof shape>> = {

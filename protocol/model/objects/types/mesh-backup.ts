@@ -2,10 +2,10 @@
 import type { MeshBackupSettings, ResticRepo } from '../../../base/contract/backups.ts';
 import { flag, integer, list, nullable, object, optional, pair, text } from '../../../base/wire/shape.ts';
 import { retentionShape } from '../../services/backups.ts';
-import { type ObjectType, SEALED_FOR_OPERATORS, PLAIN_NAME_RULE } from '../type.ts';
+import { type ObjectType, PLAIN_NAME_RULE, SEALED_FOR_OPERATORS } from '../type.ts';
 
 /** the name of the only object of each of these types */
-export const MESH_OBJECT_NAME = 'mesh';
+export const MESH_BACKUP_OBJECT_NAME = 'mesh';
 
 const COMMON = { names: PLAIN_NAME_RULE, equalNames: 'newer', wakes: 'nothing', isInBackups: false } as const;
 

@@ -7,7 +7,7 @@ import { text } from '../../../base/wire/shape.ts';
 import { MAX_LABEL_LENGTH } from '../../../rows/records/node.ts';
 import type { ObjectType } from '../type.ts';
 
-export const meshSettingType: ObjectType<string> = {
+export const swarmSettingType: ObjectType<string> = {
   type: 'mesh-setting',
   shape: text(MAX_LABEL_LENGTH),
   names: { pattern: /^/, advice: 'every text is one' },

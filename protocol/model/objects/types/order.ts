@@ -4,7 +4,7 @@ import { MAX_BYTES_BY_FILE_KIND } from '../../../base/formats/files.ts';
 import { flag, integer, nullable, object, optional, text } from '../../../base/wire/shape.ts';
 import { hasProxy } from '../../../membership/verdict/proxies.ts';
 import type { ObjectType } from '../type.ts';
-import { DOMAIN_NAME_RULE, unixMsShape, pemShape, urlShape } from './shapes.ts';
+import { DOMAIN_NAME_RULE, pemShape, unixMsShape, urlShape } from './shapes.ts';
 
 /** Characters of a CA's message that fit into an order. */
 export const MAX_ACME_FAULT_LENGTH = 16_000;

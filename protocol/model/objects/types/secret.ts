@@ -11,7 +11,8 @@ import { fileContentShape as shape } from './shapes.ts';
 const mayNeed = (state: State, host: HostId, id: string): boolean =>
   [...state.services.values()].some(
     ({ spec, constraints }) =>
-      fileUses(spec).some((use) => use.id === id) && unconfirmedConstraints(state, host, constraints)?.length === 0,
+      fileUses(spec).some((use) => use.id === id) &&
+      unconfirmedConstraints(state, host, constraints)?.length === 0,
   );
 
 export const secretType: ObjectType<ReturnType<typeof shape>> = {

@@ -3,16 +3,16 @@ import { integer, list, nullable, object, text } from '../../../base/wire/shape.
 import { type ObjectType, PLAIN_NAME_RULE } from '../type.ts';
 import { unixMsShape } from './shapes.ts';
 
-export const MAX_STACK_VOLUMES = 400;
+export const MAX_CREATED_VOLUMES = 400;
 
 /** `volumes`: as specifications name them; `forMs`: the lifetime that each deploy gives the stack */
 const shape = object({
-  volumes: list(text(120), MAX_STACK_VOLUMES),
+  volumes: list(text(120), MAX_CREATED_VOLUMES),
   expiry: nullable(object({ at: unixMsShape, forMs: integer(1) })),
 });
-export type StackVolumes = ReturnType<typeof shape>;
+export type CreatedVolumes = ReturnType<typeof shape>;
 
-export const stackVolumesType: ObjectType<StackVolumes> = {
+export const createdVolumesType: ObjectType<CreatedVolumes> = {
   type: 'stack-volumes',
   shape,
   names: PLAIN_NAME_RULE,

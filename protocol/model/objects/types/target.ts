@@ -1,7 +1,7 @@
 /** A target of alerts. Its address is a password in itself, so only operator hosts can read it. */
 import { ALERT_TARGET_KINDS, type AlertTarget } from '../../../base/contract/notify.ts';
 import { integer, list, object, oneOf, optional, text } from '../../../base/wire/shape.ts';
-import { type ObjectType, SEALED_FOR_OPERATORS, PLAIN_NAME_RULE } from '../type.ts';
+import { type ObjectType, PLAIN_NAME_RULE, SEALED_FOR_OPERATORS } from '../type.ts';
 import { urlShape } from './shapes.ts';
 
 export const alertTargetType: ObjectType<AlertTarget> = {

@@ -1,6 +1,6 @@
 /** A user with its keys and rights, and the mark of a removed one (rule A6). */
 import { RIGHTS } from '../../../base/contract/rights.ts';
-import { SSH_KEY_PATTERN, MAX_SSH_KEYS } from '../../../base/formats/ssh-keys.ts';
+import { MAX_SSH_KEYS, SSH_KEY_PATTERN } from '../../../base/formats/ssh-keys.ts';
 import { list, matching, nullable, object, oneOf, text } from '../../../base/wire/shape.ts';
 import type { ObjectType } from '../type.ts';
 import { unixMsShape } from './shapes.ts';

@@ -1,21 +1,30 @@
 /** Checks a worker against constraints by what operators have confirmed, since its own record can say anything (rule S3). */
 
-import { CONFIRMED_LABEL_PREFIX } from '../../../base/formats/labels.ts';
+import { CONFIRMED_ATTR_PREFIX } from '../../../base/formats/labels.ts';
 import type { HostId } from '../../../base/identity.ts';
 import type { State } from '../../../base/state.ts';
 import { shellQuote } from '../../../base/text/shell-word.ts';
-import { confirmedLabels, confirmedAttributes, NODE_LABELS_PREFIX, entriesUnder } from '../../../membership/verdict/confirmed.ts';
+import {
+  confirmedAttributes,
+  confirmedLabels,
+  entriesUnder,
+  NODE_LABELS_PREFIX,
+} from '../../../membership/verdict/confirmed.ts';
 import { hostArgument, knownHosts } from '../../../membership/verdict/view.ts';
 import { hostAttributes, roleFromLabels } from './describe.ts';
 import { ENGINE_LABEL_PREFIX } from './engine-label.ts';
 import { roleRequiredBy } from './node-role.ts';
-import { attributeOf, type HostAttributes, type Constraint, isMet, parseConstraint } from './parse.ts';
+import { attributeOf, type Constraint, type HostAttributes, isMet, parseConstraint } from './parse.ts';
 
 /** Every host has these attributes. An unconfirmed one does not even meet `!=`, or a worker would only change its name. */
 export const UNIVERSAL_ATTRIBUTES = ['node.hostname', 'node.platform.os', 'node.platform.arch'];
 
 /** Returns the constraints that a worker meets only according to its own record. Null: even by that record, the worker does not meet all constraints. */
-export function unconfirmedConstraints(state: State, host: HostId, constraints: readonly string[]): Constraint[] | null {
+export function unconfirmedConstraints(
+  state: State,
+  host: HostId,
+  constraints: readonly string[],
+): Constraint[] | null {
   if (constraints.length === 0) return [];
   const stated = hostAttributes(state, host);
   const all = constraints.map(parseConstraint);
@@ -30,7 +39,8 @@ export function unconfirmedConstraints(state: State, host: HostId, constraints: 
     engineLabels: entriesUnder(ENGINE_LABEL_PREFIX, confirmed),
     hasRole: (role) => confirmed['node.role'] === role || hasRole(state, host, role),
   };
-  const isUnknown = (subject: string): boolean => UNIVERSAL_ATTRIBUTES.includes(subject) && !confirmed[subject];
+  const isUnknown = (subject: string): boolean =>
+    UNIVERSAL_ATTRIBUTES.includes(subject) && !confirmed[subject];
   // Constraints that shoal derives only say whether the host can run the task, and limit no secret.
   return all.filter((one) => !one.isDerived && (isUnknown(one.subject) || !isMet(one, described)));
 }
@@ -53,7 +63,7 @@ export function confirmAdvice(state: State, host: HostId, missing: readonly Cons
     const { subject } = one;
     const key = subject.startsWith(NODE_LABELS_PREFIX)
       ? subject.slice(NODE_LABELS_PREFIX.length)
-      : CONFIRMED_LABEL_PREFIX + subject;
+      : CONFIRMED_ATTR_PREFIX + subject;
     return `${key}=${selfReportedValue(state, host, one)}`;
   });
   const words = [hostArgument(state, host), ...[...new Set(labels)].map(shellQuote)].join(' ');

@@ -1,5 +1,5 @@
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
-import { BUILT_ID_LABEL, BUILD_SOURCES_LABEL } from '../../../base/formats/labels.ts';
+import { BUILD_SOURCES_LABEL, BUILT_ID_LABEL } from '../../../base/formats/labels.ts';
 import { text } from '../../../base/wire/shape.ts';
 import type { SpecOption } from './option.ts';
 
@@ -22,5 +22,7 @@ export const hasBuiltImage = ({ TaskTemplate }: ServiceSpec): boolean =>
 export function withStoredBuildSources(held: ServiceSpec, given: ServiceSpec): ServiceSpec {
   const sources = held.Labels?.[BUILD_SOURCES_LABEL];
   const isSame = held.TaskTemplate.ContainerSpec.Image === given.TaskTemplate.ContainerSpec.Image;
-  return sources && isSame ? { ...given, Labels: { [BUILD_SOURCES_LABEL]: sources, ...given.Labels } } : given;
+  return sources && isSame
+    ? { ...given, Labels: { [BUILD_SOURCES_LABEL]: sources, ...given.Labels } }
+    : given;
 }

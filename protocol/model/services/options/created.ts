@@ -2,7 +2,7 @@ import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import type { ContainerOptions } from '../../../base/engine.ts';
 import { tryOr } from '../../../base/failures/try-or.ts';
 import { CREATE_OPTIONS_LABEL } from '../../../base/formats/labels.ts';
-import { type Validator, ShapeError } from '../../../base/wire/shape.ts';
+import { ShapeError, type Validator } from '../../../base/wire/shape.ts';
 import { isObject } from '../parts.ts';
 import type { SpecOption } from './option.ts';
 

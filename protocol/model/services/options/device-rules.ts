@@ -3,4 +3,8 @@ import { labelOption } from './created.ts';
 
 const rule = matching(100, /^[acb] (\d+|\*):(\d+|\*) [rwm]{1,3}$/, "a rule such as 'c 1:3 mr'");
 
-export const deviceRulesOption = labelOption('HostConfig.DeviceCgroupRules', list(rule), 'device_cgroup_rules');
+export const deviceRulesOption = labelOption(
+  'HostConfig.DeviceCgroupRules',
+  list(rule),
+  'device_cgroup_rules',
+);

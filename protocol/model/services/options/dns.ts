@@ -1,5 +1,13 @@
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
-import { type Validator, list, matching, object, optional, readIfValid, text } from '../../../base/wire/shape.ts';
+import {
+  list,
+  matching,
+  object,
+  optional,
+  readIfValid,
+  text,
+  type Validator,
+} from '../../../base/wire/shape.ts';
 import type { SpecOption } from './option.ts';
 
 interface DnsConfig {

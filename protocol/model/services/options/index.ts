@@ -8,7 +8,7 @@ import { readIfValid, ShapeError } from '../../../base/wire/shape.ts';
 import { dataFoldersOf } from '../data-folders.ts';
 import { isObject } from '../parts.ts';
 import { foldersCreatedByReader, readOnlyBindsOf } from '../read-folders.ts';
-import { sharedMountRequirement, sharedFoldersOf } from '../shared-folders.ts';
+import { sharedFoldersOf, sharedMountRequirement } from '../shared-folders.ts';
 import { isEmptyOrDefault } from '../unapplied.ts';
 import { annotationsOption } from './annotations.ts';
 import { blkioOptions } from './blkio.ts';

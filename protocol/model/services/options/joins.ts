@@ -1,6 +1,6 @@
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { JOINED_SERVICES_LABEL } from '../../../base/formats/labels.ts';
-import { type Validator, readIfValid, ShapeError, text } from '../../../base/wire/shape.ts';
+import { readIfValid, ShapeError, text, type Validator } from '../../../base/wire/shape.ts';
 import type { SpecOption } from './option.ts';
 
 /** A part of another service's container that containers of this service use as their own. */

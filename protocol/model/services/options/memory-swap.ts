@@ -2,4 +2,6 @@ import { integer } from '../../../base/wire/shape.ts';
 import { labelOption } from './created.ts';
 
 /** Memory and swap together; -1: any amount of swap. */
-export const memorySwapOption = labelOption('HostConfig.MemorySwap', integer(-1), 'memswap_limit', { reach: 'stack' });
+export const memorySwapOption = labelOption('HostConfig.MemorySwap', integer(-1), 'memswap_limit', {
+  reach: 'stack',
+});

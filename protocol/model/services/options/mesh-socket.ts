@@ -33,10 +33,11 @@ export function rawMountsOf(spec: ServiceSpec): SpecMount[] {
   return Array.isArray(given) ? given.filter((mount) => typeof mount === 'object' && mount !== null) : [];
 }
 
-export const isDockerSocket = (mount: SpecMount): boolean => mount.Type === 'bind' && isDockerSocketPath(mount.Source);
+export const isDockerSocket = (mount: SpecMount): boolean =>
+  mount.Type === 'bind' && isDockerSocketPath(mount.Source);
 
 /** Sets or removes the label in a checked specification. */
-export function withMeshSocket(spec: ServiceSpec): ServiceSpec {
+export function withMeshSocketLabel(spec: ServiceSpec): ServiceSpec {
   const container = spec.TaskTemplate.ContainerSpec;
   const { [MESH_SOCKET_LABEL]: held, ...others } = container.Labels ?? {};
   const isWanted = rawMountsOf(spec).some(isDockerSocket) && others[ENGINE_SOCKET_LABEL] !== 'true';

@@ -1,22 +1,22 @@
 import type { ServiceSpec, TaskTemplate } from '../../../base/contract/spec.ts';
 import type { ContainerPlan, HostRequirement, VolumePlan } from '../../../base/engine.ts';
-import { cleanPath, isRemoteDriver, isSystemPath, BIND_PROPAGATIONS } from '../../../base/formats/folder.ts';
+import { BIND_PROPAGATIONS, cleanPath, isRemoteDriver, isSystemPath } from '../../../base/formats/folder.ts';
 import { VOLUME_NAME_PATTERN } from '../../../base/formats/spec.ts';
-import { hasTemplate, fillSlotTemplate } from '../../../base/formats/templates.ts';
+import { fillSlotTemplate, hasTemplate } from '../../../base/formats/templates.ts';
 import {
-  type Validator,
   dictionary,
   flag,
   integer,
   list,
   object,
   oneOf,
-  refine,
   optional,
   plainObject,
   readIfValid,
+  refine,
   ShapeError,
   text,
+  type Validator,
 } from '../../../base/wire/shape.ts';
 import { isVolumeName } from '../../../rows/records/volume.ts';
 import type { SpecOption } from './option.ts';

@@ -1,5 +1,5 @@
 import { PORT_ADDRESSES_LABEL } from '../../../base/formats/labels.ts';
-import { type Validator, ShapeError } from '../../../base/wire/shape.ts';
+import { ShapeError, type Validator } from '../../../base/wire/shape.ts';
 import type { SpecOption } from './option.ts';
 
 /** `127.0.0.1:8080:80/tcp` or `[::1]::80/tcp`. Without a port of the host, the engine chooses one. */

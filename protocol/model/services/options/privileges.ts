@@ -1,5 +1,5 @@
 import { fromBase64url } from '../../../base/wire/base64url.ts';
-import { flag, object, oneOf, refine, optional, text } from '../../../base/wire/shape.ts';
+import { flag, object, oneOf, optional, refine, text } from '../../../base/wire/shape.ts';
 import type { SpecOption } from './option.ts';
 
 interface Privileges {
@@ -43,6 +43,7 @@ export const privilegesOption: SpecOption<Privileges> = {
   toDocker: (value) => ({ HostConfig: { SecurityOpt: securityOptions(value) } }),
   needs: 'security_opt',
   reach: {
-    of: (value) => (securityOptions(value).every((one) => NO_NEW_PRIVILEGES_PATTERN.test(one)) ? 'stack' : 'host'),
+    of: (value) =>
+      securityOptions(value).every((one) => NO_NEW_PRIVILEGES_PATTERN.test(one)) ? 'stack' : 'host',
   },
 };

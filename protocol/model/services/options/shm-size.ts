@@ -1,5 +1,5 @@
 import { SHM_SIZE_LABEL } from '../../../base/formats/labels.ts';
-import { type Validator, ShapeError } from '../../../base/wire/shape.ts';
+import { ShapeError, type Validator } from '../../../base/wire/shape.ts';
 import type { SpecOption } from './option.ts';
 
 const bytes: Validator<string> = (value, path) => {

@@ -1,5 +1,5 @@
 import { ULIMIT_NAMES } from '../../../base/formats/ulimit-names.ts';
-import { type Validator, integer, list, object, oneOf, ShapeError } from '../../../base/wire/shape.ts';
+import { integer, list, object, oneOf, ShapeError, type Validator } from '../../../base/wire/shape.ts';
 import type { SpecOption } from './option.ts';
 
 interface Ulimit {

@@ -1,11 +1,11 @@
 /** A: IPv4 addresses of services, single tasks and hosts. */
 
 import { ipv4Bytes, parseIpv4 } from '../../../base/addresses/subnet.ts';
-import { CLIENT_RELATION, type ClientRelation, type ClientLocation } from '../client.ts';
+import { CLIENT_RELATION, type ClientLocation, type ClientRelation } from '../client.ts';
 import { answeredVips, distanceTo, mapServingTasks } from '../endpoint.ts';
-import { preferLocalSite } from '../vips.ts';
 import { type ServiceNameSubject, subjectTasks } from '../owners.ts';
 import { DNS_DISTANCE, type DnsDistance, type ZoneRecord } from '../record.ts';
+import { preferLocalSite } from '../vips.ts';
 import type { MeshZone } from '../zone.ts';
 import type { ZoneTask } from '../zone-view.ts';
 import type { RecordType } from './record-type.ts';
@@ -20,8 +20,13 @@ export const addressRecords = (address: string | undefined, distance?: DnsDistan
   addressBytes(address).map((bytes) => ({ parts: [bytes], text: bytes.join('.'), distance }));
 
 /** Returns the addresses that outlive containers (rule L3). Undefined: this client gets those of the containers. */
-function lastingRecords(zone: MeshZone, subject: ServiceNameSubject, relation: ClientRelation): ZoneRecord[] | undefined {
-  if (relation !== CLIENT_RELATION.translated || subject.kind !== 'service' || subject.isOfTasks) return undefined;
+function lastingRecords(
+  zone: MeshZone,
+  subject: ServiceNameSubject,
+  relation: ClientRelation,
+): ZoneRecord[] | undefined {
+  if (relation !== CLIENT_RELATION.translated || subject.kind !== 'service' || subject.isOfTasks)
+    return undefined;
   const leads = answeredVips(zone, subject.entry.service);
   if (leads.length === 0) return undefined;
   return leads.flatMap(({ address, slot, tasks }) => {
@@ -38,10 +43,13 @@ function taskRecords(
   relation: ClientRelation,
 ): ZoneRecord[] {
   const recordsOf = (tasks: readonly ZoneTask[]): ZoneRecord[] =>
-    mapServingTasks(zone, subject.entry.service, tasks, from, (at) => addressRecords(at.address, at.distance));
+    mapServingTasks(zone, subject.entry.service, tasks, from, (at) =>
+      addressRecords(at.address, at.distance),
+    );
   const all = subjectTasks(subject, relation);
   const isOfService = subject.kind === 'service' && !subject.isOfTasks;
-  const wantsAll = !isOfService || relation === CLIENT_RELATION.member || subject.entry.service.addresses?.isSharded;
+  const wantsAll =
+    !isOfService || relation === CLIENT_RELATION.member || subject.entry.service.addresses?.isSharded;
   const near = wantsAll ? [] : recordsOf(preferLocalSite([...all]));
   return near.length > 0 ? near : recordsOf(all);
 }

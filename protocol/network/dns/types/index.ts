@@ -11,7 +11,15 @@ import { soaRecordType } from './soa.ts';
 import { srvRecordType } from './srv.ts';
 import { txtRecordType } from './txt.ts';
 
-export const RECORD_TYPES: readonly RecordType[] = [aRecordType, aaaaRecordType, nsRecordType, ptrRecordType, soaRecordType, srvRecordType, txtRecordType];
+export const RECORD_TYPES: readonly RecordType[] = [
+  aRecordType,
+  aaaaRecordType,
+  nsRecordType,
+  ptrRecordType,
+  soaRecordType,
+  srvRecordType,
+  txtRecordType,
+];
 
 const byCode = new Map(RECORD_TYPES.map((type) => [type.code, type]));
 

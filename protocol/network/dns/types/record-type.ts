@@ -1,5 +1,5 @@
 /** The interface of a DNS type. `index.ts` lists all types. */
-import type { ClientRelation, ClientLocation } from '../client.ts';
+import type { ClientLocation, ClientRelation } from '../client.ts';
 import type { NameSubject } from '../owners.ts';
 import type { ZoneRecord } from '../record.ts';
 import type { MeshZone } from '../zone.ts';

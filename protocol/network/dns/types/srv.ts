@@ -1,8 +1,15 @@
 /** SRV (RFC 2782): port and task, for clients that can use any port. */
 import { METRICS_PORT } from '../../../base/contract/names.ts';
-import { type TaskEndpoint, mapServingTasks } from '../endpoint.ts';
+import { mapServingTasks, type TaskEndpoint } from '../endpoint.ts';
 import { encodeName, lowerCase } from '../name.ts';
-import { agentDnsName, isPortNumber, portDnsLabels, type ServiceNameSubject, taskDnsName, subjectTasks } from '../owners.ts';
+import {
+  agentDnsName,
+  isPortNumber,
+  portDnsLabels,
+  type ServiceNameSubject,
+  subjectTasks,
+  taskDnsName,
+} from '../owners.ts';
 import type { DnsDistance, ZoneRecord } from '../record.ts';
 import type { MeshZone } from '../zone.ts';
 import type { ZoneHost, ZoneTask } from '../zone-view.ts';
@@ -53,7 +60,13 @@ function taskRecords(
 }
 
 /** Makes no record if the name is too long for DNS. */
-function record(zone: MeshZone, name: string, port: number, address: string, distance?: DnsDistance): ZoneRecord[] {
+function record(
+  zone: MeshZone,
+  name: string,
+  port: number,
+  address: string,
+  distance?: DnsDistance,
+): ZoneRecord[] {
   const target = encodeName(`${name}.${zone.domain}`);
   if (target === undefined) return [];
   // RFC 2782 forbids compressing the target, so it is written as bytes.

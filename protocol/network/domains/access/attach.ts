@@ -3,14 +3,14 @@
 import type { AccessRuleChange } from '../../../base/contract/access.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import { failure } from '../../../base/failures/errors.ts';
-import { readAccessRule, formatAccessRule } from '../../../base/formats/access.ts';
+import { formatAccessRule, readAccessRule } from '../../../base/formats/access.ts';
 import { ACCESS_LABEL } from '../../../base/formats/labels.ts';
-import { normalizeDomain, domainNameFault } from '../../../base/formats/route.ts';
+import { domainNameFault, normalizeDomain } from '../../../base/formats/route.ts';
 import type { Command } from '../../../base/input.ts';
 import type { State } from '../../../base/state.ts';
 import { didYouMean } from '../../../base/text/nearest.ts';
 import { domainRuleType, type StoredAccessRule } from '../../../model/objects/types/access.ts';
-import { domainRuleFaults, type AccessPolicy, currentAccessPolicy } from './fit.ts';
+import { type AccessPolicy, currentAccessPolicy, domainRuleFaults } from './fit.ts';
 import type { DomainAccessRule } from './names.ts';
 
 type Attaching = Pick<AccessRuleChange, 'name' | 'domains' | 'removeDomains' | 'except'>;

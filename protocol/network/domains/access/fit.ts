@@ -4,11 +4,17 @@ import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { accessRuleOf } from '../../../base/formats/access.ts';
 import type { State } from '../../../base/state.ts';
 import { loadObject } from '../../../model/objects/store.ts';
-import { accessRuleType, type StoredAccessRule, needsSignIn } from '../../../model/objects/types/access.ts';
+import { accessRuleType, needsSignIn, type StoredAccessRule } from '../../../model/objects/types/access.ts';
 import { isOnHostNetwork } from '../../../model/services/options/network-mode.ts';
 import { portsOf } from '../../../model/services/read.ts';
 import { consoleRoute } from '../routes.ts';
-import { accessRulesCovering, domainCovers, type DomainAccessRule, domainAccessRules, routesUnder } from './names.ts';
+import {
+  accessRulesCovering,
+  type DomainAccessRule,
+  domainAccessRules,
+  domainCovers,
+  routesUnder,
+} from './names.ts';
 
 /** The rules as they are, or as a command would leave them. */
 export interface AccessPolicy {
@@ -41,7 +47,11 @@ export function passwordRuleConflict(
   return `the access rules ${asking.join(' and ')} would each ask for a password at ${name}, but browsers send only one: use one of them`;
 }
 
-export function whyRuleUnsuitable(policy: AccessPolicy, accessRule: DomainAccessRule, spec: ServiceSpec): string | null {
+export function whyRuleUnsuitable(
+  policy: AccessPolicy,
+  accessRule: DomainAccessRule,
+  spec: ServiceSpec,
+): string | null {
   const routes = routesUnder(accessRule.domain, spec);
   const rule = policy.ruleOf(accessRule.rule);
   for (const route of routes) {
@@ -51,7 +61,8 @@ export function whyRuleUnsuitable(policy: AccessPolicy, accessRule: DomainAccess
     const inForce = accessRulesCovering(policy.locks, name).find((one) => one.rule === accessRule.rule);
     if (rule?.ask?.service === spec.Name && inForce?.except.length === 0)
       return `it signs visitors in for ${accessRule.rule}, which covers ${name} too, so nobody could sign in: give it another domain, or open its paths with --except`;
-    const fault = passwordRuleConflict(policy, name, accessRuleOf(spec)?.rule) ?? portBypassFault(spec, [route.port]);
+    const fault =
+      passwordRuleConflict(policy, name, accessRuleOf(spec)?.rule) ?? portBypassFault(spec, [route.port]);
     if (fault) return fault;
   }
   return null;

@@ -1,6 +1,6 @@
 /** Lists the services, domains and console that access rules protect, and which proxies have confirmed that (rule E18). */
 
-import type { AccessRuleInfo } from '../../../base/contract/access.ts';
+import type { ProtectedName } from '../../../base/contract/access.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { type AccessRule, accessRuleOf } from '../../../base/formats/access.ts';
 import { DOMAINS_LABEL } from '../../../base/formats/labels.ts';
@@ -16,14 +16,14 @@ import { loadObjects } from '../../../model/objects/store.ts';
 import { accessRuleType, type StoredAccessRule } from '../../../model/objects/types/access.ts';
 import { serviceNamed } from '../../../model/services/find.ts';
 import { versionOfGeneration, withSetup } from '../../../model/services/history.ts';
-import { accessRuleStamp, hasUnprotectedRoutes } from '../../../model/services/private.ts';
-import { hostPortsOf, serviceIdOf, isStopped, type Service } from '../../../model/services/read.ts';
+import { accessRuleStamp, hasOrdinaryRouteLabel } from '../../../model/services/private.ts';
+import { hostPortsOf, isStopped, type Service, serviceIdOf } from '../../../model/services/read.ts';
 import { routedPorts } from '../../../model/services/routes.ts';
 import { type ClaimBody, isReleased } from '../../../rows/records/claim.ts';
 import { entriesOfService } from '../../../rows/records/table.ts';
 import { consoleRoute, domainsOf } from '../routes.ts';
 import { authAdmitsEverybody, authServiceText, testVisitFault } from '../visits.ts';
-import { domainRuleFaults, currentAccessPolicy, portBypassFault } from './fit.ts';
+import { currentAccessPolicy, domainRuleFaults, portBypassFault } from './fit.ts';
 import { type DomainAccessRule, domainAccessRules, routesUnder } from './names.ts';
 
 /** A service, a domain or the console, with its rule. */
@@ -39,7 +39,8 @@ export interface RuleBinding extends AccessRule {
 }
 
 function guardWith(state: State, accessRule: AccessRule, name: string, service?: Service): RuleBinding {
-  const { id = '', value = null } = loadObjects(state, accessRuleType).find((one) => one.name === accessRule.rule) ?? {};
+  const { id = '', value = null } =
+    loadObjects(state, accessRuleType).find((one) => one.name === accessRule.rule) ?? {};
   const about = service ? `${service.id} ${accessRuleStamp(state.table, service.id)}` : name;
   return { ...accessRule, name, service, value, mark: hash32(`${about} ${id}`) };
 }
@@ -110,7 +111,8 @@ function faultOf(state: State, guard: RuleBinding): string | null {
   if (asked && isStopped(asked) && isNeeded)
     return `the access rule ${rule} checks visitors with the service ${asked.name}, which is stopped, so nobody can sign in: run \`shoal start ${asked.name}\``;
   const admits = value?.ask && testVisitFault(state, 'sign-in', authServiceText(value.ask));
-  if (value?.ask && authAdmitsEverybody(state, value.ask)) return `all visitors get status 503, since ${admits}`;
+  if (value?.ask && authAdmitsEverybody(state, value.ask))
+    return `all visitors get status 503, since ${admits}`;
   if (admits) return admits;
   return ofDomain ? (domainRuleFaults(state, currentAccessPolicy(state), ofDomain)[0] ?? null) : null;
 }
@@ -121,13 +123,14 @@ const RULES_LEVEL = 9;
 /** True for a live host that is too old to confirm a rule, and that finds no route to the service or console (rule E17). */
 function servesNothing(state: State, host: HostId, guard: RuleBinding): boolean {
   const { service, ofDomain } = guard;
-  if (ofDomain || releaseLevelOf(state, host) >= RULES_LEVEL || hostState(state, host) !== 'alive') return false;
+  if (ofDomain || releaseLevelOf(state, host) >= RULES_LEVEL || hostState(state, host) !== 'alive')
+    return false;
   if (!service) return true;
   const containerLabels = service.spec.TaskTemplate.ContainerSpec.Labels ?? {};
-  return !hasUnprotectedRoutes(state.table, service.id) && !(DOMAINS_LABEL in containerLabels);
+  return !hasOrdinaryRouteLabel(state.table, service.id) && !(DOMAINS_LABEL in containerLabels);
 }
 
-export function accessRuleInfo(state: State, guard: RuleBinding): AccessRuleInfo {
+export function accessRuleInfo(state: State, guard: RuleBinding): ProtectedName {
   const { name, rule, except, only, service, mark, ofDomain } = guard;
   const open = servicesBehind(state, guard).flatMap((one) => hostsWithBypass(state, guard, one));
   // Without a domain no proxy runs that could confirm anything.

@@ -10,8 +10,8 @@ import {
   PUBLIC_ACCESS,
   readProxyOptions,
 } from '../../../base/formats/access.ts';
-import { ADDED_PROXY_OPTIONS_LABEL } from '../../../base/formats/labels.ts';
-import { isWildcard, type DomainRoute } from '../../../base/formats/route.ts';
+import { ADDED_OPTIONS_LABEL } from '../../../base/formats/labels.ts';
+import { type DomainRoute, isWildcard } from '../../../base/formats/route.ts';
 import type { State } from '../../../base/state.ts';
 import { loadObjects } from '../../../model/objects/store.ts';
 import { domainRuleType } from '../../../model/objects/types/access.ts';
@@ -56,7 +56,8 @@ export const hasDomainRule = (state: State, name: string, rule?: string): boolea
     (accessRule) => rule === undefined || accessRule.rule === rule,
   );
 
-export const nonRedirectRoutes = (spec: ServiceSpec) => routesOf(spec).filter(({ redirect }) => redirect === null);
+export const nonRedirectRoutes = (spec: ServiceSpec) =>
+  routesOf(spec).filter(({ redirect }) => redirect === null);
 
 export const routesUnder = (domain: string, spec: ServiceSpec) =>
   nonRedirectRoutes(spec).filter(({ name }) => domainsOverlap(domain, name));
@@ -68,7 +69,11 @@ export const hasAccessRule = (state: State, spec: ServiceSpec): boolean =>
   accessRuleText(spec) !== undefined || domainAccessRulesOf(state, spec).length > 0;
 
 /** Lists the routes that are open without saying so, on a name where one of `all` has a rule. A rule with `only` counts for its paths. */
-export function implicitlyOpenRoutes(state: State, spec: ServiceSpec, all: readonly ServiceSpec[]): DomainRoute[] {
+export function implicitlyOpenRoutes(
+  state: State,
+  spec: ServiceSpec,
+  all: readonly ServiceSpec[],
+): DomainRoute[] {
   const own = nonRedirectRoutes(spec);
   if (own.length === 0 || accessRuleText(spec) !== undefined || accessLabelOf(spec) !== undefined) return [];
   const isCovered = ({ name, path }: DomainRoute): boolean =>
@@ -81,6 +86,6 @@ export function implicitlyOpenRoutes(state: State, spec: ServiceSpec, all: reado
 
 /** Lists the routes of `shoal domain add --access public`. They are marked by an option, which proxies of all releases ignore. */
 export const explicitlyPublicRoutes = ({ Labels }: ServiceSpec): string[] =>
-  readProxyOptions(Labels?.[ADDED_PROXY_OPTIONS_LABEL]).flatMap(({ option, route }) =>
+  readProxyOptions(Labels?.[ADDED_OPTIONS_LABEL]).flatMap(({ option, route }) =>
     option === PUBLIC_ACCESS && route ? route : [],
   );

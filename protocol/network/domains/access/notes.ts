@@ -17,11 +17,11 @@ import { didYouMean } from '../../../base/text/nearest.ts';
 import { knownUsers } from '../../../model/objects/users.ts';
 import { portsOf } from '../../../model/services/read.ts';
 import {
-  domainCovers,
   domainAccessRules,
   domainAccessRulesOf,
-  hasDomainRule,
+  domainCovers,
   hasAccessRule,
+  hasDomainRule,
   routesUnder,
 } from './names.ts';
 
@@ -31,7 +31,8 @@ export function stillProtectedNotes(state: State, spec: ServiceSpec, written: st
   if ('why' in own) return [];
   return domainAccessRulesOf(state, spec)
     .filter(
-      ({ except }) => own.rule === PUBLIC_ACCESS || own.only || own.except.some((path) => !except.includes(path)),
+      ({ except }) =>
+        own.rule === PUBLIC_ACCESS || own.only || own.except.some((path) => !except.includes(path)),
     )
     .map(
       ({ domain, rule }) =>
@@ -40,7 +41,7 @@ export function stillProtectedNotes(state: State, spec: ServiceSpec, written: st
 }
 
 /** `others` are the services that the deploy leaves as they are. */
-export function openPortNotes(state: State, deployed: ServiceSpec[], others: ServiceSpec[]): string[] {
+export function accessBypassNotes(state: State, deployed: ServiceSpec[], others: ServiceSpec[]): string[] {
   const stack = deployed[0]?.Labels?.[STACK_LABEL];
   const members = [...deployed, ...others.filter(({ Labels }) => stack && Labels?.[STACK_LABEL] === stack)];
   const ports = members.flatMap((spec) =>
@@ -53,7 +54,7 @@ export function openPortNotes(state: State, deployed: ServiceSpec[], others: Ser
 }
 
 /** Lists the open routes under the domains of users with `--access`. For a user created by 0.4, the rule is not attached to those domains. */
-export function openRoutesOfUserDomains(state: State, spec: ServiceSpec) {
+export function openDeployerRoutes(state: State, spec: ServiceSpec) {
   if (accessRuleText(spec) !== undefined || accessLabelOf(spec) !== undefined) return [];
   const meant = knownUsers(state).flatMap(({ name: user, access: rule, domains }) =>
     rule === null ? [] : domains.map((domain) => ({ user, rule, domain })),
@@ -63,8 +64,8 @@ export function openRoutesOfUserDomains(state: State, spec: ServiceSpec) {
     .filter(({ route }) => !hasDomainRule(state, route.name));
 }
 
-export const openUserRouteNotes = (state: State, spec: ServiceSpec): string[] =>
-  openRoutesOfUserDomains(state, spec).map(
+export const openDeployerRouteNotes = (state: State, spec: ServiceSpec): string[] =>
+  openDeployerRoutes(state, spec).map(
     ({ user, rule, route }) =>
       `anyone can visit ${routeKey(route)}, since the access rule ${rule} only covers the new names that ${user} deploys: an admin can protect it with \`shoal access set ${rule} --domain '${route.name}'\``,
   );
@@ -79,7 +80,10 @@ export const replacedRuleNotes = (state: State, { name, domains = [] }: AccessRu
     );
 
 /** Names the routes that lose their last rule. Call this before the change. */
-export function nowPublicNotes(state: State, { domains = [], removeDomains = [] }: AccessRuleChange): string[] {
+export function nowPublicNotes(
+  state: State,
+  { domains = [], removeDomains = [] }: AccessRuleChange,
+): string[] {
   const removed = removeDomains.map(normalizeDomain);
   const all = [...domainAccessRules(state).map(({ domain }) => domain), ...domains.map(normalizeDomain)];
   const kept = all.filter((domain) => !removed.includes(domain));

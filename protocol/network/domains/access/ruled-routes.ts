@@ -17,7 +17,7 @@ export interface RouteWithRule extends DomainRoute {
 }
 
 /** The order of the services does not matter, even if a partition has given one route to two of them. */
-export const routesWithRules = (specs: readonly ServiceSpec[]): RouteWithRule[] =>
+export const routesAndRules = (specs: readonly ServiceSpec[]): RouteWithRule[] =>
   specs
     .toSorted((a, b) => (a.Name < b.Name ? -1 : 1))
     .flatMap((spec) =>
@@ -42,7 +42,7 @@ export function isPathPublic(
 
 /** Finds private paths that an open service of the same stack still serves under another of its names. That service may have the same pages. A path that it routes explicitly is open on purpose. */
 export function bypassablePaths(state: State, specs: readonly ServiceSpec[]) {
-  const all = routesWithRules(specs);
+  const all = routesAndRules(specs);
   return all.flatMap((closed) => {
     const { path, lock, stack } = closed;
     if (!lock || path === '' || stack === null || !protectsPath(lock, `${path}/*`)) return [];
@@ -52,7 +52,9 @@ export function bypassablePaths(state: State, specs: readonly ServiceSpec[]) {
     const isBypass = ({ name }: DomainRoute): boolean => {
       const route = routeFor(all, name, path);
       return (
-        route?.spec === around.spec && route.path.length < path.length && isPathPublic(state, route, name, path)
+        route?.spec === around.spec &&
+        route.path.length < path.length &&
+        isPathPublic(state, route, name, path)
       );
     };
     return nonRedirectRoutes(around.spec)

@@ -1,6 +1,6 @@
 /** Changes access rules and publishes the console. Each function returns the command, or why it is refused. */
 
-import type { AccessInfo, AccessRuleChange } from '../../../base/contract/access.ts';
+import type { AccessRuleChange, AccessRuleList } from '../../../base/contract/access.ts';
 import type { Failure } from '../../../base/contract/errors.ts';
 import type { ServiceSpec } from '../../../base/contract/spec.ts';
 import { failure } from '../../../base/failures/errors.ts';
@@ -13,23 +13,23 @@ import { sameValue } from '../../../base/wire/same.ts';
 import { loadObjects } from '../../../model/objects/store.ts';
 import {
   accessRuleType,
-  CONSOLE_NAME,
+  CONSOLE_OBJECT_NAME,
+  needsSignIn,
   publishedConsoleType,
   type StoredAccessRule,
-  needsSignIn,
 } from '../../../model/objects/types/access.ts';
 import { routesOf } from '../../../model/services/routes.ts';
 import { proxyPortsFault } from '../ports.ts';
 import { domainsOf } from '../routes.ts';
 import { authServiceText } from '../visits.ts';
 import { attachRuleCommands } from './attach.ts';
-import { passwordRuleConflict, currentAccessPolicy } from './fit.ts';
+import { currentAccessPolicy, passwordRuleConflict } from './fit.ts';
 import { accessRuleInfo, allRuleBindings } from './guards.ts';
 
 const refused = (why: string): Failure => failure('BAD_REQUEST', why);
 const NO_RULE: StoredAccessRule = { allow: [], users: [], ask: null, headers: [] };
 
-export const listAccess = (state: State): AccessInfo => ({
+export const listAccess = (state: State): AccessRuleList => ({
   rules: loadObjects(state, accessRuleType)
     .sort((a, b) => (a.name < b.name ? -1 : 1))
     .map(({ name, value }) => {
@@ -64,7 +64,8 @@ export function findAccessRule(state: State, name: string): StoredAccessRule | s
 export function accessRuleFault(rule: StoredAccessRule, spec: ServiceSpec): string | null {
   if (rule.ask?.service === spec.Name && !accessRuleOf(spec)?.only)
     return 'its access rule checks visitors with this same service (--ask), so nobody could sign in: remove the rule from this service';
-  const plain = needsSignIn(rule) && routesOf(spec).find(({ isPlain, redirect }) => isPlain && redirect === null);
+  const plain =
+    needsSignIn(rule) && routesOf(spec).find(({ isPlain, redirect }) => isPlain && redirect === null);
   return plain
     ? `passwords and cookies for http://${plain.name} would be sent unencrypted: use HTTPS, or a rule with only --allow`
     : null;
@@ -100,7 +101,9 @@ export function setAccessRuleCommands(
   user?: StoredAccessRule['users'][number],
 ): { value: StoredAccessRule; commands: Command[] } | Failure {
   const { name, removeUsers = [] } = change;
-  const held = loadObjects(state, accessRuleType).some((one) => one.name === name) ? findAccessRule(state, name) : NO_RULE;
+  const held = loadObjects(state, accessRuleType).some((one) => one.name === name)
+    ? findAccessRule(state, name)
+    : NO_RULE;
   if (typeof held === 'string') return refused(held);
   const names = held.users.map((one) => one.name);
   const stranger = removeUsers.find((one) => !names.includes(one));
@@ -137,7 +140,10 @@ export function setAccessRuleCommands(
   const ofDomains = attachRuleCommands(state, change, value);
   if (!Array.isArray(ofDomains)) return ofDomains;
   if (isOnlyDetached) return { value, commands: ofDomains };
-  return { value, commands: [{ command: 'putObject', type: accessRuleType.type, name, value }, ...ofDomains] };
+  return {
+    value,
+    commands: [{ command: 'putObject', type: accessRuleType.type, name, value }, ...ofDomains],
+  };
 }
 
 export function removeRuleCommand(state: State, name: string): Command | Failure {
@@ -153,7 +159,10 @@ export function removeRuleCommand(state: State, name: string): Command | Failure
   return refused(`${guard.name} has the access rule ${name}: ${advice}`);
 }
 
-export function publishConsoleCommand(state: State, value: { domain: string; rule: string }): Command | Failure {
+export function publishConsoleCommand(
+  state: State,
+  value: { domain: string; rule: string },
+): Command | Failure {
   const rule = findAccessRule(state, value.rule);
   if (typeof rule === 'string') return refused(rule);
   if (!needsSignIn(rule))
@@ -167,5 +176,5 @@ export function publishConsoleCommand(state: State, value: { domain: string; rul
     return refused(
       `${value.domain} belongs to service ${route.service.name}: the console needs a name of its own`,
     );
-  return { command: 'putObject', type: publishedConsoleType.type, name: CONSOLE_NAME, value };
+  return { command: 'putObject', type: publishedConsoleType.type, name: CONSOLE_OBJECT_NAME, value };
 }

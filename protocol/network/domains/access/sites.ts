@@ -5,7 +5,7 @@ import { type AccessRule, accessRuleOf, isInRuleScope } from '../../../base/form
 import type { DomainRoute } from '../../../base/formats/route.ts';
 import type { State } from '../../../base/state.ts';
 import { proxyOptionsOf, routesOf } from '../../../model/services/routes.ts';
-import type { ProxySite, SiteRoute } from '../proxy.ts';
+import type { ProxyRoute, ProxySite } from '../proxy.ts';
 import { wildcardOver } from '../zones/records.ts';
 import { accessRulesCovering, domainAccessRules } from './names.ts';
 
@@ -46,7 +46,7 @@ export function serviceRuleAt(spec: ServiceSpec, { port }: DomainRoute): AccessR
 }
 
 /** Returns the route's own rule, with the paths of `only` also taken as relative to the route's path. That holds even without `strip-path`, which a deployer or a rollback can drop. */
-export function ownRuleOf({ path, lock }: Pick<SiteRoute, 'path' | 'lock'>): AccessRule | undefined {
+export function ownRuleOf({ path, lock }: Pick<ProxyRoute, 'path' | 'lock'>): AccessRule | undefined {
   if (!lock?.only || path === '') return lock;
   return { ...lock, only: lock.only.flatMap((one) => [one, path + one]) };
 }
@@ -55,7 +55,7 @@ export function ownRuleOf({ path, lock }: Pick<SiteRoute, 'path' | 'lock'>): Acc
 export type AppliedAccessRule = AccessRule & { also?: AccessRule };
 
 /** Lists each rule of a route once, since the check of a password removes it from the request. */
-export function accessRulesOfRoute(route: SiteRoute): AppliedAccessRule[] {
+export function accessRulesOfRoute(route: ProxyRoute): AppliedAccessRule[] {
   const lock = ownRuleOf(route);
   const ofName = route.domainLocks ?? [];
   if (!lock) return ofName;

@@ -2,7 +2,7 @@
 import type { HostId } from '../../../base/identity.ts';
 import type { State } from '../../../base/state.ts';
 import type { Millis } from '../../../base/time.ts';
-import { type DnsFitness, dnsFitnessByAddress, DNS_REMOVE_AFTER_MS, publicAddressesOf } from './hosts.ts';
+import { DNS_REMOVE_AFTER_MS, type DnsFitness, dnsFitnessByAddress, publicAddressesOf } from './hosts.ts';
 import type { PublicAddressMemory } from './zone.ts';
 
 const HOUR_MS = 3_600_000;
@@ -42,7 +42,12 @@ function answering(state: State, reached: readonly ReachedAddress[], isSix: bool
   return (byOthers.length > 0 && !isAlone ? byOthers : all).map(({ address }) => address);
 }
 
-function judge(state: State, evidence: AddressEvidence, address: string, fitness: DnsFitness | undefined): AddressVerdict {
+function judge(
+  state: State,
+  evidence: AddressEvidence,
+  address: string,
+  fitness: DnsFitness | undefined,
+): AddressVerdict {
   const { remembered, reached, inDns, silentSince } = evidence;
   const heard = answering(state, reached, address.includes(':'));
   const answers = heard?.includes(address) ?? false;
@@ -52,7 +57,12 @@ function judge(state: State, evidence: AddressEvidence, address: string, fitness
   const before = remembered.find((one) => one.address === address);
   const isBelieved = heard === null && (isSilent || before?.isBelieved === true);
   const memory = { address, outSince: 0, lostAt: 0, addAt: 0, removal: null, ...before, answers, isBelieved };
-  const verdict = (is: AddressVerdict['is'], isOpen = false): AddressVerdict => ({ memory, is, fitness, isOpen });
+  const verdict = (is: AddressVerdict['is'], isOpen = false): AddressVerdict => ({
+    memory,
+    is,
+    fitness,
+    isOpen,
+  });
   if (fitness === undefined || fitness === 'drained' || fitness === 'renewing') return verdict('remove');
   if (!answers && fitness === 'lost') return verdict('remove');
   if (!answers && !isSilent && !isBelieved) return verdict('keep', true);

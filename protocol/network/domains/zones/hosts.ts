@@ -1,7 +1,7 @@
 /** The public addresses of hosts, and whether each host is to get visitors (rules E13, E16). */
 
 import { PUBLIC_ADDRESS_LABEL } from '../../../base/formats/labels.ts';
-import { readPublicAddresses, isPublicIpv4 } from '../../../base/formats/public-address.ts';
+import { isPublicIpv4, readPublicAddresses } from '../../../base/formats/public-address.ts';
 import type { HostId } from '../../../base/identity.ts';
 import type { State } from '../../../base/state.ts';
 import type { Millis } from '../../../base/time.ts';
@@ -10,7 +10,7 @@ import { hasProxy } from '../../../membership/verdict/proxies.ts';
 import { isShuttingDown } from '../../../membership/verdict/shutdown.ts';
 import { hostBody, hostState, isDrained, liveHosts, presentHosts } from '../../../membership/verdict/view.ts';
 import { isWorker } from '../../../rows/records/member.ts';
-import { isProxyImageSet, domainSettings } from '../documents.ts';
+import { domainSettings, isProxyImageStored } from '../documents.ts';
 import { MAX_ZONE_ADDRESSES, type PublicZoneMemory } from './zone.ts';
 
 /** A host must be alive this long before it is added, and failed or silent this long before it is removed. */
@@ -34,7 +34,7 @@ export const proxyHosts = (state: State): HostId[] =>
 
 /** Returns the live hosts whose proxies have another image than the mesh. The first one replaces its proxy now. */
 export function outdatedProxyHosts(state: State): HostId[] {
-  if (!isProxyImageSet(state)) return [];
+  if (!isProxyImageStored(state)) return [];
   const { image } = domainSettings(state);
   return liveHosts(state).filter(
     (host) => (hostBody(state, host)?.proxyImage ?? image) !== image && hasProxy(state, host),
@@ -44,7 +44,11 @@ export function outdatedProxyHosts(state: State): HostId[] {
 export const inStateMs = ({ now, self, membership }: State, host: HostId): Millis =>
   now - (host === self ? membership.startedAt : (membership.peers.get(host)?.stateSince ?? now));
 
-export function hostDnsFitness(state: State, host: HostId, renewing = outdatedProxyHosts(state)[0]): DnsFitness {
+export function hostDnsFitness(
+  state: State,
+  host: HostId,
+  renewing = outdatedProxyHosts(state)[0],
+): DnsFitness {
   const seen = hostState(state, host);
   if (isDrained(state, host) || isShuttingDown(state, host)) return 'drained';
   if (seen === 'failed' && inStateMs(state, host) >= DNS_REMOVE_AFTER_MS) return 'lost';
@@ -68,7 +72,11 @@ export function dnsFitnessByAddress(state: State): Map<string, DnsFitness> {
 }
 
 /** Returns for how long resolvers may still name the host. Null: the zone itself still does. */
-export function dnsCacheLeftMs(state: State, { ttl, addresses }: PublicZoneMemory, host: HostId): Millis | null {
+export function dnsCacheLeftMs(
+  state: State,
+  { ttl, addresses }: PublicZoneMemory,
+  host: HostId,
+): Millis | null {
   const own = addresses.filter(({ address }) => publicAddressesOf(state, host).includes(address));
   if (own.some(({ outSince }) => outSince === null)) return null;
   const leftMs = Math.max(0, ...own.map(({ outSince }) => (outSince ?? 0) + ttl * 1000 - state.wall));

@@ -3,13 +3,25 @@
 import { isWildcard } from '../../../base/formats/route.ts';
 import type { State } from '../../../base/state.ts';
 import { hostState, presentHosts } from '../../../membership/verdict/view.ts';
-import { mayResolveTo } from '../access/console.ts';
+import { mayPublishAddress } from '../access/console.ts';
 import { domainSettings } from '../documents.ts';
 import { consoleRoute } from '../routes.ts';
-import { type AddressEvidence, judgePublicAddresses, type AddressVerdict } from './addresses.ts';
+import { type AddressEvidence, type AddressVerdict, judgePublicAddresses } from './addresses.ts';
 import { isNestedSubdomain } from './deep-names.ts';
-import { addressRecord, type DnsChange, type FoundRecords, hasOwnershipMark, ownershipRecord } from './records.ts';
-import { MAX_ZONE_NAMES, type PublicNameMemory, domainsInZone, type PublicZone, type PublicZoneMemory } from './zone.ts';
+import {
+  addressRecord,
+  type DnsChange,
+  type FoundRecords,
+  hasOwnershipMark,
+  ownershipRecord,
+} from './records.ts';
+import {
+  domainsInZone,
+  MAX_ZONE_NAMES,
+  type PublicNameMemory,
+  type PublicZone,
+  type PublicZoneMemory,
+} from './zone.ts';
 
 const UNUSED_MS = 3_600_000;
 
@@ -32,7 +44,11 @@ export function publicNamesToRead(state: State, zone: PublicZone, memory: Public
   return [...new Set([...own, ...used])].slice(0, MAX_ZONE_NAMES);
 }
 
-function stateOf(mesh: string, all: ReadonlyMap<string, FoundRecords>, name: string): PublicNameMemory['state'] {
+function stateOf(
+  mesh: string,
+  all: ReadonlyMap<string, FoundRecords>,
+  name: string,
+): PublicNameMemory['state'] {
   const found = all.get(name)!;
   if (found.records.some(({ type }) => type !== 'A' && type !== 'AAAA')) return 'foreign';
   if (found.marks.length > 0 && !found.isOfWildcard) return hasOwnershipMark(found, mesh) ? 'own' : 'foreign';
@@ -40,21 +56,32 @@ function stateOf(mesh: string, all: ReadonlyMap<string, FoundRecords>, name: str
   // A wildcard that is about to get its records will answer the name.
   if (found.records.length === 0 && !found.isOfWildcard)
     return above.some(([, one]) => one.records.length + one.marks.length === 0) ? 'wildcard' : 'empty';
-  const isOfOwn = above.some(([, one]) => hasOwnershipMark(one, mesh) && `${valuesOf(one)}` === `${valuesOf(found)}`);
+  const isOfOwn = above.some(
+    ([, one]) => hasOwnershipMark(one, mesh) && `${valuesOf(one)}` === `${valuesOf(found)}`,
+  );
   if (!found.isOfWildcard || !isOfOwn) return 'foreign';
   return isWildcard(name) ? 'empty' : 'wildcard';
 }
 
-export function isCloudflareProxied(state: State, name: string, { records, isOfWildcard }: FoundRecords): boolean {
+export function isCloudflareProxied(
+  state: State,
+  name: string,
+  { records, isOfWildcard }: FoundRecords,
+): boolean {
   const wasProxied = records.some(({ isProxied }) => isProxied);
   if (isNestedSubdomain(state, name)) return wasProxied && !isOfWildcard;
   return wasProxied || domainSettings(state).trustedProxies.includes('cloudflare');
 }
 
-function changeOf(state: State, entry: PublicNameMemory, found: FoundRecords, all: readonly AddressVerdict[]): DnsChange {
+function changeOf(
+  state: State,
+  entry: PublicNameMemory,
+  found: FoundRecords,
+  all: readonly AddressVerdict[],
+): DnsChange {
   const { name, unusedSince } = entry;
   const verdicts = all.map((one) =>
-    mayResolveTo(state, name, one.memory.address) ? one : { ...one, is: 'remove' },
+    mayPublishAddress(state, name, one.memory.address) ? one : { ...one, is: 'remove' },
   );
   const verdictOn = (value: string) => verdicts.find(({ memory }) => memory.address === value)?.is;
   const records = entry.state === 'own' ? found.records : [];

@@ -69,7 +69,11 @@ export const hasOwnershipMark = ({ marks }: FoundRecords, mesh: string): boolean
   marks.length > 0 && marks.every(({ value }) => value === MARK + mesh);
 
 /** Answers as a name server with these records would. */
-export function resolveFromRecords(zone: string, all: readonly DnsRecord[], { name, type }: PublicDnsQuery): DnsRecord[] {
+export function resolveFromRecords(
+  zone: string,
+  all: readonly DnsRecord[],
+  { name, type }: PublicDnsQuery,
+): DnsRecord[] {
   const cut = all.filter((one) => one.type === 'NS' && one.name !== zone && isWithinDomain(name, one.name));
   if (cut.length > 0) return cut;
   let closest = name;

@@ -3,9 +3,9 @@
 import type { State } from '../../../base/state.ts';
 import { flag, integer, list, nullable, object, oneOf, text } from '../../../base/wire/shape.ts';
 import { loadObjects as listObjects } from '../../../model/objects/store.ts';
-import { dnsZoneType, type ZoneSettings } from '../../../model/objects/types/dns-zone.ts';
+import { type PublicZoneSettings, publicZoneType } from '../../../model/objects/types/dns-zone.ts';
 import { unixMsShape } from '../../../model/objects/types/shapes.ts';
-import { type DutyMemorySpec, readDuty, type DutySubject } from '../../../rows/records/duty.ts';
+import { type DutyMemorySpec, type DutySubject, readDuty } from '../../../rows/records/duty.ts';
 import { domainsOf } from '../routes.ts';
 import { isWithinDomain } from './records.ts';
 
@@ -17,10 +17,10 @@ export const MAX_ZONE_ADDRESSES = 64;
 export interface PublicZone extends DutySubject {
   objectId: string;
   /** null: this host has no key */
-  settings: ZoneSettings | null;
+  settings: PublicZoneSettings | null;
 }
 
-export type UnsealedZone = ZoneSettings & { name: string };
+export type UnsealedZone = PublicZoneSettings & { name: string };
 
 /** `others`: the records that shoal has not written */
 const name = object({
@@ -69,7 +69,7 @@ export const PUBLIC_DNS_DUTY: DutyMemorySpec<PublicZoneMemory> = {
 };
 
 export const publicZones = (state: State): PublicZone[] =>
-  listObjects(state, dnsZoneType)
+  listObjects(state, publicZoneType)
     .map(({ name, id, value }) => ({ name, id: '', objectId: id, settings: value }))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 
@@ -88,10 +88,13 @@ export function domainsInZone(state: State, zone: PublicZone): string[] {
   const inner = publicZones(state).filter(({ name }) => name.endsWith(`.${zone.name}`));
   return domainsOf(state)
     .map(({ name }) => name)
-    .filter((name) => isWithinDomain(name, zone.name) && !inner.some((one) => isWithinDomain(name, one.name)));
+    .filter(
+      (name) => isWithinDomain(name, zone.name) && !inner.some((one) => isWithinDomain(name, one.name)),
+    );
 }
 
-export const zoneDutyStatus = (state: State, zone: PublicZone) => readDuty(state.table, PUBLIC_DNS_DUTY, zone);
+export const zoneDutyStatus = (state: State, zone: PublicZone) =>
+  readDuty(state.table, PUBLIC_DNS_DUTY, zone);
 
 /** Returns null for a zone whose records shoal does not keep. A worker knows that only from the memory. */
 export function publicZoneMemory(state: State, zone: PublicZone): PublicZoneMemory | null {

@@ -1,6 +1,6 @@
 import { dueTaskIn } from '../../../auction/slots/slots.ts';
 import type { State } from '../../../base/state.ts';
-import { hostState, isEverybodyHeard, liveHosts, directPeers } from '../../../membership/verdict/view.ts';
+import { directPeers, hostState, isEverybodyHeard, liveHosts } from '../../../membership/verdict/view.ts';
 import { ownOpenRun } from '../../../model/schedules/runs.ts';
 import { scheduleNow } from '../../../model/schedules/ticks.ts';
 import { type StartGate, waitAtGate } from './gate.ts';

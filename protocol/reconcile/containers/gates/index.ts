@@ -3,10 +3,10 @@
 import type { State } from '../../../base/state.ts';
 import { dataHomeGate } from './data.ts';
 import { scheduleGate } from './due.ts';
+import { duplicateServiceGate } from './duplicate-service.ts';
 import { configsAndSecretsGate } from './files.ts';
 import { formerRunGate } from './former-run.ts';
-import type { StartGate, PendingStart, GateVerdict } from './gate.ts';
-import { volumeHandoverGate } from './volume-handover.ts';
+import type { GateVerdict, PendingStart, StartGate } from './gate.ts';
 import { joinedContainersGate } from './joined.ts';
 import { stopBlockersGate } from './make-way.ts';
 import { networkGate } from './network.ts';
@@ -15,8 +15,8 @@ import { shutdownGate } from './shutdown.ts';
 import { failoverGate } from './standby.ts';
 import { stopFirstGate } from './stop-first.ts';
 import { stillStoppingGate } from './stopping.ts';
-import { duplicateServiceGate } from './duplicate-service.ts';
 import { unknownVolumeGate } from './unheard-data.ts';
+import { volumeHandoverGate } from './volume-handover.ts';
 
 /** The last two gates have old containers stopped, so every other gate stands before them. */
 const GATES: StartGate[] = [

@@ -18,7 +18,7 @@ import type { Millis } from '../../../base/time.ts';
 import type { Service } from '../../../model/services/read.ts';
 import { specOfTask } from '../../../model/services/releases.ts';
 import { writtenVolumesOf } from '../../../model/volumes/of-slot.ts';
-import { isHealthy, NO_CONTAINER, CLAIM_PHASE } from '../../../rows/records/claim.ts';
+import { CLAIM_PHASE, isHealthy, NO_CONTAINER_FIELDS } from '../../../rows/records/claim.ts';
 import { entriesOfService } from '../../../rows/records/table.ts';
 import { handleTaskEnd } from '../failed.ts';
 import { stopGraceOf } from '../plan.ts';
@@ -104,7 +104,8 @@ function stopBlocking(
   }
   // The old container stops before the new one starts, so remove it from the claim: DNS must not answer with
   // it.
-  if (entry && work.replaces !== undefined) updateClaim(state, entry, { run: CLAIM_PHASE.started, ...NO_CONTAINER });
+  if (entry && work.replaces !== undefined)
+    updateClaim(state, entry, { run: CLAIM_PHASE.started, ...NO_CONTAINER_FIELDS });
   work.replaces = undefined;
   for (const older of held) {
     const claim = ownClaim(state, older);

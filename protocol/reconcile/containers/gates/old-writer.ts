@@ -6,7 +6,7 @@ import type { State } from '../../../base/state.ts';
 import { liveHosts } from '../../../membership/verdict/view.ts';
 import { isGlobal, type Service } from '../../../model/services/read.ts';
 import { latestHomeRow } from '../../../model/volumes/home-row.ts';
-import { volumeUsers, slotVolumes, writtenVolumesOf } from '../../../model/volumes/of-slot.ts';
+import { slotVolumes, volumeUsers, writtenVolumesOf } from '../../../model/volumes/of-slot.ts';
 import { type ClaimBody, isClaimActive } from '../../../rows/records/claim.ts';
 import { entriesOfService } from '../../../rows/records/table.ts';
 import { type StartGate, waitAtGate } from './gate.ts';

@@ -4,7 +4,7 @@ import type { State } from '../../../base/state.ts';
 import { shorten } from '../../../base/text/shorten.ts';
 import { hostArgument, liveHosts } from '../../../membership/verdict/view.ts';
 import { latestHomeRow } from '../../../model/volumes/home-row.ts';
-import { volumeUsers, slotVolumes } from '../../../model/volumes/of-slot.ts';
+import { slotVolumes, volumeUsers } from '../../../model/volumes/of-slot.ts';
 import { formerPrimary, mustInstallStandby } from '../../../model/volumes/volume-failover.ts';
 import { type StartGate, waitAtGate } from './gate.ts';
 

@@ -3,7 +3,7 @@
  * on another host, which stops it once the new claim says that the image is pulled and all is ready.
  */
 
-import { runsOlderVersion, taskRequest, ownCandidateNow } from '../../../auction/candidates/candidates.ts';
+import { ownCandidateNow, runsOlderVersion, taskRequest } from '../../../auction/candidates/candidates.ts';
 import type { ClaimEntry } from '../../../auction/claims/order.ts';
 import { claimStatus } from '../../../auction/claims/status.ts';
 import { updateClaim } from '../../../auction/claims/write.ts';
@@ -14,7 +14,7 @@ import type { State } from '../../../base/state.ts';
 import { lacksAgentOrEngine } from '../../../membership/verdict/endpoints.ts';
 import { hasWon } from '../../../rows/records/claim.ts';
 import { entriesOf } from '../../../rows/records/table.ts';
-import type { StartGate, PendingStart } from './gate.ts';
+import type { PendingStart, StartGate } from './gate.ts';
 
 /** `make-way.ts` handles old containers that write volumes, since a rollback may restart them. */
 export const stopFirstGate: StartGate = (state, start) => {

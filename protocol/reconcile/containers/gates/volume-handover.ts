@@ -1,6 +1,6 @@
 import { CLAIM_LABEL } from '../../../base/formats/labels.ts';
 import { claimId, slotService } from '../../../base/slot.ts';
-import { whyBlockedByWriter, volumeWriterFromLabels } from '../../../model/volumes/writers.ts';
+import { volumeWriterFromLabels, whyBlockedByWriter } from '../../../model/volumes/writers.ts';
 import { containerPlan } from '../plan.ts';
 import type { StartGate } from './gate.ts';
 

@@ -46,7 +46,9 @@ it('a nearly full host keeps its tasks but takes no new ones, and all hosts know
   expect(counts(mesh)).toEqual([4, 1, 4]);
   expect(idsOf(mesh)).toEqual(expect.arrayContaining(before));
   const state = stateOf(hostOf(mesh, 3));
-  const reasons = placementInfo(state, [...state.services.values()][0]!, '9').flatMap(({ refused }) => refused);
+  const reasons = placementInfo(state, [...state.services.values()][0]!, '9').flatMap(
+    ({ refused }) => refused,
+  );
   expect(reasons).toContainEqual({ host: second!.name, filter: 'disk', reason: 'disk is 97 % full' });
   expect(listHosts(state).map(({ load }) => load?.disk?.isFull)).toEqual([undefined, true, undefined]);
   expect(answerFreshness(state).warnings).toEqual([

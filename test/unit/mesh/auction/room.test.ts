@@ -40,7 +40,9 @@ it('a host that has lost a claim takes it up again before it bids for other slot
   let most = 0;
   for (let ms = 0; ms < 30_000; ms += 50) {
     runFor(mesh, 50);
-    const taken = claimsOfHost(stateOf(victim), victim.id).filter(({ body }) => body.run >= CLAIM_PHASE.started);
+    const taken = claimsOfHost(stateOf(victim), victim.id).filter(
+      ({ body }) => body.run >= CLAIM_PHASE.started,
+    );
     most = Math.max(most, taken.length);
   }
   expect(most).toBe(1);

@@ -8,7 +8,7 @@ import {
   SCHEDULE_LABEL,
   TIMEZONE_LABEL,
 } from '../../../../protocol/base/formats/labels.ts';
-import { addRunNote } from '../../../../protocol/control/notes/next-run.ts';
+import { addNextRunNote } from '../../../../protocol/control/notes/next-run.ts';
 import { serviceInfo } from '../../../../protocol/views/queries/services.ts';
 import { hang } from '../../../../sim/engine/engine.ts';
 import { boot, cutPower, freeze, type Host, killAgent, startAgent } from '../../../../sim/machine/host.ts';
@@ -338,7 +338,7 @@ test("a deploy names the next run in the job's time zone", () => {
   spec.TaskTemplate.ContainerSpec.Labels![TIMEZONE_LABEL] = 'Europe/Berlin';
   const { result } = commandOk(mesh, hostOf(mesh, 1), { command: 'deploy', stack: null, services: [spec] });
   const [deployed] = (result?.ok ? result.data : []) as DeployResult[];
-  addRunNote(stateOf(hostOf(mesh, 1)), deployed!);
+  addNextRunNote(stateOf(hostOf(mesh, 1)), deployed!);
   expect(deployed?.notes).toEqual(['report: next run at 2026-03-01 02:30 Europe/Berlin']);
 });
 
@@ -351,7 +351,7 @@ test.each([
   spec.TaskTemplate.Placement = { Constraints };
   const { result } = commandOk(mesh, hostOf(mesh, 1), { command: 'deploy', stack: null, services: [spec] });
   const [deployed] = (result?.ok ? result.data : []) as DeployResult[];
-  addRunNote(stateOf(hostOf(mesh, 1)), deployed!);
+  addNextRunNote(stateOf(hostOf(mesh, 1)), deployed!);
   expect(deployed?.findings?.at(-1)?.kind).toBe(infos > 0 ? 'next-run' : 'no-run');
   expect(deployed?.infoNotes ?? []).toHaveLength(infos);
 });

@@ -17,7 +17,10 @@ const order = (mesh: Mesh): void =>
 function takeSlot(mesh: Mesh): number {
   const from = mesh.world.now;
   order(mesh);
-  while (mesh.world.now - from < 2_000 && !ownClaims(mesh).some(({ body }) => body.run >= CLAIM_PHASE.started))
+  while (
+    mesh.world.now - from < 2_000 &&
+    !ownClaims(mesh).some(({ body }) => body.run >= CLAIM_PHASE.started)
+  )
     runFor(mesh, 1);
   return mesh.world.now - from;
 }

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { encode } from '../../../../protocol/base/wire/codec.ts';
 import { hostState } from '../../../../protocol/membership/verdict/view.ts';
-import { type ClaimBody, CLAIM_PHASE } from '../../../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE, type ClaimBody } from '../../../../protocol/rows/records/claim.ts';
 import type { RowEntry } from '../../../../protocol/rows/records/kind.ts';
 import { signRow } from '../../../../protocol/rows/records/sign.ts';
 import { entriesOf, entryOf, rowIds } from '../../../../protocol/rows/records/table.ts';

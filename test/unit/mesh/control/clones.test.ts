@@ -54,7 +54,8 @@ function shop(services: ServiceSpec[]) {
     runFor(mesh, 500);
     return answer.result?.ok === false ? told(answer.result) : undefined;
   };
-  const plan = (choice: CloneOptions = { from: 'live' }, as = 'try') => planClone(state(), 'shop', as, choice);
+  const plan = (choice: CloneOptions = { from: 'live' }, as = 'try') =>
+    planClone(state(), 'shop', as, choice);
   const files = [{ kind: 'secret' as const, name: 'pass', bytes: new Uint8Array(1), isFolder: false }];
   give({ command: 'deploy', stack: 'shop', services, files });
   runFor(mesh, 10_000);

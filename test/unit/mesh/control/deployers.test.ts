@@ -4,7 +4,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { accessRuleText } from '../../../../protocol/base/formats/access.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
-import { reservedNames } from '../../../../protocol/network/dns/reserved-names.ts';
+import { namesMaskedFromDocker } from '../../../../protocol/network/dns/reserved-names.ts';
 import { heal, runFor, split } from '../../../../sim/mesh/mesh.ts';
 import { hostOf } from '../scenario.ts';
 import { bind, CI, content, deploying, PRIVILEGED, secret, spec, usersMesh, volume } from '../users.ts';
@@ -334,7 +334,7 @@ it('an external volume stays read-only, and a colon in a name reaches no other c
     labelled(Labels, { Hostname: 'a:b', Mounts: [volume('shop_outer', { ReadOnly: true })] });
   expect(tell(deploying('shop', [web({ 'shoal.external': 'shop_outer' })]))).toBe('');
   expect(tried(deploying('shop', [web({})]))).toContain('the volume shop_outer');
-  expect(reservedNames(state(), { stack: 'bank' })).toEqual(['new']);
+  expect(namesMaskedFromDocker(state(), { stack: 'bank' })).toEqual(['new']);
 });
 
 describe.each([true, false])('across a partition, with the admin first: %s', (isAdminFirst) => {

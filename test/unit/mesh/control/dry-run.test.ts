@@ -3,9 +3,9 @@ import type { DeployPlan } from '../../../../protocol/base/contract/api.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { encode } from '../../../../protocol/base/wire/codec.ts';
 import {
-  type UnmetByHost,
   dryRunDeploy,
   requirementsToCheck,
+  type UnmetByHost,
 } from '../../../../protocol/control/commands/dry-run.ts';
 import { hostName } from '../../../../protocol/membership/verdict/view.ts';
 import type { Host } from '../../../../sim/machine/host.ts';

@@ -1,7 +1,10 @@
 /** A deploy refuses or tells when files or options of the compose file would not reach its tasks. */
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import { type ComparedLocalFile, checkLocalFiles } from '../../../../protocol/control/commands/deploy/local-files.ts';
+import {
+  type ComparedLocalFile,
+  checkLocalFiles,
+} from '../../../../protocol/control/commands/deploy/local-files.ts';
 import { droppedOptionNotes } from '../../../../protocol/control/notes/dropped-options.ts';
 import { hostBody, hostName } from '../../../../protocol/membership/verdict/view.ts';
 import { deploy, type Mesh, stateOf } from '../../../../sim/mesh/mesh.ts';

@@ -62,7 +62,11 @@ const DEPLOY: Command = {
   command: 'deploy',
   stack: null,
   services: [
-    { ...serviceSpec('db', 1), Labels: { [ENCRYPTED_NETWORKS_LABEL]: 'back' }, Networks: [{ Target: 'back' }] },
+    {
+      ...serviceSpec('db', 1),
+      Labels: { [ENCRYPTED_NETWORKS_LABEL]: 'back' },
+      Networks: [{ Target: 'back' }],
+    },
   ],
 };
 
@@ -81,7 +85,9 @@ it('a pair whose port is blocked is named, and takes no encrypted network', () =
   expect(refusal(mesh, turn(true))).toBeNull();
   runFor(mesh, 25_000);
   expect(info(mesh).traffic).toBe('mixed');
-  expect(describeMixedEncryption(info(mesh))).toBe('h1 <-> h2 is not encrypted yet: allow UDP 7949 between these hosts');
+  expect(describeMixedEncryption(info(mesh))).toBe(
+    'h1 <-> h2 is not encrypted yet: allow UDP 7949 between these hosts',
+  );
   expect(problems(mesh).sort()).toEqual(['unencrypted h1', 'unencrypted h2']);
   for (const what of [NETWORK, DEPLOY]) expect(refusal(mesh, what)).toContain('h1 <-> h2');
   install(mesh, 'works', 'works');
@@ -107,7 +113,9 @@ it('a failed host counts as not encrypted until it returns, and a new one withou
   runFor(mesh, 30_000);
   expect([info(mesh).traffic, problems(mesh)]).toEqual(['mixed', ['cut-off h4']]);
   expect(listHosts(first(mesh)).at(-1)?.encryption).toEqual({ wireGuard: null, traffic: 'cut-off' });
-  expect(answerFreshness(first(mesh)).warnings).toEqual([expect.stringMatching(/cut off .* h4 has no WireGuard/)]);
+  expect(answerFreshness(first(mesh)).warnings).toEqual([
+    expect.stringMatching(/cut off .* h4 has no WireGuard/),
+  ]);
 });
 
 it('a host that gives up its overlay network is cut off, and holds up no `off`', () => {
@@ -116,7 +124,9 @@ it('a host that gives up its overlay network is cut off, and holds up no `off`',
   runUntilTrue(mesh, 10_000, () => info(mesh).traffic === 'encrypted');
   Object.assign(hostOf(mesh, 2).config, { network: null });
   install(mesh, 'works', 'works');
-  expect(describeMixedEncryption(info(mesh))).toMatch(/^the containers of h2 are cut off, since h2 has no overlay network/);
+  expect(describeMixedEncryption(info(mesh))).toMatch(
+    /^the containers of h2 are cut off, since h2 has no overlay network/,
+  );
   expect(refusal(mesh, turn(false))).toBeNull();
   runUntilTrue(mesh, 10_000, () => info(mesh).traffic === 'plain');
   expect(refusal(mesh, turn(true))).toMatch(/^h2 has no overlay network/);

@@ -9,10 +9,10 @@ import {
 } from '../../../../protocol/base/formats/labels.ts';
 import { dryRunDeploy } from '../../../../protocol/control/commands/dry-run.ts';
 import { loadObject } from '../../../../protocol/model/objects/store.ts';
-import { stackVolumesType } from '../../../../protocol/model/objects/types/stack-volumes.ts';
+import { createdVolumesType } from '../../../../protocol/model/objects/types/stack-volumes.ts';
 import { storedSharing } from '../../../../protocol/model/volumes/of-slot.ts';
 import { areFromDifferentFiles } from '../../../../protocol/model/volumes/sharers.ts';
-import { predecessorIdsOf } from '../../../../protocol/model/volumes/writers.ts';
+import { formerWriterIdsOf } from '../../../../protocol/model/volumes/writers.ts';
 import { stackHistory } from '../../../../protocol/views/queries/stacks.ts';
 import { tagsToResolve } from '../../../../protocol/views/queries/tags.ts';
 import { running } from '../../../../sim/engine/engine.ts';
@@ -83,10 +83,10 @@ describe('a partial deploy', () => {
     const { done, held, state } = shop();
     const id = (name: string): string => held(name)!.id;
     expect(done(part([spec('shop_dump', DATA)]))).toBe('');
-    expect(predecessorIdsOf(state(), id('shop_dump'))).toEqual([]);
+    expect(formerWriterIdsOf(state(), id('shop_dump'))).toEqual([]);
     expect(areFromDifferentFiles(state(), id('shop_dump'), id('shop_db'))).toBe(false);
     expect(done(part([spec('shop_store', DATA)], { alsoInFile: ['shop_dump'] }))).toBe('');
-    expect(predecessorIdsOf(state(), id('shop_store'))).toEqual([id('shop_db')]);
+    expect(formerWriterIdsOf(state(), id('shop_store'))).toEqual([id('shop_db')]);
   });
 
   it('renews the named services, and all without names', () => {
@@ -206,7 +206,7 @@ describe('a partial deploy', () => {
   it("keeps the stack's expiry, with the volumes of the other services", () => {
     const { done, state } = shop(undefined, { expiresMs: 3_600_000 });
     expect(done(part([mailer(2)]))).toBe('');
-    const record = loadObject(state(), stackVolumesType, 'shop');
+    const record = loadObject(state(), createdVolumesType, 'shop');
     expect(record).toMatchObject({ volumes: ['shop_data'], expiry: { forMs: 3_600_000 } });
   });
 

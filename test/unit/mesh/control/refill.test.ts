@@ -1,7 +1,10 @@
 /** A restore from a scheduled backup fills only volumes without data, on hosts where their tasks can run (rule G7). */
 import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import { type RestoreFindings, planVolumeRestore } from '../../../../protocol/control/commands/volumes/refill.ts';
+import {
+  planVolumeRestore,
+  type RestoreFindings,
+} from '../../../../protocol/control/commands/volumes/refill.ts';
 import { bestStandby } from '../../../../protocol/model/volumes/standbys.ts';
 import { listVolumes } from '../../../../protocol/views/queries/volumes.ts';
 import { cutPower } from '../../../../sim/machine/host.ts';

@@ -3,8 +3,8 @@ import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { DEPENDS_ON_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import {
-  planReplacement,
   type ComposeReplacePlan,
+  planReplacement,
 } from '../../../../protocol/control/commands/deploy/replace-compose.ts';
 import {
   type ComposeContainer,

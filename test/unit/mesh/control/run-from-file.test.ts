@@ -11,7 +11,7 @@ import { readFileContent } from '../../../../protocol/model/objects/files/conten
 import { allFileVersions } from '../../../../protocol/model/objects/files/versions.ts';
 import { loadObject } from '../../../../protocol/model/objects/store.ts';
 import { stackDeploysType } from '../../../../protocol/model/objects/types/stack-deploys.ts';
-import { stackVolumesType } from '../../../../protocol/model/objects/types/stack-volumes.ts';
+import { createdVolumesType } from '../../../../protocol/model/objects/types/stack-volumes.ts';
 import { volumeHome } from '../../../../protocol/model/volumes/home.ts';
 import { tagsToResolve } from '../../../../protocol/views/queries/tags.ts';
 import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
@@ -62,9 +62,9 @@ it("a deployer's first deploy gets the volume that its command has created", () 
 it('the volume of a command expires with its stack, whose expiry stays', () => {
   const { tell, state } = usersMesh(1);
   tell(deploying('shop', [spec('shop_db')], { expiresMs: 86_400_000 }));
-  const { expiry } = loadObject(state(), stackVolumesType, 'shop')!;
+  const { expiry } = loadObject(state(), createdVolumesType, 'shop')!;
   expect(tell(running(spec('shop_web', DATA)))).toBe('');
-  expect(loadObject(state(), stackVolumesType, 'shop')).toEqual({ volumes: ['shop_data'], expiry });
+  expect(loadObject(state(), createdVolumesType, 'shop')).toEqual({ volumes: ['shop_data'], expiry });
 });
 
 it('a deployer is refused what a deploy would refuse it, whether the service runs or not', () => {
@@ -140,7 +140,8 @@ it('the command has the digest that a deploy would give its service', () => {
   const digest = `sha256:${'a'.repeat(64)}`;
   const web = spec('shop_web', {}, { Labels: { 'shoal.pull-policy': 'missing' } });
   expect(tell(deploying('shop', [web], { tags: { 'web:1': { digest } } }))).toBe('');
-  const lookups = (one: ServiceSpec, more = {}) => tagsToResolve(state(), { ...running(one), ...more }).length;
+  const lookups = (one: ServiceSpec, more = {}) =>
+    tagsToResolve(state(), { ...running(one), ...more }).length;
   expect([lookups(web), lookups(spec('shop_web'), { pull: 'missing' })]).toEqual([0, 0]);
   expect([lookups(spec('shop_web')), lookups(web, { pull: 'always' })]).toEqual([1, 1]);
   expect(tell(running(web))).toBe('');

@@ -138,7 +138,8 @@ describe('backups on a schedule', () => {
       );
       runFor(mesh, 10_000);
     };
-    const standbyHosts = () => [backupParts(state(), plan())].flat().map((part) => Object(part).standby?.host);
+    const standbyHosts = () =>
+      [backupParts(state(), plan())].flat().map((part) => Object(part).standby?.host);
     deploy(s3);
     until(() => standbyHosts().every(Boolean));
     for (const [settings, every] of [[{}], [{ ...s3, before: 'sync' }], [s3, '1h']] as const) {

@@ -2,11 +2,11 @@
 
 import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import type { StackRollback } from '../../../../protocol/base/contract/stacks.ts';
+import type { StackRollbackPlan } from '../../../../protocol/base/contract/stacks.ts';
 import { HTTP_CHECK_LABEL, SCHEDULE_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import { overallStatus } from '../../../../protocol/views/overview/status.ts';
-import { stackConfig, stackHistory } from '../../../../protocol/views/queries/stacks.ts';
+import { stackComposeFile, stackHistory } from '../../../../protocol/views/queries/stacks.ts';
 import { cutPower } from '../../../../sim/machine/host.ts';
 import {
   alive,
@@ -42,7 +42,7 @@ const stop = (mesh: Mesh, thenMs = 0) =>
 const start = (mesh: Mesh, thenMs = 0, name = 'shop') =>
   give(mesh, { command: 'start', names: [name] }, thenMs);
 const rollBack = (mesh: Mesh, thenMs = 60_000) =>
-  give<StackRollback>(mesh, { command: 'rollbackStack', stack: 'shop' }, thenMs);
+  give<StackRollbackPlan>(mesh, { command: 'rollbackStack', stack: 'shop' }, thenMs);
 const NAMES = ['web', 'app', 'db', 'migrate'];
 const images = (mesh: Mesh) => NAMES.flatMap((name) => imagesOf(mesh, name));
 
@@ -297,14 +297,14 @@ it('a stack has its changing deploys and its file, until it is removed', () => {
   expect(stackHistory(seen(), 'shop').map(({ services }) => services.length)).toEqual([1, 2]);
   store('file');
   stop(mesh, 3_000);
-  expect(stackConfig(seen(), 'shop')).toMatchObject({ text: 'file', changed: [] });
+  expect(stackComposeFile(seen(), 'shop')).toMatchObject({ text: 'file', changed: [] });
   give(mesh, { command: 'scale', service: 'app', replicas: 2 }, 3_000);
   give(mesh, { command: 'removeServices', services: ['db'] }, 3_000);
-  expect(stackConfig(seen(), 'shop').changed).toEqual(['app', 'db']);
-  expect([store('x'.repeat(70_000)).notes.length, stackConfig(seen(), 'shop').text]).toEqual([1, null]);
+  expect(stackComposeFile(seen(), 'shop').changed).toEqual(['app', 'db']);
+  expect([store('x'.repeat(70_000)).notes.length, stackComposeFile(seen(), 'shop').text]).toEqual([1, null]);
   store('file');
   give(mesh, { command: 'removeStack', stack: 'shop' }, 3_000);
-  expect([stackHistory(seen(), 'shop'), stackConfig(seen(), 'shop').text]).toEqual([[], null]);
+  expect([stackHistory(seen(), 'shop'), stackComposeFile(seen(), 'shop').text]).toEqual([[], null]);
 });
 
 describe('the file of a stack after a rollback', () => {
@@ -312,7 +312,7 @@ describe('the file of a stack after a rollback', () => {
     give(mesh, { command: 'deploy', stack: 'shop', services });
     give(mesh, { command: 'storeStackFile', stack: 'shop', text }, 60_000);
   }
-  const fileOf = (mesh: Mesh) => stackConfig(stateOf(hostOf(mesh, 2)), 'shop');
+  const fileOf = (mesh: Mesh) => stackComposeFile(stateOf(hostOf(mesh, 2)), 'shop');
 
   it('is the previous one, also after several tries and a second rollback', () => {
     const mesh = releaseMesh();

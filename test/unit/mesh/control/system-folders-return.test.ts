@@ -35,7 +35,12 @@ it.each([0, 1, 2])('a restore brings the data to the host that the constraint na
   const { mesh, state } = foldersMesh(3, {}, PROJECT);
   const ids = mesh.hosts.map(({ id }) => id);
   const findings = { filled: {}, heard: ids, able: { [DATA]: ids } };
-  const plan = planVolumeRestore(state(), [databaseOn(ALL[at]!)], [{ name: DATA, hostName: 'old' }], findings);
+  const plan = planVolumeRestore(
+    state(),
+    [databaseOn(ALL[at]!)],
+    [{ name: DATA, hostName: 'old' }],
+    findings,
+  );
   expect(plan).toEqual([{ action: 'fill', host: ids[at] }]);
 });
 

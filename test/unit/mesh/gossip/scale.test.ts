@@ -4,7 +4,11 @@ import { type Nomination, nominate, nominateAmong } from '../../../../protocol/a
 import type { HostId } from '../../../../protocol/base/identity.ts';
 import { createRandom, hash32, randomBelow } from '../../../../protocol/base/random.ts';
 import { slotOf } from '../../../../protocol/base/slot.ts';
-import { createRings, possibleSubjects, ringObservers } from '../../../../protocol/membership/verdict/rings.ts';
+import {
+  createRings,
+  possibleSubjects,
+  ringObservers,
+} from '../../../../protocol/membership/verdict/rings.ts';
 import { stateOf } from '../../../../sim/mesh/mesh.ts';
 import type { Fleet } from '../../../bench/scale/fleet.ts';
 import { createLight } from '../../../bench/scale/light.ts';

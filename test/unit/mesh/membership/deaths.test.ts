@@ -204,7 +204,9 @@ describe('a lost host', () => {
     const mesh = readyMesh(9);
     const [judging] = mesh.hosts;
     const accused = unwatchedBy(judging!, mesh);
-    const accuser = mesh.hosts.find(({ id }) => currentObservers(stateOf(judging!), accused.id).includes(id))!;
+    const accuser = mesh.hosts.find(({ id }) =>
+      currentObservers(stateOf(judging!), accused.id).includes(id),
+    )!;
     const state = stateOf(judging!);
     accuse(mesh, accuser, accused, state);
     const peer = {

@@ -2,16 +2,20 @@
 import { expect, it } from 'vitest';
 import { signAdmission } from '../../../../protocol/control/invites/admission.ts';
 import { whyNotAdmitted } from '../../../../protocol/control/invites/judge.ts';
-import { listInvites, overusedInviteWarnings, inviteUsedUpMessage } from '../../../../protocol/control/invites/list.ts';
+import {
+  inviteUsedUpMessage,
+  listInvites,
+  overusedInviteWarnings,
+} from '../../../../protocol/control/invites/list.ts';
 import { inviteFromCertificate, inviteUsesIn } from '../../../../protocol/control/invites/uses.ts';
 import { restsOnRevoked } from '../../../../protocol/membership/verdict/revoked.ts';
 import { hostState } from '../../../../protocol/membership/verdict/view.ts';
 import { loadObjects } from '../../../../protocol/model/objects/store.ts';
 import { inviteListType, removedInviteType } from '../../../../protocol/model/objects/types/invite.ts';
 import {
-  type MeshCertificate,
   decodeChain,
   encodeChain,
+  type MeshCertificate,
   signCertificate,
 } from '../../../../protocol/rows/trust/certificate.ts';
 import { createCrypto, hostIdOf } from '../../../../sim/machine/crypto.ts';
@@ -81,7 +85,9 @@ it('one use admits one host, at every member and for good; an invite without a l
   const [once, open] = [inviteBy(one, 'once', { uses: 1 }), inviteBy(one, 'open')];
   record(mesh, one, once);
   expect(refusal(two, hostBy(once, 'x'))).toBeNull();
-  expect(refusal(two, hostBy(once, 'x'), { admitted: inviteUsesIn(hostBy(once, 'y'), hash) })).toMatch(/used up/);
+  expect(refusal(two, hostBy(once, 'x'), { admitted: inviteUsesIn(hostBy(once, 'y'), hash) })).toMatch(
+    /used up/,
+  );
   const [third, fourth] = [joinBy(mesh, once), joinBy(mesh, open)];
   for (const host of [third, fourth]) hears(mesh, two, host);
   expect(refusal(two, hostBy(once, 'x'))).toMatch(/^its invite was for 1 host, and is used up/);
@@ -120,8 +126,12 @@ it('both sides of a cut admit a host: both stay and are named, unless one gives 
   hears(mesh, two, fourth);
   expect(overusedInviteWarnings(stateOf(one))).toEqual([]);
   heal(mesh);
-  runUntilTrue(mesh, 60_000, () => mesh.hosts.every((host) => overusedInviteWarnings(stateOf(host)).length > 0));
-  expect(overusedInviteWarnings(stateOf(two))[0]).toContain(`the invite ${id} was for 1 host, but has admitted h3, h4`);
+  runUntilTrue(mesh, 60_000, () =>
+    mesh.hosts.every((host) => overusedInviteWarnings(stateOf(host)).length > 0),
+  );
+  expect(overusedInviteWarnings(stateOf(two))[0]).toContain(
+    `the invite ${id} was for 1 host, but has admitted h3, h4`,
+  );
   for (const host of [third, fourth]) expect(refusal(one, chainOn(host))).toBeNull();
   const surplus = [third, fourth].filter((host) => inviteUsedUpMessage(stateOf(host)) !== null);
   expect(surplus).toHaveLength(1);

@@ -1,9 +1,17 @@
 /** A mesh mixes a release only with the one before it (rule K6). */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { oneOffSpec } from '../../../../agent/features/run/spec.ts';
-import { type SshAccountContext, askAdmittedUsers, admittedUsersCall } from '../../../../agent/features/users/hosts.ts';
+import {
+  admittedUsersCall,
+  askAdmittedUsers,
+  type SshAccountContext,
+} from '../../../../agent/features/users/hosts.ts';
 import { OWN_VERSION } from '../../../../cli/base/process/own-version.ts';
-import { oldestCompatibleRelease, PREVIOUS_RELEASE, CURRENT_RELEASE } from '../../../../protocol/base/formats/releases.ts';
+import {
+  CURRENT_RELEASE,
+  oldestCompatibleRelease,
+  PREVIOUS_RELEASE,
+} from '../../../../protocol/base/formats/releases.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import type { State } from '../../../../protocol/base/state.ts';
 import { copyState } from '../../../../protocol/control/commands/copy-state.ts';
@@ -11,8 +19,8 @@ import { executeCommand } from '../../../../protocol/control/commands/execute.ts
 import { hostOfDuty } from '../../../../protocol/control/duties/host.ts';
 import { alertsDuty } from '../../../../protocol/control/duties/types/alerts.ts';
 import {
-  RELEASE_LEVEL,
   meshLevel,
+  RELEASE_LEVEL,
   refuseUntilUpgraded,
   SINCE_0_8,
   tooOldHostWarnings,

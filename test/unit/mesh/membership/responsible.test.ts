@@ -13,9 +13,9 @@ import {
   isDrained,
   knownHosts,
   liveHosts,
+  membershipView,
   noteHostChanged,
   peerOf,
-  membershipView,
 } from '../../../../protocol/membership/verdict/view.ts';
 import { maintainerOf } from '../../../../protocol/model/objects/readers.ts';
 import { acmeHostFor } from '../../../../protocol/network/domains/orders.ts';
@@ -45,7 +45,8 @@ function arrange(state: State, standings: Standing[]): void {
     else state.membership.engineGone.set(host, 0);
     noteHostChanged(state, host);
   }
-  for (const { host, drained } of hosts) membershipView(state).availabilities.set(host, drained ? 'drain' : 'active');
+  for (const { host, drained } of hosts)
+    membershipView(state).availabilities.set(host, drained ? 'drain' : 'active');
 }
 
 function choicesOfRelease(state: State, key: string): object {

@@ -176,7 +176,11 @@ it('timeouts at a host are one problem, and other faults stay', () => {
   const result = visits.map(([name, address, code]) => ({
     name,
     fault: 'no answer',
-    timeouts: visitTimeouts({ name, hasCertificate: false }, [{ address, http: code, https: code }], new Set()),
+    timeouts: visitTimeouts(
+      { name, hasCertificate: false },
+      [{ address, http: code, https: code }],
+      new Set(),
+    ),
   }));
   mesh.world.outside.acts['visit'] = () => ({ ok: true, result });
   const Labels = { 'shoal.host': visits.map(([name]) => `http://${name}`).join(',') };

@@ -6,8 +6,8 @@ import { addressIn, parseRange } from '../../../../protocol/base/addresses/range
 import { SITE_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { removedHostsToDial } from '../../../../protocol/gossip/removed.ts';
 import { neighboursOf } from '../../../../protocol/membership/verdict/observers.ts';
-import { hostAddressOf, hostState } from '../../../../protocol/membership/verdict/view.ts';
 import { dialAddressOf, reachabilityOf } from '../../../../protocol/membership/verdict/reachability.ts';
+import { hostAddressOf, hostState } from '../../../../protocol/membership/verdict/view.ts';
 import { overlayFaultCheck } from '../../../../protocol/views/problems/overlay-fault.ts';
 import { ingressTests } from '../../../../protocol/views/queries/entry.ts';
 import { cutPower, type Host, killAgent, startAgent } from '../../../../sim/machine/host.ts';

@@ -6,7 +6,7 @@ import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { MAX_BYTES_BY_FILE_KIND, MAX_STACK_FILE_BYTES } from '../../../../protocol/base/formats/files.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
 import { hostState } from '../../../../protocol/membership/verdict/view.ts';
-import { type StoredFileContent, readFileContent } from '../../../../protocol/model/objects/files/content.ts';
+import { readFileContent, type StoredFileContent } from '../../../../protocol/model/objects/files/content.ts';
 import { allFileVersions } from '../../../../protocol/model/objects/files/versions.ts';
 import { hasObjectKey, removedKeyHolders } from '../../../../protocol/model/objects/keys.ts';
 import { createCrypto } from '../../../../sim/machine/crypto.ts';
@@ -46,7 +46,11 @@ const withFiles = (name: string, replicas: number, secrets: string[], configs: s
       },
     },
   });
-const deploy = (spec: ServiceSpec, files: StoredFileContent[] = [], stack: string | null = null): Command => ({
+const deploy = (
+  spec: ServiceSpec,
+  files: StoredFileContent[] = [],
+  stack: string | null = null,
+): Command => ({
   ...{ command: 'deploy', stack, services: [spec], files },
 });
 
@@ -267,7 +271,10 @@ describe('new content', () => {
 describe('a command is refused, and stores nothing,', () => {
   it.each(['config', 'secret'] as const)('for a %s above its limit, but not at the limit', (kind) => {
     const mesh = readyMesh(1);
-    const content = (bytes: number): StoredFileContent => ({ ...file(kind, 'big', ''), bytes: new Uint8Array(bytes) });
+    const content = (bytes: number): StoredFileContent => ({
+      ...file(kind, 'big', ''),
+      bytes: new Uint8Array(bytes),
+    });
     const most = MAX_BYTES_BY_FILE_KIND[kind];
     expect(refusal(mesh, { command: 'setFile', file: content(most + 1), stack: null })).toMatch(
       `${kind} big has ${most + 1} bytes, but the limit is ${most}`,

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { defaultConfig } from '../../../../protocol/base/config.ts';
 import { MAX_REPLICAS } from '../../../../protocol/base/formats/spec.ts';
 import { slotOf } from '../../../../protocol/base/slot.ts';
-import { hlcFromWall, formatStamp } from '../../../../protocol/base/time.ts';
+import { formatStamp, hlcFromWall } from '../../../../protocol/base/time.ts';
 import { checkSpec } from '../../../../protocol/model/services/check.ts';
 import { rowSizeFault } from '../../../../protocol/rows/records/write.ts';
 import { command, runFor, serviceSpec, stateOf } from '../../../../sim/mesh/mesh.ts';

@@ -164,7 +164,11 @@ describe('an update', () => {
       deploy(mesh, hostOf(mesh, 1), web('web:1', 3, { UpdateConfig }));
       atRest(mesh, 10_000);
       deploy(mesh, hostOf(mesh, 1), web('web:sick', 3, { UpdateConfig }));
-      runUntilTrue(mesh, 60_000, () => rolloutAllowedSlots(stateOf(hostOf(mesh, 1)), onlyService(mesh)).size === 3);
+      runUntilTrue(
+        mesh,
+        60_000,
+        () => rolloutAllowedSlots(stateOf(hostOf(mesh, 1)), onlyService(mesh)).size === 3,
+      );
       expect(endpoints(mesh)).toBe(3);
     }
   });

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { readRoutes } from '../../../../protocol/base/formats/route.ts';
 import type { Command } from '../../../../protocol/base/input.ts';
-import { hasUnprotectedRoutes } from '../../../../protocol/model/services/private.ts';
+import { hasOrdinaryRouteLabel } from '../../../../protocol/model/services/private.ts';
 import { listAccess } from '../../../../protocol/network/domains/access/rules.ts';
 import { proxyPlan } from '../../../../protocol/network/domains/proxy.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
@@ -48,7 +48,7 @@ function withRule() {
       ...proxyPlan(state(3))!.sites.flatMap(({ name, routes }) =>
         routes.map(({ lock }) => `${name} ${lock?.rule ?? 'open'}`),
       ),
-      ...(hasUnprotectedRoutes(state(3).table, held().id) ||
+      ...(hasOrdinaryRouteLabel(state(3).table, held().id) ||
       held().spec.TaskTemplate.ContainerSpec.Labels?.['shoal.host']
         ? ['older hosts too']
         : []),

@@ -4,8 +4,8 @@ import { describe, expect, it } from 'vitest';
 import { ipBlockOf, parseRange } from '../../../../protocol/base/addresses/range.ts';
 import { chooseServiceBlock } from '../../../../protocol/base/addresses/service-block.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import { ADDRESSES_GROUP } from '../../../../protocol/model/services/addresses.ts';
-import { beginCommand, writeGroup } from '../../../../protocol/model/services/write.ts';
+import { VIP_BLOCK_GROUP } from '../../../../protocol/model/services/addresses.ts';
+import { beginCommandWrites, writeGroup } from '../../../../protocol/model/services/write.ts';
 import { explainDns } from '../../../../protocol/network/dns/explain.ts';
 import { applyDelta, createMeshZone } from '../../../../protocol/network/dns/zone.ts';
 import { vipTranslationsFor } from '../../../../protocol/network/overlay/translations.ts';
@@ -231,8 +231,8 @@ describe('a service of an older version', () => {
   function older(over: Options): Mesh {
     const mesh = started(spec('app', 1, 'app', over));
     const state = stateOf(hostOf(mesh, 1));
-    beginCommand(state);
-    writeGroup(state, serviceOf(mesh, 'app').id, ADDRESSES_GROUP, null);
+    beginCommandWrites(state);
+    writeGroup(state, serviceOf(mesh, 'app').id, VIP_BLOCK_GROUP, null);
     atRest(mesh, 10_000);
     return mesh;
   }

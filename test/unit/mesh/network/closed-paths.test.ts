@@ -25,7 +25,8 @@ function privatePathOfOpenSite() {
 it("a private path that a deployer drops does not fall to another stack's open service", () => {
   const { tell, state, plan } = privatePathOfOpenSite();
   const dropping = deploying('shop', [spec('shop_db')], { prune: true });
-  const answer = (user?: object) => JSON.stringify(executeCommand(copyState(state()), { ...dropping, user } as never));
+  const answer = (user?: object) =>
+    JSON.stringify(executeCommand(copyState(state()), { ...dropping, user } as never));
   expect(answer()).toContain('www_web now answers a.test/admin for everybody');
   expect(answer(CI)).toContain('a.test/admin answers with status 503');
   expect(tell(dropping, CI)).toBe('');

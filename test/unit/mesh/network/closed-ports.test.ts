@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { routesInLabel } from '../../../../protocol/model/services/routes.ts';
 import { domainsOf } from '../../../../protocol/network/domains/routes.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
-import { whyAwaitingProbe, domainReadiness } from '../../../../protocol/views/release/front-page.ts';
+import { domainReadiness, whyAwaitingProbe } from '../../../../protocol/views/release/front-page.ts';
 import { probedMesh } from '../probed.ts';
 import { deploying, spec } from '../users.ts';
 
@@ -38,7 +38,10 @@ it.each([0, 60])(
     const Healthcheck = { Test: ['NONE'], StartPeriod: seconds * 1e9 };
     tell(deploying('s', [spec('s_web', { Image: 'web:listen-1-3000', Healthcheck }, { Labels })]));
     await run(seconds + 35);
-    expect([listProblems(state()), whyAwaitingProbe(state(), held('s_web')!)]).toEqual([[], expect.any(String)]);
+    expect([listProblems(state()), whyAwaitingProbe(state(), held('s_web')!)]).toEqual([
+      [],
+      expect.any(String),
+    ]);
     await run(20);
     const cause = expect.stringContaining('shoal.host: http://a.test:3000');
     expect(listProblems(state())).toMatchObject([{ kind: 'not-listening', severity: 'critical', cause }]);

@@ -5,7 +5,7 @@ import { WATCH_REQUESTS_LABEL } from '../../../../protocol/base/formats/labels.t
 import type { PageResponse } from '../../../../protocol/base/formats/probed.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { findServedPages } from '../../../../protocol/views/queries/front-pages.ts';
-import { whyAwaitingProbe, frontPageDifferences } from '../../../../protocol/views/release/front-page.ts';
+import { frontPageDifferences, whyAwaitingProbe } from '../../../../protocol/views/release/front-page.ts';
 import { runFor } from '../../../../sim/mesh/mesh.ts';
 import { probedMesh } from '../probed.ts';
 import { deploying, spec, usersMesh } from '../users.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { addressIn, ipBlockOf, parseRange } from '../../../../protocol/base/addresses/range.ts';
 import { DEFAULT_TUNABLES } from '../../../../protocol/base/config.ts';
-import type { CoreEvent } from '../../../../protocol/base/input.ts';
-import { blockOfHost, blockLeasesOf } from '../../../../protocol/model/leases.ts';
+import type { IncomingEvent } from '../../../../protocol/base/input.ts';
+import { blockLeasesOf, blockOfHost } from '../../../../protocol/model/leases.ts';
 import { secondaryResolver } from '../../../../protocol/network/overlay/spare-resolver.ts';
 import { die, running, takeAway } from '../../../../sim/engine/engine.ts';
 import { hostIdOf } from '../../../../sim/machine/crypto.ts';
@@ -66,7 +66,7 @@ describe('addresses of the overlay network', () => {
       startAgent(host);
       const { loop, process } = host.agent!;
       const { post } = loop;
-      const held: CoreEvent[] = [];
+      const held: IncomingEvent[] = [];
       loop.post = (event) => void (event.kind === 'network' ? held.push(event) : post(event));
       runFor(mesh, 8_000);
       expect(process.zone.services.size).toBe(0);

@@ -5,7 +5,11 @@ import { stackDefinition } from '../../../../agent/data/backups/definition.ts';
 import { desiredStateOf } from '../../../../agent/data/backups/desired-state.ts';
 import { applyRestore as restore } from '../../../../agent/data/mesh-backup/carry-out.ts';
 import { backupShape } from '../../../../agent/data/mesh-backup/request.ts';
-import { planStackChanges, expiryNotes, readSavedStack } from '../../../../agent/data/restore/definition.ts';
+import {
+  planStackChanges,
+  readSavedStack,
+  stackExpiryNotes,
+} from '../../../../agent/data/restore/definition.ts';
 import type { AccessRuleChange } from '../../../../protocol/base/contract/access.ts';
 import { formatAccessRule } from '../../../../protocol/base/formats/access.ts';
 import { readRoutes } from '../../../../protocol/base/formats/route.ts';
@@ -17,7 +21,7 @@ import { copyState } from '../../../../protocol/control/commands/copy-state.ts';
 import { executeCommand } from '../../../../protocol/control/commands/execute.ts';
 import { planComposeDown } from '../../../../protocol/control/down/plan.ts';
 import { hostBody } from '../../../../protocol/membership/verdict/view.ts';
-import { beginCommand, withSpecLabels } from '../../../../protocol/model/services/write.ts';
+import { beginCommandWrites, withSpecLabels } from '../../../../protocol/model/services/write.ts';
 import { accessRuleInfo, allRuleBindings } from '../../../../protocol/network/domains/access/guards.ts';
 import { nowPublicNotes } from '../../../../protocol/network/domains/access/notes.ts';
 import { listAccess, setAccessRuleCommands } from '../../../../protocol/network/domains/access/rules.ts';
@@ -83,8 +87,8 @@ it('the restore of a preview says that it no longer expires', () => {
   tell(deploying('pr-1', [spec('pr-1_web')], { expiresMs: 86_400_000 }));
   const manifest = { name: 'pr-1', stack: stackDefinition(state(), 'pr-1'), volumes: [] };
   const definition = readSavedStack(manifest as never);
-  expect(expiryNotes(state(), definition, [])).toEqual([]);
-  expect(expiryNotes(state(), definition, ['pr-1_data']).join()).toContain('pr-1 no longer expires');
+  expect(stackExpiryNotes(state(), definition, [])).toEqual([]);
+  expect(stackExpiryNotes(state(), definition, ['pr-1_data']).join()).toContain('pr-1 no longer expires');
 });
 
 it('a private path does not fall to the open service above it', () => {
@@ -318,7 +322,7 @@ it('a mark that 0.5 has stored for a host of 0.4 changes no rule, and replaces n
       part: 'labels' as const,
     }),
   );
-  beginCommand(state());
+  beginCommandWrites(state());
   applyChange(state(), { origin: 'label', services });
   runFor(mesh, 10_000);
   expect(held('shop_a', 2)?.spec.Labels?.['shoal.locked']).toBe('(domain)');

@@ -144,7 +144,9 @@ function isPrivateAt(state: State, name: string, path: string): boolean {
 }
 
 const stripped = (host: string, access: string) =>
-  deploying('shop', [withSpecLabels(site('shop_web', host, access), { [PROXY_OPTIONS_LABEL]: 'strip-path' })]);
+  deploying('shop', [
+    withSpecLabels(site('shop_web', host, access), { [PROXY_OPTIONS_LABEL]: 'strip-path' }),
+  ]);
 
 it('a deployer does not open a path by dropping `strip-path`', () => {
   const { tell, state } = withStaff();

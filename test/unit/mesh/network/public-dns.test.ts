@@ -5,7 +5,7 @@ import { hostBody } from '../../../../protocol/membership/verdict/view.ts';
 import { domainSettingsCommand } from '../../../../protocol/network/domains/documents.ts';
 import { dueCertificateNames } from '../../../../protocol/network/domains/orders.ts';
 import { proxyPlan } from '../../../../protocol/network/domains/proxy.ts';
-import { resolveFromRecords, type DnsRecord } from '../../../../protocol/network/domains/zones/records.ts';
+import { type DnsRecord, resolveFromRecords } from '../../../../protocol/network/domains/zones/records.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { exposedSecretWarnings } from '../../../../protocol/views/queries/exposed.ts';
 import { listZones } from '../../../../protocol/views/queries/zones.ts';

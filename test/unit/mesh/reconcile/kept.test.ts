@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { ownEndedContainers } from '../../../../agent/between/calls/ended.ts';
 import type { ObservedContainer } from '../../../../protocol/base/engine.ts';
 import { claimsOfHost } from '../../../../protocol/membership/verdict/endpoints.ts';
-import { unreachableTaskHosts, endedContainers } from '../../../../protocol/views/queries/ended.ts';
+import { endedContainers, unreachableTaskHosts } from '../../../../protocol/views/queries/ended.ts';
 import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
 import { die, restart, running } from '../../../../sim/engine/engine.ts';
 import { cutPower, type Host, killAgent, startAgent } from '../../../../sim/machine/host.ts';
@@ -159,7 +159,9 @@ it.each([
   const messages = () =>
     mesh.hosts.map((host) => {
       const state = stateOf(host);
-      return [...state.services.values()].flatMap((service) => serviceTasks(state, service))[0]?.message ?? '';
+      return (
+        [...state.services.values()].flatMap((service) => serviceTasks(state, service))[0]?.message ?? ''
+      );
     });
   runUntilTrue(mesh, 60_000, () => messages().every((message) => message.includes(`: ${output}`)));
 });

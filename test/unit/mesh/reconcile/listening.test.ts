@@ -4,7 +4,11 @@ import { expect, it } from 'vitest';
 import { servingClaim } from '../../../../protocol/auction/slots/slots.ts';
 import { parseRange } from '../../../../protocol/base/addresses/range.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import { DOMAINS_LABEL, LISTEN_PORTS_LABEL, UNHEALTHY_POLICY_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import {
+  DOMAINS_LABEL,
+  LISTEN_PORTS_LABEL,
+  UNHEALTHY_POLICY_LABEL,
+} from '../../../../protocol/base/formats/labels.ts';
 import { slotOf } from '../../../../protocol/base/slot.ts';
 import { backendOf } from '../../../../protocol/network/overlay/backends.ts';
 import { overallStatus } from '../../../../protocol/views/overview/status.ts';

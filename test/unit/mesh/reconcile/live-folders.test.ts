@@ -7,7 +7,7 @@ import { liveFolderStatus } from '../../../../protocol/control/commands/deploy/l
 import { executeCommand } from '../../../../protocol/control/commands/execute.ts';
 import { liveMountPathOf } from '../../../../protocol/model/objects/files/live-path.ts';
 import { allFileVersions } from '../../../../protocol/model/objects/files/versions.ts';
-import { beginCommand, writeGroup } from '../../../../protocol/model/services/write.ts';
+import { beginCommandWrites, writeGroup } from '../../../../protocol/model/services/write.ts';
 import { addHost, runFor } from '../../../../sim/mesh/mesh.ts';
 import { CI, deploying, spec } from '../users.ts';
 import { CONFIGS, NAME, PATH, pathsMesh } from './project-paths.ts';
@@ -118,7 +118,7 @@ it('a folder that 0.5 has mounted stays so, except in a clone', () => {
   order(release('laptop'));
   const old = copyState(state());
   const { id, ...about } = allFileVersions(old.table)[0]!;
-  beginCommand(old);
+  beginCommandWrites(old);
   writeGroup(old, id, 'File', { ...about, origin: { host: old.self, path: PATH, inode: '1' } });
   const web = held('shop_web')!;
   expect(liveMountPathOf(old, web, id)).toBe(PATH);

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { listTasks } from '../../../../agent/serve/api/endpoints/tasks.ts';
 import { notesOnOld } from '../../../../cli/actions/deploy/follow.ts';
 import { pairResults } from '../../../../protocol/base/wait/standing.ts';
-import { stoppingTask, ownStoppingContainers } from '../../../../protocol/views/queries/old-tasks.ts';
+import { ownStoppingContainers, stoppingTask } from '../../../../protocol/views/queries/old-tasks.ts';
 import { commandOk, type Mesh, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { release, releaseMesh, service } from '../releases.ts';
 import { hostOf } from '../scenario.ts';

@@ -100,7 +100,9 @@ it('services start in their order again after all hosts have lost power', () => 
   runUntilTrue(mesh, 20_000, () => tasks(h1).includes('web.1 pending: waiting for db to become healthy'));
   expect(startsOf(mesh, 'web')).toBe(1);
   const web = [...stateOf(h1).services.values()].find(({ name }) => name === 'web')!;
-  expect(placementInfo(stateOf(h1), web, null)).toMatchObject([{ message: 'waiting for db to become healthy' }]);
+  expect(placementInfo(stateOf(h1), web, null)).toMatchObject([
+    { message: 'waiting for db to become healthy' },
+  ]);
   // A new agent keeps to the order too.
   for (const host of mesh.hosts) {
     killAgent(host);

@@ -31,7 +31,9 @@ export function pathsMesh(hosts: number, Replicas = hosts, isFolder = true) {
   first.engine.inodes.set(PATH, '1');
 
   function settle(): void {
-    const differsFrom = allFileVersions(state().table).flatMap(({ id }) => (stored(id) === onDisk() ? [] : id));
+    const differsFrom = allFileVersions(state().table).flatMap(({ id }) =>
+      stored(id) === onDisk() ? [] : id,
+    );
     first.agent?.loop.post({ kind: 'paths', looks: [{ path: PATH, inode: inodeNow(), differsFrom }] });
     runFor(mesh, 60_000);
   }

@@ -59,7 +59,8 @@ it.each<[string, number, Partial<ServiceSpec>, boolean]>([
 ])('the docker command begins its own 5 s of verifying %s', (_, replicas, over, isLater) => {
   const mesh = serving(replicas, over);
   const state = stateOf(hostOf(mesh, 2));
-  const isEarly = (): boolean => [...state.services.values()].some((web) => mustDelayDockerVerify(state, web));
+  const isEarly = (): boolean =>
+    [...state.services.values()].some((web) => mustDelayDockerVerify(state, web));
   release(mesh, hostOf(mesh, 1), [{ ...service('web:2', replicas), ...over }]);
   runUntilTrue(mesh, 5_000, () => imagesOf(mesh, 'web').includes('web:2'));
   runFor(mesh, 4_000);

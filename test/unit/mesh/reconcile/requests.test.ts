@@ -4,7 +4,7 @@ import { servingClaim } from '../../../../protocol/auction/slots/slots.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import { DOMAINS_LABEL, WATCH_REQUESTS_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { createRandom, randomBelow } from '../../../../protocol/base/random.ts';
-import { emptyResponseCounts, ALL_PATHS_KEY } from '../../../../protocol/network/domains/answers.ts';
+import { ALL_PATHS_KEY, emptyResponseCounts } from '../../../../protocol/network/domains/answers.ts';
 import { listProblems } from '../../../../protocol/views/problems/index.ts';
 import { commandOk, type Mesh, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { imagesOf, infoOf, release, releaseMesh, service } from '../releases.ts';

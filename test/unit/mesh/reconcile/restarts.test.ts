@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { parseRange } from '../../../../protocol/base/addresses/range.ts';
 import type { RestartPolicy, ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import { startAllowanceMs } from '../../../../protocol/reconcile/containers/plan.ts';
+import { healthDeadlineMs } from '../../../../protocol/reconcile/containers/plan.ts';
 import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
 import { placementInfo } from '../../../../protocol/views/queries/why.ts';
 import { type ImageModel, running } from '../../../../sim/engine/engine.ts';
@@ -152,9 +152,9 @@ describe('restart policy', () => {
     const state = stateOf(hostOf(mesh, 1));
     const [service] = state.services.values();
     const [container] = state.local.containers.values();
-    const plainMs = startAllowanceMs(state, service!, container!.name);
+    const plainMs = healthDeadlineMs(state, service!, container!.name);
     container!.healthcheck = { Test: ['CMD', 'true'], StartPeriod: 600 * SECOND, Interval: 300 * SECOND };
-    expect(startAllowanceMs(state, service!, container!.name)).toBe(plainMs + 600_000 + 3 * 270_000);
+    expect(healthDeadlineMs(state, service!, container!.name)).toBe(plainMs + 600_000 + 3 * 270_000);
   });
 
   it('containers that end with code 0 make no crash loop', () => {

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
 import type { SoleWriterPlan } from '../../../../protocol/base/engine.ts';
 import { OTHER_WRITERS_LABEL } from '../../../../protocol/base/formats/labels.ts';
-import { whyBlockedByWriter, volumeWriterFromLabels } from '../../../../protocol/model/volumes/writers.ts';
+import { volumeWriterFromLabels, whyBlockedByWriter } from '../../../../protocol/model/volumes/writers.ts';
 import { serviceTasks } from '../../../../protocol/views/queries/tasks.ts';
 import { running } from '../../../../sim/engine/engine.ts';
 import { command, commandOk, heal, type Mesh, runFor, split, stateOf } from '../../../../sim/mesh/mesh.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { currentObservers } from '../../../../protocol/membership/verdict/observers.ts';
-import { hostState, displayedAddress } from '../../../../protocol/membership/verdict/view.ts';
+import { displayedAddress, hostState } from '../../../../protocol/membership/verdict/view.ts';
 import { ownHostFaults } from '../../../../protocol/views/queries/hosts.ts';
 import { stopEngine } from '../../../../sim/engine/engine.ts';
 import { boot, cutPower, type Host, killAgent, stallMain, startAgent } from '../../../../sim/machine/host.ts';

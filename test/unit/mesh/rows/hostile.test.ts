@@ -37,7 +37,15 @@ function expectNoFailedStep(mesh: Mesh): void {
 }
 
 const claim = (over: object): object => ({
-  ...{ run: CLAIM_PHASE.healthy, ran: true, finished: false, term: 0, score: 0, boot: 'none', engineStart: '' },
+  ...{
+    run: CLAIM_PHASE.healthy,
+    ran: true,
+    finished: false,
+    term: 0,
+    score: 0,
+    boot: 'none',
+    engineStart: '',
+  },
   ...{ memoryBytes: 0, nanoCpus: 0, image: 'x', container: 'x', containerId: 'x', address: null, ports: [] },
   ...{ since: 0, note: '' },
   ...over,

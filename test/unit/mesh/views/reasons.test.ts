@@ -6,7 +6,7 @@ import { shorten } from '../../../../protocol/base/text/shorten.ts';
 import { decode, encode } from '../../../../protocol/base/wire/codec.ts';
 import { ShapeError } from '../../../../protocol/base/wire/shape.ts';
 import { explainPlacement } from '../../../../protocol/base/words/why.ts';
-import { type ClaimBody, CLAIM_PHASE } from '../../../../protocol/rows/records/claim.ts';
+import { CLAIM_PHASE, type ClaimBody } from '../../../../protocol/rows/records/claim.ts';
 import { RECORD_KINDS } from '../../../../protocol/rows/records/index.ts';
 import { entriesOf } from '../../../../protocol/rows/records/table.ts';
 import { serviceInfo } from '../../../../protocol/views/queries/services.ts';

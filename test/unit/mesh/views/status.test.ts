@@ -13,7 +13,8 @@ import { atRest, hostOf, runningOn } from '../scenario.ts';
 
 const first = (mesh: Mesh) => stateOf(hostOf(mesh, 1));
 const status = (mesh: Mesh) => overallStatus(first(mesh));
-const tasks = (mesh: Mesh) => [...first(mesh).services.values()].flatMap((one) => serviceTasks(first(mesh), one));
+const tasks = (mesh: Mesh) =>
+  [...first(mesh).services.values()].flatMap((one) => serviceTasks(first(mesh), one));
 const risks = (mesh: Mesh) =>
   status(mesh).risks.flatMap(({ kind, isDismissed }) => (isDismissed ? [] : kind));
 const withDomain = (spec: ServiceSpec): ServiceSpec => ({

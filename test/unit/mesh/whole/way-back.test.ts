@@ -4,13 +4,13 @@ import { describe, expect, it } from 'vitest';
 import { fixLines } from '../../../../cli/follow/problem-text.ts';
 import type { DeployPlan } from '../../../../protocol/base/contract/results.ts';
 import type { ServiceSpec } from '../../../../protocol/base/contract/spec.ts';
-import type { StackRollback } from '../../../../protocol/base/contract/stacks.ts';
-import { DOMAINS_LABEL, ADDED_ROUTES_LABEL } from '../../../../protocol/base/formats/labels.ts';
+import type { StackRollbackPlan } from '../../../../protocol/base/contract/stacks.ts';
+import { ADDED_ROUTES_LABEL, DOMAINS_LABEL } from '../../../../protocol/base/formats/labels.ts';
 import { dryRunDeploy } from '../../../../protocol/control/commands/dry-run.ts';
 import { fileUses } from '../../../../protocol/model/files/uses.ts';
 import { overallStatus } from '../../../../protocol/views/overview/status.ts';
 import { rollbackOffer } from '../../../../protocol/views/problems/rollback-offer.ts';
-import { stackConfig } from '../../../../protocol/views/queries/stacks.ts';
+import { stackComposeFile } from '../../../../protocol/views/queries/stacks.ts';
 import { type Mesh, runFor, stateOf } from '../../../../sim/mesh/mesh.ts';
 import { lookAt } from '../deploy-and-wait.ts';
 import { infoOf } from '../releases.ts';
@@ -49,7 +49,9 @@ it('the command and status advise the rollback of a service if the deploy has ch
   const db = service('db:good-5432');
   const mesh = start(db, service('web:good-80', 8080));
   deployFile(mesh, [db, service('web:bad-80', 8081)]);
-  const stopped = overallStatus(stateOf(mesh.hosts[0]!)).troubles.find(({ kind }) => kind === 'update-stopped');
+  const stopped = overallStatus(stateOf(mesh.hosts[0]!)).troubles.find(
+    ({ kind }) => kind === 'update-stopped',
+  );
   expect([adviceFor(mesh, 's_web'), stopped?.rollback]).toEqual(
     Array(2).fill({ type: 'service', name: 's_web' }),
   );
@@ -146,8 +148,8 @@ describe('after a deploy that has failed for the web alone', () => {
     deploy(mesh, 'two', file('bad2', 'two', { Labels: { team: 'red' } }));
     return mesh;
   }
-  function rollBack(mesh: Mesh): StackRollback {
-    const done = order<StackRollback>(mesh, { command: 'rollbackStack', stack: 's' });
+  function rollBack(mesh: Mesh): StackRollbackPlan {
+    const done = order<StackRollbackPlan>(mesh, { command: 'rollbackStack', stack: 's' });
     runFor(mesh, 30_000);
     return done;
   }
@@ -159,7 +161,7 @@ describe('after a deploy that has failed for the web alone', () => {
     deploy(mesh, 'four', file('bad4', 'three', { Labels: { team: 'blue' } }));
     expect(rollBack(mesh).firstDeploy).toBe(2);
     expect(imagesIn(mesh)).toEqual(['web:one-80', 'worker:one']);
-    expect(stackConfig(stateOf(mesh.hosts[0]!), 's')).toMatchObject({ text: 'one', changed: [] });
+    expect(stackComposeFile(stateOf(mesh.hosts[0]!), 's')).toMatchObject({ text: 'one', changed: [] });
     expect(rollBack(mesh).returns).toEqual([]);
   });
 

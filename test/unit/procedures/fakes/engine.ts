@@ -6,8 +6,8 @@ import { type Engine, VolumeInUse } from '../../../../agent/drivers/engine/engin
 import { emptyFolderFlag } from '../../../../agent/drivers/engine/folders.ts';
 import { missingVolumeError } from '../../../../agent/drivers/engine/missing-volume.ts';
 import { openNullEngine } from '../../../../agent/drivers/engine/none.ts';
-import { type EngineDriver, createEngineOpRunner } from '../../../../agent/drivers/engine/operations.ts';
-import { recoverFolderSwap, prepareTaskFolder } from '../../../../agent/drivers/engine/replace-folder.ts';
+import { createEngineOpRunner, type EngineDriver } from '../../../../agent/drivers/engine/operations.ts';
+import { prepareVolumeFolder, recoverFolderSwap } from '../../../../agent/drivers/engine/replace-folder.ts';
 import { createEventReporter } from '../../../../agent/drivers/engine/reporter.ts';
 import { ENGINE_TIMING } from '../../../../agent/drivers/engine/timing.ts';
 import type {
@@ -57,7 +57,7 @@ export function addContainer(
 ) {
   const { name, claim, labels, volumes = [] } = plan;
   for (const { name: volume, mayCreate } of volumes)
-    if (hasVolume(dockerd, volume)) prepareTaskFolder(folderOf(dockerd, volume));
+    if (hasVolume(dockerd, volume)) prepareVolumeFolder(folderOf(dockerd, volume));
     else if (mayCreate) mkdirSync(folderOf(dockerd, volume), { recursive: true });
     else throw new Error(missingVolumeError(volume));
   const seen: ObservedContainer = {

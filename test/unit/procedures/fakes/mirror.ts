@@ -2,13 +2,13 @@
 import { EventEmitter } from 'node:events';
 import { Duplex } from 'node:stream';
 import {
-  type RpcEndpoint,
   createRpcEndpoint,
+  type RpcEndpoint,
   type RpcMessage,
   type RpcProxy,
 } from '../../../../agent/between/bulk/remote.ts';
 import type { CatalogWriter, ReceiverOptions } from '../../../../agent/data/mirror/blocks/receiver.ts';
-import type { SyncProgress, SenderOptions } from '../../../../agent/data/mirror/blocks/sender.ts';
+import type { SenderOptions, SyncProgress } from '../../../../agent/data/mirror/blocks/sender.ts';
 import { mirrorDataPath, mirrorJournalFile } from '../../../../agent/data/mirror/paths.ts';
 import type { MirrorProgram } from '../../../../agent/data/mirror/program.ts';
 import { type Files, firstHalf, readFiles, writeFiles } from './files.ts';
@@ -58,7 +58,8 @@ function program(life: Life, agent: Agent, peer: RpcProxy<Receiver>, write: Writ
       return bytes;
     },
     receive: (options: ReceiverOptions) => receiving.resolve(receiver(options, agent, write)),
-    applyJournal: (home: string, number: number) => write(mirrorDataPath(home), readFiles(mirrorJournalFile(home, number))),
+    applyJournal: (home: string, number: number) =>
+      write(mirrorDataPath(home), readFiles(mirrorJournalFile(home, number))),
   };
   return { methods, receiving: receiving.promise };
 }
@@ -87,7 +88,10 @@ export function forkMirror(life: Life, _program: URL, { stdio }: { stdio: unknow
     },
   });
   const [own, receiving] = [Promise.withResolvers<object>(), Promise.withResolvers<object>()];
-  const agent = createRpcEndpoint<Agent>((message) => pass(() => child.emit('message', message)), own.promise);
+  const agent = createRpcEndpoint<Agent>(
+    (message) => pass(() => child.emit('message', message)),
+    own.promise,
+  );
   const end: End = {
     link: createRpcEndpoint((message) => pass(() => end.send(message)), receiving.promise),
     send: (message) => socket.push(Buffer.from(JSON.stringify(message))),

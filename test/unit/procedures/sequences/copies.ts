@@ -75,7 +75,8 @@ export async function remove(scene: Scene, asker: Machine, holder: Machine): Pro
   await settle(scene);
 }
 
-export const problemsOn = ({ host }: Machine): string => JSON.stringify(overallStatus(stateOf(host)).troubles);
+export const problemsOn = ({ host }: Machine): string =>
+  JSON.stringify(overallStatus(stateOf(host)).troubles);
 
 function faultOf(law: string, writes: Write[]): string[] {
   if (writes.length === 0) return [];

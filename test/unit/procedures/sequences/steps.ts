@@ -1,7 +1,7 @@
 /** What an operator may do, and what may happen to a host. */
 import type { Problem } from '../../../../protocol/base/contract/problems.ts';
 import { isoText } from '../../../../protocol/base/time.ts';
-import { setAsideVolumes, allVolumeFailovers } from '../../../../protocol/model/volumes/aside.ts';
+import { allVolumeFailovers, setAsideVolumes } from '../../../../protocol/model/volumes/aside.ts';
 import { boot } from '../../../../sim/machine/host.ts';
 import { ask } from '../ask.ts';
 import { type Machine, play, pullPlug } from '../mesh.ts';

@@ -1,7 +1,7 @@
 /** Starts the relay so that it outlives the agent. */
 import { fileURLToPath } from 'node:url';
-import { launchDetached } from '../detached.ts';
 import type { DockerApi } from '../connection.ts';
+import { launchDetached } from '../detached.ts';
 import type { RelaySocketPaths } from './paths.ts';
 
 const RELAY = fileURLToPath(new URL('./relay.ts', import.meta.url));

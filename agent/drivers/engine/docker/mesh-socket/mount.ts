@@ -5,12 +5,15 @@ import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ContainerPlan } from '../../../../../protocol/base/engine.ts';
 import { HOST_ID_LABEL, MESH_SOCKET_LABEL } from '../../../../../protocol/base/formats/labels.ts';
-import { asksReadOnlySocket, isDockerSocket } from '../../../../../protocol/model/services/options/mesh-socket.ts';
+import {
+  asksReadOnlySocket,
+  isDockerSocket,
+} from '../../../../../protocol/model/services/options/mesh-socket.ts';
 import { until } from '../../../../base/waiting.ts';
 import type { EngineSetup } from '../../contract.ts';
-import { CallFailed, type DockerApi, stringField } from '../connection.ts';
+import { type DockerApi, DockerFailed, stringField } from '../connection.ts';
 import { launchRelay } from './launch.ts';
-import { unixSocketAddress, type RelaySocketPaths, relaySocketPaths } from './paths.ts';
+import { type RelaySocketPaths, relaySocketPaths, unixSocketAddress } from './paths.ts';
 
 const WATCH_MS = 5_000;
 const LOOK_MS = 50;
@@ -56,7 +59,7 @@ export function meshSocketMounter(
     if ((await faultOf(paths.mounted)) === 'ENOENT') await launchRelay(connection, paths, timing.createMs);
     const isOpen = async () => !(await faultOf(paths.mounted));
     if (!(await until(isOpen, { everyMs: LOOK_MS, forMs: timing.createMs })))
-      throw new CallFailed(`the mesh's socket for containers did not open at ${paths.mounted}`);
+      throw new DockerFailed(`the mesh's socket for containers did not open at ${paths.mounted}`);
     // Copy the group and mode of the engine's socket, so that the same users have access, as with `group_add`.
     const { gid, mode } = statSync(engineSocket);
     chownSync(paths.mounted, -1, gid);
@@ -83,7 +86,7 @@ export function meshSocketMounter(
 
 async function withEngineSocket(plan: ContainerPlan): Promise<ContainerPlan> {
   if (!asksReadOnlySocket(plan.labels)) return plan;
-  throw new CallFailed(
+  throw new DockerFailed(
     'a read-only docker.sock needs an engine on the same machine as the agent (--engine unix://...)',
   );
 }

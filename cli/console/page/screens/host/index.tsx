@@ -1,16 +1,19 @@
 /** One host: its facts, load, tasks and observers. */
 import './host.css';
+import { useState } from 'preact/hooks';
 import type { HostInfo, TaskInfo } from '../../../../../protocol/base/contract/api.ts';
-import type { WithListKey, MeshState } from '../../../../../protocol/base/contract/state.ts';
+import type { MeshState, WithListKey } from '../../../../../protocol/base/contract/state.ts';
+import { restrictedUser } from '../../../../../protocol/base/formats/rights.ts';
 import { formatBytes } from '../../../../../protocol/base/text/bytes.ts';
 import { describeReachability } from '../../../../../protocol/base/words/sites.ts';
 import { strainText } from '../../../../../protocol/base/words/strain.ts';
 import { UsageCharts } from '../../charts/index.tsx';
-import { mesh } from '../../connection/index.ts';
+import { link, mesh } from '../../connection/index.ts';
 import {
   Age,
   byName,
   type Column,
+  count,
   Empty,
   Facts,
   HostStatus,
@@ -25,15 +28,11 @@ import {
   Table,
   TaskStatus,
 } from '../../parts/index.ts';
+import { Logs } from '../logs/logs.tsx';
+import { Choice } from '../streams/controls.tsx';
 import { HostActions } from './actions.tsx';
 import { DrainProgress } from './drain.tsx';
 import { cores, LastHeard, LoadBars } from './load.tsx';
-import { count } from '../../parts/index.ts';
-import { useState } from 'preact/hooks';
-import { restrictedUser } from '../../../../../protocol/base/formats/rights.ts';
-import { link } from '../../connection/index.ts';
-import { Logs } from '../logs/logs.tsx';
-import { Choice } from '../streams/controls.tsx';
 
 const CRUMBS = [{ label: 'Hosts', href: links.host('') }];
 

@@ -77,7 +77,11 @@ const totalOf = ({ lines, dropped }: BufferedLines): number => lines.length + dr
 const isFound = ({ stream, text }: Line, pattern: RegExp): boolean =>
   stream === 'shoal' || pattern.test(text);
 
-function summaryOf(kept: BufferedLines, shown: readonly Line[], { search, since, isDeep }: LogFilter): string {
+function summaryOf(
+  kept: BufferedLines,
+  shown: readonly Line[],
+  { search, since, isDeep }: LogFilter,
+): string {
   const written = (lines: readonly Line[]): number => lines.filter(({ stream }) => stream !== 'shoal').length;
   const all = count(written(kept.lines), isDeep ? 'matching line' : 'line');
   const found = search === '' || isDeep ? all : `${written(shown)} of ${all}`;

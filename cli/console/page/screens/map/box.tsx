@@ -3,7 +3,17 @@
 import { useState } from 'preact/hooks';
 import { describeReachability } from '../../../../../protocol/base/words/sites.ts';
 import { link, powerOn, pullPlug } from '../../connection/index.ts';
-import { Button, count, navigate, HostStatus, Icon, links, messageOf, Notice, State } from '../../parts/index.ts';
+import {
+  Button,
+  count,
+  HostStatus,
+  Icon,
+  links,
+  messageOf,
+  Notice,
+  navigate,
+  State,
+} from '../../parts/index.ts';
 import { LastHeard, LoadBars } from '../host/load.tsx';
 import { boxKey } from './flight.ts';
 import type { Box } from './layout.ts';

@@ -1,24 +1,37 @@
 /** The map: hosts as boxes, tasks as tiles, problems and domains on top. */
 import './map.css';
-import { useEffect, useMemo, useRef } from 'preact/hooks';
+import type { ComponentChildren } from 'preact';
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
+import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
+import type { MeshState } from '../../../../../protocol/base/contract/state.ts';
+import {
+  addressDisplayName,
+  HEALTH_WORDS,
+  sortByWorstHealth,
+} from '../../../../../protocol/base/words/address-health.ts';
 import { mesh } from '../../connection/index.ts';
-import { links, OnDemand, replaceAddress, type ScreenProps } from '../../parts/index.ts';
+import {
+  Button,
+  byName,
+  count,
+  hueOf,
+  links,
+  navigate,
+  OnDemand,
+  replaceAddress,
+  type ScreenProps,
+  Section,
+  ServiceStatus,
+  State,
+} from '../../parts/index.ts';
+import { HEALTH_TONES } from '../../parts/tones.ts';
 import { HostBox } from './box.tsx';
 import { boxKey, useTileAnimation } from './flight.ts';
 import { Headline } from './headline.tsx';
+import type { Box } from './layout.ts';
 import { boxesOf } from './layout.ts';
 import { Risks } from './risks.tsx';
 import { losses } from './watch.ts';
-import { useState } from 'preact/hooks';
-import type { MeshState } from '../../../../../protocol/base/contract/state.ts';
-import { addressDisplayName, HEALTH_WORDS, sortByWorstHealth } from '../../../../../protocol/base/words/address-health.ts';
-import { Button, State } from '../../parts/index.ts';
-import { HEALTH_TONES } from '../../parts/tones.ts';
-import type { ComponentChildren } from 'preact';
-import { count, navigate } from '../../parts/index.ts';
-import type { Box } from './layout.ts';
-import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
-import { byName, hueOf, Section, ServiceStatus } from '../../parts/index.ts';
 
 /** With more tasks than this, tiles are small squares without a name. */
 const MAX_NAMED = 160;

@@ -1,6 +1,6 @@
 /** Sorts the tasks into the boxes of their hosts. */
 import type { HostInfo, TaskInfo } from '../../../../../protocol/base/contract/api.ts';
-import type { WithListKey, MeshState } from '../../../../../protocol/base/contract/state.ts';
+import type { MeshState, WithListKey } from '../../../../../protocol/base/contract/state.ts';
 import { byName, hueOf } from '../../parts/index.ts';
 import type { Loss } from './losses.ts';
 

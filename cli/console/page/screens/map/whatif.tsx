@@ -1,7 +1,12 @@
 /** Shows what the loss or the drain of hosts would do: as a panel of the map, and in the confirmation of a drain. */
 import { useMemo, useState } from 'preact/hooks';
-import type { Outage, WhatIfReport, WhatIfCase, WhatIfTask } from '../../../../../protocol/base/contract/whatif.ts';
-import { WHATIF_HEADINGS, notesOf, scenarioText, caseSummary } from '../../../../base/words/whatif-words.ts';
+import type {
+  Outage,
+  WhatIfCase,
+  WhatIfReport,
+  WhatIfTask,
+} from '../../../../../protocol/base/contract/whatif.ts';
+import { caseSummary, notesOf, scenarioText, WHATIF_HEADINGS } from '../../../../base/words/whatif-words.ts';
 import { mesh } from '../../connection/index.ts';
 import {
   Button,

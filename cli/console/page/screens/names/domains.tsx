@@ -3,7 +3,11 @@
 import { useState } from 'preact/hooks';
 import type { DomainInfo } from '../../../../../protocol/base/contract/domains.ts';
 import type { KnownDomain } from '../../../../../protocol/base/contract/state.ts';
-import { faultLines, NO_ROUTE_PORT, domainTableRoutes } from '../../../../../protocol/base/formats/domains.ts';
+import {
+  domainTableRoutes,
+  faultLines,
+  NO_ROUTE_PORT,
+} from '../../../../../protocol/base/formats/domains.ts';
 import { HEALTH_WORDS } from '../../../../../protocol/base/words/address-health.ts';
 import { mesh } from '../../connection/index.ts';
 import {

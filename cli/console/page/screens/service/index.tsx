@@ -3,7 +3,7 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
-import { isGlobal, hasJobMode } from '../../actions/effects.ts';
+import { hasJobMode, isGlobal } from '../../actions/effects.ts';
 import { ChangeImage } from '../../actions/image.tsx';
 import { OutcomeOf } from '../../actions/outcome.tsx';
 import { Restart, RunAgain } from '../../actions/restart.tsx';

@@ -2,7 +2,7 @@
 
 import type { ServiceInfo } from '../../../../../protocol/base/contract/api.ts';
 import type { ResourceAmount, ServiceSpec } from '../../../../../protocol/base/contract/spec.ts';
-import { MAY_FINISH_LABEL, RUN_POLICY_LABEL } from '../../../../../protocol/base/formats/labels.ts';
+import { DONE_ON_EXIT_LABEL, RUN_POLICY_LABEL } from '../../../../../protocol/base/formats/labels.ts';
 import { REDACTED_TEXT } from '../../../../../protocol/base/formats/passwords.ts';
 import { formatBytes } from '../../../../../protocol/base/text/bytes.ts';
 import { useVersions } from '../../actions/change.tsx';
@@ -24,7 +24,7 @@ export function Settings({ service }: { service: ServiceInfo }) {
   const { spec } = data;
   const { ContainerSpec: container, Resources, RestartPolicy, Placement } = spec.TaskTemplate;
   const runs = spec.Labels?.[RUN_POLICY_LABEL];
-  const mayFinish = runs !== undefined || hasJobMode(service) || spec.Labels?.[MAY_FINISH_LABEL] === 'true';
+  const mayFinish = runs !== undefined || hasJobMode(service) || spec.Labels?.[DONE_ON_EXIT_LABEL] === 'true';
   return (
     <>
       <div class="columns">

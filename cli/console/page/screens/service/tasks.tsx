@@ -1,12 +1,12 @@
 /** The tasks of one service or of a stack. */
 
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import type { ServiceInfo, TaskInfo } from '../../../../../protocol/base/contract/api.ts';
 import { restrictedUser } from '../../../../../protocol/base/formats/rights.ts';
 import { isRestartable } from '../../../../base/words/restarting.ts';
 import { restartHistory } from '../../../../base/words/restarts.ts';
 import { isGlobal } from '../../actions/effects.ts';
-import { link } from '../../connection/index.ts';
+import { link, mesh } from '../../connection/index.ts';
 import { whyNoChange } from '../../frame/view.ts';
 import {
   Age,
@@ -17,16 +17,14 @@ import {
   Empty,
   Failed,
   links,
+  NoWrapWords,
   now,
   Reason,
   Section,
   Table,
   TaskStatus,
-  NoWrapWords,
+  useCall,
 } from '../../parts/index.ts';
-import { useEffect } from 'preact/hooks';
-import { mesh } from '../../connection/index.ts';
-import { useCall } from '../../parts/index.ts';
 
 /** A longer list shows only this many rows at first, with the tasks that do not run before the others. */
 const FIRST_ROWS = 50;
@@ -91,7 +89,9 @@ function columnsOf(services: readonly ServiceInfo[], onRestart: TasksProps['onRe
   // The agent repeats the progress of an update at one task, and the page shows it above the table.
   const said = new Set(services.map(({ progress }) => progress));
   const reasonOf = (task: TaskInfo): string =>
-    [task.message && !said.has(task.message) ? task.message : [], restartHistory(task, ago)].flat().join('; ');
+    [task.message && !said.has(task.message) ? task.message : [], restartHistory(task, ago)]
+      .flat()
+      .join('; ');
   return [
     {
       title: 'Task',

@@ -1,6 +1,6 @@
 /** The versions of a service, each with what it changed. */
 
-import type { ServiceInfo, VersionInfo } from '../../../../../protocol/base/contract/api.ts';
+import type { ServiceInfo, ServiceVersionInfo } from '../../../../../protocol/base/contract/api.ts';
 import { imageWithShortDigest } from '../../../../../protocol/base/formats/image-name.ts';
 import { RestoreCommand } from '../../actions/backup-first.tsx';
 import { useVersions } from '../../actions/change.tsx';
@@ -28,7 +28,7 @@ export function Versions({ service, onRollback }: VersionsProps) {
   );
 }
 
-function Version({ version, service, onRollback }: VersionsProps & { version: VersionInfo }) {
+function Version({ version, service, onRollback }: VersionsProps & { version: ServiceVersionInfo }) {
   const { number, at, by, image, changes, current, returnsTo, details } = version;
   const failed = version.failed ?? version.updateFailure;
   const running = mesh.value?.tasks.filter(

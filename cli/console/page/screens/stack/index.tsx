@@ -13,6 +13,7 @@ import {
   Empty,
   links,
   listed,
+  NoWrapWords,
   Page,
   Reason,
   replaceAddress,
@@ -20,7 +21,6 @@ import {
   Section,
   ServiceStatus,
   Table,
-  NoWrapWords,
 } from '../../parts/index.ts';
 import { tasksByService } from '../../parts/state.tsx';
 import { Risks } from '../map/risks.tsx';

@@ -17,11 +17,11 @@ import {
 import { PauseButton, ReadingStatus } from '../streams/controls.tsx';
 import { keepOpen, type Reading } from '../streams/keep-open.ts';
 import { periodMs, timeOfDay } from '../streams/time.ts';
+import { type BufferedEvents, eventBuffer, MAX_EVENTS } from './buffer.ts';
 import { Filters, filterOf, passesEventFilter } from './filters.tsx';
 import { Lanes, Legend, type Picked } from './lanes.tsx';
 import { laneOf } from './layout.ts';
 import { EventList } from './list.tsx';
-import { eventBuffer, MAX_EVENTS, type BufferedEvents } from './buffer.ts';
 import './timeline.css';
 
 type Read = BufferedEvents & { reading: Reading };
@@ -61,7 +61,10 @@ export function Screen({ query }: ScreenProps) {
   useEffect(() => setHeld(null), [filter.since]);
   useEffect(() => setPicked(null), [query.toString()]);
   const all = held?.events ?? read.events;
-  const shown = useMemo(() => all.filter((event) => passesEventFilter(event, filter)), [all, query.toString()]);
+  const shown = useMemo(
+    () => all.filter((event) => passesEventFilter(event, filter)),
+    [all, query.toString()],
+  );
   const listed = picked ? shown.filter((event) => isIn(event, picked)) : shown;
   const toggle = (): void => setHeld(held ? null : { events: all, atMs: Date.now() });
   const where = picked

@@ -1,7 +1,7 @@
 /** Lists what is granted to stacks, and revokes a grant. */
 import { useState } from 'preact/hooks';
 import type { GrantInfo } from '../../../../../protocol/base/contract/users.ts';
-import { grantText, grantArgs } from '../../../../../protocol/base/formats/grants.ts';
+import { grantArgs, grantText } from '../../../../../protocol/base/formats/grants.ts';
 import { call } from '../../connection/index.ts';
 import {
   Button,

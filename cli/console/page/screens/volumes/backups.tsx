@@ -38,7 +38,9 @@ const begin = (name: string): Promise<void> =>
 
 function supersededRemarks(backups: BackupInfo['backups']): string[] {
   const times = backups.flatMap(({ at, dataAt = at, isSuperseded, supersededFor }) =>
-    isSuperseded ? truncateToSeconds(dataAt) + (supersededFor ? ` (only ${supersededFor.join(', ')})` : '') : [],
+    isSuperseded
+      ? truncateToSeconds(dataAt) + (supersededFor ? ` (only ${supersededFor.join(', ')})` : '')
+      : [],
   );
   return times.length > 0 ? [`Superseded, since you went back to other data: ${shortList(times)}`] : [];
 }

@@ -2,7 +2,7 @@
 
 import { useState } from 'preact/hooks';
 import type {
-  StandbyLine,
+  StandbyListRow,
   VolumeCopy,
   VolumeInfo,
 } from '../../../../../protocol/base/contract/volume-info.ts';
@@ -38,7 +38,7 @@ import { StandbyState, standbysOf, useStandbyDetails } from './standby.tsx';
 interface Row {
   volume: VolumeInfo;
   copy?: VolumeCopy;
-  standby?: StandbyLine;
+  standby?: StandbyListRow;
   size?: number | null | undefined;
   isFirst: boolean;
 }

@@ -3,7 +3,7 @@
 import { useState } from 'preact/hooks';
 import type { ListedBackup } from '../../../../../protocol/base/contract/backups.ts';
 import type { RecoveryOption, VolumeInfo } from '../../../../../protocol/base/contract/volume-info.ts';
-import { isRecoveryOffered, describeRecovery } from '../../../../../protocol/base/words/volume-info.ts';
+import { describeRecovery, isRecoveryOffered } from '../../../../../protocol/base/words/volume-info.ts';
 import { mesh } from '../../connection/index.ts';
 import { FailoverButton } from '../../parts/failover.tsx';
 import { Fixes } from '../../parts/fixes.tsx';

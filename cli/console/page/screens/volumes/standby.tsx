@@ -1,5 +1,5 @@
 /** The standby copies of volumes, with their ages. */
-import type { StandbyLine, VolumeInfo } from '../../../../../protocol/base/contract/volume-info.ts';
+import type { StandbyListRow, VolumeInfo } from '../../../../../protocol/base/contract/volume-info.ts';
 import { standbyLines } from '../../../../../protocol/base/words/volume-info.ts';
 import { duration, now, State, useCall } from '../../parts/index.ts';
 
@@ -19,10 +19,10 @@ export function useStandbyDetails(volumes: readonly VolumeInfo[]): (volume: Volu
   };
 }
 
-export const standbysOf = (volume: VolumeInfo): StandbyLine[] =>
+export const standbysOf = (volume: VolumeInfo): StandbyListRow[] =>
   standbyLines(volume, (time) => duration(now.value - Date.parse(time)));
 
-export const StandbyState = ({ volume, line }: { volume: VolumeInfo; line: StandbyLine }) => (
+export const StandbyState = ({ volume, line }: { volume: VolumeInfo; line: StandbyListRow }) => (
   <>
     <State tone={line.tone}>{line.text}</State>
     {line.tone === 'bad' && volume.standby?.why && <div class="muted">{volume.standby.why}</div>}

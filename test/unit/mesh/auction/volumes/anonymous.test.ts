@@ -212,7 +212,9 @@ describe('a task with a named volume too', () => {
     const [other, home] = mesh.hosts.toSorted((a, b) => running(a.engine).length - running(b.engine).length);
     const state = stateOf(home!);
     expect(checkVolumeMove(state, 'named', other!.id)).toMatchObject({ volumes: ['named'] });
-    expect(checkVolumeMove(state, allAnonymousVolumes(state)[0]!.volume, other!.id)).toMatchObject({ code: 'BAD_REQUEST' });
+    expect(checkVolumeMove(state, allAnonymousVolumes(state)[0]!.volume, other!.id)).toMatchObject({
+      code: 'BAD_REQUEST',
+    });
   });
 });
 

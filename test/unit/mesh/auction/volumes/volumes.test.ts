@@ -56,7 +56,9 @@ describe('a task with a volume', () => {
     expect(tasks(mesh, holder)).toBe(0);
     const state = stateOf(other);
     const [service] = state.services.values();
-    expect(serviceTasks(state, service!)[0]?.message).toContain(`waiting for ${holder.name}, which has its data`);
+    expect(serviceTasks(state, service!)[0]?.message).toContain(
+      `waiting for ${holder.name}, which has its data`,
+    );
     boot(holder);
     atRest(mesh, 60_000);
     expect(running(holder.engine)).toHaveLength(1);
@@ -332,7 +334,9 @@ describe('an update of a task with a volume', () => {
     expect(result?.ok).toBe(true);
     runFor(mesh, 30_000);
     const [service] = stateOf(hostOf(mesh, 1)).services.values();
-    expect(serviceTasks(stateOf(hostOf(mesh, 1)), service!)).toMatchObject([{ state: 'finished', image: 'db:2' }]);
+    expect(serviceTasks(stateOf(hostOf(mesh, 1)), service!)).toMatchObject([
+      { state: 'finished', image: 'db:2' },
+    ]);
   });
 
   it('may add a volume: each replica gets one more', () => {
